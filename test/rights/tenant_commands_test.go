@@ -69,6 +69,7 @@ var commandCases = []commandCase{
 	{"denials", 4, `cannot list resource "events"`, ""},
 	{"releases", 4, `cannot list resource "tenants"`, ""},
 	{"tenants", 4, `cannot list resource "tenants"`, ""},
+	{"status", 1, "only namespace tenant-shop was read", ""},
 	{"maintain n1", 4, noNode, ""},
 	{"export vap", 4, `cannot list resource "helmreleases"`, ""},
 	{"ui --snapshot none.yaml", 2, "none.yaml", ""}, // test/envtest tests the UI itself
@@ -83,7 +84,8 @@ var commandCases = []commandCase{
 var casesWithNamespaceAffinity = []commandCase{
 	{"why pod/web-0", 1, broken, ""},
 	{"why -f " + files + "pod.yaml", 1, "it could run outside its tenant's AffinityClasses", ""},
-	{"classes", 1, "yes, default", ""},
+	{"classes", 0, "yes, default", ""},
+	{"status", 1, broken, ""},
 	{"placements", 0, "Honoured", ""},
 }
 

@@ -12,7 +12,7 @@ kind: Event
 metadata: {name: web, namespace: tenant-acme}
 type: Warning
 source: {component: affinity-webhook}
-reason: AffinityDenied
+reason: FenceBroken
 message: the Pod could run outside the allowed classes
 involvedObject: {apiVersion: apps/v1, kind: Deployment, name: web, namespace: tenant-acme}
 count: 1

@@ -16,8 +16,8 @@ import (
 
 // This file applies the conventions that all commands share, so that a command need not repeat them.
 
-// ApplyConventions completes the flags of cmd and its subcommands. It adds -A where there is -n, and
-// makes the values of enum flags case-insensitive.
+// ApplyConventions completes the flags of cmd and its subcommands. It adds -A where there is -n,
+// makes the values of enum flags case-insensitive, and takes defaults from the server's settings.
 func ApplyConventions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		ApplyConventions(sub)
@@ -28,7 +28,11 @@ func ApplyConventions(cmd *cobra.Command) {
 		}
 	})
 	f := FlagsOf(cmd)
-	if f == nil || cmd.Flags().Lookup("namespace").Hidden || cmd.Flags().Lookup(allNamespacesFlag) != nil {
+	if f == nil {
+		return
+	}
+	f.useServerSettings(cmd)
+	if cmd.Flags().Lookup("namespace").Hidden || cmd.Flags().Lookup(allNamespacesFlag) != nil {
 		return
 	}
 	if !strings.Contains(cmd.Use, "KIND/NAME") {

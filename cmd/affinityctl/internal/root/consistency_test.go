@@ -226,7 +226,9 @@ func TestCheck_ClassFlagOverridesTenants(t *testing.T) {
 		if code, out, errs := clitest.Invoke(t, release, args...); code != 1 || !strings.Contains(out, map[string]string{"tenants": "its tenant may deny it", "helmreleases": "is not allowed by its tenant"}[source]) {
 			t.Errorf("%s: exit code %d: %s%s", source, code, out, errs)
 		}
-		if code, out, errs := clitest.Invoke(t, release, append(args, "--class", "dc2")...); code != 0 {
+		// With --class, a release passes only together with its workloads.
+		const pod = "\n---\n{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: tenant-a, labels: {helm.toolkit.fluxcd.io/name: web, helm.toolkit.fluxcd.io/namespace: tenant-a}}, spec: {nodeSelector: {zone: dc2}}}"
+		if code, out, errs := clitest.Invoke(t, release+pod, append(args, "--class", "dc2")...); code != 0 {
 			t.Errorf("%s, --class: exit code %d: %s%s", source, code, out, errs)
 		}
 	}

@@ -42,12 +42,10 @@ var commandLines = map[string]struct {
 	"placements":  {clitest.RecordsSnapshot, "-A", true},
 	"preview":     {clitest.ShopSnapshot, "deployment/web -A", false},
 	"releases":    {clitest.ShopSnapshot, "-A", true},
+	"status":      {clitest.ShopSnapshot, "-A", false},
 	"tenants":     {"testdata/conventions.yaml", "-A", true},
 	"why":         {clitest.ShopSnapshot, "deployment/web -A", false},
 }
-
-// notConverted lists the commands that do not follow the conventions yet.
-var notConverted = []string{"audit", "depends", "drain", "impact", "lineage", "placements", "preview", "releases", "why"}
 
 func commandName(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath(), "affinityctl ")
@@ -70,7 +68,7 @@ func TestConventions_Flags(t *testing.T) {
 				t.Errorf("%s: -%s and --%s must be the same flag", name, short, long)
 			}
 		}
-		if cmdutil.FlagsOf(cmd) == nil || slices.Contains(notConverted, name) {
+		if cmdutil.FlagsOf(cmd) == nil {
 			continue
 		}
 		if _, exempt := withoutSnapshot[name]; exempt == (flags.Lookup("snapshot") != nil) {
@@ -121,9 +119,6 @@ func TestConventions_Output(t *testing.T) {
 	for name, tt := range commandLines {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if slices.Contains(notConverted, name) {
-				t.Skip("not converted yet")
-			}
 			line := strings.Fields(name + " " + tt.args)
 			connect := []string{"--kubeconfig", clitest.Serve(t, tt.cluster).Kubeconfig(t, "")}
 			run := func(args ...string) string {

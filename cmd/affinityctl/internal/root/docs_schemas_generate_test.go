@@ -20,6 +20,8 @@ func (w *schemaWriter) of(t reflect.Type) map[string]any {
 	switch t.Kind() {
 	case reflect.Pointer:
 		return w.of(t.Elem())
+	case reflect.Interface:
+		return map[string]any{} // any JSON value
 	case reflect.Bool:
 		return map[string]any{"type": "boolean"}
 	case reflect.Float64:

@@ -27,6 +27,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/replay"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -40,7 +41,7 @@ func answers() map[string]any {
 		"preview": preview.Report{}, "nodes": nodes.Report{}, "lineage": lineagecmd.Report{},
 		"why": why.Report{}, "audit": audit.Report{}, "audit-placed": auditcmd.MisplacedReport{}, "adopt": adopt.Report{}, "impact": audit.ImpactReport{},
 		"classes": classes.Report{}, "drain": drain.Report{}, "maintain": maintain.Report{}, "binary": binary.FindReport{}, "placements": placements.Report{}, "depends": depends.Report{}, "replay": replay.Report{},
-		"releases": releases.Report{}, "tenants": tenants.Report{}, "denials": denials.Report{},
+		"releases": releases.Report{}, "tenants": tenants.Report{}, "denials": denials.Report{}, "status": status.Report{},
 	}
 }
 
@@ -103,6 +104,9 @@ func TestAnswersKeepTheirSchemas(t *testing.T) {
 		{"nodes", []string{"--snapshot", clitest.KaironSnapshot, "--requests"}},
 		{"releases", []string{"--snapshot", clitest.ShopSnapshot}},
 		{"releases", []string{"web", "-n", "shop", "--kubeconfig", cluster}},
+		{"status", []string{"--snapshot", clitest.ShopSnapshot}},
+		{"status", []string{"--kubeconfig", cluster}},
+		{"classes", []string{"-n", "tenant-acme", "--kubeconfig", cluster}},
 		{"tenants", []string{"-f", clitest.ShopSnapshot}},
 		{"denials", []string{"-f", clitest.ShopSnapshot}},
 		{"preview", []string{"-f", clitest.WebManifest, "-f", clitest.UnschedulableManifest, "--snapshot", clitest.PreviewSnapshot, "--explain"}},

@@ -54,6 +54,9 @@ func (v *validator) check(s *shape, value any, path string) {
 	if s.Ref != "" {
 		s = v.root.Defs[strings.TrimPrefix(s.Ref, "#/$defs/")]
 	}
+	if s != nil && s.Type == "" {
+		return
+	}
 	if s == nil || !isOf(s.Type, value) {
 		v.fail(path, "%v is no %s", value, s.Type)
 		return

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 )
 
@@ -23,6 +22,11 @@ Exit statuses differ by command and are listed with each one. In general, 0 is s
 `
 
 const referenceFoot = `
+## Server settings
+
+A command that reads a cluster takes these settings from the admission server, which publishes them. Set a flag to override the server's value, or if there is none to read: for files, for snapshots, and for a server that does not publish its settings. The defaults below apply only then.
+
+` + "```\n%s\n```\n" + `
 ## Connection flags
 
 Every command that reads a cluster accepts these flags, which work as in kubectl:
@@ -45,9 +49,13 @@ func writeReference(w io.Writer, root *cobra.Command) error {
 			describeCommand(&b, cmd)
 		}
 	}
-	_, kubectl := cmdutil.SplitFlags(nodes.New())
-	fmt.Fprintf(&b, referenceFoot, strings.TrimRight(kubectl.FlagUsages(), "\n"))
-	_, err := io.WriteString(w, b.String())
+	why, _, err := root.Find([]string{"why"}) // it has all shared flags
+	if err != nil {
+		return err
+	}
+	_, overrides, kubectl := cmdutil.SplitFlags(why)
+	fmt.Fprintf(&b, referenceFoot, strings.TrimRight(overrides.FlagUsages(), "\n"), strings.TrimRight(kubectl.FlagUsages(), "\n"))
+	_, err = io.WriteString(w, b.String())
 	return err
 }
 
@@ -56,11 +64,14 @@ func describeCommand(b *strings.Builder, cmd *cobra.Command) {
 	if cmd.HasExample() {
 		fmt.Fprintf(b, "\nExamples:\n\n```sh\n%s\n```\n", unindent(cmd.Example))
 	}
-	own, kubectl := cmdutil.SplitFlags(cmd)
+	own, overrides, kubectl := cmdutil.SplitFlags(cmd)
 	if own.HasAvailableFlags() {
 		fmt.Fprintf(b, "\nFlags:\n\n```\n%s\n```\n", strings.TrimRight(own.FlagUsages(), "\n"))
 	}
-	if kubectl.HasFlags() {
+	switch {
+	case overrides.HasFlags():
+		fmt.Fprintf(b, "\nIt also accepts flags for the [server settings](#server-settings), and the [connection flags](#connection-flags).\n")
+	case kubectl.HasFlags():
 		fmt.Fprintf(b, "\nIt also accepts the [connection flags](#connection-flags).\n")
 	}
 	for _, child := range cmd.Commands() {

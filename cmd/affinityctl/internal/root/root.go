@@ -40,6 +40,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/replay"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	uicmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/ui"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/version"
@@ -66,14 +67,17 @@ func New() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "affinityctl",
 		Short: "Check, explain and preview Pod placement against AffinityClasses",
-		Example: `  # List the classes that a namespace may use
-  affinityctl classes -n shop
+		Example: `  # See whether it is working, and what needs attention
+  affinityctl status
 
-  # Find out why a Deployment has no Pods, and how to fix it
-  affinityctl why deployment/web -n shop
+  # Restrict a namespace to a class, and send all its Pods there
+  affinityctl classes
+  kubectl annotate namespace shop affinity.cozystack.io/allowed-classes=dc1 affinity.cozystack.io/default-class=dc1
+  affinityctl adopt shop --inject --apply
 
-  # See what enforcement would change in a running namespace
-  affinityctl adopt shop
+  # Find out why a Deployment has no Pods, and give it a class
+  affinityctl why deployment/web
+  kubectl annotate deployment web affinity.cozystack.io/class=dc1
 
   # Check a Helm chart against a class, without a cluster
   affinityctl check --chart . --classes classes/ --class dc1`,
@@ -82,7 +86,7 @@ func New() *cobra.Command {
 		SilenceErrors: true,
 	}
 	addGroup(root, "Check before you deploy", checkcmd.New(), deliver.New())
-	addGroup(root, "Diagnose", why.New(), auditcmd.New(), denials.New(), lineagecmd.New(), uicmd.New())
+	addGroup(root, "Diagnose", status.New(), why.New(), auditcmd.New(), denials.New(), lineagecmd.New(), uicmd.New())
 	addGroup(root, "List", classes.New(), nodes.New(), releases.New(), tenants.New())
 	addGroup(root, "Roll out", adopt.New(), impact.New())
 	addGroup(root, "Plan", preview.New(), drain.New(), maintain.New())

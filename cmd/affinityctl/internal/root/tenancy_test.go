@@ -32,10 +32,10 @@ func TestNamespaceAffinity_ServesNamespaceUsers(t *testing.T) {
 		unpublished, published int // exit statuses without and with the NamespaceAffinity
 		says                   string
 	}{
-		{"classes -n tenant-acme", 1, 1, "dc1 yes, default"}, // Nodes are forbidden
-		{"classes -n tenant-acme", 1, 1, "dc2 no -"},
+		{"classes -n tenant-acme", 1, 0, "dc1 yes, default zone=dc1"},
+		{"classes -n tenant-acme", 1, 0, "dc2 no zone=dc2"},
 		{"why pod/good", 4, 0, "placed on n1 at 2026-12-01T10:00:00Z, binary affinity Honoured"},
-		{"why pod/disk", 4, 4, "admitted only if system:serviceaccount:cdi:cdi-sa creates it (AffinityExemption importer)"},
+		{"why pod/disk", 4, 0, "admitted only if created by a user named in AffinityExemption importer"},
 		{"audit --fail-on denied,unknown", 1, 0, "2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown"},
 		{"placements good", 4, 0, "tenant-acme/good n1 Honoured - -"},
 	} {
@@ -143,8 +143,10 @@ func TestServerRules_ReportsOnlyRelevantMismatch(t *testing.T) {
 {apiVersion: cozystack.io/v1alpha1, kind: NamespaceAffinity, metadata: {name: namespace, namespace: other}, status: {mode: deny}}
 `
 	of, dump := " --kubeconfig="+apiserver.New(t, closed+stricter).Kubeconfig(t, ""), " --snapshot="+clitest.WriteFile(t, closed+stricter)
+	withoutNamespaces := apiserver.New(t, closed+stricter)
+	withoutNamespaces.Forbid("namespaces")
 	for command, asks := range map[string]bool{
-		"tenants" + of: false, "export vap -n tenant-lost" + of: false, "releases -n tenant-lost" + dump: false,
+		"tenants --kubeconfig=" + withoutNamespaces.Kubeconfig(t, ""): false, "tenants" + of: true, "export vap -n tenant-lost" + of: false, "releases -n tenant-lost" + dump: false,
 		"export vap -n other" + of: true, "releases" + dump: true,
 	} {
 		if _, out, errs := clitest.Invoke(t, "", strings.Fields(command)...); strings.Contains(out+errs, "--tenant-source") != asks {

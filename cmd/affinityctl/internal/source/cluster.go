@@ -23,6 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
@@ -40,6 +41,8 @@ type Cluster struct {
 	Config    *rest.Config
 	Kinds     meta.RESTMapper // also resolves short names such as "po"
 	Namespace string          // from --namespace, or else from the context
+
+	settings *settings.Settings // nil if the server publishes none
 }
 
 // Connect builds the clients for the selected cluster without contacting it. A context, cluster or
@@ -59,7 +62,7 @@ func (s *Source) Connect() (*Cluster, error) {
 		resume := output.PauseProgress(s.Stderr)
 		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return notifyingTransport{next, resume} })
 	}
-	c := &Cluster{Config: config}
+	c := &Cluster{Config: config, settings: s.Settings}
 	if c.Namespace, _, err = loader.Namespace(); err != nil {
 		return nil, err
 	}

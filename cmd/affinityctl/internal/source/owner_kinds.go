@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"sync"
 
@@ -22,7 +23,8 @@ import (
 const ownerKindsSelector = "affinity.cozystack.io/owner-kinds=true"
 
 // OwnerKindChecker returns a function that fails for a kind of owner that the server's RBAC
-// permissions do not cover. If the server's ClusterRoles are not visible, every kind passes.
+// permissions do not cover. It uses the server's ClusterRoles and its published settings. If neither
+// is visible, every kind passes.
 func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) error {
 	rules := sync.OnceValues(func() ([]rbacv1.PolicyRule, error) { return c.listOwnerRules(ctx) })
 	alwaysReadable := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, audit.ConfigMap} // the server reads these anyway
@@ -62,17 +64,38 @@ func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule
 
 // checkOwnerKind returns an error if the rules do not let the server get objects of a kind.
 func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.PolicyRule, error)) error {
-	granted, err := rules()
-	if len(granted) == 0 {
-		return err
+	granted, rulesErr := rules()
+	if len(granted) == 0 && c.settings == nil {
+		return rulesErr
 	}
 	served, err := c.Mapper.RESTMapping(kind)
 	if err != nil {
 		return nil //nolint:nilerr // reading the owner reports this error
 	}
 	wanted := rbacv1.PolicyRule{APIGroups: []string{kind.Group}, Resources: []string{served.Resource.Resource}, Verbs: []string{"get"}}
-	if covered, _ := validation.Covers(granted, []rbacv1.PolicyRule{wanted}); !covered {
-		return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)
+	covered, _ := validation.Covers(granted, []rbacv1.PolicyRule{wanted})
+	known := len(granted) > 0
+	if !covered && c.settings != nil { // the settings also reflect other bindings, but lag behind the roles
+		can, published := c.settings.CanGet(served.Resource.GroupResource())
+		covered, known = can, known || published
 	}
-	return nil
+	switch {
+	case covered:
+		return nil
+	case !known:
+		return rulesErr
+	}
+	return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)
+}
+
+var unreadableOwnerPattern = regexp.MustCompile(`owner's kind (\S+) .*extraOwnerKinds`)
+
+// UnreadableOwnerKind returns the kind that the server may not read, from the message of a verdict
+// with the reason OwnerForbidden. It returns "" if the verdict has another cause, such as the user's
+// own RBAC permissions.
+func UnreadableOwnerKind(message string) string {
+	if match := unreadableOwnerPattern.FindStringSubmatch(message); match != nil {
+		return match[1]
+	}
+	return ""
 }

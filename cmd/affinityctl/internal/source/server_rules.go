@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file reads the rules that the server enforces in a namespace, so that affinityctl can
-// compare its own settings with them.
+// This file compares the command's flags with the rules that the server enforces in each namespace.
+// That is needed only without the server's settings: for snapshots, and for servers that publish none.
 
 // NamespaceRules is what the server's NamespaceAffinity reports about a governed namespace. It is
 // used to detect that affinityctl runs with weaker settings than the server, for example without
@@ -101,6 +101,9 @@ func RulesMismatch(st *state.State, namespace string) error {
 // compareServerRules compares a State of all namespaces with the server's NamespaceAffinities. If
 // the user may not list them, the command's flags are assumed to be right.
 func (c *Cluster) compareServerRules(ctx context.Context, st *state.State) error {
+	if c.settings != nil {
+		return nil
+	}
 	var rules ServerRules
 	defer func() { rules.Compare(st) }()
 	if all, watched := c.Mirror.List(audit.NamespaceAffinity, ""); watched {

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
 )
 
 // Source is where a command reads cluster state: the files that the user named, or else the cluster.
@@ -34,6 +35,12 @@ type Source struct {
 	Rules          state.Options // the server's settings that affect verdicts
 	AssumeGoverned []string      // namespaces to evaluate as if they were governed
 	Cache          Cache         // objects that are already loaded; optional
+
+	// Settings are those that the server publishes, or nil if LoadSettings found none. SettingsErr is
+	// set if there may be some that could not be read.
+	Settings    *settings.Settings
+	SettingsErr error
+	Overrides   map[string]bool // names of the flags that the user set
 
 	// OnDocument is called by LoadPartial for each object in Files, which may be readable only once.
 	OnDocument func(*manifest.Document)
@@ -76,13 +83,22 @@ func (s *Source) ForkWithToken(token string) *Source {
 func (s *Source) forkWithoutCredentials() *Source {
 	fork := New()
 	fork.Files, fork.Recursive, fork.Exclude, fork.Rules = s.Files, s.Recursive, s.Exclude, s.Rules
+	fork.Settings, fork.SettingsErr, fork.Overrides = s.Settings, s.SettingsErr, s.Overrides
 	fork.APIServer, fork.CAFile, fork.TLSServerName, fork.Insecure = s.APIServer, s.CAFile, s.TLSServerName, s.Insecure
 	fork.Timeout, fork.CacheDir, fork.DisableCompression = s.Timeout, s.CacheDir, s.DisableCompression
 	return fork
 }
 
-// ReadScheduler reads a KubeSchedulerConfiguration file. It returns nil if file is empty.
+// ReadScheduler reads a KubeSchedulerConfiguration file. If file is empty, it returns the
+// configuration that the server publishes, or nil for the default one.
 func (s *Source) ReadScheduler(file string) (*placement.Scheduler, error) {
+	if file == "" && s.Settings != nil && s.Settings.SchedulerConfig != "" {
+		scheduler, err := files.Source{Stdin: strings.NewReader(s.Settings.SchedulerConfig)}.Scheduler("-")
+		if err != nil {
+			return nil, fmt.Errorf("the settings of the affinity webhook: %w; override them with --scheduler-config", err)
+		}
+		return scheduler, nil
+	}
 	return files.Source{Stdin: s.Stdin}.Scheduler(file)
 }
 

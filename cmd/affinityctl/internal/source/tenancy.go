@@ -38,23 +38,32 @@ func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace 
 }
 
 // LoadNamespace reads a Namespace and the Tenants that apply to it. A user with access to only that
-// namespace cannot read Tenants or AffinityExemptions. They are then reconstructed from the
-// NamespaceAffinity that the server publishes in the namespace, if there is one.
+// namespace cannot read Tenants or AffinityExemptions, and perhaps not the Namespace. They are then
+// reconstructed from the NamespaceAffinity that the server publishes in the namespace, if there is
+// one.
 func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespace string) error {
 	if err := c.Path(ctx, into, namespace); err != nil {
 		return err
 	}
 	tenants, exemptions := into.Unread(namespace, state.Tenant), into.Unread("", state.AffinityExemption)
 	ungoverned, unfenced := unrestricted(into, namespace)
-	if !isForbidden(tenants) && !isForbidden(exemptions) && !ungoverned && !unfenced {
+	mayBeStricter := c.settings == nil && (ungoverned || unfenced)
+	ownForbidden := isForbidden(into.Unread(namespace, state.Namespace))
+	if !isForbidden(tenants) && !isForbidden(exemptions) && !ownForbidden && !mayBeStricter {
 		return nil
 	}
 	published, err := c.getNamespaceAffinity(ctx, namespace)
 	if err != nil {
 		return nil //nolint:nilerr // the State already records why each kind is unread
 	}
-	if !isForbidden(tenants) && (ungoverned || unfenced && published.Status.Restricted) {
+	if mayBeStricter && !isForbidden(tenants) && (ungoverned || published.Status.Restricted) {
 		return stricterServerError{namespace}
+	}
+	if ownForbidden {
+		if err := synthesizeNamespace(into, published); err != nil {
+			return err
+		}
+		into.SetUnread(state.Namespace, namespace, nil)
 	}
 	if isForbidden(tenants) {
 		if err := synthesizeTenants(into, published); err != nil {
@@ -101,8 +110,7 @@ func synthesizeTenants(into *state.State, published *v1alpha1.NamespaceAffinity)
 	// The server may govern the namespace through a platform label, or recognize it as a tenant's by
 	// name although its Tenant is missing. Add the labels that have the same effect.
 	if ungoverned, _ := unrestricted(into, published.Namespace); ungoverned || published.Status.Closed {
-		labels := map[string]string{policy.EnforceLabel: published.Status.Mode, policy.TenantLabel: strconv.FormatBool(published.Status.Tenant || published.Status.Closed)}
-		if err := into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: published.Namespace, Labels: labels}}); err != nil || published.Status.Closed {
+		if err := synthesizeNamespace(into, published); err != nil || published.Status.Closed {
 			return err
 		}
 	}
@@ -120,6 +128,18 @@ func synthesizeTenants(into *state.State, published *v1alpha1.NamespaceAffinity)
 		}
 	}
 	return nil
+}
+
+// synthesizeNamespace adds a Namespace to the State whose labels and annotations have the published
+// effect.
+func synthesizeNamespace(into *state.State, published *v1alpha1.NamespaceAffinity) error {
+	status := &published.Status
+	labels := map[string]string{
+		policy.EnforceLabel: status.Mode,
+		policy.TenantLabel:  strconv.FormatBool(status.Tenant || status.Closed),
+		policy.InjectLabel:  strconv.FormatBool(status.Inject),
+	}
+	return into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: published.Namespace, Labels: labels, Annotations: status.Annotations}})
 }
 
 func tenantSpecFromStatus(published *v1alpha1.NamespaceAffinityStatus) tenantv1.TenantSpec {

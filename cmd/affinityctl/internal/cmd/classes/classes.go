@@ -5,16 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -23,7 +29,7 @@ import (
 
 // Options select how the classes are described.
 type Options struct {
-	// ForNamespace adds a NamespaceView for the source's namespace. It is ignored for files.
+	// ForNamespace adds a NamespaceView for the source's namespace.
 	ForNamespace bool
 }
 
@@ -34,9 +40,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	report := &Report{describeClasses(read), seen.notes, seen}
+	report := &Report{Classes: DescribeAll(read), Unread: seen.unreadKinds(), Notes: seen.notes, seen: seen}
 	if seen.namespace != "" {
-		describeForNamespace(read, seen.namespace, report.Classes)
+		report.Namespace = new(tenants.DescribeNamespace(read, seen.namespace))
+		describeForNamespace(read, report.Namespace, report.Classes)
 	}
 	return report, nil
 }
@@ -56,21 +63,33 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	name := source.TrimKind(o.Name, "class", "affinityclass", "affinityclasses")
 	at := slices.IndexFunc(all.Classes, func(c Class) bool { return c.Name == name })
 	if at < 0 {
-		return nil, fmt.Errorf("AffinityClass %q not found", name)
+		return nil, fmt.Errorf("AffinityClass %q not found%s", name, output.DidYouMean(name, output.MapSlice(all.Classes, func(c Class) string { return c.Name })))
 	}
-	return &Detail{all.Classes[at], all.Notes, all.seen}, nil
+	return &Detail{Class: all.Classes[at], Unread: all.Unread, Notes: all.Notes, namespace: all.Namespace, seen: all.seen}, nil
 }
 
 func (s *coverage) load(ctx context.Context, src *source.Source, o Options) (*state.State, error) {
-	options := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.Node}}
+	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}}
+	if o.ForNamespace {
+		options.Whole, options.Extent = append(options.Whole, state.Pod), state.TagsOnly
+	}
 	if len(src.Files) == 0 {
 		options.Scope, options.Tenants = src.Rules.Scope, src.Rules.Tenants
 		return s.loadCluster(ctx, src, o.ForNamespace, options)
 	}
-	tenants := src.Rules.Tenants.Kind().GroupKind()
-	read, err := src.Load(ctx, options, state.AffinityClass, state.Node, state.HelmRelease, tenants)
+	tenantKind := src.Rules.Tenants.Kind().GroupKind()
+	read, err := src.Load(ctx, options, state.AffinityClass, state.Node, state.HelmRelease, tenantKind, state.Namespace, state.Pod)
 	if err != nil {
 		return nil, err
+	}
+	if read.Unread("", state.Namespace) != nil {
+		s.markUnread(state.Namespace)
+	}
+	if o.ForNamespace {
+		s.namespace = *src.Namespace
+		if _, found := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: s.namespace}); !found && !s.unread[state.Namespace] {
+			return nil, fmt.Errorf("namespace %s not found in the files", s.namespace)
+		}
 	}
 	for _, each := range []struct {
 		from, kind schema.GroupKind
@@ -79,7 +98,7 @@ func (s *coverage) load(ctx context.Context, src *source.Source, o Options) (*st
 		{state.AffinityClass, state.AffinityClass, "the files have no AffinityClasses: classes cannot be listed"},
 		{state.Node, state.Node, "the files have no Nodes: the nodes of each class are unknown"},
 		{state.HelmRelease, state.HelmRelease, "the files have no HelmReleases: the releases of each class are unknown"},
-		{tenants, state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
+		{tenantKind, state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
 	} {
 		if errors.Is(source.UnreadError(read, each.from), state.ErrNotInFiles) {
 			s.markUnread(each.kind, each.note)
@@ -89,17 +108,15 @@ func (s *coverage) load(ctx context.Context, src *source.Source, o Options) (*st
 }
 
 // loadCluster reads the whole cluster or, if forNamespace is set, the objects relevant to one
-// namespace. AffinityClasses are required. Other forbidden kinds only add a note.
+// namespace. AffinityClasses are required. Other forbidden kinds are marked as unread.
 func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNamespace bool, options state.Options) (*state.State, error) {
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
 	}
-	kinds := []schema.GroupKind{state.AffinityClass, state.Node}
+	kinds := []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}
 	if forNamespace {
-		s.namespace = cluster.Namespace
-		options.Whole, options.Extent, options.Tentative = append(options.Whole, state.Pod), state.TagsOnly, true
-		kinds = append(kinds, state.Pod)
+		s.namespace, kinds = cluster.Namespace, []schema.GroupKind{state.AffinityClass, state.Node, state.Pod}
 		if err := cluster.CheckNamespace(ctx); err != nil {
 			return nil, err
 		}
@@ -120,8 +137,16 @@ func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNames
 			continue
 		case kind == state.AffinityClass || !apierrors.IsForbidden(missing):
 			return nil, exit.Unavailable(missing)
+		case forNamespace && decidesAllowed(read, s.namespace, kind):
+			s.markUnread(kind, "could not determine which classes are allowed: "+missing.Error())
+		case forNamespace || kind == state.Namespace: // the users of one namespace are not expected to read these
+			s.markUnread(kind)
+		default:
+			s.markUnread(kind, "some columns are unknown, because you lack permission: "+missing.Error())
 		}
-		s.markUnread(missing.Kind, "some columns are unknown, because you lack permission: "+missing.Error())
+	}
+	if !forNamespace && len(s.notes) > 0 {
+		s.notes = append(s.notes, "to see the classes of your own namespace, use -n")
 	}
 	if differs := source.RulesMismatch(read, ""); differs != nil {
 		s.markUnread(state.Tenant, differs.Error())
@@ -129,29 +154,48 @@ func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNames
 	return read, nil
 }
 
-// describeClasses describes every class, sorted by name. s must hold complete AffinityClasses, Nodes
-// and Tenants.
-func describeClasses(s *state.State) []Class {
+// decidesAllowed reports whether objects of a kind determine which classes a namespace may use.
+func decidesAllowed(read *state.State, namespace string, kind schema.GroupKind) bool {
+	n := tenants.DescribeNamespace(read, namespace)
+	return kind == state.Namespace || kind == read.Options().Tenants.Kind().GroupKind() && n.TenantsUnread && n.Mode != tenants.NotGoverned
+}
+
+// DescribeAll describes every class, sorted by name. s must keep whole AffinityClasses, Nodes and
+// Namespaces.
+func DescribeAll(s *state.State) []Class {
 	found, nodes, releases := []Class{}, state.Objects[*corev1.Node](s, state.Node), s.Releases().All()
+	namespacesByClass := map[string][]string{}
+	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
+		own, _ := s.Policy().Namespace(namespace.Name)
+		for _, class := range own.Classes() {
+			namespacesByClass[class] = append(namespacesByClass[class], namespace.Name)
+		}
+	}
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](s, state.AffinityClass) {
-		found = append(found, describeClass(s, class, nodes, releases))
+		c := describeClass(s, class, nodes, releases)
+		c.Namespaces = namespacesByClass[class.Name]
+		found = append(found, c)
 	}
 	return found
 }
 
 func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev1.Node, releases []*lineage.Object) Class {
-	c := Class{Name: class.Name, Description: class.Spec.Description, Selector: class.Spec.NodeSelector,
-		Terms: class.Spec.NodeSelectorTerms, Nodes: []string{}, Releases: []string{}, Tenants: []string{}}
+	spec := &class.Spec
+	c := Class{
+		Name: class.Name, Description: spec.Description, Selector: spec.NodeSelector, Terms: spec.NodeSelectorTerms,
+		Exclusive: spec.Exclusive, Preferred: spec.PreferredNodeSelectorTerms, Spread: spec.TopologySpread,
+		Nodes: []string{}, Releases: []string{}, Tenants: []string{},
+	}
 	compiled, err := s.Policy().Class(class.Name)
 	if err != nil {
-		c.Action, c.Invalid = class.Spec.EnforcementAction, err.Error()
+		c.Action, c.Invalid, c.NodeCounts = spec.EnforcementAction, err.Error(), &v1alpha1.NodeCounts{}
 		return c
 	}
 	c.Action = compiled.Action()
-	for _, node := range nodes {
-		if compiled.Has(node) {
-			c.Nodes = append(c.Nodes, node.Name)
-		}
+	if s.Unread("", state.Node) == nil {
+		c.addNodes(compiled, nodes)
+	} else if ready := meta.FindStatusCondition(class.Status.Conditions, v1alpha1.ClassReady); ready != nil && ready.ObservedGeneration == class.Generation {
+		c.NodeCounts = &class.Status.Nodes
 	}
 	for _, release := range releases {
 		if policy.OfRelease(release).Class == class.Name {
@@ -167,19 +211,38 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 	return c
 }
 
+// addNodes lists and counts the nodes of the class.
+func (c *Class) addNodes(class *affinityclass.Class, nodes []*corev1.Node) {
+	c.NodeCounts = &v1alpha1.NodeCounts{}
+	for _, node := range nodes {
+		if !class.Has(node) {
+			continue
+		}
+		c.Nodes = append(c.Nodes, node.Name)
+		c.NodeCounts.Matching++
+		if !node.Spec.Unschedulable && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+			return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+		}) {
+			c.NodeCounts.Ready++
+		}
+		if slices.ContainsFunc(class.ExclusiveTaints(), func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }) {
+			c.NodeCounts.Untainted++
+		}
+	}
+}
+
 // describeForNamespace sets the NamespaceView of each class.
-func describeForNamespace(read *state.State, namespace string, found []Class) {
-	tenancy := read.Policy().Tenancy(namespace)
-	tenancyUnread := read.Unread(namespace, state.Namespace, read.Options().Tenants.Kind().GroupKind()) != nil
+func describeForNamespace(read *state.State, namespace *tenants.Namespace, found []Class) {
+	tenancy := read.Policy().Tenancy(namespace.Name)
 	for i := range found {
 		c := &found[i]
-		c.Here = &NamespaceView{Allowed: unknown, Default: !tenancyUnread && tenancy.Default == c.Name, Free: freeCapacity(read, c.Nodes)}
+		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c.Nodes)}
+		c.Releases = slices.DeleteFunc(c.Releases, func(name string) bool { return !strings.HasPrefix(name, namespace.Name+"/") })
 		switch {
-		case tenancyUnread:
-		case tenancy.Allows(c.Name):
+		case namespace.PolicyUnknown():
+			c.Here.Allowed = unknown
+		case tenancy.Entitles(c.Name), c.Exclusive == nil && tenancy.Allows(c.Name):
 			c.Here.Allowed = "yes"
-		default:
-			c.Here.Allowed = "no"
 		}
 	}
 }

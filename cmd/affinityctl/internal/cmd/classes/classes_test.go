@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 func TestClasses_Golden(t *testing.T) {
@@ -96,4 +97,47 @@ func TestClasses_IncompleteFiles(t *testing.T) {
 	if code, out, errs := clitest.Invoke(t, all, "classes", "-f", "-", "-f", "testdata/classes.yaml"); code != 0 || strings.Contains(out, "note: ") || errs != "" {
 		t.Errorf("complete files: exit code %d: %s%s", code, out, errs)
 	}
+}
+
+const reserved = `
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, status: {nodes: {matching: 1, ready: 0}, conditions: [{type: Ready, status: "True"}]},
+ spec: {nodeSelector: {zone: dc1}, topologySpread: [{topologyKey: rack}],
+  preferredNodeSelectorTerms: [{weight: 80, preference: {matchExpressions: [{key: capacity, operator: In, values: [spot]}]}}]}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu}, spec: {nodeSelector: {gpu: "true"}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1, gpu: "true"}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: open, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: late, annotations: {affinity.cozystack.io/allowed-classes: dc1}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: tenant-ml, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "true"},
+  annotations: {affinity.cozystack.io/allowed-classes: gpu, affinity.cozystack.io/default-class: gpu}}}
+---
+{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: ml, namespace: tenant-root}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: NamespaceAffinity, metadata: {name: namespace, namespace: tenant-ml},
+ status: {mode: deny, tenant: true, inject: true, restricted: true, allowedClasses: [gpu], defaultClass: gpu}}
+`
+
+// An exclusive class is allowed only where an allow-list names it. A tenant gets no RBAC errors.
+func TestClasses_ReservePreferSpreadAndEnforcement(t *testing.T) {
+	t.Parallel()
+	cluster := apiserver.New(t, reserved)
+	var transcript strings.Builder
+	run := func(line string) {
+		code, out, errs := clitest.Invoke(t, "", append(strings.Fields(line), "--kubeconfig", cluster.Kubeconfig(t, ""))...)
+		if code != 0 || errs != "" {
+			t.Errorf("%s: exit code %d: %s%s", line, code, out, errs)
+		}
+		transcript.WriteString("$ " + line + "\n" + out)
+	}
+	for _, line := range []string{"classes", "classes gpu", "classes -n open", "classes -n late"} {
+		run(line)
+	}
+	cluster.Forbid("nodes", "pods", "tenants", "helmreleases", "namespaces")
+	run("classes -n tenant-ml")
+	run("classes dc1 -n tenant-ml")
+	clitest.Golden(t, "classes-reserved.golden", transcript.String())
 }

@@ -21,18 +21,21 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "classes [NAME]",
 		Short: "Show AffinityClasses with their nodes and releases",
-		Long: `Show each AffinityClass with its nodes, the releases that use it and the Tenants that
-refer to it. The command reads the cluster or, with -f, files such as the output of:
+		Long: `Show each AffinityClass with its nodes, the releases that use it, and the Tenants and
+namespaces that refer to it. A line below a class shows whether it reserves its nodes,
+prefers some of them or spreads Pods. The command reads the cluster or, with --snapshot,
+the output of:
 
-  kubectl get affinityclasses,nodes,helmreleases,tenants -A -o yaml
-
-Kinds that are missing from the files, or that you may not read, are reported in notes.
+  kubectl get affinityclasses,nodes,namespaces,helmreleases,tenants -A -o yaml
 
 With -n, show the classes as that namespace sees them: which it may use, which is its
-default, which its releases use, and the free capacity on the nodes of each.
+default, the selector of each, and whether anything is enforced there. This needs only
+the permissions of a user of that namespace. Free capacity is shown if you may list
+nodes and Pods.
 
-Exit codes: 0 on success; 1 if some data could not be read; 2 if the usage or input is
-invalid or the class does not exist; 4 if the cluster could not be read.`,
+Exit codes: 0 on success; 1 if some data could not be read, which with -n means only the
+allowed classes; 2 if the usage or input is invalid or the class does not exist; 4 if
+the cluster could not be read.`,
 		Example: `  # List all classes
   affinityctl classes
 
@@ -40,20 +43,21 @@ invalid or the class does not exist; 4 if the cluster could not be read.`,
   affinityctl classes -n shop
 
   # Describe one class, using a file
-  affinityctl classes dc1 -f cluster.yaml`,
+  affinityctl classes dc1 --snapshot cluster.yaml`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: o.CompleteNames(state.AffinityClass),
 		RunE:              o.run,
 	}
 	o.AddSnapshotFlags(cmd)
 	cmdutil.AddFilenameAlias(cmd)
+	o.AddAllNamespacesFlag(cmd)
 	o.Rules.AddFlags(cmd.Flags())
 	o.AddFlags(cmd, "show the classes as this namespace sees them")
 	return cmd
 }
 
 func (o *command) run(cmd *cobra.Command, args []string) error {
-	o.ForNamespace = cmd.Flags().Changed("namespace")
+	o.ForNamespace = *o.Namespace != ""
 	if len(args) > 0 {
 		detail, err := Describe(cmd.Context(), o.SourceFor(cmd), DescribeOptions{Options: o.Options, Name: args[0]})
 		if err != nil {

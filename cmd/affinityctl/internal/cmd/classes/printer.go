@@ -3,48 +3,156 @@ package classes
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // Text formats the classes as a table.
 func (l *Report) Text(width int) string { return l.Listing().Text(width) }
 
-// Listing returns the class as a table with one row.
-func (c *Detail) Listing() output.Listing {
-	return (&Report{Classes: []Class{c.Class}, Notes: c.Notes, seen: c.seen}).Listing()
-}
-
 // Listing returns one row for each class.
 func (l *Report) Listing() output.Listing {
-	if l.seen.namespace != "" {
-		return l.namespaceListing()
+	list := output.Listing{
+		Header: []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "TENANTS", "NAMESPACES", "DESCRIPTION"}, Wide: 1,
+		Empty: "No AffinityClasses found.", Notes: l.Notes,
 	}
-	rows := make([]output.Row, 0, len(l.Classes))
-	for _, c := range l.Classes {
-		rows = append(rows, output.Row{Note: c.Invalid, Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name), Cells: []string{
-			c.Name, cmp.Or(c.selector(), "-"), string(c.Action),
-			l.seen.valueOrUnknown(state.Node, strconv.Itoa(len(c.Nodes))), l.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))), l.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants))), cmp.Or(c.Description, "-")}})
+	cells := l.clusterCells
+	if l.Namespace != nil {
+		list.Header, list.Wide, cells = []string{"NAME", "ALLOWED", "SELECTOR", "NODES", "USED BY", "FREE", "DESCRIPTION"}, 0, l.namespaceCells
+		list.Summary = l.namespaceSummary()
+		if l.seen.unread[state.Pod] || l.seen.unread[state.Node] { // a column of unknowns does not help a tenant
+			list.Header = slices.Delete(list.Header, 5, 6)
+			cells = func(c *Class) []string { return slices.Delete(l.namespaceCells(c), 5, 6) }
+		}
+		if !slices.ContainsFunc(l.Classes, func(c Class) bool { return c.Description != "" }) {
+			list.Wide = 1
+		}
 	}
-	return output.Listing{Header: []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "TENANTS", "DESCRIPTION"}, Wide: 1, Rows: rows, Empty: "No AffinityClasses found.", Notes: l.Notes}
+	for i := range l.Classes {
+		c := &l.Classes[i]
+		var notes []string
+		for _, field := range c.optionalFields() {
+			notes = append(notes, strings.ToLower(field[0])+": "+field[1])
+		}
+		list.Rows = append(list.Rows, output.Row{Cells: cells(c), Note: strings.Join(notes, "\n  "),
+			Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name)})
+	}
+	return list
+}
+
+func (l *Report) clusterCells(c *Class) []string {
+	return []string{
+		c.Name, cmp.Or(c.selector(), "-"), string(c.Action), c.nodeCount(),
+		l.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))), l.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants))),
+		l.seen.valueOrUnknown(state.Namespace, strconv.Itoa(len(c.Namespaces))), cmp.Or(c.Description, "-"),
+	}
+}
+
+// namespaceCells describes a class as one namespace sees it.
+func (l *Report) namespaceCells(c *Class) []string {
+	used := output.JoinOrDash(output.MapSlice(c.Releases, func(name string) string { return strings.TrimPrefix(name, l.Namespace.Name+"/") }))
+	return []string{c.Name, c.Here.allowedText(), cmp.Or(c.selector(), "-"), c.nodeCount(),
+		l.seen.valueOrUnknown(state.HelmRelease, used), c.Here.freeText(), cmp.Or(c.Description, "-")}
+}
+
+// namespaceSummary says what is enforced in the namespace, and how a workload gets a class there.
+func (l *Report) namespaceSummary() string {
+	n := l.Namespace
+	var lines []string
+	if text := n.NotEnforced(); text != "" {
+		lines = append(lines, strings.ToUpper(text[:1])+text[1:])
+	} else {
+		lines = append(lines, fmt.Sprintf("Namespace %s is in deny mode.", n.Name))
+	}
+	switch {
+	case !n.Governed():
+	case n.Inject:
+		lines = append(lines, "Injection is on: annotate a workload with "+policy.ClassAnnotation+"=NAME, and its Pods get the selector.")
+	default:
+		lines = append(lines, "Injection is off: a Pod template must have the selector of its class.")
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (v *NamespaceView) allowedText() string {
+	if v.Default {
+		return v.Allowed + ", default"
+	}
+	return v.Allowed
+}
+
+func (v *NamespaceView) freeText() string {
+	if v.Free == nil {
+		return unknown
+	}
+	return fmt.Sprintf("cpu %s, memory %s", v.Free["cpu"], v.Free["memory"])
+}
+
+func (c *Class) nodeCount() string {
+	if c.NodeCounts == nil {
+		return unknown
+	}
+	return strconv.Itoa(int(c.NodeCounts.Matching))
+}
+
+// optionalFields returns the name and text of each property that only some classes have.
+func (c *Class) optionalFields() [][2]string {
+	var reserved string
+	if c.Exclusive != nil {
+		reserved = "by taint " + strings.Join(output.MapSlice(c.Exclusive.Taints, v1alpha1.ExclusiveTaint.String), ", ") + ", for namespaces whose allow-list names the class"
+		if c.NodeCounts != nil && c.NodeCounts.Untainted > 0 {
+			reserved += fmt.Sprintf("; a taint is missing on %s", output.Plural(int(c.NodeCounts.Untainted), "node"))
+		}
+	}
+	preferred := output.MapSlice(c.Preferred, func(term v1alpha1.PreferredNodeSelectorTerm) string {
+		return fmt.Sprintf("%s (weight %d)", term.Text(), term.Weight)
+	})
+	spread := output.MapSlice(c.Spread, func(s v1alpha1.TopologySpread) string {
+		return fmt.Sprintf("over %s (maxSkew %d, %s)", s.TopologyKey, max(s.MaxSkew, 1), cmp.Or(s.WhenUnsatisfiable, corev1.DoNotSchedule))
+	})
+	fields := [][2]string{{"Invalid", c.Invalid}, {"Reserved", reserved}, {"Prefers", strings.Join(preferred, ", ")}, {"Spreads", strings.Join(spread, ", ")}}
+	return slices.DeleteFunc(fields, func(field [2]string) bool { return field[1] == "" })
+}
+
+// Listing returns the class as a table with one row.
+func (c *Detail) Listing() output.Listing {
+	return (&Report{Classes: []Class{c.Class}, Namespace: c.namespace, Notes: c.Notes, seen: c.seen}).Listing()
 }
 
 // Text formats the class as one field per line.
 func (c *Detail) Text(width int) string {
+	nodes := countAndList(c.Nodes)
+	if c.seen.unread[state.Node] {
+		nodes = c.nodeCount()
+	}
+	fields := slices.Concat(
+		[][2]string{{"Name", c.Name}, {"Description", c.Description}, {"Selector", c.selector()}, {"Action", string(c.Action)}},
+		c.optionalFields(),
+		[][2]string{{"Nodes", nodes}, {"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))}},
+	)
+	summary := ""
+	if c.namespace == nil {
+		fields = append(fields, [2]string{"Tenants", c.seen.valueOrUnknown(state.Tenant, countAndList(c.Tenants))},
+			[2]string{"Namespaces", c.seen.valueOrUnknown(state.Namespace, countAndList(c.Namespaces))})
+	} else {
+		fields, summary = append(fields, [2]string{"Allowed", c.Here.allowedText()}), c.Listing().Summary
+	}
+	const column = 13
 	var b strings.Builder
-	for _, line := range [][2]string{
-		{"Name", c.Name}, {"Description", c.Description}, {"Selector", c.selector()}, {"Action", string(c.Action)},
-		{"Invalid", c.Invalid}, {"Nodes", c.seen.valueOrUnknown(state.Node, countAndList(c.Nodes))},
-		{"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))}, {"Tenants", c.seen.valueOrUnknown(state.Tenant, countAndList(c.Tenants))},
-	} {
-		if line[1] != "" {
-			fmt.Fprintf(&b, "%-13s%s\n", line[0]+":", line[1])
+	for _, field := range fields {
+		if field[1] != "" {
+			b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, field[0]+":", field[1]), width, column))
 		}
 	}
-	return b.String() + output.Notes(c.Notes, width)
+	return b.String() + output.Listing{Summary: summary, Notes: c.Notes}.Text(width)
 }
 
 // countAndList formats a list as "2 (a, b)".
@@ -53,31 +161,4 @@ func countAndList(all []string) string {
 		return "0"
 	}
 	return fmt.Sprintf("%d (%s)", len(all), strings.Join(all, ", "))
-}
-
-// namespaceListing lists the classes as one namespace sees them.
-func (l *Report) namespaceListing() output.Listing {
-	rows := make([]output.Row, 0, len(l.Classes))
-	for _, c := range l.Classes {
-		allowed, room := c.Here.Allowed, unknown
-		if c.Here.Default {
-			allowed += ", default"
-		}
-		if c.Here.Free != nil {
-			room = fmt.Sprintf("cpu %s, memory %s", c.Here.Free["cpu"], c.Here.Free["memory"])
-		}
-		used := cmp.Or(strings.Join(trimNamespace(c.Releases, l.seen.namespace), ","), "-")
-		rows = append(rows, output.Row{Note: c.Invalid, Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name), Cells: []string{
-			c.Name, allowed, l.seen.valueOrUnknown(state.HelmRelease, used), room, cmp.Or(c.Description, c.selector(), "-")}})
-	}
-	return output.Listing{Header: []string{"NAME", "ALLOWED", "USED BY", "FREE", "DESCRIPTION"}, Rows: rows, Empty: "No AffinityClasses found.", Notes: l.Notes}
-}
-
-// trimNamespace removes the "namespace/" prefix from each name.
-func trimNamespace(names []string, namespace string) []string {
-	var all []string
-	for _, name := range names {
-		all = append(all, strings.TrimPrefix(name, namespace+"/"))
-	}
-	return all
 }

@@ -1,23 +1,32 @@
 package classes
 
 import (
+	"slices"
+
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 )
 
 // Report lists the AffinityClasses.
 type Report struct {
-	Classes []Class  `json:"classes"`
-	Notes   []string `json:"notes,omitempty"` // data that could not be read
-	seen    coverage
+	Classes   []Class            `json:"classes"`
+	Namespace *tenants.Namespace `json:"namespace,omitempty"` // the policy of the namespace; set only with -n
+	// Unread lists the kinds that were not read. The lists of each class that depend on them are empty.
+	Unread []string `json:"unread,omitempty"`
+	Notes  []string `json:"notes,omitempty"` // data that could not be read
+	seen   coverage
 }
 
 // Detail describes one AffinityClass.
 type Detail struct {
 	Class
-	Notes []string `json:"notes,omitempty"` // data that could not be read
-	seen  coverage
+	Unread []string `json:"unread,omitempty"` // kinds that were not read
+	Notes  []string `json:"notes,omitempty"`  // data that could not be read
+
+	namespace *tenants.Namespace
+	seen      coverage
 }
 
 // Class is an AffinityClass with its nodes, releases and Tenants.
@@ -32,6 +41,13 @@ type Class struct {
 	Tenants     []string                    `json:"tenants"`  // Tenants that refer to the class, sorted
 	Invalid     string                      `json:"invalid,omitempty"`
 	Here        *NamespaceView              `json:"here,omitempty"` // set only with -n
+
+	Namespaces []string `json:"namespaces,omitempty"` // namespaces whose annotations name the class, sorted
+	// NodeCounts counts the nodes. If they were not read, it comes from the class's status, or is omitted.
+	NodeCounts *v1alpha1.NodeCounts                 `json:"nodeCounts,omitempty"`
+	Exclusive  *v1alpha1.Exclusive                  `json:"exclusive,omitempty"`
+	Preferred  []v1alpha1.PreferredNodeSelectorTerm `json:"preferredNodeSelectorTerms,omitempty"`
+	Spread     []v1alpha1.TopologySpread            `json:"topologySpread,omitempty"`
 }
 
 func (c *Class) selector() string {
@@ -55,12 +71,22 @@ type coverage struct {
 	unread    map[schema.GroupKind]bool // counts of these kinds are shown as unknown, not as 0
 }
 
-// markUnread records that a kind was not read.
-func (s *coverage) markUnread(kind schema.GroupKind, note string) {
+// markUnread records that a kind was not read. A note makes the command exit with status 1.
+func (s *coverage) markUnread(kind schema.GroupKind, notes ...string) {
 	if s.unread == nil {
 		s.unread = map[schema.GroupKind]bool{}
 	}
-	s.unread[kind], s.notes = true, append(s.notes, note)
+	s.unread[kind], s.notes = true, append(s.notes, notes...)
+}
+
+// unreadKinds returns the sorted names of the kinds that were not read.
+func (s *coverage) unreadKinds() []string {
+	var kinds []string
+	for kind := range s.unread {
+		kinds = append(kinds, kind.Kind)
+	}
+	slices.Sort(kinds)
+	return kinds
 }
 
 // valueOrUnknown returns text if the kind was read, and "unknown" otherwise.

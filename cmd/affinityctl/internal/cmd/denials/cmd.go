@@ -16,13 +16,20 @@ type command struct {
 
 // New returns the denials command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewListFlags()}
+	o := &command{Flags: cmdutil.NewListFlags(), Options: Options{Evaluate: true}}
 	cmd := &cobra.Command{
 		Use:   "denials",
 		Short: "List recent denials and warnings from the admission server",
-		Long: `List recent denials and warnings, newest first, from the Events that the admission
-server recorded. Each message appears once, with the objects that it applies to and a
-count. By default the API server keeps Events for one hour.
+		Long: `List recent denials and warnings, from the Events that the admission server recorded.
+Each message appears once, with the objects that it applies to, a count and the time
+since it was last recorded. By default the API server keeps Events for one hour.
+
+The verdict is Denied if a request was rejected, and Warned otherwise. The command
+evaluates the objects again to find the state, and lists current problems first:
+
+  Current   a Pod of one of the objects would get the same reason now
+  Resolved  the workloads have no problem now, or were deleted
+  Unknown   the objects could not be evaluated again, as for a Helm hook
 
 Anyone who can create Events in a namespace can forge these entries. Use "affinityctl
 why" to confirm one.
@@ -40,6 +47,7 @@ invalid; 4 if the cluster could not be read.`,
 	o.AddSnapshotFlags(cmd)
 	cmdutil.AddFilenameAlias(cmd)
 	o.AddAllNamespacesFlag(cmd)
+	o.Rules.AddRules(cmd.Flags())
 	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
 	return cmd
 }

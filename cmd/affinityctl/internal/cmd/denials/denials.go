@@ -1,9 +1,11 @@
 package denials
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,15 +22,21 @@ import (
 
 // This file runs "affinityctl denials", which reads recent denials and warnings from Events.
 
-// Options is empty: the source selects the namespace.
-type Options struct{}
+// Options select what is reported. The source selects the namespace.
+type Options struct {
+	// Evaluate evaluates the objects of the Events again, to separate current problems from resolved
+	// ones. Otherwise every state is unknown.
+	Evaluate bool
+}
 
 // Run lists recent denials and warnings from the Events that the server recorded.
-func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
 	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, at: map[[3]string]int{}, named: map[[4]string]bool{}}
+	var stdin bytes.Buffer // the evaluation reads the files again
+	src.Stdin = io.TeeReader(src.Stdin, &stdin)
 	var err error
 	if len(src.Files) > 0 {
 		err = readEvents(src, found)
@@ -39,6 +47,12 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 		return nil, err
 	}
 	slices.SortStableFunc(found.Denials, func(a, b Denial) int { return cmp.Compare(b.Last, a.Last) })
+	if o.Evaluate && len(found.Denials) > 0 {
+		src.Stdin = &stdin
+		if err := found.setStates(ctx, src); err != nil {
+			found.StateError = err.Error()
+		}
+	}
 	return found, nil
 }
 

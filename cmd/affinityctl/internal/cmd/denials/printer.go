@@ -2,6 +2,7 @@ package denials
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,15 +12,30 @@ import (
 // Text formats the report as a table.
 func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
-// Listing returns one row for each message.
+// Listing returns one row for each message. Current problems come first, and denials before warnings.
 func (r *Report) Listing() output.Listing {
-	list := output.Listing{Header: []string{"NAMESPACE", "RELEASE", "OBJECTS", "REASON", "COUNT", "LAST SEEN", "FIRST", "LAST"}, Wide: 2, Notes: r.Notes}
+	list := output.Listing{
+		Header: []string{"NAMESPACE", "OBJECTS", "STATE", "VERDICT", "REASON", "COUNT", "AGE", "RELEASE", "FIRST SEEN", "LAST SEEN"}, Wide: 3,
+		Notes: slices.Clone(r.Notes),
+	}
 	if len(r.Notes) == 0 {
 		list.Empty = "No recent denials."
 	}
-	for _, d := range r.Denials {
+	if r.StateError != "" {
+		list.Notes = append(list.Notes, "could not determine which problems are current: "+r.StateError)
+	}
+	order := []State{Current, StateUnknown, Resolved}
+	sorted := slices.Clone(r.Denials)
+	slices.SortStableFunc(sorted, func(a, b Denial) int {
+		return cmp.Or(slices.Index(order, a.State)-slices.Index(order, b.State), cmp.Compare(a.Verdict, b.Verdict))
+	})
+	for _, d := range sorted {
+		if len(d.Objects) == 0 {
+			d.Objects = []string{"HelmRelease/" + d.Release}
+		}
 		row := output.Row{Note: d.Message, Cells: []string{
-			d.Namespace, cmp.Or(d.Release, "-"), output.JoinOrDash(d.Objects), d.Reason, strconv.Itoa(int(d.Count)), output.Age(d.Last), d.First, d.Last}}
+			d.Namespace, strings.Join(d.Objects, ","), string(d.State), string(d.Verdict), d.Reason, strconv.Itoa(int(d.Count)), output.Age(d.Last),
+			cmp.Or(d.Release, "-"), d.First, d.Last}}
 		for _, object := range d.Objects {
 			kind, name, _ := strings.Cut(object, "/")
 			row.Names = append(row.Names, output.Names("", kind, name)...)

@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Report lists recent denials and warnings, newest first.
@@ -14,6 +16,8 @@ type Report struct {
 	Namespace string   `json:"namespace,omitempty"` // the namespace that was read; empty for all
 	Denials   []Denial `json:"denials"`
 	Notes     []string `json:"notes,omitempty"` // what is missing from the files
+	// StateError says why the objects could not be evaluated again, which leaves all states unknown.
+	StateError string `json:"stateError,omitempty"`
 
 	at    map[[3]string]int  // index in Denials by namespace, reason and message
 	named map[[4]string]bool // objects already listed, by the same key and the object
@@ -29,6 +33,42 @@ type Denial struct {
 	Count     int32    `json:"count"`
 	First     string   `json:"first"` // in RFC 3339 format
 	Last      string   `json:"last"`
+	// Verdict is Denied if the server rejected a request, and Warned for any other Event.
+	Verdict review.Kind `json:"verdict,omitempty"`
+	State   State       `json:"state,omitempty"`
+}
+
+// State says whether the problem behind an Event still exists: Current, Resolved or Unknown.
+type State string
+
+// The states, in the order of the table.
+const (
+	Current      State = "Current"  // a Pod of one of the objects would get the same reason now
+	StateUnknown State = "Unknown"  // the objects could not be evaluated again
+	Resolved     State = "Resolved" // the workloads have no problem now, or were deleted
+)
+
+// isVerdictReason reports whether an Event's reason is that of an admission verdict. The server also
+// records advice, such as about a deprecated value or a class without nodes.
+func isVerdictReason(reason string) bool {
+	switch review.Reason(reason) {
+	case review.ContractBroken, review.FenceBroken, review.ClassReserved, review.ClassesConflict, review.Gated,
+		review.ClassInvalid, review.ClassNotAllowed, review.ClassOfParent, review.ClassMalformed, review.ClassNotFound,
+		review.ClassUnderived, review.ClassAwaited, review.ClassForbidden, review.ClassUnreadable, review.ValuesUnreadable,
+		review.OwnerBroken, review.OwnerForbidden, review.OwnerUnreadable, review.BinaryMalformed, review.BinaryLost,
+		review.RequireUnsatisfied, review.NeighboursForbidden, review.NeighboursUnreadable:
+		return true
+	}
+	return false
+}
+
+// verdictOf classifies an Event. The message of a violation that was admitted starts by saying so.
+func verdictOf(e *corev1.Event) review.Kind {
+	message := strings.TrimPrefix(e.Message, "(combined from similar events): ")
+	if isVerdictReason(e.Reason) && e.InvolvedObject.Kind != state.AffinityClass.Kind && !strings.HasPrefix(message, "admitted ") {
+		return review.Denied
+	}
+	return review.Warned
 }
 
 func (r *Report) add(e *corev1.Event) {
@@ -40,7 +80,7 @@ func (r *Report) add(e *corev1.Event) {
 	at, known := r.at[[3]string{e.Namespace, reason, message}]
 	if !known {
 		at, r.at[[3]string{e.Namespace, reason, message}] = len(r.Denials), len(r.Denials)
-		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message})
+		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message, Verdict: verdictOf(e), State: StateUnknown})
 	}
 	d := &r.Denials[at]
 	first, last := e.FirstTimestamp.UTC().Format(time.RFC3339), e.LastTimestamp.UTC().Format(time.RFC3339)

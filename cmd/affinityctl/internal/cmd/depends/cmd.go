@@ -32,8 +32,8 @@ For each dependent Pod, the report shows whether it could be scheduled again if 
 object's Pods (and the node, if the object is one) were gone. To see what happens to the
 Pods on a node itself, use "affinityctl drain".
 
-The command reads nodes and the Pods of all namespaces with your credentials. Nothing is
-changed.
+The command reads nodes and the Pods of all namespaces with your credentials or, with
+--snapshot, from files that also have the Pods' owners. Nothing is changed.
 
 Exit codes: 0 if there are no dependent Pods or all could be scheduled again; 1 if one
 could not, if that could not be determined, or if the object does not exist; 2 if the
@@ -46,6 +46,7 @@ usage or input is invalid; 4 if the cluster could not be read.`,
 		ValidArgsFunction: o.CompleteObjects(),
 		RunE:              cmdutil.RunWithObject(o.run),
 	}
+	o.AddSnapshotFlags(cmd)
 	cmdutil.AddSchedulerFlag(cmd.Flags(), &o.SchedulerConfig)
 	o.AddFlags(cmd, "namespace of the object")
 	return cmd

@@ -1,6 +1,7 @@
 package depends
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -34,21 +35,17 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := src.Connect()
+	load := loadCluster
+	if len(src.Files) > 0 {
+		load = loadSnapshot
+	}
+	in, err := load(ctx, src, o.Object)
 	if err != nil {
 		return nil, err
 	}
-	found, err := cluster.GetObject(ctx, o.Object)
-	if err != nil {
-		return nil, err
-	}
-	read, err := src.Load(ctx, state.Options{Whole: []schema.GroupKind{state.Pod}}, state.Placing()...)
-	if err != nil {
-		return nil, err
-	}
-	object := found.Object
+	object, read := in.object, in.state
 	all := slices.DeleteFunc(state.Objects[*corev1.Pod](read, state.Pod), func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
-	objectPods, err := podsOf(ctx, cluster, object, all)
+	objectPods, err := in.podsOf(all)
 	if err != nil {
 		return nil, err
 	}
@@ -57,20 +54,68 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return report, nil
 }
 
-// podsOf returns the Pods on a node, the Pod itself, or the Pods whose lineage includes the object.
-// It fails if a lineage cannot be determined, because that Pod might belong to the object.
-func podsOf(ctx context.Context, cluster *source.Cluster, object *lineage.Object, all []*corev1.Pod) ([]*corev1.Pod, error) {
+// input is the object, and what is needed to find its Pods and to place the others.
+type input struct {
+	object     *lineage.Object
+	state      *state.State
+	namespaces []string // those that can hold Pods of the object
+	trace      func(*lineage.Object) *lineagecmd.Report
+}
+
+func loadCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) (*input, error) {
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, err
+	}
+	found, err := cluster.GetObject(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	in := &input{object: found.Object}
+	if in.state, err = src.Load(ctx, state.Options{Whole: []schema.GroupKind{state.Pod}}, state.Placing()...); err != nil {
+		return nil, err
+	}
 	reads, err := cluster.NewLineageReader(nil)
 	if err != nil {
 		return nil, err
 	}
-	var namespaces []string
-	if object.GroupKind != state.Node && object.GroupKind != state.Pod {
+	in.trace = func(from *lineage.Object) *lineagecmd.Report { return lineagecmd.Trace(ctx, reads, from) }
+	if in.object.GroupKind != state.Node && in.object.GroupKind != state.Pod {
 		var unlisted []error
-		if namespaces, unlisted = lineagecmd.TargetNamespaces(ctx, cluster, reads, object); len(unlisted) > 0 {
+		if in.namespaces, unlisted = lineagecmd.TargetNamespaces(ctx, cluster, reads, in.object); len(unlisted) > 0 {
 			return nil, unlisted[0]
 		}
 	}
+	return in, nil
+}
+
+func loadSnapshot(ctx context.Context, src *source.Source, ref source.ObjectRef) (*input, error) {
+	snapshot, err := src.LoadSnapshot()
+	if err != nil {
+		return nil, err
+	}
+	if missing := snapshot.State.Unread("", state.Node, state.Pod); missing != nil {
+		return nil, missing
+	}
+	found, err := snapshot.GetObject(ref, cmp.Or(*src.Namespace, corev1.NamespaceDefault))
+	if err != nil {
+		return nil, err
+	}
+	in := &input{object: found.Object, namespaces: []string{found.Object.Namespace}}
+	for _, release := range snapshot.State.Releases().All() {
+		in.namespaces = append(in.namespaces, release.Release.TargetNamespace)
+	}
+	in.trace = func(from *lineage.Object) *lineagecmd.Report {
+		return lineagecmd.NewReport(from, lineage.Trace(ctx, from, snapshot))
+	}
+	in.state, err = snapshot.NewState(state.Options{Whole: []schema.GroupKind{state.Pod}})
+	return in, err
+}
+
+// podsOf returns the Pods on a node, the Pod itself, or the Pods whose lineage includes the object.
+// It fails if a lineage cannot be determined, because that Pod might belong to the object.
+func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
+	object := in.object
 	var found []*corev1.Pod
 	for _, pod := range all {
 		switch {
@@ -79,11 +124,11 @@ func podsOf(ctx context.Context, cluster *source.Cluster, object *lineage.Object
 				found = append(found, pod)
 			}
 		case object.GroupKind == state.Pod:
-			if pod.UID == object.UID {
+			if pod.Namespace == object.Namespace && pod.Name == object.Name {
 				found = append(found, pod)
 			}
-		case object.Namespace == "" || slices.Contains(namespaces, pod.Namespace):
-			trace := lineagecmd.Trace(ctx, reads, lineage.FromMeta(state.Pod, pod))
+		case object.Namespace == "" || slices.Contains(in.namespaces, pod.Namespace):
+			trace := in.trace(lineage.FromMeta(state.Pod, pod))
 			if lineagecmd.PassesThrough(trace, object) {
 				found = append(found, pod)
 			} else if trace.Outcome == "Unknown" {

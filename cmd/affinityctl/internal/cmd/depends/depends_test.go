@@ -26,6 +26,10 @@ func TestDepends_OutputAndExitCodes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			args := append([]string{"depends", "--kubeconfig", clitest.Serve(t, clitest.DependentsSnapshot).Kubeconfig(t, "shop")}, strings.Fields(tt.args)...)
 			code, out, errs := clitest.Invoke(t, "", args...)
+			fromFile := append([]string{"depends", "-n", "shop", "--snapshot", clitest.DependentsSnapshot}, strings.Fields(tt.args)...)
+			if fileCode, fileOut, fileErrs := clitest.Invoke(t, "", fromFile...); out != "" && (fileCode != code || fileOut != out) {
+				t.Errorf("with --snapshot: exit code %d:\n%s%s", fileCode, fileOut, fileErrs)
+			}
 			for _, says := range tt.says {
 				if code != tt.code || !strings.Contains(out+errs, says) {
 					t.Errorf("exit code %d, want %d and %q:\n%s%s", code, tt.code, says, out, errs)

@@ -34,8 +34,9 @@ outcome of its binary affinity:
 The server writes records if the chart value placementRecords.enabled is set. It stores
 them in ConfigMaps in its own namespace, for the time set by placementRecords.keep.
 Because the records name nodes, you need permission to read those ConfigMaps. Without
-it, you see only the node and outcome of the latest Pods in your namespace. Nothing is
-changed.
+it, you see only the node and outcome of the latest Pods in your namespace. With
+--snapshot, the command reads those ConfigMaps from files, and shows all namespaces
+unless -n is set. Nothing is changed.
 
 Exit codes: 0 if there are records; 1 if there are none; 2 if the usage or input is
 invalid; 4 if the records could not be read.`,
@@ -52,7 +53,8 @@ invalid; 4 if the records could not be read.`,
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "show the Pods of all namespaces")
 	f.StringVar(&o.Release, "release", "", "only Pods of this HelmRelease")
-	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server, which holds the records")
+	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server, which holds the records, unless the server publishes it")
+	o.AddSnapshotFlags(cmd)
 	o.AddFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd
 }

@@ -14,9 +14,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file runs "affinityctl placements", which reads the server's records of where Pods were
@@ -33,11 +35,16 @@ type Options struct {
 // Run reads the placement records. A user who may not read the server's ConfigMaps gets the reduced
 // records that the server publishes for the namespace.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	cluster, err := src.Connect()
-	if err != nil {
-		return nil, err
+	var cluster *source.Cluster
+	var namespace string
+	var err error
+	if len(src.Files) == 0 {
+		if cluster, err = src.Connect(); err == nil {
+			namespace, err = cluster.TargetNamespace(ctx, o.AllNamespaces)
+		}
+	} else if !o.AllNamespaces {
+		namespace = *src.Namespace
 	}
-	namespace, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +60,13 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		}
 		return true
 	}
-	stored, err := found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
+	var stored int
+	if cluster == nil {
+		stored, err = found.readFiles(src, o.ServerNamespace, wanted)
+	} else {
+		stored, err = found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
+	}
+	slices.SortStableFunc(found.Records, func(a, b placement.Record) int { return strings.Compare(a.At, b.At) })
 	if apierrors.IsForbidden(err) && namespace != "" {
 		if published, publishedErr := cluster.PlacementRecords(ctx, namespace); publishedErr == nil && len(published) > 0 {
 			stored, err = len(published), nil
@@ -81,20 +94,8 @@ func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, serve
 			return fmt.Errorf("expected a ConfigMap, got %T", object)
 		}
 		objects++
-		lost, err := strconv.Atoi(configMap.Annotations[placement.LostAnnotation])
-		p.Lost += lost
-		for line := range strings.Lines(configMap.Data[placement.RecordsKey]) {
-			var r placement.Record
-			if err = errors.Join(err, json.Unmarshal([]byte(line), &r)); err == nil {
-				p.add([]placement.Record{r}, wanted)
-			}
-		}
-		if err != nil {
-			return fmt.Errorf("read records in ConfigMap %s: %w", client.ObjectKeyFromObject(configMap), err)
-		}
-		return nil
+		return p.addConfigMap(configMap, wanted)
 	}, client.InNamespace(server), client.MatchingLabels{placement.RecordsLabel: "true"})
-	slices.SortStableFunc(p.Records, func(a, b placement.Record) int { return strings.Compare(a.At, b.At) })
 	switch {
 	case apierrors.IsForbidden(err):
 		return 0, exit.Unavailable(fmt.Errorf("you may not read the records, because they name nodes; ask the platform admin for access (%w)", err))
@@ -102,4 +103,35 @@ func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, serve
 		return 0, exit.Unavailable(err)
 	}
 	return objects, nil
+}
+
+// readFiles is readRecords for a snapshot.
+func (p *Report) readFiles(src *source.Source, server string, wanted func(*placement.Record) bool) (objects int, err error) {
+	err = src.FileReader(corev1.NamespaceDefault).Each(src.Files, func(d *manifest.Document) error {
+		if d.Object.GroupKind != audit.ConfigMap || d.Object.Namespace != server {
+			return nil
+		}
+		configMap := &corev1.ConfigMap{}
+		if err := json.Unmarshal(d.JSON, configMap); err != nil || configMap.Labels[placement.RecordsLabel] != "true" {
+			return err
+		}
+		objects++
+		return p.addConfigMap(configMap, wanted)
+	})
+	return objects, err
+}
+
+func (p *Report) addConfigMap(configMap *corev1.ConfigMap, wanted func(*placement.Record) bool) error {
+	lost, err := strconv.Atoi(configMap.Annotations[placement.LostAnnotation])
+	p.Lost += lost
+	for line := range strings.Lines(configMap.Data[placement.RecordsKey]) {
+		var r placement.Record
+		if err = errors.Join(err, json.Unmarshal([]byte(line), &r)); err == nil {
+			p.add([]placement.Record{r}, wanted)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("read records in ConfigMap %s: %w", client.ObjectKeyFromObject(configMap), err)
+	}
+	return nil
 }

@@ -48,6 +48,10 @@ func TestPlacements_FiltersAndErrors(t *testing.T) {
 			if code, out, errs := clitest.Invoke(t, "", args...); code != tt.code || !strings.Contains(out+errs, tt.says) {
 				t.Errorf("exit code %d: %s%s", code, out, errs)
 			}
+			args = append([]string{"placements", "--snapshot", clitest.RecordsSnapshot}, strings.Fields(tt.args)...)
+			if code, out, errs := clitest.Invoke(t, "", args...); tt.code < 2 && (code != tt.code || !strings.Contains(out+errs, tt.says)) {
+				t.Errorf("with --snapshot: exit code %d: %s%s", code, out, errs)
+			}
 		})
 	}
 	cluster := clitest.Serve(t, clitest.RecordsSnapshot)

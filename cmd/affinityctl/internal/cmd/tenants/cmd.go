@@ -19,10 +19,15 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "tenants",
-		Short: "Show Tenants with their allowed and default AffinityClasses",
-		Long: `Show the namespace of each Tenant with the AffinityClasses that it may use and its
-default class. A class is allowed only if the Tenant and all its ancestors allow it. The
-report names the Tenants that each setting comes from. Nothing is changed.
+		Short: "Show Tenants and namespaces with their allowed and default AffinityClasses",
+		Long: `Show the namespace of each Tenant with its enforcement mode, the AffinityClasses that it
+may use, its default class and whether classes are injected. A class is allowed only if
+the Tenant, all its ancestors and the Namespace's annotation allow it. The report names
+where each setting comes from, and the namespaces where it is not enforced.
+
+Other namespaces are listed if they have the annotation
+affinity.cozystack.io/allowed-classes or affinity.cozystack.io/default-class, or
+injection. Nothing is changed.
 
 Exit codes: 0 on success; 1 if the files lack a kind that is needed; 2 if the usage or
 input is invalid; 4 if the cluster could not be read.`,
@@ -30,7 +35,7 @@ input is invalid; 4 if the cluster could not be read.`,
   affinityctl tenants
 
   # Show the Tenant tree of a snapshot
-  affinityctl tenants -f dump.yaml`,
+  affinityctl tenants --snapshot dump.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}

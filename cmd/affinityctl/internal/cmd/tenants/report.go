@@ -3,7 +3,11 @@ package tenants
 // Report lists the Tenants with their effective class settings.
 type Report struct {
 	Tenants []Tenant `json:"tenants"` // in tree order: each Tenant follows its parent
-	Notes   []string `json:"notes,omitempty"`
+	// Namespaces lists the namespaces without a Tenant of their own that have an allow-list, a default
+	// class or injection.
+	Namespaces []Namespace `json:"namespaces,omitempty"`
+	Warnings   []string    `json:"warnings,omitempty"` // settings that are not enforced
+	Notes      []string    `json:"notes,omitempty"`    // data that could not be read
 }
 
 // Tenant holds the settings of one Tenant, combined with those of its ancestors.
@@ -18,4 +22,11 @@ type Tenant struct {
 	DefaultFrom string   `json:"defaultFrom,omitempty"` // namespace of the Tenant that sets the default
 	Missing     bool     `json:"missing"`               // true if an ancestor does not exist, so no class is allowed
 	Fence       string   `json:"fence"`                 // describes where Pods in the namespace may run
+
+	Mode   string `json:"mode,omitempty"`   // deny, warn or audit; none if the namespace is not governed; unknown if it was not read
+	Inject bool   `json:"inject,omitempty"` // classes are injected into the namespace's Pods while it is governed
+	// RestrictedByAnnotation is true if the Namespace's allowed-classes annotation also restricts the list.
+	RestrictedByAnnotation bool `json:"restrictedByAnnotation,omitempty"`
+	// DefaultByAnnotation is true if the Namespace's default-class annotation sets the default.
+	DefaultByAnnotation bool `json:"defaultByAnnotation,omitempty"`
 }

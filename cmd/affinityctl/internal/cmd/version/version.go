@@ -37,7 +37,7 @@ func Run(ctx context.Context, src *source.Source, o Options) *Report {
 }
 
 // serverVersion reads the version label that the chart or install.yaml sets on the server's
-// Deployment.
+// Deployment. A user who cannot see the Deployment gets the version in the published settings.
 func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
@@ -49,6 +49,8 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 	found.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind("DeploymentList"))
 	err = cluster.Reader.List(ctx, found, client.InNamespace(o.ServerNamespace), client.MatchingLabels{"app.kubernetes.io/name": "affinity-webhook"})
 	switch {
+	case (err != nil || len(found.Items) == 0) && src.Settings != nil && src.Settings.Namespace == o.ServerNamespace:
+		return src.Settings.Version, nil
 	case err != nil:
 		return "", err
 	case len(found.Items) == 0:

@@ -1,0 +1,53 @@
+package clitest
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+// DefaultSettings returns the settings of a server with the chart's defaults. It may read only the
+// built-in workloads.
+func DefaultSettings() *settings.Settings {
+	return &settings.Settings{
+		Version: "v0.1.0", Namespace: "affinity-system", Name: "affinity-webhook",
+		TenantSource: state.FromTenants, Platform: settings.Platform{Mode: policy.Deny}, UnsatisfiableRequire: v1alpha1.Deny,
+		ExcludedNamespaces: []string{"affinity-system", "kube-system"}, PodLabels: true,
+		ReadableKinds: map[string][]string{"apps": {"*"}, "batch": {"*"}}, ReadableKindsComplete: true,
+		CertificateNotAfter: time.Now().Add((60*24 + 12) * time.Hour),
+	}
+}
+
+// SettingsConfigMap returns the ConfigMap in which a server publishes its settings.
+func SettingsConfigMap(t *testing.T, published *settings.Settings) string {
+	t.Helper()
+	text, err := json.Marshal(published)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":%q,"name":%q},"data":{%q:%q}}`, settings.Namespace, settings.Name, settings.Key, text)
+}
+
+// AddAll adds the objects of several YAML documents to a stand-in API server.
+func AddAll(t *testing.T, cluster *apiserver.Server, documents string) {
+	t.Helper()
+	for document := range strings.SplitSeq(documents, "---\n") {
+		text, err := yaml.YAMLToJSON([]byte(document))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if string(text) != "null" {
+			cluster.Add(t, text)
+		}
+	}
+}

@@ -1,0 +1,118 @@
+package denials
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file determines whether the problem behind an Event still exists.
+
+// setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
+func (r *Report) setStates(ctx context.Context, src *source.Source) error {
+	loaded, evaluator, err := impact.Load(ctx, src, nil)
+	if err != nil {
+		return err
+	}
+	standings, err := loaded.Standings(ctx, evaluator)
+	if err != nil {
+		return err
+	}
+	now := presentVerdicts{byNamespace: map[string][]*audit.Standing{}, byRelease: map[[2]string][]*audit.Standing{}, notes: loaded.Notes()}
+	for i := range standings {
+		s := &standings[i]
+		now.byNamespace[s.Object.Namespace] = append(now.byNamespace[s.Object.Namespace], s)
+		if s.Release != nil {
+			key := [2]string{s.Release.Namespace, s.Release.Name}
+			now.byRelease[key] = append(now.byRelease[key], s)
+		}
+	}
+	now.fromCluster = len(src.Files) == 0
+	for i := range r.Denials {
+		r.Denials[i].State = now.stateOf(&r.Denials[i])
+	}
+	return nil
+}
+
+// presentVerdicts holds the verdicts that Pods and templates would get now.
+type presentVerdicts struct {
+	byNamespace map[string][]*audit.Standing
+	byRelease   map[[2]string][]*audit.Standing
+	notes       []string // what could not be read
+	fromCluster bool     // a snapshot may omit an object that exists
+}
+
+// stateOf returns Current if any object of the denial still has a problem, and Resolved only if all
+// of them are known to have none.
+func (p *presentVerdicts) stateOf(d *Denial) State {
+	var states []State
+	for _, object := range d.Objects {
+		states = append(states, p.objectState(d, object))
+	}
+	if len(d.Objects) == 0 {
+		states = append(states, p.releaseState(d))
+	}
+	switch {
+	case slices.Contains(states, Current):
+		return Current
+	case slices.Contains(states, StateUnknown):
+		return StateUnknown
+	}
+	return Resolved
+}
+
+// objectState evaluates the workload that an Event is about. The Pods of a custom resource may come
+// from templates that are not known, so its problem is never reported as resolved.
+func (p *presentVerdicts) objectState(d *Denial, object string) State {
+	kind, name, _ := strings.Cut(object, "/")
+	found := false
+	for _, s := range p.byNamespace[d.Namespace] {
+		same := s.Object.Kind == kind && s.Object.Name == name
+		// An old ReplicaSet or a Job has its own template, and is named after its owner.
+		child := s.Object.Kind != "Pod" && s.Object.Kind != kind && strings.HasPrefix(s.Object.Name, name+"-")
+		switch {
+		case (same || child) && repeats(d, s):
+			return Current
+		case same && s.Message != "":
+			return StateUnknown // it has another problem, which may hide this one
+		}
+		found = found || same
+	}
+	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind })
+	if at < 0 || !isVerdictReason(d.Reason) || dependsOnCreation(d.Reason) {
+		return StateUnknown
+	}
+	unlisted := slices.ContainsFunc(p.notes, func(note string) bool { return strings.Contains(note, workload.BuiltIn()[at].Plural) })
+	if found || p.fromCluster && !unlisted { // an object that was deleted has no problem
+		return Resolved
+	}
+	return StateUnknown
+}
+
+// releaseState evaluates an Event that only a HelmRelease has. It may be about a hook or an update
+// of the release, which are not stored, so the absence of a problem proves nothing.
+func (p *presentVerdicts) releaseState(d *Denial) State {
+	standings := p.byRelease[[2]string{d.Namespace, d.Release}]
+	if slices.ContainsFunc(standings, func(s *audit.Standing) bool { return repeats(d, s) }) {
+		return Current
+	}
+	return StateUnknown
+}
+
+// repeats reports whether the server would record the denial's reason again for s.
+func repeats(d *Denial, s *audit.Standing) bool {
+	ownFailure := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && source.UnreadableOwnerKind(s.Message) == ""
+	return s.Message != "" && string(s.Reason) == d.Reason && !ownFailure
+}
+
+// dependsOnCreation reports whether a reason is about the Pod that a controller sent, which its
+// template does not show.
+func dependsOnCreation(reason string) bool {
+	return reason == string(review.OwnerBroken) || reason == string(review.BinaryLost)
+}

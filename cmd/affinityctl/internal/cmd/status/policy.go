@@ -1,0 +1,175 @@
+package status
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file checks that the settings of namespaces and classes have their intended effect.
+
+func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator) Check {
+	if missing := st.Unread(r.Namespace, state.Namespace); missing != nil {
+		return failedCheck("namespaces", Unknown, "Unread", missing.Error(), "add the Namespaces to the snapshot")
+	}
+	c, byMode := Check{Name: "namespaces", Result: OK}, map[string]int{}
+	for i := range r.Namespaces {
+		n := &r.Namespaces[i]
+		byMode[n.Mode]++
+		for _, f := range namespaceFindings(st, n, evaluator.Never(n.Name)) {
+			f.Object = &audit.Object{APIVersion: "v1", Kind: "Namespace", Name: n.Name}
+			c.add(f)
+		}
+	}
+	var counts []string
+	for _, mode := range policy.Modes() {
+		if count := byMode[string(mode)]; count > 0 {
+			counts = append(counts, fmt.Sprintf("%d in %s mode", count, mode))
+		}
+	}
+	c.Summary = strings.Join(counts, ", ")
+	if len(counts) > 0 {
+		return c
+	}
+	c.Summary = "none is governed, so nothing is enforced"
+	if r.Namespace != "" {
+		c.Summary = r.Namespace + " is not governed, so nothing is enforced there"
+	}
+	if rank(c.Result) < rank(Warning) {
+		c.add(Finding{Result: Warning, Reason: "NotGoverned", Message: c.Summary, Fix: adoptCommand(cmp.Or(r.Namespace, "NAMESPACE"))})
+	}
+	return c
+}
+
+func adoptCommand(namespace string) string { return "affinityctl adopt " + namespace + " --apply" }
+
+// namespaceFindings reports the settings of a namespace that have no effect or block all its Pods.
+// excluded is true if no label can make it governed.
+func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool) (found []Finding) {
+	add := func(result Result, reason, fix, format string, values ...any) {
+		found = append(found, Finding{Result: result, Reason: reason, Fix: fix, Message: "namespace " + n.Name + " " + fmt.Sprintf(format, values...)})
+	}
+	own, _ := st.Policy().Namespace(n.Name)
+	tenancy, governFix := st.Policy().Tenancy(n.Name), adoptCommand(n.Name)
+	if excluded {
+		governFix = "it is excluded from the webhook: remove its settings, or take it out of the chart value excludedNamespaces"
+	}
+	switch {
+	case n.TenantsUnread && n.Governed():
+		add(Unknown, "Unread", "try again once the server has published the namespace's NamespaceAffinity; add the Tenants to a snapshot", "may be restricted by Tenants that were not read")
+	case n.TenantsUnread:
+	case tenancy.Missing && n.Governed():
+		add(Problem, "TenantMissing", "create the Tenant again, or delete the namespace", "may use no class, because its Tenant or an ancestor does not exist")
+	case n.Restricted && !n.Governed():
+		add(Problem, "NotEnforced", governFix, "is restricted (allowed: %s), but it is not governed, so nothing is enforced", n.AllowedText())
+	case n.HasRules() && !n.Governed():
+		add(Warning, "NotEnforced", governFix, "has a default class or injection, but it is not governed, so they have no effect")
+	case n.Restricted && n.Mode != string(policy.Deny):
+		add(Warning, "NotEnforced", governFix, "is restricted (allowed: %s), but %s mode admits Pods outside these classes", n.AllowedText(), n.Mode)
+	}
+	if own.Unknown {
+		add(Warning, "UnknownMode", fmt.Sprintf("kubectl label namespace %s %s=deny --overwrite", n.Name, policy.EnforceLabel), "has an invalid mode, which counts as deny")
+	}
+	if own.DefaultClass != "" && !tenancy.DefaultByNamespace && !tenancy.Missing && !n.TenantsUnread {
+		add(Problem, "DefaultNotAllowed", "allow the class, or change the annotation "+policy.DefaultClassAnnotation, "has the default class %s, which it may not use", own.DefaultClass)
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(append([]string{n.Default}, n.Allowed...)))) {
+		class, err := st.Policy().Class(name)
+		switch {
+		case name == "" || st.Unread("", state.AffinityClass) != nil:
+		case !slices.Contains(st.Policy().Names(), name) && name == n.Default:
+			add(Problem, "ClassNotFound", "create the AffinityClass, or change the default", "has the default class %s, which does not exist", name)
+		case !slices.Contains(st.Policy().Names(), name):
+			add(Warning, "ClassNotFound", "create the AffinityClass, or remove it from the allow-list", "allows class %s, which does not exist", name)
+		case err == nil && name == n.Default && len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(name) && !n.TenantsUnread:
+			add(Problem, "ClassReserved", "name the class in the annotation "+policy.AllowedClassesAnnotation, "has the exclusive default class %s, but no allow-list that names it", name)
+		}
+	}
+	return found
+}
+
+// checkClasses checks that each class has usable nodes. For one namespace it checks only the classes
+// that the namespace refers to.
+func (r *Report) checkClasses(st *state.State, standings []audit.Standing) Check {
+	if missing := st.Unread("", state.AffinityClass); missing != nil {
+		return failedCheck("classes", Unknown, "Unread", missing.Error(), "add the AffinityClasses to the snapshot")
+	}
+	used := map[string]bool{}
+	for i := range standings {
+		for class := range strings.SplitSeq(standings[i].Class, ",") {
+			used[class] = used[class] || standings[i].Reason != "" // the reason is empty in an ungoverned namespace
+		}
+	}
+	allowed := map[string]bool{}
+	for _, n := range r.Namespaces {
+		used[n.Default] = true
+		for _, class := range n.Allowed {
+			allowed[class], used[class] = true, used[class] || len(n.Allowed) == 1
+		}
+	}
+	c := Check{Name: "classes", Result: OK}
+	var counts, uncounted []string
+	for i := range r.Classes {
+		class := &r.Classes[i]
+		if r.Namespace != "" && !used[class.Name] && !allowed[class.Name] {
+			continue
+		}
+		if class.NodeCounts == nil {
+			counts, uncounted = append(counts, class.Name), append(uncounted, class.Name)
+			continue
+		}
+		counts = append(counts, fmt.Sprintf("%s (%s)", class.Name, output.Plural(int(class.NodeCounts.Matching), "node")))
+		for _, f := range classFindings(class, used[class.Name]) {
+			f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name}
+			c.add(f)
+		}
+	}
+	if len(uncounted) > 0 {
+		result, missing := NotChecked, st.Unread("", state.Node)
+		if !apierrors.IsForbidden(missing) && !errors.Is(missing, state.ErrNotInFiles) {
+			result = Unknown
+		}
+		c.add(Finding{Result: result, Reason: "Unread", Message: "the nodes of " + output.JoinShort(uncounted)})
+	}
+	c.Summary = cmp.Or(output.JoinShort(counts), "none in use")
+	return c
+}
+
+// classFindings reports why a class cannot run Pods or does not reserve its nodes. A class without
+// nodes is a problem only if it is in use, because a node pool may be scaled to zero.
+func classFindings(class *classes.Class, used bool) (found []Finding) {
+	add := func(result Result, reason, message, fix string) {
+		found = append(found, Finding{Result: result, Reason: reason, Message: "class " + class.Name + " " + message, Fix: fix})
+	}
+	severity := Warning
+	if used {
+		severity = Problem
+	}
+	selector, listNodes := (&v1alpha1.AffinityClassSpec{NodeSelector: class.Selector, NodeSelectorTerms: class.Terms}).Text(), "affinityctl nodes --class "+class.Name
+	switch nodes := class.NodeCounts; {
+	case class.Invalid != "":
+		add(Problem, "ClassInvalid", "is invalid: "+class.Invalid, "create it again with a valid spec")
+	case nodes.Matching == 0:
+		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "add or label nodes that match "+selector)
+	case nodes.Ready == 0:
+		add(severity, "NoReadyNodes", "has no node that is ready and not cordoned", "repair or uncordon one; list them with "+listNodes)
+	}
+	if class.NodeCounts.Untainted > 0 {
+		taints := strings.Join(output.MapSlice(class.Exclusive.Taints, v1alpha1.ExclusiveTaint.String), " ")
+		add(Problem, "NodesUntainted", fmt.Sprintf("is exclusive, but any Pod can run on %s without its taints", output.Plural(int(class.NodeCounts.Untainted), "node")),
+			fmt.Sprintf("kubectl taint nodes NODE %s; list them with %s", taints, listNodes))
+	}
+	return found
+}

@@ -1,0 +1,116 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// These limits keep the text on about one screen. JSON and YAML are complete.
+const (
+	maxNamespaceRows    = 10
+	maxFindingsPerCheck = 5
+)
+
+// Text formats the checks, the namespaces and what needs attention.
+func (r *Report) Text(width int) string {
+	var b strings.Builder
+	nameWidth := 0
+	for _, c := range r.Checks {
+		nameWidth = max(nameWidth, len(c.Name))
+	}
+	for _, c := range r.Checks {
+		lead := fmt.Sprintf("%-*s  %-*s  ", nameWidth, c.Name, len(NotChecked), c.Result)
+		b.WriteString(output.Wrap(lead+c.Summary, width, len(lead)))
+	}
+	if len(r.Namespaces) > 0 {
+		b.WriteString("\n" + r.namespaceTable(width))
+	}
+	counts := map[Result]int{}
+	var findings strings.Builder
+	worstFirst := slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return rank(b.Result) - rank(a.Result) })
+	for _, c := range worstFirst {
+		c.writeFindings(&findings, width)
+		for _, f := range c.Findings {
+			counts[f.Result]++
+		}
+	}
+	if findings.Len() > 0 {
+		b.WriteString("\n" + findings.String())
+	}
+	return b.String() + "\n" + output.Wrap(r.conclusion(counts), width, 2)
+}
+
+func (r *Report) namespaceTable(width int) string {
+	var rows []output.Row
+	for i := range r.Namespaces[:min(len(r.Namespaces), maxNamespaceRows)] {
+		n := &r.Namespaces[i]
+		rows = append(rows, output.Row{Cells: []string{n.Name, n.Mode, cmp.Or(n.Default, "-"), n.AllowedText(), n.InjectText(), output.JoinOrDash(n.Exemptions)}})
+	}
+	text := output.Table(width, []string{"NAMESPACE", "MODE", "DEFAULT", "ALLOWED", "INJECT", "EXEMPTIONS"}, rows)
+	if more := len(r.Namespaces) - len(rows); more > 0 {
+		text += fmt.Sprintf("and %d more; -o yaml lists all\n", more)
+	}
+	return text
+}
+
+func (c *Check) writeFindings(b *strings.Builder, width int) {
+	for i, f := range c.Findings {
+		if i == maxFindingsPerCheck {
+			fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", len(c.Findings)-i, c.Name)
+			break
+		}
+		message := f.Message
+		if message == c.Summary { // a summary relies on the name of its check
+			message = c.Name + ": " + message
+		}
+		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s", f.Result, message), width, 2))
+		switch {
+		case strings.HasPrefix(f.Fix, "kubectl ") || strings.HasPrefix(f.Fix, "affinityctl "):
+			fmt.Fprintf(b, "  run: %s\n", f.Fix) // not wrapped, so that it can be copied
+		case f.Fix != "":
+			b.WriteString(output.Wrap("  fix: "+f.Fix, width, 7))
+		}
+	}
+}
+
+// conclusion counts the findings, and names the scope and the checks that did not run in full.
+func (r *Report) conclusion(counts map[Result]int) string {
+	text := "No problems found"
+	if counts[Problem] > 0 {
+		text = output.Plural(counts[Problem], "problem")
+	}
+	if counts[Warning] > 0 {
+		text += ", " + output.Plural(counts[Warning], "warning")
+	}
+	if r.Namespace != "" {
+		text += "; only namespace " + r.Namespace + " was read"
+	}
+	var incomplete []string
+	for _, c := range r.Checks {
+		isIncomplete := func(result Result) bool { return result == NotChecked || result == Unknown }
+		if isIncomplete(c.Result) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return isIncomplete(f.Result) }) {
+			incomplete = append(incomplete, c.Name)
+		}
+	}
+	if len(incomplete) > 0 {
+		text += "; not fully checked: " + strings.Join(incomplete, ", ")
+	}
+	return text + "."
+}
+
+func (p *Pods) text() string {
+	var parts []string
+	for _, each := range []struct {
+		count int
+		word  string
+	}{{p.Allowed, "allowed"}, {p.Warned, "warned"}, {p.Denied, "denied"}, {p.Unknown, "unknown"}, {p.NotGoverned, "not governed"}} {
+		if each.count > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", each.count, each.word))
+		}
+	}
+	return strings.TrimSuffix(output.Plural(p.Total, "Pod")+": "+strings.Join(parts, ", "), ": ")
+}

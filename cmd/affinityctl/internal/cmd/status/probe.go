@@ -1,0 +1,116 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// This file finds out by a dry run whether the API server can call the webhook.
+
+const (
+	probeName = "affinityctl-status"
+	// maxProbes limits the dry runs of each kind. Another admission plugin may reject a probe in one
+	// namespace, and a webhook that only warns has a timeout of one second.
+	maxProbes = 3
+)
+
+// probeWebhook sends a dry run that only the webhook answers in a recognizable way. It stores nothing.
+func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *installation) Check {
+	warnings := &probeWarnings{}
+	config := rest.CopyConfig(cluster.Config)
+	config.WarningHandler, config.WarningHandlerWithContext = nil, warnings
+	writer, err := client.New(config, client.Options{Scheme: state.Scheme(), Mapper: cluster.Mapper, DryRun: new(true)})
+	if err != nil {
+		return failedCheck("webhook", Unknown, "ProbeFailed", err.Error(), "try again")
+	}
+	fix := fmt.Sprintf("check the server's Pods in namespace %s, its certificate, and that the API server can reach its Service", in.namespace)
+	result, tried := newCheck("webhook", NotChecked, "a dry run needs permission to create Pods in a governed namespace"), 0
+	for i := range r.Namespaces {
+		if !r.Namespaces[i].Governed() || tried == maxProbes {
+			continue
+		}
+		tried++
+		c := podProbeResult(writer.Create(ctx, probePod(r.Namespaces[i].Name)), r.Namespaces[i].Name, fix)
+		if c.Result == OK || c.Result == Problem {
+			return c
+		}
+		if c.Result == Unknown {
+			result = c
+		}
+	}
+	if tried > 0 {
+		return result
+	}
+	for range maxProbes { // no Pod reaches the webhook, but it warns about a class without nodes
+		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{GenerateName: probeName + "-"}, Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{probeName: "none"}}}
+		switch err := writer.Create(ctx, class); {
+		case apierrors.IsForbidden(err):
+			return result
+		case err != nil:
+			return failedCheck("webhook", Unknown, "ProbeFailed", "the dry run of an AffinityClass failed: "+err.Error(), "govern a namespace, and try again")
+		case warnings.answered:
+			return newCheck("webhook", OK, "it answered a dry run")
+		}
+	}
+	if !hasNodes(ctx, cluster) {
+		return newCheck("webhook", NotChecked, "a dry run needs a node or a governed namespace")
+	}
+	return failedCheck("webhook", Problem, "WebhookUnreachable", "it did not answer the dry run of an AffinityClass", fix)
+}
+
+// hasNodes reports whether the cluster is known to have a node. Without one the server does not warn.
+func hasNodes(ctx context.Context, cluster *source.Cluster) bool {
+	nodes := &corev1.NodeList{}
+	return cluster.Reader.List(ctx, nodes, client.Limit(1)) == nil && len(nodes.Items) > 0
+}
+
+// probePod returns a Pod that the webhook denies in every mode, because its binary affinity is
+// malformed. It satisfies the restricted Pod Security Standard, which is checked first.
+func probePod(namespace string) *corev1.Pod {
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{GenerateName: probeName + "-", Namespace: namespace, Annotations: map[string]string{binaryaffinity.Annotation: probeName}},
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "probe", Image: "probe.invalid/none:0", SecurityContext: &corev1.SecurityContext{
+			RunAsNonRoot: new(true), AllowPrivilegeEscalation: new(false),
+			Capabilities:   &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
+		}}}},
+	}
+}
+
+// podProbeResult interprets the response to the dry run of probePod. The API server names the
+// webhook only in the text of its error.
+func podProbeResult(err error, namespace, fix string) Check {
+	const name = "webhook"
+	if err == nil {
+		return failedCheck(name, Problem, "WebhookNotCalled", "it did not evaluate the dry run of a Pod in namespace "+namespace, fix)
+	}
+	switch text := err.Error(); {
+	case strings.Contains(text, webhookSuffix+`" denied the request`):
+		return newCheck(name, OK, "it answered a dry run in namespace %s", namespace)
+	case strings.Contains(text, "failed calling webhook") && strings.Contains(text, webhookSuffix+`"`), strings.Contains(text, "-fail-static"):
+		return failedCheck(name, Problem, "WebhookUnreachable", "the API server cannot call it: "+text, fix)
+	case apierrors.IsForbidden(err) && strings.Contains(text, "cannot create resource"):
+		return newCheck(name, NotChecked, "")
+	default:
+		return failedCheck(name, Unknown, "ProbeFailed", "the dry run of a Pod was rejected before it reached the webhook: "+text, "select another namespace with -n")
+	}
+}
+
+// probeWarnings looks for the webhook's warning about the probe, and keeps warnings off the terminal.
+type probeWarnings struct{ answered bool }
+
+func (w *probeWarnings) HandleWarningHeaderWithContext(_ context.Context, _ int, _, text string) {
+	w.answered = w.answered || strings.HasPrefix(text, "AffinityClass "+probeName)
+}

@@ -1,0 +1,110 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Report says whether the admission server works, and what needs attention.
+type Report struct {
+	// Result is the worst result of the checks. It is OK only if every check ran and found nothing.
+	Result    Result  `json:"result"`
+	Namespace string  `json:"namespace,omitempty"` // the namespace that was read; empty for all
+	Server    *Server `json:"server,omitempty"`    // omitted if no server was found
+	Checks    []Check `json:"checks"`
+
+	Pods    Pods      `json:"pods"`    // meaningful only if the workloads check evaluated them
+	Blocked []Blocked `json:"blocked"` // workloads whose Pods are denied, those that lack Pods first
+	// Namespaces lists the namespaces that are governed or have class settings, and the one that was
+	// selected.
+	Namespaces []tenants.Namespace `json:"namespaces"`
+	Classes    []classes.Class     `json:"classes"`
+}
+
+// Result is the outcome of a check: OK, NotChecked, Warning, Unknown or Problem.
+type Result string
+
+// The results, from best to worst.
+const (
+	OK         Result = "OK"
+	NotChecked Result = "NotChecked" // the user's RBAC permissions or the snapshot do not allow the check
+	Warning    Result = "Warning"    // it works, but may not do what was intended
+	Unknown    Result = "Unknown"    // the check was tried and failed
+	Problem    Result = "Problem"
+)
+
+func rank(r Result) int { return slices.Index([]Result{OK, NotChecked, Warning, Unknown, Problem}, r) }
+
+func worse(a, b Result) Result {
+	if rank(b) > rank(a) {
+		return b
+	}
+	return a
+}
+
+// Failed reports whether there is a problem, or a check that was tried and failed.
+func (r *Report) Failed() bool { return r.Result == Problem || r.Result == Unknown }
+
+// Check is one aspect of the installation.
+type Check struct {
+	// Name is server, certificate, webhook, namespaces, classes, owners or workloads. Before an
+	// install, the server is followed by kubernetes, cert-manager, flux and permissions instead.
+	Name     string    `json:"name"`
+	Result   Result    `json:"result"`
+	Summary  string    `json:"summary"`
+	Findings []Finding `json:"findings,omitempty"` // worst first
+}
+
+// Finding is something that needs attention, or a part of a check that did not run.
+type Finding struct {
+	Result  Result        `json:"result"`
+	Reason  string        `json:"reason"`
+	Object  *audit.Object `json:"object,omitempty"`
+	Message string        `json:"message"`
+	Fix     string        `json:"fix,omitempty"` // omitted if the message contains it
+}
+
+// add records a finding, which may make the check's result worse.
+func (c *Check) add(f Finding) {
+	c.Findings, c.Result = append(c.Findings, f), worse(c.Result, f.Result)
+}
+
+func newCheck(name string, result Result, format string, values ...any) Check {
+	return Check{Name: name, Result: result, Summary: fmt.Sprintf(format, values...)}
+}
+
+// failedCheck returns a check with a single finding.
+func failedCheck(name string, result Result, reason, message, fix string) Check {
+	return Check{Name: name, Result: result, Summary: message, Findings: []Finding{{Result: result, Reason: reason, Message: message, Fix: fix}}}
+}
+
+// Server identifies the admission server.
+type Server struct {
+	Namespace           string `json:"namespace"`
+	Name                string `json:"name"`
+	Version             string `json:"version,omitempty"`
+	CertificateNotAfter string `json:"certificateNotAfter,omitempty"` // in RFC 3339 format
+}
+
+// Pods counts the unfinished Pods by the verdict that they would get now, in the mode of their
+// namespace.
+type Pods struct {
+	Total int `json:"total"`
+	audit.Verdicts
+	Outside int `json:"outside"` // Pods on a node outside their class, whatever the verdict
+}
+
+// Blocked is a workload whose Pods are denied.
+type Blocked struct {
+	Object  audit.Object  `json:"object"`
+	Release string        `json:"release,omitempty"` // namespace/name
+	Class   string        `json:"class,omitempty"`
+	Missing int           `json:"missing"` // Pods that it lacks now; 0 if only its next Pod would be denied
+	Reason  review.Reason `json:"reason"`
+	Message string        `json:"message"` // the problem and its fix
+}

@@ -1,0 +1,187 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+)
+
+// This file finds the admission server, and checks its replicas, certificate and webhook
+// configurations.
+
+const (
+	webhookSuffix   = ".affinity.cozystack.io"
+	serverSelector  = "app.kubernetes.io/name=affinity-webhook"
+	reinstallAdvice = "run helm upgrade on the affinity-webhook release, or apply its manifests again"
+
+	// minCertificateLifetime is the threshold of the chart's AffinityCertificateExpiring alert.
+	minCertificateLifetime = 72 * time.Hour
+)
+
+// installation holds the objects of the chart that the user may read.
+type installation struct {
+	settings    *settings.Settings // nil if none are published
+	settingsErr error
+	namespace   string
+
+	deployment    *appsv1.Deployment // nil if there is none, or if deploymentErr is set
+	deploymentErr error
+
+	// validating and mutating report whether a webhook configuration has a webhook for Pods or
+	// HelmReleases. They are meaningful only if configurationErr is nil.
+	validating, mutating bool
+	configurationErr     error
+}
+
+func findInstallation(ctx context.Context, cluster *source.Cluster, src *source.Source, namespace string) *installation {
+	in := &installation{settings: src.Settings, settingsErr: src.SettingsErr, namespace: cmp.Or(namespace, DefaultServerNamespace)}
+	if in.settings != nil && namespace == "" {
+		in.namespace = in.settings.Namespace
+	}
+	clients, err := kubernetes.NewForConfig(cluster.Config)
+	if err != nil {
+		in.deploymentErr, in.configurationErr = err, err
+		return in
+	}
+	in.configurationErr = in.findConfigurations(ctx, clients)
+	selector := metav1.ListOptions{LabelSelector: serverSelector}
+	if in.settings != nil {
+		selector = metav1.ListOptions{FieldSelector: "metadata.name=" + in.settings.Name}
+	}
+	deployments, err := clients.AppsV1().Deployments(in.namespace).List(ctx, selector)
+	if in.deploymentErr = err; err == nil && len(deployments.Items) > 0 {
+		in.deployment = &deployments.Items[0]
+	}
+	return in
+}
+
+func (in *installation) findConfigurations(ctx context.Context, clients kubernetes.Interface) error {
+	validating, err := clients.AdmissionregistrationV1().ValidatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	for _, configuration := range validating.Items {
+		in.validating = in.validating || slices.ContainsFunc(configuration.Webhooks, func(w admissionv1.ValidatingWebhook) bool { return w.Name == "validate-pod"+webhookSuffix })
+	}
+	mutating, err := clients.AdmissionregistrationV1().MutatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	for _, configuration := range mutating.Items {
+		in.mutating = in.mutating || slices.ContainsFunc(configuration.Webhooks, func(w admissionv1.MutatingWebhook) bool { return w.Name == "mutate-helmrelease"+webhookSuffix })
+	}
+	return nil
+}
+
+// absent reports whether the server is known not to be installed. Its CRDs outlive an uninstall.
+func (in *installation) absent() bool {
+	return in.settings == nil && in.settingsErr == nil && in.deploymentErr == nil && in.deployment == nil &&
+		in.configurationErr == nil && !in.validating && !in.mutating
+}
+
+func notInstalled(in *installation, hasCRDs bool) Check {
+	const reason = "NotInstalled"
+	switch {
+	case hasCRDs:
+		return failedCheck("server", Problem, reason, "not installed, although the AffinityClass CRD exists; nothing is enforced", "install the affinity-webhook chart")
+	case in.deployment != nil || in.validating || in.settings != nil:
+		return failedCheck("server", Problem, "CRDsMissing", "the cluster does not serve AffinityClasses", reinstallAdvice)
+	}
+	return failedCheck("server", Problem, reason, "not installed", "install the affinity-webhook chart; its prerequisites are checked here")
+}
+
+func (in *installation) server() *Server {
+	switch {
+	case in.settings != nil:
+		server := &Server{Namespace: in.settings.Namespace, Name: in.settings.Name, Version: in.settings.Version}
+		if expiry := in.settings.CertificateNotAfter; !expiry.IsZero() {
+			server.CertificateNotAfter = expiry.UTC().Format(time.RFC3339)
+		}
+		return server
+	case in.deployment != nil:
+		return &Server{Namespace: in.namespace, Name: in.deployment.Name, Version: in.deployment.Labels["app.kubernetes.io/version"]}
+	}
+	return nil
+}
+
+// checkServer checks the replicas. answers is true if the webhook answered the dry run.
+func (in *installation) checkServer(answers bool) Check {
+	const name = "server"
+	var c Check
+	switch {
+	case apierrors.IsForbidden(in.deploymentErr):
+		c = newCheck(name, NotChecked, "only an admin can see its replicas")
+	case in.deploymentErr != nil:
+		c = failedCheck(name, Unknown, "Unread", "list Deployments: "+in.deploymentErr.Error(), "try again")
+	case in.deployment == nil && answers:
+		c = newCheck(name, NotChecked, "it answers, but has no Deployment in namespace %s", in.namespace)
+	case in.deployment == nil:
+		c = failedCheck(name, Unknown, "NoDeployment", "no Deployment in namespace "+in.namespace, "select its namespace with --server-namespace, or "+reinstallAdvice)
+	default:
+		c = in.checkReplicas()
+	}
+	if in.settingsErr != nil {
+		c.add(Finding{Result: Unknown, Reason: "SettingsUnread", Message: in.settingsErr.Error(), Fix: "use the affinityctl of the server's version"})
+	}
+	return c
+}
+
+func (in *installation) checkReplicas() Check {
+	ready, wanted := in.deployment.Status.AvailableReplicas, *cmp.Or(in.deployment.Spec.Replicas, new(int32(1)))
+	c := newCheck("server", OK, "%d of %s available in namespace %s, version %s", ready, output.Plural(int(wanted), "replica"), in.namespace, cmp.Or(in.server().Version, "unknown"))
+	describe := fmt.Sprintf("kubectl -n %s describe deployment,pods -l %s", in.namespace, labels.FormatLabels(in.deployment.Spec.Selector.MatchLabels))
+	switch {
+	case wanted == 0:
+		c.add(Finding{Result: Problem, Reason: "ServerDown", Message: "the server is scaled to zero",
+			Fix: fmt.Sprintf("kubectl -n %s scale deployment/%s --replicas=2", in.namespace, in.deployment.Name)})
+	case ready == 0:
+		c.add(Finding{Result: Problem, Reason: "ServerDown", Message: "no replica of the server is available", Fix: describe})
+	case ready < wanted:
+		c.add(Finding{Result: Warning, Reason: "ServerDegraded", Message: "some replicas of the server are not available", Fix: describe})
+	}
+	return c
+}
+
+func (in *installation) checkCertificate() Check {
+	const name, fix = "certificate", "renew the server's certificate; with cert-manager, see why it did not: kubectl describe certificate -n "
+	if in.settings == nil || in.settings.CertificateNotAfter.IsZero() {
+		return newCheck(name, NotChecked, "the server does not publish when it expires")
+	}
+	switch left := time.Until(in.settings.CertificateNotAfter); {
+	case left <= 0:
+		return failedCheck(name, Problem, "CertificateExpired", "expired "+duration.HumanDuration(-left)+" ago", fix+in.namespace)
+	case left < minCertificateLifetime:
+		return failedCheck(name, Problem, "CertificateExpiring", "expires in "+duration.HumanDuration(left), fix+in.namespace)
+	default:
+		return newCheck(name, OK, "expires in %s", duration.HumanDuration(left))
+	}
+}
+
+// addConfigurationFindings reports a missing webhook configuration. A user who may not list them
+// relies on the dry run.
+func (in *installation) addConfigurationFindings(c *Check) {
+	const reason = "WebhookNotConfigured"
+	switch {
+	case apierrors.IsForbidden(in.configurationErr):
+	case in.configurationErr != nil:
+		c.add(Finding{Result: Unknown, Reason: "Unread", Message: "list webhook configurations: " + in.configurationErr.Error(), Fix: "try again"})
+	case !in.validating:
+		*c = failedCheck(c.Name, Problem, reason, "its ValidatingWebhookConfiguration is missing, so nothing is enforced", reinstallAdvice)
+	case !in.mutating:
+		c.add(Finding{Result: Problem, Reason: reason, Message: "the MutatingWebhookConfiguration is missing, so no class reaches a chart or a Pod", Fix: reinstallAdvice})
+	}
+}

@@ -1,0 +1,154 @@
+package status
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// DefaultServerNamespace is where the server is looked for if it publishes no settings.
+const DefaultServerNamespace = "affinity-system"
+
+// Options select what is checked. The source selects the namespace. If it selects none, all
+// namespaces are read, or only that of the current context if the user may not read them all.
+type Options struct {
+	AllNamespaces   bool   // never fall back to the namespace of the current context
+	ServerNamespace string // optional
+	// NoDryRun skips the dry run that shows whether the API server can call the webhook.
+	NoDryRun bool
+}
+
+// Run checks the admission server, the policy and the workloads. It fails only if the usage is
+// invalid or the cluster cannot be reached; any other failure is a result of a check.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	r := &Report{Blocked: []Blocked{}, Namespaces: []tenants.Namespace{}, Classes: []classes.Class{}}
+	if o.AllNamespaces {
+		*src.Namespace = ""
+	}
+	var err error
+	if len(src.Files) > 0 {
+		err = r.checkSnapshot(ctx, src)
+	} else {
+		err = r.checkCluster(ctx, src, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.Result = OK
+	for i := range r.Checks {
+		r.Result = worse(r.Result, r.Checks[i].Result)
+		slices.SortStableFunc(r.Checks[i].Findings, func(a, b Finding) int {
+			return rank(b.Result) - rank(a.Result)
+		})
+	}
+	return r, nil
+}
+
+func (r *Report) checkSnapshot(ctx context.Context, src *source.Source) error {
+	if err := files.CheckStdinOnce(src.Files...); err != nil {
+		return err
+	}
+	r.Namespace = *src.Namespace
+	for _, name := range []string{"server", "certificate", "webhook"} {
+		r.Checks = append(r.Checks, newCheck(name, NotChecked, "a snapshot does not show it"))
+	}
+	checks, err := r.checkPolicy(ctx, src)
+	r.Checks = append(r.Checks, checks...)
+	return err
+}
+
+func (r *Report) checkCluster(ctx context.Context, src *source.Source, o Options) error {
+	fork := src.Fork() // src would cache its namespace, which may be about to change
+	fork.Namespace, fork.Stderr = new(*src.Namespace), src.Stderr
+	cluster, err := fork.Connect()
+	if err != nil {
+		return err
+	}
+	served, err := feed.Served(cluster.Kinds, state.AffinityClass)
+	if err != nil {
+		return exit.Unavailable(err)
+	}
+	found := findInstallation(ctx, cluster, src, o.ServerNamespace)
+	if len(served) == 0 || found.absent() {
+		r.Checks = append([]Check{notInstalled(found, len(served) > 0)}, checkPrerequisites(ctx, cluster)...)
+		return nil
+	}
+	if *src.Namespace == "" && !o.AllNamespaces && !mayReadAllNamespaces(ctx, cluster) {
+		*src.Namespace = cluster.Namespace
+	}
+	r.Namespace, r.Server = *src.Namespace, found.server()
+	policyChecks, err := r.checkPolicy(ctx, src)
+	policyRead := err == nil
+	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil {
+		policyChecks, err = policyUnread(err), nil
+	}
+	if err != nil {
+		return err
+	}
+	webhook := newCheck("webhook", NotChecked, "no dry run was sent; run affinityctl status")
+	switch {
+	case !policyRead:
+		webhook.Summary = "a dry run needs a namespace that is known to be governed"
+	case !o.NoDryRun:
+		webhook = r.probeWebhook(ctx, cluster, found)
+	}
+	found.addConfigurationFindings(&webhook)
+	r.Checks = append([]Check{found.checkServer(webhook.Result == OK), found.checkCertificate(), webhook}, policyChecks...)
+	return nil
+}
+
+// mayReadAllNamespaces reports whether the user may list Namespaces and the Pods of all of them.
+func mayReadAllNamespaces(ctx context.Context, cluster *source.Cluster) bool {
+	return !slices.ContainsFunc([]string{"Namespace", "Pod"}, func(kind string) bool {
+		return apierrors.IsForbidden(cluster.Reader.List(ctx, feed.Metadata(corev1.SchemeGroupVersion.WithKind(kind)), client.Limit(1)))
+	})
+}
+
+// checkPolicy reads the policy and the workloads, fills the lists of the report, and returns the
+// checks on them.
+func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, error) {
+	src.Rules.Whole = append(slices.Clip(src.Rules.Whole), state.AffinityClass)
+	loaded, evaluator, err := impact.Load(ctx, src, nil)
+	if err != nil {
+		return nil, err
+	}
+	standings, err := loaded.Standings(ctx, evaluator)
+	if err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	st := loaded.State()
+	r.Classes = classes.DescribeAll(st)
+	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
+		n := tenants.DescribeNamespace(st, object.Name)
+		if n.Name == r.Namespace || r.Namespace == "" && (n.Governed() || n.HasRules()) {
+			r.Namespaces = append(r.Namespaces, n)
+		}
+	}
+	owners, workloads := r.checkWorkloads(loaded, standings, src)
+	return []Check{r.checkNamespaces(st, evaluator), r.checkClasses(st, standings), owners, workloads}, nil
+}
+
+// policyUnread returns the checks of checkPolicy for a policy that could not be read.
+func policyUnread(err error) []Check {
+	fix := "check that the API server serves these resources, and try again"
+	if apierrors.IsForbidden(err) {
+		fix = "select a namespace that you may read with -n, or ask an admin for permission"
+	}
+	checks := []Check{failedCheck("namespaces", Unknown, "Unread", err.Error(), fix)}
+	for _, name := range []string{"classes", "owners", "workloads"} {
+		checks = append(checks, newCheck(name, Unknown, "the policy could not be read"))
+	}
+	return checks
+}

@@ -1,0 +1,186 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file counts verdicts, and checks which workloads are blocked and which owners the server
+// cannot read.
+
+func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing, src *source.Source) (owners, workloads Check) {
+	workloads = Check{Name: "workloads", Result: OK}
+	unreadableOwners := map[string][]string{} // namespaces by kind
+	var unknown, warned, outside, deniedLater []*audit.Standing
+	for i := range standings {
+		s := &standings[i]
+		isPod, kind := s.Path == "" && s.Object.Kind == state.Pod.Kind, ""
+		if s.Reason == review.OwnerForbidden {
+			kind = source.UnreadableOwnerKind(s.Message)
+		}
+		if kind != "" && !slices.Contains(unreadableOwners[kind], s.Object.Namespace) {
+			unreadableOwners[kind] = append(unreadableOwners[kind], s.Object.Namespace)
+		}
+		if isPod {
+			r.Pods.Total++
+			r.Pods.Count(s.Verdict)
+		}
+		if s.Outside && s.Reason != "" && s.Reason != review.Exempt {
+			outside = append(outside, s)
+		}
+		denied := s.Verdict == review.Denied || s.Verdict == review.Unknown && kind != "" // the server denies what it cannot determine
+		switch {
+		case denied && (isPod || s.Idle):
+			deniedLater = append(deniedLater, s)
+		case denied:
+			r.Blocked = append(r.Blocked, newBlocked(s))
+		case s.Verdict == review.Unknown:
+			unknown = append(unknown, s)
+		case s.Message != "" && s.Reason != review.Gated && kind == "":
+			warned = append(warned, s)
+		}
+	}
+	r.Pods.Outside = len(outside)
+	r.addBlocked(&workloads)
+	r.addProblems(&workloads, loaded.Problems())
+	auditCommand := "affinityctl audit " + r.namespaceFlag()
+	if len(outside) > 0 {
+		workloads.add(Finding{Result: Warning, Reason: "OutsideClass", Fix: "see how to move them: " + auditCommand,
+			Message: fmt.Sprintf("%s on a node outside their class: %s", output.Plural(len(outside), "Pod"), describeObjects(outside))})
+	}
+	if len(deniedLater) > 0 && len(r.Blocked) == 0 {
+		workloads.add(Finding{Result: Warning, Reason: "WouldBeDenied", Fix: auditCommand, Message: "would be denied if created again or scaled up: " + describeObjects(deniedLater)})
+	}
+	if len(warned) > 0 {
+		workloads.add(Finding{Result: Warning, Reason: "Tolerated", Fix: auditCommand, Message: "admitted despite a violation: " + describeObjects(warned)})
+	}
+	addUnread(&workloads, unknown, loaded.Notes(), auditCommand)
+	workloads.Summary = r.Pods.text()
+	if len(r.Blocked) > 0 {
+		workloads.Summary = fmt.Sprintf("%d blocked; %s", len(r.Blocked), workloads.Summary)
+	}
+	return checkOwners(unreadableOwners, &workloads, src), workloads
+}
+
+func newBlocked(s *audit.Standing) Blocked {
+	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message}
+	if s.Release != nil {
+		b.Release = s.Release.Namespace + "/" + s.Release.Name
+	}
+	return b
+}
+
+// addBlocked sorts the blocked workloads, and adds a finding for each.
+func (r *Report) addBlocked(c *Check) {
+	slices.SortStableFunc(r.Blocked, func(a, b Blocked) int {
+		return cmp.Or(min(b.Missing, 1)-min(a.Missing, 1), cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+	})
+	for i := range r.Blocked {
+		b := &r.Blocked[i]
+		effect := "cannot create its next Pod"
+		if b.Missing > 0 {
+			effect = "is missing " + output.Plural(b.Missing, "Pod")
+		}
+		title := describeObject(b.Object)
+		c.add(Finding{Result: Problem, Reason: string(b.Reason), Object: &b.Object, Message: title + " " + effect + ": " + strings.TrimPrefix(b.Message, title+": ")})
+	}
+}
+
+// addProblems adds the faults that verdicts do not show. Only those that keep Pods from running are
+// problems.
+func (r *Report) addProblems(c *Check, problems []audit.Problem) {
+	for _, p := range problems {
+		f := Finding{Result: Warning, Reason: string(p.Reason), Message: p.Message}
+		if len(p.Objects) > 0 {
+			f.Object, f.Message = &p.Objects[0], output.Some(output.MapSlice(p.Objects, describeObject), maxNamed)+": "+p.Message
+		}
+		switch p.Reason {
+		case audit.PendingInClass, audit.VolumeOutsideClass, audit.ClassChangeStuck, audit.JobBlocked:
+			f.Result = Problem
+		}
+		c.add(f)
+	}
+}
+
+// forbiddenPattern finds the resource in the API server's message about missing RBAC permissions.
+var forbiddenPattern = regexp.MustCompile(`is forbidden: .* cannot \w+ resource "([^"]+)"`)
+
+// addUnread reports what was not evaluated. What the user may not read, or the snapshot lacks, is
+// named once and without the API server's messages.
+func addUnread(c *Check, unknown []*audit.Standing, notes []string, auditCommand string) {
+	var unavailable []string
+	isUnavailable := func(message string) bool {
+		if match := forbiddenPattern.FindStringSubmatch(message); match != nil {
+			unavailable = append(unavailable, match[1])
+			return true
+		}
+		before, found := strings.CutSuffix(message, ": "+state.ErrNotInFiles.Error())
+		if found {
+			unavailable = append(unavailable, before[strings.LastIndexByte(before, ' ')+1:])
+		}
+		return found
+	}
+	for _, note := range notes {
+		if !isUnavailable(note) {
+			c.add(Finding{Result: Unknown, Reason: "Unread", Message: note, Fix: auditCommand})
+		}
+	}
+	if len(unknown) > 0 {
+		cause := unknown[0].Message
+		if match := forbiddenPattern.FindStringSubmatch(cause); match != nil {
+			cause = "you may not read " + match[1]
+		}
+		c.add(Finding{Result: Unknown, Reason: "VerdictUnknown", Object: &unknown[0].Object, Fix: auditCommand,
+			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), cause)})
+	}
+	if slices.Sort(unavailable); len(unavailable) > 0 {
+		c.add(Finding{Result: NotChecked, Reason: "Unread", Message: "what depends on reading " + output.JoinShort(slices.Compact(unavailable))})
+	}
+}
+
+// checkOwners reports the kinds of owners that the server may not read.
+func checkOwners(namespacesByKind map[string][]string, workloads *Check, src *source.Source) Check {
+	c := newCheck("owners", OK, "the server can read the owners of all Pods")
+	switch {
+	case len(namespacesByKind) > 0:
+		c.Summary = "the server cannot read " + output.Plural(len(namespacesByKind), "kind") + " of owners"
+	case slices.ContainsFunc(workloads.Findings, func(f Finding) bool { return f.Reason == "VerdictUnknown" }):
+		c = newCheck(c.Name, NotChecked, "some Pods could not be evaluated")
+	case src.Settings == nil || !src.Settings.ReadableKindsComplete:
+		c = newCheck(c.Name, NotChecked, "the kinds that the server may read are not published")
+	}
+	for _, kind := range slices.Sorted(maps.Keys(namespacesByKind)) {
+		c.add(Finding{Result: Problem, Reason: string(review.OwnerForbidden), Fix: "add its API group and resource to the chart value extraOwnerKinds",
+			Message: fmt.Sprintf("the server may not read %s, which owns Pods in namespace %s", kind, output.JoinShort(namespacesByKind[kind]))})
+	}
+	return c
+}
+
+func (r *Report) namespaceFlag() string {
+	if r.Namespace == "" {
+		return "-A"
+	}
+	return "-n " + r.Namespace
+}
+
+// maxNamed is the number of objects that a finding names before it counts the rest.
+const maxNamed = 3
+
+func describeObject(o audit.Object) string { return o.Kind + " " + o.Namespace + "/" + o.Name }
+
+// describeObjects names the first few objects, workloads before their Pods.
+func describeObjects(standings []*audit.Standing) string {
+	standings = slices.Clone(standings)
+	slices.SortStableFunc(standings, func(a, b *audit.Standing) int { return cmp.Compare(b.Path, a.Path) })
+	return output.Some(output.MapSlice(standings, func(s *audit.Standing) string { return describeObject(s.Object) }), maxNamed)
+}

@@ -1,0 +1,114 @@
+package tenants
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file describes the policy of one namespace, for the commands tenants, classes and status.
+
+// The values of Namespace.Mode besides deny, warn and audit.
+const (
+	NotGoverned = "none"
+	ModeUnknown = "unknown" // the Namespace was not read
+)
+
+// Namespace is the effective policy of a namespace, from its labels, its annotations and its Tenants.
+type Namespace struct {
+	Name       string   `json:"name"`
+	Mode       string   `json:"mode"`   // deny, warn or audit; none if it is not governed; unknown if it was not read
+	Inject     bool     `json:"inject"` // classes are injected into its Pods while it is governed
+	Tenant     bool     `json:"tenant"` // it belongs to a Tenant
+	Restricted bool     `json:"restricted"`
+	Allowed    []string `json:"allowed"` // effective allowed classes; meaningful only if restricted
+	Default    string   `json:"default"` // effective default class; empty if none
+	// Exemptions lists the unexpired AffinityExemptions that can apply to its Pods, if they were read.
+	Exemptions []string `json:"exemptions,omitempty"`
+	// TenantsUnread is true if its Tenants were not read, so that the allow-list and the default are
+	// unknown.
+	TenantsUnread bool `json:"tenantsUnread,omitempty"`
+}
+
+// DescribeNamespace returns the policy of a namespace. The State must be tentative and keep whole
+// Namespaces.
+func DescribeNamespace(st *state.State, name string) Namespace {
+	own, _ := st.Policy().Namespace(name)
+	tenancy := st.Policy().Tenancy(name)
+	n := Namespace{
+		Name: name, Mode: string(own.Mode), Inject: own.Inject, Tenant: tenancy.Tenant,
+		Restricted: tenancy.Restricted, Allowed: output.NonNil(tenancy.Allowed), Default: tenancy.Default,
+	}
+	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
+	switch {
+	case !found && st.Unread(name, state.Namespace) != nil:
+		n.Mode = ModeUnknown
+	case n.Mode == "":
+		n.Mode = NotGoverned
+	}
+	mayHaveTenant := tenantv1.Path(name) != nil || found && audit.OfTenant(object)
+	n.TenantsUnread = mayHaveTenant && st.Unread(name, st.Options().Tenants.Kind().GroupKind()) != nil
+	for _, exemption := range st.Policy().Exemptions() {
+		spec := exemption.Spec()
+		if (len(spec.Namespaces) == 0 || slices.Contains(spec.Namespaces, name)) && (spec.Expires == nil || spec.Expires.After(time.Now())) {
+			n.Exemptions = append(n.Exemptions, exemption.Name())
+		}
+	}
+	return n
+}
+
+// Governed reports whether the webhook is known to evaluate the namespace's Pods.
+func (n *Namespace) Governed() bool { return n.Mode != NotGoverned && n.Mode != ModeUnknown }
+
+// HasRules reports whether the namespace has an allow-list, a default class or injection.
+func (n *Namespace) HasRules() bool { return n.Restricted || n.Default != "" || n.Inject }
+
+// PolicyUnknown reports whether the allow-list and the default class could not be determined.
+func (n *Namespace) PolicyUnknown() bool { return n.Mode == ModeUnknown || n.TenantsUnread }
+
+// AllowedText formats the allow-list for a table.
+func (n *Namespace) AllowedText() string {
+	switch {
+	case n.TenantsUnread:
+		return ModeUnknown
+	case !n.Restricted:
+		return "any"
+	case len(n.Allowed) == 0:
+		return "none"
+	}
+	return strings.Join(n.Allowed, ",")
+}
+
+// InjectText formats the injection setting for a table.
+func (n *Namespace) InjectText() string {
+	switch {
+	case n.Mode == ModeUnknown:
+		return ModeUnknown
+	case n.Inject:
+		return "yes"
+	}
+	return "no"
+}
+
+// NotEnforced explains why the namespace's Pods are not denied, or returns "" in deny mode.
+func (n *Namespace) NotEnforced() string {
+	switch n.Mode {
+	case string(policy.Deny):
+		return ""
+	case ModeUnknown:
+		return fmt.Sprintf("could not determine whether anything is enforced: Namespace %s was not read", n.Name)
+	case NotGoverned:
+		return fmt.Sprintf("nothing is enforced: namespace %s is not governed; to change that, an admin runs: affinityctl adopt %[1]s --apply", n.Name)
+	}
+	return fmt.Sprintf("nothing is enforced: namespace %s is in %s mode, which denies no Pod for its class; to change that, an admin runs: affinityctl adopt %[1]s --apply", n.Name, n.Mode)
+}

@@ -1,0 +1,80 @@
+package cmdutil
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+)
+
+// This file makes the admission server's published settings the defaults of a command's flags.
+
+// OverrideAnnotation marks the flags that override the server's settings, which the help and the
+// reference list separately.
+const OverrideAnnotation = "override"
+
+// ruleFlags returns the flags that override the server's settings, with the values of published if it
+// is not nil.
+func ruleFlags(published *settings.Settings) *pflag.FlagSet {
+	flags, rules := pflag.NewFlagSet("", pflag.ContinueOnError), &state.Options{}
+	rules.AddRules(flags)
+	if published != nil {
+		published.Apply(rules, func(string) bool { return false })
+	}
+	return flags
+}
+
+// useServerSettings makes cmd read the server's settings before it runs.
+func (f *Flags) useServerSettings(cmd *cobra.Command) {
+	ruleFlags(nil).VisitAll(func(rule *pflag.Flag) {
+		if flag := cmd.Flags().Lookup(rule.Name); flag != nil {
+			flag.Annotations = map[string][]string{OverrideAnnotation: nil}
+		}
+	})
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := f.loadSettings(cmd); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+}
+
+func (f *Flags) loadSettings(cmd *cobra.Command) error {
+	flags := cmd.Flags()
+	f.Overrides = map[string]bool{}
+	flags.Visit(func(flag *pflag.Flag) { f.Overrides[flag.Name] = true })
+	usesSettings := flags.Lookup("tenant-source") != nil || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
+	if !usesSettings || !connectsAsUser(flags) {
+		return nil
+	}
+	if err := f.SourceFor(cmd).LoadSettings(cmd.Context()); err != nil || f.Settings == nil {
+		return err
+	}
+	ruleFlags(f.Settings).VisitAll(func(server *pflag.Flag) {
+		if flag := flags.Lookup(server.Name); flag != nil && flag.Changed && flag.Value.String() != server.Value.String() {
+			warning := fmt.Sprintf("warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, server.Value)
+			fmt.Fprint(f.Stderr, output.Wrap(warning, output.Width(f.Stderr), 2))
+		}
+	})
+	if flag := flags.Lookup("server-namespace"); flag != nil && !flag.Changed {
+		return flag.Value.Set(cmp.Or(f.Settings.Namespace, flag.DefValue))
+	}
+	return nil
+}
+
+// connectsAsUser reports whether a command with these flags reads a cluster with the user's own
+// credentials.
+func connectsAsUser(flags *pflag.FlagSet) bool {
+	is := func(name, value string) bool {
+		flag := flags.Lookup(name)
+		return flag != nil && flag.Value.String() == value
+	}
+	snapshot, _ := flags.GetStringArray("snapshot") // empty if the command lacks the flag
+	return len(snapshot) == 0 && !is("live", "false") && !is("client", "true") && !is("behind-proxy", "true")
+}

@@ -1,0 +1,88 @@
+package root_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+// servePlatform starts a cluster whose namespace tenant-a is governed through a platform label, and
+// restricted by a Tenant that exists only as a HelmRelease. Its Pod violates the fence.
+func servePlatform(t *testing.T, change func(*settings.Settings)) string {
+	t.Helper()
+	published := clitest.DefaultSettings()
+	published.TenantSource, published.Platform.LabelKey = state.FromReleases, "example.org/governed"
+	change(published)
+	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-a, uid: p}, spec: {containers: [{name: a}]}}\n---\n"
+	objects := strings.Replace(tenantOfReleases, "affinity.cozystack.io/enforce", "example.org/governed", 1) + pod + clitest.SettingsConfigMap(t, published)
+	return apiserver.New(t, objects).Kubeconfig(t, "tenant-a")
+}
+
+func TestSettings_ReplaceFlags(t *testing.T) {
+	t.Parallel()
+	kubeconfig := servePlatform(t, func(*settings.Settings) {})
+	for line, want := range map[string]string{
+		"why pod/a":           `"reason": "FenceBroken"`,
+		"why pod/a -A":        `"reason": "FenceBroken"`,
+		"audit":               `"mode": "deny"`,
+		"releases":            `"verdict": "Denied"`,
+		"tenants":             `"mode": "deny"`,
+		"classes -n tenant-a": `"default": true`,
+		"status":              `"denied": 1`,
+	} {
+		if _, out, errs := clitest.Invoke(t, "", append(strings.Fields(line), "-o", "json", "--kubeconfig", kubeconfig)...); !strings.Contains(out, want) || errs != "" {
+			t.Errorf("%s: no %s in %s%s", line, want, out, errs)
+		}
+	}
+}
+
+func TestSettings_FlagsOverride(t *testing.T) {
+	t.Parallel()
+	kubeconfig := servePlatform(t, func(*settings.Settings) {})
+	for flag, want := range map[string]struct {
+		verdict string
+		warns   bool
+	}{"--platform-mode=warn": {"Warned", true}, "--platform-mode=DENY": {"Denied", false}, "--platform-label=": {"NotGoverned", true}} {
+		_, out, errs := clitest.Invoke(t, "", "releases", "-o", "json", "--kubeconfig", kubeconfig, flag)
+		if !strings.Contains(out, `"verdict": "`+want.verdict) || strings.Contains(errs, "overrides the server's value") != want.warns {
+			t.Errorf("%s: %s%s", flag, out, errs)
+		}
+	}
+}
+
+func TestSettings_UnknownValueFallsBackToFlags(t *testing.T) {
+	t.Parallel()
+	kubeconfig := servePlatform(t, func(s *settings.Settings) { s.TenantSource = "future" })
+	_, out, errs := clitest.Invoke(t, "", "releases", "-o", "json", "--kubeconfig", kubeconfig, "--tenant-source=helmreleases", "--platform-label=example.org/governed")
+	if !strings.Contains(errs, "tenantSource") || !strings.Contains(out, `"verdict": "Denied"`) {
+		t.Errorf("%s%s", out, errs)
+	}
+	if code, out, _ := clitest.Invoke(t, "", "status", "-o", "json", "--kubeconfig", kubeconfig); code != 1 || !strings.Contains(out, "SettingsUnread") {
+		t.Errorf("status: exit code %d: %s", code, out)
+	}
+}
+
+func TestSettings_ServerNamespaceAndScheduler(t *testing.T) {
+	t.Parallel()
+	kubeconfig := servePlatform(t, func(s *settings.Settings) { s.Namespace, s.SchedulerConfig = "elsewhere", "kind: [" })
+	for line, want := range map[string]string{"placements": "no records in namespace elsewhere", "version": "affinity-webhook version v0.1.0", "depends pod/a": "override them with --scheduler-config"} {
+		if _, out, errs := clitest.Invoke(t, "", append(strings.Fields(line), "--kubeconfig", kubeconfig)...); !strings.Contains(out+errs, want) {
+			t.Errorf("%s: no %q in %s%s", line, want, out, errs)
+		}
+	}
+}
+
+// A snapshot must never make a command contact the cluster of the kubeconfig.
+func TestSettings_NotReadForFiles(t *testing.T) {
+	t.Parallel()
+	cluster := apiserver.New(t, "")
+	cluster.Before(func(r *http.Request) { t.Errorf("requested %s", r.URL) })
+	for _, line := range []string{"classes -f -", "releases --snapshot -", "version --client"} {
+		clitest.Invoke(t, tenantOfReleases, append(strings.Fields(line), "--kubeconfig", cluster.Kubeconfig(t, ""))...)
+	}
+}

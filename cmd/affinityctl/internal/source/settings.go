@@ -1,0 +1,63 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+)
+
+// LoadSettings reads the settings that the cluster's admission server publishes into Settings, and
+// applies them to Rules, except for the flags in Overrides. If there are none, Rules keeps the values
+// of the flags, which are then compared with the server's NamespaceAffinities.
+//
+// It fails only if the cluster does not answer in time. The command's own reads report any other
+// connection error.
+func (s *Source) LoadSettings(ctx context.Context) error {
+	published, err := s.readSettings(ctx)
+	switch {
+	case err == nil:
+		s.Settings = published
+		published.Apply(&s.Rules, func(flag string) bool { return s.Overrides[flag] })
+	case utilnet.IsTimeout(err):
+		return exit.Unavailable(err)
+	case errors.Is(err, settings.ErrNotPublished), errors.Is(err, errNoConnection), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
+	default:
+		s.SettingsErr = err
+		fmt.Fprint(s.Stderr, output.Wrap(output.Visible("warning: using the flags instead of the server's settings: "+err.Error()), output.Width(s.Stderr), 2))
+	}
+	return nil
+}
+
+var errNoConnection = errors.New("no connection to the cluster")
+
+func (s *Source) readSettings(ctx context.Context) (*settings.Settings, error) {
+	fork := s.Fork() // s would cache its namespace, which the command may still change
+	fork.Stderr = s.Stderr
+	cluster, err := fork.Connect()
+	if err != nil {
+		return nil, errNoConnection
+	}
+	configMaps := meta.NewDefaultRESTMapper(nil) // saves the discovery requests
+	configMaps.Add(corev1.SchemeGroupVersion.WithKind("ConfigMap"), meta.RESTScopeNamespace)
+	reader, err := client.New(cluster.Config, client.Options{Scheme: state.Scheme(), Mapper: configMaps})
+	if err != nil {
+		return nil, err
+	}
+	published, err := settings.Read(ctx, reader)
+	if failed, ok := errors.AsType[*url.Error](err); ok && !failed.Timeout() {
+		return nil, errNoConnection
+	}
+	return published, err
+}
