@@ -34,6 +34,7 @@ type ValuesReference struct {
 	ValuesKey  string `json:"valuesKey"` // defaults to values.yaml
 	TargetPath string `json:"targetPath"`
 	Optional   bool   `json:"optional"`
+	Literal    bool   `json:"literal,omitzero"` // the text for TargetPath keeps its quotes
 }
 
 // Key returns the key to read.
@@ -130,6 +131,9 @@ func (r *Reviewer) readReference(ctx context.Context, namespace string, from *Va
 	case err != nil:
 		return nil, err
 	}
+	if from.TargetPath != "" && !from.Literal {
+		text = trimQuotes(text)
+	}
 	class, there, err := findClassInValues(text, from.TargetPath, left)
 	if err != nil && from.Kind == secretKind {
 		err = errors.New("it does not contain a YAML object") // the original error may quote the Secret
@@ -142,6 +146,14 @@ func (r *Reviewer) readReference(ctx context.Context, namespace string, from *Va
 		ref.hide()
 	}
 	return &ref, nil
+}
+
+// trimQuotes removes the quotes around a targetPath value, as Flux does.
+func trimQuotes(text []byte) []byte {
+	if len(text) < 2 || text[0] != text[len(text)-1] || text[0] != '"' && text[0] != '\'' {
+		return text
+	}
+	return bytes.Trim(text, `"'`)
 }
 
 // noteSkipped records an entry that is not read but might name a class.

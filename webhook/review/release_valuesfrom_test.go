@@ -32,6 +32,7 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 		"ConfigMap plain values.yaml": "replicas: 2", "ConfigMap path class": "dc2", "ConfigMap bad values.yaml": "a: [", "ConfigMap seven values.yaml": "affinityClass: 7",
 		"Secret hidden values.yaml":      "affinityClass: dc2",
 		"ConfigMap anchored values.yaml": "where: &where dc2\naffinityClass: *where", "ConfigMap repeating values.yaml": "a: &a " + strings.Repeat("x", 16<<10) + "\nb: [" + strings.Repeat("*a,", 4000) + "*a]",
+		"ConfigMap quoted class":     `"dc2"`,
 		"ConfigMap long values.yaml": "a: " + strings.Repeat("x", 256<<10),
 	}
 	take := func(own string, references ...string) string {
@@ -52,6 +53,8 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 		{name: "its own name wins, and nothing is read", object: take(`"affinityClass":"dc1"`, from("absent")), class: "dc1"},
 		{name: "nor with an empty annotation", object: strings.Replace(take("", from("one")), `"name":"web"`, `"name":"web","annotations":{"affinity.cozystack.io/class":""}`, 1)},
 		{name: "at a path", object: take("", `{"kind":"ConfigMap","name":"path","valuesKey":"class","targetPath":"affinityClass"}`), class: "dc2", reads: true},
+		{name: "quoted at a path", object: take("", `{"kind":"ConfigMap","name":"quoted","valuesKey":"class","targetPath":"affinityClass"}`), class: "dc2", reads: true},
+		{name: "literal quotes", object: take("", `{"kind":"ConfigMap","name":"quoted","valuesKey":"class","targetPath":"affinityClass","literal":true}`), code: 400, reads: true},
 		{name: "another path is not looked at", object: take("", `{"kind":"ConfigMap","name":"absent","targetPath":"image.tag"}`)},
 		{name: "what is optional may be absent", object: take("", `{"kind":"ConfigMap","name":"absent","optional":true}`), reads: true},
 		{name: "an empty name of its own is none, and nothing is read", object: take(`"affinityClass":""`, from("one"))},
