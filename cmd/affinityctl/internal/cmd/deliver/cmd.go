@@ -24,6 +24,10 @@ A chart that uses cozy-lib needs no annotations. For any other chart, the comman
 the values named nodeSelector, affinity, nodeAffinity or tolerations, including those of
 subcharts. If there are none, it suggests a post renderer.
 
+These forms put the class in the Pod templates. The annotation
+affinity.cozystack.io/delivery: pod adds it to each new Pod instead. Use that
+where a suggestion does not reach every Pod.
+
 To verify a suggestion, run "affinityctl check --chart DIR --delivery FILE".
 
 Exit codes: 0 on success; 2 if the chart cannot be read.`,
