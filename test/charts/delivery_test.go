@@ -52,15 +52,19 @@ func TestDelivery_AllModes(t *testing.T) {
 			r.moveTo(t, "dc2", "")
 			r.awaitRunningIn(t, "dc2")
 			r.moveTo(t, "lost", "")
-			harness.Eventually(t, func() error {
-				if tt.stuck {
-					r.deleteUnschedulablePods(t)
-				}
-				return r.rolledBack(t)
-			})
-			r.awaitRunningIn(t, "dc2")
+			await := func(check func() error) {
+				t.Helper()
+				harness.Eventually(t, func() error {
+					if tt.stuck { // in every step, because Flux retries the failed upgrade after the rollback
+						r.deleteUnschedulablePods(t)
+					}
+					return check()
+				})
+			}
+			await(func() error { return r.rolledBack(t) })
+			await(func() error { return r.runningIn(t, "dc2") })
 			r.patch(t, `{"metadata":{"annotations":{"affinity.cozystack.io/class":null}}}`)
-			r.awaitRunningIn(t, "")
+			await(func() error { return r.runningIn(t, "") })
 			r.assertNoDenials(t)
 			r.assertNothingDerived(t)
 		})
@@ -104,18 +108,21 @@ func TestDelivery_DisabledStillValidates(t *testing.T) {
 // zone, or unrestricted if the zone is empty.
 func (r release) awaitRunningIn(t *testing.T, in string) {
 	t.Helper()
-	harness.Eventually(t, func() error {
-		pods := r.workers(t)
-		if len(pods) == 0 {
-			return fmt.Errorf("there is no Pod")
+	harness.Eventually(t, func() error { return r.runningIn(t, in) })
+}
+
+func (r release) runningIn(t *testing.T, in string) error {
+	t.Helper()
+	pods := r.workers(t)
+	if len(pods) == 0 {
+		return fmt.Errorf("there is no Pod")
+	}
+	for i := range pods {
+		if pod := &pods[i]; pod.Spec.NodeName == "" || pod.Spec.NodeSelector[zone] != in || in != "" && pod.Spec.NodeName != in {
+			return fmt.Errorf("Pod %s is on node %q, held to %q", pod.Name, pod.Spec.NodeName, pod.Spec.NodeSelector[zone])
 		}
-		for i := range pods {
-			if pod := &pods[i]; pod.Spec.NodeName == "" || pod.Spec.NodeSelector[zone] != in || in != "" && pod.Spec.NodeName != in {
-				return fmt.Errorf("Pod %s is on node %q, held to %q", pod.Name, pod.Spec.NodeName, pod.Spec.NodeSelector[zone])
-			}
-		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // assertNothingDerived fails if the release contains anything derived, apart from the server's

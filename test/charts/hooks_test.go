@@ -52,7 +52,7 @@ func TestHooks_ViolationFailsInstall(t *testing.T) {
 	r := release{chart: "web", namespace: "bad-hooks"}
 	r.deploy(t)
 	refusal := fmt.Sprintf(`Pod bad-hooks/app-prepare-* (Bucket app): AffinityClass "dc1" requires nodeSelector %s=dc1 (found none); `+
-		`set it in spec.nodeSelector of the Pods of Job app-prepare`, zone)
+		`annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector of the Pods of Job app-prepare`, zone)
 	r.awaitEvent(t, "FailedCreate", "Job", refusal)
 	r.awaitEvent(t, "ContractBroken", "HelmRelease", refusal)
 	r.awaitReady(t, "False", "failed pre-install")

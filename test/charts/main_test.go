@@ -3,6 +3,7 @@ package charts_test
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -24,8 +25,11 @@ func TestMain(m *testing.M) {
 }
 
 func setUp(ctx context.Context) error {
-	var err error
-	if world, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+	config, err := filepath.Abs("testdata/server-config.yaml")
+	if err != nil {
+		return err
+	}
+	if world, err = platform.Install(ctx, cp, platform.Options{Flags: []string{"--config=" + config}}); err != nil {
 		return err
 	}
 	var specs []controlplane.NodeSpec

@@ -2,6 +2,7 @@ package charts_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -132,6 +133,13 @@ func (r release) pods(t *testing.T, prefix string) []corev1.Pod {
 // end.
 func (r release) awaitEvent(t *testing.T, reason, kind, end string) {
 	t.Helper()
+	r.awaitMatchingEvent(t, reason, kind, regexp.QuoteMeta(end)+"$")
+}
+
+// awaitMatchingEvent is like awaitEvent for a message that matches a regular expression.
+func (r release) awaitMatchingEvent(t *testing.T, reason, kind, pattern string) {
+	t.Helper()
+	wanted := regexp.MustCompile(pattern)
 	harness.Eventually(t, func() error {
 		var events corev1.EventList
 		if err := world.Client.List(t.Context(), &events, client.InNamespace(r.namespace)); err != nil {
@@ -141,11 +149,11 @@ func (r release) awaitEvent(t *testing.T, reason, kind, end string) {
 		for _, event := range events.Items {
 			if event.Reason == reason && event.InvolvedObject.Kind == kind {
 				said = append(said, event.Message)
-				if strings.HasSuffix(event.Message, end) {
+				if wanted.MatchString(event.Message) {
 					return nil
 				}
 			}
 		}
-		return fmt.Errorf("no Event %s on a %s ends with\n%s\namong\n%s", reason, kind, end, strings.Join(said, "\n"))
+		return fmt.Errorf("no Event %s on a %s matches\n%s\namong\n%s", reason, kind, pattern, strings.Join(said, "\n"))
 	})
 }

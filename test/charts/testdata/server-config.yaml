@@ -1,0 +1,1 @@
+deliveries: [{chart: named-in-status, delivery: pod}]

@@ -1,0 +1,1 @@
+image: registry.example.org/main:1

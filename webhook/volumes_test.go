@@ -1,0 +1,94 @@
+package webhook_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/harness/fixed"
+	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// zonalVolumes binds each claim to a volume in the zone of the same name. StatefulSet db has a Pod
+// with claim dc2, and another StatefulSet has one with claim dc3.
+type zonalVolumes struct{ reads int }
+
+func (z *zonalVolumes) Bound(_ context.Context, _, claim string) (*corev1.PersistentVolume, error) {
+	if z.reads++; claim == "unreadable" {
+		return nil, errors.New("timeout")
+	}
+	return &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv-" + claim, Labels: map[string]string{corev1.LabelTopologyZone: claim}}}, nil
+}
+
+func (z *zonalVolumes) PodsWithClaims(_ context.Context, namespace string) (pods []*corev1.Pod, _ error) {
+	z.reads++
+	for owner, claim := range map[string]string{"db": "dc2", "other": "dc3"} {
+		pods = append(pods, &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: owner + "-0", OwnerReferences: []metav1.OwnerReference{
+				{APIVersion: "apps/v1", Kind: "StatefulSet", Name: owner, UID: "uid", Controller: new(true)},
+			}},
+			Spec: corev1.PodSpec{Volumes: []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}}}},
+		})
+	}
+	return pods, nil
+}
+
+func TestVolumeWarnings(t *testing.T) {
+	class := &v1alpha1.AffinityClass{}
+	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{corev1.LabelTopologyZone: "dc1"}
+	const named = `"annotations":{"affinity.cozystack.io/class":"dc1"}`
+	pod := func(request, metadata, claim string) string {
+		volumes := ""
+		if claim != "" {
+			volumes = fmt.Sprintf(`"volumes":[{"name":"tmp","emptyDir":{}},{"name":"data","persistentVolumeClaim":{"claimName":%q}}]`, claim)
+		}
+		return admissionReview("", "v1", "pods", `"CREATE",`+request+`"object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a",`+metadata+`},"spec":{`+volumes+`}}`)
+	}
+	update := func(before, after string) string {
+		const object = `{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"db",%s},"spec":{"template":{"spec":{}}}}`
+		return admissionReview("apps", "v1", "statefulsets", fmt.Sprintf(`"UPDATE","oldObject":`+object+`,"object":`+object, before, after))
+	}
+	validateWorkload := func(config webhook.Config) http.Handler { return webhook.ValidateWorkload(config, policy.Deny) }
+	const conflict = "claim dc2 is bound to volume pv-dc2 in topology.kubernetes.io/zone=dc2"
+	for _, tt := range []struct {
+		name           string
+		handler        func(webhook.Config) http.Handler
+		body           string
+		warning, event string
+		reads          int
+	}{
+		{"Pod without claims", webhook.MutatePod, pod("", named, ""), "", "", 0},
+		{"Pod without a class", webhook.MutatePod, pod("", `"labels":{}`, "dc2"), "", "", 0},
+		{"volume inside", webhook.MutatePod, pod("", named, "dc1"), "", "", 1},
+		{"volume outside", webhook.MutatePod, pod("", named, "dc2"), conflict, "Pod tenant-a/a VolumeOutsideClass", 1},
+		{"dry run", webhook.MutatePod, pod(`"dryRun":true,`, named, "dc2"), conflict, "", 1},
+		{"failed read", webhook.MutatePod, pod("", named, "unreadable"), "could not determine", "", 1},
+		{"workload keeps its class", validateWorkload, update(named, named), "", "", 0},
+		{"workload changes its class", validateWorkload, update(`"labels":{}`, named), conflict, "StatefulSet tenant-a/db VolumeOutsideClass", 2},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			get := getter(func(ref lineage.Ref) (*lineage.Object, error) {
+				return &lineage.Object{GroupKind: ref.GroupKind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID}, nil
+			})
+			s, volumes := newServer(get), &zonalVolumes{}
+			s.config.Volumes = volumes
+			s.config.Reviewer = review.New(review.Files(get), fixed.Policies{Policy: policy.New(class)}, review.Options{State: review.NotAsked{}, Inject: true})
+			got := decodeResponse(t, post(t, tt.handler(s.config), tt.body))
+			warned := slices.ContainsFunc(got.Warnings, func(w string) bool { return strings.Contains(w, tt.warning) })
+			if !got.Allowed || warned != (tt.warning != "") || strings.Join(s.recorder.targets, ",") != tt.event || volumes.reads != tt.reads {
+				t.Errorf("allowed %t after %d reads, warnings %q, Events %q", got.Allowed, volumes.reads, got.Warnings, s.recorder.targets)
+			}
+		})
+	}
+}
