@@ -156,6 +156,9 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 	if limit.isEmpty() || node != nil && limit.has(node) {
 		return false
 	}
+	if node == nil && pod.Node != "" && (v.Reason == review.ContractKept || v.Reason == review.FenceKept) && !d.evaluator.PredatesInjection(&pod.Pod, v) {
+		return false // its node was not read, but its own constraints put it inside
+	}
 	if release := v.Facts.Release; node != nil && release != nil && isChangingClass(release) {
 		d.unchanged[releaseName(release)] = append(d.unchanged[releaseName(release)], object)
 	}
@@ -217,7 +220,7 @@ func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Ver
 		d.add(groupOf(owner.Namespace, v), JobBlocked, fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed; %s: kubectl delete job %s -n %s",
 			owner.Name, fix, owner.Name, owner.Namespace), object)
 	}
-	if limit := d.evaluator.limitOf(owner.Namespace, v); !limit.isEmpty() && !t.controlled {
+	if limit := d.evaluator.limitOf(owner.Namespace, v); !limit.isEmpty() {
 		d.addStranded(ctx, object, v, limit, slices.DeleteFunc(slices.Clone(t.claims), func(claim string) bool {
 			return d.claimed[types.NamespacedName{Namespace: owner.Namespace, Name: claim}]
 		}))

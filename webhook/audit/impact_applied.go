@@ -223,8 +223,12 @@ type changedReads struct {
 func (c changedReads) Live() lineage.Getter { return changedReads{c.reads, c.reads.Live(), c.owners} }
 
 func (c changedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if object := c.owners[ownerKey{ref.GroupKind, ref.Namespace, ref.Name}]; object != nil {
+	if object := c.owners[ownerKey{ref.GroupKind, ref.Namespace, ref.Name}]; object != nil && ref.Application == (lineage.Application{}) {
 		return object, nil
 	}
-	return c.get.Get(ctx, ref)
+	object, err := c.get.Get(ctx, ref)
+	if err == nil && c.owners[keyOf(object)] != nil { // application labels do not give the release's name
+		return c.owners[keyOf(object)], nil
+	}
+	return object, err
 }

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -29,6 +30,8 @@ type Replica struct {
 	Config *rest.Config
 	// Lineage must not be the Reader that admission uses, or audits would consume its rate limits.
 	Lineage *cluster.Reader
+	// Deliveries is the server's delivery configuration, which can turn on injection for a chart.
+	Deliveries delivery.Config
 
 	previewRunning atomic.Bool
 }
@@ -44,6 +47,7 @@ const (
 // newEvaluator returns an Evaluator for a fork of the State.
 func (r *Replica) newEvaluator(known *state.State) *Evaluator {
 	options := Options{Now: time.Now(), Running: true, Objects: ClusterObjects{Config: r.Config, Mapper: r.Mapper}, serverCredentials: true}
+	options.Deliveries = r.Deliveries
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
 	return NewEvaluator(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)

@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
@@ -63,7 +64,7 @@ func (c *Cluster) NewEvaluator(ctx context.Context, st *state.State, namespace s
 	}
 	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners, Objects: c.Objects(), Refusal: c.OwnerKindChecker(ctx)}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
-	options.Values = &ValuesFromResolver{Cluster: c}
+	options.Values, options.Deliveries = &ValuesFromResolver{Cluster: c}, c.Deliveries()
 	options.Deployers = audit.ListDeployers(c.Cluster)
 	return audit.NewEvaluator(st, audit.Once(reader, owners), audit.KnownKinds(), options), nil
 }
@@ -71,4 +72,13 @@ func (c *Cluster) NewEvaluator(ctx context.Context, st *state.State, namespace s
 // Objects returns a reader for the cluster's complete objects.
 func (c *Cluster) Objects() audit.Objects {
 	return audit.ClusterObjects{Config: c.Config, Mapper: c.Kinds}
+}
+
+// Deliveries returns the server's delivery configuration, which can turn on injection for a chart. It
+// is empty if the server publishes no settings.
+func (c *Cluster) Deliveries() delivery.Config {
+	if c.settings == nil {
+		return delivery.Config{}
+	}
+	return c.settings.Delivery
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -64,12 +65,13 @@ func (s *Source) LoadSnapshot(needed ...schema.GroupKind) (*Snapshot, error) {
 	if err := snapshot.CheckNamespace(*s.Namespace); err != nil {
 		return nil, err
 	}
-	snapshot.Kinds = []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
+	snapshot.Kinds = []schema.GroupKind{state.AffinityClass, state.Namespace}
+	if snapshot.mayUseFlux() {
+		snapshot.Kinds = append(snapshot.Kinds, state.HelmRelease)
+	}
+	snapshot.Kinds = append(snapshot.Kinds, state.Node, state.Pod)
 	if slices.ContainsFunc(state.Objects[*corev1.Namespace](st, state.Namespace), audit.OfTenant) {
 		snapshot.Kinds = append(snapshot.Kinds, st.Options().Tenants.Kind().GroupKind())
-	}
-	if !snapshot.mayUseFlux() {
-		snapshot.Kinds = slices.Delete(snapshot.Kinds, 2, 3)
 	}
 	snapshot.Kinds = append(snapshot.Kinds, needed...)
 	loader.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...) // few templates need a RuntimeClass, and their verdicts report it
@@ -81,19 +83,28 @@ func (s *Source) LoadSnapshot(needed ...schema.GroupKind) (*Snapshot, error) {
 // mayUseFlux reports whether the absence of HelmReleases could be an omission: some object refers to
 // a release, or there are no Pods to tell from. A cluster without Flux has none to include.
 func (s *Snapshot) mayUseFlux() bool {
+	if s.State.Held(state.HelmRelease) > 0 {
+		return true
+	}
+	hasPods := len(s.Objects[state.Pod]) > 0
 	for _, documents := range s.Objects {
-		for _, d := range documents {
-			if _, labelled := lineage.FluxRelease(d.Object); labelled {
-				return true
-			}
-			for _, owner := range d.Object.Owners {
-				if owner.Kind == state.HelmRelease.Kind {
-					return true
-				}
-			}
+		if slices.ContainsFunc(documents, func(d *manifest.Document) bool { return refersToRelease(d.Object) }) {
+			return true
 		}
 	}
-	return len(s.Objects[state.Pod]) == 0
+	for _, cached := range s.Cached {
+		hasPods = hasPods || cached.Kind == state.Pod
+		if t, ok := cached.Reduced.(*audit.Templates); ok && refersToRelease(t.Owner.Object) || cached.Object != nil && refersToRelease(lineage.FromMeta(cached.Kind, cached.Object)) {
+			return true
+		}
+	}
+	return !hasPods
+}
+
+func refersToRelease(object *lineage.Object) bool {
+	_, labelled := lineage.FluxRelease(object)
+	return labelled || lineage.IsApplication(object) ||
+		slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool { return owner.Kind == state.HelmRelease.Kind })
 }
 
 func (s *Snapshot) addCachedStorage(cached *feed.CachedObject) error {
@@ -131,7 +142,11 @@ func (s *Snapshot) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, e
 	if missing := s.State.Unread(ref.Namespace, ref.GroupKind); missing != nil {
 		return nil, missing
 	}
-	if release, ok := s.State.Releases().Release(ref.Namespace, ref.Name); ok && (ref.UID == "" || ref.UID == release.UID) {
+	release, _ := s.State.Releases().Release(ref.Namespace, ref.Name)
+	if ref.Application != (lineage.Application{}) {
+		release = ref.Application.Release(s.State.Releases().Releases([]string{ref.Namespace}))
+	}
+	if release != nil && (ref.UID == "" || ref.UID == release.UID) {
 		return release, nil
 	}
 	return nil, lineage.ErrNotFound

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
@@ -271,6 +272,50 @@ func TestRuntimeClass_AppliesToTemplates(t *testing.T) {
 		code := clitest.InvokeJSON(t, snapshot, &audited, "audit", "--snapshot", "-")
 		if explained.Items[0].Verdict != want || (code == 0) != (want == review.Allowed) {
 			t.Errorf("RuntimeClass with %q: why says %s, want %s; audit exits with %d", selector, explained.Items[0].Verdict, want, code)
+		}
+	}
+}
+
+// A tenant can list neither nodes nor volumes, and needs neither for a Pod that selects its class.
+func TestAudit_PodInItsClassNeedsNoVolumes(t *testing.T) {
+	t.Parallel()
+	cluster := clitest.ServeWithStorage(t, clitest.TwoZones(clitest.Denying, defaultDC1, clitest.StatefulSet("", inDC1, inDC1+", "+clitest.MountsData, "n1"), clitest.VolumeIn("dc1")))
+	cluster.Forbid("nodes", "persistentvolumes")
+	if code, out, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 0 {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestApplicationLabels_LeadToRelease(t *testing.T) {
+	t.Parallel()
+	const application = "apps.cozystack.io/application.group: apps.cozystack.io, apps.cozystack.io/application.kind: Kubernetes, apps.cozystack.io/application.name: k8s"
+	release := strings.Replace(clitest.Release("dc1", "", clitest.Ready), "labels: {", "labels: {"+application+", ", 1)
+	world := clitest.TwoZones(clitest.Denying, "", release, clitest.Object("v1", "Pod", "vm", "labels: {"+application+"}", "spec: {nodeName: n1, "+inDC1+"}"))
+	for from, flags := range sources(t, world) {
+		var explained why.Report
+		if clitest.InvokeJSON(t, "", &explained, append([]string{"why", "pod/vm"}, flags...)...); explained.Items[0].Release != "shop/app" {
+			t.Errorf("%s: why: %+v", from, explained.Items)
+		}
+		const moved = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: app, annotations: {affinity.cozystack.io/class: dc2}}}"
+		var impact audit.ImpactReport
+		clitest.InvokeJSON(t, moved, &impact, append([]string{"impact", "-f", "-"}, flags...)...)
+		if !slices.ContainsFunc(impact.Changes, func(c audit.ImpactChange) bool { return c.Object.Name == "vm" && c.After.Class == "dc2" }) {
+			t.Errorf("%s: impact: %+v", from, impact)
+		}
+	}
+}
+
+func TestPublishedDelivery_TurnsOnInjection(t *testing.T) {
+	t.Parallel()
+	published := clitest.DefaultSettings()
+	published.Delivery.Deliveries = []delivery.ForChart{{Chart: "app", Delivery: delivery.Delivery{Form: delivery.Pod}}}
+	world := clitest.TwoZones(clitest.Denying, "", clitest.Release("dc1", "", clitest.Ready), clitest.StatefulSet(clitest.InRelease, "", "", "n1"))
+	for documents, want := range map[string]int{world: 1, world + "\n---\n" + clitest.SettingsConfigMap(t, published): 0} {
+		kubeconfig := clitest.ServeWithStorage(t, documents).Kubeconfig(t, "shop")
+		for _, command := range []string{"audit", "why statefulset/db"} {
+			if code, out, errs := clitest.Invoke(t, "", append(strings.Fields(command), "--kubeconfig", kubeconfig)...); code != want {
+				t.Errorf("%s: exit code %d, want %d: %s%s", command, code, want, out, errs)
+			}
 		}
 	}
 }

@@ -113,6 +113,8 @@ func describeVia(via string) string {
 		return "non-controller owner reference"
 	case "flux-label":
 		return "Flux label"
+	case "application-labels":
+		return "application labels"
 	default:
 		return ""
 	}

@@ -35,7 +35,7 @@ type Branch struct {
 // Hop is one object in a chain of owners.
 type Hop struct {
 	ObjectName
-	Via   string `json:"via"`   // how the object was found: controller, owner or flux-label; empty for the first hop
+	Via   string `json:"via"`   // how the object was found: controller, owner, flux-label or application-labels; empty for the first hop
 	Found bool   `json:"found"` // false if the object does not exist or could not be read
 	// Class is the class annotation of a Pod or top-level owner. Owners in between have none here,
 	// because theirs has no effect.
