@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -152,6 +153,7 @@ func (s *Snapshot) Expected(r *podinfo.PodInfo) bool {
 	if n == nil || n.Node == nil {
 		return false
 	}
+	r = cmp.Or(r.Unadmitted, r)
 	matches, _ := r.NodeAffinity.Match(n.Node)
 	return matches && r.Admits(n.Taints)
 }

@@ -145,6 +145,11 @@ func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason
 		reason.Mend = "create StorageClass " + name
 		return reason
 	case class != nil && class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer && claim.Spec.VolumeName == "":
+		if f.Pod.BypassesScheduler() && !metav1.HasAnnotation(claim.ObjectMeta, volume.AnnSelectedNode) {
+			reason := claimReason(claim, "waits for the scheduler, which does not see a Pod with spec.nodeName")
+			reason.Mend = "select the node with a nodeSelector instead of spec.nodeName"
+			return reason
+		}
 		f.delayed, f.volumes[name] = append(f.delayed, claim), f.Storage.VolumesOf(name)
 		if class.Provisioner == volume.NotSupportedProvisioner {
 			f.Unread(cluster.PersistentVolumes)

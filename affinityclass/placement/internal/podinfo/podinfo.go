@@ -81,6 +81,9 @@ type PodInfo struct {
 	Rollout *Rollout
 	// Surges is true for a DaemonSet's Pod that must fit next to the Pod that it replaces.
 	Surges bool
+	// Unadmitted is a DaemonSet's Pod before its RuntimeClass is applied, or nil. The controller
+	// chooses the nodes by it.
+	Unadmitted *PodInfo
 	// Stopped is true for a Machine that is powered off. Its requests are those that it has when it runs.
 	Stopped bool
 }

@@ -50,10 +50,11 @@ func (c *Copies) Bound(count int) error {
 // because they modify the template.
 type Workload struct {
 	owner
-	template  v1.Pod
-	revision  string // hash of the template, set by prepareTemplate
-	features  []string
-	admission *podmodel.Result // nil unless admission is modelled
+	template   v1.Pod
+	revision   string // hash of the template, set by prepareTemplate
+	features   []string
+	admission  *podmodel.Result // nil unless admission is modelled
+	unadmitted *PodInfo         // see PodInfo.Unadmitted
 }
 
 // ExceedsLimits reports whether the Pod template or the claim templates are too large to evaluate.
@@ -231,6 +232,9 @@ func (w *Workload) prepareTemplate(copies Copies) {
 		w.template.UID = ""
 		volumes := slices.Clone(w.template.Spec.Volumes)
 		w.setControllerFields(&w.template, 0)
+		if w.Kind == "DaemonSet" && w.template.Spec.RuntimeClassName != nil {
+			w.unadmitted, _ = w.buildRequest(0, AnyNode) // building the requests reports an error
+		}
 		w.admission = new(admit(&w.template))
 		w.template.Spec.Volumes = volumes // claims are named after each Pod
 	}
@@ -256,7 +260,7 @@ func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 		r.Controlled = own
 	}
 	if w.Kind == "DaemonSet" {
-		r.Daemon = Daemon{pod.Namespace, w.Metadata.Name, node}
+		r.Daemon, r.Unadmitted = Daemon{pod.Namespace, w.Metadata.Name, node}, w.unadmitted
 	}
 	return r, nil
 }

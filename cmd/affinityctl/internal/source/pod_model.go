@@ -32,6 +32,7 @@ type PodModel struct {
 	Owners *SnapshotOwners
 
 	ctx       context.Context
+	source    *Source
 	state     *state.State
 	cluster   *Cluster // nil for a snapshot
 	evaluator *audit.Evaluator
@@ -43,7 +44,7 @@ type PodModel struct {
 // NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
 // state.Admission kinds to the State now, and the policy when a governed namespace first needs it.
 func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
-	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, state: st, loaded: map[string]error{}}
+	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, source: s, state: st, loaded: map[string]error{}}
 	if len(s.Files) > 0 {
 		for _, kind := range append(state.Admission(), state.HelmRelease) {
 			st.SetUnread(kind, "", notInSnapshot(st, kind))
@@ -203,6 +204,9 @@ func (m *PodModel) setUpEvaluator() error {
 	options := audit.Options{Now: time.Now(), Running: true}
 	options.State, options.Admission = review.NotAsked{}, m.state // placement evaluates binary affinity itself
 	options.Nodes = m.state.Placement().NodeObjects
+	if published := m.source.Settings; published != nil {
+		options.Deliveries, options.ExternalApplicationLabels = published.Delivery, !published.LineageLabels
+	}
 	begin := review.Files(m.Owners)
 	options.Deployers = state.Fixed{State: m.state}
 	if m.cluster != nil {

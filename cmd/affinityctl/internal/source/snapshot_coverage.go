@@ -78,7 +78,7 @@ func (c *Coverage) AddWorkload(kind schema.GroupKind, namespace string, object [
 		object = template.JSON
 	}
 	var pod corev1.Pod
-	_, _ = state.Decode(object, &pod) // the placement code reports decoding errors
+	_, _ = state.Decode(object, &pod)                         // the placement code reports decoding errors
 	pod.Namespace, pod.Spec.PriorityClassName = namespace, "" // PodModel reports a missing PriorityClass
 	c.AddPod(&pod)
 }

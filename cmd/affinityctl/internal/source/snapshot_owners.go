@@ -11,10 +11,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // SnapshotOwners holds the objects of a snapshot that can own Pods, which a State does not keep.
-// Only built-in workloads keep their JSON. It is a lineage.Getter.
+// Only built-in workloads and MachineSets keep their JSON. It is a lineage.Getter.
 type SnapshotOwners struct {
 	source    *Source
 	collected bool
@@ -42,16 +43,38 @@ func (o *SnapshotOwners) add(d *manifest.Document) {
 		return
 	}
 	kept := *d
-	if workload.Path(kind) == "" {
+	if workload.Path(kind) == "" && kind != state.MachineSet {
 		kept.JSON = nil
 	}
 	o.documents = append(o.documents, kept)
 }
 
-// Documents returns the owners. If they were not collected while the snapshot was loaded, it reads
-// the files again.
+// Find returns the owners that match.
+func (o *SnapshotOwners) Find(match func(*lineage.Object) bool) (found []*manifest.Document, err error) {
+	documents, err := o.Documents()
+	for i := range documents {
+		if match(documents[i].Object) {
+			found = append(found, &documents[i])
+		}
+	}
+	return found, err
+}
+
+// Documents returns the owners. If they were neither collected while the snapshot was loaded nor
+// cached by the web UI, it reads the files again.
 func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
 	if o.collected {
+		return o.documents, nil
+	}
+	if cache := o.source.Cache.Mirror; cache != nil {
+		o.collected = true
+		for _, cached := range cache.Files() {
+			if templates, ok := cached.Reduced.(*audit.Templates); ok {
+				o.documents = append(o.documents, templates.Owner)
+			} else if cached.Kind == state.HelmRelease || cached.Kind == state.Tenant {
+				o.documents = append(o.documents, manifest.Document{Object: lineage.FromMeta(cached.Kind, cached.Object)})
+			}
+		}
 		return o.documents, nil
 	}
 	if slices.Contains(o.source.Files, "-") {

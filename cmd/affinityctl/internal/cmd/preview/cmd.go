@@ -47,10 +47,11 @@ and a Pod or Machine once. --replicas N sets that number for everything but Daem
 copies of a Pod or Machine are named NAME-0, NAME-1 and so on. If the workload runs already,
 its update strategy decides which old Pods make room. Namespaces, AffinityClasses, claims and
 other objects in the manifests that affect placement are assumed to be applied first. The
-Pods of a HelmRelease, an operator resource or another custom kind cannot be previewed, and
-are reported as not evaluated.
+Pods of a HelmRelease, an operator resource or another custom kind in a manifest are not
+known, and are reported as not evaluated.
 
-KIND/NAME previews an existing workload: the Pods that it lacks or has yet to update.
+KIND/NAME previews an existing workload: the Pods that it lacks or has yet to update. For a
+HelmRelease or an operator resource, it previews the workloads and Pods that belong to it.
 pod/NAME and machine/NAME preview an existing object as if it were scheduled again, with
 its current resources freed. --elsewhere excludes its current node. --pending previews
 every Pod and Machine that has no node, one after another in the scheduler's order.
@@ -77,7 +78,7 @@ turns 0 into 1.`,
   # Show which other nodes a running Pod could move to
   affinityctl preview pod/web-0 --elsewhere`,
 		Args:              cobra.MaximumNArgs(2),
-		ValidArgsFunction: o.CompleteObjects("cronjob/", "daemonset/", "deployment/", "job/", "machine/", "pod/", "statefulset/"),
+		ValidArgsFunction: o.CompleteObjects("cronjob/", "daemonset/", "deployment/", "helmrelease/", "job/", "machine/", "pod/", "statefulset/"),
 		RunE:              o.run,
 	}
 	o.addFlags(cmd)

@@ -17,7 +17,7 @@ import (
 // Options select what to place, in exactly one way: Manifests, Object or Pending.
 type Options struct {
 	Manifests []string          // files of the Pods, workloads and Machines to place; "-" is standard input
-	Object    *source.ObjectRef // an existing workload, Pod or Machine
+	Object    *source.ObjectRef // an existing workload, Pod, Machine or owner of workloads
 	Pending   bool              // every Pod and Machine that has no node
 	Elsewhere bool              // exclude the current node of Object
 
@@ -54,7 +54,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := loadState(ctx, src, existing)
+	loaded, err := loadState(ctx, src, existing, o.Object != nil)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		report.Items[i].Rejected = requests[p.Index].Admission.Rejected
 	}
 	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
-	report.Incomplete = len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
+	report.Incomplete = loaded.partial || len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
 		o.Strict && loaded.coverage.AssumesEmptyNodes(loaded.State, o.CountPods)
 	return report, nil
 }

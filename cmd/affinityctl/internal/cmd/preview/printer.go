@@ -15,8 +15,14 @@ import (
 // Text formats the verdict, reasons and candidate nodes of each Pod.
 func (r *Report) Text(width int) string {
 	var items []string
+	shown := map[string]bool{} // rejections, which the Pods of a workload share
 	for i := range r.Items {
-		items = append(items, r.Items[i].text(width))
+		item := &r.Items[i]
+		text := item.text(width)
+		if item.Rejected != "" && len(item.Matrix) == 0 && !shown[item.Rejected] {
+			shown[item.Rejected], text = true, text+output.Wrap("  "+item.Rejected, width, 4)
+		}
+		items = append(items, text)
 	}
 	return strings.Join(items, "\n") + output.Notes(r.Notes, width)
 }
@@ -27,7 +33,7 @@ func (i *Item) text(width int) string {
 	case i.Running:
 		return output.Wrap(title+"Fits, keeps running on "+i.Winner, width, 4)
 	case i.Rejected != "" && len(i.Matrix) == 0:
-		return output.Wrap(title+verdictText(i.Verdict)+", it would not be created", width, 4) + output.Wrap("  "+i.Rejected, width, 4)
+		return output.Wrap(title+verdictText(i.Verdict)+", it would not be created", width, 4)
 	}
 	lines := append([]string{}, i.Reasons...)
 	if more := len(lines) - i.maxReasons; i.maxReasons > 0 && more > 0 {

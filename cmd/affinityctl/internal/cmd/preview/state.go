@@ -29,7 +29,9 @@ type previewState struct {
 	model             *source.PodModel // nil for existing Pods, which have passed admission
 	cluster           *source.Cluster  // nil for a snapshot
 	workloads         map[workloadList][]*manifest.Document
-	unlisted          []string // why workloads could not be listed
+	unlisted          []string             // why workloads could not be listed
+	partial           bool                 // some Pods of the named object may be missing
+	pods              []*manifest.Document // the Pods of a snapshot in the namespace, if an object is named
 	existing          *existingObjects
 	coverage          *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 	namespace         string           // default namespace for manifests
@@ -52,7 +54,7 @@ func (w *previewState) notes() []string {
 }
 
 // loadState reads the cluster or snapshot, and determines the default namespace.
-func loadState(ctx context.Context, src *source.Source, existing *existingObjects) (w *previewState, err error) {
+func loadState(ctx context.Context, src *source.Source, existing *existingObjects, named bool) (w *previewState, err error) {
 	w = &previewState{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), workloads: map[workloadList][]*manifest.Document{}}
 	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace}, Observe: state.Observer{Object: existing.observe}}
 	if len(src.Files) > 0 {
@@ -66,6 +68,11 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 		w.cluster, w.namespace = cluster, cluster.Namespace
 	}
 	existing.namespace = w.namespace
+	src.OnDocument = func(d *manifest.Document) {
+		if named && d.Object.GroupKind == state.Pod && d.Object.Namespace == w.namespace {
+			w.pods = append(w.pods, new(*d))
+		}
+	}
 	owners, kinds := src.CollectOwners(), append(state.Placing(), state.NodePool)
 	if w.coverage != nil {
 		kinds = append(kinds, state.HelmRelease) // from a cluster, releases are read when they are needed
@@ -99,6 +106,9 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 	if err != nil {
 		return nil, err
 	}
+	if o.Replicas != nil && o.Object != nil && (len(documents) > 1 || documents[0].Object.GroupKind == state.Pod) {
+		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
+	}
 	var all []*placement.Request
 	pods := false
 	for _, d := range documents {
@@ -124,10 +134,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 			w.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
 		}
 	}
-	switch {
-	case !pods && o.Object != nil:
-		return nil, errNoPods(*o.Object)
-	case !pods:
+	if !pods {
 		return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 	}
 	return w.dropSkippedDaemonPods(all), overrides.checkAllUsed()
@@ -137,8 +144,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 // placement of the others are applied to the state first, wherever they are in the files.
 func (o *Options) readDocuments(ctx context.Context, src *source.Source, w *previewState) (documents []*manifest.Document, err error) {
 	if o.Object != nil {
-		d, err := w.findWorkload(ctx, *o.Object)
-		return []*manifest.Document{d}, err
+		return w.findNamed(ctx, *o.Object)
 	}
 	err = src.FileReader(w.namespace).Each(o.Manifests, func(d *manifest.Document) error {
 		findings, err := files.Inspect(d, o.Strict)
