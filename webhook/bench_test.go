@@ -8,7 +8,10 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/harness/fixed"
 	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // discardWriter is a ResponseWriter that discards the response.
@@ -18,11 +21,26 @@ func (t discardWriter) Header() http.Header          { return http.Header(t) }
 func (discardWriter) Write(text []byte) (int, error) { return len(text), nil }
 func (discardWriter) WriteHeader(int)                {}
 
-// BenchmarkReview measures a review without the network. Like an HTTP/2 request, each runs in a new
-// goroutine whose stack has to grow.
 func BenchmarkReview(b *testing.B) {
-	h := webhook.ValidatePod(newServer(releaseInDC1).config, policy.Deny)
-	body := []byte(strings.Replace(compliantPod(), `"image":"i"`, `"image":"i","env":[`+strings.Repeat(`{"name":"DATABASE_HOST","value":"db.bench.svc"},`, 40)+`{}]`, 1))
+	benchmarkHandler(b, webhook.ValidatePod(newServer(releaseInDC1).config, policy.Deny), compliantPod())
+}
+
+func BenchmarkLabels(b *testing.B) {
+	benchmarkHandler(b, webhook.MutatePod(newServer(releaseInDC1).config), compliantPod())
+}
+
+func BenchmarkInjection(b *testing.B) {
+	class := &v1alpha1.AffinityClass{Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": "dc1"}}}
+	class.Name = "dc1"
+	config := newServer(releaseInDC1).config
+	config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policy.New(class)}, review.Options{Inject: true})
+	benchmarkHandler(b, webhook.MutatePod(config), violatingPod())
+}
+
+// benchmarkHandler measures a request without the network. Like an HTTP/2 request, each runs in a
+// new goroutine whose stack has to grow.
+func benchmarkHandler(b *testing.B, h http.Handler, request string) {
+	body := []byte(strings.Replace(request, `"image":"i"`, `"image":"i","env":[`+strings.Repeat(`{"name":"DATABASE_HOST","value":"db.bench.svc"},`, 40)+`{}]`, 1))
 	done := make(chan struct{})
 	b.ReportAllocs()
 	for b.Loop() {
