@@ -128,6 +128,15 @@ tests:
             - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
             - {apiGroups: [example.com], resources: [widgets], verbs: [list]}
 
+  - it: lists volumes for PolicyReports without previews
+    template: rbac/policy-reports.yaml
+    documentSelector: {path: kind, value: ClusterRole}
+    set:
+      policyReports: true
+      previews: {enabled: false}
+    asserts:
+      - contains: {path: rules, content: {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [list]}}
+
   - it: restricts Lease access to its own Lease
     template: rbac/leader-election.yaml
     documentSelector: {path: kind, value: Role}

@@ -18,6 +18,12 @@ rules:
     resources: {{ toJson (sortAlpha .resources) }}
     verbs: [list]
   {{- end }}
+  {{- if not .Values.previews.enabled }}
+  # To find bound volumes outside a class. With previews, the server may list them anyway.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims, persistentvolumes]
+    verbs: [list]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
