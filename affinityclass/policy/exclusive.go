@@ -12,8 +12,10 @@ import (
 func (s *Snapshot) Exclusive() []*affinityclass.Class { return s.exclusive }
 
 // Entitles reports whether the namespace may use the nodes of an exclusive class. Its allow-list
-// must name the class, so a namespace without an allow-list is entitled to none.
-func (t *Tenancy) Entitles(class string) bool { return t.Restricted && t.Allows(class) }
+// must name the class, and must not come from the tenant alone.
+func (t *Tenancy) Entitles(class string) bool {
+	return t.Restricted && !t.SelfRestricted && t.Allows(class)
+}
 
 // indexExclusive updates the list of exclusive classes after the named class has changed. A review
 // reads only this list, so other classes add nothing to its cost.

@@ -85,7 +85,7 @@ func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 	}
 	t := *s.tenantsTenancy(namespace)
 	if own.Restricted {
-		t.Allowed, t.RestrictedByNamespace = slices.Clone(t.Allowed), true
+		t.Allowed, t.RestrictedByNamespace, t.SelfRestricted = slices.Clone(t.Allowed), true, false
 		t.restrictTo(own.Allowed())
 		t.Fence = s.buildFence(t.Allowed)
 	}

@@ -23,6 +23,8 @@ type Tenancy struct {
 	Missing bool
 	// Fence is the union of the allowed classes.
 	Fence affinityclass.Fence
+	// SelfRestricted is true if only child Tenants list allowed classes. A tenant can write those.
+	SelfRestricted bool
 	// RestrictedByNamespace is true if the namespace's own annotation limits Allowed.
 	RestrictedByNamespace bool
 	// DefaultByNamespace is true if Default comes from the namespace's own annotation.
@@ -117,11 +119,14 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	t := &Tenancy{Tenant: true}
 	t.Missing = len(path) == 0
 	var defaults []string
-	for _, above := range path {
+	for depth, above := range path {
 		tenant, ok := s.tenants.get(above)
 		if !ok {
 			t.Missing = t.Missing || above != rootNamespace
 			continue
+		}
+		if !t.Restricted && tenant.Allowed != nil {
+			t.SelfRestricted = depth > 1 // the root and top-level Tenants are stored in the root namespace
 		}
 		t.restrictTo(tenant.Allowed)
 		if tenant.Default != "" {

@@ -94,8 +94,8 @@ func (p *podReview) exclusiveVerdict(intrusions []affinityclass.Violation) Verdi
 		d.problem += fmt.Sprintf(" (and those of %d more classes)", more)
 	}
 	allow := fmt.Sprintf("ask the platform admin to add %q to annotation %s of the namespace", first.Class, policy.AllowedClassesAnnotation)
-	if p.tenancy.Tenant {
-		allow = fmt.Sprintf("ask the tenant's admin to add %q to the allowed classes", first.Class)
+	if p.tenancy.Tenant && !p.tenancy.RestrictedByNamespace {
+		allow = fmt.Sprintf("ask the platform admin to add %q to the allowed classes of the top-level Tenant", first.Class)
 	}
 	switch {
 	case slices.Contains(p.classes, first.Class):

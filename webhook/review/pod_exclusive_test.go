@@ -62,6 +62,13 @@ func (c *exclusiveCase) allow(classes string) {
 	c.namespace.Restricted, c.namespace.AllowedClasses = true, classes
 }
 
+// inChildTenant moves the Pod to a child Tenant that lists only gpu, and has it as its default.
+func (c *exclusiveCase) inChildTenant(parentAllows []string) {
+	c.req.Namespace, c.req.Pod.Metadata.OwnerReferences = "tenant-acme-lab", nil
+	c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: parentAllows}).
+		WithTenant(policy.Tenant{Namespace: "tenant-acme", Name: "lab", Allowed: []string{"gpu"}, Default: "gpu"})
+}
+
 func TestExclusive_Create(t *testing.T) {
 	inDC1 := map[string]string{"zone": "dc1", "disk": "ssd"}
 	for name, tt := range map[string]struct {
@@ -80,9 +87,11 @@ func TestExclusive_Create(t *testing.T) {
 			c.allow("dc1")
 			c.req.Pod.Spec.NodeSelector = inDC1
 		}, review.Denied, review.ClassReserved},
-		"naming the class": {func(c *exclusiveCase) { c.deployment.Annotations = classAnnotation("gpu") }, review.Denied, review.ClassReserved},
-		"entitled":         {func(c *exclusiveCase) { c.allow("dc1,gpu"); c.deployment.Annotations = classAnnotation("gpu") }, review.Allowed, review.ContractKept},
-		"warn mode":        {func(c *exclusiveCase) { c.tolerateAll(); c.req.Mode = policy.Warn }, review.Warned, review.ClassReserved},
+		"naming the class":                 {func(c *exclusiveCase) { c.deployment.Annotations = classAnnotation("gpu") }, review.Denied, review.ClassReserved},
+		"entitled":                         {func(c *exclusiveCase) { c.allow("dc1,gpu"); c.deployment.Annotations = classAnnotation("gpu") }, review.Allowed, review.ContractKept},
+		"entitled by its top-level Tenant": {func(c *exclusiveCase) { c.inChildTenant([]string{"dc1", "gpu"}) }, review.Allowed, review.ContractKept},
+		"listed only by a child Tenant":    {func(c *exclusiveCase) { c.inChildTenant(nil) }, review.Denied, review.ClassReserved},
+		"warn mode":                        {func(c *exclusiveCase) { c.tolerateAll(); c.req.Mode = policy.Warn }, review.Warned, review.ClassReserved},
 		"exempt": {func(c *exclusiveCase) {
 			c.tolerateAll()
 			exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "agents"}}

@@ -65,10 +65,11 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 
 // Current returns the watched policy. It reads the namespace and its Tenants live in two cases: if
 // the policy does not list the namespace, which may be a new tenant's, and if the Tenant watch has
-// not synced, because a replica can get requests before it is ready.
+// not synced, because a replica can get requests before it is ready. Until the class watch has
+// synced it also reads the exclusive classes, which apply to Pods that name no class.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	complete := p.hasSynced(p.source().Kind().GroupKind()) // check first: an earlier snapshot may be incomplete
-	known, err := p.cachedPolicy()
+	known, err := p.policyWithExclusive(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -98,6 +99,24 @@ func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
 	return p.state.Policy(), nil
 }
 
+// policyWithExclusive returns the watched policy, completed with the exclusive classes if the class
+// watch has not synced.
+func (p *Policies) policyWithExclusive(ctx context.Context) (*policy.Snapshot, error) {
+	complete := p.hasSynced(state.AffinityClass) // check first, as in Current
+	known, err := p.cachedPolicy()
+	if err != nil || complete {
+		return known, err
+	}
+	exclusive, err := p.liveClasses(ctx, lineagecluster.Now(), nil)
+	if err != nil && !Absent(err) && !meta.IsNoMatchError(err) {
+		return nil, err
+	}
+	for _, class := range exclusive {
+		known = known.With(class)
+	}
+	return known, nil
+}
+
 // Deploying returns the cached releases that may deploy into a namespace. It fails until the
 // HelmRelease watch has synced.
 func (p *Policies) Deploying(_ context.Context, namespace string) ([]*lineage.Object, error) {
@@ -121,7 +140,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if err != nil {
 		return nil, err
 	}
-	known, err := p.cachedPolicy()
+	known, err := p.policyWithExclusive(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -133,9 +152,11 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if len(names) == 0 && !tenancy.Tenant && !tenancy.Restricted && tenancy.Default == "" && len(known.Exclusive()) == 0 {
 		return governed.Only(nil, nil, tenants), nil // no class or fence applies, so exemptions do not matter
 	}
-	classes, err := p.liveClasses(ctx, since, neededClasses(names, tenancy, known))
-	if err != nil {
-		return nil, err
+	var classes []*v1alpha1.AffinityClass
+	if needed := neededClasses(names, tenancy, known); len(needed) > 0 {
+		if classes, err = p.liveClasses(ctx, since, needed); err != nil {
+			return nil, err
+		}
 	}
 	exemptions, err := p.exemptions.Do(ctx, struct{}{}, since, p.listExemptions)
 	if err != nil {
@@ -161,9 +182,6 @@ func neededClasses(names []string, tenancy *policy.Tenancy, known *policy.Snapsh
 // liveClasses lists all classes and returns the exclusive ones and those in names, which must be
 // sorted.
 func (p *Policies) liveClasses(ctx context.Context, since lineagecluster.Ticket, names []string) ([]*v1alpha1.AffinityClass, error) {
-	if len(names) == 0 {
-		return nil, nil
-	}
 	all, err := p.classes.Do(ctx, struct{}{}, since, func(ctx context.Context) ([]v1alpha1.AffinityClass, error) {
 		list := &v1alpha1.AffinityClassList{}
 		if err := p.reader.List(ctx, list); err != nil {

@@ -333,3 +333,22 @@ func TestPolicies_DeployingFailsUntilReleasesAreSynced(t *testing.T) {
 		t.Errorf("after the first list: got %v, %v, want one release", got, err)
 	}
 }
+
+// A Pod that names no class would otherwise be admitted to reserved nodes by a replica that has just
+// started.
+func TestPolicies_ReadExclusiveClassesUntilSynced(t *testing.T) {
+	gpu := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu"}}
+	gpu.Spec.NodeSelector = map[string]string{"gpu": "true"}
+	gpu.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
+	s, p := newTestPolicies(&reader{classes: map[string]*v1alpha1.AffinityClass{"gpu": gpu}})
+	p.Watch = NewWatch(nil, s, logr.Discard())
+	if err := p.Watch.kinds[state.Namespace].Replace(nil, "1"); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := p.Current(t.Context(), "shop"); err != nil || len(got.Exclusive()) != 1 {
+		t.Errorf("Current: got %v, %v", got, err)
+	}
+	if got, err := p.Live(t.Context(), "shop", nil); err != nil || len(got.Exclusive()) != 1 {
+		t.Errorf("Live: got %v, %v", got, err)
+	}
+}
