@@ -51,6 +51,6 @@ func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unma
 	case application.Release([]*Object{read.object}) == nil:
 		return unmanaged
 	}
-	hop.Object, hop.Ref.Name = read.object, read.object.Name
+	hop.Object, hop.Ref.Name, hop.Bypassed = read.object, read.object.Name, topOwnerOf(object, unmanaged)
 	return w.visitUnlessCycle(ctx, hop)
 }

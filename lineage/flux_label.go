@@ -34,8 +34,17 @@ func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outco
 	case !read.object.DeploysInto(object.Namespace):
 		return w.unmanaged(object, owners, WhyFluxLabel)
 	}
-	hop.Object = read.object
+	hop.Object, hop.Bypassed = read.object, topOwnerOf(object, owners)
 	return w.visitUnlessCycle(ctx, hop)
+}
+
+// topOwnerOf returns the object at which the walk through an object's owners ended without a
+// release, or nil if it has no owners.
+func topOwnerOf(object *Object, owners Outcome) *Object {
+	if above, ok := owners.(Unmanaged); ok && above.Top != object {
+		return above.Top
+	}
+	return nil
 }
 
 // isAbsent reports whether a release does not exist, or the cluster has no HelmRelease CRD.

@@ -29,6 +29,9 @@ type Hop struct {
 	Ref    Ref
 	Via    Via
 	Object *Object
+	// Bypassed is set on a hop that was reached through labels, if the labelled object has owners
+	// that lead to no release. It is the topmost of them.
+	Bypassed *Object
 }
 
 // Resolved means that exactly one release was reached. Chain lists every hop from the starting

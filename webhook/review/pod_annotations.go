@@ -62,6 +62,9 @@ func (p *podReview) ownerChains() (chains [][]*lineage.Object) {
 	for _, walk := range walks {
 		var owners []*lineage.Object
 		for i, hop := range walk {
+			if hop.Bypassed != nil {
+				owners = append(owners, hop.Bypassed)
+			}
 			if hop.Object == nil || hop.Object.GroupKind == lineage.HelmRelease {
 				break
 			}

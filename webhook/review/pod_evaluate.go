@@ -40,6 +40,8 @@ type podReview struct {
 	// node is the node in spec.nodeName, if it matters and exists. nodeErr is why that is not known.
 	node    *corev1.Node
 	nodeErr error
+	// deployers lists the releases that the Pod may belong to, if its owner is unresolved.
+	deployers func() ([]*lineage.Object, error)
 	// fix is the advice in the Pod's denial.
 	fix string
 }

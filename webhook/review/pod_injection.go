@@ -96,7 +96,7 @@ func (r *Request) neverInjected() string {
 
 // classesToInject returns the classes to inject into the Pod, or none if it is not injected.
 func (p *podReview) classesToInject(policies *policy.Snapshot) ([]*affinityclass.Class, error) {
-	if len(p.classes) == 0 || !p.injectionIsOn(policies) || p.request.neverInjected() != "" || p.awaited() || p.ownerMayNameClass() {
+	if len(p.classes) == 0 || !p.injectionIsOn(policies) || p.request.neverInjected() != "" || p.awaited() || p.ownerMayNameClass() || p.releaseMayReplaceDefault(policies) {
 		return nil, nil
 	}
 	if _, exempt := p.findExemption(policies); exempt && !p.request.gated() {
@@ -121,6 +121,19 @@ func (p *podReview) classesToInject(policies *policy.Snapshot) ([]*affinityclass
 func (p *podReview) ownerMayNameClass() bool {
 	unknown, ok := p.outcome.(lineage.Unknown)
 	return ok && !unknown.Lasting && p.request.Pod.Metadata.Annotations[policy.ClassAnnotation] == ""
+}
+
+// releaseMayReplaceDefault reports whether a Pod with an unresolved owner has only a default class,
+// and may belong to a release that has another.
+func (p *podReview) releaseMayReplaceDefault(policies *policy.Snapshot) bool {
+	if p.deployers == nil || p.request.Pod.Metadata.Annotations[policy.ClassAnnotation] != "" {
+		return false
+	}
+	releases, err := p.deployers()
+	return err != nil || slices.ContainsFunc(releases, func(release *lineage.Object) bool {
+		own := policy.OfRelease(release)
+		return (own.Awaited() || own.Class != "" && !slices.Contains(p.classes, own.Class)) && !ofAnotherTenant(release, p.request.Namespace, policies)
+	})
 }
 
 // simulateInjection replaces a Pod that has not passed the mutating webhook with the Pod that the
@@ -236,11 +249,13 @@ func (p *podReview) explainInjection(d *denial, classes []*affinityclass.Class, 
 	_, err := p.request.inject(classes)
 	failure, failed := errors.AsType[*affinityclass.InjectionError](err)
 	switch {
+	case on && p.request.ready != nil:
+		d.problem, d.fix = d.problem+"; a class is injected only when a Pod is created", "delete the Pod so that it is created again"
 	case on && failed && failure.Contradiction:
 		d.problem, d.fix = d.problem+"; the class was not injected because "+failure.Error(), "remove the conflicting constraint, or name another class"
 	case on && failed:
 		d.problem, d.fix = d.problem+"; the class was not injected because "+failure.Error(), "use fewer terms, or "+d.fix
-	case on && p.request.ready == nil:
+	case on:
 		d.problem += "; injection is on, but the mutating webhook did not add the class or another webhook removed it"
 		d.fix = "try again, or " + d.fix
 	case !on && !failed && len(branches(p.outcome)) > 0:

@@ -102,6 +102,14 @@ func TestInjection_Sources(t *testing.T) {
 		"owner in between is ignored": {func(c *injectionCase) {
 			c.deployment.Annotations, c.replicaSet.Annotations = classAnnotation("dc1"), classAnnotation("dc2")
 		}, []string{"dc1"}, review.ContractKept, ""},
+		"owner of a Pod that has the release's label": {func(c *injectionCase) {
+			c.inRelease("dc1")
+			c.req.Pod.Metadata.Labels, c.deployment.Labels, c.deployment.Annotations = c.deployment.Labels, nil, classAnnotation("gpu")
+		}, []string{"dc1", "gpu"}, review.ContractKept, ""},
+		"no default for a Pod that may belong to a release": {func(c *injectionCase) {
+			c.inRelease("dc2")
+			c.namespace.DefaultClass, c.req.Pod.Metadata.OwnerReferences[0].Name = "dc1", "gone"
+		}, nil, review.OwnerBroken, ""},
 		"Pod wins over owner": {func(c *injectionCase) {
 			c.deployment.Annotations, c.req.Pod.Metadata.Annotations = classAnnotation("dc1"), classAnnotation("dc2")
 		}, []string{"dc2"}, review.ContractKept, ""},

@@ -67,6 +67,9 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	if err != nil {
 		return nil, err
 	}
+	if ofAnotherTenant(&lineage.Object{Namespace: owner.Namespace}, namespace, policies) {
+		return nil, fmt.Errorf("namespace %s is not part of this tenant", quoted(namespace))
+	}
 	var classes []*affinityclass.Class
 	for _, name := range classNames {
 		class, err := policies.Class(name)
@@ -82,7 +85,7 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	var claims []string
 	var unread error
 	for _, pod := range pods {
-		outcome := lineage.Trace(ctx, lineage.FromMeta(podKind, pod), c.Reviewer.begin(namespace))
+		outcome := lineage.Trace(ctx, lineage.FromMeta(podKind, pod), c.Reviewer.begin(owner.Namespace)) // charged to the sender's quota
 		if unknown, ok := outcome.(lineage.Unknown); ok && !unknown.Lasting {
 			unread = fmt.Errorf("the owners of Pod %s could not be read", pod.Name)
 		}
