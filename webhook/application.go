@@ -3,8 +3,13 @@ package webhook
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
+	"github.com/go-json-experiment/json/jsontext"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -42,11 +47,44 @@ func ValidateApplication(config Config) http.Handler {
 // ValidateTenant returns a handler that validates a Tenant, and denies the deletion of one that has
 // subtenants.
 func ValidateTenant(config Config) http.Handler {
-	return newHandler(&config, nil, newEndpoint(withReporting(&config, tenantResource.Resource, func(ctx context.Context, req *request[review.Tenant]) (review.Verdict, error) {
+	return newHandler(&config, nil, newEndpoint(withReporting(&config, tenantResource.Resource, func(ctx context.Context, req *request[rawTenant]) (review.Verdict, error) {
 		if !req.isFor(tenantResource) || req.Object == nil && req.OldObject == nil {
 			return review.Verdict{}, errNotTenant
 		}
-		object, old := req.objects()
+		rawObject, rawOld := req.objects()
+		object, err := rawObject.decode()
+		if err != nil {
+			return review.Verdict{}, err
+		}
+		old, _ := rawOld.decode() // a malformed stored Tenant must remain possible to fix or delete
 		return config.Reviewer.Tenant(ctx, &review.TenantRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun}), nil
 	})))
+}
+
+// rawTenant is a Tenant whose spec is not decoded yet. A platform that serves Tenants itself may
+// store any value in the spec.
+type rawTenant struct {
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     jsontext.Value    `json:"spec"`
+}
+
+// decode returns the Tenant, or nil if t is nil. If the spec is malformed, it returns an error
+// together with a Tenant that allows no class.
+func (t *rawTenant) decode() (*review.Tenant, error) {
+	if t == nil {
+		return nil, nil
+	}
+	tenant := &review.Tenant{ObjectMeta: t.Metadata}
+	if len(t.Spec) == 0 {
+		return tenant, nil
+	}
+	err := bounded.Unmarshal(t.Spec, &tenant.Spec, 0)
+	if err == nil {
+		return tenant, nil
+	}
+	tenant.Spec.AllowedAffinityClasses, tenant.Spec.DefaultAffinityClass = []string{}, ""
+	if many, ok := errors.AsType[*bounded.TooMany](err); ok {
+		return tenant, &bounded.TooMany{Place: "spec." + many.Place, Names: many.Names}
+	}
+	return tenant, fmt.Errorf("spec.allowedAffinityClasses must be a list of class names, and spec.defaultAffinityClass one name: %w", err)
 }

@@ -3,6 +3,7 @@ package webhook_test
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -34,4 +35,33 @@ func TestValidateApplication_DeniesOnlyWhatItConfirmed(t *testing.T) {
 	if !got.Allowed || len(got.Warnings) == 0 || got.AuditAnnotations["reason"] != string(review.ClassUnreadable) {
 		t.Errorf("got %+v, want it admitted with a warning and the reason %s", got, review.ClassUnreadable)
 	}
+}
+
+func TestValidateTenant_MalformedSpec(t *testing.T) {
+	const (
+		malformed = `{"metadata":{"name":"b"},"spec":{"allowedAffinityClasses":"dc1"}}`
+		valid     = `{"metadata":{"name":"b"},"spec":{"allowedAffinityClasses":["dc1"]}}`
+	)
+	for _, tt := range []struct {
+		name, request string
+		allowed       bool
+	}{
+		{"cannot be written", `"UPDATE","object":` + malformed + `,"oldObject":` + valid, false},
+		{"can be fixed", `"UPDATE","object":` + valid + `,"oldObject":` + malformed, true},
+		{"can be deleted", `"DELETE","oldObject":` + malformed, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			config := configWith(restrictedPolicy(), releaseInDC1, review.Options{Subtenants: noSubtenants{}})
+			got := decodeResponse(t, post(t, webhook.ValidateTenant(config), admissionReview("apps.cozystack.io", "v1alpha1", "tenants", tt.request)))
+			if got.Allowed != tt.allowed || !tt.allowed && got.Result.Code != http.StatusBadRequest {
+				t.Errorf("got %+v, want allowed=%t", got, tt.allowed)
+			}
+		})
+	}
+}
+
+type noSubtenants struct{}
+
+func (noSubtenants) Subtenants(context.Context, string, int) ([]string, int, error) {
+	return nil, 0, nil
 }
