@@ -28,11 +28,12 @@ func TestTasks(t *testing.T) {
 	t.Run("an admin restricts a namespace to a class", func(t *testing.T) { restrictNamespace(t, cp, admin) })
 	t.Run("a tenant fixes a Deployment without Pods", func(t *testing.T) { fixDeployment(t, installed, admin) })
 
-	t.Run("the CLI uses the server's settings", func(t *testing.T) {
+	t.Run("status uses the server's settings", func(t *testing.T) {
+		// The server has a platform label that the webhook configurations lack.
 		createNamespace(t, cp, "by-platform", map[string]string{platformLabel: "true"})
-		if out := admin.mustRun(t, "affinityctl status -n by-platform -o json"); !strings.Contains(out, `"mode": "warn"`) {
-			t.Error(out)
-		}
+		admin.waitForStatus(t, 1, "webhook Problem WebhookNotCalled")
+		admin.mustRun(t, "kubectl label namespace by-platform "+platformLabel+"-")
+		admin.waitForStatus(t, 0, "webhook OK")
 	})
 	t.Run("status reports an outage", func(t *testing.T) {
 		if err := cp.Kill(platform.Server); err != nil {

@@ -61,26 +61,38 @@ func FlagsOf(cmd *cobra.Command) *Flags {
 // AddAllNamespacesFlag adds -A to a command that reads all namespaces unless -n is set. As in
 // kubectl, -A overrides -n.
 func (f *Flags) AddAllNamespacesFlag(cmd *cobra.Command) {
-	f.AddObjectSearchFlag(cmd, func([]string) (source.ObjectRef, bool) { return source.ObjectRef{}, false })
-	cmd.Flags().Lookup(allNamespacesFlag).Usage = "read all namespaces, even if -n is set"
+	all := cmd.Flags().BoolP(allNamespacesFlag, "A", false, "read all namespaces, even if -n is set")
+	runBefore(cmd, func([]string) error {
+		if *all {
+			*f.Namespace = ""
+		}
+		return nil
+	})
+}
+
+// runBefore makes cmd call prepare with its arguments before it runs.
+func runBefore(cmd *cobra.Command, prepare func(args []string) error) {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := prepare(args); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
 }
 
 // AddObjectSearchFlag adds -A to a command whose arguments may name an object. If objectOf finds one
 // in the arguments, -A selects the namespace that has it. Otherwise -A overrides -n.
 func (f *Flags) AddObjectSearchFlag(cmd *cobra.Command, objectOf func(args []string) (source.ObjectRef, bool)) {
 	all := cmd.Flags().BoolP(allNamespacesFlag, "A", false, "look in all namespaces; a named object must exist in only one")
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+	runBefore(cmd, func(args []string) (err error) {
 		if ref, named := objectOf(args); *all && named {
 			*f.Namespace, err = f.SourceFor(cmd).FindNamespace(cmd.Context(), ref)
 		} else if *all && !cmd.Flags().Changed("filename") { // for the objects in files, -n is a default and not a filter
 			*f.Namespace = ""
 		}
-		if err != nil {
-			return err
-		}
-		return run(cmd, args)
-	}
+		return err
+	})
 }
 
 // SetValues declares the words that a string flag accepts, for completion and case-insensitive

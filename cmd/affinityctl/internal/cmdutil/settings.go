@@ -36,13 +36,7 @@ func (f *Flags) useServerSettings(cmd *cobra.Command) {
 			flag.Annotations = map[string][]string{OverrideAnnotation: nil}
 		}
 	})
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := f.loadSettings(cmd); err != nil {
-			return err
-		}
-		return run(cmd, args)
-	}
+	runBefore(cmd, func([]string) error { return f.loadSettings(cmd) })
 }
 
 func (f *Flags) loadSettings(cmd *cobra.Command) error {

@@ -194,3 +194,17 @@ func TestAllNamespaces_FindsNamedObject(t *testing.T) {
 		}
 	}
 }
+
+func TestAllNamespaces_OverridesNamespace(t *testing.T) {
+	t.Parallel()
+	file := clitest.WriteFile(t, clitest.ReadSnapshot(t, clitest.ShopSnapshot))
+	for _, line := range []string{
+		"audit --snapshot", "classes -f", "denials -f", "releases --snapshot", "status --snapshot", "impact -f " + clitest.ChangeManifest + " --snapshot",
+	} {
+		args := append(strings.Fields(line), file, "-o", "json")
+		_, want, _ := clitest.Invoke(t, "", args...)
+		if _, got, errs := clitest.Invoke(t, "", append(args, "-n", "free", "-A")...); got != want || got == "" {
+			t.Errorf("%s: -n free -A differs from all namespaces: %s", line, errs)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/json"
@@ -80,7 +81,10 @@ func listEvents(ctx context.Context, src *source.Source, found *Report) error {
 		}
 		return nil
 	}, client.InNamespace(*src.Namespace), client.MatchingFields{"source": EventSource}, client.Limit(eventPageSize))
-	if err != nil {
+	switch {
+	case apierrors.IsForbidden(err) && *src.Namespace == "":
+		return exit.Unavailable(fmt.Errorf("list events: %w; select your namespace with -n", err))
+	case err != nil:
 		return exit.Unavailable(fmt.Errorf("list events: %w", err))
 	}
 	return nil

@@ -61,6 +61,9 @@ invalid; 4 if the records could not be read.`,
 
 func (o *command) run(cmd *cobra.Command, pod string) error {
 	o.Pod = pod
+	if o.Settings != nil && o.Settings.PlacementRecordsNamespace != "" && !cmd.Flags().Changed("server-namespace") {
+		o.ServerNamespace = o.Settings.PlacementRecordsNamespace
+	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err

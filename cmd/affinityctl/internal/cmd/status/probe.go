@@ -42,21 +42,15 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 			continue
 		}
 		tried++
-		c := podProbeResult(writer.Create(ctx, probePod(r.Namespaces[i].Name)), r.Namespaces[i].Name, fix)
-		if c.Result == OK || c.Result == Problem {
-			return c
-		}
-		if c.Result == Unknown {
-			result = c
+		result = podProbeResult(writer.Create(ctx, probePod(r.Namespaces[i].Name)), r.Namespaces[i].Name, fix)
+		if result.Result == OK || result.Result == Problem {
+			return result
 		}
 	}
-	if tried > 0 {
-		return result
-	}
-	for range maxProbes { // no Pod reaches the webhook, but it warns about a class without nodes
+	for range maxProbes { // no Pod reached the webhook, but it also warns about a class without nodes
 		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{GenerateName: probeName + "-"}, Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{probeName: "none"}}}
 		switch err := writer.Create(ctx, class); {
-		case apierrors.IsForbidden(err):
+		case apierrors.IsForbidden(err), err != nil && tried > 0:
 			return result
 		case err != nil:
 			return failedCheck("webhook", Unknown, "ProbeFailed", "the dry run of an AffinityClass failed: "+err.Error(), "govern a namespace, and try again")
@@ -64,10 +58,13 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 			return newCheck("webhook", OK, "it answered a dry run")
 		}
 	}
-	if !hasNodes(ctx, cluster) {
+	switch {
+	case hasNodes(ctx, cluster):
+		return failedCheck("webhook", Problem, "WebhookUnreachable", "it did not answer the dry run of an AffinityClass", fix)
+	case tried == 0:
 		return newCheck("webhook", NotChecked, "a dry run needs a node or a governed namespace")
 	}
-	return failedCheck("webhook", Problem, "WebhookUnreachable", "it did not answer the dry run of an AffinityClass", fix)
+	return result
 }
 
 // hasNodes reports whether the cluster is known to have a node. Without one the server does not warn.
@@ -102,7 +99,9 @@ func podProbeResult(err error, namespace, fix string) Check {
 	case strings.Contains(text, "failed calling webhook") && strings.Contains(text, webhookSuffix+`"`), strings.Contains(text, "-fail-static"):
 		return failedCheck(name, Problem, "WebhookUnreachable", "the API server cannot call it: "+text, fix)
 	case apierrors.IsForbidden(err) && strings.Contains(text, "cannot create resource"):
-		return newCheck(name, NotChecked, "")
+		return newCheck(name, NotChecked, "a dry run needs permission to create Pods in a governed namespace")
+	case strings.Contains(text, "denied the request"), strings.Contains(text, "denied request"):
+		return newCheck(name, NotChecked, "another admission policy denied the dry run of a Pod")
 	default:
 		return failedCheck(name, Unknown, "ProbeFailed", "the dry run of a Pod was rejected before it reached the webhook: "+text, "select another namespace with -n")
 	}

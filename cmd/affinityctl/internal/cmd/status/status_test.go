@@ -147,6 +147,7 @@ func TestStatus_Findings(t *testing.T) {
 		"the server is down": {scenario{replace: []string{"availableReplicas: 2", "availableReplicas: 0"}, dryRun: `failed calling webhook "mutate-pod.affinity.cozystack.io": refused`},
 			[]string{"server Problem ServerDown", "webhook Problem WebhookUnreachable"}},
 		"another webhook is down":  {scenario{dryRun: `failed calling webhook "other.example.com": refused`}, []string{"webhook Unknown ProbeFailed"}},
+		"another policy denies":    {scenario{dryRun: `admission webhook "other.example.com" denied the request: no`}, []string{"webhook NotChecked"}},
 		"no validating webhook":    {scenario{replace: []string{"validate-pod.", "other."}}, []string{"webhook Problem WebhookNotConfigured"}},
 		"no mutating webhook":      {scenario{replace: []string{"mutate-helmrelease.", "other."}}, []string{"webhook Problem WebhookNotConfigured"}},
 		"the certificate expires":  {scenario{settings: expiresIn(time.Hour)}, []string{"certificate Problem CertificateExpiring"}},
@@ -169,6 +170,8 @@ func TestStatus_Findings(t *testing.T) {
 		"an idle one is not":     {scenario{replace: []string{webSelector, "containers: [{name: web}]", "replicas: 3", "replicas: 0"}}, []string{"workloads Warning WouldBeDenied"}},
 		"classes are forbidden": {scenario{forbid: []string{"affinityclasses"}},
 			[]string{"webhook NotChecked", "namespaces Unknown Unread", "classes Unknown", "owners Unknown", "workloads Unknown"}},
+		"the user may not read an owner": {scenario{add: strings.NewReplacer("postgresql.cnpg.io/v1", "apps/v1", "Cluster", "ReplicaSet").Replace(operatorPod), forbid: []string{"replicasets"}},
+			[]string{"owners NotChecked", "workloads NotChecked Unread"}},
 		"Deployments are forbidden": {scenario{forbid: []string{"deployments"}}, []string{"server NotChecked", "workloads NotChecked Unread"}},
 	} {
 		t.Run(name, func(t *testing.T) {

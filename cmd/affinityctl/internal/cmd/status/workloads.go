@@ -64,12 +64,12 @@ func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing
 	if len(warned) > 0 {
 		workloads.add(Finding{Result: Warning, Reason: "Tolerated", Fix: auditCommand, Message: "admitted despite a violation: " + describeObjects(warned)})
 	}
-	addUnread(&workloads, unknown, loaded.Notes(), auditCommand)
+	r.addUnread(&workloads, unknown, loaded.Notes(), auditCommand)
 	workloads.Summary = r.Pods.text()
 	if len(r.Blocked) > 0 {
 		workloads.Summary = fmt.Sprintf("%d blocked; %s", len(r.Blocked), workloads.Summary)
 	}
-	return checkOwners(unreadableOwners, &workloads, src), workloads
+	return r.checkOwners(unreadableOwners, src), workloads
 }
 
 func newBlocked(s *audit.Standing) Blocked {
@@ -117,8 +117,9 @@ var forbiddenPattern = regexp.MustCompile(`is forbidden: .* cannot \w+ resource 
 
 // addUnread reports what was not evaluated. What the user may not read, or the snapshot lacks, is
 // named once and without the API server's messages.
-func addUnread(c *Check, unknown []*audit.Standing, notes []string, auditCommand string) {
+func (r *Report) addUnread(c *Check, unknown []*audit.Standing, notes []string, auditCommand string) {
 	var unavailable []string
+	cause := "resources that you may not read"
 	isUnavailable := func(message string) bool {
 		if match := forbiddenPattern.FindStringSubmatch(message); match != nil {
 			unavailable = append(unavailable, match[1])
@@ -126,6 +127,7 @@ func addUnread(c *Check, unknown []*audit.Standing, notes []string, auditCommand
 		}
 		before, found := strings.CutSuffix(message, ": "+state.ErrNotInFiles.Error())
 		if found {
+			cause = "resources that the snapshot lacks"
 			unavailable = append(unavailable, before[strings.LastIndexByte(before, ' ')+1:])
 		}
 		return found
@@ -135,26 +137,27 @@ func addUnread(c *Check, unknown []*audit.Standing, notes []string, auditCommand
 			c.add(Finding{Result: Unknown, Reason: "Unread", Message: note, Fix: auditCommand})
 		}
 	}
+	unknown = slices.DeleteFunc(unknown, func(s *audit.Standing) bool { return isUnavailable(s.Message) })
 	if len(unknown) > 0 {
-		cause := unknown[0].Message
-		if match := forbiddenPattern.FindStringSubmatch(cause); match != nil {
-			cause = "you may not read " + match[1]
-		}
 		c.add(Finding{Result: Unknown, Reason: "VerdictUnknown", Object: &unknown[0].Object, Fix: auditCommand,
-			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), cause)})
+			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), unknown[0].Message)})
 	}
 	if slices.Sort(unavailable); len(unavailable) > 0 {
-		c.add(Finding{Result: NotChecked, Reason: "Unread", Message: "what depends on reading " + output.JoinShort(slices.Compact(unavailable))})
+		f := Finding{Result: NotChecked, Reason: "Unread", Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
+		if slices.Contains(unavailable, "deployments") || r.Pods.Unknown > 0 { // the server's Events still show what it denied
+			f.Fix = "affinityctl denials " + r.namespaceFlag()
+		}
+		c.add(f)
 	}
 }
 
 // checkOwners reports the kinds of owners that the server may not read.
-func checkOwners(namespacesByKind map[string][]string, workloads *Check, src *source.Source) Check {
+func (r *Report) checkOwners(namespacesByKind map[string][]string, src *source.Source) Check {
 	c := newCheck("owners", OK, "the server can read the owners of all Pods")
 	switch {
 	case len(namespacesByKind) > 0:
 		c.Summary = "the server cannot read " + output.Plural(len(namespacesByKind), "kind") + " of owners"
-	case slices.ContainsFunc(workloads.Findings, func(f Finding) bool { return f.Reason == "VerdictUnknown" }):
+	case r.Pods.Unknown > 0:
 		c = newCheck(c.Name, NotChecked, "some Pods could not be evaluated")
 	case src.Settings == nil || !src.Settings.ReadableKindsComplete:
 		c = newCheck(c.Name, NotChecked, "the kinds that the server may read are not published")
