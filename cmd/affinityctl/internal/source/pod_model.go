@@ -58,6 +58,7 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
 	if err != nil {
 		m.note(err.Error())
 	}
+	IgnoreUnserved(st, state.Admission()...)
 	return m
 }
 

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -99,7 +100,7 @@ func (r *existingObjects) notes() []string {
 
 // requests returns a placement request for each selected object, oldest first, as if it were
 // recreated. It records the Pods in seen, which reports what the snapshot lacks for them.
-func (r *existingObjects) requests(seen *source.Coverage) ([]*placement.Request, error) {
+func (r *existingObjects) requests(model *source.PodModel, seen *source.Coverage) ([]*placement.Request, error) {
 	if r.ref != nil && len(r.found) == 0 {
 		return nil, fmt.Errorf("%s not found in namespace %s", r.ref, r.namespace)
 	}
@@ -116,9 +117,27 @@ func (r *existingObjects) requests(seen *source.Coverage) ([]*placement.Request,
 		requests[i] = request.Anew()
 		if pod, ok := object.(*corev1.Pod); ok {
 			seen.AddPod(pod)
+			if pod.Spec.NodeName != "" { // a Pod without a node is scheduled as it is
+				requests[i] = recreate(model, pod, requests[i])
+			}
 		}
 	}
 	return requests, nil
+}
+
+// recreate returns the request for a copy of a running Pod that passes admission now, when its class
+// may have changed. It returns stored for a Pod whose terms the API server no longer accepts.
+func recreate(model *source.PodModel, pod *corev1.Pod, stored *placement.Request) *placement.Request {
+	pod = pod.DeepCopy()
+	pod.UID = cmp.Or(pod.UID, "stored") // marks the Pod as admitted, also in a handwritten snapshot
+	pod.Spec.NodeName, pod.Status = "", corev1.PodStatus{}
+	affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
+	request, err := model.Request(pod)
+	if err != nil {
+		return stored
+	}
+	request.Replaces = stored
+	return request.Anew()
 }
 
 // removeFrom returns a view of the snapshot without the selected objects, which frees their

@@ -93,7 +93,7 @@ func (o *Options) rank(ctx context.Context, src *source.Source, w *previewState,
 	if o.Replicas != nil {
 		return nil, nil, errors.New("--replicas requires -f or a workload: it does not apply to existing Pods or Machines")
 	}
-	wanted, err := w.existing.requests(w.coverage)
+	wanted, err := w.existing.requests(w.model, w.coverage)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -26,7 +26,7 @@ import (
 // previewState holds the cluster objects that a preview runs against.
 type previewState struct {
 	*state.State
-	model             *source.PodModel // nil for existing Pods, which have passed admission
+	model             *source.PodModel // nil for pending Pods, which have passed admission
 	cluster           *source.Cluster  // nil for a snapshot
 	workloads         map[workloadList][]*manifest.Document
 	unlisted          []string             // why workloads could not be listed
@@ -83,7 +83,7 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 	if err != nil {
 		return nil, err
 	}
-	if !existing.selected() {
+	if !existing.pending {
 		w.model = src.NewPodModel(ctx, w.State)
 		w.model.Owners = owners
 	}
