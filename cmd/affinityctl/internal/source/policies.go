@@ -8,11 +8,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // LoadPolicies reads everything that determines verdicts in a namespace, or in all namespaces if it
@@ -62,9 +62,9 @@ func (c *Cluster) NewEvaluator(ctx context.Context, st *state.State, namespace s
 	if err != nil {
 		return nil, err
 	}
-	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners, Objects: c.Objects(), Refusal: c.OwnerKindChecker(ctx)}
+	options := audit.Options{Options: c.ServerOptions(), Mode: mode, Now: time.Now(), Running: true, Owners: owners, Objects: c.Objects(), Refusal: c.OwnerKindChecker(ctx)}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
-	options.Values, options.Deliveries = &ValuesFromResolver{Cluster: c}, c.Deliveries()
+	options.Values = &ValuesFromResolver{Cluster: c}
 	options.Deployers = audit.ListDeployers(c.Cluster)
 	return audit.NewEvaluator(st, audit.Once(reader, owners), audit.KnownKinds(), options), nil
 }
@@ -74,11 +74,11 @@ func (c *Cluster) Objects() audit.Objects {
 	return audit.ClusterObjects{Config: c.Config, Mapper: c.Kinds}
 }
 
-// Deliveries returns the server's delivery configuration, which can turn on injection for a chart. It
-// is empty if the server publishes no settings.
-func (c *Cluster) Deliveries() delivery.Config {
+// ServerOptions returns the published settings that affect verdicts but are not part of a State. They
+// are the defaults if the server publishes none.
+func (c *Cluster) ServerOptions() review.Options {
 	if c.settings == nil {
-		return delivery.Config{}
+		return review.Options{}
 	}
-	return c.settings.Delivery
+	return review.Options{Deliveries: c.settings.Delivery, ExternalApplicationLabels: !c.settings.LineageLabels}
 }

@@ -89,7 +89,7 @@ func (c *clusterInventory) policies() *state.State { return c.state }
 
 func (c *clusterInventory) newEvaluator(options audit.Options) *audit.Evaluator {
 	options.Now, options.Refusal, options.Objects = time.Now(), c.refusal, c.cluster.Objects()
-	options.Deliveries = c.cluster.Deliveries()
+	options.Options = c.cluster.ServerOptions()
 	options.State, options.Deployers = liveNeighbours{c.cluster}, audit.ListDeployers(c.cluster.Cluster)
 	return audit.NewEvaluator(c.state, audit.Once(c.lineage, &audit.Owners{}), audit.KnownKinds(), options)
 }
