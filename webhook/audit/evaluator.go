@@ -1,11 +1,13 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -222,6 +224,10 @@ func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Ve
 		written.Spec.Values = fmt.Appendf(nil, `{"affinityClass":%q}`, class.Class)
 	}
 	v := e.reviewer.Release(ctx, &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true})
+	if release.Release != nil && release.Release.Class == "" { // the class is in the values only for this evaluation
+		source := map[policy.Source]string{policy.Default: "the default when the release was created", policy.Taken: "spec.valuesFrom"}[policy.OfRelease(release).Source]
+		v.Message = strings.Replace(v.Message, "spec.values.affinityClass", cmp.Or(source, "annotation "+policy.ClassAnnotation), 1)
+	}
 	v.Facts.Release = release
 	return v
 }

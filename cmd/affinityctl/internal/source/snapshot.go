@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
@@ -120,6 +121,20 @@ func (s *Snapshot) addCachedStorage(cached *feed.CachedObject) error {
 func (s *Snapshot) CheckNamespace(namespace string) error {
 	if _, has := state.Object[*corev1.Namespace](s.State, state.Namespace, types.NamespacedName{Name: namespace}); namespace != "" && !has && s.State.Held(state.Namespace) > 0 {
 		return fmt.Errorf("namespace %s not found in the files", namespace)
+	}
+	return nil
+}
+
+// UnresolvedClasses returns an error if a namespace is not governed and has a release that may name its
+// class through valuesFrom. Only the server's label would show that class in a snapshot.
+func (s *Snapshot) UnresolvedClasses(namespace string) error {
+	if settings, _ := s.State.Policy().Namespace(namespace); settings.Mode != "" {
+		return nil
+	}
+	for _, release := range s.State.Releases().Releases([]string{namespace}) {
+		if len(release.Release.TakesFrom) > 0 && policy.OfRelease(release).Class == "" {
+			return fmt.Errorf("%s may name a class through valuesFrom, which is not read from a snapshot", release)
+		}
 	}
 	return nil
 }

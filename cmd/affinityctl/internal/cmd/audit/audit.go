@@ -79,6 +79,7 @@ func (o *Options) load(ctx context.Context, src *source.Source) (in *input, err 
 			return nil, err
 		}
 		in.namespace, in.state = *src.Namespace, in.snapshot.State
+		in.state.SetUnread(audit.ConfigMap, in.namespace, in.snapshot.UnresolvedClasses(in.namespace))
 		in.evaluator = in.snapshot.NewEvaluator(audit.Options{Mode: o.Mode, Running: true})
 		if missing := in.state.Unread(in.namespace, append(needed, state.AffinityClass, state.Namespace)...); missing != nil {
 			return nil, missing

@@ -319,3 +319,13 @@ func TestPublishedDelivery_TurnsOnInjection(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshot_ClassInValuesFromIsUnread(t *testing.T) {
+	t.Parallel()
+	for command, want := range map[string]int{"audit": 1, "why pod/p --mode deny": 4} {
+		code, out, errs := clitest.Invoke(t, clitest.ValuesFromRelease, append(strings.Fields(command), "-n", "late", "--snapshot", "-")...)
+		if code != want || !strings.Contains(out, "valuesFrom") {
+			t.Errorf("%s: exit code %d, want %d: %s%s", command, code, want, out, errs)
+		}
+	}
+}

@@ -124,3 +124,12 @@ func TestImpact_TenantWithEitherSource(t *testing.T) {
 		t.Errorf("%+v differs from %+v", reports[0].Summary, reports[1].Summary)
 	}
 }
+
+func TestImpact_NamesSourceOfReleaseClass(t *testing.T) {
+	t.Parallel()
+	snapshot := clitest.WriteFile(t, clitest.TwoZones(clitest.Denying, "", clitest.Release("dc1", "", clitest.Ready)))
+	_, out, errs := clitest.Invoke(t, shop("annotations: {affinity.cozystack.io/allowed-classes: dc2}"), "impact", "-f", "-", "--snapshot", snapshot)
+	if !strings.Contains(out, "(annotation affinity.cozystack.io/class)") || strings.Contains(out, "spec.values") {
+		t.Errorf("%s%s", out, errs)
+	}
+}

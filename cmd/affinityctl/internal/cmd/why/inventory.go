@@ -208,14 +208,17 @@ func (s *snapshotInventory) newEvaluator(options audit.Options) *audit.Evaluator
 	return s.snapshot.NewEvaluator(options)
 }
 
-func (s *snapshotInventory) loadNamespace(_ context.Context, namespace string) ([]string, error) {
+func (s *snapshotInventory) loadNamespace(_ context.Context, namespace string) (unread []string, err error) {
 	if err := s.snapshot.CheckNamespace(namespace); err != nil {
 		return nil, err
 	}
 	if mismatch := source.RulesMismatch(s.snapshot.State, namespace); mismatch != nil {
 		return nil, exit.Unavailable(fmt.Errorf("could not determine the verdict: %w", mismatch))
 	}
-	return nil, nil
+	if unresolved := s.snapshot.UnresolvedClasses(namespace); unresolved != nil {
+		unread = append(unread, unresolved.Error())
+	}
+	return unread, nil
 }
 
 func (s *snapshotInventory) loadNodes(context.Context) error { return nil }
