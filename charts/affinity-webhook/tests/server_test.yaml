@@ -183,3 +183,10 @@ tests:
       networkPolicy: {enabled: true}
     asserts:
       - failedTemplate: {errorPattern: "networkPolicy.apiServer"}
+
+  - it: exempts applications from client certificates on request
+    template: server/deployment.yaml
+    set:
+      clients: {caConfigMap: client-ca, exemptApplications: true}
+    asserts:
+      - contains: {path: "spec.template.spec.containers[0].args", content: --client-exempt-applications}
