@@ -92,3 +92,13 @@ func TestVolumeWarnings(t *testing.T) {
 		})
 	}
 }
+
+// Anyone can name another tenant's namespace as the target of a release.
+func TestVolumeCheck_DoesNotReadAnotherTenant(t *testing.T) {
+	policies := policy.New().WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "a"})
+	volumes := &zonalVolumes{}
+	check := review.VolumeCheck{Reviewer: review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policies}, review.Options{}), Volumes: volumes}
+	if _, err := check.Owner(t.Context(), "tenant-b", lineage.Ref{GroupKind: lineage.HelmRelease, Namespace: "tenant-a", Name: "web"}, nil); err == nil || volumes.reads > 0 {
+		t.Errorf("got error %v after %d reads", err, volumes.reads)
+	}
+}
