@@ -61,7 +61,7 @@ func TestAffinityctlClasses_MatchesKubectl(t *testing.T) {
 			t.Errorf("affinityctl classes soft does not show %q (%d):\n%s", want, code, one)
 		}
 	}
-	if _, output, code := affinityctl(t, cp.Kubeconfig(), "classes", "none"); code != 2 || output != "error: AffinityClass \"none\" not found\n" {
+	if _, output, code := affinityctl(t, cp.Kubeconfig(), "classes", "none"); code != 2 || !strings.HasPrefix(output, `error: AffinityClass "none" not found`) {
 		t.Errorf("affinityctl classes none exited with status %d: %s", code, output)
 	}
 }

@@ -49,7 +49,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	slices.SortStableFunc(found.Denials, func(a, b Denial) int { return cmp.Compare(b.Last, a.Last) })
 	if o.Evaluate && len(found.Denials) > 0 {
-		src.Stdin = &stdin
+		src.Stdin, src.Stderr = &stdin, io.Discard // the first read has printed the notes about skipped files
 		if err := found.setStates(ctx, src); err != nil {
 			found.StateError = err.Error()
 		}

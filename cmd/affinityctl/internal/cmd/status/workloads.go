@@ -55,7 +55,7 @@ func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing
 	r.addProblems(&workloads, loaded.Problems())
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
 	if len(outside) > 0 {
-		workloads.add(Finding{Result: Warning, Reason: "OutsideClass", Fix: "see how to move them: " + auditCommand,
+		workloads.add(Finding{Result: Warning, Reason: "OutsideClass", Fix: auditCommand,
 			Message: fmt.Sprintf("%s on a node outside their class: %s", output.Plural(len(outside), "Pod"), describeObjects(outside))})
 	}
 	if len(deniedLater) > 0 && len(r.Blocked) == 0 {
