@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	nodev1 "k8s.io/api/node/v1"
@@ -68,6 +69,7 @@ func Admit(pod *corev1.Pod, from Source) Result {
 		}
 	}
 	DefaultRequests(&pod.Spec)
+	record("", checkRequests(&pod.Spec))
 	ranges, err := from.LimitRanges(pod.Namespace)
 	if err != nil {
 		record(LimitRangeKind, errUnread)
@@ -101,6 +103,18 @@ func DefaultRequests(spec *corev1.PodSpec) {
 		maps.DeleteFunc(limits, func(name corev1.ResourceName, _ resource.Quantity) bool { return requested[name] })
 		r.Requests = withDefaults(r.Requests, limits)
 	}
+}
+
+// checkRequests returns an error for a request above its limit, which makes a Pod invalid.
+func checkRequests(spec *corev1.PodSpec) error {
+	for _, c := range allContainers(spec) {
+		for _, name := range slices.Sorted(maps.Keys(c.Resources.Limits)) {
+			if request, limit := c.Resources.Requests[name], c.Resources.Limits[name]; request.Cmp(limit) > 0 {
+				return fmt.Errorf("container %s requests %s %s, more than its limit %s", c.Name, &request, name, &limit)
+			}
+		}
+	}
+	return nil
 }
 
 // withDefaults returns list with the entries of defaults that it lacks. It modifies neither.

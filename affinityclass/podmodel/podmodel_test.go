@@ -96,6 +96,7 @@ func TestAdmit_Rejects(t *testing.T) {
 		"conflicting selector":        {kata, `{runtimeClassName: kata, nodeSelector: {pool: other}}`, "pool=other"},
 		"own overhead":                {kata, `{runtimeClassName: kata, overhead: {cpu: 1}}`, "spec.overhead"},
 		"missing priority class":      {priorities, `{priorityClassName: low}`, "PriorityClass low"},
+		"request above limit":         {`{}`, `{containers: [{name: a, resources: {requests: {cpu: 2}, limits: {cpu: 1}}}]}`, "its limit 1"},
 		"own priority":                {priorities, `{priority: 7}`, "spec.priority"},
 		"request above default limit": {limits(`{type: Container, default: {cpu: 1}}`), `{containers: [{name: a, resources: {requests: {cpu: 2}}}]}`, "default limit 1"},
 		"container maximum":           {limits(`{type: Container, max: {cpu: 1500m}}`), two, "container a"},

@@ -73,11 +73,11 @@ func (r *Reviewer) withRuntimeClass(req *Request, evaluate func(*Request) Verdic
 	switch {
 	case class != nil:
 		if spec.NodeSelector, spec.Tolerations, err = podmodel.MergeScheduling(spec.NodeSelector, spec.Tolerations, class); err != nil {
-			return evaluate(&merged).prependWarning("the API server will reject the Pod: " + err.Error())
+			return rejectRuntimeClass(evaluate(&merged), err.Error(), "remove that pair from the nodeSelector, or name another RuntimeClass")
 		}
 		return evaluate(&merged)
 	case err == nil:
-		return evaluate(&merged).prependWarning(fmt.Sprintf("the API server will reject the Pod: RuntimeClass %q does not exist", quoted(name)))
+		return rejectRuntimeClass(evaluate(&merged), fmt.Sprintf("RuntimeClass %q does not exist", quoted(name)), "create it, or name another one")
 	}
 
 	v, unread := evaluate(&merged), fmt.Sprintf("RuntimeClass %q was not read", quoted(name))
@@ -103,6 +103,18 @@ func (r *Reviewer) withRuntimeClass(req *Request, evaluate func(*Request) Verdic
 		}
 	}
 	return v.prependWarning(unread)
+}
+
+// RuntimeClassRejected is the reason for a template whose Pods the API server itself rejects, in every
+// mode, because of their RuntimeClass. The verdict is Denied with code 403.
+const RuntimeClassRejected Reason = "RuntimeClassRejected"
+
+// rejectRuntimeClass turns a verdict into the API server's rejection, which comes before any webhook.
+func rejectRuntimeClass(v Verdict, problem, fix string) Verdict {
+	v.Facts.Injection, v.Facts.InjectionPatch, v.Facts.Exempt = nil, nil, ""
+	v = v.deny(&denial{kind: Denied, reason: RuntimeClassRejected, code: http.StatusForbidden, problem: "the API server rejects its Pods: " + problem, fix: fix})
+	v.Warnings, v.Repeated = []string{clip(printable(v.Message))}, 1
+	return v
 }
 
 // noAdmissionObjects is the default of Options.Admission. It assumes that there are no LimitRanges,

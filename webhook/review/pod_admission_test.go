@@ -61,6 +61,7 @@ func TestTemplate_RuntimeClass(t *testing.T) {
 		reason      review.Reason
 	}{
 		"its selector satisfies the class":      {"local", "", inDC1, review.Allowed, review.ContractKept},
+		"its selector conflicts":                {"", `,"nodeSelector":{"zone":"dc2"}`, inDC1, review.Denied, review.RuntimeClassRejected},
 		"it has no selector":                    {"local", "", &nodev1.Scheduling{}, review.Denied, review.ContractBroken},
 		"its tolerations reach reserved nodes":  {"", "", tolerant, review.Denied, review.ClassReserved},
 		"unread, and may satisfy the class":     {"local", "", nil, review.Unknown, review.RuntimeClassUnread},

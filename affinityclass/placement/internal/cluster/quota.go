@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
@@ -93,6 +94,31 @@ func (o *Overlay) OwnUsage(r *podinfo.PodInfo) map[string]int64 {
 	return nil
 }
 
+// QuotaUsageOf returns the request's usage by quota resource name. It includes the claims that a
+// StatefulSet must create before the Pod.
+func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
+	usage := r.QuotaUsage()
+	for i := range r.Volumes {
+		v := &r.Volumes[i]
+		if v.Template == nil || v.Ephemeral || !o.Storage.Read(PersistentVolumeClaims) ||
+			o.Storage.Claim(types.NamespacedName{Namespace: r.Object.Namespace, Name: v.Claim(r.Object.Name)}) != nil {
+			continue
+		}
+		claim := v.Template.DeepCopy()
+		o.Storage.Complete(claim)
+		prefixes := []string{""}
+		if class := claim.Spec.StorageClassName; class != nil {
+			prefixes = append(prefixes, *class+".storageclass.storage.k8s.io/")
+		}
+		usage["count/persistentvolumeclaims"]++
+		for _, prefix := range prefixes {
+			usage[prefix+"persistentvolumeclaims"]++
+			usage[prefix+"requests.storage"] += claim.Spec.Resources.Requests.Storage().Value()
+		}
+	}
+	return usage
+}
+
 // ClaimQuota charges the request's usage, minus own, to its quotas. Pass 1 for times to charge and
 // -1 to release.
 func (o *Overlay) ClaimQuota(r *podinfo.PodInfo, times int64, own map[string]int64) {
@@ -100,7 +126,7 @@ func (o *Overlay) ClaimQuota(r *podinfo.PodInfo, times int64, own map[string]int
 		if o.claimed[q.objectKey] == nil {
 			o.claimed[q.objectKey] = map[string]int64{}
 		}
-		for name, amount := range r.QuotaUsage() {
+		for name, amount := range o.QuotaUsageOf(r) {
 			o.claimed[q.objectKey][name] += times * (amount - own[name])
 		}
 	}

@@ -15,7 +15,7 @@ func (f *resourceQuota) Filter(*cluster.NodeInfo) *Reason { return f.reason }
 // OverQuota returns a reason for the first quota limit that the request would exceed, or nil.
 // The reason has no Short if the quota rejects the Pod for not stating its resources.
 func OverQuota(c *cluster.Cycle) *Reason {
-	takes, own := c.Pod.QuotaUsage(), c.OwnUsage(c.Pod)
+	takes, own := c.QuotaUsageOf(c.Pod), c.OwnUsage(c.Pod)
 	for _, q := range c.QuotasOf(c.Pod) {
 		for _, limit := range q.Hard {
 			if container := c.Pod.UnstatedFor(limit.Name); container != "" {

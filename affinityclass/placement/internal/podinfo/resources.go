@@ -108,7 +108,7 @@ func Quantity(name string, amount int64) string {
 	switch name {
 	case "cpu", "requests.cpu", "limits.cpu":
 		return quantity.NewMilliQuantity(amount, quantity.DecimalSI).String()
-	case "memory", "ephemeral-storage", "requests.memory", "limits.memory":
+	case "memory", "ephemeral-storage", "requests.memory", "limits.memory", "requests.storage":
 		return quantity.NewQuantity(amount, quantity.BinarySI).String()
 	default:
 		return strconv.FormatInt(amount, 10)

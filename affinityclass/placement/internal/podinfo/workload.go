@@ -138,6 +138,7 @@ func ReadWorkload(object []byte) (*Workload, bool, error) {
 		return nil, false, fmt.Errorf("read %s %s: %s: %w", w.Kind, w.Metadata.Name, template.Path, err)
 	}
 	w.SetNamespace(w.Metadata.Namespace)
+	w.Metadata.Name = cmp.Or(w.Metadata.Name, w.Metadata.GenerateName+"*")
 	return &w, true, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -31,7 +32,8 @@ type existingObjects struct {
 
 	namespace string
 	found     []client.Object
-	gated     int // number of Pods blocked by scheduling gates
+	podUIDs   sets.Set[types.UID] // of all Pods, to tell whether a Pod in a manifest exists
+	gated     int                 // number of Pods blocked by scheduling gates
 }
 
 // selected reports whether existing Pods or Machines are previewed, instead of templates.
@@ -39,7 +41,7 @@ func (r *existingObjects) selected() bool { return r.ref != nil || r.pending }
 
 // selectExisting returns the Pods and Machines that the options select. It rejects conflicting flags.
 func (o *Options) selectExisting() (*existingObjects, error) {
-	r := &existingObjects{pending: o.Pending, elsewhere: o.Elsewhere}
+	r := &existingObjects{pending: o.Pending, elsewhere: o.Elsewhere, podUIDs: sets.New[types.UID]()}
 	if o.Object != nil {
 		ref := *o.Object
 		if strings.EqualFold(ref.Kind, "po") {
@@ -64,6 +66,9 @@ func (o *Options) selectExisting() (*existingObjects, error) {
 func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	if kind != state.Pod && kind != state.Machine {
 		return
+	}
+	if kind == state.Pod && !r.selected() {
+		r.podUIDs.Insert(object.GetUID())
 	}
 	if r.ref != nil {
 		if object.GetNamespace() == r.namespace && r.ref.Matches(&lineage.Object{GroupKind: kind, Name: object.GetName()}) {

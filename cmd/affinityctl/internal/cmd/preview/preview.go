@@ -75,7 +75,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		report.Items[i].Rejected = requests[p.Index].Admission.Rejected
 	}
 	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
-	report.Incomplete = loaded.partial || len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
+	report.Incomplete = len(ranked) == 0 && len(loaded.idle) > 0 || loaded.partial || len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
 		o.Strict && loaded.coverage.AssumesEmptyNodes(loaded.State, o.CountPods)
 	return report, nil
 }

@@ -28,8 +28,9 @@ func maxPods(evaluations, nodes int, object []byte) int {
 	return max(1, cmp.Or(evaluations, defaultMaxEvaluations)/max(100, nodes, bounded.Values(object)+len(object)/256))
 }
 
-// placementRequests returns the requests for an object, or false if its kind has no Pod spec.
-func placementRequests(model *source.PodModel, d *manifest.Document, copies placement.Copies) ([]*placement.Request, bool, error) {
+// placementRequests returns the requests for an object, or false if its kind has no Pod spec. A
+// Pod that does not exist is new, even if it was exported with its UID.
+func placementRequests(model *source.PodModel, d *manifest.Document, copies placement.Copies, exists bool) ([]*placement.Request, bool, error) {
 	names := []string{d.Object.Name}
 	if single := d.Object.GroupKind == state.Pod || d.Object.GroupKind == state.Machine; single && copies.Replicas != nil {
 		if err := copies.Bound(*copies.Replicas); err != nil {
@@ -42,7 +43,7 @@ func placementRequests(model *source.PodModel, d *manifest.Document, copies plac
 	}
 	var all []*placement.Request
 	for _, name := range names {
-		named, err := withName(d, name)
+		named, err := withName(d, name, name != d.Object.Name || d.Object.GroupKind == state.Pod && !exists)
 		if err != nil {
 			return nil, false, err
 		}
@@ -64,9 +65,10 @@ func replicaName(name string, i int) string {
 	return name + "-" + strconv.Itoa(i)
 }
 
-// withName returns the document with the given name and the default namespace in its JSON.
-func withName(d *manifest.Document, name string) (*manifest.Document, error) {
-	if !d.Defaulted && name == d.Object.Name {
+// withName returns the document with the given name and the default namespace in its JSON. A new
+// object has no UID.
+func withName(d *manifest.Document, name string, isNew bool) (*manifest.Document, error) {
+	if !d.Defaulted && !isNew {
 		return d, nil
 	}
 	content, err := d.Content()
@@ -75,9 +77,9 @@ func withName(d *manifest.Document, name string) (*manifest.Document, error) {
 	}
 	named, object := *d, unstructured.Unstructured{Object: content}
 	object.SetNamespace(d.Object.Namespace)
-	if name != d.Object.Name {
+	if isNew {
 		named.Object = new(*d.Object)
-		named.Object.Name, named.Object.UID = name, "" // a copy is a different object
+		named.Object.Name, named.Object.UID = name, ""
 		object.SetName(name)
 		object.SetUID("")
 	}

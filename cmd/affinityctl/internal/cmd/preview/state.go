@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -36,6 +39,8 @@ type previewState struct {
 	coverage          *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 	namespace         string           // default namespace for manifests
 	skippedDaemonPods int              // Pods that the DaemonSet controller would not create
+	unknownKinds      []string         // other custom kinds in the manifests
+	idle              []string         // workloads that want no Pods
 	unevaluated       []string         // objects in the manifests whose Pod specs are unknown
 }
 
@@ -43,6 +48,12 @@ func (w *previewState) notes() []string {
 	var notes []string
 	if len(w.unevaluated) > 0 {
 		notes = append(notes, "not evaluated, because their Pod specs are unknown: "+output.Some(w.unevaluated, audit.Shown))
+	}
+	if len(w.unknownKinds) > 0 {
+		notes = append(notes, "skipped objects of unknown kinds, whose Pods, if any, were not previewed: "+output.Some(w.unknownKinds, audit.Shown))
+	}
+	if len(w.idle) > 0 {
+		notes = append(notes, "not evaluated, because they are scaled to zero (try --replicas 1): "+output.Some(w.idle, audit.Shown))
 	}
 	if w.skippedDaemonPods > 0 {
 		notes = append(notes, fmt.Sprintf("skipped DaemonSet Pods for %d node(s) that their selector, affinity or tolerations exclude", w.skippedDaemonPods))
@@ -56,7 +67,7 @@ func (w *previewState) notes() []string {
 // loadState reads the cluster or snapshot, and determines the default namespace.
 func loadState(ctx context.Context, src *source.Source, existing *existingObjects, named bool) (w *previewState, err error) {
 	w = &previewState{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), workloads: map[workloadList][]*manifest.Document{}}
-	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace}, Observe: state.Observer{Object: existing.observe}}
+	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace, state.ResourceQuota}, Observe: state.Observer{Object: existing.observe}}
 	if len(src.Files) > 0 {
 		w.coverage = source.NewCoverage()
 		options.Whole = append(options.Whole, source.CoverageKinds()...)
@@ -113,11 +124,17 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 	pods := false
 	for _, d := range documents {
 		copies.Most, copies.Update = maxPods(o.MaxEvaluations, len(copies.Nodes), d.JSON), w.update(ctx, d)
-		found, ok, err := placementRequests(w.model, d, copies)
+		if o.Replicas == nil {
+			copies.Replicas = w.storedReplicas(ctx, d)
+		}
+		found, ok, err := placementRequests(w.model, d, copies, w.existing.podUIDs.Has(d.Object.UID))
 		if ok {
-			err = copies.Bound(len(all) + len(found))
-		} else if err == nil && check.MakesPods(d) {
-			w.unevaluated = append(w.unevaluated, d.Object.String())
+			err = cmp.Or(checkNamespace(d), copies.Bound(len(all)+len(found)))
+		} else if err == nil {
+			w.recordSkipped(d)
+		}
+		if ok && len(found) == 0 && o.Replicas == nil {
+			w.idle = append(w.idle, d.Object.String())
 		}
 		if err != nil && o.Object == nil {
 			err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
@@ -138,6 +155,29 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 		return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 	}
 	return w.dropSkippedDaemonPods(all), overrides.checkAllUsed()
+}
+
+// checkNamespace rejects a namespace that cannot exist, such as an unsubstituted variable. The quotas
+// and the policy of the real one would be missed.
+func checkNamespace(d *manifest.Document) error {
+	if name := d.Object.Namespace; name != "" && len(validation.IsDNS1123Label(name)) > 0 {
+		return fmt.Errorf("metadata.namespace: %q is not a valid namespace name", name)
+	}
+	return nil
+}
+
+// recordSkipped records an object without a Pod template, if it may create Pods.
+func (w *previewState) recordSkipped(d *manifest.Document) {
+	kind := d.Object.GroupKind
+	switch {
+	case check.MakesPods(d):
+		w.unevaluated = append(w.unevaluated, d.Object.String())
+	case state.Lookup(kind) != nil, strings.HasSuffix(kind.Group, ".k8s.io"), len(scheme.Scheme.VersionsForGroupKind(kind)) > 0:
+	case scheme.Scheme.IsGroupRegistered(kind.Group): // probably a misspelled workload
+		w.unevaluated = append(w.unevaluated, d.Object.String())
+	case !slices.Contains(w.unknownKinds, kind.String()):
+		w.unknownKinds = append(w.unknownKinds, kind.String())
+	}
 }
 
 // readDocuments returns the named workload, or the objects of the manifests. Those that affect the
@@ -163,22 +203,27 @@ func (o *Options) readDocuments(ctx context.Context, src *source.Source, w *prev
 // apply adds an object from the manifests to the state, if it affects the placement of Pods.
 func (w *previewState) apply(d *manifest.Document) error {
 	kind := d.Object.GroupKind
-	// These kinds have a status that a manifest lacks, so a stored object is kept.
-	onlyIfNew := kind == state.ResourceQuota || slices.Contains(state.Storage(w.Options()), kind)
-	if !onlyIfNew && !slices.Contains(append(state.Admission(), state.Namespace, state.AffinityClass), kind) {
+	storage := slices.Contains(state.Storage(w.Options()), kind)
+	if !storage && !slices.Contains(append(state.Admission(), state.Namespace, state.AffinityClass, state.AffinityExemption, state.ResourceQuota), kind) {
 		return nil
 	}
 	object, _, err := state.Lookup(kind).Decode(d.JSON, d.Object.Namespace)
 	switch {
 	case err != nil:
 		return err
-	case onlyIfNew:
+	case storage: // a stored object has a status that the manifest lacks, so it is kept
 		w.Placement().Expect(object)
 		return nil
 	}
 	if stored, ok := state.Object[*corev1.Namespace](w.State, kind, client.ObjectKey{Name: object.GetName()}); ok { // applying keeps what others have set
 		object.SetLabels(labels.Merge(stored.Labels, object.GetLabels()))
 		object.SetAnnotations(labels.Merge(stored.Annotations, object.GetAnnotations()))
+	}
+	if quota, ok := object.(*corev1.ResourceQuota); ok {
+		quota.Status.Hard = nil // the new spec counts
+		if stored, ok := state.Object[*corev1.ResourceQuota](w.State, kind, client.ObjectKeyFromObject(quota)); ok {
+			quota.Status.Used = stored.Status.Used
+		}
 	}
 	return w.model.Apply(kind, object)
 }

@@ -62,6 +62,31 @@ func (w *previewState) update(ctx context.Context, d *manifest.Document) *placem
 	return update
 }
 
+// storedReplicas returns the number of replicas that a workload keeps if its manifest sets none, as
+// is usual with an autoscaler. It returns nil otherwise.
+func (w *previewState) storedReplicas(ctx context.Context, d *manifest.Document) *int {
+	kind := d.Object.GroupKind
+	if kind.Group != appsv1.GroupName || kind == daemonSetKind || workload.Path(kind) == "" || replicasOf(d) != nil {
+		return nil
+	}
+	stored, err := w.findStored(ctx, workloadList{kind, d.Object.Namespace}, func(o *lineage.Object) bool {
+		return o.GroupKind == kind && o.Namespace == d.Object.Namespace && o.Name == d.Object.Name
+	})
+	if err != nil {
+		w.unlisted = append(w.unlisted, fmt.Sprintf("%s is assumed to have one replica: %v", d.Object, err))
+	}
+	if len(stored) == 0 {
+		return nil
+	}
+	return replicasOf(stored[0])
+}
+
+func replicasOf(d *manifest.Document) *int {
+	var object struct{ Spec struct{ Replicas *int } }
+	_ = json.Unmarshal(d.JSON, &object) // building the requests reports an invalid object
+	return object.Spec.Replicas
+}
+
 // revisionOf returns the pod-template-hash label of a template, or "".
 func revisionOf(template []byte) string {
 	var pod metav1.PartialObjectMetadata
