@@ -25,6 +25,9 @@ type DirectoryOptions struct {
 	// SkipKustomized leaves out the files in and below a directory that has a kustomization, because
 	// building it may change them. Otherwise only the kustomization file is left out.
 	SkipKustomized bool
+	// RejectUnbuilt makes a kustomization or a chart an error. It is for callers that evaluate what
+	// would be applied, which the raw files do not show.
+	RejectUnbuilt bool
 	// OnSkip, if set, is called once for each directory in the paths that has skipped entries. Entries
 	// that match Exclude are not reported.
 	OnSkip func([]Skipped)
@@ -124,10 +127,17 @@ func (w *directoryWalk) walk(dir string, kustomized bool) error {
 	}
 	entries = slices.DeleteFunc(entries, func(entry os.DirEntry) bool { return w.isExcluded(filepath.Join(dir, entry.Name())) })
 	if slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return entry.Name() == "Chart.yaml" }) {
+		if w.RejectUnbuilt {
+			return fmt.Errorf("%s is a chart, which -f does not render: pipe the output of helm template to -f -, or leave it out with --exclude %[1]s", dir)
+		}
 		w.skip(dir, SkippedChart)
 		return nil
 	}
 	if at := slices.IndexFunc(entries, func(entry os.DirEntry) bool { return !entry.IsDir() && IsKustomizationFile(entry.Name()) }); at >= 0 {
+		if w.RejectUnbuilt {
+			return fmt.Errorf("%s has a kustomization, which -f does not build: pipe the output of kubectl kustomize %[1]s to -f -, or read the files as they are with --exclude %s",
+				dir, entries[at].Name())
+		}
 		w.skip(filepath.Join(dir, entries[at].Name()), SkippedKustomization)
 		kustomized = w.SkipKustomized
 	}

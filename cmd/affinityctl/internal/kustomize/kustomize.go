@@ -154,7 +154,22 @@ func (f *localFiles) ReadFile(path string) ([]byte, error) {
 		f.refused = &RemoteError{path, reference}
 		return nil, f.refused
 	}
+	if losesObjects(path, text) {
+		f.refused = fmt.Errorf("%s: kustomize would ignore some objects of this file; save it as UTF-8 with LF or CRLF line ends, and separate its documents with ---", path)
+		return nil, f.refused
+	}
 	return text, nil
+}
+
+// losesObjects reports whether kustomize finds fewer objects in a file than it has. Kustomize splits
+// the raw bytes at "\n---", and silently reads only the first document of each part.
+func losesObjects(path string, text []byte) bool {
+	documents, err := manifest.Read(path, bytes.NewReader(text))
+	if err != nil || len(documents) < 2 {
+		return false
+	}
+	found, err := resource.NewFactory(nil).RNodesFromBytes(text)
+	return err == nil && len(found) < len(documents)
 }
 
 func unmarshalYAML(text []byte, into any) error {

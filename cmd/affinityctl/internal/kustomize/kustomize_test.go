@@ -56,3 +56,25 @@ func writeFiles(t *testing.T, files map[string]string, url string) string {
 	}
 	return dir
 }
+
+func TestBuild_RejectsFileThatKustomizeReadsInPart(t *testing.T) {
+	const two = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\napiVersion: v1\nkind: Pod\nmetadata: {name: b}\n"
+	for name, test := range map[string]struct {
+		text     string
+		rejected bool
+	}{
+		"LF":          {two, false},
+		"CRLF":        {strings.ReplaceAll(two, "\n", "\r\n"), false},
+		"CR":          {strings.ReplaceAll(two, "\n", "\r"), true},
+		"UTF-16":      {"\xff\xfe" + strings.Join(strings.Split(two, ""), "\x00") + "\x00", true},
+		"end markers": {strings.ReplaceAll(two, "---", "..."), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := writeFiles(t, map[string]string{"kustomization.yaml": "resources: [pods.yaml]", "pods.yaml": test.text}, "")
+			documents, err := new(kustomize.Builder).Build(dir, "shop")
+			if test.rejected && (err == nil || !strings.Contains(err.Error(), "would ignore")) || !test.rejected && len(documents) != 2 {
+				t.Errorf("got %d objects and error %v; want rejected = %t", len(documents), err, test.rejected)
+			}
+		})
+	}
+}

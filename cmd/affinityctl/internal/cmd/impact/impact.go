@@ -30,7 +30,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(slices.Concat(o.Changes, src.Files)...); err != nil {
 		return nil, err
 	}
-	change, err := src.FileReader(cmp.Or(*src.Namespace, metav1.NamespaceDefault)).Read(o.Changes)
+	change, err := src.ManifestReader(cmp.Or(*src.Namespace, metav1.NamespaceDefault)).Read(o.Changes)
 	if err != nil {
 		return nil, err
 	}

@@ -151,6 +151,9 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 			w.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
 		}
 	}
+	if !pods && len(w.unevaluated) > 0 {
+		return nil, fmt.Errorf("nothing to preview: the Pod specs of %s are unknown; preview a Pod or a built-in workload instead", output.Some(w.unevaluated, audit.Shown))
+	}
 	if !pods {
 		return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 	}
@@ -186,7 +189,7 @@ func (o *Options) readDocuments(ctx context.Context, src *source.Source, w *prev
 	if o.Object != nil {
 		return w.findNamed(ctx, *o.Object)
 	}
-	err = src.FileReader(w.namespace).Each(o.Manifests, func(d *manifest.Document) error {
+	err = src.ManifestReader(w.namespace).Each(o.Manifests, func(d *manifest.Document) error {
 		findings, err := files.Inspect(d, o.Strict)
 		if err == nil {
 			err = source.PrintWarnings(src.Stderr, findings)

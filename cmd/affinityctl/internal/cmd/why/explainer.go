@@ -190,7 +190,7 @@ func (e *explainer) addProblems(report *Report) {
 
 // explainFiles adds the verdicts for the objects in files, as if they were created now.
 func (e *explainer) explainFiles(report *Report, src *source.Source, names []string, strict bool) error {
-	documents, err := src.FileReader(e.inventory.namespace()).Read(names)
+	documents, err := src.ManifestReader(e.inventory.namespace()).Read(names)
 	if err != nil {
 		return err
 	}
