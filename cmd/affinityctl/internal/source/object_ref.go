@@ -19,13 +19,20 @@ func ParseObjectRef(arg string) (ObjectRef, error) {
 	return ObjectRef{kind, name}, nil
 }
 
+// shortNames maps the short names of common kinds to those kinds. Files have no API discovery, which
+// would supply them.
+var shortNames = map[string]string{
+	"po": "pod", "deploy": "deployment", "rs": "replicaset", "sts": "statefulset", "ds": "daemonset",
+	"cj": "cronjob", "rc": "replicationcontroller", "hr": "helmrelease", "no": "node", "ns": "namespace",
+}
+
 // Matches reports whether n refers to an object from a file. It accepts singular and plural kinds,
-// but not short names, which need API discovery.
+// and the short names of common kinds.
 func (n ObjectRef) Matches(object *lineage.Object) bool {
 	kind, group, grouped := strings.Cut(strings.ToLower(n.Kind), ".")
 	own := strings.ToLower(object.Kind)
 	plural := kind == own+"s" || kind == own+"es" || strings.HasSuffix(own, "y") && kind == strings.TrimSuffix(own, "y")+"ies"
-	return object.Name == n.Name && (kind == own || plural) && (!grouped || group == object.Group)
+	return object.Name == n.Name && (kind == own || plural || shortNames[kind] == own) && (!grouped || group == object.Group)
 }
 
 func (n ObjectRef) String() string { return n.Kind + "/" + n.Name }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -44,9 +43,6 @@ func (o *Options) selectExisting() (*existingObjects, error) {
 	r := &existingObjects{pending: o.Pending, elsewhere: o.Elsewhere, podUIDs: sets.New[types.UID]()}
 	if o.Object != nil {
 		ref := *o.Object
-		if strings.EqualFold(ref.Kind, "po") {
-			ref.Kind = "pod"
-		}
 		if ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: ref.Name}) || ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: ref.Name}) {
 			r.ref = &ref
 		}
