@@ -86,6 +86,7 @@ func keepRequests(pod, evicted *corev1.PodSpec, larger bool) {
 				continue
 			}
 			resources.Requests = withResource(resources.Requests, name, old.Resources.Requests)
+			delete(resources.Limits, name) // the template's limit may be below the copied request
 			resources.Limits = withResource(resources.Limits, name, old.Resources.Limits)
 		}
 	}
