@@ -45,6 +45,19 @@ func (c Constraints) InvalidLabel() *Violation {
 	return nil
 }
 
+// InvalidToleration is like Constraints.InvalidLabel for the keys and values of tolerations.
+func InvalidToleration(tolerations []corev1.Toleration) *Violation {
+	for i, toleration := range tolerations {
+		if toleration.Key == "" { // it tolerates every key
+			continue
+		}
+		if invalid := invalidRequirement(fmt.Sprintf("spec.tolerations[%d]", i), toleration.Key, toleration.Value); invalid != nil {
+			return invalid
+		}
+	}
+	return nil
+}
+
 func invalidRequirement(field, key string, values ...string) *Violation {
 	if len(validation.IsQualifiedName(key)) > 0 {
 		return invalidText(field, key, key, "label key")

@@ -18,14 +18,15 @@ import (
 //
 // A document looks like an object if it has two of the top-level fields of an object or a List, in
 // any case. A manifest with a misspelled field or a syntax error is therefore not foreign, and
-// reading it reports the mistake.
+// reading it reports the mistake. The exception is the configuration of a tool such as Talos or
+// Skaffold, which has an apiVersion that Kubernetes cannot have, and neither spec nor items.
 func IsForeign(in io.Reader) (bool, error) {
 	text := bufio.NewReaderSize(NewTextReader(in), sniffBytes)
 	start, err := text.Peek(sniffBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return false, err
 	}
-	if countObjectFields(topLevelField, start) >= minObjectFields {
+	if countObjectFields(topLevelField, start) >= minObjectFields && !toolVersionLine.Match(start) {
 		return false, nil
 	}
 	split, foreign := newSplitter(text), false
@@ -51,11 +52,16 @@ const (
 	sniffBytes      = 4 << 10 // most manifests are recognized from this much text, without parsing
 	minObjectFields = 2
 	objectFields    = `(?i:(apiVersion|kind|metadata|spec|items))`
+	// toolVersion matches a version other than v1 without an API group, and Skaffold's versions.
+	toolVersion = `(?:v\d+(?:alpha|beta)\d+|skaffold/\w+)`
 )
 
 var (
 	topLevelField = regexp.MustCompile(`(?m)^["']?` + objectFields + `["']?:`)
 	anyField      = regexp.MustCompile(`(?m)(?:^|[{,\s])["']?` + objectFields + `["']?\s*:`)
+
+	toolVersionLine  = regexp.MustCompile(`(?m)^apiVersion: *["']?` + toolVersion)
+	toolVersionValue = regexp.MustCompile(`^"` + toolVersion + `"$`)
 )
 
 // countObjectFields returns the number of different field names that the pattern finds in text.
@@ -74,6 +80,9 @@ func looksLikeObject(text []byte) bool {
 	}
 	for _, value := range values {
 		fields, _ := bounded.Fields(value.json)
+		if fields["spec"] == nil && fields["items"] == nil && toolVersionValue.Match(fields["apiVersion"]) {
+			continue
+		}
 		var names bytes.Buffer
 		for name := range fields {
 			names.WriteString(name + ":\n")

@@ -32,8 +32,8 @@ func diagnoseYAML(text []byte, parseErr error) (int, error) {
 	if len(text) > maxDiagnosedBytes {
 		return at, err
 	}
-	if line, found := helmOutputLine(text); found {
-		return line, errHelmOutput
+	if line, cause := findToolOutput(text); cause != nil {
+		return line, cause
 	}
 	lines := slices.Collect(bytes.Lines(text))
 	at = firstFailingLine(lines, at, err.Error())
@@ -79,18 +79,34 @@ func firstFailingLine(lines [][]byte, reported int, message string) int {
 	return found
 }
 
-var (
-	helmOutput    = regexp.MustCompile(`(?m)^(?:Pulled: \S+|Digest: sha256:[0-9a-f]+)\r?$`)
-	errHelmOutput = errors.New(`the "Pulled:" and "Digest:" lines that Helm prints for an OCI chart are not a Kubernetes object; remove them, or run helm pull before helm template`)
-)
+// toolOutputs are lines that tools print beside the manifests, and that end up in a redirected file.
+var toolOutputs = []struct {
+	line  *regexp.Regexp
+	cause error
+}{
+	{
+		regexp.MustCompile(`(?m)^(?:Pulled: \S+|Digest: sha256:[0-9a-f]+)\r?$`),
+		errors.New(`the "Pulled:" and "Digest:" lines that Helm prints for an OCI chart are not a Kubernetes object; remove them, or run helm pull before helm template`),
+	},
+	{
+		regexp.MustCompile(`(?m)^NAME: \S+\r?\nLAST DEPLOYED: `),
+		errors.New("the release summary that helm install prints is not a Kubernetes object; use helm template or helm get manifest"),
+	},
+	{
+		regexp.MustCompile(`(?m)^(?:\x1b\[[0-9;]*m)*(?:WARNING|Warning): `),
+		errors.New("the line is a warning from the program that wrote the file; remove it, and do not redirect standard error to the file"),
+	},
+}
 
-// helmOutputLine returns the index of the first line that Helm printed while it downloaded a chart.
-func helmOutputLine(text []byte) (int, bool) {
-	at := helmOutput.FindIndex(text)
-	if at == nil {
-		return 0, false
+// findToolOutput returns the index of a line that is one of the toolOutputs, and its explanation. The
+// cause is nil if there is no such line.
+func findToolOutput(text []byte) (line int, cause error) {
+	for _, output := range toolOutputs {
+		if at := output.line.FindIndex(text); at != nil {
+			return bytes.Count(text[:at[0]], []byte("\n")), output.cause
+		}
 	}
-	return bytes.Count(text[:at[0]], []byte("\n")), true
+	return 0, nil
 }
 
 // origin is the text from which an object, or the List that contains it, was parsed.
@@ -120,6 +136,8 @@ func (d *Document) WrapError(err error) error {
 		located.Err = explainedError{fmt.Sprintf("%s must be a string, but %s without quotes is a boolean; write %q", path, written, written), err}
 	case bad.wantString && bad.kind == '0':
 		located.Err = explainedError{fmt.Sprintf("%s must be a string, but %s without quotes is a number; write %q", path, written, written), err}
+	case bad.kind == '"' && strings.Contains(written, "${"):
+		located.Err = explainedError{fmt.Sprintf("%s is %q, but it must not be a string; substitute variables first", path, written), err}
 	}
 	return located
 }

@@ -29,12 +29,23 @@ type Document struct {
 	Twice      []string // paths of the duplicate fields; the last occurrence of each was kept
 	APIVersion string
 	Object     *lineage.Object
+	// GenerateName is metadata.generateName.
+	GenerateName string
 
 	// Defaulted is true if the file gave no namespace and Object has the default one. The object
 	// may in fact be cluster-scoped.
 	Defaulted bool
 
 	origin origin // for the line numbers of errors
+}
+
+// DisplayName returns the object's name or, if the API server will generate one, a pattern such as
+// "migrate-*".
+func (d *Document) DisplayName() string {
+	if d.Object.Name == "" && d.GenerateName != "" {
+		return d.GenerateName + "*"
+	}
+	return d.Object.Name
 }
 
 // Content decodes the object; integers become int64.
@@ -113,7 +124,7 @@ func (d *Document) applyHeader(h *header, namespace string) error {
 	case h.Kind == "":
 		return d.WrapError(ErrNoKind)
 	}
-	d.APIVersion = h.APIVersion
+	d.APIVersion, d.GenerateName = h.APIVersion, h.Metadata.GenerateName
 	d.Object = &lineage.Object{
 		GroupKind: schema.GroupKind{Group: gv.Group, Kind: h.Kind},
 		Namespace: h.Metadata.Namespace, Name: h.Metadata.Name, UID: h.Metadata.UID,

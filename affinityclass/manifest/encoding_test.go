@@ -104,12 +104,16 @@ func TestRead_LimitAppliesToEachJSONValue(t *testing.T) {
 
 func TestIsForeign(t *testing.T) {
 	for input, want := range map[string]bool{
-		"name: ci\non: push\njobs: {}\n":                    true,
-		`{"string": "v1.37.0"}`:                             true,
-		"apiVersion: v2\nname: web\nversion: 0.1.0\n":       true,
-		"- {op: replace, path: /spec, value: {}}\n":         true,
-		"controller:\n  kind: Deployment\n  metadata: {}\n": true,
-		"// a comment\n{\"editor.tabSize\": 2,}\n":          true,
+		"name: ci\non: push\njobs: {}\n":                                    true,
+		`{"string": "v1.37.0"}`:                                             true,
+		"apiVersion: v2\nname: web\nversion: 0.1.0\n":                       true,
+		"- {op: replace, path: /spec, value: {}}\n":                         true,
+		"controller:\n  kind: Deployment\n  metadata: {}\n":                 true,
+		"// a comment\n{\"editor.tabSize\": 2,}\n":                          true,
+		"machine: {}\n---\napiVersion: v1alpha1\nkind: HostnameConfig\n":    true,
+		"apiVersion: skaffold/v4beta6\nkind: Config\nmetadata: {name: a}\n": true,
+		"apiVersion: v1beta1\nkind: CronJob\nspec: {}\n":                    false,
+		"apiVersion: v1alpha1\nkind: A\n---\napiVersion: v1\nkind: Pod\n":   false,
 		"# nothing\n":                                           false,
 		"apiVersion: v1\nkind: Pod\n":                           false,
 		`{"apiVersion":"v1","kind":"Pod"}`:                      false,

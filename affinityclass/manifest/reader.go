@@ -92,9 +92,9 @@ func (r *textParser) add(s rawValue) error {
 		return document.WrapError(err)
 	}
 	if h.Kind == "" && s.kind == "" {
-		if at, found := helmOutputLine(s.origin.text); found {
+		if at, cause := findToolOutput(s.origin.text); cause != nil {
 			document.Line = s.origin.line + at
-			return document.WrapError(explainedError{errHelmOutput.Error(), ErrNoAPIVersion})
+			return document.WrapError(explainedError{cause.Error(), ErrNoAPIVersion})
 		}
 	}
 	if h.APIVersion == "" && h.Kind == "" && s.kind != "" {

@@ -29,10 +29,6 @@ import (
 // exemption that could not be read might name any user.
 const CreatorUnknown review.Reason = "CreatorUnknown"
 
-// InvalidLabel is the reason for a Pod whose nodeSelector or node affinity has a key or value that is
-// not a valid label, such as an unsubstituted variable. The API server would reject the Pod.
-const InvalidLabel review.Reason = "InvalidLabel"
-
 // Evaluator runs the admission logic of package review on objects from files or from a cluster,
 // outside an admission request. It is safe for concurrent use.
 type Evaluator struct {
@@ -138,16 +134,10 @@ func (e *Evaluator) Never(namespace string) bool {
 // replacement, which does not inherit what was injected earlier.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
 	v := e.evaluate(ctx, request)
-	if v.Admits() && v.Kind != review.NotGoverned && v.Reason != review.Exempt && !request.Stored {
-		if invalid := request.Pod.Spec.InvalidLabel(); invalid != nil {
-			field, subject := invalid.Field, v.Facts.Subject
-			if request.Template != nil {
-				field = request.Template.Field(field)
-			}
-			message := fmt.Sprintf("%s %s/%s: %s: %s", subject.Kind, subject.Namespace, subject.Name, field, invalid.Message)
-			return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Facts: v.Facts}
-		}
+	if unknown, found := e.findInvalidLabel(request, &v); found {
+		return unknown
 	}
+	e.warnOfNamespaceSelector(request, &v)
 	if v.Facts.Injection != nil {
 		return e.checkInjectionExemptions(ctx, request, v)
 	}

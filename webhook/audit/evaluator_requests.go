@@ -36,6 +36,10 @@ func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error)
 		request, err := podRequest(document.Object.Namespace, document.JSON)
 		return []*review.Request{request}, err
 	}
+	if name := document.DisplayName(); name != object.Name {
+		object = new(*object)
+		object.Name = name
+	}
 	if workload.Path(object.GroupKind) != "" {
 		request, err := review.NewTemplate(object.Namespace, object.Group, document.JSON)
 		if err == nil {

@@ -22,7 +22,7 @@ type Object struct {
 // ObjectOf returns the identity of a document's object.
 func ObjectOf(document *manifest.Document) Object {
 	object := document.Object
-	return Object{document.APIVersion, object.Kind, object.Namespace, object.Name}
+	return Object{document.APIVersion, object.Kind, object.Namespace, document.DisplayName()}
 }
 
 // Verdicts counts verdicts by kind.

@@ -53,7 +53,8 @@ func checkKindSpelling(kind schema.GroupKind) error {
 			continue
 		}
 		// Operators reuse names such as Node and Tenant in their own groups, whose names have a dot.
-		if !strings.Contains(kind.Group, ".") || len(sameGroup) > 0 && known.Group == state.AffinityClass.Group ||
+		// The names of this project's kinds are specific enough to mean nothing else in any group.
+		if !strings.Contains(kind.Group, ".") || known == state.AffinityClass || known == state.AffinityExemption ||
 			kind.Group == state.AffinityClass.Group && known == state.Tenant || suggest.Closest(kind.Group, []string{known.Group}, maxKindEdits) != "" {
 			return fmt.Errorf("API group %q has no kind %s: did you mean apiVersion %s?", kind.Group, kind.Kind, entry.GroupVersion())
 		}

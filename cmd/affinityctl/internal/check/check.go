@@ -50,6 +50,7 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 	for i := range in.Items {
 		in.Items[i].document = known[len(in.Context)+i]
 	}
+	resolveWorkloadRefs(in.Items)
 	c.installed = installedReleases(in.Items)
 	report, err := evaluateAll(ctx, in.Items, c.evaluate)
 	if err != nil {

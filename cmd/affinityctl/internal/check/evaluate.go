@@ -65,6 +65,9 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 	if c.in.Class == "" && verdict.Admits() && strings.ContainsAny(request.Namespace, "${") {
 		result = item.notChecked("metadata.namespace", "metadata.namespace is a placeholder, so the rules of its namespace are unknown; substitute variables first")
 	}
+	if item.workloadRef.Name != "" && result.Message != "" {
+		result.Message += "; the template is in " + item.workloadRef.String()
+	}
 	result.isPod, result.Pinned = true, item.document.Object.Kind == "DaemonSet" || request.Pod.Spec.NodeName != ""
 	report.Add(result)
 
@@ -76,8 +79,12 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 		report.Warn(objectTitle(&result) + ": " + text)
 	}
 	_, inInput := state.Object[*corev1.Namespace](c.state, state.Namespace, types.NamespacedName{Name: request.Namespace})
-	if _, governed := c.state.Policy().Namespace(request.Namespace); inInput && !governed && len(verdict.Facts.Sources) > 0 {
-		report.Warn(ungovernedWarning(request.Namespace))
+	if _, governed := c.state.Policy().Namespace(request.Namespace); inInput && !governed {
+		if len(verdict.Facts.Sources) > 0 {
+			report.Warn(ungovernedWarning(request.Namespace))
+		} else if verdict.Facts.Injection != nil && !c.in.Inject {
+			report.Warn(uninjectedWarning(request.Namespace))
+		}
 	}
 	if c.lacksSoftConstraints(request, &verdict) {
 		report.addGap(gapSoftConstraints, objectTitle(&result))

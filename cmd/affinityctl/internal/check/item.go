@@ -19,11 +19,12 @@ import (
 type Item struct {
 	document         manifest.Document // JSON is kept only if it is needed later
 	requests         []*review.Request
-	unknownKind      bool     // it is a custom resource whose Pod templates are unknown
-	podField         podField // a field that suggests that the unknown kind creates Pods
-	rendered         bool     // the chart that the object installs is checked too
-	jobTemplateClass string   // the class annotation in a CronJob's jobTemplate, where it has no effect
-	uncheckedReason  string   // why the Pods that the object causes were not checked
+	unknownKind      bool        // it is a custom resource whose Pod templates are unknown
+	podField         podField    // a field that suggests that the unknown kind creates Pods
+	rendered         bool        // the chart that the object installs is checked too
+	jobTemplateClass string      // the class annotation in a CronJob's jobTemplate, where it has no effect
+	uncheckedReason  string      // why the Pods that the object causes were not checked
+	workloadRef      workloadRef // the workload that has a Rollout's Pod template, if any
 	findings         []files.LocatedFinding
 }
 
@@ -61,7 +62,7 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	if !mayNameAClass(document) && (!k.KeepValues || document.Object.Kind != "ConfigMap") {
 		item.document = manifest.Document{
 			File: document.File, Index: document.Index, Line: document.Line, End: document.End,
-			APIVersion: document.APIVersion, Object: document.Object, Defaulted: document.Defaulted,
+			APIVersion: document.APIVersion, Object: document.Object, GenerateName: document.GenerateName, Defaulted: document.Defaulted,
 		}
 	}
 	if item.requests, err = k.Requests(document); err != nil {
@@ -95,11 +96,12 @@ func appliesManifests(kind schema.GroupKind) bool {
 		kind.Group == "argoproj.io" && (kind.Kind == "Application" || kind.Kind == "ApplicationSet")
 }
 
-// readWorkload reads the fields of ReplicaSets and CronJobs that their Pod template does not show.
+// readWorkload reads the fields of ReplicaSets, CronJobs and Rollouts that their Pod template does not show.
 func (i *Item) readWorkload(document *manifest.Document) {
 	var workload struct {
 		Spec struct {
-			Replicas    *int `json:"replicas"`
+			Replicas    *int        `json:"replicas"`
+			WorkloadRef workloadRef `json:"workloadRef"`
 			JobTemplate struct {
 				Metadata struct {
 					Annotations map[string]string `json:"annotations"`
@@ -112,6 +114,10 @@ func (i *Item) readWorkload(document *manifest.Document) {
 		// An earlier revision creates no Pods. Its owner's template is evaluated instead.
 		if json.Unmarshal(document.JSON, &workload) == nil && len(document.Object.Owners) > 0 && workload.Spec.Replicas != nil && *workload.Spec.Replicas == 0 {
 			i.requests = nil
+		}
+	case rolloutKind:
+		if i.requests == nil && json.Unmarshal(document.JSON, &workload) == nil {
+			i.workloadRef = workload.Spec.WorkloadRef
 		}
 	case schema.GroupKind{Group: "batch", Kind: "CronJob"}:
 		if json.Unmarshal(document.JSON, &workload) == nil {

@@ -64,6 +64,12 @@ func ungovernedWarning(namespace string) string {
 		policy.ClassAnnotation, namespace, policy.EnforceLabel)
 }
 
+// uninjectedWarning describes a namespace whose Pods rely on injection, which does not reach them.
+func uninjectedWarning(namespace string) string {
+	return fmt.Sprintf("no class will be injected in namespace %s, which is not governed; label the Namespace %s=deny, warn or audit",
+		namespace, policy.EnforceLabel)
+}
+
 // checkNamespaces warns about the settings of Namespaces that will not work as written. An invalid
 // Namespace among the items is denied instead.
 func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents []manifest.Document) {

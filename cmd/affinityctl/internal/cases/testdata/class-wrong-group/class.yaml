@@ -1,0 +1,4 @@
+apiVersion: affinity.cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: gpu}
+spec: {nodeSelector: {pool: gpu}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}

@@ -1,0 +1,56 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file reports where a manifest may differ from the Pod that the webhook will receive.
+
+// InvalidLabel is the reason for a Pod whose nodeSelector, node affinity or tolerations have a key or
+// value that is not a valid label, such as an unsubstituted variable. The API server would reject the Pod.
+const InvalidLabel review.Reason = "InvalidLabel"
+
+// findInvalidLabel returns an Unknown verdict if an admitted Pod has an invalid label whose final value
+// could change the verdict.
+func (e *Evaluator) findInvalidLabel(request *review.Request, v *review.Verdict) (review.Verdict, bool) {
+	if request.Stored || !v.Admits() || v.Reason == review.Exempt {
+		return review.Verdict{}, false
+	}
+	spec := &request.Pod.Spec
+	// Tolerations matter only for exclusive classes, which also apply to a Pod without a class.
+	mayReachReserved := len(spec.Tolerations) > 0 && len(e.state.Policy().Exclusive()) > 0
+	var invalid *affinityclass.Violation
+	if v.Kind != review.NotGoverned || mayReachReserved {
+		invalid = spec.InvalidLabel()
+	}
+	if invalid == nil && mayReachReserved {
+		invalid = affinityclass.InvalidToleration(spec.Tolerations)
+	}
+	if invalid == nil {
+		return review.Verdict{}, false
+	}
+	field, subject := invalid.Field, v.Facts.Subject
+	if request.Template != nil {
+		field = request.Template.Field(field)
+	}
+	message := fmt.Sprintf("%s %s/%s: %s: %s", subject.Kind, subject.Namespace, subject.Name, field, invalid.Message)
+	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Facts: v.Facts}, true
+}
+
+// warnOfNamespaceSelector adds a warning if the PodNodeSelector admission plugin may change the Pod.
+// Whether the API server runs that plugin cannot be read.
+func (e *Evaluator) warnOfNamespaceSelector(request *review.Request, v *review.Verdict) {
+	if request.Stored || v.Kind == review.NotGoverned {
+		return
+	}
+	if selector := e.state.NamespaceNodeSelector(request.Namespace); selector != "" {
+		note := fmt.Sprintf("the verdict ignores annotation %s=%s of the namespace, which the PodNodeSelector admission plugin adds to the Pod if it is enabled",
+			podmodel.NodeSelectorAnnotation, selector)
+		v.Warnings = slices.Concat([]string{note}, v.Warnings)
+	}
+}
