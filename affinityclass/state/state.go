@@ -75,7 +75,9 @@ type State struct {
 	whole     map[schema.GroupKind]map[types.NamespacedName]client.Object
 	setCounts map[schema.GroupKind]int
 	unread    unreadReasons
-	admission admissionObjects
+	// tenantsKnown holds the namespaces that were passed to SetTenantsKnown.
+	tenantsKnown []string
+	admission    admissionObjects
 }
 
 // New returns an empty State.
@@ -261,6 +263,7 @@ func (s *State) Fork() *State {
 	fork := New(options)
 	s.mu.RLock()
 	fork.policy.Store(s.Policy())
+	fork.tenantsKnown = slices.Clone(s.tenantsKnown)
 	fork.unread, fork.setCounts = maps.Clone(s.unread), maps.Clone(s.setCounts)
 	fork.admission = s.admission.clone()
 	for kind, objects := range s.whole {

@@ -147,3 +147,33 @@ func (t TenantSource) Kind() *Kind {
 	}
 	return Lookup(Tenant)
 }
+
+// SetTenant stores a Tenant, whichever source the State reads Tenants from.
+func (s *State) SetTenant(tenant *tenantv1.Tenant) error {
+	if s.options.Tenants != FromReleases {
+		return s.Set(Tenant, tenant)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.setTenant(tenant)
+}
+
+// SetTenantsKnown records that the State has all Tenants of a namespace. That remains true if they
+// are read from HelmReleases, and the namespace's other releases cannot be read.
+func (s *State) SetTenantsKnown(namespace string) {
+	s.SetUnread(s.options.Tenants.Kind().GroupKind(), namespace, nil)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tenantsKnown = append(s.tenantsKnown, namespace)
+}
+
+// UnreadTenants returns why the Tenants of a namespace could not be read, or nil if they are known.
+func (s *State) UnreadTenants(namespace string) *Unread {
+	s.mu.RLock()
+	known := slices.Contains(s.tenantsKnown, namespace)
+	s.mu.RUnlock()
+	if known {
+		return nil
+	}
+	return s.Unread(namespace, s.options.Tenants.Kind().GroupKind())
+}

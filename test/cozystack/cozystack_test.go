@@ -1,6 +1,7 @@
 package cozystack
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -155,6 +156,25 @@ func TestNamespaceAffinity_ReadableByTenantRoles(t *testing.T) {
 	}
 }
 
+// The profile reads Tenants from HelmReleases, which Cozystack's tenants may not read.
+func TestClasses_ShowsTenantItsAllowedClasses(t *testing.T) {
+	kubeconfig, err := world.Kubeconfig("tenant", "tenant", "system:authenticated")
+	must(t, err)
+	harness.Eventually(t, func() error {
+		out, err := execute(t.Context(), "affinityctl", "classes", "--namespace", "tenant-root", "--output", "json", "--kubeconfig", kubeconfig,
+			"--cache-dir", t.TempDir())
+		if err != nil {
+			return err
+		}
+		var report struct{ Namespace struct{ Allowed []string } }
+		must(t, json.Unmarshal([]byte(out), &report))
+		if !slices.Equal(report.Namespace.Allowed, []string{"dc1", "dc2"}) {
+			return fmt.Errorf("got %s, want the root's allowed classes", out)
+		}
+		return nil
+	})
+}
+
 func TestNamespaceLabels_PlatformAccountsMaySetThem(t *testing.T) {
 	must(t, cp.CreateNamespace(t.Context(), "cozy-system", nil))
 	for user, allowed := range map[string]bool{
@@ -169,9 +189,8 @@ func TestNamespaceLabels_PlatformAccountsMaySetThem(t *testing.T) {
 	}
 }
 
-// The last subtest leaves the server with the source tenants, which the other tests also accept.
 func TestTenantSource_FindsRootAndDeletions(t *testing.T) {
-	for _, source := range []string{"helmreleases", "tenants"} {
+	for _, source := range []string{"tenants", "helmreleases"} { // the last restores the profile
 		t.Run(source, func(t *testing.T) {
 			must(t, cp.Terminate(platform.Server))
 			must(t, install(t.Context(), "server.tenantSource="+source))

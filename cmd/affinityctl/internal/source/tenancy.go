@@ -45,7 +45,7 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	if err := c.Path(ctx, into, namespace); err != nil {
 		return err
 	}
-	tenants, exemptions := into.Unread(namespace, state.Tenant), into.Unread("", state.AffinityExemption)
+	tenants, exemptions := into.UnreadTenants(namespace), into.Unread("", state.AffinityExemption)
 	ungoverned, unfenced := unrestricted(into, namespace)
 	mayBeStricter := c.settings == nil && (ungoverned || unfenced)
 	ownForbidden := isForbidden(into.Unread(namespace, state.Namespace))
@@ -69,7 +69,7 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 		if err := synthesizeTenants(into, published); err != nil {
 			return err
 		}
-		into.SetUnread(state.Tenant, namespace, nil)
+		into.SetTenantsKnown(namespace)
 	}
 	if isForbidden(exemptions) {
 		for i := range published.Status.Exemptions {
@@ -90,7 +90,7 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 // namespace without a fence. A server with other flags may disagree.
 func unrestricted(st *state.State, namespace string) (ungoverned, unfenced bool) {
 	own, _ := st.Policy().Namespace(namespace)
-	fenceRead := tenantv1.Path(namespace) != nil && st.Unread(namespace, st.Options().Tenants.Kind().GroupKind()) == nil
+	fenceRead := tenantv1.Path(namespace) != nil && st.UnreadTenants(namespace) == nil
 	return own.Mode == "" && st.Unread(namespace, state.Namespace) == nil, fenceRead && !st.Policy().Tenancy(namespace).Restricted
 }
 
@@ -123,7 +123,7 @@ func synthesizeTenants(into *state.State, published *v1alpha1.NamespaceAffinity)
 		if path[i] == published.Namespace {
 			tenant.Spec = tenantSpecFromStatus(&published.Status)
 		}
-		if err := into.Set(state.Tenant, tenant); err != nil {
+		if err := into.SetTenant(tenant); err != nil {
 			return err
 		}
 	}

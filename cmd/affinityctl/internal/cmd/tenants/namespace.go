@@ -57,7 +57,7 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 		n.Mode = NotGoverned
 	}
 	mayHaveTenant := tenantv1.Path(name) != nil || found && audit.OfTenant(object)
-	n.TenantsUnread = mayHaveTenant && st.Unread(name, st.Options().Tenants.Kind().GroupKind()) != nil
+	n.TenantsUnread = mayHaveTenant && st.UnreadTenants(name) != nil
 	for _, exemption := range st.Policy().Exemptions() {
 		spec := exemption.Spec()
 		if (len(spec.Namespaces) == 0 || slices.Contains(spec.Namespaces, name)) && (spec.Expires == nil || spec.Expires.After(time.Now())) {
