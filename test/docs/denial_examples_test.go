@@ -140,6 +140,11 @@ func otherDenials() map[review.Reason]func() review.Verdict {
 		review.RequireUnsatisfied:   firstPodOfGroup(nil),
 		review.NeighboursForbidden:  firstPodOfGroup(apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", nil)),
 		review.NeighboursUnreadable: firstPodOfGroup(errors.New("timeout")),
+		review.RuntimeClassUnread: func() review.Verdict {
+			request := &review.Request{Namespace: "tenant-acme", BeforeMutation: true}
+			request.Pod.Spec.RuntimeClassName = "kata"
+			return tenantReviewer().Pod(context.Background(), request)
+		},
 		review.ClassReserved: func() review.Verdict {
 			gpu := &v1alpha1.AffinityClass{}
 			gpu.Name, gpu.Spec.NodeSelector = "gpu", map[string]string{"gpu": "true"}

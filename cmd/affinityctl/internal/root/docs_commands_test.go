@@ -68,8 +68,7 @@ func TestDocs_AffinityctlCommandsRun(t *testing.T) {
 func TestDocs_MakeTargetsExist(t *testing.T) {
 	for document, lines := range documentedCommands(t, "make") {
 		for _, line := range lines {
-			command, _, _ := strings.Cut(line, "#")
-			dry := exec.CommandContext(t.Context(), "make", append([]string{"--dry-run"}, strings.Fields(command)[1:]...)...)
+			dry := exec.CommandContext(t.Context(), "sh", "-c", "make --dry-run "+strings.TrimPrefix(line, "make "))
 			dry.Dir = "../.."
 			if out, err := dry.CombinedOutput(); err != nil {
 				t.Errorf("%s: %s: %v\n%s", document, line, err, out)

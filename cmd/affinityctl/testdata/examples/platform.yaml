@@ -1,0 +1,4 @@
+_cluster:
+  cluster-domain: cozy.local
+_namespace:
+  host: acme.example
