@@ -72,7 +72,7 @@ func TestHandlers_MemoryOfLargeFields(t *testing.T) {
 			}
 			var message string
 			switch {
-			case m.path == "/validate-workload" || m.path == "/validate-affinityclass": // these only warn
+			case m.path == "/validate-workload" || m.path == "/validate-affinityclass" || m.path == "/validate-application": // these fail open
 				if !admittedUnevaluated(got) {
 					t.Fatalf("got %+v, want it admitted without evaluation", got)
 				}

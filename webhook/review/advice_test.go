@@ -18,7 +18,7 @@ import (
 func TestAdvice_FitsTheReader(t *testing.T) {
 	for _, tt := range []struct{ name, class, want string }{
 		{"who names no class", "", "set zone=dc1 in spec.nodeSelector"},
-		{"whose chart forgot", "dc1", `its application names AffinityClass "dc1", but the chart does not apply it: set it in spec.nodeSelector`},
+		{"whose chart forgot", "dc1", `its chart does not apply the class; annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector`},
 		{"who names one that is not allowed", "dc3", `name one of them on the application instead of "dc3"`},
 	} {
 		w := tenantWorld()

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -76,6 +75,9 @@ func (p *podReview) fenceBroken(outside, broken []affinityclass.Violation, class
 	if len(broken) > 0 {
 		d.problem += "; " + describeViolations(broken)
 		if !slices.ContainsFunc(p.classes, func(name string) bool { return !p.tenancy.Allows(name) }) {
+			if len(p.sources) == 0 && !p.injectionIsOn(policies) {
+				d.problem += "; its chart does not apply the class"
+			}
 			p.explainInjection(d, classes, policies)
 		}
 	}
@@ -99,11 +101,8 @@ func (p *podReview) fenceAdvice(broken []affinityclass.Violation, policies *poli
 			return fmt.Sprintf("name one of them on the application instead of %q", name)
 		}
 	}
-	if len(p.sources) > 0 {
-		return p.whereToSet(broken)
-	}
 	if len(p.classes) > 0 {
-		return fmt.Sprintf("its application names AffinityClass %q, but the chart does not apply it: %s", strings.Join(p.classes, ", "), p.whereToSet(broken))
+		return p.whereToSet(broken)
 	}
 	return p.suggestClass(policies)
 }
