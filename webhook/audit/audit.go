@@ -21,7 +21,9 @@ type Audit struct {
 	groups            map[groupKey]*Release
 	findingsByMessage map[string]Finding // shares one Finding among the Pods that get the same message
 	// Adopting also reports releases in namespaces that are not governed yet.
-	Adopting            bool
+	Adopting bool
+	// RequireClassNodes reports NoNodeInClass for every Pod and workload whose class has no usable node.
+	RequireClassNodes   bool
 	deferred            []Pod             // Pods with required binary affinity, evaluated after all pages
 	deniedOwners        map[ownerKey]bool // top-level owners of Pods that were not admitted
 	templates           templateVerdicts
@@ -127,6 +129,7 @@ func (a *Audit) recordVerdict(ctx context.Context, pod *Pod, v *review.Verdict) 
 	f.Pod, f.Node, f.Outside, f.Stranded = pod.Metadata.Name, pod.Node, outside, stranded
 	f.owner, f.Controller = of, formatKind(controllerKind(&review.Request{Pod: pod.Pod}))
 	f.Verdict, f.Reason, f.Code, f.Outdated = v.Kind, v.Reason, v.Code, a.evaluator.PredatesInjection(&pod.Pod, v)
+	f.noNode = f.Outdated && a.evaluator.whyNoNode(a.evaluator.limitOf(pod.Namespace, v)) != ""
 	group.Findings = append(group.Findings, f)
 }
 
@@ -166,7 +169,7 @@ func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources 
 
 // RunOn is like Run for any source of objects, such as a snapshot.
 func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, progress func(pods int)) (*Report, error) {
-	a.diagnosis.Adopting = a.Adopting
+	a.diagnosis.Adopting, a.diagnosis.requireClassNodes = a.Adopting, a.RequireClassNodes
 	if a.evaluator.options.Objects == nil {
 		reading := *a.evaluator
 		reading.options.Objects, a.diagnosis.evaluator = objects, &reading

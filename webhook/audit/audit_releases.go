@@ -40,6 +40,7 @@ func (a *Audit) finish(ctx context.Context, namespace string) {
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
 	}
+	a.diagnosis.partial = a.diagnosis.partial || a.state.Unread("", state.Pod) != nil
 	for _, release := range releasesIn(a.state, namespace) {
 		a.diagnosis.AddRelease(ctx, release, namespace == "" || namespace == targetNamespace(release))
 		if !policy.Underived(release) || !a.diagnosis.isGoverned(release.Namespace) {
@@ -49,6 +50,7 @@ func (a *Audit) finish(ctx context.Context, namespace string) {
 		group.Underived, group.Lost = Underived(a.state, release)
 		a.summary.Underived++
 	}
+	a.diagnosis.addUnlistedReleases(ctx)
 	for _, note := range a.diagnosis.Unread() {
 		a.NoteUnread(namespace, note)
 	}

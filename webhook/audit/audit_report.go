@@ -89,7 +89,8 @@ type Finding struct {
 	// Stranded is true if a volume of the Pod is outside its class.
 	Stranded bool `json:"stranded,omitempty"`
 
-	owner ownerKey // the top-level owner, usually the workload
+	owner  ownerKey // the top-level owner, usually the workload
+	noNode bool     // its class has no usable node
 }
 
 // buildReport returns the sorted findings.
@@ -146,6 +147,8 @@ func (f *Finding) Sentence() string {
 		return f.Message
 	case f.Stranded:
 		return "do not delete it: its volume is outside the class, so a replacement would stay Pending"
+	case f.Outdated && f.noNode:
+		return "do not delete it yet: its class has no usable node, so a replacement would stay Pending"
 	case f.Outdated:
 		return "it was created before its class applied; a replacement will be inside the class, so restart the workload or delete the Pod"
 	default:

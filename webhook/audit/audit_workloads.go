@@ -58,9 +58,11 @@ func (a *Audit) evaluateWorkload(ctx context.Context, t *Templates) error {
 	}
 	requests, err := t.Requests()
 	if err != nil {
+		a.diagnosis.partial = true
 		a.NoteUnread(owner.Namespace, fmt.Sprintf("cannot determine whether the Pods of %s would be denied: %v", owner, err))
 		return nil
 	}
+	a.diagnosis.AddControlled(ctx, t)
 	for _, request := range requests {
 		if err := a.reserveMemory(&request.Pod, t.claims); err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -24,6 +25,8 @@ const (
 	VolumeOutsideClass review.Reason = "VolumeOutsideClass"
 	// PendingInClass means that the scheduler finds no node for a Pod inside its class.
 	PendingInClass review.Reason = "PendingInClass"
+	// NoNodeInClass means that a recreated Pod would stay Pending, because its class has no usable node.
+	NoNodeInClass review.Reason = "NoNodeInClass"
 	// ClassChangeRunning means that a release is being upgraded to a new class. It needs only time.
 	ClassChangeRunning review.Reason = "ClassChangeRunning"
 	// ClassChangeStuck means that the upgrade to a new class failed, was rolled back or is suspended.
@@ -70,11 +73,18 @@ type Diagnosis struct {
 	problems  []*Problem
 	byMessage map[problemKey]*Problem
 	unread    []string
-	partial   bool // some workloads were not listed
+	partial   bool // some Pods or workloads were not read
+	// requireClassNodes checks the class of every Pod and workload for nodes. Otherwise only the Pods
+	// that injection would move are checked, because a node pool may scale from zero.
+	requireClassNodes bool
+	// presentOnly skips what would go wrong only if an ungoverned namespace were governed.
+	presentOnly bool
 
 	claimed   map[types.NamespacedName]bool // claims that were checked through a Pod
 	reached   map[string]bool               // releases to which a Pod or built-in workload leads
 	strays    map[string]*strayPods         // by namespace
+	withPods  map[ownerKey]bool             // top-level owners that have a Pod
+	changing  map[string]changingRelease    // by release: class changes that AddRelease has not seen
 	unchanged map[string][]Object           // by release: Pods outside the class that it is changing to
 }
 
@@ -96,6 +106,7 @@ func (e *Evaluator) NewDiagnosis() *Diagnosis {
 	return &Diagnosis{
 		evaluator: e, state: e.state, byMessage: map[problemKey]*Problem{}, claimed: map[types.NamespacedName]bool{},
 		reached: map[string]bool{}, strays: map[string]*strayPods{}, unchanged: map[string][]Object{},
+		withPods: map[ownerKey]bool{}, changing: map[string]changingRelease{},
 	}
 }
 
@@ -143,6 +154,10 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 		return false
 	}
 	d.countPod(pod, v)
+	d.recordClassChange(pod.Namespace, v)
+	if v.Facts.Top != nil {
+		d.withPods[topKey(v)] = true
+	}
 	if class := d.evaluator.reservedFor(pod.Namespace, pod.Node, v); class != "" && (d.isGoverned(pod.Namespace) || !pod.runsOnEveryNode()) {
 		d.add(groupOf(pod.Namespace, v), ForeignPod, fmt.Sprintf(
 			"node %s is reserved by exclusive AffinityClass %q, which namespace %s is not allowed; make sure that the node has the class's taints and that the namespace is governed, then delete the Pod",
@@ -151,7 +166,10 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 	for _, claim := range pod.claims {
 		d.claimed[types.NamespacedName{Namespace: pod.Namespace, Name: claim}] = true
 	}
-	limit := d.evaluator.limitOf(pod.Namespace, v)
+	limit := d.limitOf(pod.Namespace, v)
+	if !limit.isEmpty() && pod.Node != "" && (d.requireClassNodes || d.evaluator.PredatesInjection(&pod.Pod, v)) {
+		d.addNoNode(object, v, limit)
+	}
 	node := nodeNamed(d.state, pod.Node)
 	if limit.isEmpty() || node != nil && limit.has(node) {
 		return false
@@ -167,6 +185,25 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 		d.addPending(pod, v, limit)
 	}
 	return stranded
+}
+
+// limitOf returns the nodes to check a Pod against. A release that has received its class applies it
+// even in a namespace that is not governed.
+func (d *Diagnosis) limitOf(namespace string, v *review.Verdict) nodeLimit {
+	if d.presentOnly && !d.isGoverned(namespace) && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
+		return nodeLimit{}
+	}
+	return d.evaluator.limitOf(namespace, v)
+}
+
+// addNoNode reports an object whose new Pods would find no node within the limit.
+func (d *Diagnosis) addNoNode(object Object, v *review.Verdict, limit nodeLimit) {
+	if missing := d.state.Unread("", state.Node); missing != nil && d.requireClassNodes {
+		d.noteUnread("cannot determine whether every class has nodes: " + missing.Error())
+	}
+	if why := d.evaluator.whyNoNode(limit); why != "" {
+		d.add(groupOf(object.Namespace, v), NoNodeInClass, why+"; add or label a node before Pods restart, or name another class", object)
+	}
 }
 
 // countPod records whether a Pod leads to a release.
@@ -206,13 +243,14 @@ func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Ver
 	if d.evaluator.Never(owner.Namespace) {
 		return
 	}
+	d.recordClassChange(owner.Namespace, v)
 	switch {
 	case v.Facts.Release != nil && (workload.Path(owner.GroupKind) != "" || !v.Admits()): // an operator may not link its Pods to its resource
 		d.reached[ReleaseOf(v)] = true
 	case v.Facts.Release == nil && t.hook && len(v.Facts.Classes) == 0 && v.Facts.Err == nil:
 		d.addHook(object, v)
 	}
-	if owner.GroupKind == jobKind && t.missing > 0 && violatesClass(v.Kind, v.Reason) {
+	if owner.GroupKind == jobKind && t.missing > 0 && violatesClass(v.Kind, v.Reason) && d.isGoverned(owner.Namespace) {
 		fix := "fix its manifest, delete it and create it again"
 		if len(owner.Owners) > 0 {
 			fix = fmt.Sprintf("%s %s does not replace a Job that still exists, so fix that owner and then delete the Job", owner.Owners[0].Kind, owner.Owners[0].Name)
@@ -220,11 +258,37 @@ func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Ver
 		d.add(groupOf(owner.Namespace, v), JobBlocked, fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed; %s: kubectl delete job %s -n %s",
 			owner.Name, fix, owner.Name, owner.Namespace), object)
 	}
-	if limit := d.evaluator.limitOf(owner.Namespace, v); !limit.isEmpty() {
-		d.addStranded(ctx, object, v, limit, slices.DeleteFunc(slices.Clone(t.claims), func(claim string) bool {
-			return d.claimed[types.NamespacedName{Namespace: owner.Namespace, Name: claim}]
-		}))
+	if limit := d.limitOf(owner.Namespace, v); !limit.isEmpty() && d.requireClassNodes && !t.idle {
+		d.addNoNode(object, v, limit)
 	}
+	d.addUnmountedClaims(ctx, t, v)
+}
+
+// AddControlled checks the volumes of a workload for which Requests returns nothing because its
+// controller stands for it, such as the StatefulSet of an operator. It ignores other workloads.
+func (d *Diagnosis) AddControlled(ctx context.Context, t *Templates) {
+	if t.storage != nil && !d.evaluator.Never(t.Owner.Object.Namespace) {
+		d.addUnmountedClaims(ctx, t, new(d.evaluator.Verdict(ctx, new(*t.storage))))
+	}
+}
+
+// addUnmountedClaims checks the claims of a workload that no Pod uses now.
+func (d *Diagnosis) addUnmountedClaims(ctx context.Context, t *Templates, v *review.Verdict) {
+	namespace := t.Owner.Object.Namespace
+	limit := d.limitOf(namespace, v)
+	if limit.isEmpty() {
+		return
+	}
+	retained, err := d.evaluator.retainedClaims(ctx, t)
+	// A workload that has Pods is checked through them, so a snapshot need not include its claims.
+	if err != nil && (!d.withPods[topKey(v)] && !d.withPods[t.key()] || d.Adopting && apierrors.IsForbidden(err)) {
+		d.noteUnread(unreadVolumes(err).Error())
+	}
+	claims := slices.DeleteFunc(slices.Concat(t.claims, retained), func(claim string) bool {
+		return d.claimed[types.NamespacedName{Namespace: namespace, Name: claim}]
+	})
+	slices.Sort(claims)
+	d.addStranded(ctx, ObjectOf(&t.Owner), v, limit, slices.Compact(claims))
 }
 
 // AddIgnored reports the class annotations and labels that have no effect on an object. AddPod and

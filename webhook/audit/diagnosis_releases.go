@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -14,11 +15,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // AddRelease looks for the problems of a release. complete is true if all Pods and workloads of its
 // target namespace were added before.
 func (d *Diagnosis) AddRelease(ctx context.Context, release *lineage.Object, complete bool) {
+	delete(d.changing, releaseName(release))
 	derived := policy.OfRelease(release)
 	if derived.Class == "" || release.Release.Remote || release.Release.Terminating {
 		return
@@ -31,9 +34,33 @@ func (d *Diagnosis) AddRelease(ctx context.Context, release *lineage.Object, com
 			d.add(group, ClassIgnored, notGovernedMessage("annotation "+policy.ClassAnnotation+" of HelmRelease "+release.Name, target), releaseObject(release))
 		}
 	case isChangingClass(release):
-		d.addClassChange(ctx, group, release)
+		d.addClassChange(ctx, group, release, complete)
 	case complete && !d.partial && !d.reached[group.release] && !policy.Underived(release):
 		d.addUnreached(ctx, group, release)
+	}
+}
+
+// changingRelease is a release that is changing its class, and the namespace of an object that leads to it.
+type changingRelease struct {
+	release   *lineage.Object
+	namespace string
+}
+
+// recordClassChange records the release of a verdict if it is changing its class.
+func (d *Diagnosis) recordClassChange(namespace string, v *review.Verdict) {
+	release := v.Facts.Release
+	if release != nil && isChangingClass(release) && policy.OfRelease(release).Class != "" && !release.Release.Terminating && d.isGoverned(namespace) {
+		d.changing[releaseName(release)] = changingRelease{release, namespace}
+	}
+}
+
+// addUnlistedReleases reports the class changes of releases that Pods or workloads lead to, but that
+// were not passed to AddRelease, usually because they are stored in another namespace.
+func (d *Diagnosis) addUnlistedReleases(ctx context.Context) {
+	for _, name := range slices.Sorted(maps.Keys(d.changing)) {
+		release, namespace := d.changing[name].release, d.changing[name].namespace
+		group := groupKey{namespace: namespace, release: name, class: policy.OfRelease(release).Class}
+		d.addClassChange(ctx, group, release, namespace == targetNamespace(release)).private = namespace != release.Namespace
 	}
 }
 
@@ -52,7 +79,7 @@ func isChangingClass(release *lineage.Object) bool {
 
 // addClassChange reports an unfinished class change. Pods that satisfy a previous class are admitted
 // meanwhile, so their verdicts do not show it.
-func (d *Diagnosis) addClassChange(ctx context.Context, group groupKey, release *lineage.Object) {
+func (d *Diagnosis) addClassChange(ctx context.Context, group groupKey, release *lineage.Object, complete bool) *Problem {
 	previous := policy.OfRelease(release).Previous
 	names := slices.Clone(previous)
 	if at := slices.Index(names, policy.NoneBefore); at >= 0 {
@@ -61,11 +88,19 @@ func (d *Diagnosis) addClassChange(ctx context.Context, group groupKey, release 
 	change := fmt.Sprintf("the change from %s to %s", strings.Join(names, ", "), group.class)
 	outside := d.unchanged[group.release]
 	pods := fmt.Sprintf("Pods outside %s: %d", group.class, len(outside))
+	switch {
+	case !complete:
+		pods = fmt.Sprintf("To list the Pods outside %s, run affinityctl audit -n %s", group.class, targetNamespace(release))
+	case d.partial || d.state.Unread("", state.Node) != nil:
+		pods = fmt.Sprintf("Pods outside %s: could not be determined", group.class)
+	}
 	reason, message := ClassChangeRunning, fmt.Sprintf("%s is in progress until the release is Ready. %s", change, pods)
 	if failure := d.upgradeFailure(ctx, release); failure != "" {
 		reason, message = ClassChangeStuck, fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted; fix the upgrade, or restore the previous class. %s. %s", change, pods, failure)
 	}
-	d.add(group, reason, message, append([]Object{releaseObject(release)}, outside...)...).PreviousClasses = previous
+	problem := d.add(group, reason, message, append([]Object{releaseObject(release)}, outside...)...)
+	problem.PreviousClasses = previous
+	return problem
 }
 
 // upgradeFailure returns why a release that is not ready makes no progress, or "". The State keeps

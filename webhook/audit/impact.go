@@ -29,6 +29,11 @@ type Impact struct {
 	only     string // the namespace to report on; empty for all
 	problems []Problem
 
+	controlled []*Templates // workloads of which only the volumes are checked
+	listed     string       // the only namespace whose objects were added; empty if there is no such limit
+	partial    bool         // some Pods or workloads were not read
+	podsUnread bool
+
 	applied  []appliedObject
 	rejected []string
 	caveats  []string
@@ -47,6 +52,19 @@ func (i *Impact) Note(unread string) {
 		i.notes = append(i.notes, unread)
 	}
 }
+
+// NoteUnreadObjects is like Note for Pods or workloads of a kind that could not be read. A release
+// may then have Pods that were not seen.
+func (i *Impact) NoteUnreadObjects(kind schema.GroupKind, unread string) {
+	i.partial, i.podsUnread = true, i.podsUnread || kind == state.Pod
+	i.Note(unread)
+}
+
+// PodsUnread reports whether some Pods could not be read.
+func (i *Impact) PodsUnread() bool { return i.podsUnread || i.state.Unread("", state.Pod) != nil }
+
+// ListedIn records that only the Pods and workloads of one namespace are added. "" means all.
+func (i *Impact) ListedIn(namespace string) { i.listed = namespace }
 
 // Reject records that the API server would reject a part of the change.
 func (i *Impact) Reject(why string) { i.rejected = append(i.rejected, why) }

@@ -72,7 +72,7 @@ func (i *Impact) Standings(ctx context.Context, evaluator *Evaluator) ([]Standin
 // diagnose finds the problems of the subjects and releases, given the verdict on each subject.
 func (i *Impact) diagnose(ctx context.Context, evaluator *Evaluator, verdicts []*review.Verdict) *templateVerdicts {
 	diagnosis, templates := evaluator.NewDiagnosis(), &templateVerdicts{}
-	diagnosis.partial = len(i.notes) > 0
+	diagnosis.partial, diagnosis.presentOnly = i.partial || i.PodsUnread(), true
 	for at, s := range i.subjects {
 		if s.templates == nil {
 			pod := Pod{Pod: s.request.Pod, Namespace: s.object.Namespace, Node: s.node, podDetails: s.podDetails}
@@ -86,9 +86,13 @@ func (i *Impact) diagnose(ctx context.Context, evaluator *Evaluator, verdicts []
 			templates.add(s.templates, verdicts[at])
 		}
 	}
-	for _, release := range i.Releases() {
-		diagnosis.AddRelease(ctx, release, true)
+	for _, t := range i.controlled {
+		diagnosis.AddControlled(ctx, t)
 	}
+	for _, release := range i.Releases() {
+		diagnosis.AddRelease(ctx, release, i.listed == "" || i.listed == targetNamespace(release))
+	}
+	diagnosis.addUnlistedReleases(ctx)
 	i.problems, i.notes = diagnosis.Problems(), append(i.notes, diagnosis.Unread()...)
 	return templates
 }

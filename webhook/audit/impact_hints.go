@@ -51,7 +51,7 @@ func (h classHints) diff(other classHints) string {
 
 // whyNoNode explains why no Pod can be scheduled within the limit, or returns "".
 func (e *Evaluator) whyNoNode(limit nodeLimit) string {
-	if e.state.Unread("", state.Node) != nil {
+	if limit.isEmpty() || e.state.Unread("", state.Node) != nil {
 		return ""
 	}
 	if !slices.ContainsFunc(e.nodes(), limit.has) {

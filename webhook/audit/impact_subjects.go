@@ -77,8 +77,11 @@ func (i *Impact) addTemplates(t *Templates) {
 	for _, request := range requests {
 		i.subjects = append(i.subjects, templateSubject(t, request))
 	}
+	if t.storage != nil {
+		i.controlled = append(i.controlled, t)
+	}
 	if err != nil { // one bad object must not stop the evaluation of the others
-		i.Note(fmt.Sprintf("%s: %v", t.Owner.Object, err))
+		i.NoteUnreadObjects(t.Owner.Object.GroupKind, fmt.Sprintf("%s: %v", t.Owner.Object, err))
 	}
 }
 
@@ -90,7 +93,7 @@ func templateSubject(t *Templates, request *review.Request) *subject {
 // two share a request and are evaluated once.
 func (i *Impact) addPod(pod Pod) (err error) {
 	if pod.unread != nil {
-		i.Note(pod.unread.Error())
+		i.NoteUnreadObjects(state.Pod, pod.unread.Error())
 		return nil
 	}
 	if err := recordTaggedPod(i.state, &pod); err != nil {
@@ -145,6 +148,7 @@ func (i *Impact) Only(namespace string) {
 		wanted[release.Release.TargetNamespace] = true
 	}
 	i.subjects = slices.DeleteFunc(i.subjects, func(s *subject) bool { return !wanted[s.object.Namespace] })
+	i.controlled = slices.DeleteFunc(i.controlled, func(t *Templates) bool { return !wanted[t.Owner.Object.Namespace] })
 }
 
 // Releases returns the releases to evaluate, sorted by namespace and name.

@@ -37,6 +37,10 @@ type Templates struct {
 	rolling    bool     // it has Pods of an older template
 	hook       bool     // it is a Helm hook
 	claims     []string // PersistentVolumeClaims that its Pods use
+	// claimPrefixes holds the names of a StatefulSet's claims without their ordinals.
+	claimPrefixes []string
+	// storage stands in for omitted requests, to find the class that applies to the claims.
+	storage *review.Request
 }
 
 // Templates reduces a document to its compact form. An object that another known workload controls
@@ -58,8 +62,15 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 			t.err = err
 		}
 	}
-	if t.err == nil && (!t.controlled || t.missing > 0 || workload.Path(owner.GroupKind) == "") {
+	switch {
+	case t.err != nil:
+	case !t.controlled || t.missing > 0 || workload.Path(owner.GroupKind) == "":
 		t.requests, t.err = k.Requests(&t.Owner)
+	case len(t.claims) > 0 && owner.GroupKind != replicaSetKind: // an old ReplicaSet names claims that are no longer used
+		var requests []*review.Request
+		if requests, t.err = k.Requests(&t.Owner); len(requests) > 0 {
+			t.storage = requests[0]
+		}
 	}
 	t.Owner.JSON = nil
 	return t
@@ -113,7 +124,7 @@ type templateVolumes struct {
 type condition struct{ Type, Status string }
 
 // maxClaims limits the claim names that are derived for one StatefulSet, because a tenant chooses its
-// replica count. The claims of existing Pods are always checked.
+// replica count. Other claims are found by their prefix.
 const maxClaims = 256
 
 func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
@@ -148,8 +159,12 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 	}
 	t.claims = claimNames(slices.Concat(spec.Template.Spec.Volumes, spec.JobTemplate.Spec.Template.Spec.Volumes))
 	for _, claim := range spec.VolumeClaimTemplates {
+		prefix := fmt.Sprintf("%.253s-%s-", claim.Metadata.Name, t.Owner.Object.Name)
+		if len(t.claimPrefixes) < maxClaims {
+			t.claimPrefixes = append(t.claimPrefixes, prefix)
+		}
 		for ordinal := 0; ordinal < max(1, replicas) && len(t.claims) < maxClaims; ordinal++ { // the claims outlive a scale to zero
-			t.claims = append(t.claims, fmt.Sprintf("%.253s-%s-%d", claim.Metadata.Name, t.Owner.Object.Name, spec.Ordinals.Start+ordinal))
+			t.claims = append(t.claims, fmt.Sprint(prefix, spec.Ordinals.Start+ordinal))
 		}
 	}
 }

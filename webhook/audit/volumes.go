@@ -10,12 +10,14 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -99,7 +101,7 @@ func (l nodeLimit) String() string {
 }
 
 // volumeCache holds the claims and volumes that an Evaluator has listed. It lists them on first use,
-// so nothing is read while every Pod with a claim runs inside its class.
+// so no volume is read while a Pod inside its class mounts each claim.
 type volumeCache struct {
 	mu         sync.Mutex
 	claims     map[string]*listedClaims // by namespace
@@ -108,12 +110,22 @@ type volumeCache struct {
 }
 
 type listedClaims struct {
-	volumeNames map[string]string // by claim; empty if the claim is not bound
+	volumeNames map[string]string       // by claim; empty if the claim is not bound
+	byPrefix    map[string][]string     // names of bound claims, by the name without its trailing digits
+	byOwner     map[claimOwner][]string // names of bound claims
 	err         error
 }
 
-// boundVolume returns the volume that a claim is bound to, or nil if there is none.
-func (c *volumeCache) boundVolume(ctx context.Context, objects Objects, namespace, claim string) (*corev1.PersistentVolume, error) {
+type claimOwner struct {
+	kind schema.GroupKind
+	name string
+}
+
+// maxClaimOwners limits the owner references that are kept of one claim, because a tenant writes them.
+const maxClaimOwners = 4
+
+// claimsIn returns the claims of a namespace. The result is not modified later.
+func (c *volumeCache) claimsIn(ctx context.Context, objects Objects, namespace string) *listedClaims {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.claims == nil {
@@ -122,10 +134,32 @@ func (c *volumeCache) boundVolume(ctx context.Context, objects Objects, namespac
 	if c.claims[namespace] == nil {
 		c.claims[namespace] = listClaims(ctx, objects, namespace)
 	}
-	name := c.claims[namespace].volumeNames[claim]
-	if name == "" {
-		return nil, c.claims[namespace].err
+	return c.claims[namespace]
+}
+
+// retainedClaims returns the bound claims that a workload keeps even while no Pod uses them: those
+// that an operator resource owns, and those of a StatefulSet at any ordinal.
+func (e *Evaluator) retainedClaims(ctx context.Context, t *Templates) (claims []string, _ error) {
+	owner := t.Owner.Object
+	if len(t.claimPrefixes) == 0 && workload.Path(owner.GroupKind) != "" {
+		return nil, nil
 	}
+	listed := e.volumes.claimsIn(ctx, e.Objects(), owner.Namespace)
+	for _, prefix := range t.claimPrefixes {
+		claims = append(claims, listed.byPrefix[prefix]...)
+	}
+	return append(claims, listed.byOwner[claimOwner{owner.GroupKind, owner.Name}]...), listed.err
+}
+
+// boundVolume returns the volume that a claim is bound to, or nil if there is none.
+func (c *volumeCache) boundVolume(ctx context.Context, objects Objects, namespace, claim string) (*corev1.PersistentVolume, error) {
+	listed := c.claimsIn(ctx, objects, namespace)
+	name := listed.volumeNames[claim]
+	if name == "" {
+		return nil, listed.err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.volumes == nil {
 		c.volumes = map[string]*corev1.PersistentVolume{}
 		c.volumesErr = objects.List(ctx, state.PersistentVolume, "", func(d *manifest.Document) error {
@@ -145,7 +179,7 @@ func (c *volumeCache) boundVolume(ctx context.Context, objects Objects, namespac
 }
 
 func listClaims(ctx context.Context, objects Objects, namespace string) *listedClaims {
-	listed := &listedClaims{volumeNames: map[string]string{}}
+	listed := &listedClaims{volumeNames: map[string]string{}, byPrefix: map[string][]string{}, byOwner: map[claimOwner][]string{}}
 	if files, ok := objects.(FileObjects); ok && len(files[state.PersistentVolumeClaim]) == 0 {
 		listed.err = fmt.Errorf("%s: %w", state.Resource(state.PersistentVolumeClaim), state.ErrNotInFiles)
 		return listed
@@ -157,7 +191,16 @@ func listClaims(ctx context.Context, objects Objects, namespace string) *listedC
 			} `json:"spec"`
 		}
 		err := json.Unmarshal(d.JSON, &claim, jsontext.AllowDuplicateNames(true))
-		listed.volumeNames[d.Object.Name] = claim.Spec.VolumeName
+		name := d.Object.Name
+		if listed.volumeNames[name] = claim.Spec.VolumeName; claim.Spec.VolumeName == "" {
+			return err
+		}
+		prefix := strings.TrimRight(name, "0123456789")
+		listed.byPrefix[prefix] = append(listed.byPrefix[prefix], name)
+		for _, ref := range d.Object.Owners[:min(len(d.Object.Owners), maxClaimOwners)] {
+			owner := claimOwner{schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind(), ref.Name}
+			listed.byOwner[owner] = append(listed.byOwner[owner], name)
+		}
 		return err
 	})
 	return listed
@@ -169,14 +212,26 @@ func (e *Evaluator) strandedVolumes(ctx context.Context, namespace string, claim
 	for _, claim := range claims {
 		bound, readErr := e.volumes.boundVolume(ctx, e.Objects(), namespace, claim)
 		if readErr != nil {
-			err = fmt.Errorf("cannot determine whether bound volumes are outside their class: %w", readErr)
+			err = unreadVolumes(readErr)
 		}
 		if bound == nil {
 			continue
 		}
 		if conflict, found := limit.conflict(claim, bound, e.nodes()); found {
 			messages = append(messages, conflict.String()+", so a Pod in the class stays Pending; move the data, or name a class that contains the volume")
+		} else if missing := e.state.Unread("", state.Node); missing != nil && isPinned(bound) {
+			err = unreadVolumes(missing) // only a node shows which class a hostname belongs to
 		}
 	}
 	return messages, err
+}
+
+func unreadVolumes(cause error) error {
+	return fmt.Errorf("cannot determine whether bound volumes are outside their class: %w", cause)
+}
+
+// isPinned reports whether only some nodes can mount a volume.
+func isPinned(pv *corev1.PersistentVolume) bool {
+	zoneLabels := []string{corev1.LabelTopologyZone, corev1.LabelTopologyRegion, corev1.LabelFailureDomainBetaZone, corev1.LabelFailureDomainBetaRegion}
+	return pv.Spec.NodeAffinity != nil && pv.Spec.NodeAffinity.Required != nil || slices.ContainsFunc(zoneLabels, func(key string) bool { return pv.Labels[key] != "" })
 }

@@ -27,6 +27,8 @@ type Options struct {
 	Apply     bool          // make the changes; otherwise nothing is written
 	Inject    bool          // also turn on injection; for Undo, turn off only injection
 	Timeout   time.Duration // how long to wait while no release makes progress
+	// AllowEmptyClass goes on although a class has no nodes, as with a node pool that scales from zero.
+	AllowEmptyClass bool
 }
 
 // Run reports what governing a namespace would change and which mode comes next. With Apply it
@@ -59,7 +61,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 // assess evaluates the namespace as if it were in deny mode, and determines the next mode.
 func (o *Options) assess(ctx context.Context, src *source.Source) (*Report, error) {
 	namespace := o.Namespace
-	report, read, err := auditcmd.Evaluate(ctx, src, o.auditOptions(policy.Deny))
+	options := o.auditOptions(policy.Deny)
+	options.RequireClassNodes = !o.AllowEmptyClass
+	report, read, err := auditcmd.Evaluate(ctx, src, options)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +75,7 @@ func (o *Options) assess(ctx context.Context, src *source.Source) (*Report, erro
 	if err := cluster.Reader.Get(ctx, client.ObjectKey{Name: namespace}, object); err != nil {
 		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", namespace, err))
 	}
-	a := &Report{Audit: report, Exempt: exemptionCandidates(report)}
+	a := &Report{Audit: report, Exempt: exemptionCandidates(report), allowEmptyClass: o.AllowEmptyClass}
 	if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
 		a.Mode, a.Injecting = settings.Mode, settings.Inject
 		a.Awaited, _ = pendingReleases(read, namespace)
@@ -100,7 +104,8 @@ func (o *Options) auditOptions(mode policy.Mode) auditcmd.Options {
 
 // assessUngoverned sets audit as the next mode, unless even that would do harm. It would reject a Pod
 // with invalid binary affinity, and Pods elsewhere that rely on an exemption for this namespace's
-// accounts. It also delivers the classes, which separates a Pod from a volume outside its class.
+// accounts. It also delivers the classes, which strands a Pod whose class has no nodes or
+// cannot reach its volume.
 func (o *Options) assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *state.State, namespace *corev1.Namespace) error {
 	metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Audit))
 	if _, could := src.Rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {

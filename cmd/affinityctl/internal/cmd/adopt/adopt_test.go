@@ -127,6 +127,38 @@ func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
 	}
 }
 
+func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
+	t.Parallel()
+	for _, labels := range []string{"", "affinity.cozystack.io/enforce: warn", clitest.Denying, clitest.Injecting} {
+		world := clitest.TwoZones(labels, "affinity.cozystack.io/default-class: dc3", clitest.Class("dc3", "nodeSelector: {zone: dc3}"), clitest.StatefulSet("", "", "", "n2"))
+		cluster := apiserver.New(t, world)
+		args := []string{"adopt", "shop", "--inject", "--kubeconfig", cluster.Kubeconfig(t, "")}
+		for _, forbidden := range []string{"", "nodes"} {
+			cluster.Forbid(forbidden)
+			var stopped, allowed adopt.Report
+			code := clitest.InvokeJSON(t, "", &stopped, append(args, "--apply")...)
+			if found := stopped.Audit.Summary.Problems[audit.NoNodeInClass] > 0; code != 1 || stopped.Next != "" || stopped.InjectNext || found != (forbidden == "") {
+				t.Errorf("labels %q, forbidden %q: exit code %d: %+v", labels, forbidden, code, stopped)
+			}
+			if code := clitest.InvokeJSON(t, "", &allowed, append(args, "--allow-empty-class")...); code != 0 || allowed.InjectNext == allowed.Injecting {
+				t.Errorf("labels %q, forbidden %q, --allow-empty-class: exit code %d: %+v", labels, forbidden, code, allowed)
+			}
+		}
+	}
+}
+
+func TestAdopt_LocalVolumeWithUnreadNodes(t *testing.T) {
+	t.Parallel()
+	local := strings.Replace(clitest.VolumeIn("n2"), "key: zone", "key: kubernetes.io/hostname", 1)
+	cluster := clitest.ServeWithStorage(t, clitest.TwoZones("", "affinity.cozystack.io/default-class: dc1", clitest.StatefulSet("", "", clitest.MountsData, "n2"), local))
+	cluster.Forbid("nodes")
+	var report adopt.Report
+	code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--allow-empty-class", "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != 1 || report.Next != "" || report.InjectNext || !strings.Contains(strings.Join(report.Audit.Notes, "\n"), "bound volumes") {
+		t.Errorf("exit code %d: %+v, %+v", code, report, report.Audit)
+	}
+}
+
 func TestAdopt_Inject(t *testing.T) {
 	t.Parallel()
 	workload := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", "", "n2")

@@ -32,8 +32,8 @@ Neither audit nor warn rejects a Pod for its placement.
 With --apply, the command sets the label affinity.cozystack.io/enforce to each mode in turn.
 After each step it waits for the releases to be upgraded and evaluates the namespace again.
 It stops if something would be denied or a Pod is Pending because of its class; fix that and
-run it again. It takes no step while a bound volume is outside its Pod's class, because the
-recreated Pod would stay Pending.
+run it again. It takes no step while a class in use has no nodes, or a bound volume is outside
+its Pod's class, because the recreated Pod would stay Pending.
 
 With --inject, Pods are evaluated as they would be after injection, and the first step also
 sets the label affinity.cozystack.io/inject. Running Pods move only when they are recreated.
@@ -78,6 +78,7 @@ something must be fixed first; 2 for invalid usage; 4 if the cluster could not b
 	f.BoolVar(&o.Apply, "apply", false, "make the changes instead of only reporting them")
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
 	f.BoolVar(&o.Inject, "inject", false, "also turn on injection, which adds the class to new Pods; with --undo, turn off only injection")
+	f.BoolVar(&o.AllowEmptyClass, "allow-empty-class", false, "go on although a class has no nodes, for node pools that scale from zero")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to adopt, if there is no argument")

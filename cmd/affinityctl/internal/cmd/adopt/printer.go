@@ -57,6 +57,8 @@ func (a *Report) nextStep() string {
 		return fmt.Sprintf("Next: kubectl label namespace %s %s --overwrite, or this command with --apply", a.Audit.Namespace, strings.Join(pairs, " "))
 	case summary.Problems[audit.VolumeOutsideClass] > 0:
 		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
+	case a.hasEmptyClass():
+		return "First add nodes to the classes listed above, or name other classes; restarted Pods would stay Pending in any mode. If their node pools scale from zero, add --allow-empty-class"
 	case len(a.Ends) > 0:
 		return "Exemptions do not apply to the service accounts of a governed namespace. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact"
 	case a.Mode == "":
@@ -65,6 +67,8 @@ func (a *Report) nextStep() string {
 		return "First fix these releases, whose class is missing or not allowed: " + output.Some(lost, 5)
 	case len(a.Awaited) > 0:
 		return "These releases are getting their class or being upgraded; run this again when they are ready: " + output.Some(a.Awaited, 5)
+	case a.awaitsOtherNamespace():
+		return "A release in another namespace is changing the class of these Pods; run this again when it is ready"
 	case a.blocked() || a.injectBlocked:
 		return "First fix the problems listed above"
 	case summary.Outside > 0:

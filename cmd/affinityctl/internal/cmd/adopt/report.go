@@ -30,7 +30,8 @@ type Report struct {
 	Injecting  bool `json:"injecting,omitempty"`
 	InjectNext bool `json:"injectNext,omitempty"`
 
-	injectBlocked bool // injection was asked for, but something must be fixed first
+	injectBlocked   bool // injection was asked for, but something must be fixed first
+	allowEmptyClass bool
 }
 
 // nextLabels returns the labels that the next step sets on the namespace.
@@ -82,12 +83,28 @@ func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0
 // whether a class keeps a Pod from running.
 func (a *Report) blocked() bool {
 	s := &a.Audit.Summary
-	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0 || a.mayStrandPods() || s.Problems[audit.PendingInClass] > 0
+	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0 || a.mayStrandPods() || s.Problems[audit.PendingInClass] > 0 ||
+		s.Problems[audit.ClassChangeStuck] > 0 || a.awaitsOtherNamespace()
 }
 
-// mayStrandPods reports whether a bound volume is outside its Pod's class, or might be.
+// awaitsOtherNamespace reports whether a release in another namespace is changing the class of Pods
+// in this one. Awaited lists only the namespace's own releases.
+func (a *Report) awaitsOtherNamespace() bool {
+	return slices.ContainsFunc(a.Audit.Releases, func(r audit.Release) bool {
+		return slices.ContainsFunc(r.Problems, func(p audit.Problem) bool {
+			return p.Reason == audit.ClassChangeRunning && p.Objects[0].Namespace != a.Audit.Namespace
+		})
+	})
+}
+
+// mayStrandPods reports whether a recreated Pod might stay Pending, because its class has no nodes or
+// cannot reach its volume.
 func (a *Report) mayStrandPods() bool {
-	return a.Audit.Summary.Problems[audit.VolumeOutsideClass] > 0 || a.Audit.Summary.Unread()
+	return a.Audit.Summary.Problems[audit.VolumeOutsideClass] > 0 || a.hasEmptyClass() || a.Audit.Summary.Unread()
+}
+
+func (a *Report) hasEmptyClass() bool {
+	return !a.allowEmptyClass && a.Audit.Summary.Problems[audit.NoNodeInClass] > 0
 }
 
 // releasesWithLostClass returns the releases whose class is missing or not allowed.

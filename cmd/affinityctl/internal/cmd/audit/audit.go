@@ -26,6 +26,8 @@ type Options struct {
 	Mode          policy.Mode // evaluate as if every namespace had this mode
 	Adopting      bool        // treat the namespace as governed, whatever its labels
 	Inject        *bool       // evaluate as if injection were on or off in the namespace; nil keeps its setting
+	// RequireClassNodes reports every Pod and workload whose class has no usable node.
+	RequireClassNodes bool
 	// RequireNodes makes it an error if Nodes cannot be read. Otherwise the report gets a note.
 	RequireNodes bool
 	// UnreadAsResults also records unreadable Nodes for PolicyReports, which have no notes.
@@ -108,7 +110,7 @@ func (o *Options) evaluate(ctx context.Context, src *source.Source, in *input) (
 		}
 	}
 	a := audit.New(in.evaluator, in.state)
-	a.Adopting = o.Adopting
+	a.Adopting, a.RequireClassNodes = o.Adopting, o.RequireClassNodes
 	if missing := in.state.Unread("", state.Node); missing != nil {
 		note := "could not determine which Pods are on a node outside their class: " + missing.Error()
 		if o.UnreadAsResults {

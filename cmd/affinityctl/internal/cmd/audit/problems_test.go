@@ -17,10 +17,11 @@ import (
 )
 
 const (
-	inDC1      = "nodeSelector: {zone: dc1}"
-	inDC2      = "nodeSelector: {zone: dc2}"
-	namesDC1   = "annotations: {affinity.cozystack.io/class: dc1}"
-	defaultDC1 = "affinity.cozystack.io/default-class: dc1"
+	inDC1         = "nodeSelector: {zone: dc1}"
+	inDC2         = "nodeSelector: {zone: dc2}"
+	claimTemplate = "template: {spec: {}}, volumeClaimTemplates: [{metadata: {name: data}}]"
+	namesDC1      = "annotations: {affinity.cozystack.io/class: dc1}"
+	defaultDC1    = "affinity.cozystack.io/default-class: dc1"
 )
 
 // sources returns the flags that read the documents from a stand-in cluster and from a snapshot.
@@ -50,12 +51,15 @@ func unscheduledPod(metadata, spec, message string) string {
 func TestProblems_SameInAuditWhyAndReleases(t *testing.T) {
 	t.Parallel()
 	var (
-		ready     = clitest.Release("dc1", "", clitest.Ready)
-		member    = clitest.StatefulSet(clitest.InRelease, inDC1, inDC1, "n1")
-		database  = clitest.StatefulSet("", "", clitest.MountsData, "n2")
-		unlinked  = clitest.StatefulSet("", "", "", "n2")
-		oldMember = clitest.StatefulSet(clitest.InRelease, inDC2, inDC2, "n2")
-		reserved  = clitest.Class("gpu", inDC2+", exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
+		ready      = clitest.Release("dc1", "", clitest.Ready)
+		member     = clitest.StatefulSet(clitest.InRelease, inDC1, inDC1, "n1")
+		database   = clitest.StatefulSet("", "", clitest.MountsData, "n2")
+		unlinked   = clitest.StatefulSet("", "", "", "n2")
+		oldMember  = clitest.StatefulSet(clitest.InRelease, inDC2, inDC2, "n2")
+		running    = clitest.Object("v1", "Pod", "other", "", "spec: {nodeName: n1}")
+		operator   = clitest.Object("postgresql.cnpg.io/v1", "Cluster", "pg", "", "spec: {}")
+		ofOperator = clitest.OwnedBy("postgresql.cnpg.io/v1", "Cluster", "pg")
+		reserved   = clitest.Class("gpu", inDC2+", exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
 	)
 	deny := func(objects ...string) string { return clitest.TwoZones(clitest.Denying, "", objects...) }
 	injectDC1 := func(objects ...string) string { return clitest.TwoZones(clitest.Injecting, defaultDC1, objects...) }
@@ -70,6 +74,16 @@ func TestProblems_SameInAuditWhyAndReleases(t *testing.T) {
 		{"the volume of a StatefulSet that is scaled to zero", injectDC1(clitest.VolumeIn("dc2"), clitest.Object("v1", "Pod", "other", "", "spec: {nodeName: n1}"),
 			clitest.Object("apps/v1", "StatefulSet", "db", "", "spec: {replicas: 0, template: {spec: {}}, volumeClaimTemplates: [{metadata: {name: data}}]}")),
 			"statefulset/db", []string{"VolumeOutsideClass db"}, 1},
+		{"the volume of a StatefulSet that was scaled down", injectDC1(strings.ReplaceAll(clitest.VolumeIn("dc2"), "data-db-0", "data-db-2"), running,
+			clitest.Object("apps/v1", "StatefulSet", "db", "", "spec: {replicas: 1, "+claimTemplate+"}, status: {replicas: 1}")), "statefulset/db", []string{"VolumeOutsideClass db"}, 1},
+		{"the volume of a StatefulSet with a longer name", injectDC1(strings.ReplaceAll(clitest.VolumeIn("dc2"), "data-db-0", "data-db-2-0"), running,
+			clitest.Object("apps/v1", "StatefulSet", "db", "", "spec: {replicas: 1, "+claimTemplate+"}, status: {replicas: 1}")), "statefulset/db", nil, 0},
+		{"the volume of a hibernated operator resource", injectDC1(operator, running, strings.Replace(clitest.VolumeIn("dc2"), "uid: data-db-0,", "uid: data-db-0, "+ofOperator, 1)),
+			"cluster/pg", []string{"VolumeOutsideClass pg"}, 1},
+		{"the volume of an operator's StatefulSet that is scaled to zero", injectDC1(operator, running, clitest.VolumeIn("dc2"),
+			clitest.Object("apps/v1", "StatefulSet", "db", ofOperator, "spec: {replicas: 0, "+claimTemplate+"}")), "cluster/pg", []string{"VolumeOutsideClass db"}, 1},
+		{"injection into a class without nodes", clitest.TwoZones(clitest.Injecting, "affinity.cozystack.io/default-class: dc3", clitest.Class("dc3", "nodeSelector: {zone: dc3}"), unlinked),
+			"pod/db-0", []string{"NoNodeInClass db-0"}, 0},
 		{"a volume outside the fence", clitest.TwoZones(clitest.Denying, "affinity.cozystack.io/allowed-classes: dc1", database, clitest.VolumeIn("dc2")),
 			"pod/db-0", []string{"VolumeOutsideClass db-0"}, 1},
 		{"Pending on its volume", injectDC1(unscheduledPod("", inDC1+", "+clitest.MountsData, "node affinity"), clitest.VolumeIn("dc2")), "pod/p", []string{"VolumeOutsideClass p"}, 1},
@@ -124,6 +138,54 @@ func TestProblems_SameInAuditWhyAndReleases(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestProblems_ReleaseInAnotherNamespace(t *testing.T) {
+	t.Parallel()
+	release := strings.NewReplacer("namespace: shop", "namespace: flux", "spec: {chart: {spec", "spec: {targetNamespace: shop, chart: {spec").Replace(
+		clitest.Release("dc1", "dc2", "observedGeneration: 2, conditions: [{type: Ready, status: 'False', reason: RollbackSucceeded}]"))
+	world := clitest.TwoZones(clitest.Denying, "", "{apiVersion: v1, kind: Namespace, metadata: {name: flux, labels: {"+clitest.Denying+"}}}", release,
+		clitest.StatefulSet("labels: {helm.toolkit.fluxcd.io/name: app, helm.toolkit.fluxcd.io/namespace: flux}", inDC2, inDC2, "n2"))
+	for from, flags := range sources(t, world) {
+		commands := []string{"audit", "releases", "why pod/db-0"}
+		if from == "cluster" {
+			commands = append(commands, "adopt")
+		} else {
+			commands = append(commands, "status")
+		}
+		for _, command := range commands {
+			code, out, errs := clitest.Invoke(t, "", slices.Concat(strings.Fields(command), flags, []string{"-o", "json"})...)
+			if !strings.Contains(out, `"ClassChangeStuck"`) || code != 1 && (command == "audit" || command == "adopt") {
+				t.Errorf("%s: %s exits with %d: %s%s", from, command, code, out, errs)
+			}
+		}
+		// The PolicyReport of the target namespace must not reveal the other one.
+		_, out, _ := clitest.Invoke(t, "", append([]string{"audit", "-o", "policyreport"}, flags...)...)
+		if !strings.Contains(out, "ClassChangeStuck") || strings.Contains(out, "flux") || strings.Contains(out, "RollbackSucceeded") {
+			t.Errorf("%s: PolicyReport: %s", from, out)
+		}
+		_, out, _ = clitest.Invoke(t, "", append([]string{"audit", "-o", "json", "-n", "flux"}, flags[2:]...)...)
+		if !strings.Contains(out, "affinityctl audit -n shop") || strings.Contains(out, "dc1: 0") {
+			t.Errorf("%s: the namespace of the release: %s", from, out)
+		}
+	}
+}
+
+func TestReleases_NoPodInReleaseWithUnreadKinds(t *testing.T) {
+	t.Parallel()
+	for forbidden, want := range map[string][]string{"nodes": {"NoPodInRelease app"}, "deployments": nil, "pods": nil} {
+		cluster := clitest.ServeWithStorage(t, clitest.TwoZones(clitest.Denying, "", clitest.Release("dc1", "", clitest.Ready), clitest.StatefulSet("", "", "", "n2")))
+		cluster.Forbid(forbidden)
+		var listed releases.Report
+		clitest.InvokeJSON(t, "", &listed, "releases", "-n", "shop", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		var problems []audit.Problem
+		for _, release := range listed.Releases {
+			problems = append(problems, release.Problems...)
+		}
+		if diff := cmp.Diff(want, describe(problems)); diff != "" {
+			t.Errorf("%s forbidden (-want +got):\n%s", forbidden, diff)
+		}
 	}
 }
 
@@ -312,10 +374,14 @@ func TestPublishedDelivery_TurnsOnInjection(t *testing.T) {
 	world := clitest.TwoZones(clitest.Denying, "", clitest.Release("dc1", "", clitest.Ready), clitest.StatefulSet(clitest.InRelease, "", "", "n1"))
 	for documents, want := range map[string]int{world: 1, world + "\n---\n" + clitest.SettingsConfigMap(t, published): 0} {
 		kubeconfig := clitest.ServeWithStorage(t, documents).Kubeconfig(t, "shop")
-		for _, command := range []string{"audit", "why statefulset/db"} {
+		for _, command := range []string{"audit", "why statefulset/db", "adopt shop"} {
 			if code, out, errs := clitest.Invoke(t, "", append(strings.Fields(command), "--kubeconfig", kubeconfig)...); code != want {
 				t.Errorf("%s: exit code %d, want %d: %s%s", command, code, want, out, errs)
 			}
+		}
+		var listed releases.Report // status, denials and impact load their evaluator in the same way
+		if clitest.InvokeJSON(t, "", &listed, "releases", "--kubeconfig", kubeconfig); (listed.Releases[0].Denied > 0) != (want == 1) {
+			t.Errorf("releases: %+v", listed.Releases)
 		}
 	}
 }

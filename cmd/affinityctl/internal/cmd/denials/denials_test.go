@@ -33,12 +33,15 @@ func TestDenials_VerdictAndState(t *testing.T) {
 ---
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: broken, namespace: shop}, spec: {template: {spec: {containers: [{name: a}]}}}}
 ---
-{apiVersion: apps/v1, kind: Deployment, metadata: {name: fixed, namespace: shop}, spec: {template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}}
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: fixed, namespace: shop}, spec: {template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}, status: {replicas: 1, updatedReplicas: 1}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: podless, namespace: shop}, spec: {template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}}
 `
 	events := []struct{ object, reason, prefix, inCluster, inSnapshot, whenForbidden string }{
 		{"Deployment/broken", "FenceBroken", "", "Denied Current", "Denied Current", "Denied Unknown"},
 		{"Deployment/broken", "FenceBroken", "admitted with a warning: ", "Warned Current", "Warned Current", "Warned Unknown"},
 		{"Deployment/fixed", "FenceBroken", "", "Denied Resolved", "Denied Resolved", "Denied Unknown"},
+		{"Deployment/podless", "FenceBroken", "", "Denied Unknown", "Denied Unknown", "Denied Unknown"},
 		{"Deployment/deleted", "FenceBroken", "", "Denied Resolved", "Denied Unknown", "Denied Unknown"},
 		{"Deployment/fixed", "BinaryWeighted", "", "Warned Unknown", "Warned Unknown", "Warned Unknown"},
 		{"Gadget/custom", "FenceBroken", "", "Denied Unknown", "Denied Unknown", "Denied Unknown"},

@@ -44,7 +44,7 @@ type State string
 // The states, in the order of the table.
 const (
 	Current      State = "Current"  // a Pod of one of the objects would get the same reason now
-	StateUnknown State = "Unknown"  // the objects could not be evaluated again
+	StateUnknown State = "Unknown"  // the objects could not be evaluated again, or still lack Pods
 	Resolved     State = "Resolved" // the workloads have no problem now, or were deleted
 )
 

@@ -71,7 +71,7 @@ func (p *presentVerdicts) stateOf(d *Denial) State {
 // from templates that are not known, so its problem is never reported as resolved.
 func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	kind, name, _ := strings.Cut(object, "/")
-	found := false
+	found, lacksPods := false, false
 	for _, s := range p.byNamespace[d.Namespace] {
 		same := s.Object.Kind == kind && s.Object.Name == name
 		// An old ReplicaSet or a Job has its own template, and is named after its owner.
@@ -83,9 +83,10 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 			return StateUnknown // it has another problem, which may hide this one
 		}
 		found = found || same
+		lacksPods = lacksPods || (same || child) && s.Missing > 0 // the Pods that are sent may differ from the template
 	}
 	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind })
-	if at < 0 || !isVerdictReason(d.Reason) || dependsOnCreation(d.Reason) {
+	if at < 0 || lacksPods || !isVerdictReason(d.Reason) || dependsOnCreation(d.Reason) {
 		return StateUnknown
 	}
 	unlisted := slices.ContainsFunc(p.notes, func(note string) bool { return strings.Contains(note, workload.BuiltIn()[at].Plural) })

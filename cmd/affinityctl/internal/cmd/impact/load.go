@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -43,19 +44,21 @@ func loadCluster(ctx context.Context, src *source.Source, changed []schema.Group
 	}
 	impact := audit.NewImpact(st, evaluator.Kinds)
 	impact.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap, audit.NamespaceAffinity)
-	unlisted, err := cluster.ListKinds(source.RunningKinds(), func(kind feed.Resource) error {
+	impact.ListedIn(namespace)
+	_, err = cluster.ListKinds(source.RunningKinds(), func(kind feed.Resource) error {
 		if all, watched := cluster.Mirror.List(kind.GroupKind(), namespace); watched {
 			return source.VisitAll(all, impact.AddHeld)
 		}
-		return feed.Documents(ctx, cluster.Config, kind, namespace, impact.Add)
+		err := feed.Documents(ctx, cluster.Config, kind, namespace, impact.Add)
+		if apierrors.IsForbidden(err) {
+			impact.NoteUnreadObjects(kind.GroupKind(), err.Error())
+		}
+		return err
 	})
 	for _, release := range st.Releases().Releases([]string{namespace}) {
 		if into := release.Release.TargetNamespace; into != "" && into != namespace && !release.Release.Remote {
 			impact.Note(fmt.Sprintf("%s deploys into namespace %s, which was not read", release, into))
 		}
-	}
-	for _, each := range unlisted {
-		impact.Note(each.Error())
 	}
 	return impact, evaluator, err
 }

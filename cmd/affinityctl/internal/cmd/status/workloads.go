@@ -66,10 +66,13 @@ func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing
 	}
 	r.addUnread(&workloads, unknown, loaded.Notes(), auditCommand)
 	workloads.Summary = r.Pods.text()
+	if loaded.PodsUnread() && r.Pods.Total == 0 {
+		workloads.Summary = "the Pods could not be read"
+	}
 	if len(r.Blocked) > 0 {
 		workloads.Summary = fmt.Sprintf("%d blocked; %s", len(r.Blocked), workloads.Summary)
 	}
-	return r.checkOwners(unreadableOwners, src), workloads
+	return r.checkOwners(unreadableOwners, loaded.PodsUnread(), src), workloads
 }
 
 func newBlocked(s *audit.Standing) Blocked {
@@ -152,12 +155,12 @@ func (r *Report) addUnread(c *Check, unknown []*audit.Standing, notes []string, 
 }
 
 // checkOwners reports the kinds of owners that the server may not read.
-func (r *Report) checkOwners(namespacesByKind map[string][]string, src *source.Source) Check {
+func (r *Report) checkOwners(namespacesByKind map[string][]string, podsUnread bool, src *source.Source) Check {
 	c := newCheck("owners", OK, "the server can read the owners of all Pods")
 	switch {
 	case len(namespacesByKind) > 0:
 		c.Summary = "the server cannot read " + output.Plural(len(namespacesByKind), "kind") + " of owners"
-	case r.Pods.Unknown > 0:
+	case podsUnread || r.Pods.Unknown > 0:
 		c = newCheck(c.Name, NotChecked, "some Pods could not be evaluated")
 	case src.Settings == nil || !src.Settings.ReadableKindsComplete:
 		c = newCheck(c.Name, NotChecked, "the kinds that the server may read are not published")

@@ -34,9 +34,10 @@ type explainer struct {
 
 	diagnosis *audit.Diagnosis
 	// workloads and releases are diagnosed last, because a Diagnosis needs the Pods first.
-	workloads []checkedWorkload
-	releases  map[string]checkedRelease
-	strays    map[audit.Object]bool // objects that were evaluated only because they have no release
+	workloads  []checkedWorkload
+	controlled []*audit.Templates // workloads of which only the volumes are checked
+	releases   map[string]checkedRelease
+	strays     map[audit.Object]bool // objects that were evaluated only because they have no release
 }
 
 type checkedWorkload struct {
@@ -148,6 +149,9 @@ func (e *explainer) explainStored(report *Report, d *manifest.Document, named bo
 	if err != nil {
 		return nil, err
 	}
+	if len(requests) == 0 {
+		e.controlled = append(e.controlled, templates)
+	}
 	for _, request := range requests {
 		request.Stored = isPod
 		v := e.stored.Verdict(e.ctx, request)
@@ -176,6 +180,9 @@ func (e *explainer) explainStored(report *Report, d *manifest.Document, named bo
 func (e *explainer) addProblems(report *Report) {
 	for _, w := range e.workloads {
 		e.diagnosis.AddTemplate(e.ctx, w.templates, w.verdict)
+	}
+	for _, templates := range e.controlled {
+		e.diagnosis.AddControlled(e.ctx, templates)
 	}
 	for _, name := range slices.Sorted(maps.Keys(e.releases)) {
 		if release := e.releases[name]; e.loadNamespace(report, release.object.Namespace) == nil {
