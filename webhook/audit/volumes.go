@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -203,6 +204,9 @@ func listClaims(ctx context.Context, objects Objects, namespace string) *listedC
 		}
 		return err
 	})
+	if apierrors.IsNotFound(listed.err) { // a kind that is not served has no objects
+		listed.err = nil
+	}
 	return listed
 }
 

@@ -29,7 +29,7 @@ evaluates the objects again to find the state, and lists current problems first:
 
   Current   a Pod of one of the objects would get the same reason now
   Resolved  the workloads have no problem now, or were deleted
-  Unknown   the objects could not be evaluated again, as for a Helm hook
+  Unknown   the objects could not be evaluated again, as for a Helm hook, or still lack Pods
 
 Anyone who can create Events in a namespace can forge these entries. Use "affinityctl
 why" to confirm one.

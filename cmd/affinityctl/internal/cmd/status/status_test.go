@@ -173,7 +173,7 @@ func TestStatus_Findings(t *testing.T) {
 		"the user may not read an owner": {scenario{add: strings.NewReplacer("postgresql.cnpg.io/v1", "apps/v1", "Cluster", "ReplicaSet").Replace(operatorPod), forbid: []string{"replicasets"}},
 			[]string{"owners NotChecked", "workloads NotChecked Unread"}},
 		"Pods are forbidden": {scenario{forbid: []string{"pods"}}, []string{"owners NotChecked", "workloads NotChecked Unread"}},
-		"a Job and a volume in an ungoverned namespace": {scenario{add: `{apiVersion: v1, kind: Namespace, metadata: {name: lab}}
+		"a Job and a volume in an ungoverned namespace": {scenario{forbid: []string{"persistentvolumeclaims"}, add: `{apiVersion: v1, kind: Namespace, metadata: {name: lab}}
 ---
 {apiVersion: batch/v1, kind: Job, metadata: {name: j, namespace: lab, annotations: {affinity.cozystack.io/class: dc1}},
  spec: {template: {spec: {containers: [{name: a}], volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]}}}}`}, []string{"workloads Warning ClassIgnored"}},
