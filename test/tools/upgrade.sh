@@ -18,5 +18,4 @@ git clone --quiet --shared --no-checkout . "$work/source"
 git -C "$work/source" checkout --quiet --detach "$(git rev-parse "$from^{commit}")"
 (cd "$work/source" && "$root/bin/release" make v0.0.0-before "$work/before" cozystack "$here")
 bin/release make v0.0.0-now "$work/now" cozystack "$here"
-AFFINITYCLASS_RELEASE_BEFORE=$work/before AFFINITYCLASS_RELEASE=$work/now go test -count=1 -v -run TestAnUpgrade ./test/fault
 AFFINITYCLASS_RELEASE_BEFORE=$work/before AFFINITYCLASS_RELEASE=$work/now go test -count=1 -v -run '^TestRollout_UpgradeAndRollback$' ./test/fault
