@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	auditv1 "k8s.io/apiserver/pkg/apis/audit/v1"
 
@@ -15,7 +16,14 @@ import (
 
 // auditLog reads the API server's audit log from the position at which it was opened. The whole log
 // is too long to parse for every check.
-type auditLog struct{ offset int64 }
+type auditLog struct {
+	offset int64
+	opened time.Time
+}
+
+// refreshesSince returns how often a cached top-level owner may have been read again for its class
+// annotation.
+func refreshesSince(start time.Time) int { return int(time.Since(start) / (5 * time.Second)) }
 
 func openAuditLog(t *testing.T) *auditLog {
 	t.Helper()
@@ -23,7 +31,7 @@ func openAuditLog(t *testing.T) *auditLog {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &auditLog{offset: info.Size()}
+	return &auditLog{offset: info.Size(), opened: time.Now()}
 }
 
 // events returns the events since the log was opened whose line contains text. The requests that the

@@ -112,8 +112,12 @@ func expectOneReadPerOwner(t *testing.T, log *auditLog, namespace string) {
 	t.Helper()
 	reads := readsInNamespace(log.reads(t), namespace)
 	for path, count := range reads {
-		if count > 1 && !strings.Contains(path, "/helmreleases/") {
-			t.Errorf("%d reads of %s, want one", count, path)
+		most := 1 + refreshesSince(log.opened)
+		if strings.Contains(path, "/cronjobs/") {
+			most++ // it is read for the Job's template, and again because the Job is new
+		}
+		if count > most && !strings.Contains(path, "/helmreleases/") {
+			t.Errorf("%d reads of %s, want at most %d", count, path, most)
 		}
 	}
 	t.Logf("%d Pods, two reviews each, cost %d reads of %d owners and releases", len(log.podCreations(t, namespace)), total(reads), len(reads))

@@ -27,7 +27,7 @@ func TestDenial_ClassWithSelector(t *testing.T) {
 		}, {
 			name: "missing node selector", pod: east.pod(),
 			want: denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseViolation},
-				`Pod codes-class/east (Bucket east): AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); set it in spec.nodeSelector`},
+				`Pod codes-class/east (Bucket east): AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector`},
 		}, {
 			name: "node selector with another value", pod: east.inZone("dc2").pod(),
 			want: denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseViolation},
@@ -71,7 +71,7 @@ func TestDenial_ShownByKubectl(t *testing.T) {
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	_, got, err := kubectl(t, toManifest(t, pod), "create", "-f", "-")
 	want := `Error from server (Forbidden): error when creating "STDIN": ` + deniedBy +
-		`Pod codes-shell/web (Bucket web): AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); set it in spec.nodeSelector` + "\n"
+		`Pod codes-shell/web (Bucket web): AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector` + "\n"
 	if err == nil || got != want {
 		t.Errorf("kubectl says\n%s\nwant\n%s(%v)", got, want, err)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-const narrowAdvice = "; narrow it by spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"
+const narrowAdvice = "; annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or narrow it by spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"
 
 func TestDenial_ClassWithTerms(t *testing.T) {
 	ns := governed(t, "codes-terms")
@@ -54,7 +54,7 @@ func TestDenial_ClassWithTerms(t *testing.T) {
 		}, {
 			name: "an affinity that is wider than the selector", pod: withRequiredTerm(plain.pod(), labelIn(zone, "dc1", "dc2")),
 			want: broken(1, `Pod codes-terms/plain (Bucket plain): AffinityClass "dc1" requires nodeSelector `+
-				`topology.kubernetes.io/zone=dc1 (not implied by affinity); set it in spec.nodeSelector`),
+				`topology.kubernetes.io/zone=dc1 (not implied by affinity); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector`),
 		}, {
 			name: "two releases whose classes share no node", pod: withRequiredTerm(podOfTwoReleases(t, plain, deploy(t, release{ns, "remote", "far"})), labelIn(zone, "dc1")),
 			want: denial{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseViolation},

@@ -19,7 +19,7 @@ func TestGatedPod_EvaluatedWhenLastGateIsRemoved(t *testing.T) {
 	if want := "Warning: " + title + ": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none\n"; err != nil || output != want {
 		t.Errorf("kubectl create: %v\n%s\nwant\n%s", err, output, want)
 	}
-	const broken = title + " requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); set it in spec.nodeSelector"
+	const broken = title + " requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector"
 	of := map[string]string{"class": "dc1", "release": "gates/web"}
 	expectAuditAnnotations(t, log, "create", withPairs(of, "verdict", "Allowed", "reason", "Gated", "message", broken))
 

@@ -74,7 +74,7 @@ func (s modeCase) title() string {
 }
 
 func (s modeCase) message() string {
-	return fmt.Sprintf("%s requires nodeSelector %s=dc1 (found none); set it in spec.nodeSelector of the Pods of ReplicaSet %s", s.title(), zone, s.name)
+	return fmt.Sprintf("%s requires nodeSelector %s=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector of the Pods of ReplicaSet %s", s.title(), zone, s.name)
 }
 
 // eventMessage returns the expected message of the Event.

@@ -26,9 +26,9 @@ func TestReads_AdmittedPodsReadEachOwnerOnce(t *testing.T) {
 
 	reads := readsInNamespace(log.reads(t), ns)
 	t.Logf("%d Pods cost %d reads: %v", podCount, total(reads), reads)
-	for _, kind := range []string{"replicasets", "deployments"} {
-		if got := readsOf(reads, kind); got != 1 {
-			t.Errorf("%d reads of %s, want one", got, kind)
+	for kind, most := range map[string]int{"replicasets": 1, "deployments": 1 + refreshesSince(log.opened)} {
+		if got := readsOf(reads, kind); got < 1 || got > most {
+			t.Errorf("%d reads of %s, want between 1 and %d", got, kind, most)
 		}
 	}
 	// The watch may deliver the release just after the first Pod arrives.
@@ -39,7 +39,7 @@ func TestReads_AdmittedPodsReadEachOwnerOnce(t *testing.T) {
 	warm := openAuditLog(t)
 	scale(t, w, podCount+100)
 	awaitPods(t, ns, w.name, podCount+100)
-	if calls := reviewReads(warm.reads(t), ns); total(calls) != 0 {
+	if calls := reviewReads(warm.reads(t), ns); total(calls) != readsOf(calls, "deployments") || total(calls) > 1+refreshesSince(warm.opened) {
 		t.Errorf("100 more Pods, with a warm cache, caused calls to the API server: %v", calls)
 	}
 	allowed := 0

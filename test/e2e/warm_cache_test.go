@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
@@ -66,6 +67,7 @@ func TestReview_WarmCacheMakesNoAPICall(t *testing.T) {
 	handler := newCountedHandler(t, calls)
 	calls.take()
 
+	start := time.Now()
 	expectAllowed(t, handler, body)
 	cold := calls.take()
 	t.Logf("cold: %v", cold)
@@ -79,8 +81,8 @@ func TestReview_WarmCacheMakesNoAPICall(t *testing.T) {
 	}
 	warm := calls.take()
 	t.Logf("warm: %d reviews made %d calls", reviews, total(warm))
-	if total(warm) != 0 {
-		t.Errorf("warm: %v, want no call", warm)
+	if total(warm) != readsOf(warm, "deployments") || total(warm) > refreshesSince(start) {
+		t.Errorf("warm: %v, want no call except to refresh the Deployment", warm)
 	}
 }
 
