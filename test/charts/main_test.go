@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/charts"
 	"github.com/cozystack/affinityclass/test/controlplane"
@@ -39,7 +42,9 @@ func setUp(ctx context.Context) error {
 		if err := world.Client.Create(ctx, class); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", dc, err)
 		}
-		specs = append(specs, controlplane.NodeSpec{Name: dc, Labels: map[string]string{zone: dc}})
+		// The tests leave their Pods running, and together they exceed the default of 110.
+		room := corev1.ResourceList{corev1.ResourcePods: resource.MustParse("250")}
+		specs = append(specs, controlplane.NodeSpec{Name: dc, Labels: map[string]string{zone: dc}, Capacity: room})
 	}
 	if err := cp.AddNodes(ctx, specs); err != nil {
 		return err
