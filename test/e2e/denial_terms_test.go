@@ -13,7 +13,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-const narrowAdvice = "; annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or narrow it by spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"
+// Injection is advised only where it would succeed.
+const (
+	narrowByHand = "narrow it by spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"
+	narrowAdvice = "; annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or " + narrowByHand
+)
 
 func TestDenial_ClassWithTerms(t *testing.T) {
 	ns := governed(t, "codes-terms")
@@ -50,7 +54,7 @@ func TestDenial_ClassWithTerms(t *testing.T) {
 		}, {
 			name: "both the selector and the terms are violated", pod: deploy(t, release{ns, "fast", "fast12"}).inZone("dc3").pod(),
 			want: broken(2, `Pod codes-terms/fast (Bucket fast): AffinityClass "fast12" requires nodeSelector disk=ssd (found none); `+
-				`AffinityClass "fast12": a node with topology.kubernetes.io/zone=dc3 would be accepted by the Pod but is outside class "fast12"`+narrowAdvice),
+				`AffinityClass "fast12": a node with topology.kubernetes.io/zone=dc3 would be accepted by the Pod but is outside class "fast12"; `+narrowByHand),
 		}, {
 			name: "an affinity that is wider than the selector", pod: withRequiredTerm(plain.pod(), labelIn(zone, "dc1", "dc2")),
 			want: broken(1, `Pod codes-terms/plain (Bucket plain): AffinityClass "dc1" requires nodeSelector `+
