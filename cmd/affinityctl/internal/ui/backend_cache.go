@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
@@ -32,7 +33,11 @@ func (b *SourceBackend) Load(ctx context.Context) (err error) {
 		if rules := source.NamespaceRulesOf(d); rules != nil {
 			return rules
 		}
-		return kinds.Templates(d)
+		templates := kinds.Templates(d)
+		if kind := d.Object.GroupKind; len(b.base.Files) > 0 && (workload.Path(kind) != "" || kind == state.MachineSet) {
+			templates.Owner.JSON = d.JSON // drains and previews need complete templates; from a cluster, they read them themselves
+		}
+		return templates
 	}}
 	switch {
 	case len(b.base.Files) > 0:
@@ -51,14 +56,29 @@ func (b *SourceBackend) Load(ctx context.Context) (err error) {
 func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 	loader := files.NewLoader(state.New(b.base.Rules))
 	loader.Existing = true
+	var releases []manifest.Document
 	err := b.base.FileReader(metav1.NamespaceDefault).Each(b.base.Files, func(d *manifest.Document) error {
+		if d.Object.GroupKind == state.HelmRelease {
+			releases = append(releases, manifest.Document{Object: d.Object})
+		}
 		return cmp.Or(ctx.Err(), b.cache.Mirror.Add(loader, d))
 	})
 	if err != nil && ctx.Err() == nil {
 		return err
 	}
-	b.cache.Owners = manifest.NewIndex(cachedOwners(b.cache.Mirror)...)
+	sortLikeCommands(b.cache.Mirror.Files())
+	b.cache.Owners = manifest.NewIndex(append(cachedOwners(b.cache.Mirror), releases...)...)
 	return source.PrintWarnings(b.base.Stderr, loader.Findings)
+}
+
+// sortLikeCommands puts workloads and Pods in the order in which a command reads them from files,
+// which is by kind. Reports list objects in that order.
+func sortLikeCommands(all []*feed.CachedObject) {
+	position := map[schema.GroupKind]int{}
+	for i, kind := range source.RunningKinds() {
+		position[kind] = i + 1
+	}
+	slices.SortStableFunc(all, func(a, b *feed.CachedObject) int { return position[a.Kind] - position[b.Kind] })
 }
 
 // cacheCluster starts watching the kinds that the cluster serves. Commands list any other kind
@@ -84,7 +104,8 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 }
 
 // cachedOwners returns the cached objects that a lineage walk can reach: all workloads, and the
-// objects of any other kind that appears in an owner reference.
+// objects of any other kind that appears in an owner reference. It leaves out HelmReleases, of which
+// a walk needs more than the metadata.
 func cachedOwners(cache *feed.ObjectCache) (known []manifest.Document) {
 	named := map[string]bool{}
 	for _, cached := range cache.Files() {
@@ -99,7 +120,7 @@ func cachedOwners(cache *feed.ObjectCache) (known []manifest.Document) {
 		}
 	}
 	for _, cached := range cache.Files() {
-		if cached.Object != nil && named[cached.Kind.Kind] {
+		if cached.Object != nil && named[cached.Kind.Kind] && cached.Kind != state.HelmRelease {
 			known = append(known, manifest.Document{Object: lineage.FromMeta(cached.Kind, cached.Object)})
 		}
 	}

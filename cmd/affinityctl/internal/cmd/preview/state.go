@@ -3,6 +3,7 @@ package preview
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -82,6 +84,11 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 	src.OnDocument = func(d *manifest.Document) {
 		if named && d.Object.GroupKind == state.Pod && d.Object.Namespace == w.namespace {
 			w.pods = append(w.pods, new(*d))
+		}
+	}
+	if named && src.Cache.Mirror != nil { // OnDocument is not called for cached files
+		if w.pods, err = cachedPods(src.Cache.Mirror, w.namespace); err != nil {
+			return nil, err
 		}
 	}
 	owners, kinds := src.CollectOwners(), append(state.Placing(), state.NodePool)
@@ -245,4 +252,23 @@ func (w *previewState) dropSkippedDaemonPods(all []*placement.Request) []*placem
 	}
 	w.skippedDaemonPods = len(all) - len(kept)
 	return kept
+}
+
+// cachedPods returns the Pods of a namespace from a snapshot that the web UI has cached.
+func cachedPods(cache *feed.ObjectCache, namespace string) (pods []*manifest.Document, err error) {
+	for _, cached := range cache.Files() {
+		if cached.Kind != state.Pod || cached.Object == nil || cached.Object.GetNamespace() != namespace {
+			continue
+		}
+		text, err := json.Marshal(cached.Object)
+		if err != nil {
+			return nil, err
+		}
+		pod, err := manifest.Served("pod/"+cached.Object.GetName(), state.Pod.WithVersion("v1"), text)
+		if err != nil {
+			return nil, err
+		}
+		pods = append(pods, pod)
+	}
+	return pods, nil
 }
