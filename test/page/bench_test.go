@@ -19,7 +19,7 @@ import (
 )
 
 var largeViews = []string{
-	"/nodes", "/nodes?class=zone-1&sort=cpu", "/nodes?selector=kubernetes.io/os%3Dlinux&page=7", "/applications", "/applications?class=zone-2",
+	"/", "/namespaces", "/nodes", "/nodes?class=zone-1&sort=cpu", "/nodes?selector=kubernetes.io/os%3Dlinux&page=7", "/applications", "/applications?class=zone-2",
 	"/applications/space-7/app-7", "/nodes/node-7", "/classes", "/classes/zone-3", "/tenants", "/denials", "/drain", "/drain?node=node-7",
 	previewOf("search", 6), "/impact?what=label&of=node-7&to=topology.kubernetes.io/zone%3Dzone-1",
 	"/impact?what=class&of=zone-1&to=topology.kubernetes.io/zone%3Dzone-1,a%3Db", "/impact?what=mode&of=space-7&to=warn",

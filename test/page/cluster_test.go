@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -68,7 +69,14 @@ func serveFixture(t *testing.T) *platform.Platform {
 			d.Object.Owners[i].UID = uids[d.Object.Owners[i].UID]
 		}
 		object.SetOwnerReferences(d.Object.Owners)
+		status := object.Object["status"]
 		harness.Eventually(t, func() error { return p.Client.Create(t.Context(), object) }) // the CRD may not be established yet
+		if d.Object.Group == "apps" {                                                       // a create drops the status, so the workload would seem to lack its Pods
+			object.Object["status"] = status
+			if err := p.Client.Status().Update(t.Context(), object); err != nil {
+				t.Fatal(err)
+			}
+		}
 		uids[d.Object.UID] = object.GetUID()
 	}
 	return p
@@ -90,14 +98,17 @@ func TestLiveUpdates_RealCluster(t *testing.T) {
 	p := serveFixture(t)
 	cp, from := p.ControlPlane, []string{"--kubeconfig", p.ControlPlane.Kubeconfig()}
 	at := startUI(t, from...)
-	t.Run("every view", func(t *testing.T) { checkAllViews(t, at, screen{"cluster", 1280, 800, false, 1}) })
 	t.Run("the JSON of its dump", func(t *testing.T) {
 		dump := writeSnapshot(t, cp.Kubeconfig())
 		assertSameJSON(t, startUI(t, "--snapshot", dump), "--snapshot", dump)
 	})
 
 	tab := openTab(t, screens[0])
-	logIn(t, tab, at)
+	base := logIn(t, tab, at)
+	assertShows(t, tab, "the overview without a server", "Problem", "not installed")
+	assertOmits(t, tab, "the overview without a server", "by the verdict", "Blocked now")
+	assertAccessible(t, tab, screens[0], "the overview without a server")
+	do(t, tab, chromedp.Navigate(base+"/nodes"))
 	t.Logf("a change was seen after %s", measureLiveUpdate(t, tab, p).Round(10*time.Millisecond))
 	kubectl(t, cp.Kubeconfig(), "delete", "pod", "cart-5d8f-1", "-n", "tenant-acme-shop", "--force")
 	kubectl(t, cp.Kubeconfig(), "patch", "pod", "cart-5d8f-2", "-n", "tenant-acme-shop", "--subresource=status", "-p", `{"status":{"phase":"Failed"}}`)

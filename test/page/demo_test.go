@@ -29,6 +29,8 @@ func TestEveryView_DemoSnapshot(t *testing.T) {
 	tab := openTab(t, narrow)
 	base := logIn(t, tab, at)
 	for path, want := range map[string]string{
+		"/":                         "shop/proxy",
+		"/namespaces":               "tenant-acme-lab",
 		"/nodes":                    "6 nodes",
 		"/nodes?class=dc1&sort=cpu": "3 nodes",
 		"/nodes/dc1-a":              "kubelet is posting ready status",
@@ -41,7 +43,7 @@ func TestEveryView_DemoSnapshot(t *testing.T) {
 		"/drain?node=dc1-a":         "requests no resources, like the Pods, and can be scheduled on",
 		"/drain?class=dc1":          "the plan includes every node of AffinityClass dc1",
 		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "requires nodeSelector topology.kubernetes.io/zone=dc2",
-		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Pod shop/search-0 fits",
+		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Pod shop/search-0 Fits",
 	} {
 		do(t, tab, chromedp.Navigate(base+path))
 		if text := pageText(t, tab); !strings.Contains(text, want) {

@@ -17,10 +17,10 @@ import (
 // name, but a snapshot file can contain anything.
 const hostile = "\"'><i/id=made>\u202egnp\u0007&"
 
-// appendToNames returns a replacer that adds a suffix to the names of a node, two releases and a
-// class.
+// appendToNames returns a replacer that adds a suffix to the names of a node, two releases, a
+// workload and a class.
 func appendToNames(end string) *strings.Replacer {
-	return strings.NewReplacer("fra1-b", "fra1-b"+end, "reports", "reports"+end, "cart", "cart"+end, "frankfurt", "frankfurt"+end)
+	return strings.NewReplacer("fra1-b", "fra1-b"+end, "reports", "reports"+end, "cart", "cart"+end, "crawler", "crawler"+end, "frankfurt", "frankfurt"+end)
 }
 
 func hostileFixture(t *testing.T) string {
@@ -45,7 +45,7 @@ func TestEveryView_EscapesHostileNames(t *testing.T) {
 	at := startUI(t, "--snapshot", hostileFixture(t))
 	tab := openTab(t, screens[0])
 	base := logIn(t, tab, at)
-	for _, path := range []string{"/nodes", "/nodes/fra1-b", "/applications", "/applications/tenant-acme/reports", "/classes", "/classes/frankfurt", "/denials",
+	for _, path := range []string{"/", "/namespaces", "/applications/analytics/-?workload=Deployment/crawler", "/nodes", "/nodes/fra1-b", "/applications", "/applications/tenant-acme/reports", "/classes", "/classes/frankfurt", "/denials",
 		"/preview?manifest=" + url.QueryEscape(previewManifest), "/drain?node=fra1-b", "/drain?node=fra1-b,fra1-c", "/impact?what=label&of=fra1-b&to=topology.kubernetes.io/region%3Dams"} {
 		do(t, tab, chromedp.Navigate(base+appendToNames(url.QueryEscape(hostile)).Replace(path)))
 		whole := evaluate[string](t, tab, "document.documentElement.outerHTML")

@@ -6,10 +6,12 @@ import (
 	"path/filepath"
 	"testing"
 	"text/template"
+	"time"
 )
 
 // fixtureTemplate describes the cluster that the tests and screenshots use: three zones, tenants
-// with classes, and an application whose Pods violate their class.
+// with classes, a release whose Pods violate their class, and a namespace with injection in which one
+// Deployment has no Pods.
 const fixtureTemplate = `
 {{- define "node"}}
 ---
@@ -17,7 +19,7 @@ apiVersion: v1
 kind: Node
 metadata:
   name: {{.Name}}
-  labels: {kubernetes.io/hostname: {{.Name}}, topology.kubernetes.io/region: {{.Region}}, topology.kubernetes.io/zone: {{.Zone}}, disk: {{.Disk}}}
+  labels: {kubernetes.io/hostname: {{.Name}}, topology.kubernetes.io/region: {{.Region}}, topology.kubernetes.io/zone: {{.Zone}}, disk: {{.Disk}}{{with .Taint}}, pool: {{.}}{{end}}}
 spec: {unschedulable: {{.Cordoned}}{{if .Taint}}, taints: [{key: dedicated, value: {{.Taint}}, effect: NoSchedule}]{{end}}}
 status:
   allocatable: {cpu: "{{.CPU}}", memory: {{.Memory}}Gi, pods: "110"}
@@ -25,7 +27,25 @@ status:
   addresses: [{type: InternalIP, address: {{.Address}}}]
   conditions: [{type: Ready, status: "{{.Ready}}", reason: KubeletReady, message: kubelet is posting ready status, lastTransitionTime: "2026-01-05T08:00:00Z"}]
 {{- end}}
-{{- define "release"}}
+{{- define "spec"}}{{with .Keeps}}nodeSelector: {{.}}, {{end -}}
+containers: [{name: main, image: example.com/{{.Name}}, resources: {requests: {cpu: {{.CPU}}, memory: {{.Memory}}}}}]
+{{- end}}
+{{- define "event"}}
+---
+apiVersion: v1
+kind: Event
+metadata: {name: {{.Name}}.{{len .Kind}}, namespace: {{.Namespace}}}
+type: Warning
+reason: {{.Reason}}
+source: {component: affinity-webhook}
+count: {{.Count}}
+firstTimestamp: "{{ago 30}}"
+lastTimestamp: "{{ago 12}}"
+involvedObject: {apiVersion: {{if eq .Kind "HelmRelease"}}helm.toolkit.fluxcd.io/v2{{else}}apps/v1{{end}}, kind: {{.Kind}}, name: {{.Name}}, namespace: {{.Namespace}}}
+message: '{{.Message}}'
+{{- end}}
+{{- define "application"}}
+{{- if .Kind}}
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -37,23 +57,35 @@ metadata:
   annotations: {affinity.cozystack.io/class-source: {{.Source}}}
 spec: {interval: 5m, chartRef: {kind: HelmChart, name: {{.Name}}}}
 status: {conditions: [{type: Ready, status: "True"}]}
+{{- end}}
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: {{.Name}}, namespace: {{.Namespace}}, uid: d-{{.Name}}, labels: {helm.toolkit.fluxcd.io/name: {{.Name}}, helm.toolkit.fluxcd.io/namespace: {{.Namespace}}}}
+metadata:
+  name: {{.Name}}
+  namespace: {{.Namespace}}
+  uid: d-{{.Name}}
+  {{- if .Kind}}
+  labels: {helm.toolkit.fluxcd.io/name: {{.Name}}, helm.toolkit.fluxcd.io/namespace: {{.Namespace}}}
+  {{- else if .Class}}
+  annotations: {affinity.cozystack.io/class: {{.Class}}}
+  {{- end}}
 spec:
-  replicas: {{len .Pods}}
+  replicas: {{or (len .Pods) 2}}
   selector: {matchLabels: {app: {{.Name}}}}
-  template:
-    metadata: {labels: {app: {{.Name}}}}
-    spec: {{"{"}}{{if .Keeps}}nodeSelector: {{.Keeps}}, {{end}}containers: [{name: main, image: example.com/{{.Name}}, resources: {requests: {cpu: {{.CPU}}, memory: {{.Memory}}}}}]}
+  template: {metadata: {labels: {app: {{.Name}}}}, spec: { {{template "spec" .}} }}
+status: {replicas: {{len .Pods}}, updatedReplicas: {{len .Pods}}}
+{{- if .Pods}}
 ---
 apiVersion: apps/v1
 kind: ReplicaSet
 metadata: {name: {{.Name}}-5d8f, namespace: {{.Namespace}}, uid: rs-{{.Name}}, ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: {{.Name}}, uid: d-{{.Name}}, controller: true}]}
 spec:
+  replicas: {{len .Pods}}
   selector: {matchLabels: {app: {{.Name}}}}
-  template: {metadata: {labels: {app: {{.Name}}}}, spec: {containers: [{name: main, image: example.com/{{.Name}}}]}}
+  template: {metadata: {labels: {app: {{.Name}}}}, spec: { {{template "spec" .}} }}
+status: {replicas: {{len .Pods}}}
+{{- end}}
 {{- $r := .}}{{range $i, $node := .Pods}}
 ---
 apiVersion: v1
@@ -65,19 +97,33 @@ metadata:
   uid: p-{{$r.Name}}-{{$i}}
   labels: {app: {{$r.Name}}}
   ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: {{$r.Name}}-5d8f, uid: rs-{{$r.Name}}, controller: true}]
-spec: {{"{"}}{{if $node}}nodeName: {{$node}}, {{end}}{{if $r.Keeps}}nodeSelector: {{$r.Keeps}}, {{end}}containers: [{name: main, image: example.com/{{$r.Name}}, resources: {requests: {cpu: {{$r.CPU}}, memory: {{$r.Memory}}}}}]}
+spec: { {{with $node}}nodeName: {{.}}, {{end}}{{with $r.Injected}}nodeSelector: {{.}}, {{end}}{{template "spec" $r}} }
 status: {phase: {{if $node}}Running{{else}}Pending{{end}}}
 {{- end}}
 {{- end -}}
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata: {name: frankfurt}
-spec: {description: Either datacenter in Frankfurt, nodeSelector: {topology.kubernetes.io/region: fra}}
+spec:
+  description: Either datacenter in Frankfurt
+  nodeSelector: {topology.kubernetes.io/region: fra}
+  topologySpread: [{topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}]
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: gpu}
+spec:
+  nodeSelector: {pool: gpu}
+  tolerations: [{key: dedicated, value: gpu, effect: NoSchedule}]
+  exclusive: {taints: [{key: dedicated, value: gpu, effect: NoSchedule}]}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata: {name: amsterdam}
-spec: {enforcementAction: Warn, nodeSelector: {topology.kubernetes.io/region: ams}}
+spec:
+  enforcementAction: Warn
+  nodeSelector: {topology.kubernetes.io/region: ams}
+  preferredNodeSelectorTerms: [{weight: 50, preference: {matchExpressions: [{key: disk, operator: In, values: [ssd]}]}}]
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
@@ -102,6 +148,37 @@ apiVersion: v1
 kind: Namespace
 metadata: {name: tenant-globex, labels: {affinity.cozystack.io/enforce: warn, affinity.cozystack.io/tenant: "true"}}
 ---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: analytics
+  labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "true"}
+  annotations: {affinity.cozystack.io/default-class: frankfurt, affinity.cozystack.io/allowed-classes: "frankfurt,gpu"}
+---
+apiVersion: v1
+kind: Namespace
+metadata: {name: sandbox}
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityExemption
+metadata: {name: log-shippers}
+spec: {reason: They run on every node, namespaces: [analytics], usernames: ["system:serviceaccount:kube-system:daemon-set-controller"], ownerKind: {group: apps, kind: DaemonSet}}
+---
+apiVersion: v1
+kind: LimitRange
+metadata: {name: defaults, namespace: sandbox}
+spec: {limits: [{type: Container, defaultRequest: {cpu: 100m}}]}
+---
+apiVersion: v1
+kind: ResourceQuota
+metadata: {name: pods, namespace: sandbox}
+spec: {hard: {pods: "10"}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: all, namespace: sandbox}
+spec: {maxUnavailable: 1, selector: {}}
+---
 apiVersion: apps.cozystack.io/v1alpha1
 kind: Tenant
 metadata: {name: acme, namespace: tenant-root}
@@ -117,31 +194,8 @@ kind: Tenant
 metadata: {name: globex, namespace: tenant-root}
 spec: {defaultAffinityClass: amsterdam}
 {{- range .Nodes}}{{template "node" .}}{{end}}
-{{- range .Releases}}{{template "release" .}}{{end}}
----
-apiVersion: v1
-kind: Event
-metadata: {name: reports.1, namespace: tenant-acme}
-type: Warning
-reason: ContractBroken
-source: {component: affinity-webhook}
-count: 14
-firstTimestamp: "2026-01-12T08:58:00Z"
-lastTimestamp: "2026-01-12T09:12:00Z"
-involvedObject: {apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, name: reports, namespace: tenant-acme}
-message: 'Pod tenant-acme/reports-5d8f-* (Report reports): AffinityClass "frankfurt" requires nodeSelector topology.kubernetes.io/region=fra (found none); set it in spec.nodeSelector of the Pods of Deployment reports'
----
-apiVersion: v1
-kind: Event
-metadata: {name: reports.2, namespace: tenant-acme}
-type: Warning
-reason: ContractBroken
-source: {component: affinity-webhook}
-count: 14
-firstTimestamp: "2026-01-12T08:58:00Z"
-lastTimestamp: "2026-01-12T09:12:00Z"
-involvedObject: {apiVersion: apps/v1, kind: Deployment, name: reports, namespace: tenant-acme}
-message: 'Pod tenant-acme/reports-5d8f-* (Report reports): AffinityClass "frankfurt" requires nodeSelector topology.kubernetes.io/region=fra (found none); set it in spec.nodeSelector of the Pods of Deployment reports'
+{{- range .Applications}}{{template "application" .}}{{end}}
+{{- range .Events}}{{template "event" .}}{{end}}
 `
 
 type fixtureNode struct {
@@ -150,16 +204,24 @@ type fixtureNode struct {
 	CPU, Memory                                     int
 }
 
-type fixtureRelease struct {
+// fixtureApplication is a Deployment. It belongs to a HelmRelease if Kind is set.
+type fixtureApplication struct {
 	Namespace, Name, Kind, Class, Source, Keeps, CPU, Memory string
 	Pods                                                     []string // the node of each Pod; empty if it is pending
+	Injected                                                 string   // the node selector that injection gave its Pods
+}
+
+type fixtureEvent struct {
+	Namespace, Kind, Name, Reason, Message string
+	Count                                  int
 }
 
 func fixtureText(t testing.TB) string {
 	t.Helper()
 	var data struct {
-		Nodes    []fixtureNode
-		Releases []fixtureRelease
+		Nodes        []fixtureNode
+		Applications []fixtureApplication
+		Events       []fixtureEvent
 	}
 	for _, n := range []struct{ zone, region, letters string }{{"fra1", "fra", "abcd"}, {"fra2", "fra", "abc"}, {"ams1", "ams", "abcd"}} {
 		for i, letter := range n.letters {
@@ -173,16 +235,28 @@ func fixtureText(t testing.TB) string {
 	}
 	data.Nodes[3].Taint, data.Nodes[6].Cordoned, data.Nodes[10].Ready = "gpu", true, "Unknown"
 	fra, ams := "{topology.kubernetes.io/region: fra}", "{topology.kubernetes.io/region: ams}"
-	data.Releases = []fixtureRelease{
-		{"tenant-acme", "postgres", "Postgres", "fast-disk", "explicit", "{disk: nvme, topology.kubernetes.io/zone: fra1}", `"8"`, "32Gi", []string{"fra1-a", "fra1-a"}},
-		{"tenant-acme", "reports", "Report", "frankfurt", "default", "", `"2"`, "8Gi", []string{"fra1-b", "ams1-b", ""}},
-		{"tenant-acme-shop", "cart", "Web", "frankfurt", "default", fra, `"3"`, "6Gi", []string{"fra1-b", "fra1-c", "fra2-b"}},
-		{"tenant-acme-shop", "checkout", "Web", "frankfurt", "explicit", fra, `"4"`, "12Gi", []string{"fra1-c", "fra2-a", "fra2-b", "fra1-b"}},
-		{"tenant-globex", "mail", "Mail", "amsterdam", "default", ams, `"5"`, "10Gi", []string{"ams1-a", "ams1-b", "ams1-c"}},
-		{"tenant-globex", "wiki", "Web", "amsterdam", "default", "", `"1"`, "4Gi", []string{"ams1-c"}},
+	data.Applications = []fixtureApplication{
+		{"tenant-acme", "postgres", "Postgres", "fast-disk", "explicit", "{disk: nvme, topology.kubernetes.io/zone: fra1}", `"8"`, "32Gi", []string{"fra1-a", "fra1-a"}, ""},
+		{"tenant-acme", "reports", "Report", "frankfurt", "default", "", `"2"`, "8Gi", []string{"fra1-b", "ams1-b", ""}, ""},
+		{"tenant-acme-shop", "cart", "Web", "frankfurt", "default", fra, `"3"`, "6Gi", []string{"fra1-b", "fra1-c", "fra2-b"}, ""},
+		{"tenant-acme-shop", "checkout", "Web", "frankfurt", "explicit", fra, `"4"`, "12Gi", []string{"fra1-c", "fra2-a", "fra2-b", "fra1-b"}, ""},
+		{"tenant-globex", "mail", "Mail", "amsterdam", "default", ams, `"5"`, "10Gi", []string{"ams1-a", "ams1-b", "ams1-c"}, ""},
+		{"tenant-globex", "wiki", "Web", "amsterdam", "default", "", `"1"`, "4Gi", []string{"ams1-c"}, ""},
+		{"analytics", "notebook", "", "gpu", "", "", `"14"`, "48Gi", []string{"fra1-d"}, "{pool: gpu}"},
+		{"analytics", "crawler", "", "", "", ams, `"1"`, "2Gi", nil, ""},
+	}
+	const reports = `Pod tenant-acme/reports-5d8f-* (Report reports): it could run outside its tenant''s AffinityClasses; AffinityClass "frankfurt" requires nodeSelector topology.kubernetes.io/region=fra (found none)`
+	data.Events = []fixtureEvent{
+		{"tenant-acme", "HelmRelease", "reports", "FenceBroken", reports, 14},
+		{"tenant-acme", "Deployment", "reports", "FenceBroken", reports, 14},
+		{"tenant-acme-shop", "Deployment", "cart", "ContractBroken", `Pod tenant-acme-shop/cart-77c4-*: AffinityClass "frankfurt" requires nodeSelector topology.kubernetes.io/region=fra (found none)`, 3},
+		{"tenant-globex", "Deployment", "wiki", "ContractBroken", `admitted with a warning: Pod tenant-globex/wiki-5d8f-*: AffinityClass "amsterdam" requires nodeSelector topology.kubernetes.io/region=ams (found none)`, 1},
+	}
+	ago := func(minutes int) string {
+		return time.Now().Add(-time.Duration(minutes) * time.Minute).UTC().Format(time.RFC3339)
 	}
 	var text bytes.Buffer
-	if err := template.Must(template.New("").Parse(fixtureTemplate)).Execute(&text, data); err != nil {
+	if err := template.Must(template.New("").Funcs(template.FuncMap{"ago": ago}).Parse(fixtureTemplate)).Execute(&text, data); err != nil {
 		t.Fatal(err)
 	}
 	return text.String()

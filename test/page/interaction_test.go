@@ -25,7 +25,7 @@ func logIn(t *testing.T, tab context.Context, at string) string {
 
 func TestFilter_KeyboardUpdatesURL(t *testing.T) {
 	tab := openTab(t, screens[0])
-	logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
+	do(t, tab, chromedp.Navigate(logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))+"/nodes"))
 	for range 40 { // tab to the class selector
 		do(t, tab, chromedp.KeyEvent(kb.Tab))
 		if evaluate[string](t, tab, "document.activeElement.name || ''") == "class" {
@@ -37,6 +37,37 @@ func TestFilter_KeyboardUpdatesURL(t *testing.T) {
 	}
 	if at, text := evaluate[string](t, tab, "location.search"), pageText(t, tab); !strings.Contains(at, "class=fast-disk") || !strings.Contains(text, "2 nodes") {
 		t.Errorf("at %s:\n%s", at, text)
+	}
+}
+
+func TestViews_FindAndOpenWorkloadWithoutRelease(t *testing.T) {
+	tab := openTab(t, screens[0])
+	logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
+	evaluate[bool](t, tab, `document.querySelector("select[name=namespace]").value = "analytics", true`)
+	follow(t, tab, "form.filter button")
+	follow(t, tab, `nav a[href^="/applications"]`)
+	assertShows(t, tab, "the picked namespace", "analytics/crawler", "analytics/notebook")
+	assertOmits(t, tab, "the picked namespace", "tenant-acme/reports")
+	evaluate[bool](t, tab, `document.querySelector("[name=search]").value = "CRAWL", true`)
+	follow(t, tab, "form.filter button")
+	assertOmits(t, tab, "the search", "analytics/notebook")
+	follow(t, tab, "tbody th a")
+	assertShows(t, tab, "the workload", "Deployment/crawler Denied frankfurt", "Current findings")
+	assertOmits(t, tab, "the workload", "notebook")
+}
+
+func TestDrain_GroupsProblemsAndOffersOptions(t *testing.T) {
+	tab := openTab(t, screens[0])
+	base := logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
+	do(t, tab, chromedp.Navigate(base+"/drain?node=fra1-a,fra1-b,fra1-c,fra2-a,fra2-b&parallel=4"))
+	const group = "Pod tenant-acme/postgres-5d8f-0 on fra1-a, Pod tenant-acme/postgres-5d8f-1 on fra1-a"
+	assertShows(t, tab, "the plan", group, "tenant-acme-shop/cart-5d8f-0 fits on no node")
+	assertAccessible(t, tab, screens[0], "the plan")
+	follow(t, tab, `a.action[href*="rolling"]`)
+	assertShows(t, tab, "the rolling plan", group)
+	assertOmits(t, tab, "the rolling plan", "tenant-acme-shop/cart-5d8f-0 fits on no node", "Plan a rolling maintenance")
+	if !evaluate[bool](t, tab, `document.querySelector("[name=rolling]").checked`) {
+		t.Error("the form does not show the option")
 	}
 }
 
@@ -63,14 +94,14 @@ func TestLiveUpdates_ChangeAndWatchFailure(t *testing.T) {
 	cluster := apiserver.New(t, fixtureText(t))
 	at := startUI(t, "--kubeconfig", cluster.Kubeconfig(t, "")) // started first, so that it stops after the tab closes
 	tab := openTab(t, screens[0])
-	logIn(t, tab, at)
+	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/nodes"))
 	harness.Holds(t, "the page says that it is live", func() bool { return strings.Contains(pageText(t, tab), "live") })
 	before := time.Now()
 	cluster.Add(t, []byte(extraNode))
 	harness.Holds(t, "the new node is shown", func() bool { return strings.Contains(pageText(t, tab), "fra9-z") })
 	t.Logf("a change was seen after %s", time.Since(before).Round(10*time.Millisecond))
+	cluster.Forbid("nodes") // first, or the watch could be established again in between
 	cluster.CloseClientConnections()
-	cluster.Forbid("nodes")
 	cluster.Add(t, []byte(strings.ReplaceAll(extraNode, "fra9-z", "fra9-y")))
 	harness.Holds(t, "the page says that it may be old, and why", func() bool {
 		text := pageText(t, tab)

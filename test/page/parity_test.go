@@ -71,7 +71,7 @@ func assertSameJSON(t *testing.T, at string, from ...string) {
 		return response.StatusCode, string(text)
 	}
 	get(at) // sets the cookie
-	for path, args := range map[string][]string{
+	commands := map[string][]string{
 		"/nodes": {"nodes", "--requests"},
 		"/nodes?class=frankfurt&taint=dedicated&selector=disk=ssd&sort=cpu": {"nodes", "--requests", "--class", "frankfurt", "--taint", "dedicated", "-l", "disk=ssd", "--sort-by", "cpu"},
 		"/nodes/fra1-a":                    {"nodes", "fra1-a"},
@@ -79,15 +79,22 @@ func assertSameJSON(t *testing.T, at string, from ...string) {
 		"/applications?verdict=Denied":     {"releases", "--verdict", "Denied"},
 		"/applications/tenant-globex/mail": {"releases", "mail", "-n", "tenant-globex"},
 		"/classes":                         {"classes"},
+		"/applications/analytics/-":        {"releases", "-", "-n", "analytics"},
+		"/classes?namespace=analytics":     {"classes", "-n", "analytics"},
 		"/classes/fast-disk":               {"classes", "fast-disk"},
 		"/tenants":                         {"tenants"},
 		"/denials":                         {"denials"},
 		"/drain?node=fra1-b":               {"drain", "fra1-b"},
-		"/drain?node=fra1-b,fra1-c":        {"maintain", "fra1-b", "fra1-c"},
+		"/drain?class=frankfurt&rolling=yes&parallel=2&whole-node=yes&placeholder-namespace=sandbox": {"maintain", "--class", "frankfurt", "--rolling", "--parallel", "2", "--whole-node", "-n", "sandbox"},
+		"/drain?node=fra1-b,fra1-c":                                    {"maintain", "fra1-b", "fra1-c"},
 		"/preview?object=pod/mail-5d8f-0&namespace=tenant-globex":      {"preview", "pod/mail-5d8f-0", "-n", "tenant-globex", "--explain"},
 		"/preview?manifest=" + url.QueryEscape(previewManifest):        {"preview", "--explain", "-f", "-"},
 		"/impact?delete=yes&manifest=" + url.QueryEscape(deletedClass): {"impact", "--delete", "-f", "-"},
-	} {
+	}
+	if from[0] == "--snapshot" { // on a cluster, only the command sends a dry run
+		commands["/"], commands["/namespaces?namespace=analytics"] = []string{"status"}, []string{"status", "-n", "analytics"}
+	}
+	for path, args := range commands {
 		stdin := map[string]string{"preview": previewManifest, "impact": deletedClass}[args[0]]
 		flag := from[0]
 		if flag == "--snapshot" && slices.Contains([]string{"classes", "tenants", "denials"}, args[0]) {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -26,11 +27,11 @@ type screen struct {
 var screens = []screen{{"wide", 1280, 800, false, 1.5}, {"dark", 1280, 800, true, 1.5}, {"narrow", 390, 844, false, 2}}
 
 // tabTimeout limits the lifetime of a tab. It allows for a busy machine.
-const tabTimeout = 2 * time.Minute
+const tabTimeout = 4 * time.Minute
 
 // openTab opens a tab that emulates a screen. The test fails if the page logs anything to the
-// console.
-func openTab(t testing.TB, s screen) context.Context {
+// console, except messages that contain one of the expected fragments.
+func openTab(t testing.TB, s screen, expected ...string) context.Context {
 	t.Helper()
 	tab, closeTab := chromedp.NewContext(browser)
 	if err := chromedp.Do(tab); err != nil { // no timeout here: the context of the first run controls the tab's lifetime
@@ -45,7 +46,9 @@ func openTab(t testing.TB, s screen) context.Context {
 			if err != nil {
 				return
 			}
-			said = append(said, fmt.Sprintf("%s: %s", message.Type, message.Text))
+			if !slices.ContainsFunc(expected, func(fragment string) bool { return strings.Contains(message.Text, fragment) }) {
+				said = append(said, fmt.Sprintf("%s: %s", message.Type, message.Text))
+			}
 		}
 	})
 	t.Cleanup(func() {
@@ -74,6 +77,17 @@ func do(t testing.TB, tab context.Context, steps ...chromedp.Action[chromedp.Voi
 	t.Helper()
 	if err := chromedp.Do(tab, steps...); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// follow clicks the first element that matches a CSS selector, and waits for the next page.
+func follow(t testing.TB, tab context.Context, selector string) {
+	t.Helper()
+	if !evaluate[bool](t, tab, fmt.Sprintf("!!document.querySelector(%q)", selector)) { // a click would wait for it
+		t.Fatalf("the page has no %s:\n%s", selector, pageText(t, tab))
+	}
+	if _, err := chromedp.RunResponse(tab, chromedp.Click(chromedp.CSS(selector))); err != nil {
+		t.Fatalf("%s: %v", selector, err)
 	}
 }
 

@@ -9,12 +9,10 @@ import (
 	"sync"
 	"time"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	authentication "k8s.io/client-go/kubernetes/typed/authentication/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -57,7 +55,11 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	src.Namespace, src.Stdin, src.Stderr = &request.Namespace, strings.NewReader(request.Stdin), &messages
 	src.Cache = b.cache
 	src.Cache.Lease = &feed.SnapshotLease{}
-	report, err := request.run(ctx, src)
+	var report output.Report
+	err := b.refreshSettings(ctx, src, request)
+	if err == nil {
+		report, err = request.run(ctx, src)
+	}
 	src.Cache.Lease.Return() // not deferred: a panic may leave the snapshot half modified
 	if err != nil {
 		messages.WriteString(output.Visible(err.Error()))
@@ -72,6 +74,17 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	return result
 }
 
+// refreshSettings reads the server's published settings if those from startup are not enough. Behind
+// a proxy, none were read at startup. The status reports on the certificate, which is renewed while
+// the UI runs.
+func (b *SourceBackend) refreshSettings(ctx context.Context, src *source.Source, request Request) error {
+	if len(src.Files) > 0 || !b.proxied && request.Command != statusCommand {
+		return nil
+	}
+	src.Settings, src.SettingsErr = nil, nil
+	return src.LoadSettings(ctx)
+}
+
 // QuotaKey identifies the user of a token with a SelfSubjectReview. All ServiceAccounts of a
 // namespace, or of a top-level tenant and its children, share one key, because their owner can
 // create any number of accounts and tokens.
@@ -80,21 +93,17 @@ func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, err
 	if err != nil {
 		return "", err
 	}
-	authClient, err := authentication.NewForConfig(cluster.Config)
-	if err != nil {
-		return "", err
-	}
-	self, err := authClient.SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	user, err := identify(ctx, cluster)
 	switch {
 	case apierrors.IsUnauthorized(err):
 		return "", nil
 	case err != nil:
 		return "", fmt.Errorf("authenticate the token with the API server: %w", err)
 	}
-	if namespace, _, is := affinityclass.ServiceAccount(self.Status.UserInfo.Username); is {
+	if namespace, _, is := affinityclass.ServiceAccount(user.Username); is {
 		return "accounts of " + tenantv1.Top(namespace), nil
 	}
-	return "user " + self.Status.UserInfo.Username, nil
+	return "user " + user.Username, nil
 }
 
 // Watch implements Backend. It uses the shared cache for the kinds in it, and starts a watch with

@@ -61,7 +61,8 @@ func TestSourceBackend_CacheGivesSameReports(t *testing.T) {
 		manifests[target] = string(text)
 	}
 	for file, targets := range map[string][]string{
-		shopSnapshot:  {"/nodes", "/nodes/node-a", "/applications", "/applications/shop/web", "/classes", "/tenants", "/denials", "/impact"},
+		shopSnapshot: {"/", "/nodes", "/nodes/node-a", "/applications", "/applications/shop/web", "/classes", "/tenants", "/denials", "/impact",
+			"/drain?node=node-a", "/drain?node=node-a,node-b", "/preview?object=deployment/web&namespace=shop", "/preview?object=helmrelease/plain&namespace=shop"},
 		drainSnapshot: {"/drain?node=n1", "/drain?node=n1,n3", "/preview"},
 	} {
 		uncached, cached := fileBackend(file), fileBackend(file)
@@ -118,7 +119,7 @@ func TestSourceBackend_DoesNotRetainReports(t *testing.T) {
 func TestViews_DoNotModifyCachedReports(t *testing.T) {
 	handler := New(Config{Backend: fileBackend(shopSnapshot), Static: true, Token: token, LogError: func(text string) { t.Error(text) }})
 	asJSON := func(r *http.Request) { r.Header.Set("Accept", "application/json") }
-	for _, target := range []string{"/nodes?sort=cpu", "/nodes/node-a", "/applications", "/applications/shop/web", "/classes", "/classes/dc1", "/tenants", "/denials", "/drain?node=node-a"} {
+	for _, target := range []string{"/", "/namespaces", "/nodes?sort=cpu", "/nodes/node-a", "/applications", "/applications/shop/web", "/classes", "/classes/dc1", "/tenants", "/denials", "/drain?node=node-a"} {
 		before := call(handler, http.MethodGet, target, "", asJSON).Body.String()
 		if w := call(handler, http.MethodGet, target, "", nil); w.Code != http.StatusOK {
 			t.Errorf("%s: status %d: %s", target, w.Code, w.Body)

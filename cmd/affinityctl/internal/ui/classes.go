@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 )
 
 // This file builds the web UI pages about AffinityClasses.
@@ -105,15 +106,26 @@ func parseQuantityOrZero(text string) resource.Quantity {
 	return found
 }
 
+// unreadKinds lists the kinds that a report lacks. Their counts are shown as unknown, not as 0.
+type unreadKinds []string
+
+// Lacks reports whether a kind was not read.
+func (u unreadKinds) Lacks(kind string) bool { return slices.Contains(u, kind) }
+
 type classesView struct {
-	Classes []class
-	Notes   []string
 	links
-	Map zones
+	unreadKinds
+	Classes   []class
+	Namespace *tenants.Namespace // the selected one, or nil
+	Notes     []string
+	Map       zones
 }
 
-func queryClasses(*http.Request) (query, error) {
-	return query{Request: newRequest("classes", classes.Run, classes.Options{})}, nil
+func queryClasses(r *http.Request) (query, error) {
+	namespace := selectedNamespace(r)
+	q := query{Request: newRequest("classes", classes.Run, classes.Options{ForNamespace: namespace != ""})}
+	q.Namespace = namespace
+	return q, nil
 }
 
 func fillClasses(req *viewRequest, q query) (any, error) {
@@ -121,29 +133,31 @@ func fillClasses(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &classesView{Notes: slices.Clone(found.Notes), links: links{req.URL}}
-	all, err := read[nodes.Report](req, nodesQuery())
-	if err != nil {
-		v.Notes = append(v.Notes, "Could not determine the capacity of the classes: "+err.Error())
-	}
-	for _, c := range found.Classes {
-		bars := resourceBars(all.Nodes, func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) })
+	all, notes := readNodes(req)
+	v := &classesView{links: req.links(), unreadKinds: found.Unread, Namespace: found.Namespace, Notes: slices.Concat(found.Notes, notes)}
+	for _, c := range searchRows(req, found.Classes, func(c *classes.Class) string { return c.Name }) {
+		bars := resourceBars(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) })
 		v.Classes = append(v.Classes, class{Class: c, Bars: bars})
 	}
-	v.Map = zoneMap(all.Nodes, func(n *nodes.Node) bool { return len(n.Classes) > 0 })
+	v.Map = zoneMap(all, func(n *nodes.Node) bool { return len(n.Classes) > 0 })
 	return v, nil
 }
 
 type classView struct {
 	class
 	pages
+	unreadKinds
 	Map      zones
 	Running  []releases.Release
 	Problems []string
 }
 
 func queryClass(r *http.Request) (query, error) {
-	return query{Request: newRequest("classes", classes.Describe, classes.DescribeOptions{Name: r.PathValue("name")})}, nil
+	namespace := selectedNamespace(r)
+	options := classes.DescribeOptions{Options: classes.Options{ForNamespace: namespace != ""}, Name: r.PathValue("name")}
+	q := query{Request: newRequest("classes", classes.Describe, options)}
+	q.Namespace = namespace
+	return q, nil
 }
 
 func fillClass(req *viewRequest, q query) (any, error) {
@@ -151,16 +165,13 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &classView{class: class{Class: found.Class}, Problems: slices.Clone(found.Notes)}
-	all, err := read[nodes.Report](req, nodesQuery())
-	if err != nil {
-		v.Problems = append(v.Problems, "Could not read the nodes of this class: "+err.Error())
-	}
+	all, notes := readNodes(req)
+	v := &classView{class: class{Class: found.Class}, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	is := func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) }
-	v.Bars, v.Map = resourceBars(all.Nodes, is), zoneMap(all.Nodes, is)
-	running, err := read[releases.Report](req, releasesQuery("", releases.Filter{Class: found.Name}))
+	v.Bars, v.Map = resourceBars(all, is), zoneMap(all, is)
+	running, err := read[releases.Report](req, releasesQuery(q.Namespace, releases.Filter{Class: found.Name}))
 	if err != nil {
-		v.Problems = append(v.Problems, "Could not read the releases in this class: "+err.Error())
+		v.Problems = append(v.Problems, "Could not read the applications in this class: "+err.Error())
 	}
 	v.Problems = append(v.Problems, running.Notes...)
 	v.Running, v.pages = paginate(req, running.Releases)

@@ -2,32 +2,83 @@ package ui
 
 import (
 	"net/http"
-	"strings"
+	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file builds the web UI page that lists recent denials.
+// This file builds the web UI page that lists recent denials and warnings.
 
 type denialsView struct {
-	denials.Report
 	pages
+	Sections []denialSection
+	Notes    []string
+}
+
+type denialSection struct {
+	Title   string
+	Denials []denials.Denial
+}
+
+// denialSectionTitles lists the sections of the page in order. denialSectionOf returns an index.
+var denialSectionTitles = []string{
+	"Current denials", "Current warnings",
+	"Denials that may be current", "Warnings that may be current",
+	"Resolved denials", "Resolved warnings",
+}
+
+func denialSectionOf(d *denials.Denial) int {
+	section := 2
+	switch d.State {
+	case denials.Current:
+		section = 0
+	case denials.Resolved:
+		section = 4
+	}
+	if d.Verdict == review.Warned {
+		section++
+	}
+	return section
+}
+
+// denialChip returns the chip for the verdict of an Event. A resolved one has no colour.
+func denialChip(d *denials.Denial) chip {
+	if d.State == denials.Resolved {
+		return chip{"", string(d.Verdict)}
+	}
+	return verdictChip(d.Verdict, false)
 }
 
 // denialsQuery lists the denials of a namespace, or with "" of all.
 func denialsQuery(namespace string) query {
-	q := query{Request: newRequest("denials", denials.Run, denials.Options{})}
+	q := query{Request: newRequest("denials", denials.Run, denials.Options{Evaluate: true})}
 	q.Namespace = namespace
 	return q
 }
 
-func queryDenials(r *http.Request) (query, error) {
-	return denialsQuery(strings.TrimSpace(r.FormValue("namespace"))), nil
-}
+func queryDenials(r *http.Request) (query, error) { return denialsQuery(selectedNamespace(r)), nil }
 
 func fillDenials(req *viewRequest, q query) (any, error) {
 	found, err := read[denials.Report](req, q)
-	v := &denialsView{Report: found}
-	v.Denials, v.pages = paginate(req, found.Denials)
-	return v, err
+	if err != nil {
+		return nil, err
+	}
+	v, matches := &denialsView{Notes: slices.Clone(found.Notes)}, req.search()
+	if found.StateError != "" {
+		v.Notes = append(v.Notes, "Could not determine which problems are current: "+found.StateError)
+	}
+	all := slices.DeleteFunc(slices.Clone(found.Denials), func(d denials.Denial) bool {
+		return !matches(d.Namespace+"/"+d.Release) && !slices.ContainsFunc(d.Objects, matches)
+	})
+	slices.SortStableFunc(all, func(a, b denials.Denial) int { return denialSectionOf(&a) - denialSectionOf(&b) })
+	all, v.pages = paginate(req, all)
+	for i := range all {
+		if title := denialSectionTitles[denialSectionOf(&all[i])]; i == 0 || v.Sections[len(v.Sections)-1].Title != title {
+			v.Sections = append(v.Sections, denialSection{Title: title})
+		}
+		last := &v.Sections[len(v.Sections)-1]
+		last.Denials = append(last.Denials, all[i])
+	}
+	return v, nil
 }

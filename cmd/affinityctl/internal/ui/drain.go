@@ -1,8 +1,11 @@
 package ui
 
 import (
+	"cmp"
+	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
@@ -19,10 +22,8 @@ func placeChip(verdict string) chip {
 		return chip{"kept", "fits"}
 	case drain.VerdictMayBePlaced:
 		return chip{"warned", "may fit"}
-	case drain.VerdictContended:
-		return chip{"warned", "competes for capacity"}
 	}
-	return chip{"denied", "does not fit"}
+	return chip{"denied", "fits on no node"}
 }
 
 type drainView struct {
@@ -32,25 +33,42 @@ type drainView struct {
 	Nodes, Classes []string // options for the form
 	Before, After  []bar
 	Plan           *maintain.Report
+	Problems       messageGroups // what blocks the drain or the plan
+	Advice         []advice
+	Remarks        []string // the notes that recommend no option
 }
+
+// advice is a note that recommends an option, with the link that applies it.
+type advice struct{ Note, Action, Link string }
 
 // queryDrain asks for the drain of one node, or for a maintenance plan of several.
 func queryDrain(r *http.Request) (query, error) {
 	names := strings.FieldsFunc(strings.Join(r.Form["node"], ","), func(r rune) bool { return r == ',' || r == ' ' })
-	q := query{large: true}
-	switch class := r.FormValue("class"); {
-	case class != "":
-		q.Request = newRequest("maintain", maintain.Run, maintain.Options{Class: class, Parallel: 1})
-	case len(names) > 1:
-		q.Request = newRequest("maintain", maintain.Run, maintain.Options{Nodes: names, Parallel: 1})
-	case len(names) == 1:
-		q.Request = newRequest("drain", drain.Run, drain.Options{Node: names[0]})
+	plan := maintain.Options{Class: r.FormValue("class"), Rolling: r.FormValue("rolling") != ""}
+	var err error
+	if plan.Parallel, err = strconv.Atoi(cmp.Or(r.FormValue("parallel"), "1")); err != nil {
+		return query{}, &httpError{http.StatusBadRequest, fmt.Sprintf("parallel %q is not an integer", r.FormValue("parallel"))}
 	}
+	plan.PriorityClass = strings.TrimSpace(r.FormValue("priority-class"))
+	if r.FormValue("whole-node") != "" {
+		plan.WholeNode = new(true)
+	}
+	q := query{large: true}
+	switch {
+	case plan.Class != "":
+		q.Request = newRequest("maintain", maintain.Run, plan)
+	case len(names) > 1:
+		plan.Nodes = names
+		q.Request = newRequest("maintain", maintain.Run, plan)
+	case len(names) == 1:
+		q.Request = newRequest("drain", drain.Run, drain.Options{PlaceholderOptions: plan.PlaceholderOptions, Node: names[0]})
+	}
+	q.Namespace = strings.TrimSpace(r.FormValue("placeholder-namespace"))
 	return q, nil
 }
 
 func fillDrain(req *viewRequest, q query) (_ any, err error) {
-	v := &drainView{links: links{req.URL}, Node: req.FormValue("node")}
+	v := &drainView{links: req.links(), Node: req.FormValue("node")}
 	// This query goes first, because the node list may be served stale while it is refreshed.
 	switch q.Options.(type) {
 	case maintain.Options:
@@ -62,9 +80,81 @@ func fillDrain(req *viewRequest, q query) (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if v.Plan != nil {
+		v.addPlanProblems()
+		v.addNotes(v.Plan.Notes)
+	} else {
+		v.addDrainProblems()
+		v.addNotes(v.Notes)
+	}
 	all, err := read[nodes.Report](req, nodesQuery())
 	v.setNodes(all.Nodes)
 	return v, err
+}
+
+func (v *drainView) addPlanProblems() {
+	for _, stop := range v.Plan.Stops {
+		v.addProblem(stop)
+	}
+}
+
+// addDrainProblems lists what blocks the drain of one node, with the reasons that a plan uses.
+func (v *drainView) addDrainProblems() {
+	explained := map[string]bool{}
+	for _, b := range v.Blockers {
+		explained[b.Pod] = true
+		v.addProblem(maintain.Stop{Kind: "Pod", Name: b.Pod, Reason: b.Reason, Message: b.Message})
+	}
+	for _, movers := range []struct {
+		kind string
+		all  []drain.Elsewhere
+	}{{"Pod", v.Elsewhere}, {"Machine", v.Machines}} {
+		for i := range movers.all {
+			if e := &movers.all[i]; e.Node == "" && !explained[e.Pod] {
+				message := "fits on no node" + drain.DescribeAlternatives(e.Possible) + ": " + strings.Join(e.Reasons, "; ")
+				v.addProblem(maintain.Stop{Kind: movers.kind, Name: e.Pod, Reason: "NoPlace", Message: message})
+			}
+		}
+	}
+	for _, pod := range v.Unmanaged {
+		v.addProblem(maintain.Stop{Kind: "Pod", Name: pod, Reason: "Unmanaged", Message: "it has no controller, so it will not be recreated"})
+	}
+	for i := range v.Budgets {
+		if b := &v.Budgets[i]; b.Stops {
+			v.addProblem(maintain.Stop{Kind: "PodDisruptionBudget", Name: b.Budget, Reason: "Budget", Message: strings.TrimLeft(b.Describe(), ": ")})
+		}
+	}
+}
+
+// addProblem adds an object to the group of its message. A denial names its Pod, so that name is
+// removed to make the denials of one workload equal.
+func (v *drainView) addProblem(stop maintain.Stop) {
+	object := stop.Kind + " " + stop.Name
+	message := strings.NewReplacer(object+": ", "", object+" (", "the Pod (").Replace(stop.Message)
+	if stop.Node != "" {
+		object += " on " + stop.Node
+	}
+	v.Problems.add(chip{"denied", stop.Reason}, message, object)
+	offer := advice{"the placeholder may be admitted in another namespace", "Choose a namespace", "#placeholder-namespace"}
+	if stop.Reason == drain.ReasonPlaceholderDenied && !slices.Contains(v.Advice, offer) {
+		v.Advice = append(v.Advice, offer)
+	}
+}
+
+// addNotes offers the option that a note recommends. The commands name it by its flag.
+func (v *drainView) addNotes(notes []string) {
+	for _, note := range notes {
+		switch {
+		case strings.Contains(note, " --rolling"):
+			v.Advice = append(v.Advice, advice{note, "Plan a rolling maintenance", v.With("rolling", "yes")})
+		case strings.Contains(note, " --whole-node"):
+			v.Advice = append(v.Advice, advice{note, "Reserve a whole node", v.With("whole-node", "yes")})
+		case strings.Contains(note, " --priority-class"):
+			v.Advice = append(v.Advice, advice{note, "Choose a PriorityClass", "#priority-class"})
+		default:
+			v.Remarks = append(v.Remarks, note)
+		}
+	}
 }
 
 // setNodes fills in the form's options, and the resource bars of the other nodes before and after

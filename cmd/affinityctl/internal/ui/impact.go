@@ -7,15 +7,9 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file builds the web UI page that shows the effect of a policy change.
-
-// standChip returns the chip for an object's verdict before or after a change.
-func standChip(s audit.Stand) chip {
-	return verdictChip(string(s.Verdict), s.Message != "" || s.Reason == review.Exempt)
-}
 
 type impactView struct {
 	audit.ImpactReport
@@ -66,12 +60,12 @@ func queryImpact(r *http.Request) (query, error) {
 	}
 	options := impact.Options{Changes: []string{"-"}, Delete: r.FormValue("delete") != ""}
 	q := query{Request: newRequest("impact", impact.Run, options), large: true}
-	q.Stdin = manifest
+	q.Namespace, q.Stdin = selectedNamespace(r), manifest
 	return q, nil
 }
 
 func fillImpact(req *viewRequest, q query) (any, error) {
-	v := &impactView{Submitted: !q.empty(), Manifest: req.manifest(), Delete: req.FormValue("delete") != "",
+	v := &impactView{pages: pages{links: req.links()}, Submitted: !q.empty(), Manifest: req.manifest(), Delete: req.FormValue("delete") != "",
 		What: req.FormValue("what"), Of: req.FormValue("of"), To: req.FormValue("to")}
 	if !v.Submitted {
 		return v, nil

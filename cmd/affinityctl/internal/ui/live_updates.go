@@ -2,12 +2,15 @@ package ui
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // update is a server-sent event with the new content of a view, or the reason why it could not be
@@ -22,6 +25,7 @@ type update struct {
 const (
 	debounceInterval  = 100 * time.Millisecond // batches changes that arrive together
 	heartbeatInterval = 20 * time.Second       // lets each end detect a broken connection
+	pollInterval      = 5 * time.Second        // for a user who may not watch all namespaces
 )
 
 // watchSignal holds the latest notification from a watch. Notifying never blocks.
@@ -50,7 +54,11 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	signal := &watchSignal{pending: make(chan struct{}, 1)}
 	signal.notify(time.Time{}, nil) // the browser may be showing an older version
-	go req.Backend.Watch(req.Context(), req.user, req.view.watch, signal.notify)
+	if req.access.Limited {
+		go wait.UntilWithContext(req.Context(), func(context.Context) { signal.notify(time.Now(), nil) }, pollInterval)
+	} else {
+		go req.Backend.Watch(req.Context(), req.user, req.view.watch, signal.notify)
+	}
 	req.since = time.Unix(0, 0)   // accept any cached result; the watch reports later changes
 	_, _, _ = req.renderContent() // learn how long a refresh takes, which sets the first cooldown
 	beat, last := time.NewTicker(heartbeatInterval), update{}

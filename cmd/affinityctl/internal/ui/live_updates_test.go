@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -108,7 +109,8 @@ func TestStream_ReportsChangeAndWatchFailure(t *testing.T) {
 // fails.
 func hourOldRequest(ctx context.Context, lost error) (*viewRequest, *watchSignal) {
 	page, signal := &server{results: newResultCache(Config{Backend: &fakeBackend{}})}, &watchSignal{pending: make(chan struct{}, 1)}
-	req := page.newViewRequest(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
+	nodesView := &views[slices.IndexFunc(views, func(v view) bool { return v.path == "/nodes" })]
+	req := page.newViewRequest(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), nodesView)
 	req.at = req.at.Add(-time.Hour)
 	signal.notify(time.Now(), lost)
 	return req, signal

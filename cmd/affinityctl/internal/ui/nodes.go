@@ -91,6 +91,19 @@ func nodesQuery() query {
 	return query{Request: newRequest("nodes", nodes.Run, nodes.Options{Requests: true})}
 }
 
+// readNodes returns the nodes for a view that also works without them, or a note that says why they
+// are missing. A user of single namespaces may not see the Pods that fill the nodes, and gets neither.
+func readNodes(req *viewRequest) ([]nodes.Node, []string) {
+	if req.access.Limited {
+		return nil, nil
+	}
+	all, err := read[nodes.Report](req, nodesQuery())
+	if err != nil {
+		return nil, []string{"Could not read the nodes and their capacity: " + err.Error()}
+	}
+	return all.Nodes, nil
+}
+
 func queryNodes(r *http.Request) (query, error) {
 	filter := nodes.Filter{Class: r.FormValue("class"), Taint: r.FormValue("taint"), Selector: r.FormValue("selector"), SortBy: r.FormValue("sort")}
 	return withFilter(nodesQuery(), (*nodes.Report).Filter, filter), nil
@@ -106,7 +119,7 @@ func fillNodes(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 	v := nodesView{Report: found, Sorts: []string{"cpu", "memory", "pods"}}
-	v.Nodes, v.pages = paginate(req, found.Nodes)
+	v.Nodes, v.pages = paginate(req, searchRows(req, found.Nodes, func(n *nodes.Node) string { return n.Name }))
 	classes, taints := map[string]bool{}, map[string]bool{}
 	for _, n := range whole.Nodes {
 		for _, name := range n.Classes {
@@ -134,7 +147,7 @@ func queryNode(r *http.Request) (query, error) {
 }
 
 func fillNode(req *viewRequest, q query) (any, error) {
-	v := nodeView{links: links{req.URL}}
+	v := nodeView{links: req.links()}
 	var err error
 	if v.Detail, err = read[nodes.Detail](req, q); err != nil {
 		return nil, err

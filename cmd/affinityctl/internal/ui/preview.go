@@ -20,13 +20,13 @@ import (
 func previewChip(i *preview.Item) chip {
 	switch i.Verdict {
 	case placement.Fits:
-		return chip{"kept", "fits"}
+		return chip{"kept", string(i.Verdict)}
 	case placement.MayFit:
 		return chip{"warned", "may fit"}
 	case placement.NoCapacity:
-		return chip{"warned", "no capacity"}
+		return chip{"warned", string(i.Verdict)}
 	}
-	return chip{"denied", "fits nowhere"}
+	return chip{"denied", string(i.Verdict)}
 }
 
 // previewFixes lists the single changes that would make the Pod fit, each with the nodes that it
@@ -68,7 +68,7 @@ type nodeRow struct {
 
 type cell struct {
 	Pod    string
-	Kind   string // winner, fits or no
+	Kind   string // winner, running, fits or no; empty if the Pod was not evaluated on the node
 	Heat   int    // the score's colour level, from 1 to 5
 	Text   string
 	Why    []string
@@ -113,12 +113,12 @@ func queryPreview(r *http.Request) (query, error) {
 		options.Replicas = &replicas
 	}
 	q := query{Request: newRequest("preview", preview.Run, options), large: true}
-	q.Namespace, q.Stdin = strings.TrimSpace(r.FormValue("namespace")), stdin
+	q.Namespace, q.Stdin = selectedNamespace(r), stdin
 	return q, nil
 }
 
 func fillPreview(req *viewRequest, q query) (any, error) {
-	v := &previewView{Manifest: req.manifest(), Object: req.FormValue("object"), Submitted: !q.empty(), pages: pages{links: links{req.URL}}}
+	v := &previewView{Manifest: req.manifest(), Object: req.FormValue("object"), Submitted: !q.empty(), pages: pages{links: req.links()}}
 	if !v.Submitted {
 		return v, nil
 	}
@@ -183,7 +183,9 @@ func fillColumn(i *preview.Item, rows []nodeRow, column, columns int) {
 			c.Kind, c.Text, c.Heat = "fits", strconv.FormatInt(fits.Score, 10), 5-int(4*(best-fits.Score)/max(best-worst, 1))
 		}
 	}
-	if c := cells[i.Winner]; c != nil {
+	if c := cells[i.Winner]; c != nil && i.Running {
+		*c = cell{Kind: "running", Text: "keeps running"}
+	} else if c != nil {
 		c.Kind = "winner"
 	}
 }

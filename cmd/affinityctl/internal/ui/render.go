@@ -7,6 +7,7 @@ import (
 	"hash/maphash"
 	"html/template"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,13 +27,13 @@ var assets embed.FS
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
-		"bars": nodeBars, "timestamp": timestamp, "fixes": previewFixes,
+		"bars": nodeBars, "timestamp": timestamp, "fixes": previewFixes, "plural": output.Plural, "age": output.Age,
+		"splitNotes": splitNotes, "explainForbidden": explainForbidden, "isCommand": isCommand, "classUses": classUses, "splitClasses": splitClasses,
+		"applicationPath": applicationPath, "workloadPath": workloadPath, "blockedPath": blockedPath,
+		"resultChip": resultChip, "denialChip": denialChip, "shortSource": shortSource,
 		"releaseChip": releaseChip, "partChip": partChip, "standChip": standChip, "placeChip": placeChip, "previewChip": previewChip,
 	}).ParseFS(assets, "assets/*.html"))
 })
-
-// chip is a short coloured label. Kind is its CSS class.
-type chip struct{ Kind, Text string }
 
 // path builds a URL path, escaping each segment.
 func path(parts ...string) string {
@@ -62,7 +63,36 @@ func contentHash(content template.HTML) string {
 }
 
 // links builds the URLs of a view. All selections are kept in the query string.
-type links struct{ at *url.URL }
+type links struct {
+	at     *url.URL
+	access access
+}
+
+// To returns the path of another view, with the selected namespace.
+func (l links) To(parts ...string) string { return withNamespace(path(parts...), l.Has("namespace")) }
+
+// withNamespace returns a path with a namespace parameter, unless namespace is empty.
+func withNamespace(path, namespace string) string {
+	if namespace == "" {
+		return path
+	}
+	return path + "?" + url.Values{"namespace": {namespace}}.Encode()
+}
+
+// maxNamespaceChoices limits the namespace picker. With more namespaces, the user types a name.
+const maxNamespaceChoices = 1000
+
+// NamespaceChoices returns the options of the namespace picker, or nil if the user must type a name.
+func (l links) NamespaceChoices() []string {
+	all, selected := l.access.Namespaces, l.Has("namespace")
+	if len(all) > maxNamespaceChoices || selected != "" && !slices.Contains(all, selected) {
+		return nil
+	}
+	return all
+}
+
+// Limited reports whether the user may read only some namespaces.
+func (l links) Limited() bool { return l.access.Limited }
 
 // With returns the current URL with the given name and value pairs set. An empty value removes the
 // parameter.
@@ -104,7 +134,7 @@ func paginate[T any](l *viewRequest, all []T) ([]T, pages) {
 	last := max(1, (len(all)+pageSize-1)/pageSize)
 	at, _ := strconv.Atoi(l.URL.Query().Get("page"))
 	at = min(max(at, 1), last)
-	return all[(at-1)*pageSize : min(at*pageSize, len(all))], pages{links{l.URL}, at, last, len(all)}
+	return all[(at-1)*pageSize : min(at*pageSize, len(all))], pages{l.links(), at, last, len(all)}
 }
 
 // timestamp formats a time as the API does.

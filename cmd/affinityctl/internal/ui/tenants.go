@@ -29,7 +29,7 @@ func fillTenants(req *viewRequest, q query) (any, error) {
 		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, maxTenantDepth)
 	}
 	v := &tenantsView{Report: found}
-	v.Tenants, v.pages = paginate(req, found.Tenants)
+	v.Tenants, v.pages = paginate(req, searchRows(req, found.Tenants, func(t *tenants.Tenant) string { return t.Namespace }))
 	return v, err
 }
 

@@ -44,6 +44,9 @@ type Config struct {
 	Backend Backend
 	// Subject names the data source in the page header: a kubeconfig context, or files.
 	Subject string
+	// Namespace is shown to a user who may not read all namespaces, but may read this one. It is
+	// optional.
+	Namespace string
 	// Static means that the data never changes, so results do not expire and nothing is watched.
 	Static bool
 	// Token is the access token that a browser must present. If it is empty, the UI is behind a
@@ -68,7 +71,6 @@ func New(config Config) http.Handler {
 	p := &server{config, newResultCache(config), newLimiter(), newLimiter()}
 	mux := http.NewServeMux()
 	mux.Handle("GET /assets/", http.FileServerFS(assets))
-	mux.Handle("GET /{$}", http.RedirectHandler("/nodes", http.StatusSeeOther))
 	for i := range views {
 		handle := func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, &views[i]) }
 		mux.HandleFunc("GET "+views[i].path, handle)
@@ -88,6 +90,6 @@ func Prefetch(ctx context.Context, handler http.Handler) {
 	ctx, stop := context.WithTimeout(ctx, 2*time.Second)
 	defer stop()
 	if g, ok := handler.(*guard); ok && g.Token != "" {
-		_, _ = g.page.results.get(ctx, User{}, nodesQuery(), time.Time{}) // the page reports any error when it is opened
+		_, _ = g.page.results.get(ctx, User{}, statusQuery(g.Namespace), time.Time{}) // the page reports any error when it is opened
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -64,6 +65,12 @@ func decodeReport(options any, text string) output.Report {
 		into = &nodes.Report{}
 	case nodes.DescribeOptions:
 		into = &nodes.Detail{Node: &corev1.Node{}}
+	case accessOptions:
+		into = &access{}
+	case status.Options:
+		into = &status.Report{}
+	case classes.Options:
+		into = &classes.Report{}
 	case classes.DescribeOptions:
 		into = &classes.Detail{}
 	case releases.Options:
@@ -307,7 +314,7 @@ func TestViews_AllowedViolationIsNotGreen(t *testing.T) {
 			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
 		}})
 		for _, target := range []string{"/applications", "/applications/shop/web", "/impact?manifest=a"} {
-			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "allowed with violations") == kept {
+			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "Allowed with violations") == kept {
 				t.Errorf("%s of %s: kept is not %t", target, reason, kept)
 			}
 		}

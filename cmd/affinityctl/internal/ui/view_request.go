@@ -2,6 +2,7 @@ package ui
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"html/template"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -20,6 +22,7 @@ type viewRequest struct {
 	*http.Request
 	view     *view
 	user     User
+	access   access        // set only for a namespaced view
 	since    time.Time     // results must be newer than this; zero to accept recent ones
 	began    time.Time     // start of the last refresh; zero before the first
 	at       time.Time     // start of the oldest query used
@@ -30,6 +33,35 @@ type viewRequest struct {
 func (s *server) newViewRequest(r *http.Request, v *view) *viewRequest {
 	user, _ := r.Context().Value(userKey{}).(User)
 	return &viewRequest{server: s, Request: r, view: v, user: user, at: time.Now()}
+}
+
+// selectedNamespace returns the namespace that a request selects, or "" for all.
+func selectedNamespace(r *http.Request) string {
+	return cmp.Or(r.PathValue("namespace"), strings.TrimSpace(r.FormValue("namespace")))
+}
+
+// readAccess finds the namespaces that the user may read. If that fails, the view's own queries
+// report the error.
+func (req *viewRequest) readAccess() {
+	if result, err := req.results.get(req.Context(), req.user, req.accessQuery(), time.Time{}); err == nil {
+		if found, ok := result.Report.(*access); ok {
+			req.access = *found
+		}
+	}
+}
+
+func (req *viewRequest) links() links { return links{req.URL, req.access} }
+
+// search returns a function that reports whether a name contains the search parameter, ignoring case.
+func (req *viewRequest) search() func(name string) bool {
+	text := strings.ToLower(strings.TrimSpace(req.FormValue("search")))
+	return func(name string) bool { return text == "" || strings.Contains(strings.ToLower(name), text) }
+}
+
+// searchRows returns the rows whose name matches the search parameter. It does not modify all.
+func searchRows[T any](req *viewRequest, all []T, name func(*T) string) []T {
+	matches := req.search()
+	return slices.DeleteFunc(slices.Clone(all), func(row T) bool { return !matches(name(&row)) })
 }
 
 // manifest returns the form's manifest field with Unix line endings. A carriage return would be
@@ -123,16 +155,23 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		s.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
 		return
 	}
+	if !listens && strings.Contains(accepts, "application/json") && !strings.Contains(accepts, "text/html") {
+		req.writeJSON(w)
+		return
+	}
+	if v.namespaced {
+		req.readAccess()
+	}
 	if listens {
 		req.streamUpdates(w)
 		return
 	}
-	if strings.Contains(accepts, "application/json") && !strings.Contains(accepts, "text/html") {
-		req.writeJSON(w)
-		return
-	}
 	if asked := r.PostForm.Encode(); r.Method == http.MethodPost && len(asked) < maxURLLength {
 		http.Redirect(w, r, r.URL.Path+"?"+asked, http.StatusSeeOther) // so that the result can be bookmarked
+		return
+	}
+	if req.access.Limited && selectedNamespace(r) == "" && r.Method == http.MethodGet {
+		req.chooseNamespace(w)
 		return
 	}
 	form, body, err := req.renderContent()
@@ -141,6 +180,22 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		return
 	}
 	s.write(w, http.StatusOK, req.frame(form, body))
+}
+
+// chooseNamespace sends a user who may not read all namespaces to their own, or asks for its name.
+func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
+	if req.access.Home != "" {
+		at := *req.URL
+		at.Path = at.EscapedPath()
+		http.Redirect(w, req.Request, links{at: &at}.With("namespace", req.access.Home), http.StatusSeeOther)
+		return
+	}
+	body, err := render("choose-namespace", req.links())
+	if err != nil {
+		req.writeError(w, req.Request, http.StatusInternalServerError, err.Error())
+		return
+	}
+	req.write(w, http.StatusOK, frame{Title: "Choose a namespace", Of: req.Subject, Views: menuItems(req.URL.Path, ""), Content: body})
 }
 
 // writeJSON responds with the same JSON that the command prints with -o json.
@@ -162,19 +217,24 @@ func (req *viewRequest) writeJSON(w http.ResponseWriter) {
 
 func (req *viewRequest) frame(form, body template.HTML) frame {
 	title := req.view.title
-	if name := req.PathValue("name"); name != "" {
+	if name := cmp.Or(req.URL.Query().Get("workload"), req.PathValue("name")); name != "" && name != releases.NoRelease {
 		title = name
 	}
-	return frame{Title: title, Of: req.Subject, At: req.at.Format(time.TimeOnly), Views: menuItems(req.URL.Path), Sum: contentHash(body),
+	namespace := strings.TrimSpace(req.FormValue("namespace"))
+	if req.access.Limited { // otherwise opening one application would narrow all other views
+		namespace = selectedNamespace(req.Request)
+	}
+	return frame{Title: title, Of: req.Subject, At: req.at.Format(time.TimeOnly), Views: menuItems(req.URL.Path, namespace), Sum: contentHash(body),
 		Live: !req.Static && len(req.view.watch) > 0, Form: form, Content: body}
 }
 
-// menuItems returns the navigation menu, and marks the item for the current path.
-func menuItems(at string) []menuItem {
+// menuItems returns the navigation menu, and marks the item for the current path. Every link keeps
+// the selected namespace, so that a visit to a view without namespaces does not lose it.
+func menuItems(at, namespace string) []menuItem {
 	var items []menuItem
 	for i := range views {
-		if path := views[i].path; views[i].menu != "" {
-			items = append(items, menuItem{views[i].menu, path, at == path || strings.HasPrefix(at, path+"/")})
+		if path := strings.TrimSuffix(views[i].path, "{$}"); views[i].menu != "" {
+			items = append(items, menuItem{views[i].menu, withNamespace(path, namespace), at == path || strings.HasPrefix(at, path+"/")})
 		}
 	}
 	return items
@@ -186,12 +246,15 @@ func (s *server) writeError(w http.ResponseWriter, r *http.Request, status int, 
 		http.Error(w, why, status)
 		return
 	}
+	if explainForbidden(why) != "" {
+		status = http.StatusForbidden
+	}
 	body, err := render("fault", why)
 	if err != nil {
 		http.Error(w, why, status)
 		return
 	}
-	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menuItems(r.URL.Path), Content: body})
+	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menuItems(r.URL.Path, ""), Content: body})
 }
 
 func (s *server) write(w http.ResponseWriter, status int, f frame) {

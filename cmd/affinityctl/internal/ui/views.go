@@ -11,6 +11,9 @@ type view struct {
 	title    string
 	template string   // name of the template; NAME-form is the part that live updates do not replace
 	watch    []string // resources whose changes refresh the view
+	// namespaced is set if the view can show a single namespace, selected by its path or by the
+	// namespace parameter.
+	namespaced bool
 	// query returns the command to run for an HTTP request.
 	query func(r *http.Request) (query, error)
 	// fill runs the query and returns the data for the template.
@@ -20,28 +23,35 @@ type view struct {
 var views []view
 
 func init() { // avoids an initialization cycle: the fill functions refer to views
+	const classResource = "affinityclasses.cozystack.io"
+	// A workload whose Pods are denied changes no Pod, so its controller is watched too.
+	workloads := []string{"pods", "deployments.apps", "statefulsets.apps", "helmreleases.helm.toolkit.fluxcd.io", "namespaces"}
 	views = []view{
-		{path: "/nodes", menu: "Nodes", title: "Nodes", template: "nodes", watch: []string{"nodes", "pods", "affinityclasses.cozystack.io"},
+		{path: "/{$}", menu: "Overview", title: "Overview", template: "overview", namespaced: true, watch: append([]string{"nodes", classResource}, workloads...),
+			query: queryStatus, fill: fillOverview},
+		{path: "/applications", menu: "Applications", title: "Applications", template: "applications", namespaced: true, watch: workloads,
+			query: queryApplications, fill: fillApplications},
+		{path: "/applications/{namespace}/{name}", title: "Application", template: "application", namespaced: true, watch: workloads,
+			query: queryApplication, fill: fillApplication},
+		{path: "/denials", menu: "Denials", title: "Denials", template: "denials", namespaced: true, watch: append([]string{"events"}, workloads...),
+			query: queryDenials, fill: fillDenials},
+		{path: "/namespaces", menu: "Namespaces", title: "Namespaces", template: "namespaces", namespaced: true, watch: []string{"namespaces", "tenants.apps.cozystack.io", classResource},
+			query: queryStatus, fill: fillNamespaces},
+		{path: "/tenants", menu: "Tenants", title: "Tenants", template: "tenants", watch: []string{"tenants.apps.cozystack.io", classResource},
+			query: queryTenants, fill: fillTenants},
+		{path: "/classes", menu: "Classes", title: "Classes", template: "classes", namespaced: true, watch: []string{classResource, "nodes", "pods"},
+			query: queryClasses, fill: fillClasses},
+		{path: "/classes/{name}", title: "Class", template: "class", namespaced: true, watch: []string{classResource, "nodes", "pods"},
+			query: queryClass, fill: fillClass},
+		{path: "/nodes", menu: "Nodes", title: "Nodes", template: "nodes", watch: []string{"nodes", "pods", classResource},
 			query: queryNodes, fill: fillNodes},
 		{path: "/nodes/{name}", title: "Node", template: "node", watch: []string{"nodes", "pods"},
 			query: queryNode, fill: fillNode},
-		{path: "/applications", menu: "Applications", title: "Applications", template: "applications", watch: []string{"helmreleases.helm.toolkit.fluxcd.io", "pods"},
-			query: queryApplications, fill: fillApplications},
-		{path: "/applications/{namespace}/{name}", title: "Application", template: "application", watch: []string{"helmreleases.helm.toolkit.fluxcd.io", "pods"},
-			query: queryApplication, fill: fillApplication},
-		{path: "/classes", menu: "Classes", title: "Classes", template: "classes", watch: []string{"affinityclasses.cozystack.io", "nodes", "pods"},
-			query: queryClasses, fill: fillClasses},
-		{path: "/classes/{name}", title: "Class", template: "class", watch: []string{"affinityclasses.cozystack.io", "nodes", "pods"},
-			query: queryClass, fill: fillClass},
-		{path: "/tenants", menu: "Tenants", title: "Tenants", template: "tenants", watch: []string{"tenants.apps.cozystack.io", "affinityclasses.cozystack.io"},
-			query: queryTenants, fill: fillTenants},
-		{path: "/denials", menu: "Denials", title: "Denials", template: "denials", watch: []string{"events"},
-			query: queryDenials, fill: fillDenials},
 		{path: "/preview", posts: true, menu: "Preview", title: "Preview", template: "preview",
 			query: queryPreview, fill: fillPreview},
 		{path: "/drain", menu: "Drain", title: "Drain", template: "drain", watch: []string{"nodes", "pods"},
 			query: queryDrain, fill: fillDrain},
-		{path: "/impact", posts: true, menu: "Impact", title: "Impact", template: "impact",
+		{path: "/impact", posts: true, menu: "Impact", title: "Impact", template: "impact", namespaced: true,
 			query: queryImpact, fill: fillImpact},
 	}
 }

@@ -18,9 +18,10 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "ui",
-		Short: "Serve a web UI for nodes, classes, applications and previews",
-		Long: `Serve a read-only web UI that shows nodes, AffinityClasses, Tenants, releases and their
-lineage, denials, placement previews, drains and the impact of a change.
+		Short: "Serve a web UI for the status, applications, classes and nodes",
+		Long: `Serve a read-only web UI. It opens on an overview of what needs attention, and also
+shows applications and their lineage, namespaces, AffinityClasses, nodes, Tenants,
+denials, placement previews, drains and the impact of a change.
 
 The UI reads the cluster with your credentials. With --snapshot it reads files instead,
 such as the output of "kubectl get -A -o yaml". It listens on a loopback address and
@@ -49,6 +50,6 @@ the port is in use; 4 if no cluster is configured.`,
 	f.StringArrayVar(&o.Hosts, "host", nil, "accepted Host header, as HOST or HOST:PORT, with --behind-proxy; may be repeated (default: any)")
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
 	o.Rules.AddRules(f)
-	o.AddConnectionFlags(cmd, "ignored: the UI shows all namespaces that you may read")
+	o.AddConnectionFlags(cmd, "namespace to show first (default: all namespaces, or your own if you may not read them)")
 	return cmd
 }

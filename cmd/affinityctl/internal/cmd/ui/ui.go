@@ -9,6 +9,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -52,12 +53,16 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 		return err
 	}
 	address := listener.Addr().String()
-	config := ui.Config{Backend: backend, Subject: subject, Static: len(src.Files) > 0, Hosts: o.Hosts, LogError: logError}
+	config := ui.Config{Backend: backend, Subject: subject, Namespace: *src.Namespace, Static: len(src.Files) > 0, Hosts: o.Hosts, LogError: logError}
 	banner := fmt.Sprintf("The web UI is listening on %s and uses the bearer token of each request.\n", address)
 	if !o.BehindProxy {
 		_, port, _ := net.SplitHostPort(address)
 		config.Token, config.Hosts = rand.Text(), []string{address, "localhost:" + port}
-		banner = fmt.Sprintf("Open the web UI at\n  http://%s/?token=%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", address, config.Token)
+		query := "token=" + config.Token
+		if config.Namespace != "" {
+			query += "&namespace=" + url.QueryEscape(config.Namespace)
+		}
+		banner = fmt.Sprintf("Open the web UI at\n  http://%s/?%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", address, query)
 	}
 	handler := ui.New(config)
 	ui.Prefetch(ctx, handler)

@@ -1,0 +1,144 @@
+package ui
+
+import (
+	"context"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	authentication "k8s.io/client-go/kubernetes/typed/authentication/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// This file finds the namespaces that a user may read, and explains missing RBAC permissions.
+
+// access describes which namespaces a user may read. It only guides navigation: the API server
+// authorizes every read.
+type access struct {
+	Namespaces []string // sorted; empty if Limited is set
+	Limited    bool     // the user may not read all namespaces
+	Home       string   // if Limited is set, a namespace that the user may read; empty if none was found
+}
+
+// Text implements output.Report.
+func (a *access) Text(int) string { return strings.Join(a.Namespaces, "\n") }
+
+type accessOptions struct {
+	Preferred string // the first candidate for access.Home; optional
+}
+
+func (s *server) accessQuery() query {
+	return query{Request: newRequest("access", readAccess, accessOptions{Preferred: s.Namespace}), live: true}
+}
+
+func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*access, error) {
+	st, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Namespace}}, state.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	all := &access{Namespaces: output.MapSlice(state.Objects[*corev1.Namespace](st, state.Namespace), (*corev1.Namespace).GetName)}
+	if len(src.Files) > 0 {
+		return all, nil
+	}
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, err
+	}
+	listPods := func(namespace string) error {
+		return cluster.Reader.List(ctx, feed.Metadata(corev1.SchemeGroupVersion.WithKind("Pod")), client.InNamespace(namespace), client.Limit(1))
+	}
+	if !apierrors.IsForbidden(source.UnreadError(st, state.Namespace)) && !apierrors.IsForbidden(listPods("")) {
+		return all, nil
+	}
+	candidates := []string{o.Preferred}
+	if *src.KubeConfig != os.DevNull { // behind a proxy, there is no context that belongs to the user
+		candidates = append(candidates, cluster.Namespace)
+	}
+	if user, err := identify(ctx, cluster); err == nil { // without an identity, the user is asked for a namespace
+		candidates = append(candidates, namespacesOf(&user)...)
+	}
+	for _, name := range candidates[:min(len(candidates), maxHomeCandidates)] {
+		if name != "" && listPods(name) == nil {
+			return &access{Limited: true, Home: name}, nil
+		}
+	}
+	return &access{Limited: true}, nil
+}
+
+// maxHomeCandidates limits the requests that are made to find a user's namespace.
+const maxHomeCandidates = 8
+
+// identify asks the API server who the user is.
+func identify(ctx context.Context, cluster *source.Cluster) (authenticationv1.UserInfo, error) {
+	authClient, err := authentication.NewForConfig(cluster.Config)
+	if err != nil {
+		return authenticationv1.UserInfo{}, err
+	}
+	self, err := authClient.SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	if err != nil {
+		return authenticationv1.UserInfo{}, err
+	}
+	return self.Status.UserInfo, nil
+}
+
+// tenantGroupPattern matches a group that is named after a tenant's namespace, with an optional role.
+var tenantGroupPattern = regexp.MustCompile(`^(.+?)(-view|-use|-admin|-super-admin)?$`)
+
+// namespacesOf returns the namespaces that an identity suggests: that of a ServiceAccount, and those
+// of the tenants that its groups are named after.
+func namespacesOf(user *authenticationv1.UserInfo) (found []string) {
+	if namespace, _, is := affinityclass.ServiceAccount(user.Username); is {
+		found = append(found, namespace)
+	}
+	for _, group := range user.Groups {
+		if match := tenantGroupPattern.FindStringSubmatch(group); match != nil && tenantv1.Path(match[1]) != nil {
+			found = append(found, match[1])
+		}
+	}
+	slices.Sort(found) // a parent tenant comes before its children
+	return slices.Compact(found)
+}
+
+// forbiddenPattern finds the resource in the API server's message about missing RBAC permissions.
+var forbiddenPattern = regexp.MustCompile(`is forbidden: .*? cannot \w+ resource "([^"]+)"`)
+
+// explainForbidden names the resources in the API server's messages about missing RBAC permissions.
+// It returns "" if text has no such message.
+func explainForbidden(text string) string {
+	resources := output.MapSlice(forbiddenPattern.FindAllStringSubmatch(text, -1), func(match []string) string { return match[1] })
+	if slices.Sort(resources); len(resources) == 0 {
+		return ""
+	}
+	return "Your permissions do not allow reading " + output.JoinShort(slices.Compact(resources)) + "."
+}
+
+// noteList is the notes of a report, with those about missing RBAC permissions set apart.
+type noteList struct {
+	Plain, Forbidden []string
+	Explanation      string // of Forbidden
+}
+
+func splitNotes(notes []string) (list noteList) {
+	for _, note := range notes {
+		if forbiddenPattern.MatchString(note) {
+			list.Forbidden = append(list.Forbidden, note)
+		} else {
+			list.Plain = append(list.Plain, note)
+		}
+	}
+	list.Explanation = explainForbidden(strings.Join(list.Forbidden, "\n"))
+	return list
+}

@@ -1,0 +1,198 @@
+package ui
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file builds the start page of the web UI from the report of "affinityctl status".
+
+const (
+	maxOverviewRows = 20 // blocked workloads, and other findings
+	maxClassTiles   = 24 // nodes shown for one class
+)
+
+type overviewView struct {
+	status.Report
+	links
+	Evaluated                 bool // Pods and Blocked are meaningful
+	Counts                    []verdictCount
+	Findings                  []status.Finding // except those about blocked workloads
+	MoreBlocked, MoreFindings int
+	Problems, Warnings        int
+	Incomplete                []string // names of the checks that did not run in full
+	Map                       []classCard
+	Notes                     []string // why the map has no nodes
+}
+
+type verdictCount struct {
+	chip
+	Pods int
+}
+
+// classCard is a class on the map, with its fullest nodes.
+type classCard struct {
+	class
+	Tiles []nodeTile
+	More  int // nodes without a tile
+}
+
+// nodeTile is a node on the map. Its bar is that of CPU or memory, whichever is fuller.
+type nodeTile struct {
+	Node, State string // State is empty if the node is ready and not cordoned
+	Bar         bar
+}
+
+// statusQuery checks a namespace, or with "" all. It sends no dry run, because the server would log a
+// denial on every refresh.
+func statusQuery(namespace string) query {
+	q := query{Request: newRequest(statusCommand, status.Run, status.Options{NoDryRun: true})}
+	q.Namespace = namespace
+	return q
+}
+
+const statusCommand = "status"
+
+func queryStatus(r *http.Request) (query, error) { return statusQuery(selectedNamespace(r)), nil }
+
+// evaluated reports whether status read the policy and the workloads. It does not if the server is
+// not installed, or if the policy is unreadable.
+func evaluated(report *status.Report) bool {
+	return slices.ContainsFunc(report.Checks, func(c status.Check) bool {
+		return c.Name == "workloads" && (c.Result != status.Unknown || len(c.Findings) > 0)
+	})
+}
+
+func fillOverview(req *viewRequest, q query) (any, error) {
+	report, err := read[status.Report](req, q)
+	if err != nil {
+		return nil, err
+	}
+	v := &overviewView{Report: report, links: req.links(), Evaluated: evaluated(&report)}
+	v.setCounts()
+	v.setFindings()
+	v.Blocked, v.MoreBlocked = firstRows(v.Blocked, maxOverviewRows)
+	v.Findings, v.MoreFindings = firstRows(v.Findings, maxOverviewRows)
+	if v.Evaluated {
+		var all []nodes.Node
+		all, v.Notes = readNodes(req)
+		v.setMap(all)
+	}
+	return v, nil
+}
+
+// firstRows returns at most limit rows, and the number of rows that it left out.
+func firstRows[T any](all []T, limit int) ([]T, int) {
+	return all[:min(len(all), limit)], max(0, len(all)-limit)
+}
+
+func (v *overviewView) setCounts() {
+	counts := map[review.Kind]int{review.Allowed: v.Pods.Allowed, review.Warned: v.Pods.Warned, review.Denied: v.Pods.Denied,
+		review.Unknown: v.Pods.Unknown, review.NotGoverned: v.Pods.NotGoverned}
+	for _, verdict := range verdicts {
+		count := verdictCount{verdictChip(verdict, false), counts[verdict]}
+		if count.Pods == 0 {
+			count.Kind = ""
+		}
+		v.Counts = append(v.Counts, count)
+	}
+}
+
+// setFindings counts the findings, and lists those that need attention, worst first.
+func (v *overviewView) setFindings() {
+	type key struct {
+		audit.Object
+		reason string
+	}
+	blocked := map[key]bool{}
+	for i := range v.Blocked {
+		blocked[key{v.Blocked[i].Object, string(v.Blocked[i].Reason)}] = true
+	}
+	byResult := map[status.Result][]status.Finding{}
+	for _, c := range v.Checks {
+		incomplete := c.Result == status.NotChecked || c.Result == status.Unknown
+		for _, f := range c.Findings {
+			switch f.Result {
+			case status.Problem:
+				v.Problems++
+			case status.Warning:
+				v.Warnings++
+			default:
+				incomplete = true
+			}
+			if f.Message == c.Summary { // a summary relies on the name of its check
+				f.Message = c.Name + ": " + f.Message
+			}
+			if f.Object == nil || !blocked[key{*f.Object, f.Reason}] {
+				byResult[f.Result] = append(byResult[f.Result], f)
+			}
+		}
+		if incomplete {
+			v.Incomplete = append(v.Incomplete, c.Name)
+		}
+	}
+	v.Findings = slices.Concat(byResult[status.Problem], byResult[status.Unknown], byResult[status.Warning])
+}
+
+// setMap adds a card for each class. For one restricted namespace, it adds only the allowed classes.
+func (v *overviewView) setMap(all []nodes.Node) {
+	byClass := map[string][]nodes.Node{}
+	for i := range all {
+		for _, name := range all[i].Classes {
+			byClass[name] = append(byClass[name], all[i])
+		}
+	}
+	for _, c := range v.Classes {
+		if v.Namespace != "" && len(v.Namespaces) == 1 && v.Namespaces[0].Restricted && !slices.Contains(v.Namespaces[0].Allowed, c.Name) {
+			continue
+		}
+		card := classCard{class: class{Class: c, Bars: resourceBars(byClass[c.Name], func(*nodes.Node) bool { return true })}}
+		tiles := output.MapSlice(byClass[c.Name], newNodeTile)
+		if len(tiles) > maxClassTiles {
+			slices.SortStableFunc(tiles, func(a, b nodeTile) int { return cmp.Compare(b.Bar.Percent, a.Bar.Percent) })
+		}
+		card.Tiles, card.More = firstRows(tiles, maxClassTiles)
+		v.Map = append(v.Map, card)
+	}
+}
+
+func newNodeTile(n nodes.Node) nodeTile {
+	t := nodeTile{Node: n.Name}
+	if bars := nodeBars(&n); len(bars) > 0 {
+		t.Bar = slices.MaxFunc(bars[:2], func(a, b bar) int { return cmp.Compare(a.Percent, b.Percent) })
+	}
+	switch {
+	case n.Ready != "True":
+		t.State = "not ready"
+	case !n.Schedulable:
+		t.State = "cordoned"
+	}
+	return t
+}
+
+// resultChip returns the chip for the result of a check. Only OK is green.
+func resultChip(result status.Result) chip {
+	kinds := map[status.Result]string{status.OK: "kept", status.Warning: "warned", status.Unknown: "denied", status.Problem: "denied"}
+	return chip{kinds[result], string(result)}
+}
+
+// blockedPath returns the path of the page that shows a blocked workload.
+func blockedPath(b *status.Blocked) string {
+	if namespace, name, ok := strings.Cut(b.Release, "/"); ok {
+		return applicationPath(namespace, name)
+	}
+	return workloadPath(b.Object)
+}
+
+// isCommand reports whether the fix of a finding is a command to run.
+func isCommand(fix string) bool {
+	return strings.HasPrefix(fix, "kubectl ") || strings.HasPrefix(fix, "affinityctl ")
+}

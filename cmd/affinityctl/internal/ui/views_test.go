@@ -1,0 +1,130 @@
+package ui
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+)
+
+var markup = regexp.MustCompile(`(?s)<details>.*?</summary>.*?</details>|<[^>]*>`)
+
+// renderText returns the words of a view without its markup. Of a closed details element, it keeps
+// only the summary.
+func renderText(t *testing.T, reports map[string]string, target string) (text, html string) {
+	t.Helper()
+	w := call(newTestHandler(t, &fakeBackend{says: reports}), http.MethodGet, target, "", nil)
+	if w.Code != http.StatusOK {
+		t.Fatalf("%s: status %d: %s", target, w.Code, w.Body)
+	}
+	_, html, _ = strings.Cut(w.Body.String(), `<div id="live"`) // skips the menu and the form
+	text = markup.ReplaceAllStringFunc(html, func(tag string) string {
+		summary, _, _ := strings.Cut(tag, "</summary>")
+		if _, summary, ok := strings.Cut(summary, "<summary>"); ok {
+			return " " + summary + " "
+		}
+		return " "
+	})
+	return strings.Join(strings.Fields(text), " "), html
+}
+
+const forbiddenNodes = `nodes is forbidden: User \"jane\" cannot list resource \"nodes\" in API group \"\" at the cluster scope`
+
+func TestViews_ShowWhatCommandsReport(t *testing.T) {
+	const unreadPolicy = `{"result":"Unknown","checks":[{"name":"namespaces","result":"Unknown","findings":[{"result":"Unknown","message":"` + forbiddenNodes + `"}]},{"name":"workloads","result":"Unknown"}]}`
+	for _, tt := range []struct {
+		name, target, command, report string
+		shows, omits                  []string // shows is in the order of the page
+	}{
+		{"a policy that was not read gives no counts", "/", "status", unreadPolicy,
+			[]string{"Some checks failed", "do not allow reading nodes"}, []string{"No problems", "Allowed", "Blocked now", "forbidden"}},
+		{"nor a list of namespaces", "/namespaces", "status", unreadPolicy, []string{"do not allow reading nodes"}, []string{"is governed", "sandbox"}},
+		{"a blocked workload is listed once", "/", "status", `{"result":"Problem","blocked":[{"object":{"name":"web"},"missing":2,"reason":"FenceBroken","message":"first"}],
+			"checks":[{"name":"workloads","result":"Problem","findings":[{"result":"Warning","message":"third"},{"result":"Problem","object":{"name":"web"},"reason":"FenceBroken","message":"again"},
+			{"result":"Problem","object":{"name":"web"},"reason":"VolumeOutsideClass","message":"second","fix":"kubectl get pvc"}]}]}`,
+			[]string{"2 problems, 1 warning", "2 Pods missing first", "second Run: kubectl get pvc", "third"}, []string{"again"}},
+		{"unread Tenants leave the allow-list unknown", "/namespaces", "status", `{"checks":[{"name":"workloads"}],"namespaces":[{"name":"shop","mode":"deny","tenantsUnread":true}]}`,
+			[]string{"shop deny unknown unknown", "without class settings sandbox"}, []string{"any"}},
+		{"denials are sorted into sections", "/denials", "denials", `{"denials":[{"message":"m4","verdict":"Denied","state":"Resolved"},{"message":"m3","verdict":"Denied","state":"Unknown"},
+			{"message":"m2","verdict":"Warned","state":"Current"},{"message":"m1","verdict":"Denied","state":"Current"}]}`,
+			[]string{"Current denials", "m1", "Current warnings", "m2", "Denials that may be current", "m3", "Resolved denials", "m4"}, []string{"Resolved warnings"}},
+		{"denials are searched by object", "/denials?search=Web", "denials", `{"denials":[{"message":"m1","objects":["Deployment/web"]},{"message":"m2","objects":["Deployment/db"]}]}`,
+			[]string{"m1"}, []string{"m2"}},
+		{"missing permissions are named once", "/applications", "releases", `{"notes":["` + forbiddenNodes + `","` + forbiddenNodes + `","other"]}`,
+			[]string{"other", "do not allow reading nodes."}, []string{"forbidden"}},
+		{"problems and the source of a class", "/applications/shop/db", "releases", `{"releases":[{"name":"db","verdict":"Allowed","problems":[{"reason":"VolumeOutsideClass","message":"m1","objects":[{"kind":"Pod","name":"db-0"}]}],
+			"parts":[{"verdict":"Allowed","class":"dc1,gpu","classSource":"its annotation","injected":true}]}]}`,
+			[]string{"VolumeOutsideClass m1 Pod db-0", "dc1 gpu from its annotation injected"}, nil},
+		{"a preview without candidates", "/preview?manifest=a", "preview", `{"items":[{"verdict":"Fits","running":true,"winner":"n1"},{"verdict":"Unsatisfiable","rejected":"m1"},{"verdict":"NoCapacity","oldPods":2,"nodePools":["spot"]}]}`,
+			[]string{"keeps running on n1", "Unsatisfiable It would not be created: m1", "NoCapacity", "2 old Pods", "NodePool spot"}, []string{"would choose", "Results by node"}},
+		{"blockers come first, grouped", "/drain?node=a", "drain", `{"candidate":"a","blockers":[{"pod":"s/p1","reason":"Returns","message":"m1"},{"pod":"s/p2","reason":"Returns","message":"m1"},{"pod":"s/surge","reason":"PlaceholderDenied","message":"m2"}],
+			"elsewhere":[{"pod":"s/p1","verdict":"Nowhere"},{"pod":"s/p3","verdict":"Nowhere","reasons":["full"]}],"notes":["use --whole-node to"]}`,
+			[]string{"Returns m1 Pod s/p1, Pod s/p2", "PlaceholderDenied m2", "full Pod s/p3", "Choose a namespace", "Reserve a whole node", "Where each Pod would go"}, []string{"go: Pod s/p1"}},
+		{"denials that name their Pod are grouped too", "/drain?node=a,b", "maintain", `{"stops":[{"kind":"Pod","name":"s/p1","node":"a","reason":"Denied","message":"denied: Pod s/p1 (Web w): m1"},
+			{"kind":"Pod","name":"s/p2","node":"b","reason":"Denied","message":"denied: Pod s/p2 (Web w): m1"}]}`,
+			[]string{"The plan is blocked", "m1 Pod s/p1 on a, Pod s/p2 on b"}, nil},
+		{"an impact that no verdict shows", "/impact?manifest=a", "impact", `{"rejected":["m1"],"caveats":["m2"],"changes":[{"after":{"pending":"m3"}},{"after":{"reserved":"gpu"},"effect":"m4"}]}`,
+			[]string{"would reject this change: m1", "m2", "Pending if recreated m3", "reserved for gpu m4"}, nil},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			reports := map[string]string{"nodes": twoNodes, "denials": "{}", "access": `{"Namespaces":["sandbox","shop"]}`}
+			reports[tt.command] = tt.report
+			text, _ := renderText(t, reports, tt.target)
+			rest := text
+			for _, want := range tt.shows {
+				var found bool
+				if _, rest, found = strings.Cut(rest, want); !found {
+					t.Fatalf("%q is missing or out of order: %s", want, text)
+				}
+			}
+			for _, unwanted := range tt.omits {
+				if strings.Contains(text, unwanted) {
+					t.Errorf("%q is shown: %s", unwanted, text)
+				}
+			}
+		})
+	}
+}
+
+func TestClasses_OnlyFaultsAreRed(t *testing.T) {
+	for fields, red := range map[string]bool{
+		`"nodeCounts":{"matching":2,"ready":1},"exclusive":{"taints":[{"key":"gpu"}]}`: false,
+		`"nodeCounts":{"matching":0}`:                         false,
+		`"nodeCounts":{"matching":2}`:                         true,
+		`"nodeCounts":{"matching":2,"ready":2,"untainted":1}`: true,
+		`"invalid":"no selector"`:                             true,
+	} {
+		class := fmt.Sprintf(`{"name":"dc1","enforcementAction":"Deny",%s}`, fields)
+		for target, reports := range map[string]map[string]string{
+			"/":            {"status": `{"checks":[{"name":"workloads"}],"classes":[` + class + `]}`},
+			"/classes":     {"classes": `{"classes":[` + class + `]}`},
+			"/classes/dc1": {"classes": class},
+		} {
+			if _, html := renderText(t, reports, target); strings.Contains(html, "chip denied") != red {
+				t.Errorf("%s with %s: red is not %t", target, fields, red)
+			}
+		}
+	}
+}
+
+func TestViews_LimitedUserGetsOwnNamespace(t *testing.T) {
+	backend := &fakeBackend{says: map[string]string{"access": `{"Limited":true,"Home":"shop"}`}}
+	for target, want := range map[string]string{
+		"/": "/?namespace=shop", "/applications?namespace=&search=a": "/applications?namespace=shop&search=a", "/classes/a%3Fb": "/classes/a%3Fb?namespace=shop",
+	} {
+		if got := call(newTestHandler(t, backend), http.MethodGet, target, "", nil).Header().Get("Location"); got != want {
+			t.Errorf("%s leads to %q, want %q", target, got, want)
+		}
+	}
+}
+
+func TestNamespacesOf(t *testing.T) {
+	user := &authenticationv1.UserInfo{Username: "system:serviceaccount:shop:ci", Groups: []string{"system:authenticated", "ops-admin", "tenant-a-b-view", "tenant-a-super-admin", "tenant-a"}}
+	if got, want := namespacesOf(user), []string{"shop", "tenant-a", "tenant-a-b"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
