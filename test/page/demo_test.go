@@ -40,7 +40,7 @@ func TestEveryView_DemoSnapshot(t *testing.T) {
 		"/classes/dc1":              "tenant-acme-lab/site",
 		"/tenants":                  "every Pod must run on nodes of dc1 or dc2",
 		"/denials":                  "shop/proxy ContractBroken",
-		"/drain?node=dc1-a":         "requests no resources, like the Pods, and can be scheduled on",
+		"/drain?node=dc1-a":         "memory and can be scheduled on",
 		"/drain?class=dc1":          "the plan includes every node of AffinityClass dc1",
 		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "requires nodeSelector topology.kubernetes.io/zone=dc2",
 		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Pod shop/search-0 Fits",

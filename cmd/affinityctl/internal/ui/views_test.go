@@ -67,6 +67,7 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 		{"denials that name their Pod are grouped too", "/drain?node=a,b", "maintain", `{"stops":[{"kind":"Pod","name":"s/p1","node":"a","reason":"Denied","message":"denied: Pod s/p1 (Web w): m1"},
 			{"kind":"Pod","name":"s/p2","node":"b","reason":"Denied","message":"denied: Pod s/p2 (Web w): m1"}]}`,
 			[]string{"The plan is blocked", "m1 Pod s/p1 on a, Pod s/p2 on b"}, nil},
+		{"a placeholder without requests", "/drain?node=a", "drain", `{"candidate":"a","placeholder":{}}`, []string{"requests no resources, like the Pods"}, nil},
 		{"an impact that no verdict shows", "/impact?manifest=a", "impact", `{"rejected":["m1"],"caveats":["m2"],"changes":[{"after":{"pending":"m3"}},{"after":{"reserved":"gpu"},"effect":"m4"}]}`,
 			[]string{"would reject this change: m1", "m2", "Pending if recreated m3", "reserved for gpu m4"}, nil},
 	} {
