@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/controlplane"
+	"github.com/cozystack/affinityclass/test/harness"
 )
 
 // The users of a parent tenant write their child's values, and here they ask for audit.
@@ -20,9 +21,8 @@ func TestTenantChart_ModeIsAtLeastAsStrictAsParent(t *testing.T) {
 		if mode != "" {
 			labels[policy.EnforceLabel] = mode
 		}
-		if err := cp.CreateNamespace(t.Context(), parent, labels); err != nil {
-			t.Fatal(err)
-		}
+		// The API server may still enforce an earlier test's policy against invalid modes.
+		harness.Eventually(t, func() error { return cp.CreateNamespace(t.Context(), parent, labels) })
 		out, err := exec.CommandContext(t.Context(), helm, "template", "tenant-child", "../../charts/tenant", "--namespace", parent,
 			"--set", "enforce=audit", "--dry-run=server", "--kubeconfig", cp.Kubeconfig()).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), policy.EnforceLabel+": "+want) {
