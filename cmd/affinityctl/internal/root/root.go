@@ -80,7 +80,7 @@ func New() *cobra.Command {
   kubectl annotate deployment web affinity.cozystack.io/class=dc1
 
   # Check a Helm chart against a class, without a cluster
-  affinityctl check --chart . --classes classes/ --class dc1`,
+  affinityctl check --chart . --classes classes/ --class dc1 --inject`,
 		Version:       version.Client(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
