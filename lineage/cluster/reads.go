@@ -37,6 +37,7 @@ type Reads struct {
 	reader    *Reader
 	namespace string
 	began     Ticket
+	asOf      Ticket // set by BeginAsOf
 
 	mu    sync.Mutex
 	fresh map[objectKey]readResult // read since the review began
@@ -50,6 +51,14 @@ var _ lineage.Getter = (*Reads)(nil)
 // only data that was read after this call.
 func (r *Reader) Begin(namespace string) *Reads {
 	return &Reads{reader: r, namespace: namespace, began: Now()}
+}
+
+// BeginAsOf is Begin for a report that describes one point in time. An owner that was read after
+// that time is not refreshed.
+func (r *Reader) BeginAsOf(namespace string, asOf Ticket) *Reads {
+	reads := r.Begin(namespace)
+	reads.asOf = asOf
+	return reads
 }
 
 // Get returns an object from the release cache or the owner cache, or else from the API server.
@@ -95,6 +104,9 @@ func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, 
 	r.mu.Unlock()
 	controlled := slices.ContainsFunc(cached.object.Owners, func(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller })
 	current := func(entry readResult) bool {
+		if r.asOf != (Ticket{}) && entry.begun.After(r.asOf) {
+			return true
+		}
 		return time.Since(entry.checked) < topLevelOwnerTTL && !entry.checked.Before(below)
 	}
 	hit := controlled || current(cached)

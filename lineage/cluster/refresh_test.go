@@ -9,6 +9,19 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
+func TestReads_ReportReadsTopLevelOwnerOnce(t *testing.T) {
+	old := chains.Draw("Pod shop/a < ReplicaSet web-1 < Deployment web")
+	next := chains.Draw("Pod shop/b < ReplicaSet web-2 < Deployment web")
+	server := serve(t, old, next)
+	reader, began := newReader(t, server, cluster.Options{}), cluster.Now()
+	for _, world := range []*chains.World{old, next} {
+		lineage.Trace(t.Context(), world.Start, reader.BeginAsOf("shop", began))
+	}
+	if got := server.Reads(); got != 3 {
+		t.Errorf("%d reads of two ReplicaSets and their Deployment", got)
+	}
+}
+
 func TestReads_RefreshesTopLevelOwner(t *testing.T) {
 	const key = "affinity.cozystack.io/class"
 	old := chains.Draw("Pod shop/a < ReplicaSet web-1 < Deployment web")

@@ -22,7 +22,10 @@ func Once(reader *cluster.Reader, listed *Owners) review.Begin {
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	return func(namespace string) review.Reads { return cachedReads{reader.Begin(namespace), listed, cache} }
+	began := cluster.Now()
+	return func(namespace string) review.Reads {
+		return cachedReads{reader.BeginAsOf(namespace, began), listed, cache}
+	}
 }
 
 type cachedReads struct {
