@@ -51,5 +51,6 @@ the port is in use; 4 if no cluster is configured.`,
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
 	o.Rules.AddRules(f)
 	o.AddConnectionFlags(cmd, "namespace to show first (default: all namespaces, or your own if you may not read them)")
+	o.AddAllNamespacesFlag(cmd)
 	return cmd
 }
