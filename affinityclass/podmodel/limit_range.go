@@ -12,6 +12,22 @@ import (
 
 // This file models the LimitRanger admission plugin.
 
+// maxLimitRangeWork limits the number of containers times the entries of all LimitRanges. A tenant
+// chooses both, and every default is copied into every container.
+const maxLimitRangeWork = 2048
+
+// isTooLarge reports whether applying the LimitRanges to the Pod would exceed maxLimitRangeWork.
+func isTooLarge(spec *corev1.PodSpec, ranges []*corev1.LimitRange) bool {
+	entries := len(ranges)
+	for _, limitRange := range ranges {
+		for i := range limitRange.Spec.Limits {
+			item := &limitRange.Spec.Limits[i]
+			entries += 1 + len(item.Default) + len(item.DefaultRequest) + len(item.Max) + len(item.Min) + len(item.MaxLimitRequestRatio)
+		}
+	}
+	return entries*(len(spec.Containers)+len(spec.InitContainers)) > maxLimitRangeWork
+}
+
 // applyLimitRanges gives each container the default requests and limits that it lacks. It returns a
 // note for each LimitRange that added a request.
 func applyLimitRanges(spec *corev1.PodSpec, ranges []*corev1.LimitRange) (notes []string) {

@@ -71,7 +71,8 @@ func Admit(pod *corev1.Pod, from Source) Result {
 	DefaultRequests(&pod.Spec)
 	record("", checkRequests(&pod.Spec))
 	ranges, err := from.LimitRanges(pod.Namespace)
-	if err != nil {
+	if err != nil || isTooLarge(&pod.Spec, ranges) {
+		ranges = nil
 		record(LimitRangeKind, errUnread)
 	}
 	result.Notes = applyLimitRanges(&pod.Spec, ranges)

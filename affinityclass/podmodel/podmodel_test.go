@@ -163,3 +163,11 @@ resources: {requests: {cpu: 0.5}}, readinessProbe: {tcpSocket: {port: 80}}}]}}`
 		t.Error("removing a value that is not the default is not seen as a change")
 	}
 }
+
+func TestAdmit_LimitsWorkForLimitRanges(t *testing.T) {
+	from := decode[source](t, limits(`{type: Container, default: {cpu: "1", memory: 1Gi}}`))
+	pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: make([]corev1.Container, 1000)}}
+	if got := podmodel.Admit(pod, from); !slices.Contains(got.Unread, podmodel.LimitRangeKind) || len(pod.Spec.Containers[0].Resources.Limits) > 0 {
+		t.Errorf("got %+v with limits %v", got, pod.Spec.Containers[0].Resources.Limits)
+	}
+}
