@@ -130,15 +130,21 @@ func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *pl
 	if len(previews) == 0 {
 		return []string{"cut short: its constraints are too expensive to evaluate on this many nodes and Pods"}
 	}
+	if !slices.ContainsFunc(previews, isNew) {
+		return []string{"its Pods keep running, and no new one is needed"}
+	}
 	if !draft.All {
 		return []string{d.summary(previews)}
 	}
 	return d.details(previews)
 }
 
+// isNew reports whether a preview is of a Pod that would be scheduled, and not of one that keeps running.
+func isNew(p *placement.Preview) bool { return !p.Running }
+
 // summary returns the counts that every user may see.
 func (d *previewPods) summary(previews []*placement.Preview) string {
-	first := previews[0]
+	first := previews[slices.IndexFunc(previews, isNew)]
 	text := fmt.Sprintf("%d of %d nodes", len(first.Candidates), first.Total)
 	if first.Verdict == placement.MayFit {
 		text = "may fit, " + text
@@ -154,7 +160,7 @@ func (d *previewPods) summary(previews []*placement.Preview) string {
 
 // details returns the full preview, for a user who may list nodes and Pods.
 func (d *previewPods) details(previews []*placement.Preview) []string {
-	first := previews[0]
+	first := previews[slices.IndexFunc(previews, isNew)]
 	texts := []string{d.summary(previews) + d.describeChoice(first)}
 	if on := podsByNode(previews); len(previews) > 1 && on != "" {
 		texts = append(texts, "Pods by node: "+on)

@@ -308,3 +308,20 @@ func TestPreview_ReportsStaleCache(t *testing.T) {
 		}
 	}
 }
+
+// The count of nodes is that of the first Pod that would be scheduled.
+func TestPreview_SkipsPodsThatKeepRunning(t *testing.T) {
+	running := tagged("shop", "n1", "job", "100m")
+	running.Name, running.Labels["batch.kubernetes.io/job-name"] = "web-a", "web"
+	w, _ := shop()
+	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: append(stage(), running)}})
+	for parallelism, want := range map[int]string{1: "keep running", 2: "2 of 4 nodes"} {
+		job := fmt.Sprintf(`{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"web"},"spec":{"parallelism":%d,
+			"template":{"spec":{"nodeSelector":{"zone":"dc1"},"containers":[{"name":"c"}]}}}}`, parallelism)
+		update := draft(t, "shop", job, false)
+		update.OldWorkload = update.Workload
+		if got := strings.Join(r.Preview(update), "\n"); !strings.Contains(got, want) {
+			t.Errorf("parallelism %d: got %q, want %q", parallelism, got, want)
+		}
+	}
+}
