@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -107,7 +108,7 @@ func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, err
 }
 
 // Watch implements Backend. It uses the shared cache for the kinds in it, and starts a watch with
-// the user's permissions for the others.
+// the user's permissions for the others. It polls if the user may not watch one of them.
 func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string, changed func(time.Time, error)) {
 	cluster, err := b.sourceFor(user).Connect()
 	if err != nil {
@@ -126,7 +127,16 @@ func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string
 		case cached:
 			shown[kind.GroupKind()] = true
 		default:
-			go feed.Changes(ctx, cluster.Config, feed.Resource{GroupVersionKind: kind, Resource: groupResource.Resource}, func(err error) { notify(resource, time.Now(), err) })
+			poll := sync.OnceFunc(func() {
+				go wait.UntilWithContext(ctx, func(context.Context) { notify(resource, time.Now(), nil) }, pollInterval)
+			})
+			go feed.Changes(ctx, cluster.Config, feed.Resource{GroupVersionKind: kind, Resource: groupResource.Resource}, func(err error) {
+				if apierrors.IsForbidden(err) { // the view may work without the kind
+					poll()
+					return
+				}
+				notify(resource, time.Now(), err)
+			})
 		}
 	}
 	if b.cache.Mirror != nil {

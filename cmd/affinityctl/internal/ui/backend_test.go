@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 const (
@@ -156,5 +157,23 @@ func TestMergeWatches_KeepsErrorUntilRecovery(t *testing.T) {
 	tell("nodes", time.Now(), nil)
 	if !slices.Equal(got, []error{refused, refused, nil}) {
 		t.Errorf("told %v", got)
+	}
+}
+
+// A user may see a view without permission for every kind that it watches.
+func TestSourceBackend_PollsInsteadOfForbiddenWatch(t *testing.T) {
+	cluster := apiserver.New(t, "")
+	cluster.Forbid("nodes")
+	src := source.New()
+	src.KubeConfig = new(cluster.Kubeconfig(t, ""))
+	notified := make(chan error, 16)
+	NewSourceBackend(src, false, func(string) {}).Watch(t.Context(), User{}, []string{"nodes"}, func(_ time.Time, lost error) {
+		select {
+		case notified <- lost:
+		default:
+		}
+	})
+	if lost := <-notified; lost != nil {
+		t.Errorf("the view is frozen: %v", lost)
 	}
 }
