@@ -115,7 +115,8 @@ func (c *checker) lacksSoftConstraints(request *review.Request, verdict *review.
 // input. A release that deploys to another cluster has none here.
 func (c *checker) isUnrendered(item *Item) bool {
 	object := item.document.Object
-	return item.InstallsChart() && !item.rendered && !object.Release.Remote && !c.installed[types.NamespacedName{Namespace: object.Namespace, Name: object.Name}]
+	remote := object.Release != nil && object.Release.Remote // an application has no Release
+	return item.InstallsChart() && !item.rendered && !remote && !c.installed[types.NamespacedName{Namespace: object.Namespace, Name: object.Name}]
 }
 
 // addUnrendered adds the result of an admitted release whose chart was not rendered. It is Unknown if
