@@ -42,7 +42,7 @@ func TestAdopt_DoesNotStrandDatabase(t *testing.T) {
 	n := newNamespace(t, "stranded", "")
 	n.deployDatabase("dc1")
 	var adoption struct{ Audit audit.Report }
-	if code := n.affinityctl("", &adoption, "adopt", "--apply"); code != 1 || adoption.Audit.Summary.Problems[audit.VolumeOutsideClass] != 1 || strings.Contains(n.labels(), "enforce") {
+	if code := n.affinityctl("", &adoption, "adopt", "--apply"); code != 1 || adoption.Audit.ProblemCounts[audit.VolumeOutsideClass] != 1 || strings.Contains(n.labels(), "enforce") {
 		t.Fatalf("adopt exits with %d and leaves the labels %s: %+v", code, n.labels(), adoption)
 	}
 	governed := "apiVersion: v1\nkind: Namespace\nmetadata: {name: stranded, labels: {affinity.cozystack.io/enforce: audit}}"

@@ -19,6 +19,8 @@ type Report struct {
 	Namespace string    `json:"namespace,omitempty"` // the namespace that was read; empty for all
 	Releases  []Release `json:"releases"`            // releases with problems, sorted by namespace and name
 	Notes     []string  `json:"notes,omitempty"`
+	// ProblemCounts counts the problems of each reason.
+	ProblemCounts map[review.Reason]int `json:"problemCounts,omitempty"`
 	// Namespaces lists all namespaces, sorted, if the audit covered the whole cluster.
 	Namespaces []string `json:"-"`
 }
@@ -30,8 +32,9 @@ type Summary struct {
 	Outside   int `json:"outside"`   // Pods on a node outside their class, whatever the verdict
 	Missing   int `json:"missing"`   // missing Pods that would be denied; future Pods count as one per template
 	Underived int `json:"underived"` // releases (not Pods) that name a class but have not received it
-	// Problems counts the problems of each reason.
-	Problems map[review.Reason]int `json:"problems,omitempty"`
+	// Problems counts the problems of each reason. It is not part of the summary's JSON, which
+	// programs read as a map of numbers; see Report.ProblemCounts.
+	Problems map[review.Reason]int `json:"-"`
 
 	unread []string // namespaces that could not be read completely; "" means all
 }
@@ -104,7 +107,7 @@ func (a *Audit) buildReport(namespace string) *Report {
 		group.Problems = append(group.Problems, problem)
 		a.summary.Problems[problem.Reason]++
 	}
-	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes}
+	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes, ProblemCounts: a.summary.Problems}
 	if namespace == "" {
 		for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
 			r.Namespaces = append(r.Namespaces, namespace.Name)

@@ -121,7 +121,7 @@ func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
 		cluster.Forbid(tt.forbidden)
 		var report adopt.Report
 		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--apply", "--kubeconfig", cluster.Kubeconfig(t, ""))
-		if found := report.Audit.Summary.Problems[audit.VolumeOutsideClass] == 1; code != 1 || report.Next != "" || report.InjectNext || found != (tt.forbidden == "") {
+		if found := report.Audit.ProblemCounts[audit.VolumeOutsideClass] == 1; code != 1 || report.Next != "" || report.InjectNext || found != (tt.forbidden == "") {
 			t.Errorf("%s: exit code %d: %+v, %+v", tt.name, code, report, report.Audit)
 		}
 	}
@@ -137,7 +137,7 @@ func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
 			cluster.Forbid(forbidden)
 			var stopped, allowed adopt.Report
 			code := clitest.InvokeJSON(t, "", &stopped, append(args, "--apply")...)
-			if found := stopped.Audit.Summary.Problems[audit.NoNodeInClass] > 0; code != 1 || stopped.Next != "" || stopped.InjectNext || found != (forbidden == "") {
+			if found := stopped.Audit.ProblemCounts[audit.NoNodeInClass] > 0; code != 1 || stopped.Next != "" || stopped.InjectNext || found != (forbidden == "") {
 				t.Errorf("labels %q, forbidden %q: exit code %d: %+v", labels, forbidden, code, stopped)
 			}
 			if code := clitest.InvokeJSON(t, "", &allowed, append(args, "--allow-empty-class")...); code != 0 || allowed.InjectNext == allowed.Injecting {
