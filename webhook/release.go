@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -67,5 +68,26 @@ func releaseRequest(req *request[review.HelmRelease], mode review.Mode) (*review
 		return nil, errNotRelease
 	}
 	object, old := req.objects()
-	return &review.ReleaseRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, Mode: mode}, nil
+	reviewRequest := &review.ReleaseRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, Mode: mode}
+	if old != nil {
+		stored, err := decodeRequest[releaseHistory](req.body)
+		if err != nil {
+			return nil, err
+		}
+		if history := stored.OldObject.Status.History; len(history) > 0 {
+			reviewRequest.InstalledChart = history[0].ChartName
+		}
+	}
+	return reviewRequest, nil
+}
+
+// releaseHistory holds the revisions of a HelmRelease, newest first.
+type releaseHistory struct {
+	Metadata bounded.Unread `json:"metadata"`
+	Spec     bounded.Unread `json:"spec"`
+	Status   struct {
+		History []struct {
+			ChartName string `json:"chartName"`
+		} `json:"history"`
+	} `json:"status"`
 }

@@ -9,7 +9,12 @@ import (
 
 // Exclusive returns the classes that reserve their nodes, sorted by name. The result is shared and
 // must not be modified.
-func (s *Snapshot) Exclusive() []*affinityclass.Class { return s.exclusive }
+func (s *Snapshot) Exclusive() []*affinityclass.Class {
+	if s.exclusive == nil {
+		return nil
+	}
+	return *s.exclusive
+}
 
 // Entitles reports whether the namespace may use the nodes of an exclusive class. Its allow-list
 // must name the class, and must not come from the tenant alone.
@@ -20,11 +25,13 @@ func (t *Tenancy) Entitles(class string) bool {
 // indexExclusive updates the list of exclusive classes after the named class has changed. A review
 // reads only this list, so other classes add nothing to its cost.
 func (s *Snapshot) indexExclusive(name string) {
-	i, listed := slices.BinarySearchFunc(s.exclusive, name, func(c *affinityclass.Class, name string) int { return strings.Compare(c.Name(), name) })
+	list := s.Exclusive()
+	i, listed := slices.BinarySearchFunc(list, name, func(c *affinityclass.Class, name string) int { return strings.Compare(c.Name(), name) })
 	if listed {
-		s.exclusive = slices.Concat(s.exclusive[:i], s.exclusive[i+1:])
+		list = slices.Concat(list[:i], list[i+1:])
 	}
 	if class, err := s.Class(name); err == nil && len(class.ExclusiveTaints()) > 0 {
-		s.exclusive = slices.Concat(s.exclusive[:i], []*affinityclass.Class{class}, s.exclusive[i:])
+		list = slices.Concat(list[:i], []*affinityclass.Class{class}, list[i:])
 	}
+	s.exclusive = &list
 }

@@ -37,7 +37,7 @@ type Snapshot struct {
 	governed   immutableMap[*namespaceEntry] // governed namespaces only
 	tenants    immutableMap[*tenantEntry]    // by the namespace that they govern
 
-	exclusive []*affinityclass.Class // the classes that reserve their nodes, sorted by name
+	exclusive *[]*affinityclass.Class // see Exclusive; a pointer keeps Snapshot comparable
 
 	version *version // replaced whenever classes or tenants change
 }

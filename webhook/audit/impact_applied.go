@@ -205,7 +205,7 @@ func (i *Impact) applyRelease(ctx context.Context, evaluator *Evaluator, a appli
 func (a *appliedObject) releaseRequest(text []byte, mode policy.Mode) (*review.ReleaseRequest, error) {
 	request := &review.ReleaseRequest{Namespace: a.applied.Object.Namespace, Mode: mode, Object: &review.HelmRelease{}}
 	if a.stored != nil {
-		request.Old = &review.HelmRelease{}
+		request.Old, request.InstalledChart = &review.HelmRelease{}, a.stored.Object.Release.InstalledChart
 		if err := json.Unmarshal(a.stored.JSON, request.Old); err != nil {
 			return nil, err
 		}

@@ -28,6 +28,8 @@ type ReleaseRequest struct {
 	// ClassOnly checks only that the release may use its class. It skips delivery and the check that
 	// the derived fields are set.
 	ClassOnly bool
+	// InstalledChart is the chart name in the status.history of Old, if it has one.
+	InstalledChart string
 
 	taken   *classRef // the class from valuesFrom; nil until it is read
 	skipped string    // a valuesFrom entry that is not read but might name a class

@@ -38,9 +38,7 @@ func (req *ReleaseRequest) deliveryTarget(injected bool) delivery.Target {
 	if old := req.Old; old != nil {
 		stored, _ := old.readValues()
 		t.Given, t.Closed = t.Given || !empty(stored.Scheduling), old.object(req.Namespace).Release.Closed
-		if len(old.Status.History) > 0 {
-			t.InstalledChart = old.Status.History[0].ChartName
-		}
+		t.InstalledChart = req.InstalledChart
 	}
 	return t
 }

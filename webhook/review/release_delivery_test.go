@@ -200,13 +200,13 @@ func TestDelivery_MatchesInstalledChart(t *testing.T) {
 	w := tenantWorld()
 	config := delivery.Config{Deliveries: []delivery.ForChart{{Chart: "redis", Delivery: delivery.Delivery{Form: delivery.Pod}}}}
 	reviewer := review.New(w.begin, w, review.Options{Deliveries: config})
-	touch := func(stored string) string {
-		return apply(t, stored, reviewer.CompleteRelease(t.Context(), &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, stored), Old: decodeRelease(t, stored)}))
+	touch := func(stored, installedChart string) string {
+		req := &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, stored), Old: decodeRelease(t, stored), InstalledChart: installedChart}
+		return apply(t, stored, reviewer.CompleteRelease(t.Context(), req))
 	}
-	created := touch(`{"metadata":{"name":"web"},"spec":{"chartRef":{"name":"artifact-1"},"values":{"affinityClass":"dc1"}}}`)
-	installed := touch(`{"status":{"history":[{"chartName":"redis"}]},` + created[1:])
-	reinstalling := touch(strings.Replace(installed, `{"chartName":"redis"}`, "", 1))
-	replaced := touch(strings.Replace(installed, `"chartName":"redis"`, `"chartName":"other"`, 1))
+	created := touch(`{"metadata":{"name":"web"},"spec":{"chartRef":{"name":"artifact-1"},"values":{"affinityClass":"dc1"}}}`, "")
+	installed := touch(created, "redis")
+	reinstalling, replaced := touch(installed, ""), touch(installed, "other")
 	for name, tt := range map[string]struct {
 		release string
 		want    delivery.Form

@@ -35,10 +35,7 @@ type HelmRelease struct {
 	} `json:"spec"`
 	Status struct {
 		ObservedGeneration int64 `json:"observedGeneration"`
-		History            []struct {
-			ChartName string `json:"chartName"`
-		} `json:"history"`
-		Conditions []struct {
+		Conditions         []struct {
 			Type    string `json:"type"`
 			Status  string `json:"status"`
 			Message string `json:"message"`

@@ -42,6 +42,14 @@ type updateStrategy struct {
 	RollingUpdate appsv1.RollingUpdateDeployment `json:"rollingUpdate"`
 }
 
+// strategies holds the update strategy of a workload. The kinds name that field differently.
+type strategies struct {
+	Spec struct {
+		Strategy       updateStrategy `json:"strategy"`
+		UpdateStrategy updateStrategy `json:"updateStrategy"`
+	} `json:"spec"`
+}
+
 // rollout returns the Rollout of a workload with this many Pods. It returns nil for the kinds whose
 // Pods are replaced by name or by node, or not at all.
 func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
@@ -65,7 +73,7 @@ func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
 		if update.Revision != "" {
 			r.Current = labels.SelectorFromSet(labels.Set{appsv1.DefaultDeploymentUniqueLabelKey: update.Revision})
 		}
-		unavailable, err := w.Spec.Strategy.maxUnavailable(replicas)
+		unavailable, err := w.strategies.Spec.Strategy.maxUnavailable(replicas)
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: spec.strategy.rollingUpdate.%w", w.Kind, w.Metadata.Name, err)
 		}
@@ -102,7 +110,7 @@ func (s *updateStrategy) maxUnavailable(replicas int) (int, error) {
 
 // surges reports whether a DaemonSet starts each new Pod before it deletes the old one.
 func (w *Workload) surges(update *Update) bool {
-	strategy := &w.Spec.UpdateStrategy
+	strategy := &w.strategies.Spec.UpdateStrategy
 	if w.Kind != "DaemonSet" || update == nil || update.Unchanged || strategy.Type == string(appsv1.OnDeleteDaemonSetStrategyType) {
 		return false
 	}

@@ -50,6 +50,7 @@ func (c *Copies) Bound(count int) error {
 // because they modify the template.
 type Workload struct {
 	owner
+	strategies strategies
 	template   v1.Pod
 	revision   string // hash of the template, set by prepareTemplate
 	features   []string
@@ -72,10 +73,8 @@ type owner struct {
 		JobTemplate struct {
 			Spec job `json:"spec"`
 		} `json:"jobTemplate"`
-		Selector       json.RawMessage `json:"selector"`
-		Strategy       updateStrategy  `json:"strategy"`
-		UpdateStrategy updateStrategy  `json:"updateStrategy"`
-		Ordinals       struct {
+		Selector json.RawMessage `json:"selector"`
+		Ordinals struct {
 			Start int `json:"start"`
 		} `json:"ordinals"`
 		VolumeClaimTemplates []v1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
@@ -136,6 +135,9 @@ func ReadWorkload(object []byte) (*Workload, bool, error) {
 	}
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(template.JSON, &w.template); err != nil {
 		return nil, false, fmt.Errorf("read %s %s: %s: %w", w.Kind, w.Metadata.Name, template.Path, err)
+	}
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(object, &w.strategies); err != nil {
+		return nil, false, fmt.Errorf("read %s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
 	w.SetNamespace(w.Metadata.Namespace)
 	w.Metadata.Name = cmp.Or(w.Metadata.Name, w.Metadata.GenerateName+"*")
