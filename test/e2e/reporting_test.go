@@ -50,8 +50,12 @@ const dc1DenialSeries = `affinity_review_total{action="Deny",class="dc1",reason=
 
 // violationMessage returns the expected denial message for a Pod of the workload.
 func violationMessage(c controllerCase, w workload, pod string) string {
+	inject := "annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or "
+	if c.kind == "DaemonSet" {
+		inject = "" // its Pods are never injected
+	}
 	return fmt.Sprintf(`Pod %s/%s (Bucket %s): AffinityClass "dc1" requires nodeSelector %s=dc1 (found none); `+
-		`annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector of the Pods of %s %s`, w.release.namespace, pod, w.name, zone, c.kind, w.name)
+		`%sset it in spec.nodeSelector of the Pods of %s %s`, w.release.namespace, pod, w.name, zone, inject, c.kind, w.name)
 }
 
 func expectDenialReported(t *testing.T, log *auditLog, c controllerCase, w workload) {
