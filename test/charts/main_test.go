@@ -42,8 +42,8 @@ func setUp(ctx context.Context) error {
 		if err := world.Client.Create(ctx, class); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", dc, err)
 		}
-		// The tests leave their Pods running, and together they exceed the default of 110.
-		room := corev1.ResourceList{corev1.ResourcePods: resource.MustParse("250")}
+		// The tests leave their Pods running, and together they exceed a node of the default size.
+		room := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("250"), corev1.ResourceMemory: resource.MustParse("1Ti"), corev1.ResourcePods: resource.MustParse("250")}
 		specs = append(specs, controlplane.NodeSpec{Name: dc, Labels: map[string]string{zone: dc}, Capacity: room})
 	}
 	if err := cp.AddNodes(ctx, specs); err != nil {
