@@ -22,6 +22,7 @@ func TestReviewLog_EachFileStartsWithThePolicy(t *testing.T) {
 	file := filepath.Join(dir, "reviews.jsonl")
 	for range 2 {
 		r := NewReviewLog(file, func() *policy.Snapshot { return policy.New() }, review.Basis{}, logr.Discard())
+		r.out.Compress = false // it runs in the background, and would race with the removal of the directory
 		r.Record(&review.Recording{Namespace: "shop"})
 		r.write(<-r.queue)
 		if _, err := r.out.Write([]byte(`{"review":{"name`)); err != nil {
@@ -40,12 +41,7 @@ func TestReviewLog_EachFileStartsWithThePolicy(t *testing.T) {
 	if err := json.Unmarshal([]byte(lines[0]), &first); err != nil || first.Basis == nil || first.Basis.Policy == nil || len(lines) != 3 {
 		t.Errorf("%v, want a policy, a review and a partial line:\n%s", err, text)
 	}
-	entries, err := os.ReadDir(dir)
-	files := map[string]bool{}
-	for _, entry := range entries {
-		files[strings.TrimSuffix(entry.Name(), ".gz")] = true // the rotated file may exist in both forms during compression
-	}
-	if err != nil || len(files) != 2 {
+	if files, err := os.ReadDir(dir); err != nil || len(files) != 2 {
 		t.Errorf("%v, %d files: want 2, including the earlier process's", err, len(files))
 	}
 }
