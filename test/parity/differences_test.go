@@ -45,7 +45,11 @@ func differences() []*difference {
 func creatorDifferences() []*difference {
 	const unknown = "Unknown CreatorUnknown"
 	return []*difference{
-		{"exemption", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{unknown},
+		{"exemption", []string{routeWhyStored}, []string{"Denied ContractBroken", "Denied FenceBroken"}, []string{"Allowed Exempt"},
+			"for a stored Pod, why assumes an exempt creator as audit does"},
+		{"mode", []string{routeWhyStored}, []string{"Warned ContractBroken"}, []string{"Allowed Exempt"},
+			"for a stored Pod, why assumes an exempt creator as audit does"},
+		{"exemption", []string{routeCheck, routeWhyFile}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{unknown},
 			"the creator is unknown without --creator, and an exemption might name it"},
 		{"exemption", []string{routeAudit}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{notListed},
 			"audit does not know the creator; it assumes an exempt one if the exemption selects the Pod by ownerKind or podSelector"},
@@ -67,7 +71,6 @@ func lifecycleDifferences() []*difference {
 	neighbours := []string{"Denied RequireUnsatisfied", "Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}
 	free := []string{"NotGoverned NoRelease"}
 	return []*difference{
-		{"neighbours", []string{routeWhyStored}, neighbours, free, "binary affinity is checked only when a Pod is created, not for a stored Pod"},
 		{"neighbours of templates", []string{routeWorkloadWebhook}, neighbours, free, "the server does not check the neighbours of a template, because its Pods do not exist yet"},
 		{"system namespace", []string{routeAudit}, nil, []string{notListed}, "audit skips namespaces that cannot be governed; check and why show the hypothetical verdict"},
 		{"bare", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Unknown BinaryLost"}, free, "commands apply the Pod mutation themselves"},
@@ -93,10 +96,7 @@ func readFailureDifferences() []*difference {
 		{"unread exemptions", []string{routeWhyFile, routeWhyStored, routeAudit}, forbidden, []string{"Unknown CreatorUnknown"}, "the command reports specifically that exemptions could not be read"},
 		{"unread exemptions", []string{routeWhyFile, routeWhyStored, routeAudit}, forbidden, []string{"Denied ClassNotFound"},
 			"the server rereads all policy before a denial and stops at a failed read; the command sees that no exemption could apply"},
-		{"unread exemptions", []string{routeWhyStored}, []string{"Denied RequireUnsatisfied"}, []string{"NotGoverned NoRelease"}, "binary affinity is checked only when a Pod is created, not for a stored Pod"},
 		{"unread neighbours", []string{routeCheck}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"Denied RequireUnsatisfied"}, files},
-		{"unread neighbours", []string{routeWhyStored}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"NotGoverned NoRelease"},
-			"binary affinity is checked only when a Pod is created, not for a stored Pod"},
 		{"unread neighbours", []string{routeAudit}, []string{"Unknown NeighboursUnreadable", "Denied BinaryMalformed"}, []string{noResult},
 			"audit needs the nodes to find Pods outside their class, so it fails if listing nodes fails"},
 		{"mode", []string{routeAudit}, []string{"Warned ClassMalformed", "Warned ClassNotFound"}, []string{"Denied ClassMalformed", "Denied ClassNotFound"},
