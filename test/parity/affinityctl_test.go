@@ -23,7 +23,10 @@ var processSlots = make(chan struct{}, 3)
 func runAffinityctl(t *testing.T, into any, args ...string) (answered bool) {
 	t.Helper()
 	processSlots <- struct{}{}
-	out, err := exec.Command(affinityctl, append(args, "-o", "json")...).Output()
+	command := exec.Command(affinityctl, append(args, "-o", "json")...)
+	// The discovery cache is keyed by address, and an earlier server may have had the same port.
+	command.Env = append(command.Environ(), "KUBECACHEDIR="+t.TempDir())
+	out, err := command.Output()
 	<-processSlots
 	var failed *exec.ExitError
 	if errors.As(err, &failed) && failed.ExitCode() == 4 && len(out) == 0 {
