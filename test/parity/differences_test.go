@@ -110,7 +110,7 @@ func readFailureDifferences() []*difference {
 	}
 }
 
-// uncoveredReasons lists the reasons that no case produces, because the commands evaluate only
+// uncoveredReasons lists the reasons that no case produces, and why. The commands evaluate only
 // creations.
 func uncoveredReasons() map[string]string {
 	return map[string]string{
@@ -119,5 +119,8 @@ func uncoveredReasons() map[string]string {
 		"ClassUnused":   "a deletion",
 		"ClassInUse":    "a deletion",
 		"TenantInUse":   "a deletion",
+
+		"ClassReserved":      "the corpus has no exclusive class; the server and the commands are tested separately",
+		"RuntimeClassUnread": "the server never returns it for a Pod, which already has its RuntimeClass applied",
 	}
 }
