@@ -54,10 +54,10 @@ type Stand struct {
 	Message string        `json:"message,omitempty"`
 	// Injected is true if injection adds the class to a new Pod.
 	Injected bool `json:"injected,omitempty"`
-	// Pending explains why a new Pod could not be scheduled inside its class. Only Foretell sets it.
+	// Pending explains why a new Pod could not be scheduled inside its class. It is set only for a predicted change.
 	Pending string `json:"pending,omitempty"`
-	// Reserved names the exclusive class on whose node the Pod runs without being allowed to. Only
-	// Foretell sets it.
+	// Reserved names the exclusive class on whose node the Pod runs without being allowed to. It is
+	// set only for a predicted change.
 	Reserved string `json:"reserved,omitempty"`
 
 	Release *lineage.Object `json:"-"` // the release that the object belongs to, or nil

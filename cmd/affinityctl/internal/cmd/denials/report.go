@@ -38,7 +38,7 @@ type Denial struct {
 	State   State       `json:"state,omitempty"`
 }
 
-// State says whether the problem behind an Event still exists: Current, Resolved or Unknown.
+// State reports whether the problem behind an Event still exists: Current, Resolved or Unknown.
 type State string
 
 // The states, in the order of the table.

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report says whether the admission server works, and what needs attention.
+// Report describes the health of the admission server, and what needs attention.
 type Report struct {
 	// Result is the worst result of the checks. It is OK only if every check ran and found nothing.
 	Result    Result  `json:"result"`
