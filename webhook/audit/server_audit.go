@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage/cluster"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Replica runs audits and impact previews inside the server. It takes policy from the server's
@@ -30,7 +31,11 @@ type Replica struct {
 	Config *rest.Config
 	// Lineage must not be the Reader that admission uses, or audits would consume its rate limits.
 	Lineage *cluster.Reader
-	// Deliveries is the server's delivery configuration, which can turn on injection for a chart.
+	// Options are the settings of the server's Reviewer, without its data sources.
+	Options review.Options
+	// Deliveries replaces Options.Deliveries if it has any entry.
+	//
+	// Deprecated: Set Options.Deliveries.
 	Deliveries delivery.Config
 
 	previewRunning atomic.Bool
@@ -46,8 +51,10 @@ const (
 
 // newEvaluator returns an Evaluator for a fork of the State.
 func (r *Replica) newEvaluator(known *state.State) *Evaluator {
-	options := Options{Now: time.Now(), Running: true, Objects: ClusterObjects{Config: r.Config, Mapper: r.Mapper}, serverCredentials: true}
-	options.Deliveries = r.Deliveries
+	options := Options{Options: r.Options, Now: time.Now(), Running: true, Objects: ClusterObjects{Config: r.Config, Mapper: r.Mapper}, serverCredentials: true}
+	if len(r.Deliveries.Deliveries) > 0 {
+		options.Deliveries = r.Deliveries
+	}
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
 	return NewEvaluator(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)

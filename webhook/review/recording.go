@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -236,9 +237,16 @@ type Basis struct {
 	Policy         *policy.Basis `json:"policy"`
 	OwnerKindsRole string        `json:"ownerKindsRole"`
 	policy.Binary
+	ExternalApplicationLabels bool            `json:"externalApplicationLabels,omitempty"`
+	Deliveries                delivery.Config `json:"delivery,omitzero"`
+}
+
+// Basis returns the options that a review log records, without a policy.
+func (o *Options) Basis() Basis {
+	return Basis{OwnerKindsRole: o.OwnerKindsRole, Binary: o.Binary, ExternalApplicationLabels: o.ExternalApplicationLabels, Deliveries: o.Deliveries}
 }
 
 // Options returns the Reviewer options of the basis.
 func (b *Basis) Options() Options {
-	return Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary}
+	return Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary, ExternalApplicationLabels: b.ExternalApplicationLabels, Deliveries: b.Deliveries}
 }

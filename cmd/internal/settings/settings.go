@@ -24,6 +24,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // The location of the settings. The chart creates the ConfigMap, and the leader fills it.
@@ -107,6 +108,21 @@ func (s *Settings) Apply(o *state.Options, overridden func(flag string) bool) {
 		if !overridden(flag) {
 			set()
 		}
+	}
+}
+
+// ReviewOptions returns the reviewer's options for these settings. The server and every command
+// start from them, and add only their data sources. For nil settings it returns the server's
+// defaults.
+func (s *Settings) ReviewOptions() review.Options {
+	if s == nil {
+		return review.Options{}
+	}
+	return review.Options{
+		OwnerKindsRole:            s.OwnerKindsRole,
+		ExternalApplicationLabels: !s.LineageLabels,
+		Binary:                    policy.Binary{UnsatisfiableRequire: s.UnsatisfiableRequire, RefuseWeights: s.RefuseWeights},
+		Deliveries:                s.Delivery,
 	}
 }
 

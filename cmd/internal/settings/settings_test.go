@@ -11,7 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 func parseRules(t *testing.T, args ...string) (*state.Options, *pflag.FlagSet) {
@@ -74,6 +76,29 @@ func TestParse(t *testing.T) {
 		if _, err := parseText(strings.Replace(valid, value, bad, 1)); err == nil || !strings.Contains(err.Error(), path) {
 			t.Errorf("an invalid %s: %v", path, err)
 		}
+	}
+}
+
+// A review log records the options that the settings define, so that replay decides like the server.
+func TestReviewOptions_SurviveAReviewLog(t *testing.T) {
+	rules, _ := parseRules(t, "--unsatisfiable-require=Warn", "--refuse-weights")
+	s := FromRules(rules)
+	s.OwnerKindsRole, s.Delivery = "role", delivery.Config{Deliveries: []delivery.ForChart{{Chart: "app", Delivery: delivery.Delivery{Form: delivery.Pod}}}}
+	want := review.Options{OwnerKindsRole: "role", ExternalApplicationLabels: true, Binary: rules.Binary, Deliveries: s.Delivery}
+	options := s.ReviewOptions()
+	if diff := cmp.Diff(want, options); diff != "" {
+		t.Errorf("options (-want +got):\n%s", diff)
+	}
+	text, err := json.Marshal(options.Basis())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var recorded review.Basis
+	if err := json.Unmarshal(text, &recorded); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, recorded.Options()); diff != "" {
+		t.Errorf("recorded options (-want +got):\n%s", diff)
 	}
 }
 

@@ -148,7 +148,7 @@ func (s *server) setUpAuditor() error {
 		return err
 	}
 	s.auditor = &audit.Replica{
-		State: s.state, Mapper: s.manager.GetRESTMapper(), Config: s.config, Lineage: owners, Deliveries: s.deliveries,
+		State: s.state, Mapper: s.manager.GetRESTMapper(), Config: s.config, Lineage: owners, Options: s.configuredSettings().ReviewOptions(),
 		Synced: func() bool {
 			return s.watch.HasSynced(state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, state.HelmRelease, state.Node)
 		},

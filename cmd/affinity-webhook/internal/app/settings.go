@@ -53,7 +53,7 @@ func (s *server) publishSettings(ctx context.Context) {
 	for ctx.Err() == nil {
 		published.CertificateNotAfter, _ = telemetry.CertificateExpiry(s.options.https.CertDir) // zero means unknown
 		published.ReadableKinds, published.ReadableKindsComplete, err = readableKinds(ctx, authorization.SelfSubjectRulesReviews())
-		err = errors.Join(err, storeSettings(ctx, s.live, s.manager.GetClient(), &published))
+		err = errors.Join(err, storeSettings(ctx, s.live, s.manager.GetClient(), published))
 		wait := settingsInterval
 		if err != nil && !failing && ctx.Err() == nil {
 			log.Info("could not publish all settings; will retry", "error", err.Error())
@@ -68,7 +68,7 @@ func (s *server) publishSettings(ctx context.Context) {
 }
 
 // configuredSettings returns the settings that the flags and the configuration file define.
-func (s *server) configuredSettings() settings.Settings {
+func (s *server) configuredSettings() *settings.Settings {
 	o := s.options
 	podNamespace, _ := os.ReadFile(podNamespaceFile) // outside a cluster, the flag is required
 	published := settings.FromRules(&o.rules)
@@ -80,7 +80,7 @@ func (s *server) configuredSettings() settings.Settings {
 	if o.recordsRetention > 0 {
 		published.PlacementRecordsNamespace = o.recordsNamespace
 	}
-	return published
+	return &published
 }
 
 // storeSettings writes the settings if they differ from the stored ones.

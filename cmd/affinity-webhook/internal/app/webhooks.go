@@ -51,31 +51,21 @@ func (s *server) setUpWebhooks() error {
 		}
 		config.Access = newAccessChecker(clients.AuthorizationV1().SubjectAccessReviews(), s.manager.GetLogger().WithName("access"))
 	}
+	options := s.configuredSettings().ReviewOptions()
 	begin := review.Begin(func(namespace string) review.Reads { return s.owners.Begin(namespace) })
 	if o.reviewLogFile != "" {
-		basis := review.Basis{OwnerKindsRole: o.ownerKindsRole, Binary: o.rules.Binary}
-		reviewLog := telemetry.NewReviewLog(o.reviewLogFile, s.state.Policy, basis, config.Log)
+		reviewLog := telemetry.NewReviewLog(o.reviewLogFile, s.state.Policy, options.Basis(), config.Log)
 		if err := s.manager.Add(reviewLog); err != nil {
 			return err
 		}
 		config.Record, begin = reviewLog.Record, review.RecordReads(begin)
 	}
-	s.reviewer = review.New(begin, s.policies, review.Options{
-		OwnerKindsRole:            o.ownerKindsRole,
-		ExternalApplicationLabels: !o.lineageLabels,
-		Referrers:                 s.policies,
-		Subtenants:                s.policies,
-		Deployers:                 s.policies,
-		Releases:                  s.state.Releases(),
-		State:                     s.places,
-		Binary:                    o.rules.Binary,
-		Scheduler:                 scheduler,
-		Deliveries:                s.deliveries,
-		Values:                    valuesReader{s.live, s.owners.Enter},
-		ReadNode:                  s.policies.ReadNode,
-		Admission:                 s.state,
-		Nodes:                     func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) },
-	})
+	options.Referrers, options.Subtenants, options.Deployers = s.policies, s.policies, s.policies
+	options.Releases, options.Values = s.state.Releases(), valuesReader{s.live, s.owners.Enter}
+	options.State, options.Scheduler, options.Admission = s.places, scheduler, s.state
+	options.Nodes = func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) }
+	options.ReadNode = s.policies.ReadNode
+	s.reviewer = review.New(begin, s.policies, options)
 	config.Reviewer = s.reviewer
 
 	register := s.manager.GetWebhookServer().Register

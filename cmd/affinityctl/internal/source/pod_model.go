@@ -202,12 +202,9 @@ func (m *PodModel) loadPolicy(namespace string) error {
 }
 
 func (m *PodModel) setUpEvaluator() error {
-	options := audit.Options{Now: time.Now(), Running: true}
+	options := audit.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
 	options.State, options.Admission = review.NotAsked{}, m.state // placement evaluates binary affinity itself
 	options.Nodes = m.state.Placement().NodeObjects
-	if published := m.source.Settings; published != nil {
-		options.Deliveries, options.ExternalApplicationLabels = published.Delivery, !published.LineageLabels
-	}
 	begin := review.Files(m.Owners)
 	options.Deployers = state.Fixed{State: m.state}
 	if m.cluster != nil {

@@ -76,9 +76,4 @@ func (c *Cluster) Objects() audit.Objects {
 
 // ServerOptions returns the published settings that affect verdicts but are not part of a State. They
 // are the defaults if the server publishes none.
-func (c *Cluster) ServerOptions() review.Options {
-	if c.settings == nil {
-		return review.Options{}
-	}
-	return review.Options{Deliveries: c.settings.Delivery, ExternalApplicationLabels: !c.settings.LineageLabels}
-}
+func (c *Cluster) ServerOptions() review.Options { return c.settings.ReviewOptions() }

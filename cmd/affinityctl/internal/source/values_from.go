@@ -42,7 +42,9 @@ func (r *ValuesFromResolver) Observe(kind schema.GroupKind, object client.Object
 // admission would find in the State's copy of each release. A reference that cannot be read is
 // recorded as unread in the State.
 func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, namespace string) error {
-	reviewer := review.New(nil, nil, review.Options{Values: r})
+	options := r.Cluster.ServerOptions()
+	options.Values = r
+	reviewer := review.New(nil, nil, options)
 	for _, release := range r.releases {
 		if !r.needsClass(st, release) {
 			continue

@@ -48,7 +48,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			governed = append(governed, name)
 		}
 	}
-	reviewer := review.New(func(namespace string) review.Reads { return reader.Begin(namespace) }, state.Fixed{State: st}, review.Options{})
+	reviewer := review.New(func(namespace string) review.Reads { return reader.Begin(namespace) }, state.Fixed{State: st}, cluster.ServerOptions())
 	report := &Report{paramNamespace: o.ServerNamespace, static: reviewer.Static(ctx, governed, st.Releases().All()), mode: mode}
 	toParameters(report.static, st.Policy())
 	if missing := st.Unread("", audit.ConfigMap); missing != nil { // one unreadable reference must not block the whole export

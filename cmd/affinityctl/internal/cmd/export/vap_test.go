@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/yaml"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/export"
@@ -52,6 +53,21 @@ func TestExportVAP_NamespaceAnnotationsAndExclusiveClasses(t *testing.T) {
 	for _, want := range []string{"  injected: ;reserved\n", "  entitled: pool=r;;/reserved\n", "  shop: topology.kubernetes.io/zone=dc1;reserved\n", "- injected\n"} {
 		if code != 0 || !strings.Contains(out, want) {
 			t.Errorf("exit code %d, stderr %q; want %q in\n%s", code, errs, want, out)
+		}
+	}
+}
+
+// Pods that get their class by injection lack the selector until the mutating webhook has run, so a
+// policy that requires it would deny them whenever the server is down.
+func TestExportVAP_UsesPublishedDeliveries(t *testing.T) {
+	t.Parallel()
+	for form, want := range map[delivery.Form]string{delivery.Scheduling: "  shop: zone=dc1\n", delivery.Pod: "Not bound: shop"} {
+		published := clitest.DefaultSettings()
+		published.Delivery.Deliveries = []delivery.ForChart{{Chart: "app", Delivery: delivery.Delivery{Form: form}}}
+		cluster := clitest.ServeWithStorage(t, clitest.TwoZones(clitest.Denying, "", clitest.Release("dc1", "", clitest.Ready)))
+		cluster.Add(t, []byte(clitest.SettingsConfigMap(t, published)))
+		if code, out, errs := clitest.Invoke(t, "", "export", "vap", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 0 || !strings.Contains(out, want) {
+			t.Errorf("delivery %s: exit code %d, stderr %q; want %q in\n%s", form, code, errs, want, out)
 		}
 	}
 }
