@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
 
 // This file builds denials: their messages and their machine-readable causes.
@@ -54,8 +55,10 @@ type denial struct {
 func (d *denial) apply(v Verdict, title string) Verdict {
 	v.Kind, v.Reason, v.Code, v.Facts.Err = d.kind, d.reason, d.code, d.err
 	v.Message, v.Violations, v.Causes = title+": "+d.problem, d.broken, d.causes
+	v.Problem, v.Fixes = d.problem, nil
 	if d.fix != "" {
 		v.Message += "; " + d.fix
+		v.Fixes = []Fix{{Kind: fix.Correct, Actor: fix.User, Text: d.fix}}
 	}
 	if d.cause != "" {
 		v.Causes = append(v.Causes, metav1.StatusCause{Type: d.cause, Field: d.field, Message: d.problem})

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
 
 // This file defines the verdict: the result of evaluating an admission request.
@@ -88,7 +89,9 @@ type Verdict struct {
 	// Code is the HTTP status code of a denial. For Warned, it is the code that the denial would
 	// have had. It is 0 for Allowed.
 	Code       int32
-	Message    string // the problem and its fix; empty if there is none
+	Message    string // the object, Problem and the first of Fixes; empty if there is no problem
+	Problem    string // the cause alone
+	Fixes      []Fix  // the best one first
 	Causes     []metav1.StatusCause
 	Violations []affinityclass.Violation
 	// Warnings are for the user who sent the request, and fit the API server's limits.
@@ -97,6 +100,9 @@ type Verdict struct {
 	Repeated int
 	Facts    Facts
 }
+
+// Fix is one change that resolves a problem: its kind, who can make it, and a command or a field.
+type Fix = fix.Fix
 
 // Facts holds what a verdict is based on, for logs, metrics, audit annotations and Events.
 type Facts struct {

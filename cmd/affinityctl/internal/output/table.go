@@ -89,11 +89,7 @@ func formatNote(note string, width int) string {
 	if note == "" {
 		return ""
 	}
-	var b strings.Builder
-	for line := range strings.SplitSeq("  "+note, "\n") {
-		b.WriteString(Wrap(line, width, len(line)-len(strings.TrimLeft(line, " "))+2))
-	}
-	return b.String()
+	return Indent(strings.Split("  "+note, "\n"), 0, width)
 }
 
 // Notes formats each note on its own line, with the prefix "note: ".

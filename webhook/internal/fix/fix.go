@@ -1,0 +1,52 @@
+// Package fix describes the changes that resolve a problem. Verdicts and the findings of a scan carry
+// the same type, so every message and report offers the same advice.
+package fix
+
+// Fix is one change that resolves a problem. It has a Command or a Field, unless it needs a person's
+// decision, such as moving data.
+type Fix struct {
+	Kind  Kind  `json:"kind"`
+	Actor Actor `json:"actor"`
+	// Text is the change as an imperative phrase. It does not repeat Command.
+	Text string `json:"text"`
+	// Command is a shell command that makes the change.
+	Command string `json:"command,omitempty"`
+	// Object is the object to edit, and Field the path in it, such as spec.template.spec.nodeSelector.
+	Object Object `json:"object,omitzero"`
+	Field  string `json:"field,omitempty"`
+	// Patch is the edit as a JSON merge patch of Object. A Pod or a Job must be created again with it.
+	Patch string `json:"patch,omitempty"`
+}
+
+// Object identifies the object to change.
+type Object struct {
+	Group     string `json:"group,omitempty"`
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name"`
+}
+
+// Actor says who can make a change.
+type Actor string
+
+// The actors.
+const (
+	User  Actor = "user"  // anyone who may edit the workload
+	Admin Actor = "admin" // anyone who may edit namespaces, nodes, classes, exemptions or the chart
+)
+
+// Instruction returns Text, addressed to the owner of the workload.
+func (f Fix) Instruction() string {
+	if f.Actor == Admin {
+		return "have an admin " + f.Text
+	}
+	return f.Text
+}
+
+// String returns the fix on one line. The command comes last, so that it can be copied.
+func (f Fix) String() string {
+	if f.Command == "" {
+		return f.Instruction()
+	}
+	return f.Instruction() + ": " + f.Command
+}

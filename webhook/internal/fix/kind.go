@@ -1,0 +1,9 @@
+package fix
+
+// Kind identifies a kind of change. The set is fixed.
+type Kind string
+
+// The kinds that need a person.
+const (
+	Correct Kind = "Correct" // correct a value that the problem names
+)
