@@ -1,0 +1,106 @@
+package affinityclass
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
+)
+
+// This file handles Pods that are tied to a node by its name.
+
+// PinnedNodes returns the nodes to which a new Pod is limited by name, or nil if it is not. The
+// name is in spec.nodeName, or in a metadata.name requirement of every required node affinity term,
+// as the DaemonSet controller writes it. Clear spec.nodeName first if the scheduler has set it.
+func PinnedNodes(spec *corev1.PodSpec) []string {
+	if spec.NodeName != "" {
+		return []string{spec.NodeName}
+	}
+	required := nodeAffinityOf(spec).RequiredDuringSchedulingIgnoredDuringExecution
+	if required == nil {
+		return nil
+	}
+	var names []string
+	for _, term := range required.NodeSelectorTerms {
+		switch i := slices.IndexFunc(term.MatchFields, namesOneNode); {
+		case i >= 0:
+			names = append(names, term.MatchFields[i].Values[0])
+		case !isEmptyTerm(term): // an empty term matches no node
+			return nil
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func namesOneNode(r corev1.NodeSelectorRequirement) bool {
+	return r.Key == metav1.ObjectNameField && r.Operator == corev1.NodeSelectorOpIn && len(r.Values) == 1
+}
+
+// Complement returns a class that contains the given node and none of the nodes of c. Injecting it
+// into a Pod that is pinned to the node proves by labels that the Pod avoids c. The result is nil if
+// the node is in c.
+func (c *Class) Complement(node *corev1.Node) *Class {
+	var outside corev1.NodeSelectorTerm
+	for _, term := range c.scheduling.NodeAffinity.Required.NodeSelectorTerms {
+		if isEmptyTerm(term) {
+			continue
+		}
+		opposite, ok := negateUnmet(term, node)
+		if !ok {
+			return nil
+		}
+		outside.MatchExpressions = appendMissing(outside.MatchExpressions, opposite.MatchExpressions)
+		outside.MatchFields = appendMissing(outside.MatchFields, opposite.MatchFields)
+	}
+	selector := selectorOf(outside)
+	nodes := nodeset.Of(nil, selector).Compile()
+	return &Class{
+		name: c.name, selector: selector, matcher: nodeaffinity.NewLazyErrorNodeSelector(selector), terms: &nodes, nodes: nodes,
+		scheduling: Scheduling{NodeAffinity: NodeAffinity{Required: selector}},
+	}
+}
+
+// negateUnmet finds a requirement of the term that the node does not meet, and returns a term with
+// its opposite.
+func negateUnmet(term corev1.NodeSelectorTerm, node *corev1.Node) (corev1.NodeSelectorTerm, bool) {
+	meets := func(part corev1.NodeSelectorTerm) bool {
+		matches, _ := nodeaffinity.NewLazyErrorNodeSelector(selectorOf(part)).Match(node) // an invalid requirement matches nothing
+		return matches
+	}
+	for one := range slices.Chunk(term.MatchExpressions, 1) {
+		if !meets(corev1.NodeSelectorTerm{MatchExpressions: one}) {
+			return corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{negate(one[0], node)}}, true
+		}
+	}
+	for one := range slices.Chunk(term.MatchFields, 1) {
+		if !meets(corev1.NodeSelectorTerm{MatchFields: one}) {
+			return corev1.NodeSelectorTerm{MatchFields: []corev1.NodeSelectorRequirement{negate(one[0], node)}}, true
+		}
+	}
+	return corev1.NodeSelectorTerm{}, false
+}
+
+// negate returns a requirement that the node meets and that no node meets together with r. Gt and Lt
+// have no opposite, so they give the node's own value.
+func negate(r corev1.NodeSelectorRequirement, node *corev1.Node) corev1.NodeSelectorRequirement {
+	switch r.Operator {
+	case corev1.NodeSelectorOpIn:
+		r.Operator = corev1.NodeSelectorOpNotIn
+	case corev1.NodeSelectorOpNotIn:
+		r.Operator = corev1.NodeSelectorOpIn
+	case corev1.NodeSelectorOpExists:
+		r.Operator = corev1.NodeSelectorOpDoesNotExist
+	case corev1.NodeSelectorOpDoesNotExist:
+		r.Operator = corev1.NodeSelectorOpExists
+	default:
+		r.Operator, r.Values = corev1.NodeSelectorOpDoesNotExist, nil
+		if value, ok := node.Labels[r.Key]; ok {
+			r.Operator, r.Values = corev1.NodeSelectorOpIn, []string{value}
+		}
+	}
+	return r
+}
