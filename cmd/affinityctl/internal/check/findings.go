@@ -1,50 +1,35 @@
 package check
 
 import (
-	"cmp"
 	"strings"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// finding is one entry in a CI report: a violation, or a result that has no violations.
+// finding is one entry in a CI report. A Pod or Pod template has at most one.
 type finding struct {
 	result *Result
 	field  string
-	text   string
+	text   string // the same in every format
 }
 
-// findingsOf returns one finding for each violation of a result, or none if it needs no attention.
-func findingsOf(r *Result) []finding {
+// findingOf returns the finding of a result, or false if the result needs no attention.
+func findingOf(r *Result) (finding, bool) {
 	if r.Verdict == review.Allowed && r.Reason != review.Gated || r.Verdict == review.NotGoverned {
-		return nil
+		return finding{}, false
 	}
-	if len(r.Violations) == 0 {
-		return []finding{{result: r, field: r.Path, text: r.Message}}
+	found := finding{result: r, field: r.Path, text: r.Message}
+	if len(r.Violations) > 0 {
+		found.field = r.Violations[0].Field
 	}
-	var found []finding
-	for _, violation := range r.Violations {
-		found = append(found, finding{result: r, field: violation.Field, text: violationMessage(r, violation)})
-	}
-	return found
-}
-
-// isAdmitted reports whether the object would be admitted, in which case its findings are warnings.
-func (r *Result) isAdmitted() bool { return r.Verdict != review.Denied && r.Verdict != review.Unknown }
-
-// violationMessage describes a violation and how to fix it.
-func violationMessage(r *Result, violation affinityclass.Violation) string {
-	text := objectTitle(r) + ": " + violation.Message
-	if r.Class != "" {
-		text += " by AffinityClass " + r.Class
-	}
-	text += "; the field is " + violation.Field
 	if r.FixHint != "" {
-		text += "; " + r.FixHint
+		found.text += "\nchart: " + r.FixHint
 	}
-	return text
+	return found, true
 }
+
+// isAdmitted reports whether the object would be admitted, in which case its finding is a warning.
+func (r *Result) isAdmitted() bool { return r.Verdict != review.Denied && r.Verdict != review.Unknown }
 
 func objectTitle(r *Result) string {
 	name := r.Object.Name
@@ -56,12 +41,10 @@ func objectTitle(r *Result) string {
 
 // ruleID identifies the type of a finding by its reason and the Pod field.
 func (f *finding) ruleID() string {
-	field := ""
-	for _, known := range []string{"nodeSelector", "nodeAffinity"} {
-		if strings.Contains(f.field, known) {
-			field = known
-			break
+	for _, field := range []string{"nodeSelector", "nodeAffinity"} {
+		if strings.Contains(f.field, field) {
+			return string(f.result.Reason) + "/" + field
 		}
 	}
-	return strings.TrimSuffix(string(f.result.Reason)+"/"+cmp.Or(field, ""), "/")
+	return string(f.result.Reason)
 }

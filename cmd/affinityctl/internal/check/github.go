@@ -21,7 +21,7 @@ var (
 func GitHub(w io.Writer, report *Report) error {
 	var b strings.Builder
 	for i := range report.Results {
-		for _, found := range findingsOf(&report.Results[i]) {
+		if found, ok := findingOf(&report.Results[i]); ok {
 			level, source := "error", found.result.Source
 			if found.result.isAdmitted() {
 				level = "warning"

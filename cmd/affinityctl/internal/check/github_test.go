@@ -24,7 +24,7 @@ func TestGitHub_WritesAnnotations(t *testing.T) {
 		Warnings: []string{"a.yaml: misspelt"},
 	}
 	const want = "::error file=a%2Cb%3Ac.yaml,line=1,title=ContractBroken::50%25%0Aof it\n" +
-		"::warning file=a.yaml,line=3,endLine=9,title=ContractBroken/nodeSelector::Pod shop/web: zone=dc1 is required; the field is spec.nodeSelector\n" +
+		"::warning file=a.yaml,line=3,endLine=9,title=ContractBroken/nodeSelector::50%25%0Aof it\n" +
 		"::warning::a.yaml: misspelt\n"
 	var out bytes.Buffer
 	if err := check.GitHub(&out, report); err != nil || out.String() != want {

@@ -52,9 +52,8 @@ type (
 
 const noTime = "0" // a verdict takes microseconds
 
-// JUnit writes a JUnit XML report with one suite per file. There is one test per Pod or Pod template,
-// or one per violation if it has any. Unknown results are errors, and objects that are not governed
-// are skipped.
+// JUnit writes a JUnit XML report with one suite per file. There is one test per Pod or Pod template.
+// Unknown results are errors, and objects that are not governed are skipped.
 func JUnit(w io.Writer, report *Report, at time.Time) error {
 	var all testSuites
 	for i := range report.Results {
@@ -84,23 +83,19 @@ func (t *testSuites) suite(file string, at time.Time) *testSuite {
 }
 
 func (s *testSuite) add(r *Result) {
-	found := findingsOf(r)
-	if r.isAdmitted() {
-		for i := range found {
-			s.Out = fmt.Appendf(s.Out, "warning: %s\n", found[i].text)
-		}
-		found = nil
-	}
 	name := objectTitle(r)
 	if r.Path != "" {
 		name += " " + r.Path
 	}
-	if len(found) == 0 {
-		s.pass(name, r)
+	found, ok := findingOf(r)
+	if ok && !r.isAdmitted() {
+		s.fail(name, &found)
+		return
 	}
-	for i := range found {
-		s.fail(name, &found[i])
+	if ok {
+		s.Out = fmt.Appendf(s.Out, "warning: %s\n", found.text)
 	}
+	s.pass(name, r)
 }
 
 func (s *testSuite) pass(name string, r *Result) {

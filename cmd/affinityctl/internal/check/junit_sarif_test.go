@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"encoding/xml"
+	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
@@ -18,6 +20,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
+
+// hostile is a message that quotes input with the syntax of SARIF links and placeholders, XML and
+// workflow commands.
+const hostile = `Pod shop/bad: it names "\[click](https://example.com)" {0} <b> & 50%; name another class`
 
 // sampleReport has every kind of verdict, and names that need escaping.
 func sampleReport() *check.Report {
@@ -33,9 +39,9 @@ func sampleReport() *check.Report {
 	return &check.Report{Results: []check.Result{
 		{Object: object("good"), Verdict: review.Allowed, Reason: review.ContractKept, Source: at("a b.yaml", 1, 4)},
 		{Object: object("bad"), Class: "dc1", Verdict: review.Denied, Reason: review.ContractBroken, Code: 403, Source: at("a b.yaml", 6, 0),
-			Violations: []affinityclass.Violation{broken("x"), broken("y")}, FixHint: "include it"},
+			Violations: []affinityclass.Violation{broken("x"), broken("y")}, Message: hostile, FixHint: "include it"},
 		{Object: object("free"), Verdict: review.NotGoverned, Reason: review.NoRelease, Source: at("c.yaml", 1, 1)},
-		{Object: object("warned"), Verdict: review.Warned, Reason: review.ContractBroken, Source: at("c.yaml", 9, 12), Violations: []affinityclass.Violation{broken("x")}},
+		{Object: object("warned"), Verdict: review.Warned, Reason: review.ContractBroken, Message: "Pod shop/warned: it lacks x=b", Source: at("c.yaml", 9, 12), Violations: []affinityclass.Violation{broken("x")}},
 		{Object: object("odd"), Path: "spec.pods", Verdict: review.Unknown, Reason: check.NotChecked, Message: "not checked", Source: at("c.yaml", 14, 20)},
 		{Object: object("lost"), Verdict: review.Denied, Reason: review.ClassNotFound, Message: "no class", Source: at("c.yaml", 22, 0)},
 	}}
@@ -157,7 +163,7 @@ func TestSARIF_HasOnlyExpectedFields(t *testing.T) {
 	object(members{"$schema": uri, "version": form("string", `^2\.1\.0$`), "runs": list(run)}, "version", "runs")(t, "log", log)
 }
 
-func TestSARIF_OneResultPerViolation(t *testing.T) {
+func TestSARIF_OneResultPerWorkload(t *testing.T) {
 	var out bytes.Buffer
 	if err := check.SARIF(&out, sampleReport()); err != nil {
 		t.Fatal(err)
@@ -192,11 +198,44 @@ func TestSARIF_OneResultPerViolation(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s %s %s %d-%d", r.Level, r.RuleID, at.ArtifactLocation.URI, at.Region.StartLine, at.Region.EndLine))
 	}
 	want := []string{
-		"error ContractBroken/nodeSelector a%20b.yaml 6-0", "error ContractBroken/nodeSelector a%20b.yaml 6-0",
+		"error ContractBroken/nodeSelector a%20b.yaml 6-0",
 		"warning ContractBroken/nodeSelector c.yaml 9-12", "error NotChecked c.yaml 14-20", "error ClassNotFound c.yaml 22-0",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("wanted (-), got (+):\n%s", diff)
+	}
+}
+
+func TestCIFormats_ShowTheMessage(t *testing.T) {
+	report := &check.Report{Results: sampleReport().Results[1:2]}
+	const want = hostile + "\nchart: include it"
+	var sarif, junit, github bytes.Buffer
+	if err := errors.Join(check.SARIF(&sarif, report), check.JUnit(&junit, report, time.Now()), check.GitHub(&github, report)); err != nil {
+		t.Fatal(err)
+	}
+	var log struct {
+		Runs []struct {
+			Results []struct{ Message struct{ Text string } }
+		}
+	}
+	var suites struct {
+		Failures []struct {
+			Message string `xml:"message,attr"`
+		} `xml:"testsuite>testcase>failure"`
+	}
+	if err := errors.Join(json.Unmarshal(sarif.Bytes(), &log), xml.Unmarshal(junit.Bytes(), &suites)); err != nil {
+		t.Fatal(err)
+	}
+	const escaped = `Pod shop/bad: it names "\\\[click\](https://example.com)" {{0}} <b> & 50%; name another class` + "\nchart: include it"
+	if got := log.Runs[0].Results; len(got) != 1 || got[0].Message.Text != escaped {
+		t.Errorf("SARIF has %q, want %q", got, escaped)
+	}
+	if got := suites.Failures; len(got) != 1 || got[0].Message != want {
+		t.Errorf("JUnit has %q, want %q", got, want)
+	}
+	_, annotation, _ := strings.Cut(strings.TrimPrefix(github.String(), "::"), "::")
+	if got, err := url.PathUnescape(annotation); err != nil || got != want+"\n" {
+		t.Errorf("GitHub has %q (%v), want %q", got, err, want)
 	}
 }
 

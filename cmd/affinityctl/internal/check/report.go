@@ -29,6 +29,8 @@ type Result struct {
 	Reason     review.Reason             `json:"reason"`
 	Code       int32                     `json:"code"` // 0 when allowed
 	Message    string                    `json:"message,omitempty"`
+	Problem    string                    `json:"problem,omitempty"`  // the cause in Message
+	Fixes      []review.Fix              `json:"fixes,omitempty"`    // the best one first
 	Warnings   []string                  `json:"warnings,omitempty"` // the admission warnings that the server would return
 	Violations []affinityclass.Violation `json:"violations"`
 	Source     Source                    `json:"source"`
@@ -72,7 +74,7 @@ func NewReport() *Report { return &Report{Results: []Result{}} }
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
 		Object: audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
-		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message,
+		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Problem: v.Problem, Fixes: v.Fixes,
 		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: i.source(),
 		ClassSources: v.Facts.Sources, Patch: v.Facts.InjectionPatch, installsChart: i.InstallsChart(), details: detailsOf(v),
 	}

@@ -81,6 +81,10 @@ const (
 	sarifSemver = "2.1.0"
 )
 
+// sarifEscaper keeps a viewer from reading "[text](target)" in a message as a link, or "{0}" as a
+// placeholder. Messages quote untrusted input. See sections 3.11.5 and 3.11.6 of the specification.
+var sarifEscaper = strings.NewReplacer(`\`, `\\`, "[", `\[`, "]", `\]`, "{", "{{", "}", "}}")
+
 // SARIF writes a SARIF log with one result per finding. Each rule is a verdict reason and a Pod field.
 func SARIF(w io.Writer, report *Report) error {
 	run := sarifRun{
@@ -89,9 +93,8 @@ func SARIF(w io.Writer, report *Report) error {
 		Results:     []sarifResult{},
 	}
 	for i := range report.Results {
-		found := findingsOf(&report.Results[i])
-		for n := range found {
-			run.add(&found[n])
+		if found, ok := findingOf(&report.Results[i]); ok {
+			run.add(&found)
 		}
 	}
 	return output.Object(w, output.JSON, sarifLog{Schema: sarifSchema, Version: sarifSemver, Runs: []sarifRun{run}})
@@ -108,7 +111,7 @@ func (r *sarifRun) add(f *finding) {
 		name += " " + f.field
 	}
 	r.Results = append(r.Results, sarifResult{
-		RuleID: f.ruleID(), RuleIndex: r.ruleIndex(f), Level: level, Message: sarifText{f.text},
+		RuleID: f.ruleID(), RuleIndex: r.ruleIndex(f), Level: level, Message: sarifText{sarifEscaper.Replace(f.text)},
 		Locations: []sarifLocation{{
 			Physical: sarifPhysical{sarifArtifact{fileURI(source.File)}, sarifRegion{max(1, source.Line), source.End}},
 			Logical:  []sarifLogical{{FullyQualifiedName: name, Kind: "resource"}},

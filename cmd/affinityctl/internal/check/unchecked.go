@@ -120,6 +120,6 @@ func Unlooked(object audit.Object, source Source, path, why string) Result {
 	}
 	return Result{
 		Object: object, Path: path, Verdict: review.Unknown, Reason: NotChecked, Source: source,
-		Violations: []affinityclass.Violation{}, Message: title + ": not checked: " + why,
+		Violations: []affinityclass.Violation{}, Message: title + ": not checked: " + why, Problem: "not checked: " + why,
 	}
 }

@@ -34,6 +34,10 @@ results:
   violations: []
 - class: dc1
   code: 403
+  fixes:
+  - actor: user
+    kind: Correct
+    text: set it in spec.jobTemplate.spec.template.spec.nodeSelector
   message: 'CronJob shop/backup (Web web): AffinityClass "dc1" requires nodeSelector
     topology.kubernetes.io/zone=dc1 (found "dc2"); set it in spec.jobTemplate.spec.template.spec.nodeSelector'
   object:
@@ -42,6 +46,8 @@ results:
     name: backup
     namespace: shop
   path: spec.jobTemplate.spec.template
+  problem: AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1
+    (found "dc2")
   reason: ContractBroken
   release: shop/web
   source:
