@@ -68,7 +68,7 @@ func (p *planner) evictionRounds(group []int) int {
 	for _, node := range group {
 		pods = append(pods, p.Nodes[node].Reschedulable()...)
 	}
-	return maxRounds(surge.Holds(p.Budgets, pods))
+	return maxRounds(surge.Holds(p.Budgets, append(pods, p.unreplacedOn(group)...)))
 }
 
 func maxRounds(holds []surge.Hold) int {

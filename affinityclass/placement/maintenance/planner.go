@@ -20,6 +20,7 @@ type planner struct {
 	evicted         []evicted
 	names           []string           // of the nodes to maintain
 	replacements    surge.Replacements // of the Pods on all of those nodes
+	unreplaced      [][]*v1.Pod        // parallel to Nodes; see surge.Candidate.Unreplaced
 	allocatable     placement.Amounts  // total allocatable of the nodes to maintain
 	drainsSimulated int                // drains simulated so far
 }
@@ -72,6 +73,7 @@ func newPlanner(q *Question) (*planner, error) {
 	p := &planner{Question: &marked, replacements: surge.Replacements{}, allocatable: placement.Amounts{}}
 	for _, node := range q.Nodes {
 		p.names = append(p.names, node.Node.Name)
+		p.unreplaced = append(p.unreplaced, node.Unreplaced())
 		maps.Copy(p.replacements, node.Replacements)
 		for _, pod := range node.Reschedulable() {
 			request, err := node.Replacements.Request(pod)

@@ -95,7 +95,7 @@ func (r *simulation) drainGroup(g int) stepResult {
 			preview.Candidates, preview.Stages = nil, nil // too large to keep for every Pod in a big cluster
 		}
 	}
-	next.holds = surge.Holds(r.Budgets, r.evictedPods(next.leaving))
+	next.holds = surge.Holds(r.Budgets, append(r.evictedPods(next.leaving), r.unreplacedOn(r.groups[g])...))
 	return next
 }
 
@@ -104,15 +104,31 @@ func (p *planner) isOn(node string, group []int) bool {
 }
 
 // overlayForStep returns the cluster with the nodes of cordonedAt(g) drained. Placeholders from an
-// earlier run are removed, because they give up their capacity.
+// earlier run are removed, because they give up their capacity. So are the Pods that were evicted so
+// far and have no replacement.
 func (r *simulation) overlayForStep(g int) *placement.Overlay {
 	o := r.Snapshot.Overlay()
 	o.Scheduler = r.Scheduler
 	for _, node := range r.cordonedAt(g) {
 		o.Drain(r.Nodes[node].Node.Name, nil)
 	}
-	o.Drain("", slices.Collect(maps.Keys(r.Standing)))
+	gone := slices.Collect(maps.Keys(r.Standing))
+	for _, pod := range r.unreplacedOn(slices.Concat(r.groups[:g+1]...)) {
+		key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
+		if _, ends := r.replacements[key]; ends { // a per-node Pod has no entry, and comes back
+			gone = append(gone, key)
+		}
+	}
+	o.Drain("", gone)
 	return o
+}
+
+// unreplacedOn returns the Pods of the nodes that are evicted and need no other node.
+func (p *planner) unreplacedOn(nodes []int) (pods []*v1.Pod) {
+	for _, i := range nodes {
+		pods = append(pods, p.unreplaced[i]...)
+	}
+	return pods
 }
 
 // cordonedAt returns the nodes that accept no Pods during step g.

@@ -136,7 +136,7 @@ func Audit(q *Question) (*Report, error) {
 		return nil, err
 	}
 	a.report.Residuals = a.findResiduals()
-	a.report.Holds = Holds(a.Survey.budgets, a.leaving)
+	a.report.Holds = Holds(a.Survey.budgets, slices.Concat(a.leaving, a.candidate.Unreplaced()))
 	a.collectCaveats()
 	return a.report, a.evaluateNarrowings()
 }
@@ -176,7 +176,13 @@ func newAuditor(q *Question) (*auditor, error) {
 
 // newDrainedOverlay returns the cluster after all evictions.
 func (a *auditor) newDrainedOverlay() *placement.Overlay {
-	o := a.Snapshot.Drain(a.candidate.Node.Name, append(slices.Clone(a.report.Leaving), a.standing), a.machines...)
+	gone := append(slices.Clone(a.report.Leaving), a.standing)
+	for _, pod := range a.candidate.Pods {
+		if a.Replacements.isNone(pod) {
+			gone = append(gone, keyOf(pod))
+		}
+	}
+	o := a.Snapshot.Drain(a.candidate.Node.Name, gone, a.machines...)
 	o.Scheduler = a.Scheduler
 	return o
 }

@@ -6,7 +6,9 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
@@ -18,17 +20,27 @@ type Candidate struct {
 	Replacements Replacements
 }
 
-// Reschedulable returns the Pods that must move, sorted by namespace and name. It excludes
-// DaemonSet Pods, mirror Pods and finished Pods.
-func (c *Candidate) Reschedulable() []*v1.Pod {
-	var leaving []*v1.Pod
+// Reschedulable returns the Pods that must move, sorted by namespace and name. It excludes per-node
+// Pods, mirror Pods, finished Pods and Pods that are not replaced.
+func (c *Candidate) Reschedulable() []*v1.Pod { return c.evicted(true) }
+
+// Unreplaced returns the Pods that a drain evicts and that need no place on another node, sorted by
+// namespace and name. They include the per-node Pods of controllers other than apps DaemonSets.
+func (c *Candidate) Unreplaced() []*v1.Pod { return c.evicted(false) }
+
+// evicted returns the Pods that kubectl drain evicts and that do or do not move.
+func (c *Candidate) evicted(moving bool) []*v1.Pod {
+	var pods []*v1.Pod
 	for _, pod := range c.Pods {
-		if !isFinished(pod) && !isNodeLocal(pod) {
-			leaving = append(leaving, pod)
+		if isFinished(pod) || isMirrorPod(pod) || isDaemonSetPod(pod) {
+			continue
+		}
+		if moves := !isPerNodePod(pod) && !c.Replacements.isNone(pod); moves == moving {
+			pods = append(pods, pod)
 		}
 	}
-	slices.SortFunc(leaving, func(a, b *v1.Pod) int { return compareKeys(keyOf(a), keyOf(b)) })
-	return leaving
+	slices.SortFunc(pods, func(a, b *v1.Pod) int { return compareKeys(keyOf(a), keyOf(b)) })
+	return pods
 }
 
 // drainRequests returns the total requests of the Pods that replace the reschedulable ones.
@@ -72,8 +84,26 @@ func isDaemonSetPod(pod *v1.Pod) bool {
 	return owner != nil && owner.Kind == "DaemonSet" && strings.HasPrefix(owner.APIVersion, "apps/")
 }
 
-// isNodeLocal reports whether the Pod is a DaemonSet Pod or the mirror of a static Pod.
-func isNodeLocal(pod *v1.Pod) bool {
+// isPerNodePod reports whether a controller made the Pod for its node alone. A replica whose template
+// names the node is not such a Pod: its workload would lack it after a drain.
+func isPerNodePod(pod *v1.Pod) bool {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	if owner == nil || slices.Contains([]string{"ReplicaSet", "ReplicationController", "StatefulSet", "CloneSet", "Job"}, owner.Kind) {
+		return false
+	}
+	switch schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind().String() {
+	case "DaemonSet.apps.kruise.io", "BroadcastJob.apps.kruise.io", "ExtendedDaemonSetReplicaSet.datadoghq.com", "InstanceManager.longhorn.io":
+		return true // they can set spec.nodeName, which on a running Pod looks like the scheduler's choice
+	}
+	return len(affinityclass.PinnedNodes(&v1.PodSpec{Affinity: pod.Spec.Affinity})) == 1
+}
+
+func isMirrorPod(pod *v1.Pod) bool {
 	_, mirror := pod.Annotations[v1.MirrorPodAnnotationKey]
-	return mirror || isDaemonSetPod(pod)
+	return mirror
+}
+
+// isNodeLocal reports whether the Pod belongs to its node, so that it never moves.
+func isNodeLocal(pod *v1.Pod) bool {
+	return isMirrorPod(pod) || isDaemonSetPod(pod) || isPerNodePod(pod)
 }

@@ -11,7 +11,7 @@ import (
 
 // Replacements maps evicted Pods to the Pods that their controllers will create, as admission will
 // store them. Each request has the name of the Pod that it replaces. A Pod without an entry is
-// assumed to be recreated as it runs now.
+// assumed to be recreated as it runs now. A nil entry means that the Pod is not replaced.
 type Replacements map[types.NamespacedName]*placement.Request
 
 // Request returns the placement request for the replacement of an evicted Pod.
@@ -27,6 +27,12 @@ func (r Replacements) Request(evicted *v1.Pod) (*placement.Request, error) {
 	replacement := *known
 	replacement.Replaces = running
 	return &replacement, nil
+}
+
+// isNone reports whether an evicted Pod is known to have no replacement.
+func (r Replacements) isNone(evicted *v1.Pod) bool {
+	replacement, known := r[keyOf(evicted)]
+	return known && replacement == nil
 }
 
 // pod returns the replacement of an evicted Pod.

@@ -12,6 +12,8 @@ const (
 	ReasonDenied = "Denied"
 	// ReasonReturns means that the replacement can end up on a drained node.
 	ReasonReturns = "Returns"
+	// ReasonNotReplaced means that the eviction makes a Job or a workflow fail.
+	ReasonNotReplaced = "NotReplaced"
 	// ReasonPlaceholderDenied means that admission would reject the placeholder.
 	ReasonPlaceholderDenied = "PlaceholderDenied"
 )
@@ -19,7 +21,7 @@ const (
 // Blocker is a Pod that prevents a drain from succeeding, whatever capacity the other nodes have.
 type Blocker struct {
 	Pod     string `json:"pod"`    // namespace/name
-	Reason  string `json:"reason"` // Denied, Returns or PlaceholderDenied
+	Reason  string `json:"reason"` // Denied, Returns, NotReplaced or PlaceholderDenied
 	Message string `json:"message"`
 }
 
@@ -47,8 +49,13 @@ func PlaceholderUnreadNote(unread []string) string {
 	return "admission may change or deny the placeholder; not read: " + output.JoinShort(unread)
 }
 
-func findBlockers(a *surge.Report) []Blocker {
+func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 	found := []Blocker{}
+	for _, pod := range unreplaced {
+		if pod.Fails {
+			found = append(found, Blocker{pod.Pod, ReasonNotReplaced, pod.Why})
+		}
+	}
 	for i := range a.Elsewhere {
 		place := &a.Elsewhere[i]
 		if blocker := ReplacementBlocker(place.Pod.String(), place.Request, place.Returns); blocker != nil {

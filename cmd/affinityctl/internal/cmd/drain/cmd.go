@@ -39,7 +39,8 @@ the evicted Pods could really run on each.
 
 Each evicted Pod is replaced by the Pod that its controller would create now: from the
 controller's template, after admission and injection. A replacement that would be
-denied, or that would return to the node, blocks the drain.
+denied, or that would return to the node, blocks the drain. So does a Pod whose eviction
+makes its Job or workflow fail.
 
 Nothing is changed or evicted. -o manifest prints the placeholder; apply it after you
 cordon the node. You must choose its image with --image. The images in node status

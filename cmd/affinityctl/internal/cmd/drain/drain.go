@@ -63,7 +63,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		}
 		inputNotes = append(inputNotes, notes...)
 	}
-	predictor, err := NewPredictor(ctx, src, loaded.State, owners, candidate)
+	predictor, err := NewPredictor(ctx, src, loaded.State, owners, &loaded.replicas, candidate)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	report := newReport(audit, reportContext{Notes: append(inputNotes, predictor.Notes()...), Classes: classes})
+	report := newReport(audit, reportContext{Notes: append(inputNotes, predictor.Notes()...), Classes: classes, Unreplaced: predictor.Unreplaced})
 	report.Certain = report.Covered() && complete
 	return report, nil
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -31,9 +30,10 @@ var (
 	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
 	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
 	statefulSetKind = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
+	jobKind         = schema.GroupKind{Group: "batch", Kind: "Job"}
 
 	// templateKinds are the controllers that create a Pod from their spec.template.
-	templateKinds = []schema.GroupKind{replicaSetKind, statefulSetKind, {Group: "batch", Kind: "Job"}, {Kind: "ReplicationController"}}
+	templateKinds = []schema.GroupKind{replicaSetKind, statefulSetKind, jobKind, {Kind: "ReplicationController"}}
 )
 
 // errOwnerAbsent means that the snapshot or the cluster does not have a Pod's controller.
@@ -47,6 +47,8 @@ type ownerKey struct {
 	schema.GroupKind
 	types.NamespacedName
 }
+
+func (k ownerKey) String() string { return k.Kind + " " + k.NamespacedName.String() }
 
 // controllerKey identifies the Pod's controller. It returns false unless that is one of the
 // templateKinds.
@@ -102,12 +104,19 @@ func (o *ownerSet) readCluster(ctx context.Context, src *source.Source, pods []*
 		return err
 	}
 	wanted := map[schema.GroupKind]map[ownerKey]bool{}
+	want := func(key ownerKey) {
+		if wanted[key.GroupKind] == nil {
+			wanted[key.GroupKind] = map[ownerKey]bool{}
+		}
+		wanted[key.GroupKind][key] = true
+	}
 	for _, pod := range pods {
-		if key, ok := controllerKey(pod); ok {
-			if wanted[key.GroupKind] == nil {
-				wanted[key.GroupKind] = map[ownerKey]bool{}
-			}
-			wanted[key.GroupKind][key] = true
+		key, ok := controllerKey(pod)
+		if ok {
+			want(key)
+		}
+		if deployment, ok := deploymentOf(key); ok && pod.DeletionTimestamp != nil {
+			want(deployment)
 		}
 	}
 	for kind, keys := range wanted {
@@ -145,7 +154,9 @@ func (o *ownerSet) fetch(ctx context.Context, cluster *source.Cluster, key owner
 
 // owner holds the fields of a workload that determine its next Pod.
 type owner struct {
-	Spec struct {
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     struct {
+		Replicas             *int                           `json:"replicas"`
 		Template             corev1.PodTemplateSpec         `json:"template"`
 		VolumeClaimTemplates []corev1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
 		Ordinals             struct {
@@ -205,9 +216,9 @@ func (o *ownerSet) decode(key ownerKey) (*owner, error) {
 // keepsOldRevision reports whether a StatefulSet recreates the Pod from the revision that it runs
 // now, because the Pod is below the partition of an unfinished rollout.
 func (w *owner) keepsOldRevision(pod *corev1.Pod) bool {
-	ordinal, err := strconv.Atoi(pod.Name[strings.LastIndex(pod.Name, "-")+1:])
+	ordinal, ok := ordinalOf(pod)
 	finished := w.Status.UpdateRevision != "" && w.Status.UpdateRevision == w.Status.CurrentRevision
-	return err == nil && !finished && ordinal < w.Spec.Ordinals.Start+w.Spec.UpdateStrategy.RollingUpdate.Partition
+	return ok && !finished && ordinal < w.Spec.Ordinals.Start+w.Spec.UpdateStrategy.RollingUpdate.Partition
 }
 
 // hasNewRevision reports whether a StatefulSet's template changed since the Pod was created.

@@ -27,6 +27,7 @@ func (r *Report) Text(width int) string {
 		r.printCaveats(&tail)
 	}
 	r.printMachines(&tail)
+	r.printUnreplaced(&tail)
 	if len(r.Notes) > 0 {
 		tail.WriteString("\n")
 	}
@@ -46,6 +47,7 @@ func wrapLines(text string, width int) string {
 func (r *Report) printSummary(b *strings.Builder) {
 	if r.nothingToMove() {
 		fmt.Fprintf(b, "Drain of %s: no Pod needs to move, so nothing is reserved.\n", r.Candidate)
+		r.printBlockers(b)
 		return
 	}
 	fmt.Fprintf(b, "Drain of %s: %s to move.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "needs", "need"))
@@ -285,6 +287,15 @@ func (r *Report) printMachines(b *strings.Builder) {
 		}
 		return fmt.Sprintf("%s fits on no node%s: %s%s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "), r.newNodeHint(&e))
 	})
+}
+
+// printUnreplaced lists the evicted Pods that need no place, except those that block the drain.
+func (r *Report) printUnreplaced(b *strings.Builder) {
+	harmless := slices.DeleteFunc(slices.Clone(r.Unreplaced), func(p Unreplaced) bool { return p.Fails })
+	if len(harmless) > 0 {
+		fmt.Fprintln(b, "\nThese Pods need no other node:")
+	}
+	printFirst(b, harmless, func(p Unreplaced) string { return p.Pod + ": " + p.Why })
 }
 
 // newNodeHint returns a hint if the Machine would fit on a new node, and "" otherwise.

@@ -1,6 +1,7 @@
 package drain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,8 @@ import (
 type Predictor struct {
 	// Replacements has an entry for each evicted Pod that has a controller.
 	Replacements surge.Replacements
+	// Unreplaced lists the evicted Pods that need no place, in the order of the nodes.
+	Unreplaced []Unreplaced
 
 	state  *state.State
 	model  *source.PodModel
@@ -35,8 +38,8 @@ type Predictor struct {
 }
 
 // NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
-// Replacements. snapshot is the result of src.CollectOwners.
-func NewPredictor(ctx context.Context, src *source.Source, read *state.State, snapshot *source.SnapshotOwners, nodes ...*surge.Candidate) (*Predictor, error) {
+// Replacements. snapshot is the result of src.CollectOwners, and replicas has observed all Pods.
+func NewPredictor(ctx context.Context, src *source.Source, read *state.State, snapshot *source.SnapshotOwners, replicas *Replicas, nodes ...*surge.Candidate) (*Predictor, error) {
 	var evicted []*corev1.Pod
 	for _, node := range nodes {
 		evicted = append(evicted, node.Reschedulable()...)
@@ -47,7 +50,12 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	}
 	p := &Predictor{Replacements: surge.Replacements{}, state: read, model: src.NewPodModel(ctx, read), owners: owners, absent: sets.New[string](), errors: sets.New[string]()}
 	p.model.Owners = snapshot
+	outcomes := owners.predictOutcomes(evicted, replicas)
 	for _, pod := range evicted {
+		if outcomes[pod].unreplaced != "" {
+			p.Replacements[client.ObjectKeyFromObject(pod)] = nil
+			continue
+		}
 		if metav1.GetControllerOfNoCopy(pod) == nil {
 			continue
 		}
@@ -55,10 +63,16 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		if err != nil {
 			return nil, err
 		}
+		if doubt := outcomes[pod].doubt; doubt != "" {
+			request.Unmodelled = append(slices.Clip(request.Unmodelled), doubt)
+		}
 		p.Replacements[client.ObjectKeyFromObject(pod)] = request
 	}
 	for _, node := range nodes {
 		node.Replacements = p.Replacements
+		for _, pod := range node.Unreplaced() {
+			p.Unreplaced = append(p.Unreplaced, newUnreplaced(pod, cmp.Or(outcomes[pod], outcome{unreplaced: "it runs only on this node"})))
+		}
 	}
 	return p, ctx.Err()
 }

@@ -17,10 +17,11 @@ type Report struct {
 	Candidate     string            `json:"candidate"`
 	WholeNode     bool              `json:"wholeNode"`
 	Reschedulable []string          `json:"reschedulable"` // Pods that must move, as namespace/name
+	Unreplaced    []Unreplaced      `json:"unreplaced"`    // evicted Pods that need no place
 	Placeholder   *Placeholder      `json:"placeholder"`   // null when nothing is reserved
 	Clamped       map[string]string `json:"clamped"`       // requests that exceed the node's capacity and are not reserved
 	Refused       []Refused         `json:"refused"`
-	Blockers      []Blocker         `json:"blockers"` // Pods that would be denied, or that return to the node
+	Blockers      []Blocker         `json:"blockers"` // Pods that would be denied, return to the node, or fail their Job
 	// nodes that fit the placeholder
 	Absorb []Host `json:"absorb"`
 	// nodes that do not
@@ -188,6 +189,8 @@ type reportContext struct {
 	Classes []string
 	// Notes holds notes about missing input.
 	Notes []string
+	// Unreplaced lists the evicted Pods that need no place.
+	Unreplaced []Unreplaced
 }
 
 // newReport converts the result of a simulation to a Report.
@@ -195,14 +198,15 @@ func newReport(a *surge.Report, inputs reportContext) *Report {
 	size := a.Size()
 	r := &Report{
 		Candidate: a.Candidate, WholeNode: a.Mode == surge.WholeNode, Reschedulable: keyStrings(a.Leaving), Clamped: Quantities(size.Clamped),
-		Refused:   output.MapSlice(size.Refused, newRefused),
-		Blockers:  findBlockers(a),
-		Excluded:  output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
-		Elsewhere: output.MapSlice(a.Elsewhere, newElsewhere),
-		Machines:  output.MapSlice(a.Machines, newElsewhere),
-		Stranded:  output.MapSlice(a.Stranded(), refusedPod),
-		NewNode:   newNodeResult(a),
-		Residuals: output.MapSlice(a.Residuals, func(r surge.Residual) Residual { return Residual(r) }),
+		Refused:    output.MapSlice(size.Refused, newRefused),
+		Blockers:   findBlockers(a, inputs.Unreplaced),
+		Unreplaced: append([]Unreplaced{}, inputs.Unreplaced...),
+		Excluded:   output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
+		Elsewhere:  output.MapSlice(a.Elsewhere, newElsewhere),
+		Machines:   output.MapSlice(a.Machines, newElsewhere),
+		Stranded:   output.MapSlice(a.Stranded(), refusedPod),
+		NewNode:    newNodeResult(a),
+		Residuals:  output.MapSlice(a.Residuals, func(r surge.Residual) Residual { return Residual(r) }),
 		Narrowing: output.MapSlice(a.Narrowings, func(n surge.Narrowing) Narrowing {
 			return Narrowing{n.Label, n.Value, n.Required, boundBy(a, n.Label), output.NonNil(n.Excluded), n.Hosts, n.Price()}
 		}),

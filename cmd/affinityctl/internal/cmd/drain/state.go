@@ -40,6 +40,7 @@ type drainState struct {
 	*state.State
 	Survey   *surge.Survey
 	coverage *source.Coverage
+	replicas Replicas
 
 	candidate string
 }
@@ -52,6 +53,7 @@ func newDrainState(candidate string, seen *source.Coverage) *drainState {
 // observe records the details of an object that a state.State does not keep.
 func (w *drainState) observe(kind schema.GroupKind, object client.Object) {
 	w.coverage.Observe(kind, object)
+	w.replicas.Observe(object)
 	switch o := object.(type) {
 	case *corev1.Node:
 		w.Survey.AddNode(o)

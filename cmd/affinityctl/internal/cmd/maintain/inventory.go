@@ -34,6 +34,7 @@ type inventory struct {
 	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 
 	read     int
+	replicas drain.Replicas
 	pods     map[types.NamespacedName]*corev1.Pod
 	machines map[types.NamespacedName]*placement.Request
 	waiting  map[types.NamespacedName]*placement.Request // Pods that have no node
@@ -55,6 +56,7 @@ func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
 	s.read++
 	s.progress(s.read)
 	s.coverage.Observe(kind, object)
+	s.replicas.Observe(object)
 	key := client.ObjectKeyFromObject(object)
 	switch o := object.(type) {
 	case *corev1.Pod:

@@ -66,7 +66,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		Told: func(drains int) { line.Say("%d drains simulated", drains) },
 	}
 	objects.fillQuestion(q, read, nodes.names)
-	predictor, err := drain.NewPredictor(ctx, src, read, owners, q.Nodes...)
+	predictor, err := drain.NewPredictor(ctx, src, read, owners, &objects.replicas, q.Nodes...)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
 		notes = append(notes, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
 	}
-	return newReport(plan, o.Parallel, nodes.done, unread, notes), nil
+	return newReport(plan, predictor.Unreplaced, o.Parallel, nodes.done, unread, notes), nil
 }
 
 // poolLimitNotes returns a note for each placeholder that needs a new node which its NodePool may

@@ -68,6 +68,9 @@ func (s *Step) print(number int, line func(int, string, ...any)) {
 	if more := len(moves) - output.MaxListed; more > 0 {
 		line(3, "and %d more", more)
 	}
+	if len(s.Unreplaced) > 0 {
+		line(3, "evicted and not replaced: %s", output.JoinShort(output.MapSlice(s.Unreplaced, func(p drain.Unreplaced) string { return p.Pod })))
+	}
 	if pods := s.emptyDirPods(); len(pods) > 0 {
 		line(3, "emptyDir data is deleted: %s", output.JoinShort(pods))
 	}
@@ -82,6 +85,11 @@ func (s *Step) emptyDirPods() (names []string) {
 	for i := range s.Pods {
 		if s.Pods[i].EmptyDir {
 			names = append(names, s.Pods[i].Name)
+		}
+	}
+	for _, pod := range s.Unreplaced {
+		if pod.EmptyDir {
+			names = append(names, pod.Pod)
 		}
 	}
 	return names

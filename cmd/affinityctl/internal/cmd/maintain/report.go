@@ -27,13 +27,14 @@ type Report struct {
 
 // Step is a group of nodes that are maintained at the same time.
 type Step struct {
-	Nodes        []string       `json:"nodes"`
-	Cordon       []string       `json:"cordon"`       // nodes to cordon at the start of the step
-	Placeholders []Reservation  `json:"placeholders"` // Pods that reserve capacity
-	Pods         []Move         `json:"pods"`         // Pods that must move
-	Machines     []Move         `json:"machines"`     // Machines that must move; kubectl drain does not move them
-	Budgets      []drain.Budget `json:"budgets"`      // PodDisruptionBudgets that block or slow the drains
-	Rounds       int            `json:"rounds"`       // rounds of evictions; each waits until the previous round's Pods are Ready
+	Nodes        []string           `json:"nodes"`
+	Cordon       []string           `json:"cordon"`       // nodes to cordon at the start of the step
+	Placeholders []Reservation      `json:"placeholders"` // Pods that reserve capacity
+	Pods         []Move             `json:"pods"`         // Pods that must move
+	Machines     []Move             `json:"machines"`     // Machines that must move; kubectl drain does not move them
+	Unreplaced   []drain.Unreplaced `json:"unreplaced"`   // evicted Pods that need no place
+	Budgets      []drain.Budget     `json:"budgets"`      // PodDisruptionBudgets that block or slow the drains
+	Rounds       int                `json:"rounds"`       // rounds of evictions; each waits until the previous round's Pods are Ready
 }
 
 // Reservation is a placeholder Pod and the nodes that fit it.
@@ -76,10 +77,17 @@ type Cost struct {
 
 // newReport converts a plan to a Report. If unread has any notes, for example about
 // PodDisruptionBudgets, the plan is not certain to work.
-func newReport(plan *maintenance.Plan, parallel int, done, unread, notes []string) *Report {
+func newReport(plan *maintenance.Plan, unreplaced []drain.Unreplaced, parallel int, done, unread, notes []string) *Report {
 	m := &Report{
 		Done: output.NonNil(done), Parallel: parallel, Steps: output.MapSlice(plan.Steps, newStep), Stops: findStops(plan),
 		Cost: newCost(plan.Cost), Given: newCost(plan.Given), Notes: slices.Concat([]string{}, unread, notes, preemptionNotes(plan), admissionNotes(plan)), plan: plan,
+	}
+	for _, pod := range unreplaced {
+		step := &m.Steps[slices.IndexFunc(m.Steps, func(s Step) bool { return slices.Contains(s.Nodes, pod.Node) })]
+		step.Unreplaced = append(step.Unreplaced, pod)
+		if pod.Fails {
+			m.Stops = append(m.Stops, Stop{"Pod", pod.Pod, pod.Node, drain.ReasonNotReplaced, pod.Why})
+		}
 	}
 	m.Works = len(m.Stops)+len(unread) == 0 && !slices.ContainsFunc(plan.Steps, func(s maintenance.Step) bool {
 		return slices.ContainsFunc(s.Places, func(p maintenance.Place) bool { return !p.Sure })
@@ -93,7 +101,7 @@ func newCost(c maintenance.Cost) Cost {
 
 func newStep(s maintenance.Step) Step {
 	step := Step{
-		Nodes: s.Nodes, Cordon: output.NonNil(s.Cordon), Rounds: s.Rounds(), Pods: []Move{}, Machines: []Move{},
+		Nodes: s.Nodes, Cordon: output.NonNil(s.Cordon), Rounds: s.Rounds(), Pods: []Move{}, Machines: []Move{}, Unreplaced: []drain.Unreplaced{},
 		Budgets:      output.MapSlice(s.Holds, drain.NewBudget),
 		Placeholders: output.MapSlice(s.Placeholders, newReservation),
 	}
@@ -168,7 +176,7 @@ type Stop struct {
 	Kind    string `json:"kind"`           // Pod, Machine or PodDisruptionBudget
 	Name    string `json:"name"`           // namespace/name
 	Node    string `json:"node,omitempty"` // current node of the Pod or Machine
-	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns, Denied, PlaceholderDenied or Budget
+	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns, Denied, NotReplaced, PlaceholderDenied or Budget
 	Message string `json:"message"`
 }
 

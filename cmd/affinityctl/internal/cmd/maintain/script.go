@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
@@ -91,7 +90,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	for _, pod := range report.emptyDirPods() {
 		s.note("WARNING: %s loses the data in its emptyDir volumes", pod)
 	}
-	s.run(append(append([]string{"drain"}, nodeArgs(plan.Nodes)...), drainFlags(plan)...)...)
+	s.run(append(append([]string{"drain"}, nodeArgs(plan.Nodes)...), drainFlags(report)...)...)
 	for _, machine := range report.Machines {
 		s.note("Machine %s %s: move it yourself before you continue, because kubectl drain does not move Machines", machine.Name, machine.destination())
 	}
@@ -153,9 +152,9 @@ func (s *script) delete(p *maintenance.Placeholder) {
 
 // drainFlags returns the flags without which kubectl drain would refuse to proceed. They leave
 // DaemonSet Pods in place and, if needed, allow emptyDir data to be deleted.
-func drainFlags(plan *maintenance.Step) []string {
+func drainFlags(step *Step) []string {
 	flags := []string{"--ignore-daemonsets"}
-	if slices.ContainsFunc(plan.Places, func(p maintenance.Place) bool { return p.EmptyDir }) {
+	if len(step.emptyDirPods()) > 0 {
 		flags = append(flags, "--delete-emptydir-data")
 	}
 	return flags
