@@ -5,13 +5,18 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kjson "sigs.k8s.io/json"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -24,7 +29,8 @@ import (
 )
 
 // The files in testdata/<release> were written by that release's server; see ./capture.
-// 9f3baeb had no NamespaceAffinities, placement records or review records.
+// 9f3baeb had no NamespaceAffinities, placement records or review records. Injection, Namespace
+// annotations and published settings came with ca90d1fc. Package cmd/internal/settings tests the last.
 
 // forEachFixture runs test for each release that has the named file.
 func forEachFixture(t *testing.T, name string, test func(t *testing.T, path string)) {
@@ -125,6 +131,9 @@ func TestStoredData_HelmReleasesNeedNoChange(t *testing.T) {
 				Allowed: tenant.Spec.AllowedAffinityClasses, Default: tenant.Spec.DefaultAffinityClass,
 			})
 		}
+		if namespaces := filepath.Join(dir, "namespaces.json"); fileExists(namespaces) {
+			snapshot = withNamespaces(t, snapshot, namespaces)
+		}
 		reviewer := review.New(review.Files(chains.Draw("Pod unrelated")), fixed.Policies{Policy: snapshot}, review.Options{})
 
 		for _, item := range readItems(t, path) {
@@ -138,13 +147,74 @@ func TestStoredData_HelmReleasesNeedNoChange(t *testing.T) {
 			}
 			// An unchanged release would skip derivation.
 			release.Metadata.Annotations[policy.ResolveAnnotation] = "again"
-			request := &review.ReleaseRequest{Namespace: "tenant-acme", Object: release, Old: old}
+			request := &review.ReleaseRequest{Namespace: decode[metav1.PartialObjectMetadata](t, item).Namespace, Object: release, Old: old}
 			if patch := reviewer.CompleteRelease(t.Context(), request); len(patch) > 0 {
 				t.Errorf("%s would be patched: %+v", release.Metadata.Name, patch)
 			}
 			verdict := reviewer.Release(t.Context(), request)
 			if verdict.Kind != review.Allowed || verdict.Reason != review.ClassDerived || verdict.Facts.Class() != old.Metadata.Labels[policy.ClassLabel] {
 				t.Errorf("%s: %s %s with class %q: %s", release.Metadata.Name, verdict.Kind, verdict.Reason, verdict.Facts.Class(), verdict.Message)
+			}
+		}
+	})
+}
+
+func fileExists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// withNamespaces returns the snapshot with the governed Namespaces of a fixture.
+func withNamespaces(t *testing.T, snapshot *policy.Snapshot, path string) *policy.Snapshot {
+	t.Helper()
+	for _, item := range readItems(t, path) {
+		namespace := decode[corev1.Namespace](t, item)
+		settings, governed := policy.Scope{}.ReadMetadata(namespace.Name, namespace.Labels, namespace.Annotations)
+		if !governed {
+			t.Errorf("namespace %s is no longer governed", namespace.Name)
+		}
+		snapshot = snapshot.WithNamespace(namespace.Name, settings)
+	}
+	return snapshot
+}
+
+func TestStoredData_NamespacesKeepTheirRules(t *testing.T) {
+	forEachFixture(t, "namespaces.json", func(t *testing.T, path string) {
+		snapshot := withNamespaces(t, policy.New(), path)
+		settings, _ := snapshot.Namespace("shop")
+		tenancy := snapshot.Tenancy("shop")
+		if settings.Mode != policy.Deny || !settings.Inject || tenancy.Default != "dc1" || !slices.Equal(tenancy.Allowed, []string{"dc1", "pool"}) || !tenancy.Entitles("pool") {
+			t.Errorf("namespace shop has %+v and %+v", settings, tenancy)
+		}
+	})
+}
+
+// Reverting a stored record must give back the Pod that was sent: the template of the Deployment, or
+// a Pod without constraints.
+func TestStoredData_InjectionRecordsLoadAndRevert(t *testing.T) {
+	forEachFixture(t, "injected.json", func(t *testing.T, path string) {
+		items := readItems(t, path)
+		if len(items) != 3 {
+			t.Fatalf("got %d items, want a Deployment and two Pods", len(items))
+		}
+		for _, item := range items[1:] {
+			pod, want := decode[corev1.Pod](t, item), corev1.PodSpec{}
+			if len(pod.OwnerReferences) > 0 {
+				want = decode[appsv1.Deployment](t, items[0]).Spec.Template.Spec
+			}
+			decodeWhole[affinityclass.Injection](t, []byte(pod.Annotations[affinityclass.InjectedAnnotation]))
+			affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
+
+			addedByAPIServer := func(t corev1.Toleration) bool { return strings.HasPrefix(t.Key, "node.kubernetes.io/") }
+			pod.Spec.Tolerations = slices.DeleteFunc(pod.Spec.Tolerations, addedByAPIServer)
+			scheduling := func(spec corev1.PodSpec) []any {
+				return []any{spec.NodeSelector, spec.Affinity, spec.Tolerations, spec.TopologySpreadConstraints}
+			}
+			if diff := cmp.Diff(scheduling(want), scheduling(pod.Spec), cmpopts.EquateEmpty()); diff != "" {
+				t.Errorf("Pod %s (-sent +reverted):\n%s", pod.Name, diff)
+			}
+			if label, found := pod.Labels[affinityclass.WorkloadLabel]; found {
+				t.Errorf("Pod %s keeps the workload label %q", pod.Name, label)
 			}
 		}
 	})
@@ -174,7 +244,7 @@ func TestStoredData_ReviewRecordsLoadAndReplay(t *testing.T) {
 				basis = line.Basis
 			}
 			// Other namespaces hold only the probe that waits for the webhook to start.
-			if line.Review == nil || line.Review.Namespace != "tenant-acme" {
+			if line.Review == nil || line.Review.Namespace != "tenant-acme" && line.Review.Namespace != "shop" {
 				continue
 			}
 			verdict := line.Review.Replay(t.Context(), basis.Policy.Snapshot(), basis.Options())

@@ -3,6 +3,8 @@ package settings
 import (
 	"encoding/json"
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -109,6 +111,41 @@ func TestCanGet(t *testing.T) {
 			s := Settings{ReadableKinds: kinds, ReadableKindsComplete: complete}
 			if can, known := s.CanGet(schema.ParseGroupResource(resource)); can != want || known != (want || complete) {
 				t.Errorf("%s, complete %v: can %v, known %v", resource, complete, can, known)
+			}
+		}
+	}
+}
+
+// The fixtures are the ConfigMaps that released servers published; see test/compat/capture.
+func TestParse_KeepsEverythingThatReleasesPublished(t *testing.T) {
+	paths, err := filepath.Glob("../../../test/compat/testdata/*/settings.json")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("found no fixtures: %v", err)
+	}
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var configMap corev1.ConfigMap
+		if err := json.Unmarshal(text, &configMap); err != nil {
+			t.Fatal(err)
+		}
+		parsed, err := Parse(&configMap)
+		if err != nil {
+			t.Fatalf("%s: %v", path, err)
+		}
+		encoded, err := json.Marshal(parsed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var stored, loaded map[string]any
+		if err := errors.Join(json.Unmarshal([]byte(configMap.Data[Key]), &stored), json.Unmarshal(encoded, &loaded)); err != nil {
+			t.Fatal(err)
+		}
+		for key, value := range stored {
+			if diff := cmp.Diff(value, loaded[key]); diff != "" {
+				t.Errorf("%s: %s (-stored +loaded):\n%s", path, key, diff)
 			}
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -72,6 +73,10 @@ func capture(ctx context.Context, dir string, records bool) error {
 		{Name: "a", Labels: map[string]string{"zone": "dc1", "disk": "ssd"}},
 		{Name: "b", Labels: map[string]string{"zone": "dc1"}},
 		{Name: "c", Labels: map[string]string{"zone": "dc2"}},
+		{
+			Name: "d", Labels: map[string]string{"zone": "dc2", "pool": "team", "arch": "amd64"},
+			Taints: []corev1.Taint{{Key: "pool", Value: "team", Effect: corev1.TaintEffectNoSchedule}},
+		},
 	}); err != nil {
 		return err
 	}
@@ -100,6 +105,9 @@ func capture(ctx context.Context, dir string, records bool) error {
 		{"exemptions.json", "affinityexemptions", `"Active"`},
 		{"tenants.json", "tenants -A", `"acme"`},
 		{"releases.json", "helmreleases -A", `"_scheduling"`},
+		{"namespaces.json", "namespaces -l affinity.cozystack.io/enforce", `"shop"`},
+		{"injected.json", "deployments,pods -n shop", `"availableReplicas": 1`},
+		{"settings.json", "configmap affinity-webhook-settings -n kube-public", "readableKinds"},
 	}
 	if records {
 		queries = append(queries,

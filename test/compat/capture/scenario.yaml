@@ -1,4 +1,5 @@
-# These objects set every field of every CRD, and use every form of delivery.
+# These objects set every field of every CRD, every Namespace key and every part of an injection
+# record, and use every form of delivery.
 apiVersion: v1
 kind: Namespace
 metadata: {name: tenant-root}
@@ -28,6 +29,32 @@ spec:
   tolerations:
     - {key: disk, operator: Equal, value: ssd, effect: NoExecute, tolerationSeconds: 60}
   surge: {wholeNodeReservation: true}
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: pool}
+spec:
+  nodeSelector: {pool: team}
+  nodeSelectorTerms:
+    - matchExpressions: [{key: zone, operator: In, values: [dc1, dc2]}]
+  tolerations:
+    - {key: pool, operator: Equal, value: team, effect: NoSchedule}
+  exclusive:
+    taints: [{key: pool, value: team, effect: NoSchedule}]
+  preferredNodeSelectorTerms:
+    - weight: 50
+      preference:
+        matchExpressions: [{key: disk, operator: Exists}]
+  topologySpread:
+    - {topologyKey: zone}
+    - {topologyKey: rack, maxSkew: 2, whenUnsatisfiable: ScheduleAnyway}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+  labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "true"}
+  annotations: {affinity.cozystack.io/allowed-classes: "dc1,pool", affinity.cozystack.io/default-class: dc1}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityExemption
@@ -150,3 +177,38 @@ metadata:
 spec:
   nodeSelector: {zone: dc1}
   containers: [{name: app, image: app}]
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: defaulted, namespace: shop}
+spec:
+  containers: [{name: app, image: app}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: injected
+  namespace: shop
+  annotations: {affinity.cozystack.io/class: pool}
+spec:
+  selector: {matchLabels: {app: injected}}
+  template:
+    metadata: {labels: {app: injected}}
+    spec:
+      nodeSelector: {arch: amd64}
+      tolerations: [{key: own, operator: Exists, effect: NoSchedule}]
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms: [{matchExpressions: [{key: retired, operator: DoesNotExist}]}]
+      containers: [{name: app, image: app}]
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: spread
+  namespace: shop
+  annotations: {affinity.cozystack.io/class: pool}
+spec:
+  interval: 5m
+  chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}
