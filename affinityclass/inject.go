@@ -30,7 +30,8 @@ func (e *InjectionError) Error() string { return e.message }
 // Inject returns what must be added to a Pod so that it matches exactly the nodes that match both
 // its own constraints and all of the classes. It only narrows: it overwrites nothing, and adds
 // nothing that the Pod already implies. It also adds the classes' tolerations, preferences and
-// spread. The result is nil if there is nothing to add. The error is an *InjectionError.
+// spread, and their tolerationSeconds replace the API server's default. The result is nil if there is
+// nothing to add. The error is an *InjectionError.
 //
 // For a template, give the Pod a controller reference to the workload.
 func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
@@ -45,9 +46,9 @@ func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
 		}
 		in.tolerate(class)
 		in.prefer(class)
-		in.spread(class)
 		in.added.Classes = append(in.added.Classes, class.name)
 	}
+	in.spread(classes)
 	if in.terms != required {
 		in.added.NodeAffinity = &AffinityChange{Before: required, After: in.terms}
 	}
@@ -163,28 +164,6 @@ func (in *injector) termIsInside(term corev1.NodeSelectorTerm, class *Class) boo
 			len(appendMissing(term.MatchFields, theirs.MatchFields)) == len(term.MatchFields)
 	})
 	return contained || in.implies(selectorOf(term), *class.terms)
-}
-
-// tolerate adds the class's tolerations that the Pod's own do not cover.
-func (in *injector) tolerate(class *Class) {
-	for _, t := range class.scheduling.Tolerations {
-		wanted := corev1.Toleration{Key: t.Key, Operator: t.Operator, Value: string(t.Value), Effect: t.Effect, TolerationSeconds: t.TolerationSeconds}
-		if !slices.ContainsFunc(in.tolerations, func(own corev1.Toleration) bool { return coversToleration(own, wanted) }) {
-			in.tolerations, in.added.Tolerations = append(in.tolerations, wanted), append(in.added.Tolerations, wanted)
-		}
-	}
-}
-
-// coversToleration reports whether own tolerates every taint that wanted does. It ignores
-// tolerationSeconds, so the Pod's own value wins.
-func coversToleration(own, wanted corev1.Toleration) bool {
-	if own.Effect != "" && own.Effect != wanted.Effect {
-		return false
-	}
-	if own.Operator == corev1.TolerationOpExists {
-		return own.Key == "" || own.Key == wanted.Key
-	}
-	return own.Key == wanted.Key && own.Value == wanted.Value && (own.Operator == wanted.Operator || comparesValue(own.Operator) && comparesValue(wanted.Operator))
 }
 
 // prefer adds the class's preferred terms. If the Pod has the same preference, its weight wins.

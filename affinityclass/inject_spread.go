@@ -22,45 +22,110 @@ var revisionLabels = []struct{ kind, label string }{
 	{"Rollout", "rollouts-pod-template-hash"},
 }
 
-// spread adds a constraint for each of the class's topology keys that the Pod has none for. A Pod
-// without a controller or a WorkloadLabel belongs to no workload, and is not spread.
-func (in *injector) spread(class *Class) {
-	if len(class.scheduling.TopologySpread) == 0 {
+// unreplicatedKinds are controllers whose Pods are not replicas of one workload.
+var unreplicatedKinds = []string{
+	"Service",                                  // owns all Pods of a vcluster
+	"VirtualMachine", "VirtualMachineInstance", // a second Pod is the target of a migration
+	"Workflow", "TaskRun", // the Pods are steps, which often share a volume
+}
+
+// defaultHostSkew is the maxSkew of kube-scheduler's default constraint on hostnames.
+// Source: "Built-in default constraints" in the Kubernetes documentation of topology spread.
+const defaultHostSkew = 3
+
+// spread adds a constraint for each of the classes' topology keys that the Pod has none for. It must
+// run after all classes have narrowed the Pod.
+func (in *injector) spread(classes []*Class) {
+	if !slices.ContainsFunc(classes, func(class *Class) bool { return len(class.scheduling.TopologySpread) > 0 }) || in.isPinned() {
 		return
 	}
-	workload, revisionKeys := workloadOf(in.pod)
-	own, labelled := in.pod.Labels[WorkloadLabel]
-	if labelled {
-		workload = own
-	} else if workload == "" {
+	peers := peerLabels(in.pod)
+	if peers == nil {
 		return
 	}
-	for _, wanted := range class.scheduling.TopologySpread {
-		sameKey := func(c corev1.TopologySpreadConstraint) bool { return c.TopologyKey == wanted.TopologyKey }
-		if slices.ContainsFunc(in.pod.Spec.TopologySpreadConstraints, sameKey) || slices.ContainsFunc(in.added.TopologySpread, sameKey) {
-			continue
+	own := in.pod.Spec.TopologySpreadConstraints
+	add := func(constraint corev1.TopologySpreadConstraint) {
+		sameKey := func(c corev1.TopologySpreadConstraint) bool { return c.TopologyKey == constraint.TopologyKey }
+		if !slices.ContainsFunc(own, sameKey) && !slices.ContainsFunc(in.added.TopologySpread, sameKey) {
+			// Not matchLabelKeys: the API server merges those into the selector, and then rejects a copy of the Pod.
+			constraint.LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
+			in.added.TopologySpread = append(in.added.TopologySpread, constraint)
 		}
-		in.added.TopologySpread = append(in.added.TopologySpread, corev1.TopologySpreadConstraint{
-			TopologyKey: wanted.TopologyKey, MaxSkew: wanted.MaxSkew, WhenUnsatisfiable: wanted.WhenUnsatisfiable,
-			LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{WorkloadLabel: workload}},
-			// Each revision spreads on its own, or the old Pods would skew the result of a rollout.
-			MatchLabelKeys: revisionKeys,
-			// A domain whose nodes the Pod does not tolerate must not count as empty.
-			NodeTaintsPolicy: new(corev1.NodeInclusionPolicyHonor),
-		})
-		if !labelled {
-			in.added.Workload = workload
+	}
+	for _, class := range classes {
+		for _, wanted := range class.scheduling.TopologySpread {
+			constraint := corev1.TopologySpreadConstraint{
+				TopologyKey: wanted.TopologyKey, MaxSkew: wanted.MaxSkew, WhenUnsatisfiable: wanted.WhenUnsatisfiable,
+				// A domain whose nodes the Pod does not tolerate must not count as empty.
+				NodeTaintsPolicy: new(corev1.NodeInclusionPolicyHonor),
+			}
+			if wanted.MinDomains > 0 && wanted.WhenUnsatisfiable == corev1.DoNotSchedule && !in.narrowsDomains(class, wanted.TopologyKey) {
+				constraint.MinDomains = new(wanted.MinDomains)
+			}
+			add(constraint)
 		}
+	}
+	if len(own) == 0 { // any constraint turns off the scheduler's defaults
+		add(corev1.TopologySpreadConstraint{TopologyKey: corev1.LabelHostname, MaxSkew: defaultHostSkew, WhenUnsatisfiable: corev1.ScheduleAnyway})
+	}
+	if _, labelled := in.pod.Labels[WorkloadLabel]; !labelled && len(in.added.TopologySpread) > 0 {
+		in.added.Workload = peers[WorkloadLabel]
 	}
 }
 
-// workloadOf returns the WorkloadLabel value for a Pod's controller, or "" if it has none, and the
-// label that identifies the Pod's revision, if any. The ReplicaSets of a Deployment give the same
-// value as the Deployment, so a Pod and the template that it came from agree.
-func workloadOf(pod *corev1.Pod) (workload string, revisionKeys []string) {
+// isPinned reports whether the Pod is created for particular nodes. A constraint could only keep it
+// from running there.
+func (in *injector) isPinned() bool {
+	controller := metav1.GetControllerOfNoCopy(in.pod)
+	return controller != nil && controller.Kind == "DaemonSet" || PinnedNodes(&in.pod.Spec) != nil
+}
+
+// narrowsDomains reports whether the Pod, or another of its classes, selects among the class's
+// domains of a topology key, or selects single nodes. Fewer domains than minDomains may then be left,
+// and the scheduler would admit only maxSkew Pods to each.
+func (in *injector) narrowsDomains(class *Class, key string) bool {
+	var requirements, ofClass []corev1.NodeSelectorRequirement
+	for label, value := range in.selector {
+		requirements = append(requirements, corev1.NodeSelectorRequirement{Key: label, Operator: corev1.NodeSelectorOpIn, Values: []string{value}})
+	}
+	if in.terms != nil {
+		for _, term := range in.terms.NodeSelectorTerms {
+			requirements = append(append(requirements, term.MatchExpressions...), term.MatchFields...)
+		}
+	}
+	for _, term := range class.scheduling.NodeAffinity.Required.NodeSelectorTerms {
+		ofClass = append(append(ofClass, term.MatchExpressions...), term.MatchFields...)
+	}
+	return slices.ContainsFunc(appendMissing(ofClass, requirements)[len(ofClass):], func(r corev1.NodeSelectorRequirement) bool {
+		return r.Key == key || r.Operator == corev1.NodeSelectorOpIn && (r.Key == corev1.LabelHostname || r.Key == metav1.ObjectNameField)
+	})
+}
+
+// peerLabels returns the labels of the Pods that a Pod spreads with, or nil if it belongs to no
+// workload. Each revision of a workload spreads on its own, or the old Pods would skew the result of a
+// rollout. A WorkloadLabel that the author chose joins several workloads, whose revisions differ.
+func peerLabels(pod *corev1.Pod) map[string]string {
+	workload, revisionLabel := workloadOf(pod)
+	if own, labelled := pod.Labels[WorkloadLabel]; labelled && (own != workload || workload == "") {
+		return map[string]string{WorkloadLabel: own}
+	}
+	if workload == "" {
+		return nil
+	}
+	peers := map[string]string{WorkloadLabel: workload}
+	if hash, hashed := pod.Labels[revisionLabel]; hashed && revisionLabel != "" {
+		peers[revisionLabel] = hash
+	}
+	return peers
+}
+
+// workloadOf returns the WorkloadLabel value for a Pod's controller, or "" if that is not a replicated
+// workload, and the label that identifies the Pod's revision, if any. The ReplicaSets of a Deployment
+// give the same value as the Deployment, so a Pod and the template that it came from agree.
+func workloadOf(pod *corev1.Pod) (workload, revisionLabel string) {
 	controller := metav1.GetControllerOfNoCopy(pod)
-	if controller == nil {
-		return "", nil
+	if controller == nil || slices.Contains(unreplicatedKinds, controller.Kind) || controller.APIVersion == "v1" && controller.Kind != "ReplicationController" {
+		return "", ""
 	}
 	kind, name := controller.Kind, controller.Name
 	for _, revision := range revisionLabels {
@@ -69,7 +134,7 @@ func workloadOf(pod *corev1.Pod) (workload string, revisionKeys []string) {
 			if kind == "ReplicaSet" {
 				name = strings.TrimSuffix(name, "-"+hash)
 			}
-			kind, revisionKeys = revision.kind, []string{revision.label}
+			kind, revisionLabel = revision.kind, revision.label
 			break
 		}
 	}
@@ -78,5 +143,5 @@ func workloadOf(pod *corev1.Pod) (workload string, revisionKeys []string) {
 		digest := sha256.Sum256([]byte(workload))
 		workload = hex.EncodeToString(digest[:10])
 	}
-	return workload, revisionKeys
+	return workload, revisionLabel
 }

@@ -21,18 +21,33 @@ func controlledBy(kind, name string, labels map[string]string) *corev1.Pod {
 
 func TestInject_SpreadIdentifiesWorkload(t *testing.T) {
 	class := compileSpec(t, "ha", []byte(spreadAndPrefer))
+	const workload, hash = affinityclass.WorkloadLabel, "pod-template-hash"
+	type labels = map[string]string
+	ownedByPod := controlledBy("Pod", "runner", nil)
+	ownedByPod.OwnerReferences[0].APIVersion = "v1"
+	pinned := controlledBy("BroadcastJob", "pull", nil)
+	pinned.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{
+		NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: []corev1.NodeSelectorRequirement{{Key: "metadata.name", Operator: "In", Values: []string{"a"}}}}},
+	}}}
 	for name, tt := range map[string]struct {
-		pod      *corev1.Pod
-		workload string
-		revision []string
+		pod   *corev1.Pod
+		peers labels
 	}{
-		"Pod of a Deployment":      {controlledBy("ReplicaSet", "web-7c", map[string]string{"pod-template-hash": "7c"}), "deployment-web", []string{"pod-template-hash"}},
-		"template of a Deployment": {controlledBy("Deployment", "web", nil), "deployment-web", []string{"pod-template-hash"}},
-		"Pod of a Rollout":         {controlledBy("ReplicaSet", "web-7c", map[string]string{"rollouts-pod-template-hash": "7c"}), "rollout-web", []string{"rollouts-pod-template-hash"}},
-		"StatefulSet":              {controlledBy("StatefulSet", "web", nil), "statefulset-web", nil},
-		"its own label":            {controlledBy("StatefulSet", "db-0", map[string]string{affinityclass.WorkloadLabel: "db"}), "db", nil},
-		"long name":                {controlledBy("Job", strings.Repeat("j", 63), nil), "*", nil},
-		"no controller":            {&corev1.Pod{}, "", nil},
+		"Pod of a Deployment":      {controlledBy("ReplicaSet", "web-7c", labels{hash: "7c"}), labels{workload: "deployment-web", hash: "7c"}},
+		"template of a Deployment": {controlledBy("Deployment", "web", nil), labels{workload: "deployment-web"}},
+		"Pod of a Rollout":         {controlledBy("ReplicaSet", "web-7c", labels{"rollouts-" + hash: "7c"}), labels{workload: "rollout-web", "rollouts-" + hash: "7c"}},
+		"StatefulSet":              {controlledBy("StatefulSet", "web", nil), labels{workload: "statefulset-web"}},
+		"operator's resource":      {controlledBy("Cluster", "db", nil), labels{workload: "cluster-db"}},
+		"shared label":             {controlledBy("ReplicaSet", "shard1-7c", labels{hash: "7c", workload: "shards"}), labels{workload: "shards"}},
+		"label that was injected":  {controlledBy("ReplicaSet", "web-7c", labels{hash: "7c", workload: "deployment-web"}), labels{workload: "deployment-web", hash: "7c"}},
+		"long name":                {controlledBy("Job", strings.Repeat("j", 63), nil), labels{workload: "0ef746099aa006a5d0bc"}},
+		"no controller":            {&corev1.Pod{}, nil},
+		"Service":                  {controlledBy("Service", "vcluster", nil), nil},
+		"Service and a label":      {controlledBy("Service", "vcluster", labels{workload: "web"}), labels{workload: "web"}},
+		"VirtualMachineInstance":   {controlledBy("VirtualMachineInstance", "vm", nil), nil},
+		"another Pod":              {ownedByPod, nil},
+		"DaemonSet":                {controlledBy("DaemonSet", "agent", labels{workload: "agents"}), nil},
+		"pinned to a node":         {pinned, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			injection, err := affinityclass.Inject(tt.pod, class)
@@ -40,16 +55,16 @@ func TestInject_SpreadIdentifiesWorkload(t *testing.T) {
 				t.Fatal(err)
 			}
 			injection.Apply(tt.pod)
-			label := tt.pod.Labels[affinityclass.WorkloadLabel]
-			if tt.workload != label && (tt.workload != "*" || label == "" || len(label) > 63) {
-				t.Fatalf("the workload label is %q, want %q", label, tt.workload)
-			}
 			var want []corev1.TopologySpreadConstraint
-			if label != "" {
-				selector, honor := &metav1.LabelSelector{MatchLabels: map[string]string{affinityclass.WorkloadLabel: label}}, new(corev1.NodeInclusionPolicyHonor)
+			if tt.peers != nil {
+				if label := tt.pod.Labels[workload]; label != tt.peers[workload] {
+					t.Errorf("the workload label is %q, want %q", label, tt.peers[workload])
+				}
+				selector, honor := &metav1.LabelSelector{MatchLabels: tt.peers}, new(corev1.NodeInclusionPolicyHonor)
 				want = []corev1.TopologySpreadConstraint{
-					{TopologyKey: "zone", MaxSkew: 1, WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: selector, MatchLabelKeys: tt.revision, NodeTaintsPolicy: honor},
-					{TopologyKey: "rack", MaxSkew: 2, WhenUnsatisfiable: corev1.ScheduleAnyway, LabelSelector: selector, MatchLabelKeys: tt.revision, NodeTaintsPolicy: honor},
+					{TopologyKey: "zone", MaxSkew: 1, WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: selector, NodeTaintsPolicy: honor},
+					{TopologyKey: "rack", MaxSkew: 2, WhenUnsatisfiable: corev1.ScheduleAnyway, LabelSelector: selector, NodeTaintsPolicy: honor},
+					{TopologyKey: corev1.LabelHostname, MaxSkew: 3, WhenUnsatisfiable: corev1.ScheduleAnyway, LabelSelector: selector},
 				}
 			}
 			if diff := cmp.Diff(want, tt.pod.Spec.TopologySpreadConstraints, cmpopts.EquateEmpty()); diff != "" {
@@ -59,6 +74,33 @@ func TestInject_SpreadIdentifiesWorkload(t *testing.T) {
 				t.Errorf("the second injection gave %+v, %v", again, err)
 			}
 		})
+	}
+}
+
+func TestInject_MinDomainsOnlyIfAllDomainsAreLeft(t *testing.T) {
+	class := compileSpec(t, "ha", []byte(`{nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [a, b, c]}]}],
+  topologySpread: [{topologyKey: zone, minDomains: 3}]}`))
+	zoneA := compileSpec(t, "a", []byte(`{nodeSelector: {zone: a}}`))
+	for name, tt := range map[string]struct {
+		selector map[string]string
+		classes  []*affinityclass.Class
+		want     *int32
+	}{
+		"no selector":            {nil, nil, new(int32(3))},
+		"selector on other keys": {map[string]string{"os": "linux"}, nil, new(int32(3))},
+		"selector on the key":    {map[string]string{"zone": "a"}, nil, nil},
+		"selector on one host":   {map[string]string{corev1.LabelHostname: "n"}, nil, nil},
+		"a second class":         {nil, []*affinityclass.Class{zoneA}, nil},
+	} {
+		pod := controlledBy("StatefulSet", "db", nil)
+		pod.Spec.NodeSelector = tt.selector
+		injection, err := affinityclass.Inject(pod, append([]*affinityclass.Class{class}, tt.classes...)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(tt.want, injection.TopologySpread[0].MinDomains); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
 	}
 }
 

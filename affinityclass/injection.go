@@ -19,8 +19,10 @@ type Injection struct {
 	Classes []string `json:"classes"`
 	// NodeSelector holds the pairs to add to spec.nodeSelector.
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
-	// Tolerations are to be appended to spec.tolerations.
+	// Tolerations are to be appended to spec.tolerations, unless they replace one of ReplacedTolerations.
 	Tolerations []corev1.Toleration `json:"tolerations,omitempty"`
+	// ReplacedTolerations are the API server's default tolerations whose tolerationSeconds change.
+	ReplacedTolerations []corev1.Toleration `json:"replacedTolerations,omitempty"`
 	// NodeAffinity is set if the required node affinity changes.
 	NodeAffinity *AffinityChange `json:"nodeAffinity,omitempty"`
 	// Preferred terms are to be appended to the preferred node affinity.
@@ -61,7 +63,7 @@ func (i *Injection) Apply(pod *corev1.Pod) {
 	for key, value := range i.NodeSelector {
 		spec.NodeSelector = withPair(spec.NodeSelector, key, value)
 	}
-	spec.Tolerations = slices.Concat(spec.Tolerations, i.Tolerations)
+	spec.Tolerations = i.applyTolerations(spec.Tolerations)
 	spec.TopologySpreadConstraints = slices.Concat(spec.TopologySpreadConstraints, i.TopologySpread)
 	if i.Workload != "" {
 		pod.Labels = withPair(pod.Labels, WorkloadLabel, i.Workload)
@@ -87,10 +89,12 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 		added, ok := i.NodeSelector[key]
 		return ok && added == value
 	})
-	spec.Tolerations = without(spec.Tolerations, i.Tolerations, func(a, b corev1.Toleration) bool { return a.MatchToleration(&b) })
-	// The API server rewrites the selector of a constraint, so only the key is compared.
-	spec.TopologySpreadConstraints = without(spec.TopologySpreadConstraints, i.TopologySpread,
-		func(a, b corev1.TopologySpreadConstraint) bool { return a.TopologyKey == b.TopologyKey })
+	spec.Tolerations = i.revertTolerations(spec.Tolerations)
+	// These two fields identify a constraint. The selector may differ from the record, because the API
+	// server merges the matchLabelKeys of older releases into it.
+	spec.TopologySpreadConstraints = without(spec.TopologySpreadConstraints, i.TopologySpread, func(a, b corev1.TopologySpreadConstraint) bool {
+		return a.TopologyKey == b.TopologyKey && a.WhenUnsatisfiable == b.WhenUnsatisfiable
+	})
 	if i.Workload != "" {
 		pod.Labels = maps.Clone(pod.Labels)
 		delete(pod.Labels, WorkloadLabel)

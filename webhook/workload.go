@@ -47,7 +47,7 @@ func ValidateWorkload(config Config, mode review.Mode) http.Handler {
 		verdict := config.Reviewer.Template(ctx, reviewRequest)
 		config.Metrics.observeVerdict(requestInfo{resource: req.Resource.Resource, duration: time.Since(start)}, &verdict)
 		recordWeights(config.Recorder, &verdict)
-		warnings := append(warnAboutWorkloadVolumes(ctx, &config, req, reviewRequest, &verdict), verdict.Warnings...)
+		warnings := slices.Concat(warnAboutRollback(req, reviewRequest, &verdict), warnAboutWorkloadVolumes(ctx, &config, req, reviewRequest, &verdict), verdict.Warnings)
 		return response{UID: req.UID, Allowed: true, Warnings: warnings}, nil
 	}, workloadDraft))
 }

@@ -59,6 +59,8 @@ type PreferredNodeSelectorTerm struct {
 }
 
 // TopologySpread spreads the Pods of each workload over the values of a node label.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.minDomains) || !has(self.whenUnsatisfiable) || self.whenUnsatisfiable == 'DoNotSchedule'",message="minDomains needs whenUnsatisfiable DoNotSchedule",fieldPath=".minDomains"
 type TopologySpread struct {
 	// TopologyKey is the node label, such as topology.kubernetes.io/zone.
 	// +required
@@ -79,4 +81,11 @@ type TopologySpread struct {
 	// +default="DoNotSchedule"
 	// +kubebuilder:validation:Enum=DoNotSchedule;ScheduleAnyway
 	WhenUnsatisfiable corev1.UnsatisfiableConstraintAction `json:"whenUnsatisfiable,omitempty"`
+
+	// MinDomains is the number of domains that the class is expected to have. While it has
+	// nodes in fewer, each domain takes at most maxSkew Pods of a workload, and the rest stay
+	// pending until an autoscaler adds a node in another domain.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	MinDomains int32 `json:"minDomains,omitempty"`
 }

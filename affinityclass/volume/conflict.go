@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
@@ -36,12 +35,12 @@ func (c Conflict) String() string {
 // cannot compare a volume and a class that use different label keys, as a local volume does.
 func Check(claim string, volume *corev1.PersistentVolume, nodes []*corev1.Node, classes ...*affinityclass.Class) (Conflict, bool) {
 	reach := reachOf(volume)
-	if len(classes) == 0 || reach.affinity == nil && len(reach.zones) == 0 {
+	if len(classes) == 0 || !reach.isLimited() {
 		return Conflict{}, false
 	}
-	matcher, reachable := nodeaffinity.NewLazyErrorNodeSelector(reach.affinityOrEmpty()), false
+	reaches, reachable := reach.matcher(), false
 	for _, node := range nodes {
-		if matches, _ := matcher.Match(node); !matches && reach.affinity != nil || !reach.inZones(node) {
+		if !reaches(node) {
 			continue
 		}
 		if !slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) }) {
@@ -93,13 +92,6 @@ func zoneLabel(labels map[string]string, key string) string {
 		}
 	}
 	return labels[key]
-}
-
-func (r reach) affinityOrEmpty() *corev1.NodeSelector {
-	if r.affinity == nil {
-		return &corev1.NodeSelector{}
-	}
-	return r.affinity
 }
 
 // inZones reports whether a node matches the volume's zone labels. As in kube-scheduler, a node

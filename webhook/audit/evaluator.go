@@ -73,6 +73,9 @@ func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Opti
 	if reviewing.Nodes == nil {
 		reviewing.Nodes = nodes
 	}
+	if reviewing.BoundVolumes == nil && options.Objects != nil {
+		reviewing.BoundVolumes = volumes.boundVolumesFrom(options.Objects)
+	}
 	if reviewing.Admission == nil {
 		reviewing.Admission = s
 	}

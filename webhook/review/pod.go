@@ -97,6 +97,7 @@ func (r *Reviewer) findClasses(ctx context.Context, req *Request, get lineage.Ge
 		found.classes, found.former = classNames(found.outcome)
 	}
 	found.addAnnotatedClasses()
+	found.boundVolumes = r.volumeReader(ctx, req)
 	if found.unresolved() && r.options.Deployers != nil {
 		found.deployers = func() ([]*lineage.Object, error) { return r.options.Deployers.Deploying(ctx, req.Namespace) }
 	}

@@ -42,6 +42,8 @@ type podReview struct {
 	nodeErr error
 	// deployers lists the releases that the Pod may belong to, if its owner is unresolved.
 	deployers func() ([]*lineage.Object, error)
+	// boundVolumes reads the volumes of the Pod's claims. It is nil if the Pod has none.
+	boundVolumes func() (volumes []*corev1.PersistentVolume, known bool)
 	// fix is the advice in the Pod's denial.
 	fix string
 }

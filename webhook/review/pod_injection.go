@@ -50,6 +50,7 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 			}
 		}
 		if injection, err := req.inject(classes); err == nil && len(classes) > 0 {
+			found.relaxSpread(injection, classes)
 			m.Injection, m.Classes, m.Facts = injection, classes, found.facts()
 			m.Facts.Top = topOwner(found.chain())
 			m.Pod, m.Patch = inject(req.Pod, injection)
@@ -153,6 +154,7 @@ func (p *podReview) simulateInjection(policies *policy.Snapshot) {
 		request.Pod.edit(affinityclass.RecordedInjection(request.Pod.Metadata.Annotations).Revert)
 	}
 	if injection, err := request.inject(classes); err == nil {
+		p.relaxSpread(injection, classes)
 		request.Pod, p.injectionPatch = inject(request.Pod, injection)
 		p.injection = injection
 	}
@@ -218,7 +220,11 @@ func inject(pod Pod, injection *affinityclass.Injection) (Pod, []PatchOp) {
 		}
 		ops = appendToList(ops, affinityPath+"/nodeAffinity/"+preferred, before.Affinity.NodeAffinity.Preferred, injection.Preferred)
 	}
-	ops = appendToList(ops, "/spec/tolerations", before.Tolerations, injection.Tolerations)
+	if len(injection.ReplacedTolerations) > 0 {
+		ops = append(ops, PatchOp{Op: "add", Path: "/spec/tolerations", Value: pod.Spec.Tolerations})
+	} else {
+		ops = appendToList(ops, "/spec/tolerations", before.Tolerations, injection.Tolerations)
+	}
 	ops = appendToList(ops, "/spec/topologySpreadConstraints", before.TopologySpreadConstraints, injection.TopologySpread)
 	ops = append(ops, patchMap("labels", labels, pod.Metadata.Labels, LabelSet{affinityclass.WorkloadLabel})...)
 

@@ -299,8 +299,8 @@ func TestInjection_PatchesPreferencesAndSpread(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := 1 + len(c.req.Pod.Spec.TopologySpreadConstraints)
-			pod, got := c.admit(t)
-			if got.Kind != review.Allowed || len(pod.Spec.TopologySpreadConstraints) != want || len(pod.Spec.Affinity.NodeAffinity.Preferred) != want {
+			pod, got := c.admit(t) // the zone constraint joins the Pod's own, or the one on hostnames
+			if got.Kind != review.Allowed || len(pod.Spec.TopologySpreadConstraints) != 2 || len(pod.Spec.Affinity.NodeAffinity.Preferred) != want {
 				t.Errorf("got %s for %+v", got.Kind, pod.Spec)
 			}
 			if labels := pod.Metadata.Labels; labels[affinityclass.WorkloadLabel] == "" || labels[policy.ClassLabel] != "ha" {

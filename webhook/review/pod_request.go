@@ -99,6 +99,8 @@ type Spec struct {
 
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 	RuntimeClassName          string                            `json:"runtimeClassName,omitempty"`
+	// Claims holds the volumes that name a claim. It takes the place of Bulk.Volumes.
+	Claims claimVolumes `json:"volumes,omitzero"`
 	Bulk
 }
 

@@ -37,6 +37,7 @@ func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 	if err := bounded.Unmarshal(template.JSON, &req.Pod, 0); err != nil {
 		return nil, templateError(template.Path, err)
 	}
+	req.addClaimTemplates(object)
 	return req, nil
 }
 

@@ -51,6 +51,29 @@ tests:
     asserts:
       - equal: {path: spec.topologySpreadConstraints, value: [*own, *hosts]}
 
+  - it: passes minDomains on, and keeps the default spread over hosts
+    set:
+      _scheduling.topologySpread: &zones [{topologyKey: topology.kubernetes.io/zone, minDomains: 3}]
+    template: topology-spread.yaml
+    asserts:
+      - equal: {path: "spec.topologySpreadConstraints[0].minDomains", value: 3}
+      - equal:
+          path: spec.topologySpreadConstraints[1]
+          value:
+            topologyKey: kubernetes.io/hostname
+            maxSkew: 3
+            whenUnsatisfiable: ScheduleAnyway
+            labelSelector: {matchLabels: {app: web}}
+            matchLabelKeys: [pod-template-hash, rollouts-pod-template-hash]
+
+  - it: adds no spread over hosts to a chart that has constraints
+    set:
+      _scheduling.topologySpread: *zones
+      ownSpread: [{topologyKey: rack, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}]
+    template: topology-spread.yaml
+    asserts:
+      - lengthEqual: {path: spec.topologySpreadConstraints, count: 2}
+
   - it: renders only the chart's own constraints without a class
     set: {ownSpread: [*own]}
     template: topology-spread.yaml

@@ -85,6 +85,22 @@ func (s *Snapshot) Remove(kind ObjectKind, key types.NamespacedName) {
 // not loaded gets MayFit instead of Fits.
 func (s *Snapshot) SetRead(kind ObjectKind, read bool) { s.storage.read[kind] = read }
 
+// BoundVolumes returns the volumes that the claims of a namespace are bound to. They must not be
+// modified.
+func (s *Snapshot) BoundVolumes(namespace string, claims []string) (volumes []*v1.PersistentVolume) {
+	view := &StorageView{objectStore: s.storage}
+	for _, name := range claims {
+		claim := getObject[*v1.PersistentVolumeClaim](view, namespace, name)
+		if claim == nil {
+			continue
+		}
+		if volume := view.Volume(claim.Spec.VolumeName); volume != nil {
+			volumes = append(volumes, volume)
+		}
+	}
+	return volumes
+}
+
 // Read reports whether all objects of the kind were loaded.
 func (s *objectStore) Read(kind ObjectKind) bool { return s.read[kind] }
 

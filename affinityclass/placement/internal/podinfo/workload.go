@@ -30,7 +30,8 @@ type Copies struct {
 	// First, if not 0, generates only the first Pods of a workload that has more.
 	First int
 	// Admit, if not nil, models admission. It is called once for each Pod object or workload, with
-	// the first Pod as its controller would send it.
+	// the first Pod as its controller would send it. If it adds spread constraints to a StatefulSet
+	// with claim templates, it is called for each Pod.
 	Admit AdmitFunc
 	// Update, if not nil, makes Rank treat the workload's running Pods as its controller would. If it
 	// is nil, all Pods are additional, except those that replace a Pod of the same name or DaemonSet.
@@ -56,6 +57,9 @@ type Workload struct {
 	features   []string
 	admission  *podmodel.Result // nil unless admission is modelled
 	unadmitted *PodInfo         // see PodInfo.Unadmitted
+	// spreadOf returns the constraints of the i-th Pod after admission. It is set if Pods have claims
+	// of their own, because injected spread depends on where a Pod's volumes are.
+	spreadOf func(i int) []v1.TopologySpreadConstraint
 }
 
 // ExceedsLimits reports whether the Pod template or the claim templates are too large to evaluate.
@@ -238,7 +242,16 @@ func (w *Workload) prepareTemplate(copies Copies) {
 		if w.Kind == "DaemonSet" && w.template.Spec.RuntimeClassName != nil {
 			w.unadmitted, _ = w.buildRequest(0, AnyNode) // building the requests reports an error
 		}
+		sent := w.template.DeepCopy()
 		w.admission = new(admit(&w.template))
+		if len(w.Spec.VolumeClaimTemplates) > 0 && len(w.template.Spec.TopologySpreadConstraints) > len(sent.Spec.TopologySpreadConstraints) {
+			w.spreadOf = func(i int) []v1.TopologySpreadConstraint {
+				pod := sent.DeepCopy()
+				w.setControllerFields(pod, i)
+				admit(pod)
+				return pod.Spec.TopologySpreadConstraints
+			}
+		}
 		w.template.Spec.Volumes = volumes // claims are named after each Pod
 	}
 	w.features = requiredNodeFeatures(&w.template.Spec)
@@ -249,6 +262,9 @@ func (w *Workload) prepareTemplate(copies Copies) {
 func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 	pod := w.template.DeepCopy()
 	w.setControllerFields(pod, i)
+	if w.spreadOf != nil && i > 0 {
+		pod.Spec.TopologySpreadConstraints = w.spreadOf(i)
+	}
 	if w.Kind == "DaemonSet" {
 		makeDaemonPod(pod, node)
 	}

@@ -534,6 +534,14 @@ spec:
                       format: int32
                       minimum: 1
                       type: integer
+                    minDomains:
+                      description: |-
+                        MinDomains is the number of domains that the class is expected to have. While it has
+                        nodes in fewer, each domain takes at most maxSkew Pods of a workload, and the rest stay
+                        pending until an autoscaler adds a node in another domain.
+                      format: int32
+                      minimum: 1
+                      type: integer
                     topologyKey:
                       description: TopologyKey is the node label, such as topology.kubernetes.io/zone.
                       maxLength: 317
@@ -554,6 +562,11 @@ spec:
                   required:
                   - topologyKey
                   type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .minDomains
+                    message: minDomains needs whenUnsatisfiable DoNotSchedule
+                    rule: '!has(self.minDomains) || !has(self.whenUnsatisfiable) ||
+                      self.whenUnsatisfiable == ''DoNotSchedule'''
                 maxItems: 4
                 type: array
                 x-kubernetes-list-map-keys:

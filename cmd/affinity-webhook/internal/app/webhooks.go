@@ -64,7 +64,7 @@ func (s *server) setUpWebhooks() error {
 	options.Releases, options.Values = s.state.Releases(), valuesReader{s.live, s.owners.Enter}
 	options.State, options.Scheduler, options.Admission = s.places, scheduler, s.state
 	options.Nodes = func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) }
-	options.ReadNode = s.policies.ReadNode
+	options.ReadNode, options.BoundVolumes = s.policies.ReadNode, boundVolumesFrom(config.Volumes)
 	s.reviewer = review.New(begin, s.policies, options)
 	config.Reviewer = s.reviewer
 

@@ -201,10 +201,18 @@ func (m *PodModel) loadPolicy(namespace string) error {
 	return nil
 }
 
+// boundVolumes implements review.Options.BoundVolumes.
+func (m *PodModel) boundVolumes(_ context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
+	if unread := m.state.Unread(namespace, state.PersistentVolumeClaim, state.PersistentVolume); unread != nil && m.cluster != nil {
+		return nil, unread
+	}
+	return m.state.Placement().BoundVolumes(namespace, claims), nil
+}
+
 func (m *PodModel) setUpEvaluator() error {
 	options := audit.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
 	options.State, options.Admission = review.NotAsked{}, m.state // placement evaluates binary affinity itself
-	options.Nodes = m.state.Placement().NodeObjects
+	options.Nodes, options.BoundVolumes = m.state.Placement().NodeObjects, m.boundVolumes
 	begin := review.Files(m.Owners)
 	options.Deployers = state.Fixed{State: m.state}
 	if m.cluster != nil {

@@ -116,7 +116,11 @@ func (c *Class) optionalFields() [][2]string {
 		return fmt.Sprintf("%s (weight %d)", term.Text(), term.Weight)
 	})
 	spread := output.MapSlice(c.Spread, func(s v1alpha1.TopologySpread) string {
-		return fmt.Sprintf("over %s (maxSkew %d, %s)", s.TopologyKey, max(s.MaxSkew, 1), cmp.Or(s.WhenUnsatisfiable, corev1.DoNotSchedule))
+		limits := fmt.Sprintf("maxSkew %d", max(s.MaxSkew, 1))
+		if s.MinDomains > 0 {
+			limits += fmt.Sprintf(", minDomains %d", s.MinDomains)
+		}
+		return fmt.Sprintf("over %s (%s, %s)", s.TopologyKey, limits, cmp.Or(s.WhenUnsatisfiable, corev1.DoNotSchedule))
 	})
 	fields := [][2]string{{"Invalid", c.Invalid}, {"Reserved", reserved}, {"Prefers", strings.Join(preferred, ", ")}, {"Spreads", strings.Join(spread, ", ")}}
 	return slices.DeleteFunc(fields, func(field [2]string) bool { return field[1] == "" })

@@ -1,0 +1,110 @@
+package affinityclass
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// defaultTolerationSeconds is the API server's default for --default-not-ready-toleration-seconds and
+// --default-unreachable-toleration-seconds.
+const defaultTolerationSeconds = 300
+
+// tolerate adds the class's tolerations that the Pod's own do not cover.
+func (in *injector) tolerate(class *Class) {
+	for _, t := range class.scheduling.Tolerations {
+		wanted := corev1.Toleration{Key: t.Key, Operator: t.Operator, Value: string(t.Value), Effect: t.Effect, TolerationSeconds: t.TolerationSeconds}
+		in.replaceDefaults(wanted)
+		if !slices.ContainsFunc(in.tolerations, func(own corev1.Toleration) bool { return coversToleration(own, wanted) }) {
+			in.tolerations, in.added.Tolerations = append(in.tolerations, wanted), append(in.added.Tolerations, wanted)
+		}
+	}
+}
+
+// replaceDefaults gives the API server's default tolerations the tolerationSeconds of a class's
+// toleration for the same taint. Appending would have no effect, because the first match decides when
+// a Pod is evicted. A wildcard without tolerationSeconds replaces nothing, so that its Pods still leave
+// a failed node.
+func (in *injector) replaceDefaults(wanted corev1.Toleration) {
+	if wanted.Key == "" && wanted.TolerationSeconds == nil || hasDefaultSeconds(wanted) {
+		return
+	}
+	for i, old := range in.pod.Spec.Tolerations {
+		taint := corev1.Toleration{Key: old.Key, Effect: old.Effect}
+		if isDefaultToleration(in.pod.Spec.Tolerations, i) && coversToleration(wanted, taint) && indexOfToleration(in.added.ReplacedTolerations, old) < 0 {
+			replacement := old
+			replacement.TolerationSeconds = wanted.TolerationSeconds
+			in.added.Tolerations, in.added.ReplacedTolerations = append(in.added.Tolerations, replacement), append(in.added.ReplacedTolerations, old)
+		}
+	}
+}
+
+// isDefaultToleration reports whether the DefaultTolerationSeconds admission plugin may have added the
+// i-th toleration. The plugin appends one for not-ready and then one for unreachable, each unless the
+// Pod has its own. A Pod's own toleration with the same value and position cannot be told apart.
+func isDefaultToleration(all []corev1.Toleration, i int) bool {
+	hasDefaultForm := func(t corev1.Toleration, key string) bool {
+		return t.Key == key && t.Operator == corev1.TolerationOpExists && t.Effect == corev1.TaintEffectNoExecute && hasDefaultSeconds(t)
+	}
+	follows := func(key string) bool {
+		return slices.ContainsFunc(all[:i], func(t corev1.Toleration) bool {
+			return (t.Key == key || t.Key == "") && (t.Effect == corev1.TaintEffectNoExecute || t.Effect == "")
+		})
+	}
+	const notReady, unreachable = corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable
+	switch {
+	case hasDefaultForm(all[i], unreachable):
+		return follows(notReady) && !follows(unreachable)
+	case hasDefaultForm(all[i], notReady):
+		return !follows(notReady) && (follows(unreachable) || i+1 == len(all) || hasDefaultForm(all[i+1], unreachable))
+	}
+	return false
+}
+
+func hasDefaultSeconds(t corev1.Toleration) bool {
+	return t.TolerationSeconds != nil && *t.TolerationSeconds == defaultTolerationSeconds
+}
+
+// coversToleration reports whether own tolerates every taint that wanted does. It ignores
+// tolerationSeconds, so the Pod's own value wins.
+func coversToleration(own, wanted corev1.Toleration) bool {
+	if own.Effect != "" && own.Effect != wanted.Effect {
+		return false
+	}
+	if own.Operator == corev1.TolerationOpExists {
+		return own.Key == "" || own.Key == wanted.Key
+	}
+	return own.Key == wanted.Key && own.Value == wanted.Value && (own.Operator == wanted.Operator || comparesValue(own.Operator) && comparesValue(wanted.Operator))
+}
+
+// indexOfToleration returns the index of the first toleration that differs from wanted at most in
+// tolerationSeconds, or -1.
+func indexOfToleration(all []corev1.Toleration, wanted corev1.Toleration) int {
+	return slices.IndexFunc(all, func(t corev1.Toleration) bool { return t.MatchToleration(&wanted) })
+}
+
+// applyTolerations returns a copy of a Pod's tolerations with the injected ones.
+func (i *Injection) applyTolerations(own []corev1.Toleration) []corev1.Toleration {
+	all := slices.Clone(own)
+	for _, added := range i.Tolerations {
+		if at := indexOfToleration(all, added); at >= 0 && indexOfToleration(i.ReplacedTolerations, added) >= 0 {
+			all[at] = added
+		} else {
+			all = append(all, added)
+		}
+	}
+	return all
+}
+
+// revertTolerations returns a copy of a Pod's tolerations without the injected ones. It restores only
+// tolerationSeconds, so a forged record cannot add a toleration.
+func (i *Injection) revertTolerations(all []corev1.Toleration) []corev1.Toleration {
+	same := func(a, b corev1.Toleration) bool { return a.MatchToleration(&b) }
+	own := without(all, without(i.Tolerations, i.ReplacedTolerations, same), same)
+	for _, replaced := range i.ReplacedTolerations {
+		if at := indexOfToleration(own, replaced); at >= 0 {
+			own[at].TolerationSeconds = replaced.TolerationSeconds
+		}
+	}
+	return own
+}

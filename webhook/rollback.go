@@ -1,0 +1,58 @@
+package webhook
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/apimachinery/pkg/api/validate/content"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// warnAboutRollback warns if an update takes a Deployment's class away. "kubectl rollout undo" does so
+// unasked, because it also restores the annotations of the old revision.
+func warnAboutRollback(req *request[jsontext.Value], updated *review.Request, verdict *review.Verdict) []string {
+	owner := updated.Template.Owner
+	before, after := updated.Template.OldAnnotations[policy.ClassAnnotation], owner.Annotations[policy.ClassAnnotation]
+	if owner.Kind != "Deployment" || before == after || len(content.IsDNS1123Label(before)) > 0 ||
+		updated.Pod.Metadata.Annotations[policy.ClassAnnotation] != "" || slices.Contains(verdict.Facts.Classes, before) {
+		return nil
+	}
+	change := "removes"
+	if after != "" {
+		if !mayBeRollback(req, updated) {
+			return nil
+		}
+		change = "replaces"
+	}
+	return []string{
+		fmt.Sprintf("this update %s the annotation %s=%s, so new Pods leave that class; kubectl rollout undo restores old annotations", change, policy.ClassAnnotation, before),
+		fmt.Sprintf("to keep the class, run: kubectl annotate --overwrite -n %s deployment %s %s=%s; then restart it", req.Namespace, owner.Name, policy.ClassAnnotation, before),
+	}
+}
+
+// mayBeRollback reports whether an update replaces the Pod template and names no field manager.
+// "kubectl rollout undo" names none, unlike kubectl apply, kubectl edit, Helm, Flux and Argo CD.
+func mayBeRollback(req *request[jsontext.Value], updated *review.Request) bool {
+	var envelope struct {
+		Request struct {
+			Options struct {
+				FieldManager string `json:"fieldManager"`
+			} `json:"options"`
+			Object    bounded.Unread `json:"object"`
+			OldObject bounded.Unread `json:"oldObject"`
+		} `json:"request"`
+	}
+	if bounded.Unmarshal(req.body, &envelope, objectDepth) != nil || envelope.Request.Options.FieldManager != "" {
+		return false
+	}
+	kind := updated.Template.Owner.GroupKind
+	before, _, _ := workload.Find(kind, *req.OldObject) // an unreadable template counts as changed
+	after, _, _ := workload.Find(kind, *req.Object)
+	return !bytes.Equal(before.JSON, after.JSON)
+}
