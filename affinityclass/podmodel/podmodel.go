@@ -1,9 +1,9 @@
 // Package podmodel predicts what the API server's built-in admission plugins do to a new Pod.
 //
 // A Pod template does not say everything about its Pods. LimitRanges add resource requests, a
-// PriorityClass sets the priority, and a RuntimeClass adds a node selector, tolerations and
-// overhead. Admit applies them in the API server's order. Mutating webhooks run afterwards; package
-// webhook/review adds the injection of AffinityClasses.
+// PriorityClass sets the priority, two plugins add tolerations, and a RuntimeClass adds a node
+// selector, tolerations and overhead. Admit applies them in the API server's order. Mutating webhooks
+// run afterwards; package webhook/review adds the injection of AffinityClasses.
 package podmodel
 
 import (
@@ -82,6 +82,8 @@ func Admit(pod *corev1.Pod, from Source) Result {
 			pod.Namespace, NodeSelectorAnnotation, selector))
 	}
 	record("PriorityClass "+pod.Spec.PriorityClassName, applyPriorityClass(pod, from))
+	DefaultTolerations(&pod.Spec)
+	applyResourceTolerations(&pod.Spec, pluginsOf(from))
 	if name := pod.Spec.RuntimeClassName; name != nil {
 		record("RuntimeClass "+*name, applyRuntimeClass(pod, from))
 	}

@@ -77,6 +77,7 @@ func TestAdmit_ChangesThePod(t *testing.T) {
 			if want.Priority == nil {
 				want.Priority, want.PreemptionPolicy = new(int32), new(corev1.PreemptLowerPriority)
 			}
+			want.Tolerations = append(*decode[[]corev1.Toleration](t, defaults), want.Tolerations...)
 			for range 2 { // a second call changes nothing
 				if got := podmodel.Admit(pod, decode[source](t, c.source)); got.Rejected != "" || got.Unread != nil {
 					t.Fatalf("got %+v, want the Pod admitted", got)

@@ -66,6 +66,7 @@ type admissionObjects struct {
 	byScope       map[admissionScope]map[string]client.Object
 	read          map[admissionScope]bool // the scopes that SetUnread has reported on
 	nodeSelectors map[string]string       // podmodel.NodeSelectorAnnotation by namespace
+	plugins       podmodel.Plugins
 }
 
 // admissionScope is a kind in one namespace, or in the whole cluster.
@@ -75,10 +76,16 @@ type admissionScope struct {
 }
 
 func newAdmissionObjects() admissionObjects {
-	return admissionObjects{map[admissionScope]map[string]client.Object{}, map[admissionScope]bool{}, map[string]string{}}
+	return admissionObjects{map[admissionScope]map[string]client.Object{}, map[admissionScope]bool{}, map[string]string{}, podmodel.Plugins{}}
 }
 
 func (a *admissionObjects) set(entry *Kind, object client.Object) {
+	switch typed := object.(type) {
+	case *corev1.Pod:
+		a.plugins.ObservePod(typed)
+	case *corev1.Node:
+		a.plugins.ObserveNode(typed)
+	}
 	switch {
 	case entry.category == admissionKinds:
 		scope := admissionScope{kind: entry.GroupKind()}
@@ -108,7 +115,7 @@ func (a *admissionObjects) remove(kind schema.GroupKind, name types.NamespacedNa
 }
 
 func (a *admissionObjects) clone() admissionObjects {
-	copied := admissionObjects{maps.Clone(a.byScope), maps.Clone(a.read), maps.Clone(a.nodeSelectors)}
+	copied := admissionObjects{maps.Clone(a.byScope), maps.Clone(a.read), maps.Clone(a.nodeSelectors), a.plugins}
 	for scope, objects := range copied.byScope {
 		copied.byScope[scope] = maps.Clone(objects)
 	}
@@ -170,4 +177,12 @@ func (s *State) NamespaceNodeSelector(namespace string) string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.admission.nodeSelectors[namespace]
+}
+
+// Plugins returns what the Pods and nodes that were passed to Set show about the API server's
+// optional admission plugins.
+func (s *State) Plugins() podmodel.Plugins {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.admission.plugins
 }

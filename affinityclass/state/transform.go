@@ -128,8 +128,8 @@ func stripToTags(pod *corev1.Pod) {
 
 // stripPod keeps the fields that affect the scheduling of other Pods: resources, priority, ports, volumes
 // and inter-Pod affinity. It also keeps the controller, because a DaemonSet's Pod does not block its
-// own replacement. A Pod that is still too large is reduced to its tags and labelled as partly
-// read.
+// own replacement, and what shows which admission plugins run. A Pod that is still too large is
+// reduced to its tags and labelled as partly read.
 func stripPod(options Options, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
 	switch {
@@ -140,6 +140,7 @@ func stripPod(options Options, object client.Object) {
 		return
 	}
 	owners := stripOwners(pod)
+	tolerations, runtimeClass := podmodel.Evidence(pod)
 	stripMeta(&pod.ObjectMeta)
 	pod.OwnerReferences = owners
 	spec, status := &pod.Spec, &pod.Status
@@ -147,6 +148,7 @@ func stripPod(options Options, object client.Object) {
 		NodeName: spec.NodeName, HostNetwork: spec.HostNetwork, Overhead: spec.Overhead, Resources: spec.Resources, Priority: spec.Priority,
 		Containers: stripContainers(spec.Containers), InitContainers: stripContainers(spec.InitContainers),
 		Affinity: stripAffinity(spec.Affinity), ResourceClaims: spec.ResourceClaims, Volumes: stripPodVolumes(spec.Volumes),
+		Tolerations: tolerations, RuntimeClassName: runtimeClass,
 	}
 	pod.Status = corev1.PodStatus{
 		Phase: status.Phase, Conditions: stripPodConditions(status.Conditions), Resources: status.Resources,

@@ -22,9 +22,15 @@ import (
 // not called for the Pod's namespace.
 func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate func(*Request) Verdict) podmodel.Result {
 	result := podmodel.Admit(pod, from)
-	if evaluate == nil || result.Rejected != "" {
-		return result
+	if evaluate != nil && result.Rejected == "" {
+		result = applyWebhooks(result, pod, template, evaluate)
 	}
+	result.AssumeTolerations(pod, from)
+	return result
+}
+
+// applyWebhooks injects the Pod, and returns the result of built-in admission with the verdict added.
+func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, evaluate func(*Request) Verdict) podmodel.Result {
 	req := &Request{Namespace: pod.Namespace, Template: template, BeforeMutation: true}
 	req.Pod.Metadata = Metadata{Name: pod.Name, GenerateName: pod.GenerateName, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences}
 	req.Pod.Spec = Spec{

@@ -50,8 +50,7 @@ func (r *PodInfo) setAdmission(result *podmodel.Result) {
 
 // applyDefaults applies the API server defaults that affect placement: requests from limits, host
 // ports for hostNetwork, and five-minute tolerations for not-ready and unreachable nodes.
-// Source: the defaults of k8s.io/kubernetes/pkg/apis/core/v1, and its admission
-// plugin DefaultTolerationSeconds.
+// Source: the defaults of k8s.io/kubernetes/pkg/apis/core/v1.
 func applyDefaults(pod *v1.Pod) {
 	podmodel.DefaultRequests(&pod.Spec)
 	if pod.Spec.HostNetwork {
@@ -61,16 +60,7 @@ func applyDefaults(pod *v1.Pod) {
 			}
 		}
 	}
-	for _, key := range []string{v1.TaintNodeNotReady, v1.TaintNodeUnreachable} {
-		said := slices.ContainsFunc(pod.Spec.Tolerations, func(t v1.Toleration) bool {
-			return (t.Key == key || t.Key == "") && (t.Effect == v1.TaintEffectNoExecute || t.Effect == "")
-		})
-		if !said {
-			pod.Spec.Tolerations = append(pod.Spec.Tolerations, v1.Toleration{
-				Key: key, Operator: v1.TolerationOpExists, Effect: v1.TaintEffectNoExecute, TolerationSeconds: new(int64(300)),
-			})
-		}
-	}
+	podmodel.DefaultTolerations(&pod.Spec)
 }
 
 // mergeLabelKeys converts matchLabelKeys and mismatchLabelKeys into selector requirements, as the

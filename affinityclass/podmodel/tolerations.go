@@ -1,0 +1,165 @@
+package podmodel
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+)
+
+// This file models the admission plugins DefaultTolerationSeconds and ExtendedResourceToleration.
+//
+// The second plugin is off by default, and on in several managed clusters. The API server does not
+// publish which plugins it runs, so the model infers that from the Pods that it has admitted.
+
+// defaultTolerationSeconds is the default of the API server's flags. Another value changes when a
+// Pod is evicted, but not where it can be scheduled.
+const defaultTolerationSeconds = 300
+
+// DefaultTolerations adds the tolerations for not-ready and unreachable nodes that every new Pod gets
+// unless it has its own.
+func DefaultTolerations(spec *corev1.PodSpec) {
+	for _, key := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
+		own := slices.ContainsFunc(spec.Tolerations, func(t corev1.Toleration) bool {
+			return (t.Key == key || t.Key == "") && (t.Effect == corev1.TaintEffectNoExecute || t.Effect == "")
+		})
+		if !own {
+			spec.Tolerations = append(slices.Clip(spec.Tolerations), corev1.Toleration{
+				Key: key, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: new(int64(defaultTolerationSeconds)),
+			})
+		}
+	}
+}
+
+// Plugins records what a cluster's Pods and nodes show about the optional admission plugins. The zero
+// value has seen nothing. A Source that has the method "Plugins() Plugins" provides it to Admit; for
+// any other Source, the optional plugins are off.
+type Plugins struct {
+	// added and omitted report whether a Pod was seen that ExtendedResourceToleration has changed, and
+	// one that it would have changed.
+	added, omitted bool
+	// tainted holds the extended resources after which a node's NoSchedule taint is named. Copies share it.
+	tainted []string
+}
+
+// ObservePod records the evidence in a Pod. A Pod without a UID has not been admitted and has none.
+//
+// The plugin appends its toleration after the default ones, whereas an author's tolerations come
+// before them. A RuntimeClass appends its own there too.
+func (p *Plugins) ObservePod(pod *corev1.Pod) {
+	if pod.UID == "" {
+		return
+	}
+	tolerations, runtimeClass := Evidence(pod)
+	for _, resource := range extendedResources(&pod.Spec) {
+		switch at := slices.Index(tolerations, resourceToleration(resource)); {
+		case at < 0:
+			p.omitted = true
+		case runtimeClass == nil && slices.ContainsFunc(tolerations[:at], isDefaultToleration):
+			p.added = true
+		}
+	}
+}
+
+// Evidence returns the tolerations, without injected ones, and the runtimeClassName that ObservePod
+// needs of a Pod. A cache may drop all others. Both are nil for most Pods.
+func Evidence(pod *corev1.Pod) (tolerations []corev1.Toleration, runtimeClass *string) {
+	if len(extendedResources(&pod.Spec)) == 0 {
+		return nil, nil
+	}
+	original := *pod
+	affinityclass.RecordedInjection(pod.Annotations).Revert(&original)
+	return original.Spec.Tolerations, pod.Spec.RuntimeClassName
+}
+
+// ObserveNode records the taints of a node.
+func (p *Plugins) ObserveNode(node *corev1.Node) {
+	for _, taint := range node.Spec.Taints {
+		if taint.Effect == corev1.TaintEffectNoSchedule && isExtendedResource(taint.Key) && !slices.Contains(p.tainted, taint.Key) {
+			p.tainted = append(slices.Clip(p.tainted), taint.Key)
+		}
+	}
+}
+
+func pluginsOf(from Source) Plugins {
+	if source, ok := from.(interface{ Plugins() Plugins }); ok {
+		return source.Plugins()
+	}
+	return Plugins{}
+}
+
+// applyResourceTolerations models ExtendedResourceToleration where it is known to run.
+func applyResourceTolerations(spec *corev1.PodSpec, plugins Plugins) {
+	if !plugins.added || plugins.omitted {
+		return
+	}
+	for _, resource := range extendedResources(spec) {
+		if wanted := resourceToleration(resource); !slices.Contains(spec.Tolerations, wanted) {
+			spec.Tolerations = append(slices.Clip(spec.Tolerations), wanted)
+		}
+	}
+}
+
+// AssumeTolerations completes Admit where it is not known whether the API server runs
+// ExtendedResourceToleration. Call it after the mutating webhooks, which may add the same toleration.
+//
+// If a node's taint is named after a resource that the Pod requests and does not tolerate, it adds
+// the toleration and names the plugin in Unread. So a Pod that then fits no node fits none either way,
+// and one that fits only may fit.
+func (r *Result) AssumeTolerations(pod *corev1.Pod, from Source) {
+	plugins := pluginsOf(from)
+	if pod.UID != "" || plugins.added != plugins.omitted || len(plugins.tainted) == 0 {
+		return
+	}
+	const plugin = "ExtendedResourceToleration"
+	for _, resource := range extendedResources(&pod.Spec) {
+		tolerated := slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool {
+			return (t.Key == resource || t.Key == "") && (t.Effect == corev1.TaintEffectNoSchedule || t.Effect == "")
+		})
+		if tolerated || !slices.Contains(plugins.tainted, resource) {
+			continue
+		}
+		pod.Spec.Tolerations = append(slices.Clip(pod.Spec.Tolerations), resourceToleration(resource))
+		r.Notes = append(r.Notes, fmt.Sprintf("the Pod tolerates the taint %s only if the API server runs the %s admission plugin, which no existing Pod shows; add the toleration to be sure", resource, plugin))
+		if !slices.Contains(r.Unread, plugin) {
+			r.Unread = append(r.Unread, plugin)
+		}
+	}
+}
+
+// extendedResources returns the sorted names of the extended resources that the containers request.
+func extendedResources(spec *corev1.PodSpec) []string {
+	var names map[string]bool // most Pods request none
+	for _, containers := range [][]corev1.Container{spec.Containers, spec.InitContainers} {
+		for i := range containers {
+			for name := range containers[i].Resources.Requests {
+				if isExtendedResource(string(name)) {
+					if names == nil {
+						names = map[string]bool{}
+					}
+					names[string(name)] = true
+				}
+			}
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+func isExtendedResource(name string) bool {
+	return strings.Contains(name, "/") && !strings.Contains(name, corev1.ResourceDefaultNamespacePrefix) && !strings.HasPrefix(name, corev1.DefaultResourceRequestsPrefix)
+}
+
+func resourceToleration(resource string) corev1.Toleration {
+	return corev1.Toleration{Key: resource, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule}
+}
+
+func isDefaultToleration(t corev1.Toleration) bool {
+	return (t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable) && t.TolerationSeconds != nil && *t.TolerationSeconds == defaultTolerationSeconds
+}
