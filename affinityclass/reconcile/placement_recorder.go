@@ -32,6 +32,9 @@ type Placements struct {
 	Namespace string               // where the ConfigMaps are stored
 	Keep      time.Duration        // how long records are retained
 	Every     time.Duration        // the interval between writes
+	// Labels returns the class and application labels that a Pod would have, where the server does
+	// not label Pods. If it is nil, the Pod's own labels are used.
+	Labels func(context.Context, *corev1.Pod) map[string]string
 
 	mu       sync.Mutex
 	workTime *rate.Limiter // in microseconds; nil unless this replica is the leader
@@ -101,7 +104,11 @@ func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	r.At, r.Release, r.Class = now.UTC().Format(time.RFC3339), p.releaseName(pod), pod.Labels[policy.ClassLabel]
+	labels := pod.Labels
+	if p.Labels != nil {
+		labels = p.Labels(ctx, pod)
+	}
+	r.At, r.Release, r.Class = now.UTC().Format(time.RFC3339), p.releaseName(pod.Namespace, labels), labels[policy.ClassLabel]
 	if class, err := p.State.Policy().Class(r.Class); err == nil {
 		node, known := state.Object[*corev1.Node](p.State, state.Node, types.NamespacedName{Name: r.Node})
 		r.Outside = known && !class.Has(node)
@@ -118,15 +125,15 @@ func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 	return string(text), nil
 }
 
-// releaseName returns the release in the Pod's namespace that has the Pod's application labels, or
-// "" if there is none.
-func (p *Placements) releaseName(pod *corev1.Pod) string {
-	name := pod.Labels[lineage.LabelApplicationName]
+// releaseName returns the release in a namespace that has a Pod's application labels, or "" if there
+// is none.
+func (p *Placements) releaseName(namespace string, labels map[string]string) string {
+	name := labels[lineage.LabelApplicationName]
 	if name == "" {
 		return ""
 	}
-	for _, release := range p.State.Releases().Releases([]string{pod.Namespace}) {
-		if release.Labels[lineage.LabelApplicationName] == name && release.Labels[lineage.LabelApplicationKind] == pod.Labels[lineage.LabelApplicationKind] {
+	for _, release := range p.State.Releases().Releases([]string{namespace}) {
+		if release.Labels[lineage.LabelApplicationName] == name && release.Labels[lineage.LabelApplicationKind] == labels[lineage.LabelApplicationKind] {
 			return release.Name
 		}
 	}

@@ -2,11 +2,17 @@ package app
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/reconcile"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/failstatic"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file sets up the background tasks that only the leader replica runs.
@@ -33,6 +39,9 @@ func (s *server) setUpLeaderTasks() error {
 		placements = &reconcile.Placements{
 			State: s.state, Scheduler: scheduler, Reader: s.live, Namespace: o.recordsNamespace, Keep: o.recordsRetention, Every: recordsInterval,
 		}
+		if !o.podLabels {
+			placements.Labels = s.labelDeriver()
+		}
 		s.watch.Bound = placements.Bound
 	}
 	s.checks.Violations = s.auditor.ReleaseViolations
@@ -45,6 +54,24 @@ func (s *server) setUpLeaderTasks() error {
 		return err
 	}
 	return s.manager.Add(election)
+}
+
+// labelDeriver returns a function that computes the labels that the mutating webhook would leave on a
+// Pod. It reads owners through the auditor's cache, so it does not use up the rate limit of reviews.
+func (s *server) labelDeriver() func(context.Context, *corev1.Pod) map[string]string {
+	begin := func(namespace string) review.Reads { return s.auditor.Lineage.Begin(namespace) }
+	reviewer := review.New(begin, state.Fixed{State: s.state}, s.auditor.Options)
+	keys := slices.Concat(review.ClassLabels(), review.ApplicationLabels())
+	return func(ctx context.Context, pod *corev1.Pod) map[string]string {
+		labels := map[string]string{} // not nil, so that the patch has one operation for each label
+		maps.Copy(labels, pod.Labels)
+		request := &review.Request{Namespace: pod.Namespace}
+		request.Pod.Metadata = review.Metadata{Name: pod.Name, UID: pod.UID, Labels: labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences}
+		for _, op := range reviewer.Labels(ctx, request, keys) {
+			labels[op.Key], _ = op.Value.(string)
+		}
+		return labels
+	}
 }
 
 // runLeaderTasks runs for one term of leadership, until ctx ends. placements and reports are nil
