@@ -57,7 +57,9 @@ func withPreview[T, O any](config *Config, evaluate evaluator[T], draft func(O) 
 
 func podDraft(pod corev1.Pod) *review.Draft { return &review.Draft{Pod: &pod} }
 
-func workloadDraft(object jsontext.Value) *review.Draft { return &review.Draft{Workload: object} }
+func workloadDraft(object jsontext.Value) *review.Draft {
+	return &review.Draft{Workload: object, Now: time.Now()}
+}
 
 // runPreview returns the warnings of a preview without putting the response at risk. It skips the
 // preview if the review has used most of its deadline, and recovers from a panic.

@@ -37,7 +37,7 @@ func ValidateWorkload(config Config, mode review.Mode) http.Handler {
 		if err != nil {
 			return response{}, err
 		}
-		reviewRequest.Mode, reviewRequest.DryRun = mode, req.DryRun
+		reviewRequest.Mode, reviewRequest.DryRun, reviewRequest.Now = mode, req.DryRun, time.Now()
 		if _, old := req.objects(); old != nil {
 			if reviewRequest.Template.OldAnnotations, err = annotationsOf(*old); err != nil {
 				return response{}, err

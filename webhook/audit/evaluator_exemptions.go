@@ -89,6 +89,9 @@ func possibleCreators(request *review.Request, exemption *affinityclass.Exemptio
 func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
 	copied := *request
 	copied.Creator.Username = account
+	if account == anyUser && copied.Template != nil { // it stands for the workload's controller too
+		copied.Maker = controllerKind(request)
+	}
 	verdict := reviewer.Pod(ctx, &copied)
 	return verdict.Reason == review.Exempt || verdict.Reason == review.OwnerBroken && verdict.Admits()
 }

@@ -106,6 +106,9 @@ func (p *podReview) ignoredClassRequests() (ignored []string) {
 			}
 		}
 	}
+	if t := p.request.Template; t != nil && unused(t.JobClass) {
+		ignored = append(ignored, clip(printable(fmt.Sprintf("annotation %s=%s in spec.jobTemplate.metadata has no effect; set it on the CronJob", policy.ClassAnnotation, quoted(t.JobClass)))))
+	}
 	labelled := []map[string]string{p.request.Pod.Metadata.Labels}
 	for _, owner := range p.topLevelOwners() {
 		labelled = append(labelled, owner.Labels)

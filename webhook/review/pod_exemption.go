@@ -17,20 +17,43 @@ import (
 // afterGates is appended to a denial of the update that removes the last scheduling gate.
 const afterGates = "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point"
 
-// findExemption returns the exemption that covers the Pod. Exemptions match the Pod's creator. A
-// template has no creator yet, and Kubernetes does not record who created an existing Pod, so
-// neither is exempt.
+// findExemption returns the exemption that covers the Pod, or the Pods of a template. Exemptions match
+// the Pod's creator. Kubernetes does not record who created an existing Pod, so a Pod is not exempt
+// when its last scheduling gate is removed, and neither is a template that has gates.
 func (p *podReview) findExemption(policies *policy.Snapshot) (*affinityclass.Exemption, bool) {
-	if p.request.Template != nil && p.request.Maker == nil || p.request.ready != nil {
+	req := p.request
+	if req.ready != nil || req.Template != nil && len(req.Pod.Spec.SchedulingGates) > 0 {
 		return nil, false
 	}
-	creation := p.request.creation()
-	creation.Labels = p.exemptionLabels()
-	exemption, ok := policies.Exempt(creation, p.request.Now)
-	if ok && p.assumed && selectsBy(exemption.Spec().PodSelector, p.derivedKeys()) {
-		return nil, false // whether it covers the Pod depends on the owner, which is not known
+	creation, creators := req.creation(), []string{req.Creator.Username}
+	if req.Template != nil && req.Maker == nil {
+		creation.Controller = new(podController(req.Template.Owner.GroupKind))
+		// No other user creates the Pods of a built-in workload, whoever applies the workload.
+		if known := Creators(*creation.Controller); known != nil && !slices.Contains(known, req.Creator.Username) {
+			creators = known
+		}
 	}
-	return exemption, ok
+	creation.Labels = p.exemptionLabels()
+	for _, creation.Username = range creators {
+		if exemption, ok := policies.Exempt(creation, req.Now); ok {
+			if p.assumed && selectsBy(exemption.Spec().PodSelector, p.derivedKeys()) {
+				return nil, false // whether it covers the Pod depends on the owner, which is not known
+			}
+			return exemption, true
+		}
+	}
+	return nil, false
+}
+
+// podController returns the kind of the direct controller of a workload's Pods.
+func podController(workload schema.GroupKind) schema.GroupKind {
+	switch workload {
+	case schema.GroupKind{Group: "apps", Kind: "Deployment"}:
+		workload.Kind = "ReplicaSet"
+	case schema.GroupKind{Group: "batch", Kind: "CronJob"}:
+		workload.Kind = "Job"
+	}
+	return workload
 }
 
 // selectsBy reports whether a selector refers to any of the label keys.

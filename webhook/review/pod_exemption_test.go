@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -98,5 +101,46 @@ func TestUpdate_ByNodeIsNotAMirrorPod(t *testing.T) {
 	req.Creator = node
 	if got := review.New(w.begin, w, review.Options{}).Update(t.Context(), req, &old); got.Reason != review.BinaryMalformed {
 		t.Errorf("another binary value: got %s %s", got.Kind, got.Reason)
+	}
+}
+
+func TestExemption_CoversTemplatesByTheirCreator(t *testing.T) {
+	const (
+		replicaSets = "system:serviceaccount:kube-system:replicaset-controller"
+		manager     = "system:kube-controller-manager"
+	)
+	deployment, operated := schema.GroupKind{Group: "apps", Kind: "Deployment"}, schema.GroupKind{Group: "postgresql.cnpg.io", Kind: "Cluster"}
+	for name, c := range map[string]struct {
+		kind            schema.GroupKind
+		exempt, creator string
+		gated, want     bool
+	}{
+		"the controller":                      {kind: deployment, exempt: replicaSets, want: true},
+		"the controller manager":              {kind: deployment, exempt: manager, want: true},
+		"the other account of the controller": {kind: deployment, exempt: manager, creator: replicaSets},
+		"whoever applies the workload":        {kind: deployment, exempt: replicaSets, creator: "jane", want: true},
+		"only the user who applies it":        {kind: deployment, exempt: "jane", creator: "jane"},
+		"Pods with gates":                     {kind: deployment, exempt: replicaSets, gated: true},
+		"an operator":                         {kind: operated, exempt: queue, creator: queue, want: true},
+		"an operator that is not known":       {kind: operated, exempt: queue},
+	} {
+		t.Run(name, func(t *testing.T) {
+			exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{c.exempt}, Reason: "ours"}}
+			exemption.Name = "ours"
+			w, _ := shop()
+			w.classes = w.classes.WithExemption(exemption)
+			owner := &lineage.Object{GroupKind: c.kind, Namespace: "shop", Name: "own", Annotations: map[string]string{policy.ClassAnnotation: "dc1"}}
+			req := &review.Request{Namespace: "shop", Creator: review.Creator{Username: c.creator}, Template: &review.Template{Owner: owner, Path: "spec.template"}}
+			if c.gated {
+				req.Pod = gatedBy(req.Pod, "quota")
+			}
+			want := review.ContractBroken
+			if c.want {
+				want = review.Exempt
+			}
+			if got := review.New(w.begin, w, review.Options{}).Template(t.Context(), req); got.Reason != want || c.want != (len(got.Warnings) == 0) {
+				t.Errorf("got %s with the warnings %q, want %s", got.Reason, got.Warnings, want)
+			}
+		})
 	}
 }

@@ -65,6 +65,8 @@ type Template struct {
 	Fields map[string]string
 	// OldAnnotations are the annotations of the owner before an update. It is nil for a create.
 	OldAnnotations map[string]string
+	// JobClass is the class annotation in a CronJob's jobTemplate, where it has no effect.
+	JobClass string
 }
 
 // Field returns the path in the owner at which a Pod field is set.

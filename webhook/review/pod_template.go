@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -38,7 +39,26 @@ func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 		return nil, templateError(template.Path, err)
 	}
 	req.addClaimTemplates(object)
-	return req, nil
+	if req.Template.Owner.GroupKind == (schema.GroupKind{Group: "batch", Kind: "CronJob"}) {
+		req.Template.JobClass, err = jobTemplateClass(object)
+	}
+	return req, err
+}
+
+// jobTemplateClass returns the class annotation that a CronJob gives its Jobs.
+func jobTemplateClass(cronJob []byte) (string, error) {
+	var head struct {
+		Spec struct {
+			JobTemplate struct {
+				Metadata Metadata       `json:"metadata"`
+				Spec     bounded.Unread `json:"spec"`
+			} `json:"jobTemplate"`
+		} `json:"spec"`
+	}
+	if err := bounded.Unmarshal(cronJob, &head, 0); err != nil {
+		return "", fmt.Errorf("read spec.jobTemplate.metadata: %w", err)
+	}
+	return head.Spec.JobTemplate.Metadata.Annotations[policy.ClassAnnotation], nil
 }
 
 // templateOwner holds the fields of a workload that are needed besides its template.

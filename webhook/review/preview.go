@@ -25,6 +25,8 @@ type Draft struct {
 	// All is set if the user may list nodes and Pods in the whole cluster. Other users get only
 	// counts, and none that depends on the labels or affinity of other namespaces' Pods.
 	All bool
+	// Now is the time of the request, for exemptions that expire.
+	Now time.Time
 	// Done stops the preview when it is closed.
 	Done <-chan struct{}
 }

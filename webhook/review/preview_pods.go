@@ -86,7 +86,7 @@ func (r *Reviewer) predict(draft *Draft, template *Template, pod *corev1.Pod) po
 			namespace, _ := policies.Namespace(draft.Namespace)
 			req.Mode = namespace.Mode
 		}
-		req.DryRun = true
+		req.DryRun, req.Now = true, draft.Now
 		return placeless.Template(ctx, req)
 	})
 }

@@ -2,7 +2,6 @@ package check
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -71,11 +69,7 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 	result.isPod, result.Pinned = true, item.document.Object.Kind == "DaemonSet" || request.Pod.Spec.NodeName != ""
 	report.Add(result)
 
-	ignored := slices.Clone(verdict.Facts.Ignored)
-	if name := item.jobTemplateClass; name != "" && !slices.Contains(verdict.Facts.Classes, name) {
-		ignored = append(ignored, fmt.Sprintf("annotation %s=%s in spec.jobTemplate.metadata has no effect; set it on the CronJob", policy.ClassAnnotation, name))
-	}
-	for _, text := range ignored {
+	for _, text := range verdict.Facts.Ignored {
 		report.Warn(objectTitle(&result) + ": " + text)
 	}
 	_, inInput := state.Object[*corev1.Namespace](c.state, state.Namespace, types.NamespacedName{Name: request.Namespace})

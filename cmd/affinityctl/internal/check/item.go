@@ -5,7 +5,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
@@ -17,15 +16,14 @@ import (
 // Item is a document reduced to its metadata and its admission requests. The rest of the text is
 // dropped, so that thousands of items fit in memory.
 type Item struct {
-	document         manifest.Document // JSON is kept only if it is needed later
-	requests         []*review.Request
-	unknownKind      bool        // it is a custom resource whose Pod templates are unknown
-	podField         podField    // a field that suggests that the unknown kind creates Pods
-	rendered         bool        // the chart that the object installs is checked too
-	jobTemplateClass string      // the class annotation in a CronJob's jobTemplate, where it has no effect
-	uncheckedReason  string      // why the Pods that the object causes were not checked
-	workloadRef      workloadRef // the workload that has a Rollout's Pod template, if any
-	findings         []files.LocatedFinding
+	document        manifest.Document // JSON is kept only if it is needed later
+	requests        []*review.Request
+	unknownKind     bool        // it is a custom resource whose Pod templates are unknown
+	podField        podField    // a field that suggests that the unknown kind creates Pods
+	rendered        bool        // the chart that the object installs is checked too
+	uncheckedReason string      // why the Pods that the object causes were not checked
+	workloadRef     workloadRef // the workload that has a Rollout's Pod template, if any
+	findings        []files.LocatedFinding
 }
 
 // Kinds converts documents to Items, using a table of workload kinds. It is safe for concurrent use.
@@ -96,17 +94,12 @@ func appliesManifests(kind schema.GroupKind) bool {
 		kind.Group == "argoproj.io" && (kind.Kind == "Application" || kind.Kind == "ApplicationSet")
 }
 
-// readWorkload reads the fields of ReplicaSets, CronJobs and Rollouts that their Pod template does not show.
+// readWorkload reads the fields of ReplicaSets and Rollouts that their Pod template does not show.
 func (i *Item) readWorkload(document *manifest.Document) {
 	var workload struct {
 		Spec struct {
 			Replicas    *int        `json:"replicas"`
 			WorkloadRef workloadRef `json:"workloadRef"`
-			JobTemplate struct {
-				Metadata struct {
-					Annotations map[string]string `json:"annotations"`
-				} `json:"metadata"`
-			} `json:"jobTemplate"`
 		} `json:"spec"`
 	}
 	switch document.Object.GroupKind {
@@ -118,10 +111,6 @@ func (i *Item) readWorkload(document *manifest.Document) {
 	case rolloutKind:
 		if i.requests == nil && json.Unmarshal(document.JSON, &workload) == nil {
 			i.workloadRef = workload.Spec.WorkloadRef
-		}
-	case schema.GroupKind{Group: "batch", Kind: "CronJob"}:
-		if json.Unmarshal(document.JSON, &workload) == nil {
-			i.jobTemplateClass = workload.Spec.JobTemplate.Metadata.Annotations[policy.ClassAnnotation]
 		}
 	}
 }
