@@ -51,10 +51,21 @@ type result struct {
 	Warnings                              []string
 	Code                                  int32
 	Violations                            []struct{ Field, Key, Message string }
+	Patch                                 []patchOp
+}
+
+type patchOp struct {
+	Op, Path string
+	Value    any
+}
+
+// specChanges returns the operations that change a Pod's spec.
+func specChanges(patch []patchOp) []patchOp {
+	return slices.DeleteFunc(patch, func(op patchOp) bool { return !strings.HasPrefix(op.Path, "/spec/") })
 }
 
 func (r *result) toOutcome() outcome {
-	a := outcome{Verdict: r.Verdict, Reason: r.Reason, Class: r.Class, Release: r.Release}
+	a := outcome{Verdict: r.Verdict, Reason: r.Reason, Class: r.Class, Release: r.Release, Injection: specChanges(r.Patch)}
 	if r.Path == "" && r.Verdict != string(review.Unknown) {
 		a.Message, a.Warnings = r.Message, r.Warnings
 	}

@@ -38,10 +38,7 @@ func groupByCreator(all []*evaluation, want func(*testCase) bool) map[string][]*
 		if !want(j.testCase) {
 			continue
 		}
-		creator := ""
-		if j.testCase.passCreator {
-			creator = j.testCase.creator
-		}
+		creator := j.testCase.creatorFlag()
 		groups[creator] = append(groups[creator], j)
 	}
 	return groups
@@ -109,10 +106,7 @@ func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, 
 			name, kind := a.key(), a.groupKind()
 			resource := strings.TrimSuffix(strings.ToLower(kind.Kind)+"."+kind.Group, ".") + "/" + name.Name
 			args := append([]string{"why", resource, "-n", name.Namespace, "--kubeconfig", s.kubeconfig}, w.flags...)
-			if a.passCreator {
-				args = append(args, creatorFlag(a.creator)...)
-			}
-			answered := runAffinityctl(t, &report, args...)
+			answered := runAffinityctl(t, &report, append(args, creatorFlag(a.creatorFlag())...)...)
 			group := slices.DeleteFunc(slices.Clone(all), func(j *evaluation) bool { return j.testCase != a })
 			compareAll(t, tally, routeWhyStored, group, report.Items, answered)
 		})
@@ -148,7 +142,7 @@ func (w *scenario) compareAudit(t *testing.T, s *server, all []*evaluation, tall
 		case !answered:
 			got = noOutcome()
 		case listed:
-			got.Warnings = j.server.Warnings // audit reports no warnings
+			got.Warnings, got.Injection = j.server.Warnings, j.server.Injection // audit reports neither
 		case isAdmitted(&j.server):
 			got = j.server
 		default:
@@ -161,6 +155,37 @@ func (w *scenario) compareAudit(t *testing.T, s *server, all []*evaluation, tall
 		if want := counted[verdict]; answered && counted["not"] == 0 && report.Summary[name] < want {
 			t.Errorf("audit counts %v, want %d %s", report.Summary, want, name)
 		}
+	}
+}
+
+// compareStatus runs status on all namespaces. It must list as blocked exactly the workloads whose Pods
+// the server denies, and count as many denied Pods as the server denies.
+func (w *scenario) compareStatus(t *testing.T, s *server, all []*evaluation, tally *tally) {
+	var report struct {
+		Pods    struct{ Denied, Unknown int }
+		Blocked []result
+	}
+	runAffinityctl(t, &report, append([]string{"status", "-A", "--kubeconfig", s.kubeconfig}, w.flags...)...)
+	denied := 0
+	for _, j := range all {
+		isDenied := j.server.Verdict == string(review.Denied)
+		if j.testCase.groupKind() == state.Pod {
+			if isDenied {
+				denied++
+			}
+			continue
+		}
+		got := j.server
+		if at := slices.IndexFunc(report.Blocked, func(r result) bool { return r.Object == j.key }); at >= 0 {
+			blocked := &report.Blocked[at]
+			got.Verdict, got.Reason, got.Class, got.Release = string(review.Denied), blocked.Reason, blocked.Class, blocked.Release
+		} else if isDenied {
+			got = outcome{Verdict: "not", Reason: "listed"}
+		}
+		tally.compare(j, routeStatus, got)
+	}
+	if report.Pods.Denied != denied || report.Pods.Unknown != 0 {
+		t.Errorf("status counts the Pods as %+v, but the server denies %d", report.Pods, denied)
 	}
 }
 

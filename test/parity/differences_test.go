@@ -24,6 +24,7 @@ const (
 	routeWhyFile   = "why -f"
 	routeWhyStored = "why"
 	routeAudit     = "audit"
+	routeStatus    = "status"
 	// routeWorkloadWebhook is not a command. It is the server's review of the workload itself.
 	routeWorkloadWebhook = "workload webhook"
 )
@@ -99,7 +100,7 @@ func readFailureDifferences() []*difference {
 		{"unread neighbours", []string{routeCheck}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"Denied RequireUnsatisfied"}, files},
 		{"unread neighbours", []string{routeAudit}, []string{"Unknown NeighboursUnreadable", "Denied BinaryMalformed"}, []string{noResult},
 			"audit needs the nodes to find Pods outside their class, so it fails if listing nodes fails"},
-		{"mode", []string{routeAudit}, []string{"Warned ClassMalformed", "Warned ClassNotFound"}, []string{"Denied ClassMalformed", "Denied ClassNotFound"},
+		{"mode", []string{routeAudit}, []string{"Warned ClassMalformed", "Warned ClassNotFound", "Warned ClassesConflict"}, []string{"Denied ClassMalformed", "Denied ClassNotFound", "Denied ClassesConflict"},
 			"audit evaluates in deny mode by default"},
 		{"unresolved owner", []string{routeAudit}, []string{"Warned OwnerBroken", "Warned OwnerForbidden"}, []string{"Denied OwnerBroken", "Unknown OwnerForbidden"},
 			"audit evaluates in deny mode by default"},
@@ -120,7 +121,6 @@ func uncoveredReasons() map[string]string {
 		"ClassInUse":    "a deletion",
 		"TenantInUse":   "a deletion",
 
-		"ClassReserved":      "the corpus has no exclusive class; the server and the commands are tested separately",
 		"RuntimeClassUnread": "the server never returns it for a Pod, which already has its RuntimeClass applied",
 	}
 }

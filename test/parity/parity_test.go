@@ -1,9 +1,9 @@
 // Package parity_test checks that affinityctl and the admission server give the same verdicts.
 //
 // It sends one corpus of objects through the server's HTTP handlers and through every command that
-// evaluates objects: check, why (on files and on stored objects), audit, and preview for binary
-// affinity. The results must be equal, unless differences_test.go lists the difference. The cluster
-// is a stand-in API server.
+// evaluates objects: check, why (on files and on stored objects), audit, status, and preview for
+// binary affinity. The verdicts and the injected fields must be equal, unless differences_test.go
+// lists the difference. The cluster is a stand-in API server.
 package parity_test
 
 import (

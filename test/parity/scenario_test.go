@@ -23,7 +23,8 @@ type scenario struct {
 	kinds       []chains.Kind // served by the API server in addition to the default kinds
 	objects     []object      // in creation order
 	cases       []*testCase
-	sampleEvery int // run why on only every nth stored object; 0 means all
+	sampleEvery int  // run why on only every nth stored object; 0 means all
+	withStatus  bool // also run status
 	// fault makes API requests fail after the server's State is loaded. It may also mark kinds as
 	// unread in the State.
 	fault func(*apiserver.Server, *state.State)
@@ -35,9 +36,18 @@ type testCase struct {
 	object       object
 	creator      string // username; empty for a user that no exemption names
 	passCreator  bool   // pass the creator to the commands with --creator
+	applier      string // passed with --creator instead; it applies a workload, and does not create its Pods
 	groups       []string
 	skipMutation bool     // skip the mutating webhooks
 	fields       []string // expected field paths of the violations in an operator resource
+}
+
+// creatorFlag returns the value of --creator for the case, or "".
+func (a *testCase) creatorFlag() string {
+	if a.passCreator {
+		return a.creator
+	}
+	return a.applier
 }
 
 // key identifies an evaluated object.
@@ -139,6 +149,9 @@ func (w *scenario) run(t *testing.T, tally *tally) {
 	w.compareWhyStored(t, server, all, tally)
 	w.compareAudit(t, server, all, tally)
 	w.comparePreview(t, server, all, tally)
+	if w.withStatus {
+		w.compareStatus(t, server, all, tally)
+	}
 }
 
 func marshal(t *testing.T, value any) []byte {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -31,6 +32,7 @@ type outcome struct {
 	Warnings                        []string // compared for Pods only
 	Code                            int32
 	Violations                      []string
+	Injection                       []patchOp
 }
 
 func (a *outcome) short() string { return a.Verdict + " " + a.Reason }
@@ -74,11 +76,16 @@ func newServer(t *testing.T, w *scenario) *server {
 		seen[a.key()] = true
 	}
 	for _, o := range w.objects {
-		s.store(t, s.mutate(t, o))
+		stored, _ := s.mutate(t, o, "")
+		s.store(t, stored)
 	}
 	for _, a := range w.cases {
 		if a.producesPods() || a.groupKind() == state.HelmRelease {
-			s.store(t, s.mutate(t, a.object))
+			stored, injection := s.mutate(t, a.object, a.creator)
+			if injection != nil { // the commands inject a Pod again only if it exists
+				stored["metadata"].(object)["uid"] = "u-pod-" + a.key().Name
+			}
+			s.store(t, stored)
 		}
 	}
 	if w.fault != nil {
@@ -106,24 +113,25 @@ func (s *server) store(t *testing.T, o object) {
 	}
 }
 
-// mutate returns an object as the mutating webhooks would leave it. A release that already has the
-// class-source annotation represents one created earlier and is returned unchanged.
-func (s *server) mutate(t *testing.T, o object) object {
+// mutate returns an object as the mutating webhooks would leave it, and what injection changed in its
+// spec. A release that already has the class-source annotation represents one created earlier and is
+// returned unchanged.
+func (s *server) mutate(t *testing.T, o object, creator string) (_ object, injection []patchOp) {
 	t.Helper()
 	var response *admissionv1.AdmissionResponse
 	switch meta := o["metadata"].(object); o["kind"] {
 	case "HelmRelease":
 		if annotations, _ := meta["annotations"].(object); annotations["affinity.cozystack.io/class-source"] != nil {
-			return o
+			return o, nil
 		}
 		response = post(t, webhook.MutateRelease(s.config), s.admissionReview(t, o, "helmreleases", ""))
 	case "Pod":
-		response = post(t, webhook.MutatePod(s.config), s.admissionReview(t, o, "pods", ""))
+		response = post(t, webhook.MutatePod(s.config), s.admissionReview(t, o, "pods", creator))
 	default:
-		return o
+		return o, nil
 	}
 	if response.Patch == nil {
-		return o
+		return o, nil
 	}
 	patch, err := jsonpatch.DecodePatch(response.Patch)
 	if err != nil {
@@ -137,7 +145,12 @@ func (s *server) mutate(t *testing.T, o object) object {
 	if err := json.Unmarshal(text, &complete); err != nil {
 		t.Fatal(err)
 	}
-	return complete
+	if annotations, _ := complete["metadata"].(object)["annotations"].(object); annotations[affinityclass.InjectedAnnotation] != nil {
+		if err := json.Unmarshal(response.Patch, &injection); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return complete, specChanges(injection)
 }
 
 // evaluate returns the server's outcomes for a case: one per Pod that the object produces, or one
@@ -179,10 +192,13 @@ func (s *server) mode(namespace string) policy.Mode {
 func (s *server) validatePod(t *testing.T, a *testCase, pod object) outcome {
 	t.Helper()
 	namespace, _ := pod["metadata"].(object)["namespace"].(string)
+	var injection []patchOp
 	if !a.skipMutation {
-		pod = s.mutate(t, pod)
+		pod, injection = s.mutate(t, pod, a.creator)
 	}
-	return outcomeFromResponse(post(t, webhook.ValidatePod(s.config, s.mode(namespace)), s.admissionReview(t, pod, "pods", a.creator, a.groups...)))
+	got := outcomeFromResponse(post(t, webhook.ValidatePod(s.config, s.mode(namespace)), s.admissionReview(t, pod, "pods", a.creator, a.groups...)))
+	got.Injection = injection
+	return got
 }
 
 func (s *server) validateObject(t *testing.T, a *testCase) outcome {
@@ -204,7 +220,7 @@ func (s *server) validateObject(t *testing.T, a *testCase) outcome {
 	}
 	o := a.object
 	if !a.skipMutation {
-		o = s.mutate(t, o)
+		o, _ = s.mutate(t, o, "")
 	}
 	return outcomeFromResponse(post(t, webhook.ValidateReleaseInMode(s.config, s.mode(a.key().Namespace)), s.admissionReview(t, o, "helmreleases", "")))
 }
