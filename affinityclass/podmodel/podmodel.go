@@ -76,11 +76,7 @@ func Admit(pod *corev1.Pod, from Source) Result {
 		record(LimitRangeKind, errUnread)
 	}
 	result.Notes = applyLimitRanges(&pod.Spec, ranges)
-	if selector := from.NamespaceNodeSelector(pod.Namespace); selector != "" {
-		result.Notes = append(result.Notes, fmt.Sprintf(
-			"not applied: namespace %s has the annotation %s=%s, which restricts its Pods if the API server runs the PodNodeSelector admission plugin",
-			pod.Namespace, NodeSelectorAnnotation, selector))
-	}
+	result.Notes = append(result.Notes, annotationNotes(from, pod.Namespace)...)
 	record("PriorityClass "+pod.Spec.PriorityClassName, applyPriorityClass(pod, from))
 	DefaultTolerations(&pod.Spec)
 	applyResourceTolerations(&pod.Spec, pluginsOf(from))

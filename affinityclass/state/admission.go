@@ -63,10 +63,10 @@ func stripAdmissionObject(_ Options, object client.Object) {
 
 // admissionObjects holds the objects of the Admission kinds. State.mu guards it.
 type admissionObjects struct {
-	byScope       map[admissionScope]map[string]client.Object
-	read          map[admissionScope]bool // the scopes that SetUnread has reported on
-	nodeSelectors map[string]string       // podmodel.NodeSelectorAnnotation by namespace
-	plugins       podmodel.Plugins
+	byScope     map[admissionScope]map[string]client.Object
+	read        map[admissionScope]bool      // the scopes that SetUnread has reported on
+	annotations map[string]map[string]string // by namespace, if it has any for admission plugins
+	plugins     podmodel.Plugins
 }
 
 // admissionScope is a kind in one namespace, or in the whole cluster.
@@ -76,7 +76,7 @@ type admissionScope struct {
 }
 
 func newAdmissionObjects() admissionObjects {
-	return admissionObjects{map[admissionScope]map[string]client.Object{}, map[admissionScope]bool{}, map[string]string{}, podmodel.Plugins{}}
+	return admissionObjects{map[admissionScope]map[string]client.Object{}, map[admissionScope]bool{}, map[string]map[string]string{}, podmodel.Plugins{}}
 }
 
 func (a *admissionObjects) set(entry *Kind, object client.Object) {
@@ -97,16 +97,21 @@ func (a *admissionObjects) set(entry *Kind, object client.Object) {
 		}
 		a.byScope[scope][object.GetName()] = object
 	case entry.GroupKind() == Namespace:
-		delete(a.nodeSelectors, object.GetName())
-		if selector := object.GetAnnotations()[podmodel.NodeSelectorAnnotation]; selector != "" {
-			a.nodeSelectors[object.GetName()] = selector
+		delete(a.annotations, object.GetName())
+		if len(podmodel.DescribeAnnotations(object.GetName(), object.GetAnnotations())) > 0 {
+			a.annotations[object.GetName()] = object.GetAnnotations()
 		}
 	}
 }
 
+// isPluginAnnotation reports whether an optional admission plugin acts on an annotation of a Namespace.
+func isPluginAnnotation(key, value string) bool {
+	return len(podmodel.DescribeAnnotations("", map[string]string{key: value})) > 0
+}
+
 func (a *admissionObjects) remove(kind schema.GroupKind, name types.NamespacedName) {
 	if kind == Namespace {
-		delete(a.nodeSelectors, name.Name)
+		delete(a.annotations, name.Name)
 	}
 	scope := admissionScope{kind, name.Namespace}
 	if delete(a.byScope[scope], name.Name); len(a.byScope[scope]) == 0 {
@@ -115,7 +120,7 @@ func (a *admissionObjects) remove(kind schema.GroupKind, name types.NamespacedNa
 }
 
 func (a *admissionObjects) clone() admissionObjects {
-	copied := admissionObjects{maps.Clone(a.byScope), maps.Clone(a.read), maps.Clone(a.nodeSelectors), a.plugins}
+	copied := admissionObjects{maps.Clone(a.byScope), maps.Clone(a.read), maps.Clone(a.annotations), a.plugins}
 	for scope, objects := range copied.byScope {
 		copied.byScope[scope] = maps.Clone(objects)
 	}
@@ -176,7 +181,14 @@ func (s *State) RuntimeClass(name string) (*nodev1.RuntimeClass, error) {
 func (s *State) NamespaceNodeSelector(namespace string) string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.admission.nodeSelectors[namespace]
+	return s.admission.annotations[namespace][podmodel.NodeSelectorAnnotation]
+}
+
+// AdmissionNotes returns the result of podmodel.DescribeAnnotations for a namespace.
+func (s *State) AdmissionNotes(namespace string) []string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return podmodel.DescribeAnnotations(namespace, s.admission.annotations[namespace])
 }
 
 // Plugins returns what the Pods and nodes that were passed to Set show about the API server's

@@ -86,8 +86,8 @@ func stripNamespace(_ Options, object client.Object) {
 	}
 	annotations := namespace.Annotations
 	stripMeta(&namespace.ObjectMeta)
-	for _, key := range []string{policy.DefaultClassAnnotation, policy.AllowedClassesAnnotation, podmodel.NodeSelectorAnnotation} {
-		if value, ok := annotations[key]; ok {
+	for key, value := range annotations {
+		if key == policy.DefaultClassAnnotation || key == policy.AllowedClassesAnnotation || isPluginAnnotation(key, value) {
 			metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, key, value)
 		}
 	}

@@ -108,7 +108,7 @@ func (n *schemaNode) role(path []string, requiredDepth int) (Role, bool) {
 	if requiredDepth == len(path) && requiredDepth > 1 {
 		role.At, role.Pod = specPath, []string{strings.Join(path[1:], ".")}
 	}
-	if n.Properties[nodeSelector] != nil {
+	if selector := n.Properties[nodeSelector]; selector != nil && selector.Properties["matchLabels"] == nil { // a Pod's is not a label selector
 		role.NodeSelector = []string{nodeSelector}
 	}
 	if affinity := n.Properties["affinity"]; affinity != nil && affinity.Properties["nodeAffinity"] != nil {

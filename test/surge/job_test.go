@@ -45,10 +45,10 @@ func TestDrain_PredictsFailingJobs(t *testing.T) {
 			t.Fatal(err)
 		}
 		create(t, job)
-		t.Cleanup(func() {
+		defer func() {
 			program(t, "kubectl", nil, "delete", "-n", space, "job/"+name)
 			program(t, "kubectl", nil, "delete", "-n", space, "pods", "-l", batchv1.JobNameLabel+"="+name, "--force", "--wait=false")
-		})
+		}()
 		harness.Holds(t, "Job "+name+" has its Pods", func() bool { return len(podsOf(name)) == tt.pods })
 	}
 

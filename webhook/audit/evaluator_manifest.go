@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -42,15 +41,13 @@ func (e *Evaluator) findInvalidLabel(request *review.Request, v *review.Verdict)
 	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Facts: v.Facts}, true
 }
 
-// warnOfNamespaceSelector adds a warning if the PodNodeSelector admission plugin may change the Pod.
-// Whether the API server runs that plugin cannot be read.
+// warnOfNamespaceSelector adds a warning for each annotation of the namespace with which an optional
+// admission plugin may change the Pod.
 func (e *Evaluator) warnOfNamespaceSelector(request *review.Request, v *review.Verdict) {
 	if request.Stored || v.Kind == review.NotGoverned {
 		return
 	}
-	if selector := e.state.NamespaceNodeSelector(request.Namespace); selector != "" {
-		note := fmt.Sprintf("the verdict ignores annotation %s=%s of the namespace, which the PodNodeSelector admission plugin adds to the Pod if it is enabled",
-			podmodel.NodeSelectorAnnotation, selector)
-		v.Warnings = slices.Concat([]string{note}, v.Warnings)
+	if notes := e.state.AdmissionNotes(request.Namespace); len(notes) > 0 {
+		v.Warnings = slices.Concat(notes, v.Warnings)
 	}
 }

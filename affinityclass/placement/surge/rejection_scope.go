@@ -6,6 +6,7 @@ import (
 	v1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
 // This file classifies the reasons why a node rejects an evicted Pod, and suggests what kind of
@@ -36,7 +37,7 @@ func Classify(reason *placement.Reason) Class {
 		}
 		return NodeLevel
 	case placement.StageNodeName, placement.StageUnschedulable, placement.StageNodeSelector, placement.StageTaints,
-		placement.StageResources, placement.StageHostPorts, placement.StageVolumeLimits, placement.StageTags:
+		placement.StageResources, placement.StageHostPorts, placement.StageVolumeLimits, placement.StageTags, filter.StageOS:
 		return NodeLevel
 	default: // quotas apply to every node; for unknown stages, assume the worst
 		return Coarser

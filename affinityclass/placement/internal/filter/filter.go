@@ -72,6 +72,9 @@ func Plugins(c *cluster.Cycle) []Row {
 	if len(c.Pod.Features) > 0 {
 		rows = append(rows, Row{"declared_features", "NodeDeclaredFeatures", &nodeDeclaredFeatures{}})
 	}
+	if c.Pod.Pod != nil && c.Pod.Pod.Spec.OS != nil { // last, to see the nodes that the scheduler may choose
+		rows = append(rows, Row{StageOS, "", &nodeOS{}})
+	}
 	if c.Pod.BypassesScheduler() {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return onlyScheduler[row.Name] })
 	} else {

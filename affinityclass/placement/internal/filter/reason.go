@@ -28,6 +28,7 @@ const (
 	StageAffinity      = "pod_affinity"
 	StageAntiAffinity  = "pod_anti_affinity"
 	StageTags          = binaryaffinity.Stage
+	StageOS            = "os"
 	StageQuota         = "quota"
 )
 

@@ -103,7 +103,7 @@ func stripUnusedFields(pod *v1.Pod) {
 		Priority: s.Priority, PriorityClassName: s.PriorityClassName, PreemptionPolicy: s.PreemptionPolicy, ActiveDeadlineSeconds: s.ActiveDeadlineSeconds,
 		Containers: stripContainers(s.Containers), InitContainers: stripContainers(s.InitContainers),
 		Resources: s.Resources, Overhead: s.Overhead, RuntimeClassName: s.RuntimeClassName,
-		ResourceClaims: s.ResourceClaims, HostNetwork: s.HostNetwork,
+		ResourceClaims: s.ResourceClaims, HostNetwork: s.HostNetwork, OS: s.OS,
 		Volumes: slices.DeleteFunc(s.Volumes, func(v v1.Volume) bool { return v.Image == nil && !VolumeAffectsPlacement(&v) }),
 	}
 }

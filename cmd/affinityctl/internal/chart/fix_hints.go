@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -66,6 +67,9 @@ func enclosingPath(path string) string {
 func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
 	where, first := includePath(r), &r.Violations[0]
 	inject := "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
+	if r.Release == "" { // the release's injection does not reach another namespace
+		inject = "label namespace " + r.Object.Namespace + " " + policy.InjectLabel + "=true (check it with --inject)"
+	}
 	postRender := "set " + delivery.FormAnnotation + ": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
 	switch usesScheduling := c.values[delivery.SchedulingKey] != nil; {
 	case r.Reason == review.ClassReserved || r.Class == "":

@@ -94,8 +94,7 @@ func (p *Platform) evaluate(ctx context.Context, origin string) (*check.Report, 
 	}
 	for i := range report.Results {
 		if r := &report.Results[i]; r.Reason == review.NoRelease {
-			report.Warn(fmt.Sprintf("%s %s/%s is outside the namespace of its release, so the release's class does not apply to it; set the release's namespace with -n, or annotate the object",
-				r.Object.Kind, r.Object.Namespace, r.Object.Name))
+			report.Warn(check.OutsideReleaseWarning(r.Object.Kind, r.Object.Namespace, r.Object.Name))
 		}
 	}
 	report.Add(p.results...)

@@ -37,6 +37,9 @@ type Input struct {
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config
 
+	// ChartClass governs the Pods to which no release gives it, such as those in another namespace.
+	ChartClass string
+
 	repeated bool // an earlier run has reported on the Context
 }
 
@@ -87,6 +90,10 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 	}
 	c := &checker{in: in, state: read, noteNamespace: audit.LackTenants(read)}
 	c.Evaluator = audit.NewEvaluator(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options)
+	if in.ChartClass != "" {
+		options.Class = in.ChartClass
+		c.chartClass = audit.NewEvaluator(read, review.Files(manifest.NewIndex()), &in.Kinds.Kinds, options).WithoutTenants()
+	}
 	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Evaluator = c.WithoutTenants()
 	}

@@ -40,7 +40,7 @@ func ReadPaths(text []byte) ([]workload.Entry, error) {
 }
 
 // Define infers a table entry from each CustomResourceDefinition among the documents, unless the table
-// already has its kind.
+// already has its kind or the kind creates no Pods.
 func (k *Kinds) Define(documents []manifest.Document) error {
 	for i := range documents {
 		if documents[i].Object.GroupKind != (schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}) {
@@ -50,7 +50,7 @@ func (k *Kinds) Define(documents []manifest.Document) error {
 		if err != nil {
 			return errorAt(&documents[i], err)
 		}
-		if !k.Custom.Has(schema.GroupKind{Group: entry.Group, Kind: entry.Kind}) {
+		if kind := (schema.GroupKind{Group: entry.Group, Kind: entry.Kind}); !k.Custom.Has(kind) && !isPodless(kind) {
 			k.Custom = k.Custom.With(entry)
 		}
 	}

@@ -22,6 +22,7 @@ import (
 // the first evaluation.
 type checker struct {
 	*audit.Evaluator
+	chartClass    *audit.Evaluator // applies Input.ChartClass; nil if that is empty
 	in            *Input
 	state         *state.State
 	noteNamespace func(namespace string)        // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
@@ -56,11 +57,31 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	return report, nil
 }
 
+// verdict returns the verdict on a Pod. If its release does not give it Input.ChartClass, that class is
+// applied as Input.Class would be, with a warning that a cluster would not do so.
+func (c *checker) verdict(ctx context.Context, report *Report, request *review.Request) review.Verdict {
+	v := c.Verdict(ctx, request)
+	if c.chartClass == nil || slices.Contains(v.Facts.Classes, c.in.ChartClass) {
+		return v
+	}
+	if subject := v.Facts.Subject; v.Facts.Release == nil {
+		report.Warn(OutsideReleaseWarning(subject.Kind, subject.Namespace, subject.Name))
+	}
+	return c.chartClass.Verdict(ctx, request)
+}
+
+// OutsideReleaseWarning describes an object of a chart that the class of its release does not reach.
+func OutsideReleaseWarning(kind, namespace, name string) string {
+	return kind + " " + namespace + "/" + name + " is outside the namespace of its release, so in a cluster the release's class does not apply to it; " +
+		"set the release's namespace with -n, or annotate the object"
+}
+
 // addPod adds the verdict on one Pod or Pod template.
 func (c *checker) addPod(ctx context.Context, report *Report, item *Item, request *review.Request) {
-	verdict := c.Verdict(ctx, request)
+	verdict := c.verdict(ctx, report, request)
+	c.checkOS(item, request, &verdict)
 	result := item.result(request.Template, &verdict)
-	if c.in.Class == "" && verdict.Admits() && strings.ContainsAny(request.Namespace, "${") {
+	if c.in.Class+c.in.ChartClass == "" && verdict.Admits() && strings.ContainsAny(request.Namespace, "${") {
 		result = item.notChecked("metadata.namespace", "metadata.namespace is a placeholder, so the rules of its namespace are unknown; substitute variables first")
 	}
 	if item.workloadRef.Name != "" && result.Message != "" {
@@ -131,10 +152,11 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 // to create Pods that could be denied. A Pod without constraints stands in for them.
 func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item) {
 	object := item.document.Object
-	if field := item.podField; field.path != "" {
-		blank := c.Verdict(ctx, &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}})
+	if field := item.podField; field.certain || field.path != "" {
+		blank := c.verdict(ctx, report, &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}})
 		injected := blank.Admits() && blank.Facts.Injection != nil
-		if field.selectsNodes || !injected && (field.certain || blank.Wrong() || !blank.Admits()) {
+		noClassToInject := c.in.Inject && blank.Kind == review.NotGoverned
+		if field.selectsNodes || !injected && !noClassToInject && (field.certain || blank.Wrong() || !blank.Admits()) {
 			report.Add(item.notChecked(field.path, item.unknownWorkloadMessage()))
 			return
 		}

@@ -100,9 +100,11 @@ func (in *Input) TakeReleases() ([]manifest.Document, error) {
 	return releases, nil
 }
 
-// AsContext returns a copy of the input in which the items have become context.
+// AsContext returns a copy of the input in which the items have become context, and Class has become
+// ChartClass.
 func (in *Input) AsContext() Input {
 	result := *in
+	result.ChartClass = in.Class
 	result.Context, result.Items, result.Class, result.repeated = in.allDocuments(), nil, "", true
 	return result
 }

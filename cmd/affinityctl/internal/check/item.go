@@ -24,6 +24,8 @@ type Item struct {
 	uncheckedReason string      // why the Pods that the object causes were not checked
 	workloadRef     workloadRef // the workload that has a Rollout's Pod template, if any
 	findings        []files.LocatedFinding
+
+	osNames map[string]string // see findOSNames
 }
 
 // Kinds converts documents to Items, using a table of workload kinds. It is safe for concurrent use.
@@ -69,9 +71,11 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	item.readWorkload(document)
 	switch kind := document.Object.GroupKind; {
 	case item.requests != nil:
+		item.osNames = findOSNames(document.JSON)
 	case k.Custom.Bare(kind):
-		item.Unchecked("its CustomResourceDefinition has Pod scheduling fields, but the object sets none")
-	case k.Custom.Described(kind) || isBuiltIn(kind) || appliesManifests(kind):
+		item.unknownKind, item.podField = true, findPodField(document.JSON)
+		item.podField.certain, item.podField.why = true, "its CustomResourceDefinition has Pod scheduling fields, but the object sets none"
+	case k.Custom.Described(kind) || isBuiltIn(kind) || isPodless(kind) || appliesManifests(kind):
 	case isBuiltInGroup(kind.Group) || closestOwnKind(kind) != "":
 		item.Unchecked(unknownKindMessage(document))
 	case kind.Group == kustomizeGroup:
@@ -80,7 +84,8 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		item.podField = findPodField(document.JSON)
 		item.unknownKind = item.podField.certain || !k.Custom.Has(kind)
 		if !item.podField.certain && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
-			item.Unchecked("could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do; describe the kind in a --paths file, or pass its CRD with --crds")
+			item.podField.certain = true
+			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do; describe the kind in a --paths file, or pass its CRD with --crds"
 		}
 	}
 	return item, nil

@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,11 +28,12 @@ func PodFields() []string {
 	}
 }
 
-// podField is a field which suggests that an object creates Pods.
+// podField is a sign that an object creates Pods.
 type podField struct {
-	path         string // empty if there is none
-	certain      bool   // it is one of the PodFields, not merely typical of a workload
-	selectsNodes bool   // the object has a node selector or node affinity, which injection cannot override
+	path         string // the field, if there is one
+	certain      bool   // it is one of the PodFields or the kind creates Pods, not merely typical of a workload
+	selectsNodes bool   // the object constrains the nodes of its Pods, which injection cannot override
+	why          string // explains a sign that is not a field
 }
 
 // findPodField searches an object for the PodFields, and then for other signs of a workload. It ignores
@@ -43,16 +45,38 @@ func findPodField(object []byte) podField {
 	}
 	delete(fields, "metadata")
 	delete(fields, "status")
-	names := PodFields()
-	if path := findField(fields, "", func(name string, value any) bool { return slices.Contains(names, name) && isObjectOrList(value) }); path != "" {
-		return podField{path: path, certain: true, selectsNodes: findField(fields, "", selectsNodes) != ""}
+	names, found := PodFields(), podField{selectsNodes: findField(fields, selectsNodes) != ""}
+	found.path = findField(fields, func(name string, value any) bool {
+		return slices.Contains(names, name) && isObjectOrList(value) && (name != "nodeSelector" || !isLabelSelector(value))
+	})
+	if found.certain = found.path != ""; !found.certain {
+		found.path = findField(fields, suggestsWorkload)
 	}
-	return podField{path: findField(fields, "", suggestsWorkload)}
+	return found
 }
 
+// isLabelSelector reports whether a value is a label selector. A Pod's nodeSelector is not, so such a
+// field usually selects the nodes that a configuration applies to.
+func isLabelSelector(value any) bool {
+	fields, _ := value.(map[string]any)
+	return isObjectOrList(fields["matchLabels"]) || isObjectOrList(fields["matchExpressions"])
+}
+
+// embeddedConstraint matches a node constraint in YAML or JSON text, such as a podSpecPatch.
+var embeddedConstraint = regexp.MustCompile(`\b(nodeSelector|nodeAffinity|nodeName)"?\s*:`)
+
+// selectsNodes reports whether a field restricts the nodes of a Pod. Preferences do not.
 func selectsNodes(name string, value any) bool {
-	settings, _ := value.(map[string]any)
-	return (name == "nodeSelector" || name == "nodeAffinity") && len(settings) > 0
+	switch value := value.(type) {
+	case string:
+		return value != "" && (name == "nodeName" || name == "nodeSelector") || embeddedConstraint.MatchString(value)
+	case []any:
+		return len(value) > 0 && (name == "nodeSelector" || name == "nodeSelectorTerms")
+	case map[string]any:
+		onlyPrefers := len(value) == 1 && value["preferredDuringSchedulingIgnoredDuringExecution"] != nil
+		return len(value) > 0 && !onlyPrefers && (name == "nodeSelector" || name == "nodeAffinity")
+	}
+	return false
 }
 
 // suggestsWorkload reports whether a field is an image, a number of replicas, or compute resources.
@@ -71,21 +95,26 @@ func suggestsWorkload(name string, value any) bool {
 }
 
 // findField returns the first path, in sorted order, of a field that matches.
-func findField(value any, path string, matches func(name string, value any) bool) string {
+func findField(value any, matches func(name string, value any) bool) string {
+	return walkFields(value, "", func(_, name string, value any) bool { return matches(name, value) })
+}
+
+// walkFields visits the fields below path in sorted order, and returns the path for which stop is true.
+func walkFields(value any, path string, stop func(path, name string, value any) bool) string {
 	switch value := value.(type) {
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			below := strings.TrimPrefix(path+"."+name, ".")
-			if matches(name, value[name]) {
+			if stop(below, name, value[name]) {
 				return below
 			}
-			if found := findField(value[name], below, matches); found != "" {
+			if found := walkFields(value[name], below, stop); found != "" {
 				return found
 			}
 		}
 	case []any:
 		for i, element := range value {
-			if found := findField(element, fmt.Sprintf("%s[%d]", path, i), matches); found != "" {
+			if found := walkFields(element, fmt.Sprintf("%s[%d]", path, i), stop); found != "" {
 				return found
 			}
 		}
@@ -104,6 +133,9 @@ func isObjectOrList(value any) bool {
 
 // unknownWorkloadMessage explains why an object of an unknown kind is assumed to create Pods.
 func (i *Item) unknownWorkloadMessage() string {
+	if i.podField.why != "" {
+		return i.podField.why
+	}
 	return fmt.Sprintf("%s looks like a Pod field, but the Pod templates of kind %s are unknown; describe the kind in a --paths file",
 		i.podField.path, i.document.Object.GroupKind)
 }
