@@ -8,10 +8,10 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
@@ -34,8 +34,8 @@ func TestDrain_PredictsFailingJobs(t *testing.T) {
 	}
 	// KWOK would complete a Job's Pod at once, so the test acts as the kubelet of this node.
 	const node = "jobs-1"
-	addNodes(t, controlplane.NodeSpec{Name: node})
-	change(t, node, func(n *corev1.Node) { n.Annotations = nil })
+	create(t, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}})
+	defer program(t, "kubectl", nil, "delete", "node", node)
 	podsOf := func(name string) []corev1.Pod { return pods(t, client.MatchingLabels{batchv1.JobNameLabel: name}) }
 	for name, tt := range jobs {
 		job := &batchv1.Job{}

@@ -17,7 +17,6 @@ import (
 	"helm.sh/helm/v4/pkg/chart/common"
 	"helm.sh/helm/v4/pkg/chart/common/util"
 	helmchart "helm.sh/helm/v4/pkg/chart/v2"
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
@@ -35,7 +34,11 @@ type Options struct {
 	KubeVersion string
 	APIVersions []string
 
-	number int // distinguishes several installations of one chart
+	// FindDependency, if set, returns the directory or archive of a dependency that is not in charts/.
+	FindDependency func(name, version, repository string) (string, error)
+
+	skipSchema bool
+	number     int // distinguishes several installations of one chart
 }
 
 // Chart is a loaded chart and the values of its release.
@@ -52,7 +55,7 @@ type Chart struct {
 
 // Load reads a chart and its values. An error names the file.
 func Load(o Options) (*Chart, error) {
-	loaded, err := loader.Load(o.Dir)
+	loaded, err := o.loadChart()
 	if err != nil {
 		return nil, fmt.Errorf("load chart %s: %w", o.Dir, err)
 	}
@@ -81,6 +84,10 @@ func checkInstallable(c *helmchart.Chart) error {
 	if c.Metadata.Type == "library" {
 		return errors.New("it is a library chart; check a chart that uses it")
 	}
+	return checkDependencies(c)
+}
+
+func checkDependencies(c *helmchart.Chart) error {
 	for _, wanted := range c.Metadata.Dependencies {
 		if !slices.ContainsFunc(c.Dependencies(), func(d *helmchart.Chart) bool { return d.Name() == wanted.Name }) {
 			return fmt.Errorf("dependency %s is not in charts/: run helm dependency build", wanted.Name)
@@ -129,7 +136,7 @@ func (c *Chart) Render() ([]Template, error) {
 		return nil, fmt.Errorf("chart %s requires Kubernetes %s but would be rendered for %s; set --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
 	}
 	rendered, err := c.render(nil)
-	if err != nil && c.schemaRejectsClass() {
+	if err != nil && !c.options.skipSchema && c.schemaRejectsClass() {
 		return nil, &closedSchemaError{c, err}
 	}
 	if err != nil {
@@ -183,7 +190,7 @@ func (c *Chart) renderValues(of *helmchart.Chart) (common.Values, error) {
 		return nil, fmt.Errorf("chart %s: dependencies: %w", c.options.Dir, err)
 	}
 	release := common.ReleaseOptions{Name: c.options.Release, Namespace: c.options.Namespace, Revision: 1, IsInstall: true}
-	all, err := util.ToRenderValuesWithSchemaValidation(of, values, release, c.capabilities, false)
+	all, err := util.ToRenderValuesWithSchemaValidation(of, values, release, c.capabilities, c.options.skipSchema)
 	if err != nil {
 		return nil, fmt.Errorf("chart %s: %w", c.options.Dir, err)
 	}

@@ -9,15 +9,19 @@ import (
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 )
 
-// findChart returns the directory or archive of a chart. It tries a NAME=DIR entry of p.Charts, then
-// the other directories of p.Charts, then the parent chart's directory and the one that contains it.
-// Among archives it picks the newest that matches version.
+// findChart is like Find, and also tries the parent chart's directory and the one that contains it.
 func (p *Platform) findChart(name, version, parent string) (string, bool) {
+	return Find(p.Charts, name, version, parent, filepath.Dir(parent))
+}
+
+// Find returns the directory or archive of a chart. It tries a NAME=DIR entry of charts, then their
+// other directories, then the fallbacks. Among archives it picks the newest that matches version.
+func Find(charts []string, name, version string, fallbacks ...string) (string, bool) {
 	if name == "" {
 		return "", false
 	}
 	folders := []string{}
-	for _, given := range p.Charts {
+	for _, given := range charts {
 		of, at, named := strings.Cut(given, "=")
 		switch {
 		case !named:
@@ -26,7 +30,7 @@ func (p *Platform) findChart(name, version, parent string) (string, bool) {
 			return at, true
 		}
 	}
-	for _, folder := range append(folders, parent, filepath.Dir(parent)) {
+	for _, folder := range append(folders, fallbacks...) {
 		for _, candidate := range []string{filepath.Join(folder, filepath.FromSlash(name)), filepath.Join(folder, chartBaseName(name))} {
 			if _, err := os.Stat(filepath.Join(candidate, "Chart.yaml")); err == nil {
 				return candidate, true

@@ -9,7 +9,6 @@ import (
 
 	"helm.sh/helm/v4/pkg/chart/common"
 	helmchart "helm.sh/helm/v4/pkg/chart/v2"
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/engine"
 )
 
@@ -20,7 +19,7 @@ func (c *Chart) render(mark func(name, source string) string) (map[string]string
 	fresh := c.chart
 	if mark != nil {
 		var err error
-		if fresh, err = loader.Load(c.options.Dir); err != nil {
+		if fresh, err = c.options.loadChart(); err != nil {
 			return nil, err
 		}
 	}

@@ -37,6 +37,9 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case item.derived:
+	case item.argo != nil:
+		c.addArgoItem(report, item)
 	case item.uncheckedReason != "" && (!ok || verdict.Admits()):
 		report.Add(item.notChecked("", item.uncheckedReason))
 	case ok && verdict.Admits() && c.isUnrendered(item):

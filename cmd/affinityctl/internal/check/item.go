@@ -25,7 +25,10 @@ type Item struct {
 	workloadRef     workloadRef // the workload that has a Rollout's Pod template, if any
 	findings        []files.LocatedFinding
 
-	osNames map[string]string // see findOSNames
+	osNames     map[string]string // see findOSNames
+	argo        *argoItem         // set for an Argo CD Application or ApplicationSet
+	application string            // the Argo CD Application that deploys the object
+	derived     bool              // the object is not in a file, and gets no result
 }
 
 // Kinds converts documents to Items, using a table of workload kinds. It is safe for concurrent use.
@@ -48,6 +51,10 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	switch document.Object.GroupKind {
 	case state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, state.RuntimeClass, lineage.HelmRelease, ApplicationDefinition:
 		return item, nil // the JSON is needed later, to build the State or to find an application's chart
+	case ArgoApplication, argoApplicationSet:
+		argo, err := readArgoItem(document)
+		item.argo = argo
+		return item, err
 	}
 	err := state.Refusal(document.Object.GroupKind, document.JSON)
 	if err != nil {
@@ -93,10 +100,9 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 
 const kustomizeGroup = "kustomize.config.k8s.io"
 
-// appliesManifests reports whether a kind makes Flux or Argo CD apply manifests from elsewhere.
+// appliesManifests reports whether a kind makes Flux apply manifests from elsewhere.
 func appliesManifests(kind schema.GroupKind) bool {
-	return kind == schema.GroupKind{Group: "kustomize.toolkit.fluxcd.io", Kind: "Kustomization"} ||
-		kind.Group == "argoproj.io" && (kind.Kind == "Application" || kind.Kind == "ApplicationSet")
+	return kind == schema.GroupKind{Group: "kustomize.toolkit.fluxcd.io", Kind: "Kustomization"}
 }
 
 // readWorkload reads the fields of ReplicaSets and Rollouts that their Pod template does not show.

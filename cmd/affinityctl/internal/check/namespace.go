@@ -30,7 +30,15 @@ func validateNamespace(object *lineage.Object) *review.Verdict {
 	if problems := validation.IsDNS1123Label(object.Name); len(problems) > 0 {
 		broken = append(broken, field.Invalid(field.NewPath("metadata", "name"), object.Name, problems[0]))
 	}
-	labels, annotations := field.NewPath("metadata", "labels"), field.NewPath("metadata", "annotations")
+	if broken = append(broken, validateNamespaceMetadata(field.NewPath("metadata"), object)...); len(broken) == 0 {
+		return nil
+	}
+	return new(review.Malformed(review.Subject{Kind: object.Kind, Name: object.Name}, NamespaceMalformed, broken))
+}
+
+// validateNamespaceMetadata validates this project's labels and annotations, which are below path.
+func validateNamespaceMetadata(path *field.Path, object *lineage.Object) (broken field.ErrorList) {
+	labels, annotations := path.Child("labels"), path.Child("annotations")
 	if mode, set := object.Labels[policy.EnforceLabel]; set && !slices.Contains(policy.Modes(), policy.Mode(mode)) {
 		broken = append(broken, field.Invalid(labels.Key(policy.EnforceLabel), mode, "it must be audit, deny or warn"))
 	}
@@ -52,10 +60,7 @@ func validateNamespace(object *lineage.Object) *review.Verdict {
 	} else if bad := slices.IndexFunc(allowed, func(name string) bool { return policy.MalformedName(name) != "" }); bad >= 0 {
 		broken = append(broken, field.Invalid(at, allowed[bad], "it is not a class name; list names separated by commas, such as dc1,dc2"))
 	}
-	if len(broken) == 0 {
-		return nil
-	}
-	return new(review.Malformed(review.Subject{Kind: object.Kind, Name: object.Name}, NamespaceMalformed, broken))
+	return broken
 }
 
 // ungovernedWarning describes a namespace in which class annotations have no effect.

@@ -34,6 +34,8 @@ type Result struct {
 	Warnings   []string                  `json:"warnings,omitempty"` // the admission warnings that the server would return
 	Violations []affinityclass.Violation `json:"violations"`
 	Source     Source                    `json:"source"`
+	// Application is the name of the Argo CD Application that deploys the object, if any.
+	Application string `json:"application,omitempty"`
 	// ClassSources says where each class comes from, for the classes that are not a release's.
 	ClassSources map[string]string `json:"classSources,omitempty"`
 	// Patch is the JSON patch that injection applies to the Pod.
@@ -77,6 +79,9 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Problem: v.Problem, Fixes: v.Fixes,
 		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: i.source(),
 		ClassSources: v.Facts.Sources, Patch: v.Facts.InjectionPatch, installsChart: i.InstallsChart(), details: detailsOf(v),
+	}
+	if result.Application = i.application; i.application != "" && !v.Admits() {
+		result.details = append(result.details, "deployed by Application "+i.application)
 	}
 	if template != nil {
 		result.Path = template.Path

@@ -141,7 +141,9 @@ func (i *Item) unknownWorkloadMessage() string {
 }
 
 func (i *Item) notChecked(path, why string) Result {
-	return Unlooked(audit.ObjectOf(&i.document), i.source(), path, why)
+	result := Unlooked(audit.ObjectOf(&i.document), i.source(), path, why)
+	result.Application = i.application
+	return result
 }
 
 // Unlooked returns the Unknown result for an object whose Pods were not checked.

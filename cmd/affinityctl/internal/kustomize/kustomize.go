@@ -36,11 +36,22 @@ type Builder struct {
 }
 
 // HasRead reports whether a build has read the file.
-func (b *Builder) HasRead(file string) bool { return b.read[resolve(file)] }
+func (b *Builder) HasRead(file string) bool { return len(b.read) > 0 && b.read[Resolve(file)] }
 
 // Build returns the objects of the kustomization in dir. Each has the position of the resource that it
 // was made from, or else that of the kustomization. Objects without a namespace get the given one.
 func (b *Builder) Build(dir, namespace string) ([]manifest.Document, error) {
+	return b.BuildWith(dir, namespace, Options{})
+}
+
+// Options adjust one build. Both functions are optional.
+type Options struct {
+	Allow func(file string) error       // an error keeps the file from being read, and fails the build
+	Edit  func(settings map[string]any) // changes the kustomization of the directory
+}
+
+// BuildWith is like Build, with options.
+func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Document, error) {
 	if b.read == nil {
 		b.read, b.sources = map[string]bool{}, map[string][]manifest.Document{}
 	}
@@ -52,7 +63,7 @@ func (b *Builder) Build(dir, namespace string) ([]manifest.Document, error) {
 		}
 		return nil, err
 	}
-	disk := &localFiles{FileSystem: filesys.MakeFsOnDisk(), root: resolve(dir), read: b.read}
+	disk := &localFiles{FileSystem: filesys.MakeFsOnDisk(), root: Resolve(dir), read: b.read, Options: o}
 	built, err := krusty.MakeKustomizer(options).Run(disk, disk.root)
 	if disk.refused != nil { // kustomize drops or rewords the errors of its file system
 		return nil, disk.refused
@@ -106,8 +117,8 @@ func (b *Builder) locate(built *manifest.Document) (index, line, end int) {
 	return index, line, end
 }
 
-// resolve returns the absolute path without symbolic links, as kustomize computes it.
-func resolve(path string) string {
+// Resolve returns the absolute path without symbolic links, as kustomize computes it.
+func Resolve(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
@@ -121,6 +132,7 @@ func resolve(path string) string {
 // that would cause one is withheld.
 type localFiles struct {
 	filesys.FileSystem
+	Options
 	root     string // the directory being built
 	rootFile string // the name of its kustomization file
 	read     map[string]bool
@@ -128,6 +140,12 @@ type localFiles struct {
 }
 
 func (f *localFiles) ReadFile(path string) ([]byte, error) {
+	if _, missing := os.Stat(path); f.Allow != nil && missing == nil {
+		if err := f.Allow(path); err != nil {
+			f.refused = err
+			return nil, err
+		}
+	}
 	if info, err := os.Stat(path); err == nil && info.Size() > manifest.MaxObjectBytes {
 		f.refused = fmt.Errorf("%s: the file is larger than %d MiB", path, manifest.MaxObjectBytes>>20)
 		return nil, f.refused
@@ -136,13 +154,16 @@ func (f *localFiles) ReadFile(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.read[resolve(path)] = true
+	f.read[Resolve(path)] = true
 	reference := findInPlugins(text)
 	if files.IsKustomizationFile(path) {
 		var settings map[string]any
 		if err := unmarshalYAML(text, &settings); err != nil {
 			f.refused = fmt.Errorf("%s: %w", path, err)
 			return nil, f.refused
+		}
+		if f.Edit != nil && filepath.Dir(path) == f.root && settings != nil {
+			f.Edit(settings)
 		}
 		reference = findRemote(settings, "")
 		if reference == "" && filepath.Dir(path) == f.root && settings != nil {

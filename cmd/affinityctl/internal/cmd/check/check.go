@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
@@ -56,7 +55,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	if len(in.Items) == 0 && o.Chart.Dir == "" && !in.hasUnbuilt() { // as after a failed render in a pipeline
 		return nil, errors.New("nothing to check: the files contain no objects")
 	}
-	in.Now = time.Now()
 	r, report := &run{Options: o, source: src, inputs: in}, check.NewReport()
 	classes := o.Classes
 	if len(classes) == 0 {
@@ -85,19 +83,16 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 			return nil, fmt.Errorf("%w; pass its file with --classes", err)
 		}
 	}
-	report, releases := check.NewReport(), check.NewReport()
-	if len(r.ChartDirs) > 0 {
-		var err error
-		if releases, err = r.checkReleases(ctx, &in); err != nil {
+	report := check.NewReport()
+	if err := r.checkItems(ctx, &in, report); err != nil {
+		return nil, err
+	}
+	for _, other := range r.inputs.otherClusters {
+		other.Class, other.Items = class, slices.Clone(other.Items)
+		if err := r.checkItems(ctx, &other, report); err != nil {
 			return nil, err
 		}
 	}
-	manifests, err := check.Run(ctx, in)
-	if err != nil {
-		return nil, err
-	}
-	report.Append(manifests)
-	report.Append(releases)
 	if r.Chart.Dir != "" {
 		rendered, err := r.checkChart(ctx, in)
 		if err != nil {
@@ -106,4 +101,21 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 		report.Append(rendered)
 	}
 	return report, nil
+}
+
+// checkItems adds the results of the items, followed by those of their releases' charts.
+func (r *run) checkItems(ctx context.Context, in *check.Input, report *check.Report) (err error) {
+	releases := check.NewReport()
+	if len(r.ChartDirs) > 0 {
+		if releases, err = r.checkReleases(ctx, in); err != nil {
+			return err
+		}
+	}
+	manifests, err := check.Run(ctx, *in)
+	if err != nil {
+		return err
+	}
+	report.Append(manifests)
+	report.Append(releases)
+	return nil
 }

@@ -59,6 +59,9 @@ subcharts. Results point to lines in the templates. A chart that knows nothing a
 classes needs --inject, or a --delivery that matches its HelmRelease. The charts of
 HelmReleases are rendered if they are in --charts or next to the parent chart.
 
+An Argo CD Application is evaluated in its destination namespace if its source is a path
+in a checked directory, or a chart in --charts. Nothing is fetched.
+
 Missing charts, kustomizations passed with -f, remote bases, and template lookups that
 have no data source are reported as not checked, and count as unknown.
 

@@ -7,12 +7,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"sigs.k8s.io/kustomize/api/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/argocd"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -27,6 +29,9 @@ type inputs struct {
 	lookups   []manifest.Document // objects that templates can look up
 	skipped   []files.Skipped     // entries of the checked directories that were not read
 	unfetched []check.Result      // kustomizations that need a download
+
+	otherClusters []check.Input // what Argo CD Applications deploy to further clusters
+	warnings      []string
 }
 
 func (o *Options) readInputs(src *source.Source) (*inputs, error) {
@@ -34,7 +39,7 @@ func (o *Options) readInputs(src *source.Source) (*inputs, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &inputs{Input: check.Input{Kinds: check.NewKinds(table, o.Strict), Rules: src.Rules, Creator: o.Creator, Strict: o.Strict, Inject: o.Inject}}
+	in := &inputs{Input: check.Input{Kinds: check.NewKinds(table, o.Strict), Rules: src.Rules, Creator: o.Creator, Strict: o.Strict, Inject: o.Inject, Now: time.Now()}}
 	in.Kinds.KeepValues = len(o.ChartDirs) > 0
 	reader := src.FileReader(*src.Namespace)
 	definitions, err := reader.Read(o.CRDFiles)
@@ -56,7 +61,24 @@ func (o *Options) readInputs(src *source.Source) (*inputs, error) {
 	if err := in.readManifests(reader, src.Files); err != nil {
 		return nil, o.explainReadError(err, src.Files)
 	}
-	return in, in.buildKustomizations(o.Kustomizations, *src.Namespace)
+	if err := in.buildKustomizations(o.Kustomizations, *src.Namespace); err != nil {
+		return nil, err
+	}
+	return in, in.renderApplications(o, src)
+}
+
+// renderApplications adds the objects of the Argo CD Applications in the input.
+func (in *inputs) renderApplications(o *Options, src *source.Source) (err error) {
+	r := &argocd.Renderer{Charts: o.ChartDirs, Namespace: *src.Namespace, KubeVersion: o.Chart.KubeVersion, APIVersions: o.Chart.APIVersions}
+	for _, path := range slices.Concat(src.Files, o.Kustomizations) {
+		if info, err := os.Stat(path); err == nil && info.IsDir() {
+			r.Dirs = append(r.Dirs, path)
+		}
+	}
+	in.otherClusters, err = r.Expand(&in.Input)
+	in.warnings = r.Warnings
+	in.skipped = slices.DeleteFunc(in.skipped, func(entry files.Skipped) bool { return r.HasUsed(entry.Path) })
+	return err
 }
 
 // readManifests reads the paths of -f. It leaves out kustomizations and their files, whose verdicts
@@ -141,6 +163,9 @@ func unbuiltKustomization(dir, file, why string) check.Result {
 // was not rendered, and notes for the other skipped entries.
 func (in *inputs) reportSkipped(report *check.Report, renderedCharts []string) {
 	report.Add(in.unfetched...)
+	for _, text := range in.warnings {
+		report.Warn(text)
+	}
 	var others []files.Skipped
 	for _, entry := range in.skipped {
 		switch dir := entry.Path; entry.Reason {

@@ -1,0 +1,194 @@
+package argocd
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"github.com/gobwas/glob"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
+)
+
+// This file chooses the tool for a source, and renders plain directories and kustomizations.
+
+// renderSource returns the objects of one source of an Application.
+func (r *Renderer) renderSource(a *application, s *source) ([]manifest.Document, error) {
+	switch {
+	case s.Chart != "":
+		return r.renderRemoteChart(a, s, s.Chart)
+	case strings.HasPrefix(s.RepoURL, "oci://"):
+		return r.renderRemoteChart(a, s, repositoryName(s.RepoURL))
+	case s.Path == "" && s.Ref != "": // it only provides values files
+		return nil, nil
+	}
+	root, err := r.findRoot(s.RepoURL, s.Path)
+	dir := filepath.Join(root, s.Path)
+	if err == nil {
+		err = r.confine(dir)
+	}
+	if err == nil {
+		err = r.applyOverrideFiles(a, s, dir)
+	}
+	hasKustomization := func() bool {
+		entries, _ := os.ReadDir(dir) // readDirectory reports the error
+		return slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return files.IsKustomizationFile(entry.Name()) })
+	}
+	switch {
+	case s.Plugin != nil:
+		return nil, unavailable("plugins are not run; pipe the plugin's output to -f -")
+	case err != nil:
+		return nil, err
+	case s.Kustomize != nil, s.Helm == nil && s.Directory == nil && hasKustomization():
+		options := kustomize.Options{Allow: r.confine, Edit: func(k map[string]any) {
+			s.Kustomize.edit(k, dir, func(text string) string { return a.expand(s, text) })
+		}}
+		return r.kustomize.BuildWith(dir, r.namespaceOf(a), options)
+	case s.Helm != nil, s.Directory == nil && exists(filepath.Join(dir, "Chart.yaml")):
+		return r.renderChart(a, s, root, dir)
+	}
+	return r.readDirectory(cmp.Or(s.Directory, &directoryOptions{}), dir, r.namespaceOf(a))
+}
+
+// readFile returns a file of a source, and records that it was used.
+func (r *Renderer) readFile(path string) ([]byte, error) {
+	r.used.Insert(absolute(path))
+	if err := r.confine(path); err != nil {
+		return nil, err
+	}
+	return files.ReadText(path)
+}
+
+// applyOverrideFiles merges the directory's .argocd-source files into the source.
+func (r *Renderer) applyOverrideFiles(a *application, s *source, dir string) error {
+	for _, name := range []string{".argocd-source.yaml", ".argocd-source-" + filepath.Base(a.name) + ".yaml"} {
+		file := filepath.Join(dir, name)
+		if !exists(file) {
+			continue
+		}
+		patch, err := r.readFile(file)
+		if err != nil {
+			return err
+		}
+		text, _ := json.Marshal(s) // it was decoded from JSON
+		if patch, err = bounded.YAMLToJSON(patch); err == nil {
+			text, err = jsonpatch.MergePatch(text, patch)
+		}
+		var merged source
+		if err == nil {
+			err = json.Unmarshal(text, &merged)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		s.Helm, s.Kustomize, s.Directory, s.Plugin = merged.Helm, merged.Kustomize, merged.Directory, merged.Plugin
+	}
+	return nil
+}
+
+type directoryOptions struct {
+	Recurse bool   `json:"recurse"`
+	Include string `json:"include"`
+	Exclude string `json:"exclude"`
+}
+
+// readDirectory returns the objects in a directory of plain manifests. If a file cannot be read, it
+// returns the objects of the others with the first error.
+func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) (all []manifest.Document, failed error) {
+	include, includeErr := glob.Compile(cmp.Or(o.Include, "*"))
+	exclude, excludeErr := glob.Compile(o.Exclude)
+	if err := cmp.Or(includeErr, excludeErr); err != nil {
+		return nil, fmt.Errorf("directory.include or directory.exclude: %w", err)
+	}
+	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		extension := filepath.Ext(name)
+		switch {
+		case err != nil:
+			return fmt.Errorf("%s: %w", dir, err)
+		case entry.IsDir() && name != "." && (!o.Recurse || entry.Name() == ".git"):
+			return fs.SkipDir
+		case entry.IsDir() || !slices.Contains([]string{".yaml", ".yml", ".json", ".jsonnet"}, extension):
+		case !include.Match(name) || exclude.Match(name):
+			r.used.Insert(absolute(filepath.Join(dir, name))) // the Application decides that it is not deployed
+		case extension == ".jsonnet":
+			failed = cmp.Or(failed, unavailable("Jsonnet is not evaluated; pipe its output to -f -"))
+		default:
+			documents, err := r.readManifest(filepath.Join(dir, name), namespace)
+			all, failed = append(all, documents...), cmp.Or(failed, err)
+		}
+		return nil
+	})
+	return all, cmp.Or(err, failed)
+}
+
+func (r *Renderer) readManifest(file, namespace string) ([]manifest.Document, error) {
+	content, err := r.readFile(file)
+	text := string(content)
+	if err != nil || strings.Contains(text, "+argocd:skip-file-rendering") {
+		return nil, err
+	}
+	if foreign, err := manifest.IsForeign(strings.NewReader(text)); foreign && err == nil {
+		return nil, nil
+	}
+	return manifest.Read(file, strings.NewReader(text), manifest.DefaultNamespace(namespace))
+}
+
+// kustomizeOptions omits images and replicas, which do not change a verdict.
+type kustomizeOptions struct {
+	NamePrefix              string            `json:"namePrefix"`
+	NameSuffix              string            `json:"nameSuffix"`
+	Namespace               string            `json:"namespace"`
+	Labels                  map[string]string `json:"commonLabels"`
+	LabelWithoutSelector    bool              `json:"labelWithoutSelector"`
+	LabelIncludeTemplates   bool              `json:"labelIncludeTemplates"`
+	Annotations             map[string]string `json:"commonAnnotations"`
+	ExpandAnnotations       bool              `json:"commonAnnotationsEnvsubst"`
+	Patches                 []any             `json:"patches"`
+	Components              []string          `json:"components"`
+	IgnoreMissingComponents bool              `json:"ignoreMissingComponents"`
+}
+
+// edit applies the options to the kustomization in dir, as Argo CD does with kustomize edit.
+func (o *kustomizeOptions) edit(kustomization map[string]any, dir string, expand func(string) string) {
+	if o == nil {
+		return
+	}
+	for field, value := range map[string]string{"namePrefix": o.NamePrefix, "nameSuffix": o.NameSuffix, "namespace": o.Namespace} {
+		if value != "" {
+			kustomization[field] = value
+		}
+	}
+	add := func(field string, values ...any) {
+		list, _ := kustomization[field].([]any)
+		kustomization[field] = append(list, values...)
+	}
+	add("patches", o.Patches...)
+	if len(o.Labels) > 0 {
+		add("labels", map[string]any{"pairs": o.Labels, "includeSelectors": !o.LabelWithoutSelector, "includeTemplates": o.LabelIncludeTemplates})
+	}
+	for _, component := range o.Components {
+		if !o.IgnoreMissingComponents || exists(filepath.Join(dir, component)) {
+			add("components", component)
+		}
+	}
+	annotations, ok := kustomization["commonAnnotations"].(map[string]any)
+	if !ok {
+		annotations = map[string]any{}
+	}
+	for key, value := range o.Annotations {
+		if o.ExpandAnnotations {
+			value = expand(value)
+		}
+		annotations[key] = value
+	}
+	kustomization["commonAnnotations"] = annotations
+}

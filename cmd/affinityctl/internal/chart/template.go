@@ -1,0 +1,102 @@
+package chart
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	helmchart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	"helm.sh/helm/v4/pkg/strvals"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+)
+
+// This file renders a chart as helm template does, without a HelmRelease.
+
+// Overrides are values that take precedence over those of Options, in the order of the fields.
+type Overrides struct {
+	Values         []byte            // YAML or JSON
+	Set, SetString []string          // key=value, as for helm
+	SetLiteral     map[string]string // by key
+}
+
+// Objects loads and renders a chart, and returns its objects with the positions of their templates.
+// Lookups find nothing. The values schema is ignored, because Helm downloads what a schema refers to.
+func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Document, error) {
+	o.skipSchema = true
+	c, err := Load(o)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.override(overrides); err != nil {
+		return nil, fmt.Errorf("values of chart %s: %w", o.Dir, err)
+	}
+	templates, err := c.Render()
+	if err != nil {
+		return nil, err
+	}
+	lines := c.Lines(templates)
+	var all []manifest.Document
+	for _, t := range templates {
+		documents, err := manifest.Read(t.File, strings.NewReader(t.Text), manifest.DefaultNamespace(namespace))
+		if where, ok := errors.AsType[*manifest.Error](err); ok {
+			where.Line, _ = lines[t.File].Region(where.Line, where.Line)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, d := range documents {
+			line, end := lines[t.File].Region(d.Line, max(d.Line, d.End))
+			all = append(all, manifest.Document{
+				File: d.File, Index: d.Index, Line: line, End: end, JSON: d.JSON, APIVersion: d.APIVersion, Object: d.Object, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
+			})
+		}
+	}
+	return all, nil
+}
+
+func (c *Chart) override(o Overrides) error {
+	inline, err := parseValues(string(o.Values))
+	if err != nil {
+		return err
+	}
+	c.values = loader.MergeMaps(c.values, inline)
+	for _, one := range o.Set {
+		err = errors.Join(err, strvals.ParseInto(one, c.values))
+	}
+	for _, one := range o.SetString {
+		err = errors.Join(err, strvals.ParseIntoString(one, c.values))
+	}
+	for key, text := range o.SetLiteral {
+		err = errors.Join(err, strvals.ParseLiteralInto(key+"="+text, c.values))
+	}
+	return err
+}
+
+// loadChart reads the chart, and adds the missing dependencies that FindDependency locates.
+func (o *Options) loadChart() (*helmchart.Chart, error) {
+	c, err := loader.Load(o.Dir)
+	if err != nil || o.FindDependency == nil {
+		return c, err
+	}
+	for _, wanted := range c.Metadata.Dependencies {
+		if slices.ContainsFunc(c.Dependencies(), func(d *helmchart.Chart) bool { return d.Name() == wanted.Name }) {
+			continue
+		}
+		dir, err := o.FindDependency(wanted.Name, wanted.Version, wanted.Repository)
+		if err != nil {
+			return nil, err
+		}
+		dependency, err := loader.Load(dir)
+		if err == nil {
+			err = checkDependencies(dependency)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("dependency %s: %w", dir, err)
+		}
+		c.AddDependency(dependency)
+	}
+	return c, nil
+}
