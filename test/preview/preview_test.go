@@ -29,7 +29,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{}, func(ctx context.Context) error {
+	harness.Main(m, &cp, optionalPlugins(), func(ctx context.Context) error {
 		installed, err := platform.Install(ctx, cp, platform.Options{})
 		if err == nil {
 			api = installed.Client
