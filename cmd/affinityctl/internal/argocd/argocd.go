@@ -30,11 +30,12 @@ type Renderer struct {
 	// KubeVersion and APIVersions are the capabilities for charts; see chart.Options.
 	KubeVersion string
 	APIVersions []string
-	// Warnings is set by Expand.
-	Warnings []string
+	// Expand sets Warnings, and Undeployed to the checked files that Applications only leave out.
+	Warnings, Undeployed []string
 
 	kustomize    kustomize.Builder
 	used         sets.Set[string] // absolute paths of files and charts
+	leftOut      sets.Set[string] // absolute paths that include or exclude rules out
 	ownNames     []string         // names of the checked repository; empty if unknown
 	repositories sets.Set[string] // names of the repositories in which paths were found
 }
@@ -53,7 +54,7 @@ const maxApplications = 5000
 // replace the items that were read from the same files. The objects for one destination cluster are
 // added to in. Expand returns an Input for each other cluster, whose Namespaces may differ.
 func (r *Renderer) Expand(in *check.Input) ([]check.Input, error) {
-	r.used, r.repositories = sets.New[string](), sets.New[string]()
+	r.used, r.leftOut, r.repositories = sets.New[string](), sets.New[string](), sets.New[string]()
 	applications, err := r.renderAll(in)
 	if err != nil || len(applications) == 0 {
 		return nil, err
@@ -62,7 +63,17 @@ func (r *Renderer) Expand(in *check.Input) ([]check.Input, error) {
 		r.Warnings = append(r.Warnings, "the paths of several repositories were found in the checked directory: "+strings.Join(sets.List(r.repositories), ", ")+
 			"; to tell them apart, check a Git checkout")
 	}
-	in.Items = slices.DeleteFunc(in.Items, func(item check.Item) bool { return isApplication(item.Document()) || r.HasUsed(item.Document().File) })
+	in.Items = slices.DeleteFunc(in.Items, func(item check.Item) bool {
+		d := item.Document()
+		if isApplication(d) || r.HasUsed(d.File) {
+			return true
+		}
+		undeployed := len(d.JSON) == 0 && r.leftOut.Has(absolute(d.File)) // policy objects keep their JSON, and still apply
+		if undeployed && !slices.Contains(r.Undeployed, d.File) {
+			r.Undeployed = append(r.Undeployed, d.File)
+		}
+		return undeployed
+	})
 	clusters := map[string][]pending{}
 	var policies []manifest.Document // a class may be deployed to only one of the clusters
 	for _, p := range applications {

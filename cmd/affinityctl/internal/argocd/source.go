@@ -118,7 +118,7 @@ func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) (al
 			return fs.SkipDir
 		case entry.IsDir() || !slices.Contains([]string{".yaml", ".yml", ".json", ".jsonnet"}, extension):
 		case !include.Match(name) || exclude.Match(name):
-			r.used.Insert(absolute(filepath.Join(dir, name))) // the Application decides that it is not deployed
+			r.leftOut.Insert(absolute(filepath.Join(dir, name)))
 		case extension == ".jsonnet":
 			failed = cmp.Or(failed, unavailable("Jsonnet is not evaluated; pipe its output to -f -"))
 		default:

@@ -56,7 +56,7 @@ func TestCheck_ArgoApplications(t *testing.T) {
 		"without -R":           {files: files{"app.yaml": app("path: web"), "web/pod.yaml": podIn("web", "dc2")}, want: denied, args: []string{"-f", "REPO"}},
 		"part of a repository": {files: files{"k8s/app.yaml": app("path: k8s/web"), "k8s/web/pod.yaml": podIn("web", "dc2")}, want: denied, args: []string{"-f", "REPO/k8s"}},
 		"recurse and exclude": {files: files{"app.yaml": app("path: web, directory: {recurse: true, exclude: '{old/*,x.yaml}'}"),
-			"web/a/pod.yaml": podIn("web", "dc1"), "web/old/pod.yaml": podIn("old", "dc2")}, want: allowed},
+			"web/a/pod.yaml": podIn("web", "dc1"), "web/old/pod.yaml": podIn("old", "dc2")}, want: allowed, message: "leaves out: /web/old/pod.yaml"},
 		"app of apps that includes itself": {files: files{"apps/root.yaml": argoApplication("root", "source: {path: apps}"), "apps/app.yaml": argoApplication("app", "source: {path: web}"),
 			"web/pod.yaml": podIn("web", "dc1")}, want: allowed},
 		"kustomization with overrides": {files: files{"web/kustomization.yaml": "resources: [../base/pod.yaml]", "base/pod.yaml": podIn("web", "dc1"),

@@ -78,6 +78,9 @@ func (in *inputs) renderApplications(o *Options, src *source.Source) (err error)
 	in.otherClusters, err = r.Expand(&in.Input)
 	in.warnings = r.Warnings
 	in.skipped = slices.DeleteFunc(in.skipped, func(entry files.Skipped) bool { return r.HasUsed(entry.Path) })
+	for _, file := range r.Undeployed {
+		in.skipped = append(in.skipped, files.Skipped{Path: file, Reason: "files that an Application's include or exclude leaves out"})
+	}
 	return err
 }
 
