@@ -101,7 +101,11 @@ func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *p
 		if len(classes) > 0 { // without a class, no action applies
 			p.action = p.effectiveAction(classes)
 		}
-		return p.satisfied(reason)
+		v := p.satisfied(reason)
+		if reason == ContractKept {
+			v.Warnings = p.missingTolerationWarnings(classes)
+		}
+		return v
 	}
 	p.action = p.effectiveAction(escaped) // only the violated classes set the action
 	if len(outside)+len(intrusions) > 0 {

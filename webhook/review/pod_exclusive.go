@@ -94,7 +94,10 @@ func (p *podReview) exclusiveVerdict(intrusions []affinityclass.Violation) Verdi
 		d.problem += fmt.Sprintf(" (and those of %d more classes)", more)
 	}
 	allow := fmt.Sprintf("ask the platform admin to add %q to annotation %s of the namespace", first.Class, policy.AllowedClassesAnnotation)
-	if p.tenancy.Tenant && !p.tenancy.RestrictedByNamespace {
+	switch {
+	case !p.tenancy.Restricted || p.tenancy.SelfRestricted: // starting a list here would deny the other Pods
+		allow = fmt.Sprintf("ask the platform admin for a separate namespace whose fence lists %q", first.Class)
+	case p.tenancy.Tenant && !p.tenancy.RestrictedByNamespace:
 		allow = fmt.Sprintf("ask the platform admin to add %q to the allowed classes of the top-level Tenant", first.Class)
 	}
 	switch {

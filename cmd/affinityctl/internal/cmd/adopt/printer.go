@@ -37,7 +37,8 @@ func (a *Report) Text(width int) string {
 		if !a.Injecting && !a.InjectNext && !a.injectBlocked {
 			b.WriteString(output.Wrap("With --inject, the server adds the class to Pods that lack it.", width, 2))
 		}
-		b.WriteString(output.Wrap("For Pods that cannot be fixed, add an AffinityExemption for their creator, limited by ownerKind or podSelector:", width, 2))
+		b.WriteString(output.Wrap(fmt.Sprintf("For Pods that cannot be fixed, add an AffinityExemption for their creator, with namespaces: [%s] and a podSelector for those Pods. "+
+			"Without both, it also exempts the other workloads whose Pods that user creates:", a.Audit.Namespace), width, 2))
 		for i := range a.Exempt {
 			b.WriteString(output.Wrap("  "+a.Exempt[i].String(), width, 4))
 		}
