@@ -46,23 +46,19 @@ func differences() []*difference {
 func creatorDifferences() []*difference {
 	const unknown = "Unknown CreatorUnknown"
 	return []*difference{
-		{"exemption", []string{routeWhyStored}, []string{"Denied ContractBroken", "Denied FenceBroken"}, []string{"Allowed Exempt"},
-			"for a stored Pod, why assumes an exempt creator as audit does"},
-		{"mode", []string{routeWhyStored}, []string{"Warned ContractBroken"}, []string{"Allowed Exempt"},
-			"for a stored Pod, why assumes an exempt creator as audit does"},
-		{"exemption", []string{routeCheck, routeWhyFile}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{unknown},
+		{"exemption", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{unknown},
 			"the creator is unknown without --creator, and an exemption might name it"},
 		{"exemption", []string{routeAudit}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{notListed},
 			"audit does not know the creator; it assumes an exempt one if the exemption selects the Pod by ownerKind or podSelector"},
-		{"exemption", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Gated"}, []string{"Allowed Gated"},
+		{"exemption", []string{routeCheck, routeWhyFile}, []string{"Allowed Gated"}, []string{"Allowed Gated"},
 			"only an exempt creator is warned that exemptions do not cover gated Pods, and the creator is unknown"},
 		{"mirror", []string{routeCheck, routeWhyFile, routeAudit}, []string{"NotGoverned MirrorPod"}, []string{unknown},
 			"only the creator's groups identify a mirror Pod, and an exemption might cover another creator"},
-		{"mode", []string{routeCheck, routeWhyFile}, []string{"Allowed Exempt"}, []string{"Warned ContractBroken"},
+		{"mode", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Exempt"}, []string{"Warned ContractBroken"},
 			"the creator is unknown; warn mode admits the Pod anyway, so the command shows the warning for a creator that is not exempt"},
 		{"mode", []string{routeAudit}, []string{"Allowed Exempt", "Warned ContractBroken"}, []string{notListed},
 			"audit assumes an exempt creator if an exemption selects the Pod"},
-		{"mode", []string{routeAudit}, []string{"Warned ContractBroken", "Allowed ContractBroken"}, []string{"Denied ContractBroken", "Allowed Gated", "Warned ContractBroken"},
+		{"mode", []string{routeAudit}, []string{"Warned ContractBroken", "Allowed ContractBroken"}, []string{"Denied ContractBroken", "Warned ContractBroken"},
 			"audit evaluates in deny mode by default, because it is run before switching to that mode"},
 	}
 }

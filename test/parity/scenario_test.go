@@ -146,6 +146,11 @@ func (w *scenario) run(t *testing.T, tally *tally) {
 	w.compareWorkloadWebhook(t, server, all, tally)
 	w.compareCheck(t, server, all, tally)
 	w.compareWhyFile(t, server, all, tally)
+	for _, j := range all { // the other commands read stored objects
+		if ungated, gated := server.removeGates(t, j.testCase); gated {
+			j.server = ungated
+		}
+	}
 	w.compareWhyStored(t, server, all, tally)
 	w.compareAudit(t, server, all, tally)
 	w.comparePreview(t, server, all, tally)

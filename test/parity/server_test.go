@@ -2,6 +2,7 @@ package parity_test
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -199,6 +200,26 @@ func (s *server) validatePod(t *testing.T, a *testCase, pod object) outcome {
 	got := outcomeFromResponse(post(t, webhook.ValidatePod(s.config, s.mode(namespace)), s.admissionReview(t, pod, "pods", a.creator, a.groups...)))
 	got.Injection = injection
 	return got
+}
+
+// removeGates returns the outcome of the update that removes the scheduling gates of a stored Pod. It
+// returns false for any other case.
+func (s *server) removeGates(t *testing.T, a *testCase) (outcome, bool) {
+	t.Helper()
+	spec, _ := a.object["spec"].(object)
+	if a.groupKind() != state.Pod || spec["schedulingGates"] == nil {
+		return outcome{}, false
+	}
+	ungated, spec := maps.Clone(a.object), maps.Clone(spec)
+	delete(spec, "schedulingGates")
+	ungated["spec"] = spec
+	var body object
+	if err := json.Unmarshal(s.admissionReview(t, ungated, "pods", a.creator, a.groups...), &body); err != nil {
+		t.Fatal(err)
+	}
+	request := body["request"].(object)
+	request["operation"], request["oldObject"] = "UPDATE", a.object
+	return outcomeFromResponse(post(t, webhook.ValidatePod(s.config, s.mode(a.key().Namespace)), marshal(t, body))), true
 }
 
 func (s *server) validateObject(t *testing.T, a *testCase) outcome {

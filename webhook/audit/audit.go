@@ -2,36 +2,29 @@ package audit
 
 import (
 	"context"
-	"errors"
+	"fmt"
 
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/util/workqueue"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Audit evaluates existing Pods and workloads and collects the problems into a Report. It reads Pods
-// one page at a time. It is not safe for concurrent use.
+// Audit turns a Scan into a Report, which lists the problems by release. It is not safe for concurrent
+// use.
 type Audit struct {
-	evaluator         *Evaluator
-	state             *state.State
-	summary           Summary
-	groups            map[groupKey]*Release
-	findingsByMessage map[string]Finding // shares one Finding among the Pods that get the same message
-	// Adopting also reports releases in namespaces that are not governed yet.
-	Adopting bool
-	// RequireClassNodes reports NoNodeInClass for every Pod and workload whose class has no usable node.
-	RequireClassNodes   bool
-	deferred            []Pod             // Pods with required binary affinity, evaluated after all pages
-	deniedOwners        map[ownerKey]bool // top-level owners of Pods that were not admitted
-	templates           templateVerdicts
-	rolling             bool // some Deployment has Pods of an older template
-	diagnosis           *Diagnosis
-	notes               []string
-	maxBytes, usedBytes int            // memory limit (0 for none) and use, as estimated by estimateSize
-	exempt              map[string]int // number of admitted Pods per exemption
+	// Adopting and RequireClassNodes set the fields of the Scanner.
+	Adopting, RequireClassNodes bool
+
+	evaluator *Evaluator
+	state     *state.State
+	summary   Summary
+	groups    map[groupKey]*Release
+	notes     []string
+	exempt    map[string]int // number of admitted Pods per exemption
 }
 
 // groupKey identifies an entry of a Report.
@@ -41,68 +34,79 @@ func groupOf(namespace string, v *review.Verdict) groupKey {
 	return groupKey{namespace, ReleaseOf(v), v.Facts.Class(), SourceOf(v)}
 }
 
-// New returns an Audit. The State must keep complete Node objects and the Pods that have binary
-// affinity tags.
+// New returns an Audit. The State must keep complete Node objects.
 func New(evaluator *Evaluator, s *state.State) *Audit {
-	return &Audit{evaluator: evaluator, state: s, groups: map[groupKey]*Release{}, findingsByMessage: map[string]Finding{}, deniedOwners: map[ownerKey]bool{}, diagnosis: evaluator.NewDiagnosis(), exempt: map[string]int{}}
+	return &Audit{evaluator: evaluator, state: s, groups: map[groupKey]*Release{}, exempt: map[string]int{}}
 }
 
 // Note adds a note to the report.
 func (a *Audit) Note(note string) { a.notes = append(a.notes, note) }
 
-const workers = 16 // concurrent evaluations; most of the time is spent waiting for owner reads
-
-// evaluatePage evaluates one page of Pods. It defers Pods with required binary affinity, because
-// their neighbours may be on a later page.
-func (a *Audit) evaluatePage(ctx context.Context, page []Pod) error {
-	now := make([]Pod, 0, len(page))
-	for i := range page {
-		if err := recordTaggedPod(a.state, &page[i]); err != nil {
-			return err
-		}
-		if page[i].endsSoon(a.evaluator.options.Now) {
-			continue // its replacement is evaluated separately
-		}
-		if page[i].requiresNeighbours() {
-			a.deferred = append(a.deferred, page[i])
-			continue
-		}
-		now = append(now, page[i])
-	}
-	return a.evaluatePods(ctx, now)
+// Run audits the Pods, built-in workloads and operator resources in a namespace, or in all
+// namespaces if it is empty. It calls progress with the number of Pods when they are evaluated.
+func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string, progress func(pods int)) (*Report, error) {
+	return a.RunOn(ctx, ClusterObjects{Config: config, Custom: operatorResources}, namespace, progress)
 }
 
-func (a *Audit) evaluatePods(ctx context.Context, page []Pod) error {
-	verdicts := make([]review.Verdict, len(page))
-	workqueue.ParallelizeUntil(ctx, workers, len(page), func(i int) { verdicts[i] = a.evaluatePod(ctx, &page[i]) })
-	if ctx.Err() != nil {
-		return ctx.Err()
+// RunOn is like Run for any source of objects, such as a snapshot.
+func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, progress func(pods int)) (*Report, error) {
+	if a.evaluator.options.Objects == nil {
+		a.evaluator = new(*a.evaluator)
+		a.evaluator.options.Objects = objects
 	}
-	for i := range page {
-		a.recordVerdict(ctx, &page[i], &verdicts[i])
+	scanner := NewScanner(a.state, a.evaluator.Kinds)
+	if err := scanner.Load(ctx, objects, nil, namespace); err != nil {
+		return nil, err
 	}
-	return nil
+	defer func() { progress(a.summary.Pods) }()
+	return a.Report(ctx, scanner, namespace)
 }
 
-// evaluatePod returns the verdict for one Pod. Namespaces that cannot be governed are skipped.
-func (a *Audit) evaluatePod(ctx context.Context, pod *Pod) review.Verdict {
-	if a.evaluator.Never(pod.Namespace) {
-		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}
-	}
-	if pod.unread != nil {
-		return review.Verdict{Kind: review.Unknown, Reason: Unread, Message: pod.unread.Error()}
-	}
-	request, err := pod.request()
+// Report scans the objects that a Scanner holds of a namespace, or of all namespaces if it is empty.
+func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) (*Report, error) {
+	scanner.Adopting, scanner.RequireClassNodes = a.Adopting, a.RequireClassNodes
+	scanner.listed = nil
+	scanner.ListedIn(namespace)
+	scanner.Only(namespace)
+	found, err := scanner.Scan(ctx, a.evaluator)
 	if err != nil {
-		return review.Verdict{Kind: review.Unknown, Reason: review.BinaryLost, Message: err.Error()}
+		return nil, err
 	}
-	return a.evaluator.Verdict(ctx, request)
+	refused, outdated := map[*WorkloadRecord]bool{}, 0 // workloads that have a Pod that is not admitted
+	for _, st := range found.Standings {
+		if st.isPod() {
+			v := a.addPod(st)
+			refused[st.Workload] = refused[st.Workload] || !v.Admits()
+			if v.Admits() && st.evaluation.verdict.Kind == review.Denied && st.Outdated {
+				outdated++
+			}
+		}
+	}
+	for at := range found.all {
+		if st := &found.all[at]; !st.isPod() && a.needsEntry(st, refused[st.Workload]) {
+			a.addWorkload(st)
+		}
+	}
+	for _, u := range found.unread {
+		a.NoteUnread(u.namespace, u.err.Error())
+	}
+	a.addReleases(scanner, namespace)
+	if outdated > 0 {
+		a.Note(fmt.Sprintf("%d Pods were created from an older template; their replacements will satisfy their class", outdated))
+	}
+	return a.buildReport(found, namespace), nil
 }
 
-// recordVerdict counts a verdict in the summary and adds a Finding if the Pod has a problem.
-func (a *Audit) recordVerdict(ctx context.Context, pod *Pod, v *review.Verdict) {
-	stranded := a.diagnosis.AddPod(ctx, pod, v)
-	outside := outsideChecker(a.state, pod.Namespace, v)(pod.Node)
+// addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns its verdict.
+func (a *Audit) addPod(st *Standing) *review.Verdict {
+	request, v := st.Review()
+	outside := st.Outside
+	switch {
+	case a.evaluator.Never(st.Object.Namespace):
+		v, outside = &review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}, false
+	case st.Outdated && st.Verdict == review.Allowed && v.Kind == review.Denied:
+		v = &review.Verdict{Kind: st.Verdict, Reason: st.Reason, Facts: v.Facts}
+	}
 	a.summary.Pods++
 	a.summary.Count(v.Kind)
 	if outside {
@@ -111,26 +115,42 @@ func (a *Audit) recordVerdict(ctx context.Context, pod *Pod, v *review.Verdict) 
 	if v.Reason == review.Exempt {
 		a.exempt[v.Facts.Exempt]++
 	}
-	group := a.groupFor(groupOf(pod.Namespace, v))
-	group.Pods++
-	if !hasProblem(v) && !outside {
-		return
+	group := a.groupFor(groupOf(st.Object.Namespace, v))
+	if group.Pods++; hasProblem(v) || outside {
+		group.Findings = append(group.Findings, Finding{
+			Pod: st.Object.Name, Controller: formatKind(controllerKind(request)), Node: st.Node, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
+			Outside: outside, Message: v.Message, Violations: ViolationsOf(nil, v), Outdated: st.Outdated, Stranded: st.Stranded,
+			unfit: st.unfit != nil && !st.unfit.full,
+		})
 	}
-	var of ownerKey
-	if !v.Admits() {
-		of = topKey(v)
-		a.deniedOwners[of] = true
+	return v
+}
+
+// needsEntry reports whether a template is not admitted, and neither its Pods nor its controller show
+// that. A denied Pod is never stored, so only its template shows the problem.
+func (a *Audit) needsEntry(st *Standing, podsRefused bool) bool {
+	t, v, worst := st.subject.templates, &st.evaluation.verdict, st.Workload.Worst
+	switch kind := t.Owner.Object.GroupKind; {
+	case v.Admits() || a.evaluator.Never(st.Object.Namespace):
+		return false
+	case kind == replicaSetKind && t.controlled:
+		return worst == nil || worst == st || worst.isPod() || worst.Missing == 0 || worst.evaluation.verdict.Admits()
+	case t.missing > 0:
+		return true
+	case v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread && workload.Path(kind) != "" && kind.Kind != "CronJob":
+		return false // it has all its Pods, and their verdicts are unknown for the same reason
 	}
-	f, known := a.findingsByMessage[v.Message]
-	if !known {
-		f = Finding{Message: v.Message, Violations: ViolationsOf(nil, v)}
-		a.findingsByMessage[v.Message] = f
-	}
-	f.Pod, f.Node, f.Outside, f.Stranded = pod.Metadata.Name, pod.Node, outside, stranded
-	f.owner, f.Controller = of, formatKind(controllerKind(&review.Request{Pod: pod.Pod}))
-	f.Verdict, f.Reason, f.Code, f.Outdated = v.Kind, v.Reason, v.Code, a.evaluator.PredatesInjection(&pod.Pod, v)
-	f.noNode = f.Outdated && a.evaluator.whyNoNode(a.evaluator.limitOf(pod.Namespace, v)) != ""
-	group.Findings = append(group.Findings, f)
+	return !t.idle && !podsRefused
+}
+
+func (a *Audit) addWorkload(st *Standing) {
+	v := &st.evaluation.verdict
+	a.summary.Missing += max(1, st.Missing)
+	group := a.groupFor(groupOf(st.Object.Namespace, v))
+	group.Workloads = append(group.Workloads, Workload{
+		Kind: st.Object.Kind, Name: st.Object.Name, Missing: st.Missing, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
+		Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...),
+	})
 }
 
 // groupFor returns an entry of the report, creating it if needed.
@@ -159,58 +179,3 @@ func outsideChecker(s *state.State, namespace string, v *review.Verdict) func(no
 
 // Unread is the verdict reason, and the PolicyReport rule, for something that could not be read.
 const Unread review.Reason = "Unread"
-
-// Run audits the Pods, built-in workloads and operator resources in a namespace, or in all
-// namespaces if it is empty. After each page it calls progress with the number of Pods evaluated so
-// far.
-func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string, progress func(pods int)) (*Report, error) {
-	return a.RunOn(ctx, ClusterObjects{Config: config, Custom: operatorResources}, namespace, progress)
-}
-
-// RunOn is like Run for any source of objects, such as a snapshot.
-func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, progress func(pods int)) (*Report, error) {
-	a.diagnosis.Adopting, a.diagnosis.requireClassNodes = a.Adopting, a.RequireClassNodes
-	if a.evaluator.options.Objects == nil {
-		reading := *a.evaluator
-		reading.options.Objects, a.diagnosis.evaluator = objects, &reading
-	}
-	var page []Pod
-	flush := func() error {
-		defer func() { page = page[:0]; progress(a.summary.Pods) }()
-		return a.evaluatePage(ctx, page)
-	}
-	err := objects.Pods(ctx, namespace, func(pod Pod) error {
-		if err := a.reserveMemory(&pod.Pod, pod.claims); err != nil {
-			return err
-		}
-		if page = append(page, pod); len(page) < feed.Page {
-			return nil
-		}
-		return flush()
-	})
-	if err == nil {
-		err = flush()
-	}
-	if err == nil {
-		err = a.evaluateWorkloads(ctx, objects, namespace)
-	}
-	if err != nil {
-		return nil, err
-	}
-	a.finish(ctx, namespace)
-	return a.buildReport(namespace), nil
-}
-
-var errMemoryLimit = errors.New("the Pods exceed the server's memory limit for one audit or preview")
-
-// reserveMemory counts a Pod against the memory limit, because parts of it may be kept until the
-// audit ends.
-func (a *Audit) reserveMemory(pod *review.Pod, claims []string) error {
-	if a.maxBytes == 0 {
-		return nil
-	}
-	if a.usedBytes += estimateSize(pod, claims); a.usedBytes > a.maxBytes {
-		return errMemoryLimit
-	}
-	return nil
-}

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -25,9 +24,9 @@ var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 // binary affinity rules than the server uses.
 var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind: "NamespaceAffinity"}
 
-// finish adds the results that need the complete input: notes about unread kinds, exemptions and
-// unknown modes, and the releases that name a class but have not received it.
-func (a *Audit) finish(ctx context.Context, namespace string) {
+// addReleases adds the notes about unread kinds, exemptions and unknown modes, and the releases
+// that name a class but have not received it.
+func (a *Audit) addReleases(scanner *Scanner, namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
 	}
@@ -40,19 +39,13 @@ func (a *Audit) finish(ctx context.Context, namespace string) {
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
 	}
-	a.diagnosis.partial = a.diagnosis.partial || a.state.Unread("", state.Pod) != nil
-	for _, release := range releasesIn(a.state, namespace) {
-		a.diagnosis.AddRelease(ctx, release, namespace == "" || namespace == targetNamespace(release))
-		if !policy.Underived(release) || !a.diagnosis.isGoverned(release.Namespace) {
+	for _, release := range scanner.Releases() {
+		if !policy.Underived(release) || !a.evaluator.isGoverned(release.Namespace, a.Adopting) {
 			continue
 		}
 		group := a.groupFor(groupKey{namespace: release.Namespace, release: releaseName(release), class: policy.OfRelease(release).Class})
 		group.Underived, group.Lost = Underived(a.state, release)
 		a.summary.Underived++
-	}
-	a.diagnosis.addUnlistedReleases(ctx)
-	for _, note := range a.diagnosis.Unread() {
-		a.NoteUnread(namespace, note)
 	}
 	for _, name := range a.state.Policy().UnknownModes() {
 		if namespace == "" || namespace == name {

@@ -92,14 +92,16 @@ type Finding struct {
 	// Stranded is true if a volume of the Pod is outside its class.
 	Stranded bool `json:"stranded,omitempty"`
 
-	owner  ownerKey // the top-level owner, usually the workload
-	noNode bool     // its class has no usable node
+	unfit bool // no node fits its replacement
 }
 
 // buildReport returns the sorted findings.
-func (a *Audit) buildReport(namespace string) *Report {
-	a.dropOutdatedFindings()
-	for _, problem := range a.diagnosis.Problems() {
+func (a *Audit) buildReport(found *Scan, namespace string) *Report {
+	for _, note := range found.Notes {
+		first := note.Objects[0]
+		a.Note(fmt.Sprintf("%s %s/%s: %s", first.Kind, first.Namespace, first.Name, note.Message))
+	}
+	for _, problem := range found.Problems {
 		if a.summary.Problems == nil {
 			a.summary.Problems = map[review.Reason]int{}
 		}
@@ -150,8 +152,8 @@ func (f *Finding) Sentence() string {
 		return f.Message
 	case f.Stranded:
 		return "do not delete it: its volume is outside the class, so a replacement would stay Pending"
-	case f.Outdated && f.noNode:
-		return "do not delete it yet: its class has no usable node, so a replacement would stay Pending"
+	case f.Outdated && f.unfit:
+		return "do not delete it yet: no node of its class fits, so a replacement would stay Pending"
 	case f.Outdated:
 		return "it was created before its class applied; a replacement will be inside the class, so restart the workload or delete the Pod"
 	default:

@@ -1,8 +1,20 @@
 package audit
 
 import (
+	"context"
+	"errors"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -32,3 +44,88 @@ var PolicyReportKind = policyreport.GroupVersionKind
 //
 // Deprecated: Use policyreport.Name.
 const ReportName = policyreport.Name
+
+// Impact is the former name of Scanner.
+//
+// Deprecated: Use Scanner.
+type Impact = Scanner
+
+// NewImpact calls NewScanner.
+//
+// Deprecated: Use NewScanner.
+func NewImpact(s *state.State, kinds *Kinds) *Scanner { return NewScanner(s, kinds) }
+
+// Standings returns the Standings of a Scan, and records its problems and notes in the Scanner.
+//
+// Deprecated: Use Scan.
+func (sc *Scanner) Standings(ctx context.Context, evaluator *Evaluator) ([]Standing, error) {
+	found, err := sc.Scan(ctx, evaluator)
+	if err != nil {
+		return nil, err
+	}
+	sc.problems, sc.unread = found.Problems, found.unread
+	standings := make([]Standing, len(found.Standings))
+	for i, st := range found.Standings {
+		standings[i] = *st
+	}
+	return standings, nil
+}
+
+// Problems returns the problems that Standings found.
+//
+// Deprecated: Use Scan.Problems.
+func (sc *Scanner) Problems() []Problem { return sc.problems }
+
+// NoteUnreadObjects is like Note for Pods or workloads of a kind that could not be read.
+//
+// Deprecated: Load records them.
+func (sc *Scanner) NoteUnreadObjects(kind schema.GroupKind, unread string) {
+	sc.noteUnreadObjects(kind, "", errors.New(unread))
+}
+
+// Supersede reads the top-level owner of an existing Pod that was denied. If the Pod lacks a
+// constraint of the owner's template, which is admitted, it changes the verdict to Allowed and
+// returns true.
+//
+// Deprecated: Use Standing.Outdated, which also compares revisions.
+func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) bool {
+	top := topKey(v)
+	if pod.Node == "" || !violatesClass(v.Kind, v.Reason) || !e.producesPods(top.GroupKind) {
+		return false
+	}
+	document, _ := e.Objects().Get(ctx, top.GroupKind, top.namespace, top.name) // without the owner, the denial stands
+	if document == nil {
+		return false
+	}
+	t := e.Templates(document)
+	for _, request := range t.requests {
+		if template := e.Verdict(ctx, new(*request)); !template.Admits() {
+			return false
+		}
+	}
+	if len(t.requests) == 0 || t.halted || !isOlder(&review.Request{Pod: pod.Pod}, nil, t) {
+		return false
+	}
+	*v = review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: v.Facts}
+	return true
+}
+
+// ListOwners lists the built-in workloads in a namespace, or in all namespaces if it is empty. It skips
+// kinds that the user may not list.
+//
+// Deprecated: Use Scanner.Owners.
+func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners, error) {
+	o := &Owners{known: map[ownerKey]*lineage.Object{}}
+	for _, each := range workload.BuiltIn() {
+		err := c.Each(ctx, feed.Metadata(each.GroupVersionKind), func(object client.Object) error {
+			kept := lineage.FromMeta(each.GroupKind(), object)
+			kept.Annotations, kept.Labels = lineage.OwnerAnnotations(kept.Annotations), lineage.OwnerLabels(kept.Labels)
+			o.known[keyOf(kept)] = kept
+			return nil
+		}, client.InNamespace(namespace))
+		if err != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
+			return nil, fmt.Errorf("list %s: %w", each.Plural, err)
+		}
+	}
+	return o, nil
+}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,8 +22,17 @@ import (
 const (
 	// VolumeOutsideClass means that no node of the class can reach a bound volume.
 	VolumeOutsideClass review.Reason = "VolumeOutsideClass"
-	// PendingInClass means that the scheduler finds no node for a Pod inside its class.
+	// PendingInClass means that a Pod is Pending because of its class, or would be if it were recreated.
 	PendingInClass review.Reason = "PendingInClass"
+	// MayStayPending means that a recreated Pod would find its class full, or would be kept Pending by
+	// the constraints with which its author satisfies the class.
+	MayStayPending review.Reason = "MayStayPending"
+	// PendingAnyway means that a Pod is Pending, and would be without its class either.
+	PendingAnyway review.Reason = "PendingAnyway"
+	// AwaitingNodePool means that a Pod finds no node, but that a node pool may add one.
+	AwaitingNodePool review.Reason = "AwaitingNodePool"
+	// PodsDenied means that the server has denied the Pods of a workload whose template passes.
+	PodsDenied review.Reason = "PodsDenied"
 	// NoNodeInClass means that a recreated Pod would stay Pending, because its class has no usable node.
 	NoNodeInClass review.Reason = "NoNodeInClass"
 	// ClassChangeRunning means that a release is being upgraded to a new class. It needs only time.
@@ -43,6 +51,26 @@ const (
 	ForeignPod review.Reason = "ForeignPod"
 )
 
+// Severity says how much attention a finding needs.
+type Severity string
+
+// The severities.
+const (
+	SeverityNote    Severity = "note"    // the policy is not the cause
+	SeverityWarning Severity = "warning" // it works, but may not do what was intended
+	SeverityProblem Severity = "problem" // the policy keeps Pods from running
+)
+
+func severityOf(reason review.Reason) Severity {
+	switch reason {
+	case PendingInClass, VolumeOutsideClass, ClassChangeStuck, JobBlocked, PodsDenied:
+		return SeverityProblem
+	case PendingAnyway, AwaitingNodePool:
+		return SeverityNote
+	}
+	return SeverityWarning
+}
+
 // Problem is a fault that a verdict does not show, such as a Pod that is admitted but cannot be
 // scheduled.
 type Problem struct {
@@ -51,6 +79,10 @@ type Problem struct {
 	Objects []Object      `json:"objects"` // the affected objects
 	// PreviousClasses lists the classes that a release had before a class change; "-" means none.
 	PreviousClasses []string `json:"previousClasses,omitempty"`
+	// Severity follows from the reason.
+	Severity Severity `json:"severity,omitempty"`
+	// Cause is set for Pods that find no node.
+	Cause *Cause `json:"cause,omitempty"`
 
 	group   groupKey
 	private bool // the message names objects of another namespace
@@ -59,9 +91,8 @@ type Problem struct {
 // Release returns the release that the problem belongs to as namespace/name, or "".
 func (p *Problem) Release() string { return p.group.release }
 
-// Diagnosis collects the Problems of Pods, workloads and releases. The commands audit, why and
-// releases all use it, so that they report the same problems. Add Pods first, then workloads, then
-// releases. It is not safe for concurrent use.
+// Diagnosis collects the Problems of Pods, workloads and releases for a Scan. Add Pods first, then
+// workloads, then releases. It is not safe for concurrent use.
 type Diagnosis struct {
 	// Adopting treats namespaces as governed, so that their annotations count as effective.
 	Adopting bool
@@ -72,26 +103,35 @@ type Diagnosis struct {
 	state     *state.State
 	problems  []*Problem
 	byMessage map[problemKey]*Problem
-	unread    []string
-	partial   bool // some Pods or workloads were not read
+	listed    map[problemObject]bool
+	unread    []error
+	nodePools func(*corev1.Pod) []string // may be nil
+	partial   bool                       // some Pods or workloads were not read
 	// requireClassNodes checks the class of every Pod and workload for nodes. Otherwise only the Pods
 	// that injection would move are checked, because a node pool may scale from zero.
 	requireClassNodes bool
 	// presentOnly skips what would go wrong only if an ungoverned namespace were governed.
 	presentOnly bool
 
-	claimed   map[types.NamespacedName]bool // claims that were checked through a Pod
-	reached   map[string]bool               // releases to which a Pod or built-in workload leads
-	strays    map[string]*strayPods         // by namespace
-	withPods  map[ownerKey]bool             // top-level owners that have a Pod
-	changing  map[string]changingRelease    // by release: class changes that AddRelease has not seen
-	unchanged map[string][]Object           // by release: Pods outside the class that it is changing to
+	claimed       map[types.NamespacedName]bool // claims that were checked through a Pod
+	stranded      map[Object]string             // the first volume problem of each object
+	unreadVolumes map[Object]error
+	reached       map[string]bool            // releases to which a Pod or built-in workload leads
+	strays        map[string]*strayPods      // by namespace
+	withPods      map[ownerKey]bool          // top-level owners that have a Pod
+	changing      map[string]changingRelease // by release: class changes that AddRelease has not seen
+	unchanged     map[string][]Object        // by release: Pods outside the class that it is changing to
 }
 
 type problemKey struct {
 	group   groupKey
 	reason  review.Reason
 	message string
+}
+
+type problemObject struct {
+	problem *Problem
+	object  Object
 }
 
 // strayPods describes the Pods of one namespace that lead to no release.
@@ -104,9 +144,9 @@ type strayPods struct {
 // NewDiagnosis returns an empty Diagnosis.
 func (e *Evaluator) NewDiagnosis() *Diagnosis {
 	return &Diagnosis{
-		evaluator: e, state: e.state, byMessage: map[problemKey]*Problem{}, claimed: map[types.NamespacedName]bool{},
+		evaluator: e, state: e.state, byMessage: map[problemKey]*Problem{}, listed: map[problemObject]bool{}, claimed: map[types.NamespacedName]bool{},
 		reached: map[string]bool{}, strays: map[string]*strayPods{}, unchanged: map[string][]Object{},
-		withPods: map[ownerKey]bool{}, changing: map[string]changingRelease{},
+		withPods: map[ownerKey]bool{}, changing: map[string]changingRelease{}, stranded: map[Object]string{}, unreadVolumes: map[Object]error{},
 	}
 }
 
@@ -123,11 +163,16 @@ func (d *Diagnosis) Problems() []Problem {
 }
 
 // Unread describes what could not be read, so that a problem may have been missed.
-func (d *Diagnosis) Unread() []string { return d.unread }
+func (d *Diagnosis) Unread() (notes []string) {
+	for _, err := range d.unread {
+		notes = append(notes, err.Error())
+	}
+	return notes
+}
 
-func (d *Diagnosis) noteUnread(note string) {
-	if !slices.Contains(d.unread, note) {
-		d.unread = append(d.unread, note)
+func (d *Diagnosis) noteUnread(err error) {
+	if !slices.ContainsFunc(d.unread, func(known error) bool { return known.Error() == err.Error() }) {
+		d.unread = append(d.unread, err)
 	}
 }
 
@@ -135,11 +180,12 @@ func (d *Diagnosis) noteUnread(note string) {
 func (d *Diagnosis) add(group groupKey, reason review.Reason, message string, objects ...Object) *Problem {
 	key := problemKey{group, reason, message}
 	if d.byMessage[key] == nil {
-		d.byMessage[key] = &Problem{Reason: reason, Message: message, group: group}
+		d.byMessage[key] = &Problem{Reason: reason, Severity: severityOf(reason), Message: message, group: group}
 		d.problems = append(d.problems, d.byMessage[key])
 	}
 	problem := d.byMessage[key]
-	if last := len(problem.Objects) - 1; last < 0 || problem.Objects[last] != objects[0] { // the roles of one resource are added in a row
+	if entry := (problemObject{problem, objects[0]}); !d.listed[entry] { // a resource has a template for each role
+		d.listed[entry] = true
 		problem.Objects = append(problem.Objects, objects...)
 	}
 	return problem
@@ -194,16 +240,6 @@ func (d *Diagnosis) limitOf(namespace string, v *review.Verdict) nodeLimit {
 		return nodeLimit{}
 	}
 	return d.evaluator.limitOf(namespace, v)
-}
-
-// addNoNode reports an object whose new Pods would find no node within the limit.
-func (d *Diagnosis) addNoNode(object Object, v *review.Verdict, limit nodeLimit) {
-	if missing := d.state.Unread("", state.Node); missing != nil && d.requireClassNodes {
-		d.noteUnread("cannot determine whether every class has nodes: " + missing.Error())
-	}
-	if why := d.evaluator.whyNoNode(limit); why != "" {
-		d.add(groupOf(object.Namespace, v), NoNodeInClass, why+"; add or label a node before Pods restart, or name another class", object)
-	}
 }
 
 // countPod records whether a Pod leads to a release.
@@ -282,7 +318,8 @@ func (d *Diagnosis) addUnmountedClaims(ctx context.Context, t *Templates, v *rev
 	retained, err := d.evaluator.retainedClaims(ctx, t)
 	// A workload that has Pods is checked through them, so a snapshot need not include its claims.
 	if err != nil && (!d.withPods[topKey(v)] && !d.withPods[t.key()] || d.Adopting && apierrors.IsForbidden(err)) {
-		d.noteUnread(unreadVolumes(err).Error())
+		d.unreadVolumes[ObjectOf(&t.Owner)] = unreadVolumes(err)
+		d.noteUnread(unreadVolumes(err))
 	}
 	claims := slices.DeleteFunc(slices.Concat(t.claims, retained), func(claim string) bool {
 		return d.claimed[types.NamespacedName{Namespace: namespace, Name: claim}]
@@ -314,8 +351,12 @@ func notGovernedMessage(source, namespace string) string {
 }
 
 func (d *Diagnosis) isGoverned(namespace string) bool {
-	settings, _ := d.state.Policy().Namespace(namespace)
-	return settings.Mode != "" || d.Adopting && !d.evaluator.Never(namespace)
+	return d.evaluator.isGoverned(namespace, d.Adopting)
+}
+
+func (e *Evaluator) isGoverned(namespace string, adopting bool) bool {
+	settings, _ := e.state.Policy().Namespace(namespace)
+	return settings.Mode != "" || adopting && !e.Never(namespace)
 }
 
 // addHook reports a Helm hook without a release or class, if a release with a class deploys into its
@@ -338,35 +379,14 @@ func defaultClassAdvice(class string) string {
 func (d *Diagnosis) addStranded(ctx context.Context, object Object, v *review.Verdict, limit nodeLimit, claims []string) bool {
 	messages, err := d.evaluator.strandedVolumes(ctx, object.Namespace, claims, limit)
 	if err != nil {
-		d.noteUnread(err.Error())
+		d.unreadVolumes[object] = err
+		d.noteUnread(err)
 	}
 	for _, message := range messages {
-		d.add(groupOf(object.Namespace, v), VolumeOutsideClass, message, object)
+		d.add(groupOf(object.Namespace, v), VolumeOutsideClass, message, object).Cause = limit.cause(CauseVolume)
+		d.stranded[object] = messages[0]
 	}
 	return len(messages) > 0
-}
-
-// addPending reports an unschedulable Pod if its class is a cause: the class has no nodes, or the
-// scheduler ruled out nodes by affinity while there are nodes outside the class.
-func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
-	if missing := d.state.Unread("", state.Node); missing != nil {
-		d.noteUnread("cannot determine whether Pods are Pending because of their class: " + missing.Error())
-		return
-	}
-	nodes, inside := d.evaluator.nodes(), 0
-	for _, node := range nodes {
-		if limit.has(node) {
-			inside++
-		}
-	}
-	reasons, _, _ := strings.Cut(pod.unschedulable, " preemption:")
-	switch {
-	case inside == 0:
-		d.add(groupOf(pod.Namespace, v), PendingInClass, fmt.Sprintf("Pending, because there is no node in %s; add or label a node, or name another class", limit), pod.object())
-	case inside < len(nodes) && strings.Contains(reasons, "node affinity"):
-		d.add(groupOf(pod.Namespace, v), PendingInClass, fmt.Sprintf("Pending, because it is limited to the %d of %d nodes in %s and none of them fits; make room there, or name another class. The scheduler reports: %s",
-			inside, len(nodes), limit, reasons), pod.object())
-	}
 }
 
 // reservedFor returns the exclusive class that a node belongs to, if a Pod with this verdict may not

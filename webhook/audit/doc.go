@@ -1,9 +1,12 @@
-// Package audit evaluates existing Pods and workload templates as if they were being created now.
+// Package audit predicts what would happen to existing Pods and workloads if their Pods were created
+// again now.
 //
-// An [Evaluator] runs the admission logic of package review on one object. An [Audit] uses it to
-// list the problems in a namespace or cluster. An [Impact] uses it to predict which verdicts a
-// policy change would alter. A [Replica] runs both inside the server.
+// An [Evaluator] runs the admission logic of package review on one object. A [Scanner] takes every
+// workload through admission and the scheduler's filters, and returns a [Scan] with a
+// [WorkloadRecord] for each. An [Audit] lists the problems of a Scan by release, and
+// [Scanner.Foretell] compares the scans before and after a change. A [Replica] runs both inside the
+// server.
 //
-// The package has no admission rules of its own and never writes to the cluster. affinityctl and the
-// server both use it, so they produce the same PolicyReports.
+// The package has no admission or scheduling rules of its own and never writes to the cluster.
+// affinityctl and the server both use it, so they produce the same PolicyReports.
 package audit

@@ -40,6 +40,7 @@ type Evaluator struct {
 	options           Options
 	begin             review.Begin
 	volumes           *volumeCache
+	otherCreator      string                // creates the Pods whose creator cannot be inferred, if set
 	nodes             func() []*corev1.Node // the State's nodes at the time of the first call
 }
 
@@ -52,7 +53,10 @@ type Options struct {
 	// Running is true if the objects come from a running cluster. The creator of a Pod is then
 	// inferred from its controller where possible.
 	Running bool
-	Owners  *Owners // owners listed in advance; may be nil
+	// AssumeNoCreator keeps Running from assuming that the user of an exemption created the Pods that
+	// it selects. Their verdict is Unknown instead.
+	AssumeNoCreator bool
+	Owners          *Owners // has no effect; pass it to Once
 	// Objects reads what the State does not keep: claims, volumes, workloads and the conditions of
 	// releases. If it is nil, they count as unread.
 	Objects Objects
@@ -134,8 +138,23 @@ func (e *Evaluator) Never(namespace string) bool {
 // caller's own RBAC permissions.
 //
 // The Pod is evaluated as it would be after injection. An existing Pod is evaluated like its
-// replacement, which does not inherit what was injected earlier.
+// replacement, which does not inherit what was injected earlier. The exception is an existing Pod with
+// scheduling gates: it is evaluated as it is, as the server will when the last gate is removed.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
+	if !isGated(request) {
+		return e.verdictOnCreation(ctx, request)
+	}
+	request.Mode, _ = e.Mode(request.Namespace)
+	ungated := *request
+	ungated.Now, ungated.BeforeMutation, ungated.Pod.Spec.SchedulingGates = e.options.Now, false, nil
+	return e.localVerdict(e.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Update(ctx, &ungated, &request.Pod) }))
+}
+
+func isGated(request *review.Request) bool {
+	return request.Stored && len(request.Pod.Spec.SchedulingGates) > 0
+}
+
+func (e *Evaluator) verdictOnCreation(ctx context.Context, request *review.Request) review.Verdict {
 	v := e.evaluate(ctx, request)
 	if unknown, found := e.findInvalidLabel(request, &v); found {
 		return unknown
@@ -162,18 +181,23 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 	if request.Creator.Groups != nil && e.state.Policy().Tenancy(request.Namespace).Restricted {
 		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod
 	}
-	v := e.reviewer.Pod(ctx, e.requestSeenByServer(request))
-	if e.failedLocally(&v) {
-		v.Kind, v.Warnings, v.Repeated = review.Unknown, v.Warnings[:len(v.Warnings)-v.Repeated], 0
-	}
-	if v.Kind == review.Unknown && v.Facts.Err != nil {
-		v.Message = v.Facts.Err.Error()
-	}
+	v := e.localVerdict(e.reviewer.Pod(ctx, e.requestSeenByServer(request)))
 	if v.Kind == review.Denied {
 		return e.checkExemptions(ctx, request, v)
 	}
 	if e.options.Creator == "" {
 		v, _ = e.applyRunningExemption(request, v) // exempt Pods get no warning in warn or audit mode either
+	}
+	return v
+}
+
+// localVerdict makes a verdict report a read that failed with the caller's credentials.
+func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
+	if e.failedLocally(&v) {
+		v.Kind, v.Warnings, v.Repeated = review.Unknown, v.Warnings[:len(v.Warnings)-v.Repeated], 0
+	}
+	if v.Kind == review.Unknown && v.Facts.Err != nil {
+		v.Message = v.Facts.Err.Error()
 	}
 	return v
 }

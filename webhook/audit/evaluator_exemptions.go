@@ -20,7 +20,7 @@ import (
 func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	missing := e.state.Unread("", state.AffinityExemption)
 	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, anyUser) {
-		v.Kind, v.Reason = review.Unknown, CreatorUnknown
+		v.Kind, v.Reason, v.Facts.Err = review.Unknown, CreatorUnknown, missing
 		v.Message += "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
 		return v
 	}
@@ -54,7 +54,7 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 	}
 	var tried []string
 	for _, exemption := range e.state.Policy().Exemptions() {
-		accounts, _ := possibleCreators(request, exemption)
+		accounts, _ := e.possibleCreators(request, exemption)
 		for _, account := range accounts {
 			if slices.Contains(tried, account) {
 				continue
@@ -72,11 +72,11 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 //
 // For a built-in controller the creator is known. For other Pods, the creator is assumed to be one of
 // the exemption's users, provided that the exemption selects its Pods by ownerKind or podSelector.
-func possibleCreators(request *review.Request, exemption *affinityclass.Exemption) (accounts []string, known bool) {
+func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinityclass.Exemption) (accounts []string, known bool) {
 	if controller := controllerKind(request); controller != nil {
 		accounts = review.Creators(*controller)
 	}
-	if accounts != nil || exemption == nil {
+	if accounts != nil || exemption == nil || e.options.AssumeNoCreator {
 		return accounts, accounts != nil
 	}
 	if spec := exemption.Spec(); spec.OwnerKind != nil || spec.PodSelector != nil {
@@ -109,9 +109,9 @@ func exampleUsername(username string) string {
 // is true for the Pods of a built-in controller.
 func (e *Evaluator) findExemption(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, creatorKnown bool) {
 	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controllerKind(request), Labels: labels}
-	_, creatorKnown = possibleCreators(request, nil)
+	_, creatorKnown = e.possibleCreators(request, nil)
 	for _, exemption := range e.state.Policy().Exemptions() {
-		possible, _ := possibleCreators(request, exemption)
+		possible, _ := e.possibleCreators(request, exemption)
 		covers := func(account string) bool {
 			creation.Username = exampleUsername(account)
 			_, counts := e.state.Policy().Exempt(creation, e.options.Now)

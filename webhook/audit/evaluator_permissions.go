@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -36,15 +37,28 @@ func (p restrictedReads) Live() lineage.Getter {
 
 func (p restrictedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	if err := p.refusal(ref.GroupKind); err != nil {
-		return nil, serverRefusal{err}
+		return nil, serverRefusal{err, ref.GroupKind}
 	}
 	return p.get.Get(ctx, ref)
 }
 
 // serverRefusal is an error that the server would get too.
-type serverRefusal struct{ error }
+type serverRefusal struct {
+	error
+	kind schema.GroupKind
+}
 
 func (e serverRefusal) Unwrap() error { return e.error }
+
+// RefusedOwner returns the kind of owner that the server may not read, if that is behind the verdict.
+// It returns "" if there is another cause, such as the caller's own RBAC permissions.
+func (s *Standing) RefusedOwner() string {
+	refusal, ok := errors.AsType[serverRefusal](s.evaluation.verdict.Facts.Err)
+	if !ok || s.Reason != review.OwnerForbidden || !errors.Is(refusal, lineage.ErrForbidden) {
+		return ""
+	}
+	return refusal.kind.String()
+}
 
 // requestSeenByServer converts a request for a template whose kind the server may not read into a
 // request for a Pod of that template. Otherwise the owner walk would start at the workload and skip

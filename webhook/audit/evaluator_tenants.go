@@ -104,8 +104,8 @@ func (e *Evaluator) verdictWithoutTenants(namespace string, ask func(*Evaluator)
 	}
 	v := ask(e.tenantless)
 	if v.Admits() {
-		v.Kind, v.Reason = review.Unknown, review.ClassUnreadable
-		v.Message = "it passes every other check, but its tenant may deny it: " + missing.Error()
+		v.Kind, v.Reason, v.Facts.Err = review.Unknown, review.ClassUnreadable, fmt.Errorf("it passes every other check, but its tenant may deny it: %w", missing)
+		v.Message = v.Facts.Err.Error()
 	}
 	return v, true
 }

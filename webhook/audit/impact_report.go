@@ -40,7 +40,8 @@ type ImpactChange struct {
 	Unless []string `json:"unless,omitempty"`
 	Before Stand    `json:"before"`
 	After  Stand    `json:"after"`
-	// Effect describes a change to what the class adds to new Pods, which no verdict depends on.
+	// Effect describes what no verdict shows: a change to what the class adds to new Pods, or a wait
+	// for capacity.
 	Effect string `json:"effect,omitempty"`
 }
 
@@ -54,7 +55,7 @@ type Stand struct {
 	Message string        `json:"message,omitempty"`
 	// Injected is true if injection adds the class to a new Pod.
 	Injected bool `json:"injected,omitempty"`
-	// Pending explains why a new Pod could not be scheduled inside its class. It is set only for a predicted change.
+	// Pending explains why a new Pod would not be scheduled. It is set only for a predicted change.
 	Pending string `json:"pending,omitempty"`
 	// Reserved names the exclusive class on whose node the Pod runs without being allowed to. It is
 	// set only for a predicted change.
@@ -62,7 +63,8 @@ type Stand struct {
 
 	Release *lineage.Object `json:"-"` // the release that the object belongs to, or nil
 	hints   classHints
-	absent  bool // the object is new, or is a release without a class
+	waiting string // why a new Pod would have to wait for capacity or for a node pool
+	absent  bool   // the object is new, or is a release without a class
 }
 
 func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
@@ -71,7 +73,8 @@ func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) 
 // are admitted without a message.
 func (s *Stand) equivalent(after *Stand) bool {
 	return s.rank() == after.rank() && s.Outside == after.Outside && (s.rank() == review.Clean || s.Reason == after.Reason) &&
-		s.Injected == after.Injected && s.Reserved == after.Reserved && (s.Pending == "") == (after.Pending == "") && !s.changesClass(after) && s.changedHints(after) == ""
+		s.Injected == after.Injected && s.Reserved == after.Reserved && (s.Pending == "") == (after.Pending == "") && (s.waiting == "") == (after.waiting == "") &&
+		!s.changesClass(after) && s.changedHints(after) == ""
 }
 
 // changesClass reports whether an object gets another class, other than by becoming governed.
@@ -94,39 +97,6 @@ func (c *ImpactChange) isWorse() bool {
 
 func (c *ImpactChange) isUnknown() bool {
 	return c.Before.rank() == review.Untold || c.After.rank() == review.Untold
-}
-
-func (i *Impact) buildReport(accounts []string, before, after [][]Stand) *ImpactReport {
-	r := &ImpactReport{Changes: []ImpactChange{}, Notes: i.notes, Rejected: i.rejected, Caveats: i.caveats}
-	r.Summary.Judged = len(i.subjects)
-	var changes []*ImpactChange // pointers, because the structs are expensive to move while sorting
-	for at, s := range i.subjects {
-		if was := before[at]; &was[0] == &after[at][0] && len(was) == 1 && was[0].rank() != review.Untold {
-			continue // the common case: not evaluated a second time
-		}
-		for _, change := range changesByCreator(accounts, before[at], after[at]) {
-			change.Object, change.Release = s.object, releaseName(cmp.Or(change.After.Release, change.Before.Release))
-			if s.templates != nil {
-				change.Path = s.request.Template.Path
-			}
-			if changed := change.Before.changedHints(&change.After); changed != "" {
-				change.Effect = "the class changes its " + changed + "; running Pods stay where they are"
-				if s.release != nil {
-					change.Effect = "the class changes its " + changed + "; Flux upgrades the release if its chart receives the class"
-				}
-			}
-			changes = append(changes, &change)
-		}
-	}
-	slices.SortStableFunc(changes, func(a, b *ImpactChange) int {
-		return cmp.Or(cmp.Compare(a.Release, b.Release), cmp.Compare(a.Object.Namespace, b.Object.Namespace),
-			cmp.Compare(a.Object.Kind, b.Object.Kind), cmp.Compare(a.Object.Name, b.Object.Name))
-	})
-	r.Changes = slices.Grow(r.Changes, len(changes))
-	for _, change := range changes {
-		r.add(*change)
-	}
-	return r
 }
 
 // changesByCreator returns the changes for one object: first the change for an arbitrary creator,
@@ -194,7 +164,11 @@ func (c *ImpactChange) newlyPending() string {
 }
 
 func (c *ImpactChange) headline() string {
-	text := c.Before.text() + " -> " + c.After.text()
+	before, after := c.Before, c.After
+	if before.Pending != "" && after.Pending != "" { // the change is not the cause
+		before.Pending, after.Pending = "", ""
+	}
+	text := before.text() + " -> " + after.text()
 	if c.Before.changesClass(&c.After) {
 		text += ", class " + cmp.Or(c.Before.Class, "none") + " -> " + cmp.Or(c.After.Class, "none")
 	}

@@ -1,9 +1,15 @@
 package audit
 
 import (
-	"context"
+	"cmp"
+	"reflect"
+	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/lineage"
@@ -15,6 +21,10 @@ import (
 
 func keyOf(object *lineage.Object) ownerKey {
 	return ownerKey{object.GroupKind, object.Namespace, object.Name}
+}
+
+func (o Object) key() ownerKey {
+	return ownerKey{schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).GroupKind(), o.Namespace, o.Name}
 }
 
 // topKey identifies the top-level owner in a verdict. It is zero if there is none.
@@ -31,60 +41,111 @@ func violatesClass(kind review.Kind, reason review.Reason) bool {
 }
 
 // templateVerdicts summarizes the verdicts on the current templates of each workload.
-type templateVerdicts struct{ byOwner map[ownerKey]templateVerdict }
+type templateVerdicts map[ownerKey]templateVerdict
 
 type templateVerdict struct {
 	refused bool // some template is not admitted
-	halted  bool // see Templates
 	missing bool
 }
 
-func (r *templateVerdicts) add(t *Templates, v *review.Verdict) {
-	if r.byOwner == nil {
-		r.byOwner = map[ownerKey]templateVerdict{}
-	}
-	r.byOwner[t.key()] = templateVerdict{r.byOwner[t.key()].refused || !v.Admits(), t.halted, t.missing > 0}
-}
-
-// supersedes reports whether a denied Pod is merely outdated: its owner is rolling out a template that
-// is admitted. An unscheduled Pod stays denied, because it can still be scheduled outside its class.
-func (r *templateVerdicts) supersedes(owner ownerKey, node string, kind review.Kind, reason review.Reason) bool {
-	template, known := r.byOwner[owner]
-	return known && !template.refused && !template.halted && node != "" && violatesClass(kind, reason)
+func (r templateVerdicts) add(t *Templates, v *review.Verdict) {
+	r[t.key()] = templateVerdict{r[t.key()].refused || !v.Admits(), t.missing > 0}
 }
 
 // repeatsController reports whether the verdict on a controlled workload adds nothing to that on its
 // top-level owner.
-func (r *templateVerdicts) repeatsController(t *Templates, v *review.Verdict) bool {
-	return t.controlled && (v.Admits() || t.Owner.Object.GroupKind != jobKind && r.byOwner[topKey(v)].refused)
+func (r templateVerdicts) repeatsController(t *Templates, v *review.Verdict) bool {
+	return t.controlled && (v.Admits() || t.Owner.Object.GroupKind != jobKind && r[topKey(v)].refused)
 }
 
-// allowOutdated turns the denial of an outdated Pod into the verdict on its replacement.
-func allowOutdated(v *review.Verdict) {
-	*v = review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: v.Facts}
+// findReplacements decides from what each Pod of a workload would be created again: the current
+// template if the Pod's revision is older, or else the Pod itself. A denied Pod that an admitted
+// template would replace is outdated. An unscheduled one stays denied, because it can still be
+// scheduled outside its class.
+func (s *scan) findReplacements(record *WorkloadRecord) {
+	var templates []*Standing // those of the topmost workload that has any
+	for _, st := range record.Standings {
+		if t := st.subject.templates; t != nil && !t.controlled {
+			templates = append(templates, st)
+		}
+		if st.subject.needs != nil {
+			st.replacement = st
+		}
+	}
+	for _, st := range record.Standings {
+		if len(templates) == 0 || !st.isPod() || st.subject.request.Template != nil || st.subject.failure != nil {
+			continue
+		}
+		controllers, t := s.scanner.controllersOf(st.subject), templates[0].subject.templates
+		if t.halted || !slices.Contains(controllers, t) || !isOlder(st.subject.request, controllers, t) {
+			continue
+		}
+		if st.Node != "" && violatesClass(st.Verdict, st.Reason) && !s.templates[t.key()].refused {
+			st.Verdict, st.Reason, st.Code, st.Message, st.Outdated = review.Allowed, review.ContractKept, 0, "", true
+		}
+		switch {
+		case t.Owner.Object.GroupKind == daemonSetKind:
+			st.replacement = nil // its controller chooses the nodes again
+		case t.needs != nil:
+			st.replacement = templates[0]
+		}
+	}
 }
 
-// Supersede reads the top-level owner of an existing Pod that was denied. If the owner is rolling out
-// a template that is admitted, it changes the verdict to Allowed, as an Audit does, and returns true.
-func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) bool {
-	top := topKey(v)
-	if !violatesClass(v.Kind, v.Reason) || !e.producesPods(top.GroupKind) {
-		return false
+// controllersOf returns the added workloads that control a Pod, from its direct controller upwards.
+func (sc *Scanner) controllersOf(pod *subject) []*Templates {
+	if template := pod.request.Template; template != nil { // an applied template has replaced the Pod
+		return []*Templates{sc.workloads[keyOf(template.Owner)]}
 	}
-	document, _ := e.Objects().Get(ctx, top.GroupKind, top.namespace, top.name) // without the owner, the denial stands
-	if document == nil {
-		return false
+	return sc.controllersAbove(pod.object.Namespace, pod.request.Pod.Metadata.OwnerReferences)
+}
+
+func (sc *Scanner) controllersAbove(namespace string, owners []metav1.OwnerReference) (controllers []*Templates) {
+	for ref := controllerRef(owners); ref != nil; {
+		t := sc.workloads[Object{ref.APIVersion, ref.Kind, namespace, ref.Name}.key()]
+		if t == nil || slices.Contains(controllers, t) {
+			break
+		}
+		controllers, ref = append(controllers, t), controllerRef(t.Owner.Object.Owners)
 	}
-	t, verdicts := e.Templates(document), templateVerdicts{}
-	requests, _ := t.Requests()
-	for _, request := range requests {
-		verdicts.add(t, new(e.Verdict(ctx, request)))
+	return controllers
+}
+
+// isOlder reports whether a Pod comes from an older revision than the current one of the workload t.
+// It compares the revisions that the controllers record. Without those, the Pod is older only if it
+// lacks a constraint of the template: a webhook may have added one, but rarely removes one.
+func isOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
+	var own, current string
+	if len(controllers) > 0 {
+		switch direct, labels := controllers[0], pod.Pod.Metadata.Labels; direct.Owner.Object.GroupKind {
+		case jobKind:
+			return false // its template cannot be changed
+		case statefulSetKind:
+			own, current = labels[appsv1.ControllerRevisionHashLabelKey], direct.revision
+		case daemonSetKind:
+			own, current = labels["pod-template-generation"], direct.revision
+		case replicaSetKind:
+			if len(controllers) > 1 {
+				own, current = direct.revision, controllers[1].revision
+			}
+		}
 	}
-	if !verdicts.supersedes(top, pod.Node, v.Kind, v.Reason) {
-		return false
+	if own != "" && current != "" {
+		return own != current
 	}
-	allowOutdated(v)
-	return true
+	have := &cmp.Or(withoutPastInjection(pod), pod).Pod.Spec
+	return !slices.ContainsFunc(t.requests, func(template *review.Request) bool {
+		want := &template.Pod.Spec
+		required := requiredTerms(want)
+		return labels.SelectorFromValidatedSet(want.NodeSelector).Matches(labels.Set(have.NodeSelector)) && (required == nil || reflect.DeepEqual(required, requiredTerms(have)))
+	})
+}
+
+func requiredTerms(spec *review.Spec) *corev1.NodeSelector {
+	if spec.Affinity == nil || spec.Affinity.NodeAffinity == nil {
+		return nil
+	}
+	return spec.Affinity.NodeAffinity.Required
 }
 
 // PredatesInjection reports whether an existing Pod lacks a class that its replacement would get by

@@ -3,7 +3,6 @@ package audit
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -31,11 +30,53 @@ type Pod struct {
 	podDetails
 }
 
-// podDetails holds the fields of a Pod that only a Diagnosis needs.
+// podDetails holds the fields of a Pod that a scan needs and a review does not.
 type podDetails struct {
 	claims        []string // names of its PersistentVolumeClaims
 	unschedulable string   // the scheduler's message, if it found no node
-	hook          bool     // the Pod is a Helm hook
+	hook          bool     // it is a Helm hook
+	ends          time.Time
+	needs         *podNeeds // nil for the template of an operator's resource, which is incomplete
+}
+
+// podNeeds holds what a Pod needs from its node. It decodes from the JSON of a PodSpec.
+type podNeeds struct {
+	Containers     []containerNeeds             `json:"containers"`
+	InitContainers []containerNeeds             `json:"initContainers"`
+	Resources      *corev1.ResourceRequirements `json:"resources"`
+	Overhead       corev1.ResourceList          `json:"overhead"`
+	HostNetwork    bool                         `json:"hostNetwork"`
+	SchedulerName  string                       `json:"schedulerName"`
+}
+
+type containerNeeds struct {
+	Resources     corev1.ResourceRequirements    `json:"resources"`
+	Ports         []corev1.ContainerPort         `json:"ports"`
+	RestartPolicy *corev1.ContainerRestartPolicy `json:"restartPolicy"`
+}
+
+func needsOf(spec *corev1.PodSpec) *podNeeds {
+	convert := func(containers []corev1.Container) (all []containerNeeds) {
+		for i := range containers {
+			all = append(all, containerNeeds{containers[i].Resources, containers[i].Ports, containers[i].RestartPolicy})
+		}
+		return all
+	}
+	return &podNeeds{convert(spec.Containers), convert(spec.InitContainers), spec.Resources, spec.Overhead, spec.HostNetwork, spec.SchedulerName}
+}
+
+// addTo sets the fields in a PodSpec, which then shares memory with n. It does nothing if n is nil.
+func (n *podNeeds) addTo(spec *corev1.PodSpec) {
+	convert := func(containers []containerNeeds) (all []corev1.Container) {
+		for _, c := range containers {
+			all = append(all, corev1.Container{Resources: c.Resources, Ports: c.Ports, RestartPolicy: c.RestartPolicy})
+		}
+		return all
+	}
+	if n != nil {
+		spec.Containers, spec.InitContainers = convert(n.Containers), convert(n.InitContainers)
+		spec.Resources, spec.Overhead, spec.HostNetwork, spec.SchedulerName = n.Resources, n.Overhead, n.HostNetwork, n.SchedulerName
+	}
 }
 
 type podCondition struct {
@@ -50,11 +91,28 @@ func (d *podDetails) readCondition(c podCondition) {
 	}
 }
 
-func (d *podDetails) readStatus(status *corev1.PodStatus) {
-	d.unschedulable = ""
-	for i := range status.Conditions {
-		c := &status.Conditions[i]
-		d.readCondition(podCondition{c.Type, c.Reason, c.Message})
+// setClaims passes the Pod's claims to the review, because bound volumes relax an injected spread.
+func (p *Pod) setClaims() {
+	if len(p.claims) == 0 {
+		return
+	}
+	volumes := make([]podVolume, len(p.claims))
+	for i, name := range p.claims {
+		volumes[i].Claim.Name = name
+	}
+	text, _ := json.Marshal(volumes)      // plain data
+	_ = p.Spec.Claims.UnmarshalJSON(text) // it never fails
+}
+
+// readIdentity sets the fields in which the Pods of one template differ.
+func (p *Pod) readIdentity(whole *corev1.Pod) {
+	p.Metadata.Name, p.Metadata.UID, p.Node, p.unschedulable, p.ends = whole.Name, whole.UID, whole.Spec.NodeName, "", time.Time{}
+	if whole.DeletionTimestamp != nil {
+		p.ends = whole.DeletionTimestamp.Time
+	}
+	for i := range whole.Status.Conditions {
+		c := &whole.Status.Conditions[i]
+		p.readCondition(podCondition{c.Type, c.Reason, c.Message})
 	}
 }
 
@@ -88,6 +146,7 @@ type podItem struct {
 	} `json:"metadata"`
 	Spec struct {
 		review.Spec
+		podNeeds
 		NodeName string      `json:"nodeName"`
 		Volumes  []podVolume `json:"volumes"`
 	} `json:"spec"`
@@ -99,14 +158,16 @@ type podItem struct {
 
 // endsSoon reports whether the Pod's deletion time is within ten minutes of now. Being deleted is
 // not enough, because a user can choose a grace period of a year or keep the Pod with a finalizer.
-func (p *Pod) endsSoon(now time.Time) bool {
-	return !p.Ends.IsZero() && p.Ends.Sub(now).Abs() <= 10*time.Minute
+func (d *podDetails) endsSoon(now time.Time) bool {
+	return !d.ends.IsZero() && d.ends.Sub(now).Abs() <= 10*time.Minute
 }
 
 func (i *podItem) pod() Pod {
 	pod := Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ends: i.Metadata.DeletionTimestamp}
 	_, pod.hook = pod.Metadata.Annotations[helmHookAnnotation]
+	pod.ends, pod.needs = pod.Ends, new(i.Spec.podNeeds)
 	pod.Metadata.Annotations, pod.claims = review.RelevantAnnotations(pod.Metadata.Annotations), claimNames(i.Spec.Volumes)
+	pod.setClaims()
 	for _, c := range i.Status.Conditions {
 		pod.readCondition(c)
 	}
@@ -133,11 +194,11 @@ func readPod(text []byte) (Pod, bool, error) {
 
 // estimateSize returns the approximate memory use of a Pod and its verdict in bytes. A typical Pod
 // takes 4 KiB.
-func estimateSize(pod *review.Pod, claims []string) int {
+func estimateSize(pod *review.Pod, details *podDetails) int {
 	const each, value = 1 << 10, 96
-	text, _ := json.Marshal(pod) // cannot fail: the Pod was decoded from JSON
+	text, _ := json.Marshal([]any{pod, details.needs}) // cannot fail: the Pod was decoded from JSON
 	size := each + len(text) + value*bounded.Values(text)
-	for _, claim := range claims {
+	for _, claim := range details.claims {
 		size += value + len(claim)
 	}
 	return size
@@ -147,27 +208,22 @@ func finished(phase corev1.PodPhase) bool {
 	return phase == corev1.PodSucceeded || phase == corev1.PodFailed
 }
 
-// podFromObject converts a decoded Pod for an Impact. The result shares maps and slices with it.
+// podFromObject converts a decoded Pod for a Scanner. The result shares maps and slices with it.
 func podFromObject(whole *corev1.Pod) Pod {
-	pod := Pod{Namespace: whole.Namespace, Node: whole.Spec.NodeName}
-	pod.Metadata = review.Metadata{Name: whole.Name, GenerateName: whole.GenerateName, UID: whole.UID,
-		Labels: whole.Labels, Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
-	pod.Spec.NodeSelector, pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.NodeSelector, whole.Spec.Tolerations, whole.Spec.SchedulingGates
+	pod := Pod{Namespace: whole.Namespace}
+	pod.Metadata = review.Metadata{GenerateName: whole.GenerateName, Labels: whole.Labels,
+		Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
+	pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.Tolerations, whole.Spec.SchedulingGates
 	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
 	_, pod.hook = whole.Annotations[helmHookAnnotation]
-	pod.readStatus(&whole.Status)
+	pod.readIdentity(whole)
+	pod.Spec.Constraints, pod.needs = affinityclass.ConstraintsOf(&whole.Spec), needsOf(&whole.Spec)
 	for i := range whole.Spec.Volumes {
 		if claim := whole.Spec.Volumes[i].PersistentVolumeClaim; claim != nil {
 			pod.claims = append(pod.claims, claim.ClaimName)
 		}
 	}
-	if a := whole.Spec.Affinity; a != nil {
-		pod.Spec.Affinity = &affinityclass.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
-		if n := a.NodeAffinity; n != nil {
-			pod.Spec.Affinity.NodeAffinity = &affinityclass.NodeAffinity{
-				Required: n.RequiredDuringSchedulingIgnoredDuringExecution, Preferred: n.PreferredDuringSchedulingIgnoredDuringExecution}
-		}
-	}
+	pod.setClaims()
 	return pod
 }
 
@@ -183,28 +239,6 @@ func Pods(ctx context.Context, config *rest.Config, namespace string, visit func
 		return visit(pod)
 	})
 	return err
-}
-
-// recordTaggedPod adds a Pod to the State if it has binary affinity tags, because other Pods may
-// require or forbid it as a neighbour.
-func recordTaggedPod(s *state.State, pod *Pod) error {
-	var tags map[string]string
-	for key, value := range pod.Metadata.Labels {
-		if !strings.HasPrefix(key, binaryaffinity.TagPrefix) {
-			continue
-		}
-		if tags == nil {
-			tags = map[string]string{}
-		}
-		tags[key] = value
-	}
-	if tags == nil {
-		return nil
-	}
-	placed := &corev1.Pod{}
-	placed.Labels = tags
-	placed.Namespace, placed.Name, placed.UID, placed.Spec.NodeName = pod.Namespace, pod.Metadata.Name, pod.Metadata.UID, pod.Node
-	return s.Set(state.Pod, placed)
 }
 
 // requiresNeighbours reports whether the Pod has a required binary affinity. It returns false for an

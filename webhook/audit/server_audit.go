@@ -86,15 +86,20 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Rep
 	return ctx.Err()
 }
 
-// auditNamespace audits one namespace. On error it also returns the partial report.
+// auditNamespace audits one namespace. On error it also returns a report, which may be partial.
 func (r *Replica) auditNamespace(ctx context.Context, known *state.State, operatorResources []feed.Resource, namespace string) (*Report, error) {
 	ctx, stop := context.WithTimeout(ctx, namespaceTimeout)
 	defer stop()
-	a := New(r.newEvaluator(known), known)
-	a.maxBytes = maxPodBytes
-	report, err := a.Run(ctx, r.Config, operatorResources, namespace, func(int) {})
+	evaluator := r.newEvaluator(known)
+	scanner := NewScanner(known, evaluator.Kinds)
+	scanner.maxBytes = maxPodBytes
+	defer scanner.removePods()
+	if err := scanner.Load(ctx, ClusterObjects{Config: r.Config, Custom: operatorResources}, nil, namespace); err != nil {
+		scanner.noteUnreadObjects(state.Pod, namespace, err)
+	}
+	report, err := New(evaluator, known).Report(ctx, scanner, namespace)
 	if err != nil {
-		return a.buildReport(namespace), err
+		return &Report{Namespace: namespace}, err
 	}
 	if report.Summary.Unread() {
 		err = errors.New(bounded.JoinTruncated(report.Notes, Shown, len(report.Notes)))

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
 // This file predicts, inside the admission server, which verdicts a policy change would alter.
@@ -49,7 +52,7 @@ func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []by
 func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactReport, error) {
 	known := r.State.Fork()
 	evaluator := r.newEvaluator(known)
-	impact := NewImpact(known, evaluator.Kinds)
+	impact := NewScanner(known, evaluator.Kinds)
 	labelled := ""
 	if change.Kind == state.Namespace {
 		labelled = change.Object.GetName()
@@ -60,7 +63,7 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled {
 			return nil
 		}
-		before, size := bytesByNamespace[pod.Namespace], estimateSize(&pod.Pod, pod.claims)
+		before, size := bytesByNamespace[pod.Namespace], estimateSize(&pod.Pod, &pod.podDetails)
 		if bytesByNamespace[pod.Namespace] += size; before+size > maxPodBytes/2 { // leave memory for the other namespaces
 			if before <= maxPodBytes/2 {
 				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, errMemoryLimit))
@@ -78,6 +81,25 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 		}
 	}
 	return impact.Foretell(ctx, evaluator, change)
+}
+
+// affectedNamespaces returns the namespaces in which a verdict may change. "" means all of them.
+func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
+	name := c.Object.GetName()
+	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
+		return []string{name}
+	}
+	governs, ok := (&policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}).Governs()
+	if c.Kind != state.Tenant || !ok || governs == tenantv1.Root {
+		return []string{""}
+	}
+	var below []string
+	for namespace := range known.Governed() {
+		if slices.Contains(tenantv1.Path(namespace), governs) {
+			below = append(below, namespace)
+		}
+	}
+	return below
 }
 
 // lines formats the report as admission warnings.

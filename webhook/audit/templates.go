@@ -1,23 +1,28 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 var (
-	deploymentKind = schema.GroupKind{Group: "apps", Kind: "Deployment"}
-	replicaSetKind = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
-	daemonSetKind  = schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
-	jobKind        = schema.GroupKind{Group: "batch", Kind: "Job"}
+	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
+	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
+	statefulSetKind = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
+	daemonSetKind   = schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
+	jobKind         = schema.GroupKind{Group: "batch", Kind: "Job"}
 )
 
 // helmHookAnnotation marks an object that Helm creates as a hook.
@@ -30,13 +35,16 @@ type Templates struct {
 	requests []*review.Request
 	err      error
 
-	controlled bool     // another known workload controls it
-	missing    int      // Pods that its controller wants and does not have
-	idle       bool     // it wants no Pods now: it is suspended, finished or scaled to zero
-	halted     bool     // a deleted Pod may be recreated from an older template
-	rolling    bool     // it has Pods of an older template
-	hook       bool     // it is a Helm hook
-	claims     []string // PersistentVolumeClaims that its Pods use
+	controlled bool   // another known workload controls it
+	missing    int    // Pods that its controller wants and does not have
+	idle       bool   // it wants no Pods now: it is suspended, finished or scaled to zero
+	halted     bool   // a deleted Pod may be recreated from an older template
+	revision   string // identifies its current template, if its controller records that
+	wanted     int    // the number of Pods to schedule; 0 for a DaemonSet, whose Pods have their nodes
+	ordered    bool   // it creates each Pod only after the previous one is ready
+	// podDetails describes the Pods of a built-in workload. Its claims are those of all replicas.
+	podDetails
+	sharedClaims, firstOrdinal int // the number of leading claims that every replica uses; see Spec.Ordinals
 	// claimPrefixes holds the names of a StatefulSet's claims without their ordinals.
 	claimPrefixes []string
 	// storage stands in for omitted requests, to find the class that applies to the claims.
@@ -50,7 +58,8 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 	owner := *d.Object
 	t := &Templates{Owner: *d, controlled: k.hasWorkloadController(&owner)}
 	_, t.hook = owner.Annotations[helmHookAnnotation]
-	owner.Annotations = review.RelevantAnnotations(owner.Annotations)
+	t.revision = cmp.Or(owner.Annotations["deployment.kubernetes.io/revision"], owner.Annotations["deprecated.daemonset.template.generation"])
+	t.revision, owner.Annotations = bounded.Shorten(t.revision, 20), keptAnnotations(owner.Annotations)
 	t.Owner.Object = &owner
 	if builtIn := workload.Path(owner.GroupKind) != ""; builtIn || k.Custom.Has(owner.GroupKind) {
 		var w workloadStatus
@@ -76,6 +85,17 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 	return t
 }
 
+// keptAnnotations returns the annotations that affect a verdict or name the tool that deployed a workload.
+func keptAnnotations(all map[string]string) map[string]string {
+	kept := review.RelevantAnnotations(all)
+	for _, key := range []string{"meta.helm.sh/release-name", "argocd.argoproj.io/tracking-id"} {
+		if value, ok := all[key]; ok {
+			kept = labels.Merge(kept, labels.Set{key: value})
+		}
+	}
+	return kept
+}
+
 // Requests returns a copy of the admission request for each Pod template.
 func (t *Templates) Requests() ([]*review.Request, error) {
 	if t.err != nil {
@@ -98,11 +118,12 @@ type workloadStatus struct {
 	Spec struct {
 		Replicas, Parallelism, Completions *int
 		Suspend, Paused                    bool
+		PodManagementPolicy                string
 		UpdateStrategy                     struct{ RollingUpdate struct{ Partition int } }
 
-		Template    templateVolumes
+		Template    templateDetails
 		JobTemplate struct {
-			Spec struct{ Template templateVolumes }
+			Spec struct{ Template templateDetails }
 		}
 		VolumeClaimTemplates []struct{ Metadata struct{ Name string } }
 		Ordinals             struct{ Start int }
@@ -113,12 +134,16 @@ type workloadStatus struct {
 		Active, Succeeded                              int
 		Conditions                                     []condition
 
+		UpdateRevision           string // of a StatefulSet
 		StableRS, CurrentPodHash string // the revisions of an Argo Rollout
 	}
 }
 
-type templateVolumes struct {
-	Spec struct{ Volumes []podVolume }
+type templateDetails struct {
+	Spec struct {
+		podNeeds
+		Volumes []podVolume
+	}
 }
 
 type condition struct{ Type, Status string }
@@ -138,10 +163,11 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 	replicas := valueOrOne(spec.Replicas)
 	t.idle = t.idle || replicas == 0 || has("Complete", "True") || has("Failed", "True")
 	switch kind := t.Owner.Object.GroupKind; {
-	case t.idle, kind.Kind == "CronJob":
+	case t.idle:
+	case kind.Kind == "CronJob":
+		t.wanted = 1
 	case kind == deploymentKind:
-		t.missing = replicas - min(status.Replicas, status.UpdatedReplicas)
-		t.rolling = status.UpdatedReplicas < status.Replicas || t.halted
+		t.wanted, t.missing = replicas, replicas-min(status.Replicas, status.UpdatedReplicas)
 	case kind == daemonSetKind:
 		t.missing = status.DesiredNumberScheduled - status.CurrentNumberScheduled
 	case kind == jobKind:
@@ -149,15 +175,23 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 		if spec.Completions != nil {
 			wanted = min(wanted, *spec.Completions-status.Succeeded)
 		}
-		t.missing = wanted - status.Active
+		t.wanted, t.missing = wanted, wanted-status.Active
 	case spec.Replicas != nil || !t.controlled:
-		t.missing = replicas - status.Replicas
+		t.wanted, t.missing = replicas, replicas-status.Replicas
+	}
+	if t.needs = new(spec.Template.Spec.podNeeds); t.Owner.Object.Kind == "CronJob" {
+		t.needs = new(spec.JobTemplate.Spec.Template.Spec.podNeeds)
+	}
+	state.ClampQuantities(t.needs)
+	if t.Owner.Object.GroupKind == statefulSetKind {
+		t.revision, t.ordered, t.firstOrdinal = status.UpdateRevision, spec.PodManagementPolicy != "Parallel", spec.Ordinals.Start
 	}
 	t.missing = max(0, t.missing)
 	if t.idle && t.Owner.Object.GroupKind == jobKind && !spec.Suspend {
 		return // a finished Job creates no more Pods
 	}
 	t.claims = claimNames(slices.Concat(spec.Template.Spec.Volumes, spec.JobTemplate.Spec.Template.Spec.Volumes))
+	t.sharedClaims = len(t.claims)
 	for _, claim := range spec.VolumeClaimTemplates {
 		prefix := fmt.Sprintf("%.253s-%s-", claim.Metadata.Name, t.Owner.Object.Name)
 		if len(t.claimPrefixes) < maxClaims {
@@ -167,6 +201,15 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 			t.claims = append(t.claims, fmt.Sprint(prefix, spec.Ordinals.Start+ordinal))
 		}
 	}
+}
+
+// claimsOf returns the claims of the n-th replica.
+func (t *Templates) claimsOf(n int) []string {
+	claims := t.claims[:t.sharedClaims:t.sharedClaims]
+	for _, prefix := range t.claimPrefixes {
+		claims = append(claims, fmt.Sprint(prefix, t.firstOrdinal+n))
+	}
+	return claims
 }
 
 func valueOrOne(number *int) int {

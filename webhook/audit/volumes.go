@@ -182,7 +182,7 @@ func (c *volumeCache) boundVolume(ctx context.Context, objects Objects, namespac
 func listClaims(ctx context.Context, objects Objects, namespace string) *listedClaims {
 	listed := &listedClaims{volumeNames: map[string]string{}, byPrefix: map[string][]string{}, byOwner: map[claimOwner][]string{}}
 	if files, ok := objects.(FileObjects); ok && len(files[state.PersistentVolumeClaim]) == 0 {
-		listed.err = fmt.Errorf("%s: %w", state.Resource(state.PersistentVolumeClaim), state.ErrNotInFiles)
+		listed.err = &state.Unread{Kind: state.PersistentVolumeClaim, Reason: fmt.Errorf("%s: %w", state.Resource(state.PersistentVolumeClaim), state.ErrNotInFiles)}
 		return listed
 	}
 	listed.err = objects.List(ctx, state.PersistentVolumeClaim, namespace, func(d *manifest.Document) error {

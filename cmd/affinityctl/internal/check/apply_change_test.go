@@ -81,7 +81,7 @@ func (w *world) predictAndApply(t *testing.T, seen map[string]int) map[string]st
 	t.Helper()
 	read, all := w.read(t)
 	kinds := audit.KnownKinds()
-	impact := audit.NewImpact(read, kinds)
+	impact := audit.NewScanner(read, kinds)
 	for i := range all {
 		if err := impact.Add(&all[i]); err != nil {
 			t.Fatal(err)

@@ -3,7 +3,6 @@ package source
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"sync"
 
@@ -86,16 +85,4 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 		return rulesErr
 	}
 	return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)
-}
-
-var unreadableOwnerPattern = regexp.MustCompile(`owner's kind (\S+) .*extraOwnerKinds`)
-
-// UnreadableOwnerKind returns the kind that the server may not read, from the message of a verdict
-// with the reason OwnerForbidden. It returns "" if the verdict has another cause, such as the user's
-// own RBAC permissions.
-func UnreadableOwnerKind(message string) string {
-	if match := unreadableOwnerPattern.FindStringSubmatch(message); match != nil {
-		return match[1]
-	}
-	return ""
 }

@@ -51,18 +51,14 @@ func (s *Source) LoadPolicies(ctx context.Context, cluster *Cluster, namespace s
 	return st, valuesFrom.Resolve(ctx, st, namespace)
 }
 
-// NewEvaluator returns an evaluator for the existing objects in a namespace, or in all namespaces if
-// it is "". If mode is empty, each namespace's own mode applies.
-func (c *Cluster) NewEvaluator(ctx context.Context, st *state.State, namespace string, mode policy.Mode) (*audit.Evaluator, error) {
-	owners, err := audit.ListOwners(ctx, c.Cluster, namespace)
-	if err != nil {
-		return nil, exit.Unavailable(err)
-	}
+// newEvaluator returns an evaluator for existing objects. If mode is empty, each namespace's own mode
+// applies.
+func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *audit.Owners, mode policy.Mode) (*audit.Evaluator, error) {
 	reader, err := c.NewLineageReader(st.Releases())
 	if err != nil {
 		return nil, err
 	}
-	options := audit.Options{Options: c.ServerOptions(), Mode: mode, Now: time.Now(), Running: true, Owners: owners, Objects: c.Objects(), Refusal: c.OwnerKindChecker(ctx)}
+	options := audit.Options{Options: c.ServerOptions(), Mode: mode, Now: time.Now(), Running: true, Objects: c.Objects(), Refusal: c.OwnerKindChecker(ctx)}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	options.Values = &ValuesFromResolver{Cluster: c}
 	options.Deployers = audit.ListDeployers(c.Cluster)

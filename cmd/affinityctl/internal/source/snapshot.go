@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -28,7 +30,7 @@ import (
 // Snapshot holds the files of a source, for evaluating the Pods and workloads in them.
 type Snapshot struct {
 	State *state.State
-	// Objects holds the documents. If the files were already cached, as in the web UI, it holds only
+	// Objects holds the documents, in an Inventory without most Pods. If the files were already cached, as in the web UI, it holds only
 	// claims and volumes, and Cached holds everything.
 	Objects audit.FileObjects
 	Cached  []*feed.CachedObject
@@ -36,29 +38,59 @@ type Snapshot struct {
 	// unread.
 	Kinds []schema.GroupKind
 
-	owners *manifest.Index
+	owners          *manifest.Index
+	scanner         *audit.Scanner
+	refersToRelease bool // some document does
 }
 
 // LoadSnapshot reads the source's files. It fails if they have Namespaces, but not the selected one.
-func (s *Source) LoadSnapshot(needed ...schema.GroupKind) (*Snapshot, error) {
+func (s *Source) LoadSnapshot() (*Snapshot, error) {
+	return s.loadSnapshot(InventoryOptions{KeepPod: func(*lineage.Object) bool { return true }}, false)
+}
+
+// loadSnapshot implements LoadSnapshot. With scan, it passes the objects to a Scanner as it reads them.
+func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) {
 	rules := s.Rules
-	rules.Extent, rules.Tentative = state.TagsOnly, true
+	if rules.Extent, rules.Tentative = state.TagsOnly, true; o.Placement {
+		rules.Extent = state.Everything
+	}
 	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
 	st := state.New(rules)
-	snapshot, loader := &Snapshot{State: st, Objects: audit.FileObjects{}}, files.NewLoader(st)
+	snapshot, loader := &Snapshot{State: st, Objects: audit.FileObjects{}, scanner: audit.NewScanner(st, audit.KnownKinds())}, files.NewLoader(st)
 	loader.Existing = true
 	var known []manifest.Document
 	var serverRules ServerRules
+	addEvent := func(d *manifest.Document) error {
+		if o.Hypothetical {
+			return nil
+		}
+		return VisitEvent(d, DenialsTo(snapshot.scanner))
+	}
 	err := s.VisitFiles(func(d *manifest.Document) error {
 		if err := loader.Add(d); err != nil {
 			return err
 		}
-		snapshot.Objects.Add(d)
+		if d.Object.GroupKind != state.Pod || o.KeepPod != nil && o.KeepPod(d.Object) {
+			snapshot.Objects.Add(d)
+		} else if last := len(known) - 1; last >= 0 {
+			shareMetadata(d.Object, known[last].Object)
+		}
 		known = append(known, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
-		return serverRules.Add(d)
+		snapshot.refersToRelease = snapshot.refersToRelease || refersToRelease(d.Object)
+		if !scan {
+			return serverRules.Add(d)
+		}
+		return cmp.Or(serverRules.Add(d), snapshot.scanner.Add(d), addEvent(d))
 	}, func(cached []*feed.CachedObject) error {
 		snapshot.Cached = cached
-		return errors.Join(feed.Set(st, cached), VisitAll(cached, serverRules.AddCached), VisitAll(cached, snapshot.addCachedStorage))
+		err := errors.Join(feed.Set(st, cached), VisitAll(cached, serverRules.AddCached), VisitAll(cached, snapshot.addCachedStorage))
+		if err != nil || !scan {
+			return err
+		}
+		return VisitAll(cached, func(each *feed.CachedObject) error {
+			document, _ := each.Reduced.(*manifest.Document)
+			return cmp.Or(snapshot.scanner.AddHeld(each), addEvent(document))
+		})
 	})
 	if err != nil {
 		return nil, err
@@ -74,32 +106,36 @@ func (s *Source) LoadSnapshot(needed ...schema.GroupKind) (*Snapshot, error) {
 	if slices.ContainsFunc(state.Objects[*corev1.Namespace](st, state.Namespace), audit.OfTenant) {
 		snapshot.Kinds = append(snapshot.Kinds, st.Options().Tenants.Kind().GroupKind())
 	}
-	snapshot.Kinds = append(snapshot.Kinds, needed...)
+	if slices.Contains(o.Needed, state.AffinityExemption) { // one that is missing may cover more than its new version
+		snapshot.Kinds = append(snapshot.Kinds, state.AffinityExemption)
+	}
+	loader.Lacking(state.Storage(st.Options())...)
 	loader.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...) // few templates need a RuntimeClass, and their verdicts report it
 	serverRules.Compare(st)
 	snapshot.owners = cmp.Or(s.Cache.Owners, manifest.NewIndex(known...))
 	return snapshot, PrintWarnings(s.Stderr, loader.Findings)
 }
 
+// shareMetadata saves memory by giving an object the equal fields of another, as the Pods of one
+// template have.
+func shareMetadata(object, with *lineage.Object) {
+	if maps.Equal(object.Labels, with.Labels) && maps.Equal(object.Annotations, with.Annotations) && reflect.DeepEqual(object.Owners, with.Owners) {
+		object.Labels, object.Annotations, object.Owners = with.Labels, with.Annotations, with.Owners
+	}
+}
+
 // mayUseFlux reports whether the absence of HelmReleases could be an omission: some object refers to
 // a release, or there are no Pods to tell from. A cluster without Flux has none to include.
 func (s *Snapshot) mayUseFlux() bool {
-	if s.State.Held(state.HelmRelease) > 0 {
+	if s.State.Held(state.HelmRelease) > 0 || s.refersToRelease {
 		return true
 	}
-	hasPods := len(s.Objects[state.Pod]) > 0
-	for _, documents := range s.Objects {
-		if slices.ContainsFunc(documents, func(d *manifest.Document) bool { return refersToRelease(d.Object) }) {
-			return true
-		}
-	}
 	for _, cached := range s.Cached {
-		hasPods = hasPods || cached.Kind == state.Pod
 		if t, ok := cached.Reduced.(*audit.Templates); ok && refersToRelease(t.Owner.Object) || cached.Object != nil && refersToRelease(lineage.FromMeta(cached.Kind, cached.Object)) {
 			return true
 		}
 	}
-	return !hasPods
+	return s.State.Held(state.Pod) == 0
 }
 
 func refersToRelease(object *lineage.Object) bool {

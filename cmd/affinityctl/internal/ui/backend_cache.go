@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -27,7 +26,7 @@ import (
 func (b *SourceBackend) Load(ctx context.Context) (err error) {
 	kinds := audit.KnownKinds()
 	cache := &feed.ObjectCache{Reduce: func(d *manifest.Document) any {
-		if d.Object.GroupKind == denials.EventKind && bytes.Contains(d.JSON, []byte(denials.EventSource)) {
+		if d.Object.GroupKind == source.EventKind && bytes.Contains(d.JSON, []byte(source.EventSource)) {
 			return new(*d)
 		}
 		if rules := source.NamespaceRulesOf(d); rules != nil {
@@ -66,19 +65,8 @@ func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 	if err != nil && ctx.Err() == nil {
 		return err
 	}
-	sortLikeCommands(b.cache.Mirror.Files())
 	b.cache.Owners = manifest.NewIndex(append(cachedOwners(b.cache.Mirror), releases...)...)
 	return source.PrintWarnings(b.base.Stderr, loader.Findings)
-}
-
-// sortLikeCommands puts workloads and Pods in the order in which a command reads them from files,
-// which is by kind. Reports list objects in that order.
-func sortLikeCommands(all []*feed.CachedObject) {
-	position := map[schema.GroupKind]int{}
-	for i, kind := range source.RunningKinds() {
-		position[kind] = i + 1
-	}
-	slices.SortStableFunc(all, func(a, b *feed.CachedObject) int { return position[a.Kind] - position[b.Kind] })
 }
 
 // cacheCluster starts watching the kinds that the cluster serves. Commands list any other kind

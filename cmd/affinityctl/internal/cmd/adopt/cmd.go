@@ -32,8 +32,9 @@ Neither audit nor warn rejects a Pod for its placement.
 With --apply, the command sets the label affinity.cozystack.io/enforce to each mode in turn.
 After each step it waits for the releases to be upgraded and evaluates the namespace again.
 It stops if something would be denied or a Pod is Pending because of its class; fix that and
-run it again. It takes no step while a class in use has no nodes, or a bound volume is outside
-its Pod's class, because the recreated Pod would stay Pending.
+run it again. It takes no step while a recreated Pod would stay Pending because of its
+class: for lack of nodes, or because of a taint, its own constraints, a bound volume,
+anti-affinity or spread. A lack of free capacity is only a warning.
 
 With --inject, Pods are evaluated as they would be after injection, and the first step also
 sets the label affinity.cozystack.io/inject. Running Pods move only when they are recreated.
@@ -42,6 +43,8 @@ Removing the label does not remove the values that the server added to HelmRelea
 their Pods stay pinned. --undo lists those values, and --undo --apply removes both labels and
 then the values. Flux then upgrades the affected releases, which restarts their Pods.
 --undo --inject turns off only injection, unless deny mode would then reject Pods.
+Nothing is undone if a recreated Pod would then stay Pending, for example because it needs
+the toleration of its class.
 
 Without --apply, nothing is written.
 
@@ -93,7 +96,7 @@ func (o *command) run(cmd *cobra.Command, namespace string) error {
 		if err != nil {
 			return err
 		}
-		return o.Print(cmd, report, report.Blocking != nil)
+		return o.Print(cmd, report, report.Blocking != nil || report.Stranded != nil)
 	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -58,6 +59,8 @@ func (a *Report) nextStep() string {
 		return fmt.Sprintf("Next: kubectl label namespace %s %s --overwrite, or this command with --apply", a.Audit.Namespace, strings.Join(pairs, " "))
 	case summary.Problems[audit.VolumeOutsideClass] > 0:
 		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
+	case summary.Problems[audit.PendingInClass] > 0 && !a.hasEmptyClass():
+		return "First fix the problems listed above; their Pods would stay Pending in any mode"
 	case a.hasEmptyClass():
 		return "First add nodes to the classes listed above, or name other classes; restarted Pods would stay Pending in any mode. If their node pools scale from zero, add --allow-empty-class"
 	case len(a.Ends) > 0:
@@ -87,6 +90,9 @@ func (r *UndoReport) Text(width int) string {
 	case r.Blocking != nil:
 		return auditcmd.Report{Report: r.Blocking}.Text(width) + output.Wrap(fmt.Sprintf(
 			"Injection stays on in namespace %s: without it, deny mode would reject the Pods listed above. Fix them, or switch to warn mode first.", r.Namespace), width, 2)
+	case r.Stranded != nil:
+		return impact.Report{ImpactReport: r.Stranded}.Text(width) + output.Wrap(fmt.Sprintf(
+			"Nothing was undone in namespace %s: the Pods listed above would stay Pending once recreated. First add what they need from their class, such as a toleration, to their templates.", r.Namespace), width, 2)
 	case r.injectionOnly && !r.StopsInjection:
 		return output.Wrap(fmt.Sprintf("Injection is not on in namespace %s. Nothing to undo.", r.Namespace), width, 2)
 	case !r.RemovesLabel && !r.StopsInjection && len(r.Releases) == 0:

@@ -63,6 +63,8 @@ type UndoReport struct {
 	StopsInjection bool `json:"stopsInjection,omitempty"`
 	// Blocking is set if injection stays on, because deny mode would reject Pods without it.
 	Blocking *audit.Report `json:"blocking,omitempty"`
+	// Stranded is set if nothing is undone, because recreated Pods would then stay Pending.
+	Stranded *audit.ImpactReport `json:"stranded,omitempty"`
 
 	injectionOnly bool
 }
@@ -83,7 +85,7 @@ func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0
 // whether a class keeps a Pod from running.
 func (a *Report) blocked() bool {
 	s := &a.Audit.Summary
-	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0 || a.mayStrandPods() || s.Problems[audit.PendingInClass] > 0 ||
+	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0 || a.mayStrandPods() ||
 		s.Problems[audit.ClassChangeStuck] > 0 || a.awaitsOtherNamespace()
 }
 
@@ -97,10 +99,11 @@ func (a *Report) awaitsOtherNamespace() bool {
 	})
 }
 
-// mayStrandPods reports whether a recreated Pod might stay Pending, because its class has no nodes or
-// cannot reach its volume.
+// mayStrandPods reports whether a recreated Pod might stay Pending, because no node of its class
+// fits it.
 func (a *Report) mayStrandPods() bool {
-	return a.Audit.Summary.Problems[audit.VolumeOutsideClass] > 0 || a.hasEmptyClass() || a.Audit.Summary.Unread()
+	problems := a.Audit.Summary.Problems
+	return problems[audit.VolumeOutsideClass]+problems[audit.PendingInClass] > 0 || a.hasEmptyClass() || a.Audit.Summary.Unread()
 }
 
 func (a *Report) hasEmptyClass() bool {

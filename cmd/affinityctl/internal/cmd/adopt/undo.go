@@ -27,7 +27,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file turns off enforcement in a namespace, reversing "affinityctl adopt".
@@ -85,6 +87,11 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 	if report.Releases, err = planUndo(ctx, c, o.Namespace); err != nil {
 		return nil, exit.Unavailable(err)
 	}
+	if labelled {
+		if report.Stranded, err = findStranded(ctx, src, namespace, removed); err != nil || report.Stranded != nil {
+			return &UndoReport{Namespace: o.Namespace, Releases: []UndoneRelease{}, Stranded: report.Stranded}, err
+		}
+	}
 	if !o.Apply {
 		return report, nil
 	}
@@ -128,16 +135,55 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 			return report, nil
 		}
 	}
-	if report.StopsInjection, report.Applied = true, o.Apply; !o.Apply {
-		return report, nil
-	}
 	var value *string
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.InjectLabel)
 	if platform, _ := src.Rules.Scope.Read(namespace.Name, others); platform.Inject {
 		value = new("false") // overrides platformNamespaces.inject
 	}
-	return report, setLabels(ctx, c, o.Namespace, map[string]*string{policy.InjectLabel: value})
+	labels := map[string]*string{policy.InjectLabel: value}
+	var err error
+	if report.Stranded, err = findStranded(ctx, src, namespace, labels); err != nil || report.Stranded != nil {
+		return report, err
+	}
+	if report.StopsInjection, report.Applied = true, o.Apply; !o.Apply {
+		return report, nil
+	}
+	return report, setLabels(ctx, c, o.Namespace, labels)
+}
+
+// findStranded compares the scans of a namespace before and after its labels change. It returns the
+// Pods and templates that could no longer be scheduled, or nil if there are none. A nil value removes
+// a label.
+func findStranded(ctx context.Context, src *source.Source, namespace *corev1.Namespace, labels map[string]*string) (*audit.ImpactReport, error) {
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+	if err != nil {
+		if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil { // undoing must work after the CRDs are gone
+			fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(err.Error()))
+			return nil, nil
+		}
+		return nil, err
+	}
+	in.Unread("", state.Node)
+	changed := namespace.DeepCopy()
+	for key, value := range labels {
+		if delete(changed.Labels, key); value != nil {
+			metav1.SetMetaDataLabel(&changed.ObjectMeta, key, *value)
+		}
+	}
+	report, err := in.Foretell(ctx, in.Evaluator, audit.Change{Kind: state.Namespace, Object: changed})
+	if err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	for _, note := range report.Notes {
+		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(note))
+	}
+	report.Changes = slices.DeleteFunc(report.Changes, func(c audit.ImpactChange) bool { return c.After.Pending == "" || c.Before.Pending != "" })
+	if len(report.Changes) == 0 {
+		return nil, nil
+	}
+	report.Namespace, report.Summary = namespace.Name, audit.ImpactSummary{Judged: report.Summary.Judged, Worse: len(report.Changes)}
+	return report, nil
 }
 
 // checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these

@@ -43,8 +43,8 @@ for whether it could be recreated.
 The report also lists workloads whose missing or future Pods would be denied, releases
 that name a class but have not received it, and these problems (by --fail-on value):
 
-  pending      Pods that are Pending because of their class, and bound volumes that
-               their Pod's class cannot reach
+  pending      Pods that are Pending because of their class, or would be if recreated,
+               and bound volumes that their Pod's class cannot reach
   stuck        failed or suspended class changes, and Jobs whose Pods are denied
   ineffective  class annotations without effect, releases with a class to which no Pod
                leads, and Helm hooks without a Flux label

@@ -17,6 +17,7 @@ type failOn []string
 var problemReasons = map[string][]review.Reason{
 	"pending":     {audit.PendingInClass, audit.VolumeOutsideClass},
 	"stuck":       {audit.ClassChangeStuck, audit.JobBlocked},
+	"missing":     {audit.PodsDenied},
 	"ineffective": {audit.ClassIgnored, audit.NoPodInRelease, audit.HookWithoutRelease},
 	"foreign":     {audit.ForeignPod},
 }

@@ -30,14 +30,15 @@ type scheduledObject struct {
 
 // FindMisplaced lists the Pods and Machines that could not be scheduled onto their current node today.
 func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*MisplacedReport, error) {
-	in, err := o.load(ctx, src)
+	in, err := o.load(ctx, src, true)
 	if err != nil {
 		return nil, err
 	}
+	namespace := *src.Namespace
 	var all []scheduledObject
 	var convertErr error
 	options := state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
-		if kind != state.Pod && kind != state.Machine || source.NodeName(object) == "" || in.namespace != "" && object.GetNamespace() != in.namespace {
+		if kind != state.Pod && kind != state.Machine || source.NodeName(object) == "" || namespace != "" && object.GetNamespace() != namespace {
 			return
 		}
 		request, err := source.PlacementRequest(object)
@@ -47,7 +48,7 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 		}
 		all = append(all, scheduledObject{request, ownerName(object)})
 	}}}
-	st, err := in.loadPlacement(ctx, options)
+	st, err := loadPlacement(ctx, in, namespace, options)
 	if err != nil {
 		return nil, err
 	}
@@ -59,25 +60,25 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 		return nil, err
 	}
 	found := selectMisplaced(st, all, report)
-	if mismatch := source.RulesMismatch(in.state, in.namespace); mismatch != nil {
+	if mismatch := source.RulesMismatch(in.State(), namespace); mismatch != nil {
 		found.Notes = append(found.Notes, mismatch.Error())
 	}
 	return found, nil
 }
 
 // loadPlacement reads the nodes, Pods and Machines into a new State.
-func (in *input) loadPlacement(ctx context.Context, options state.Options) (*state.State, error) {
-	if in.snapshot != nil {
-		if missing := in.state.Unread("", state.Node, state.Pod); missing != nil {
+func loadPlacement(ctx context.Context, in *source.Inventory, namespace string, options state.Options) (*state.State, error) {
+	if in.Snapshot != nil {
+		if missing := in.State().Unread("", state.Node, state.Pod); missing != nil {
 			return nil, missing
 		}
-		return in.snapshot.NewState(options)
+		return in.Snapshot.NewState(options)
 	}
 	st := state.New(options)
-	if err := cmp.Or(in.cluster.List(ctx, st, "", state.Node), in.cluster.List(ctx, st, in.namespace, state.Pod, state.Machine)); err != nil {
+	if err := cmp.Or(in.Cluster.List(ctx, st, "", state.Node), in.Cluster.List(ctx, st, namespace, state.Pod, state.Machine)); err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	return st, source.RequireKinds(st, in.namespace, state.Node, state.Pod, state.Machine)
+	return st, source.RequireKinds(st, namespace, state.Node, state.Pod, state.Machine)
 }
 
 func selectMisplaced(st *state.State, all []scheduledObject, report *audit.Report) *MisplacedReport {

@@ -27,9 +27,10 @@ since it was last recorded. By default the API server keeps Events for one hour.
 The verdict is Denied if a request was rejected, and Warned otherwise. The command
 evaluates the objects again to find the state, and lists current problems first:
 
-  Current   a Pod of one of the objects would get the same reason now
+  Current   a Pod of one of the objects would get the same reason now, or they still
+            lack Pods or have gated ones
   Resolved  the workloads have no problem now, or were deleted
-  Unknown   the objects could not be evaluated again, as for a Helm hook, or still lack Pods
+  Unknown   the objects could not be evaluated again, as for a Helm hook
 
 Anyone who can create Events in a namespace can forge these entries. Use "affinityctl
 why" to confirm one.

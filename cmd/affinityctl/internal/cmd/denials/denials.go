@@ -8,11 +8,8 @@ import (
 	"io"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -57,15 +54,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return found, nil
 }
 
-// EventSource is the source component of the admission server's Events.
-const EventSource = "affinity-webhook"
-
-// These limits bound memory use. Anyone who can create Events can use the server's name as the
-// source, and put 1.5 MiB into each.
-const (
-	eventPageSize = 50
-	maxTextLength = 1 << 10 // the same limit as for the server's messages
-)
+// maxTextLength bounds memory use. It is the same limit as for the server's messages.
+const maxTextLength = 1 << 10
 
 func listEvents(ctx context.Context, src *source.Source, found *Report) error {
 	cluster, err := src.Connect()
@@ -75,12 +65,7 @@ func listEvents(ctx context.Context, src *source.Source, found *Report) error {
 	if err != nil {
 		return err
 	}
-	err = cluster.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
-		if event, ok := object.(*corev1.Event); ok {
-			found.add(event)
-		}
-		return nil
-	}, client.InNamespace(*src.Namespace), client.MatchingFields{"source": EventSource}, client.Limit(eventPageSize))
+	err = cluster.VisitEvents(ctx, *src.Namespace, found.add)
 	switch {
 	case apierrors.IsForbidden(err) && *src.Namespace == "":
 		return exit.Unavailable(fmt.Errorf("list events: %w; select your namespace with -n", err))
@@ -90,24 +75,16 @@ func listEvents(ctx context.Context, src *source.Source, found *Report) error {
 	return nil
 }
 
-// EventKind is the kind of core Events.
-var EventKind = schema.GroupKind{Kind: "Event"}
-
 func readEvents(src *source.Source, found *Report) error {
 	found.Notes = []string{"the files contain no Events, so recent denials are unknown"}
 	read := func(kind schema.GroupKind, d *manifest.Document) error {
-		if kind != EventKind {
+		if kind != source.EventKind {
 			return nil
 		}
 		if found.Notes = nil; d == nil || *src.Namespace != "" && d.Object.Namespace != *src.Namespace {
 			return nil
 		}
-		event := &corev1.Event{}
-		if err := json.UnmarshalCaseSensitivePreserveInts(d.JSON, event); err != nil {
-			return err
-		}
-		found.add(event)
-		return nil
+		return source.VisitEvent(d, found.add)
 	}
 	return src.VisitFiles(func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.CachedObject) error {
 		return source.VisitAll(all, func(cached *feed.CachedObject) error {

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
-	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -48,39 +48,13 @@ const (
 	Resolved     State = "Resolved" // the workloads have no problem now, or were deleted
 )
 
-// isVerdictReason reports whether an Event's reason is that of an admission verdict. The server also
-// records advice, such as about a deprecated value or a class without nodes.
-func isVerdictReason(reason string) bool {
-	switch review.Reason(reason) {
-	case review.ContractBroken, review.FenceBroken, review.ClassReserved, review.ClassesConflict, review.Gated,
-		review.ClassInvalid, review.ClassNotAllowed, review.ClassOfParent, review.ClassMalformed, review.ClassNotFound,
-		review.ClassUnderived, review.ClassAwaited, review.ClassForbidden, review.ClassUnreadable, review.ValuesUnreadable,
-		review.OwnerBroken, review.OwnerForbidden, review.OwnerUnreadable, review.BinaryMalformed, review.BinaryLost,
-		review.RequireUnsatisfied, review.NeighboursForbidden, review.NeighboursUnreadable:
-		return true
-	}
-	return false
-}
-
-// verdictOf classifies an Event. The message of a violation that was admitted starts by saying so.
-func verdictOf(e *corev1.Event) review.Kind {
-	message := strings.TrimPrefix(e.Message, "(combined from similar events): ")
-	if isVerdictReason(e.Reason) && e.InvolvedObject.Kind != state.AffinityClass.Kind && !strings.HasPrefix(message, "admitted ") {
-		return review.Denied
-	}
-	return review.Warned
-}
-
 func (r *Report) add(e *corev1.Event) {
-	if e.Source.Component != EventSource || e.Type != corev1.EventTypeWarning {
-		return
-	}
 	short := func(text string) string { return strings.ReplaceAll(bounded.Shorten(text, maxTextLength), "\n", " ") }
 	reason, message, name := short(e.Reason), short(e.Message), short(e.InvolvedObject.Kind+"/"+e.InvolvedObject.Name)
 	at, known := r.at[[3]string{e.Namespace, reason, message}]
 	if !known {
 		at, r.at[[3]string{e.Namespace, reason, message}] = len(r.Denials), len(r.Denials)
-		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message, Verdict: verdictOf(e), State: StateUnknown})
+		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message, Verdict: source.EventVerdict(e), State: StateUnknown})
 	}
 	d := &r.Denials[at]
 	first, last := e.FirstTimestamp.UTC().Format(time.RFC3339), e.LastTimestamp.UTC().Format(time.RFC3339)

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -16,17 +15,12 @@ import (
 
 // setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
 func (r *Report) setStates(ctx context.Context, src *source.Source) error {
-	loaded, evaluator, err := impact.Load(ctx, src, nil)
+	_, found, err := src.Scan(ctx)
 	if err != nil {
 		return err
 	}
-	standings, err := loaded.Standings(ctx, evaluator)
-	if err != nil {
-		return err
-	}
-	now := presentVerdicts{byNamespace: map[string][]*audit.Standing{}, byRelease: map[[2]string][]*audit.Standing{}, notes: loaded.Notes()}
-	for i := range standings {
-		s := &standings[i]
+	now := presentVerdicts{byNamespace: map[string][]*audit.Standing{}, byRelease: map[[2]string][]*audit.Standing{}, unread: found.Unread}
+	for _, s := range found.Standings {
 		now.byNamespace[s.Object.Namespace] = append(now.byNamespace[s.Object.Namespace], s)
 		if s.Release != nil {
 			key := [2]string{s.Release.Namespace, s.Release.Name}
@@ -44,8 +38,8 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 type presentVerdicts struct {
 	byNamespace map[string][]*audit.Standing
 	byRelease   map[[2]string][]*audit.Standing
-	notes       []string // what could not be read
-	fromCluster bool     // a snapshot may omit an object that exists
+	unread      []error // what could not be read
+	fromCluster bool    // a snapshot may omit an object that exists
 }
 
 // stateOf returns Current if any object of the denial still has a problem, and Resolved only if all
@@ -74,22 +68,21 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	found, lacksPods := false, false
 	for _, s := range p.byNamespace[d.Namespace] {
 		same := s.Object.Kind == kind && s.Object.Name == name
-		// An old ReplicaSet or a Job has its own template, and is named after its owner.
-		child := s.Object.Kind != "Pod" && s.Object.Kind != kind && strings.HasPrefix(s.Object.Name, name+"-")
+		child := s.Workload.Object.Kind == kind && s.Workload.Object.Name == name // one of its Pods, ReplicaSets or Jobs
 		switch {
-		case (same || child) && repeats(d, s):
+		case (same || child) && repeats(d, s), child && d.Verdict == review.Denied && s.Workload.Observed.Denial != nil && s.Workload.Observed.Denial.Reason == d.Reason:
 			return Current
 		case same && s.Message != "":
 			return StateUnknown // it has another problem, which may hide this one
 		}
 		found = found || same
-		lacksPods = lacksPods || (same || child) && s.Missing > 0 // the Pods that are sent may differ from the template
+		lacksPods = lacksPods || (same || child) && s.Missing+s.Workload.Observed.Gated > 0 // the Pods that are sent may differ from the template
 	}
 	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind })
-	if at < 0 || lacksPods || !isVerdictReason(d.Reason) || dependsOnCreation(d.Reason) {
+	if at < 0 || lacksPods || !source.IsVerdictReason(d.Reason) || dependsOnCreation(d.Reason) {
 		return StateUnknown
 	}
-	unlisted := slices.ContainsFunc(p.notes, func(note string) bool { return strings.Contains(note, workload.BuiltIn()[at].Plural) })
+	unlisted := slices.ContainsFunc(p.unread, func(err error) bool { return source.UnavailableResource(err) == workload.BuiltIn()[at].Plural })
 	if found || p.fromCluster && !unlisted { // an object that was deleted has no problem
 		return Resolved
 	}
@@ -108,7 +101,7 @@ func (p *presentVerdicts) releaseState(d *Denial) State {
 
 // repeats reports whether the server would record the denial's reason again for s.
 func repeats(d *Denial, s *audit.Standing) bool {
-	ownFailure := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && source.UnreadableOwnerKind(s.Message) == ""
+	ownFailure := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
 	return s.Message != "" && string(s.Reason) == d.Reason && !ownFailure
 }
 

@@ -47,7 +47,7 @@ func (o *Options) checkApplication(d *manifest.Document, namespace string) error
 
 // addApplication merges a HelmRelease or workload with its stored version, and adds it to the change.
 // It reports whether the object is new.
-func addApplication(ctx context.Context, impact *audit.Impact, objects audit.Objects, d *manifest.Document) (isNew bool, err error) {
+func addApplication(ctx context.Context, impact *audit.Scanner, objects audit.Objects, d *manifest.Document) (isNew bool, err error) {
 	stored, err := objects.Get(ctx, d.Object.GroupKind, d.Object.Namespace, d.Object.Name)
 	if err != nil {
 		return false, exit.Unavailable(err)

@@ -27,9 +27,10 @@ workloads. Each object is evaluated twice as if it were created now, with and wi
 the change, in the mode of its namespace and after injection.
 
 Besides verdicts, the report shows Pods that get another class, end up outside their
-class, or would stay Pending when recreated, for example because their volume is bound
-to another zone. It also says if the API server would reject the change because a field
-is immutable, or if the webhook would deny a HelmRelease. Charts are not rendered.
+class, or would stay Pending when recreated, because of a taint, their own constraints,
+a bound volume, anti-affinity or spread. It also says if the API server would reject the
+change because a field is immutable, or if the webhook would deny a HelmRelease. Charts
+are not rendered.
 
 The command changes nothing. For the API server's other checks, use
 "kubectl apply --dry-run=server". Do not use that for a Tenant on Cozystack: its API

@@ -49,10 +49,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	src.Rules.Whole, src.AssumeGoverned = kinds, namespaceNames(change)
-	impact, evaluator, err := Load(ctx, src, kinds)
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Needed: kinds, Hypothetical: true})
 	if err != nil {
 		return nil, err
 	}
+	in.NoteGaps()
+	impact, evaluator := in.Scanner, in.Evaluator
 	changes, warnings, err := check.Changes(ctx, impact.State(), policies, o.Delete)
 	if err != nil {
 		return nil, err

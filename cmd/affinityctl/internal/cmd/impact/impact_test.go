@@ -39,7 +39,7 @@ func TestImpact_MergesLikeApply(t *testing.T) {
 		{"an object with a uid replaces the current one", node + "uid: u, labels: {disk: fast}}}", nil, 1, "outside its class"},
 		{"deletion", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, "(ClassNotFound)"},
 		{"an exemption applies to its users", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r}}", nil, 0,
-			"Warned (ContractBroken) -> Allowed (Exempt) if jane creates it"},
+			"-> Allowed (Exempt), outside its class if jane creates it"},
 		{"one namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Only namespace free was read"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -70,7 +70,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	report := newReport(ranked, o.MaxReasons)
 	for i, p := range ranked {
 		if r := requests[p.Index]; len(p.Candidates) == 0 && r.Pod != nil && r.NodeName == "" && r.Admission.Rejected == "" && !isOverQuota(p) {
-			report.Items[i].NodePools = matchingNodePools(loaded.State, r.Pod)
+			report.Items[i].NodePools = source.MatchingNodePools(loaded.State, r.Pod)
 		}
 		report.Items[i].Rejected = requests[p.Index].Admission.Rejected
 	}

@@ -8,9 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -36,21 +34,17 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if name != "" && *src.Namespace == "" {
 		*src.Namespace = metav1.NamespaceDefault
 	}
-	loaded, evaluator, err := impact.Load(ctx, src, nil)
+	loaded, scan, err := src.Scan(ctx)
 	if err != nil {
 		return nil, err
 	}
-	standings, err := loaded.Standings(ctx, evaluator)
-	if err != nil {
-		return nil, exit.Unavailable(err)
-	}
-	all := newReport(loaded, standings)
+	all := newReport(loaded.Scanner, scan)
 	all.Namespace, all.incomplete = *src.Namespace, !all.complete()
 	if name == "" {
 		return all.Filter(o.Filter)
 	}
 	found, ok := all.detail(all.Namespace, strings.TrimPrefix(name, NoRelease), func(s *audit.Standing) *lineagecmd.Report {
-		return lineagecmd.NewReport(loaded.Lineage(ctx, evaluator, s))
+		return lineagecmd.NewReport(loaded.Lineage(ctx, loaded.Evaluator, s))
 	})
 	if !ok && name == NoRelease {
 		return nil, fmt.Errorf("namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)

@@ -76,7 +76,7 @@ type Part struct {
 }
 
 // newReport groups the evaluated Pods and templates by release.
-func newReport(impact *audit.Impact, standings []audit.Standing) *Report {
+func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
 	type key struct{ namespace, name string }
 	at, found := map[key]*Release{}, []*Release{}
 	entry := func(k key) *Release {
@@ -86,24 +86,27 @@ func newReport(impact *audit.Impact, standings []audit.Standing) *Report {
 		}
 		return at[k]
 	}
-	for _, release := range impact.Releases() {
-		entry(key{release.Namespace, release.Name}).describe(impact.State(), release)
+	for _, release := range scanner.Releases() {
+		entry(key{release.Namespace, release.Name}).describe(scanner.State(), release)
 	}
-	for i := range standings {
-		one, k := &standings[i], key{namespace: standings[i].Object.Namespace}
+	for _, one := range scan.Standings {
+		k := key{namespace: one.Object.Namespace}
 		if one.Release != nil {
 			k = key{one.Release.Namespace, one.Release.Name}
 		}
 		entry(k).add(one)
 	}
-	for _, problem := range impact.Problems() {
+	for _, problem := range scan.Problems {
 		k := key{namespace: problem.Objects[0].Namespace}
 		if namespace, name, ok := strings.Cut(problem.Release(), "/"); ok {
 			k = key{namespace, name}
 		}
 		entry(k).Problems = append(entry(k).Problems, problem)
 	}
-	r := &Report{Releases: []Release{}, Notes: impact.Notes()}
+	r := &Report{Releases: []Release{}}
+	for _, err := range scan.Unread {
+		r.Notes = append(r.Notes, err.Error())
+	}
 	for _, release := range found {
 		r.Releases = append(r.Releases, *release)
 	}

@@ -7,14 +7,17 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -102,7 +105,7 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool) (fo
 
 // checkClasses checks that each class has usable nodes. For one namespace it checks only the classes
 // that the namespace refers to.
-func (r *Report) checkClasses(st *state.State, standings []audit.Standing) Check {
+func (r *Report) checkClasses(st *state.State, standings []*audit.Standing) Check {
 	if missing := st.Unread("", state.AffinityClass); missing != nil {
 		return failedCheck("classes", Unknown, "Unread", missing.Error(), "add the AffinityClasses to the snapshot")
 	}
@@ -131,7 +134,7 @@ func (r *Report) checkClasses(st *state.State, standings []audit.Standing) Check
 			continue
 		}
 		counts = append(counts, fmt.Sprintf("%s (%s)", class.Name, output.Plural(int(class.NodeCounts.Matching), "node")))
-		for _, f := range classFindings(class, used[class.Name]) {
+		for _, f := range classFindings(class, used[class.Name], poolsOf(st, class.Name)) {
 			f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name}
 			c.add(f)
 		}
@@ -147,9 +150,20 @@ func (r *Report) checkClasses(st *state.State, standings []audit.Standing) Check
 	return c
 }
 
+// poolsOf returns the node pools that can add a node to a class, whatever their taints.
+func poolsOf(st *state.State, name string) []string {
+	class, err := st.Policy().Class(name)
+	if err != nil {
+		return nil
+	}
+	pod := &corev1.Pod{Spec: affinityclass.Constraints{Affinity: &affinityclass.Affinity{NodeAffinity: new(class.Scheduling().NodeAffinity)}}.PodSpec()}
+	pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+	return source.MatchingNodePools(st, pod)
+}
+
 // classFindings reports why a class cannot run Pods or does not reserve its nodes. A class without
 // nodes is a problem only if it is in use, because a node pool may be scaled to zero.
-func classFindings(class *classes.Class, used bool) (found []Finding) {
+func classFindings(class *classes.Class, used bool, pools []string) (found []Finding) {
 	add := func(result Result, reason, message, fix string) {
 		found = append(found, Finding{Result: result, Reason: reason, Message: "class " + class.Name + " " + message, Fix: fix})
 	}
@@ -161,6 +175,8 @@ func classFindings(class *classes.Class, used bool) (found []Finding) {
 	switch nodes := class.NodeCounts; {
 	case class.Invalid != "":
 		add(Problem, "ClassInvalid", "is invalid: "+class.Invalid, "create it again with a valid spec")
+	case nodes.Matching == 0 && len(pools) > 0:
+		add(Note, string(audit.AwaitingNodePool), "has no nodes now, but NodePool "+output.JoinShort(pools)+" can add them", "")
 	case nodes.Matching == 0:
 		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "add or label nodes that match "+selector)
 	case nodes.Ready == 0:

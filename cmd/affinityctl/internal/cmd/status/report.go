@@ -32,13 +32,16 @@ type Result string
 // The results, from best to worst.
 const (
 	OK         Result = "OK"
+	Note       Result = "Note"       // only for a finding: the policy is not its cause, and its check stays OK
 	NotChecked Result = "NotChecked" // the user's RBAC permissions or the snapshot do not allow the check
 	Warning    Result = "Warning"    // it works, but may not do what was intended
 	Unknown    Result = "Unknown"    // the check was tried and failed
 	Problem    Result = "Problem"
 )
 
-func rank(r Result) int { return slices.Index([]Result{OK, NotChecked, Warning, Unknown, Problem}, r) }
+func rank(r Result) int {
+	return slices.Index([]Result{Note, OK, NotChecked, Warning, Unknown, Problem}, r)
+}
 
 func worse(a, b Result) Result {
 	if rank(b) > rank(a) {

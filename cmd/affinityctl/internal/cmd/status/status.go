@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -120,13 +119,9 @@ func mayReadAllNamespaces(ctx context.Context, cluster *source.Cluster) bool {
 // checks on them.
 func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, error) {
 	src.Rules.Whole = append(slices.Clip(src.Rules.Whole), state.AffinityClass)
-	loaded, evaluator, err := impact.Load(ctx, src, nil)
+	loaded, scan, err := src.Scan(ctx)
 	if err != nil {
 		return nil, err
-	}
-	standings, err := loaded.Standings(ctx, evaluator)
-	if err != nil {
-		return nil, exit.Unavailable(err)
 	}
 	st := loaded.State()
 	r.Classes = classes.DescribeAll(st)
@@ -136,8 +131,8 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 			r.Namespaces = append(r.Namespaces, n)
 		}
 	}
-	owners, workloads := r.checkWorkloads(loaded, standings, src)
-	return []Check{r.checkNamespaces(st, evaluator), r.checkClasses(st, standings), owners, workloads}, nil
+	owners, workloads := r.checkWorkloads(scan, loaded.PodsUnread(), src)
+	return []Check{r.checkNamespaces(st, loaded.Evaluator), r.checkClasses(st, scan.Standings), owners, workloads}, nil
 }
 
 // policyUnread returns the checks of checkPolicy for a policy that could not be read.

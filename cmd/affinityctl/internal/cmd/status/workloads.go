@@ -2,9 +2,9 @@ package status
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -18,16 +18,13 @@ import (
 // This file counts verdicts, and checks which workloads are blocked and which owners the server
 // cannot read.
 
-func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing, src *source.Source) (owners, workloads Check) {
+func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.Source) (owners, workloads Check) {
 	workloads = Check{Name: "workloads", Result: OK}
 	unreadableOwners := map[string][]string{} // namespaces by kind
 	var unknown, warned, outside, deniedLater []*audit.Standing
-	for i := range standings {
-		s := &standings[i]
-		isPod, kind := s.Path == "" && s.Object.Kind == state.Pod.Kind, ""
-		if s.Reason == review.OwnerForbidden {
-			kind = source.UnreadableOwnerKind(s.Message)
-		}
+	blocked := map[*audit.WorkloadRecord]bool{}
+	for _, s := range scan.Standings { // templates come first
+		isPod, kind := s.Path == "" && s.Object.Kind == state.Pod.Kind, s.RefusedOwner()
 		if kind != "" && !slices.Contains(unreadableOwners[kind], s.Object.Namespace) {
 			unreadableOwners[kind] = append(unreadableOwners[kind], s.Object.Namespace)
 		}
@@ -40,9 +37,11 @@ func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing
 		}
 		denied := s.Verdict == review.Denied || s.Verdict == review.Unknown && kind != "" // the server denies what it cannot determine
 		switch {
-		case denied && (isPod || s.Idle):
+		case denied && isPod && blocked[s.Workload]:
+		case denied && (s.Idle || isPod && !s.Gated && (kind != "" || s.Workload.Object == s.Object)):
 			deniedLater = append(deniedLater, s)
 		case denied:
+			blocked[s.Workload] = true
 			r.Blocked = append(r.Blocked, newBlocked(s))
 		case s.Verdict == review.Unknown:
 			unknown = append(unknown, s)
@@ -52,7 +51,7 @@ func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing
 	}
 	r.Pods.Outside = len(outside)
 	r.addBlocked(&workloads)
-	r.addProblems(&workloads, loaded.Problems())
+	r.addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
 	if len(outside) > 0 {
 		workloads.add(Finding{Result: Warning, Reason: "OutsideClass", Fix: auditCommand,
@@ -64,19 +63,25 @@ func (r *Report) checkWorkloads(loaded *audit.Impact, standings []audit.Standing
 	if len(warned) > 0 {
 		workloads.add(Finding{Result: Warning, Reason: "Tolerated", Fix: auditCommand, Message: "admitted despite a violation: " + describeObjects(warned)})
 	}
-	r.addUnread(&workloads, unknown, loaded.Notes(), auditCommand)
+	r.addUnread(&workloads, unknown, scan.Unread, auditCommand)
 	workloads.Summary = r.Pods.text()
-	if loaded.PodsUnread() && r.Pods.Total == 0 {
+	if podsUnread && r.Pods.Total == 0 {
 		workloads.Summary = "the Pods could not be read"
 	}
 	if len(r.Blocked) > 0 {
 		workloads.Summary = fmt.Sprintf("%d blocked; %s", len(r.Blocked), workloads.Summary)
 	}
-	return r.checkOwners(unreadableOwners, loaded.PodsUnread(), src), workloads
+	return r.checkOwners(unreadableOwners, podsUnread, src), workloads
 }
 
 func newBlocked(s *audit.Standing) Blocked {
 	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message}
+	if s.Path == "" { // the template passes, but its Pods do not
+		b.Object, b.Missing = s.Workload.Object, s.Workload.Observed.Missing
+		if s.Gated {
+			b.Missing += s.Workload.Observed.Gated
+		}
+	}
 	if s.Release != nil {
 		b.Release = s.Release.Namespace + "/" + s.Release.Name
 	}
@@ -107,40 +112,40 @@ func (r *Report) addProblems(c *Check, problems []audit.Problem) {
 		if len(p.Objects) > 0 {
 			f.Object, f.Message = &p.Objects[0], output.Some(output.MapSlice(p.Objects, describeObject), maxNamed)+": "+p.Message
 		}
-		switch p.Reason {
-		case audit.PendingInClass, audit.VolumeOutsideClass, audit.ClassChangeStuck, audit.JobBlocked:
+		switch p.Severity {
+		case audit.SeverityProblem:
 			f.Result = Problem
+		case audit.SeverityNote:
+			f.Result = Note
 		}
 		c.add(f)
 	}
 }
 
-// forbiddenPattern finds the resource in the API server's message about missing RBAC permissions.
-var forbiddenPattern = regexp.MustCompile(`is forbidden: .* cannot \w+ resource "([^"]+)"`)
-
 // addUnread reports what was not evaluated. What the user may not read, or the snapshot lacks, is
 // named once and without the API server's messages.
-func (r *Report) addUnread(c *Check, unknown []*audit.Standing, notes []string, auditCommand string) {
+func (r *Report) addUnread(c *Check, unknown []*audit.Standing, unread []error, auditCommand string) {
 	var unavailable []string
 	cause := "resources that you may not read"
-	isUnavailable := func(message string) bool {
-		if match := forbiddenPattern.FindStringSubmatch(message); match != nil {
-			unavailable = append(unavailable, match[1])
-			return true
+	isUnavailable := func(err error) bool {
+		resource := source.UnavailableResource(err)
+		if resource != "" {
+			unavailable = append(unavailable, resource)
 		}
-		before, found := strings.CutSuffix(message, ": "+state.ErrNotInFiles.Error())
-		if found {
+		if errors.Is(err, state.ErrNotInFiles) {
 			cause = "resources that the snapshot lacks"
-			unavailable = append(unavailable, before[strings.LastIndexByte(before, ' ')+1:])
 		}
-		return found
+		return resource != ""
 	}
-	for _, note := range notes {
-		if !isUnavailable(note) {
-			c.add(Finding{Result: Unknown, Reason: "Unread", Message: note, Fix: auditCommand})
+	for _, err := range unread {
+		if !isUnavailable(err) {
+			c.add(Finding{Result: Unknown, Reason: "Unread", Message: err.Error(), Fix: auditCommand})
 		}
 	}
-	unknown = slices.DeleteFunc(unknown, func(s *audit.Standing) bool { return isUnavailable(s.Message) })
+	unknown = slices.DeleteFunc(unknown, func(s *audit.Standing) bool {
+		_, v := s.Review()
+		return isUnavailable(v.Facts.Err)
+	})
 	if len(unknown) > 0 {
 		c.add(Finding{Result: Unknown, Reason: "VerdictUnknown", Object: &unknown[0].Object, Fix: auditCommand,
 			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), unknown[0].Message)})

@@ -42,7 +42,7 @@ Pods and workloads in files as if they were created in the cluster now.
 The command reads the cluster with your credentials, or the files from --snapshot, and
 changes nothing. If you may not read something that the verdict depends on, the verdict
 is Unknown. AffinityExemptions depend on the user who creates a Pod. For an existing
-object that user is inferred as in "affinityctl audit". If it cannot be, and an exemption
+object of a built-in workload, that user is its controller. Otherwise, if an exemption
 might cover a violating Pod, the verdict is Unknown unless you set --creator.
 
 Exit codes: 0 if the Pod is admitted; 1 if it is denied or the object does not exist; 2

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -30,30 +29,12 @@ type explainer struct {
 	// who creates their Pods.
 	planned, stored *audit.Evaluator
 	loaded          map[string]error // the result of loading each namespace
-	nodesLoaded     bool
-
-	diagnosis *audit.Diagnosis
-	// workloads and releases are diagnosed last, because a Diagnosis needs the Pods first.
-	workloads  []checkedWorkload
-	controlled []*audit.Templates // workloads of which only the volumes are checked
-	releases   map[string]checkedRelease
-	strays     map[audit.Object]bool // objects that were evaluated only because they have no release
-}
-
-type checkedWorkload struct {
-	templates *audit.Templates
-	verdict   *review.Verdict
-}
-
-type checkedRelease struct {
-	object   *lineage.Object
-	complete bool // all its Pods were evaluated
 }
 
 func (o *Options) newExplainer(ctx context.Context, src *source.Source) (e *explainer, err error) {
-	e = &explainer{ctx: ctx, loaded: map[string]error{}, releases: map[string]checkedRelease{}, strays: map[audit.Object]bool{}}
+	e = &explainer{ctx: ctx, loaded: map[string]error{}}
 	if len(src.Files) > 0 {
-		e.inventory, err = openSnapshot(src)
+		e.inventory, err = openSnapshot(ctx, src, o.Object)
 	} else {
 		e.inventory, err = o.openCluster(ctx, src)
 	}
@@ -62,13 +43,9 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source) (e *expl
 	}
 	options := audit.Options{Mode: o.Mode, Creator: o.Creator}
 	e.planned = e.inventory.newEvaluator(options)
-	options.Running = true
+	options.Running, options.AssumeNoCreator = true, true
 	e.stored = e.inventory.newEvaluator(options)
-	e.diagnosis = e.stored.NewDiagnosis()
-	if len(e.inventory.policies().Policy().Exclusive()) > 0 { // verdicts then depend on nodes
-		e.nodesLoaded, err = true, e.inventory.loadNodes(ctx)
-	}
-	return e, err
+	return e, e.inventory.loadNodes(ctx)
 }
 
 // loadNamespace loads the Namespace and its Tenants on first use.
@@ -81,15 +58,6 @@ func (e *explainer) loadNamespace(report *Report, namespace string) error {
 		}
 	}
 	return e.loaded[namespace]
-}
-
-// loadNodes loads the nodes when the first existing object has a class or a fence.
-func (e *explainer) loadNodes(namespace string, v *review.Verdict) error {
-	if e.nodesLoaded || len(v.Facts.Classes) == 0 && !e.inventory.policies().Policy().Tenancy(namespace).Restricted {
-		return nil
-	}
-	e.nodesLoaded = true
-	return e.inventory.loadNodes(e.ctx)
 }
 
 // explainObject adds the verdicts for an existing object, given as KIND/NAME.
@@ -105,15 +73,12 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	if found.Object.GroupKind == state.Machine {
 		return e.explainMachine(report, ref, found.JSON)
 	}
-	_, err = e.stored.Asked(found)
+	requests, err := e.stored.Asked(found)
 	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
-		if found.Object.GroupKind == lineage.HelmRelease {
-			e.diagnosis.Releases = append(e.diagnosis.Releases, found.Object)
-		}
 		return e.explainDescendants(report, found.Object)
 	}
 	if err == nil {
-		report.Items, err = e.explainStored(report, found, true)
+		err = e.explainNamed(report, found, requests)
 	}
 	if err != nil {
 		return wrapObjectError(err, ref.String())
@@ -122,77 +87,8 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 		if item.Scheduling, item.Next = e.describeScheduling(found.JSON); item.Scheduling == "" {
 			item.Placed, item.Next = e.describePlacement(found.Object)
 		}
-		return nil
 	}
-	e.explainControlled(report, found.Object)
 	return nil
-}
-
-// explainStored returns the items for an existing Pod or workload, and passes it to the diagnosis.
-// Unless it was asked for by name, it skips a finished Pod, and a workload that its controller stands for.
-func (e *explainer) explainStored(report *Report, d *manifest.Document, named bool) (items []Item, err error) {
-	templates := e.stored.Templates(d)
-	requests, err := templates.Requests()
-	var pod audit.Pod
-	isPod, finished := d.Object.GroupKind == state.Pod, false
-	if isPod {
-		if pod, finished, err = audit.ReadPod(d); finished && !named {
-			return nil, nil
-		}
-	}
-	if err == nil && named {
-		requests, err = e.stored.Requests(d)
-	}
-	if err == nil {
-		err = e.loadNamespace(report, d.Object.Namespace)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if len(requests) == 0 {
-		e.controlled = append(e.controlled, templates)
-	}
-	for _, request := range requests {
-		request.Stored = isPod
-		v := e.stored.Verdict(e.ctx, request)
-		if err := e.loadNodes(request.Namespace, &v); err != nil {
-			return nil, err
-		}
-		if release := v.Facts.Release; release != nil {
-			e.releases[release.String()] = checkedRelease{object: release}
-		}
-		if !isPod {
-			e.workloads = append(e.workloads, checkedWorkload{templates, &v})
-			items = append(items, e.newItem(e.stored, d.Object, request, &v))
-			continue
-		}
-		stranded := !finished && e.diagnosis.AddPod(e.ctx, &pod, &v)
-		outdated := e.stored.Supersede(e.ctx, &pod, &v) || e.stored.PredatesInjection(&pod.Pod, &v)
-		item := e.newItem(e.stored, d.Object, request, &v)
-		item.Node, item.Outdated, item.Outside = pod.Node, outdated, e.stored.Outside(pod.Namespace, pod.Node, &v)
-		item.stranded, item.nodeUnread = stranded, e.nodesLoaded && e.inventory.policies().Unread("", state.Node) != nil
-		items = append(items, item)
-	}
-	return items, nil
-}
-
-// addProblems finishes the diagnosis, and adds the problems of the explained objects to the report.
-func (e *explainer) addProblems(report *Report) {
-	for _, w := range e.workloads {
-		e.diagnosis.AddTemplate(e.ctx, w.templates, w.verdict)
-	}
-	for _, templates := range e.controlled {
-		e.diagnosis.AddControlled(e.ctx, templates)
-	}
-	for _, name := range slices.Sorted(maps.Keys(e.releases)) {
-		if release := e.releases[name]; e.loadNamespace(report, release.object.Namespace) == nil {
-			e.diagnosis.AddRelease(e.ctx, release.object, release.complete)
-		}
-	}
-	report.Problems = slices.DeleteFunc(e.diagnosis.Problems(), func(p audit.Problem) bool {
-		return e.strays[p.Objects[0]] && p.Reason != audit.HookWithoutRelease
-	})
-	report.Notes = append(report.Notes, e.diagnosis.Unread()...)
 }
 
 // explainFiles adds the verdicts for the objects in files, as if they were created now.
@@ -240,7 +136,9 @@ func (e *explainer) explainPlanned(report *Report, d *manifest.Document) error {
 	for _, request := range requests {
 		request.Stored = false // a uid in a file does not prove that the object exists
 		v := e.planned.Verdict(e.ctx, request)
-		e.diagnosis.AddIgnored(audit.ObjectOf(d), &v, d.Object.Annotations)
+		diagnosis := e.planned.NewDiagnosis()
+		diagnosis.AddIgnored(audit.ObjectOf(d), &v, d.Object.Annotations)
+		report.Problems = append(report.Problems, diagnosis.Problems()...)
 		report.Items = append(report.Items, e.newItem(e.planned, d.Object, request, &v))
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -37,16 +38,12 @@ type inventory interface {
 
 	getObject(ctx context.Context, ref source.ObjectRef) (*manifest.Document, error)
 	trace(ctx context.Context, from *lineage.Object) *lineagecmd.Report
-	// running returns the workloads and Pods of the namespaces in which an object can have descendants.
-	running(ctx context.Context, ancestor *lineage.Object) (*runningObjects, error)
+	// scanner returns a Scanner with the workloads and Pods of an object's namespace. With descendants,
+	// it includes the other namespaces in which the object can have some. unlisted says why there may
+	// be more of those.
+	scanner(ctx context.Context, of *lineage.Object, descendants bool) (scanner *audit.Scanner, namespaces []string, unlisted []error)
 	placementState(ctx context.Context) (*state.State, error)
 	placementRecords(ctx context.Context, namespace string) ([]placement.Record, error)
-}
-
-type runningObjects struct {
-	objects    audit.FileObjects
-	namespaces []string
-	unlisted   []error
 }
 
 // clusterInventory reads a cluster.
@@ -55,6 +52,7 @@ type clusterInventory struct {
 	state      *state.State
 	lineage    *lineagecluster.Reader
 	valuesFrom *source.ValuesFromResolver // set with --mode, which treats namespaces as governed
+	workloads  *audit.Scanner
 	refusal    func(schema.GroupKind) error
 }
 
@@ -66,12 +64,14 @@ func (o *Options) openCluster(ctx context.Context, src *source.Source) (*cluster
 	c := &clusterInventory{cluster: cluster}
 	rules := src.Rules
 	rules.Extent, rules.Tentative = state.PoliciesOnly, true
-	rules.Whole = []schema.GroupKind{state.Namespace, state.AffinityClass, state.Node}
+	rules.Whole = []schema.GroupKind{state.Namespace, state.AffinityClass, state.Node, state.NodePool}
 	if o.Mode != "" {
 		c.valuesFrom = &source.ValuesFromResolver{Cluster: cluster}
 		rules.Observe.Object = c.valuesFrom.Observe
 	}
 	c.state = state.New(rules)
+	c.workloads = audit.NewScanner(c.state, audit.KnownKinds())
+	c.workloads.NodePools = func(pod *corev1.Pod) []string { return source.MatchingNodePools(c.state, pod) }
 	if c.lineage, err = cluster.NewLineageReader(c.state.Releases()); err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (c *clusterInventory) newEvaluator(options audit.Options) *audit.Evaluator 
 	options.Now, options.Refusal, options.Objects = time.Now(), c.refusal, c.cluster.Objects()
 	options.Options = c.cluster.ServerOptions()
 	options.State, options.Deployers = liveNeighbours{c.cluster}, audit.ListDeployers(c.cluster.Cluster)
-	return audit.NewEvaluator(c.state, audit.Once(c.lineage, &audit.Owners{}), audit.KnownKinds(), options)
+	return audit.NewEvaluator(c.state, audit.Once(c.lineage, c.workloads.Owners()), audit.KnownKinds(), options)
 }
 
 func (c *clusterInventory) loadNamespace(ctx context.Context, namespace string) (unread []string, err error) {
@@ -129,7 +129,7 @@ func (c *clusterInventory) resolveValuesFrom(ctx context.Context, namespace stri
 }
 
 func (c *clusterInventory) loadNodes(ctx context.Context) error {
-	return c.cluster.List(ctx, c.state, "", state.Node)
+	return c.cluster.List(ctx, c.state, "", state.Node, state.NodePool)
 }
 
 func (c *clusterInventory) getObject(ctx context.Context, ref source.ObjectRef) (*manifest.Document, error) {
@@ -140,20 +140,22 @@ func (c *clusterInventory) trace(ctx context.Context, from *lineage.Object) *lin
 	return lineagecmd.Trace(ctx, c.lineage, from)
 }
 
-func (c *clusterInventory) running(ctx context.Context, ancestor *lineage.Object) (*runningObjects, error) {
-	found := &runningObjects{objects: audit.FileObjects{}}
-	found.namespaces, found.unlisted = lineagecmd.TargetNamespaces(ctx, c.cluster, c.lineage, ancestor)
-	for _, namespace := range found.namespaces {
-		unlisted, err := c.cluster.VisitRunning(ctx, namespace, func(d *manifest.Document) error {
-			found.objects.Add(d)
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		found.unlisted = append(found.unlisted, unlisted...)
+func (c *clusterInventory) scanner(ctx context.Context, of *lineage.Object, descendants bool) (_ *audit.Scanner, namespaces []string, unlisted []error) {
+	if namespaces = []string{of.Namespace}; descendants {
+		namespaces, unlisted = lineagecmd.TargetNamespaces(ctx, c.cluster, c.lineage, of)
 	}
-	return found, nil
+	for _, namespace := range namespaces {
+		err := c.workloads.Load(ctx, c.cluster.Objects(), nil, namespace)
+		if err == nil && c.workloads.LacksPods() {
+			if err = c.cluster.VisitEvents(ctx, namespace, source.DenialsTo(c.workloads)); apierrors.IsForbidden(err) {
+				err = nil
+			}
+		}
+		if err != nil {
+			unlisted = append(unlisted, err)
+		}
+	}
+	return c.workloads, namespaces, unlisted
 }
 
 func (c *clusterInventory) placementState(ctx context.Context) (*state.State, error) {
@@ -191,13 +193,19 @@ func (n liveNeighbours) Live(ctx context.Context, namespace string) (*placement.
 
 // snapshotInventory reads a snapshot.
 type snapshotInventory struct {
-	snapshot *source.Snapshot
-	selected string
+	snapshot  *source.Snapshot
+	workloads *audit.Scanner
+	selected  string
 }
 
-func openSnapshot(src *source.Source) (*snapshotInventory, error) {
-	snapshot, err := src.LoadSnapshot()
-	return &snapshotInventory{snapshot, cmp.Or(*src.Namespace, metav1.NamespaceDefault)}, err
+// openSnapshot reads the files. Of the Pods, it keeps the document of the one that arg names.
+func openSnapshot(ctx context.Context, src *source.Source, arg string) (*snapshotInventory, error) {
+	ref, _ := source.ParseObjectRef(arg) // explainObject reports the error
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Placement: true, KeepPod: ref.Matches})
+	if err != nil {
+		return nil, err
+	}
+	return &snapshotInventory{in.Snapshot, in.Scanner, cmp.Or(*src.Namespace, metav1.NamespaceDefault)}, nil
 }
 
 func (s *snapshotInventory) namespace() string { return s.selected }
@@ -231,22 +239,21 @@ func (s *snapshotInventory) trace(ctx context.Context, from *lineage.Object) *li
 	return lineagecmd.NewReport(from, lineage.Trace(ctx, from, s.snapshot))
 }
 
-func (s *snapshotInventory) running(ctx context.Context, ancestor *lineage.Object) (*runningObjects, error) {
-	found := &runningObjects{objects: s.snapshot.Objects, namespaces: []string{ancestor.Namespace}}
+func (s *snapshotInventory) scanner(ctx context.Context, of *lineage.Object, descendants bool) (_ *audit.Scanner, namespaces []string, _ []error) {
+	namespaces = []string{of.Namespace}
 	for _, release := range s.snapshot.State.Releases().All() {
-		if target := release.Release.TargetNamespace; target != "" && !slices.Contains(found.namespaces, target) && lineagecmd.PassesThrough(s.trace(ctx, release), ancestor) {
-			found.namespaces = append(found.namespaces, target)
+		if target := release.Release.TargetNamespace; descendants && target != "" && !slices.Contains(namespaces, target) && lineagecmd.PassesThrough(s.trace(ctx, release), of) {
+			namespaces = append(namespaces, target)
 		}
 	}
-	return found, nil
+	for _, namespace := range namespaces {
+		s.workloads.ListedIn(namespace)
+	}
+	return s.workloads, namespaces, nil
 }
 
 func (s *snapshotInventory) placementState(context.Context) (*state.State, error) {
-	st, err := s.snapshot.NewState(state.Options{}, state.Node)
-	if err != nil {
-		return nil, err
-	}
-	return st, source.UnreadError(st, state.Node)
+	return s.snapshot.State, source.UnreadError(s.snapshot.State, state.Node)
 }
 
 func (s *snapshotInventory) placementRecords(context.Context, string) ([]placement.Record, error) {

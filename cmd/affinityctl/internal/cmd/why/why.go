@@ -39,6 +39,5 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.addProblems(report)
 	return report, nil
 }

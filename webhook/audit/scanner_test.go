@@ -10,11 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
-// A watch can deliver an unrelated Pod between two similar ones. The Evaluator writes the creator
-// into the request, and separate groups are evaluated concurrently, so sharing a request across
-// groups would be a data race.
+// A watch can deliver an unrelated Pod between two similar ones. Only adjacent Pods are evaluated together.
 func TestAddHeld_OnlyAdjacentPodsShareARequest(t *testing.T) {
-	impact, kin := NewImpact(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
+	impact, kin := NewScanner(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
 	held := func(name, generated string, kin *feed.Kin) *feed.CachedObject {
 		return &feed.CachedObject{Kind: state.Pod, Kin: kin, Object: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, GenerateName: generated}}}
 	}

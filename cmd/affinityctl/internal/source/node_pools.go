@@ -1,4 +1,4 @@
-package preview
+package source
 
 import (
 	"maps"
@@ -29,9 +29,9 @@ type nodeTemplate struct {
 	} `json:"spec"`
 }
 
-// matchingNodePools returns the NodePools whose labels, requirements and taints suit the Pod.
+// MatchingNodePools returns the NodePools whose labels, requirements and taints suit the Pod.
 // Instance sizes, pool limits and the Pod's other constraints are not checked.
-func matchingNodePools(s *state.State, pod *corev1.Pod) (names []string) {
+func MatchingNodePools(s *state.State, pod *corev1.Pod) (names []string) {
 	for _, pool := range state.Objects[*unstructured.Unstructured](s, state.NodePool) {
 		var template nodeTemplate
 		content, _, _ := unstructured.NestedMap(pool.Object, "spec", "template")

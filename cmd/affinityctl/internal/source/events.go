@@ -1,0 +1,92 @@
+package source
+
+import (
+	"context"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/json"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file reads the warnings that the admission server records as Events.
+
+// EventSource is the source component of the admission server's Events.
+const EventSource = "affinity-webhook"
+
+// EventKind is the kind of core Events.
+var EventKind = schema.GroupKind{Kind: "Event"}
+
+// eventPageSize is small, because anyone who can create Events can use the server's name as the
+// source, and put 1.5 MiB into each.
+const eventPageSize = 50
+
+// VisitEvents calls visit for each warning of the server in a namespace, or in all if it is "".
+func (c *Cluster) VisitEvents(ctx context.Context, namespace string, visit func(*corev1.Event)) error {
+	return c.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
+		if event, ok := object.(*corev1.Event); ok && isServerWarning(event) {
+			visit(event)
+		}
+		return nil
+	}, client.InNamespace(namespace), client.MatchingFields{"source": EventSource}, client.Limit(eventPageSize))
+}
+
+// VisitEvent calls visit if a document is a warning of the server. d may be nil.
+func VisitEvent(d *manifest.Document, visit func(*corev1.Event)) error {
+	if d == nil || d.Object.GroupKind != EventKind {
+		return nil
+	}
+	event := &corev1.Event{}
+	err := json.UnmarshalCaseSensitivePreserveInts(d.JSON, event)
+	if err == nil && isServerWarning(event) {
+		visit(event)
+	}
+	return err
+}
+
+func isServerWarning(e *corev1.Event) bool {
+	return e.Source.Component == EventSource && e.Type == corev1.EventTypeWarning
+}
+
+// DenialsTo returns a visitor that passes the denials among the Events to a Scanner.
+func DenialsTo(scanner *audit.Scanner) func(*corev1.Event) {
+	return func(e *corev1.Event) {
+		if EventVerdict(e) != review.Denied {
+			return
+		}
+		short := &corev1.Event{Reason: e.Reason, Message: bounded.Shorten(e.Message, 1<<10), LastTimestamp: e.LastTimestamp}
+		short.Namespace, short.InvolvedObject.Kind = e.Namespace, bounded.Shorten(e.InvolvedObject.Kind, 253)
+		short.InvolvedObject.Name = bounded.Shorten(e.InvolvedObject.Name, 253)
+		scanner.AddDenial(short)
+	}
+}
+
+// IsVerdictReason reports whether an Event's reason is that of an admission verdict. The server also
+// records advice, such as about a deprecated value or a class without nodes.
+func IsVerdictReason(reason string) bool {
+	switch review.Reason(reason) {
+	case review.ContractBroken, review.FenceBroken, review.ClassReserved, review.ClassesConflict, review.Gated,
+		review.ClassInvalid, review.ClassNotAllowed, review.ClassOfParent, review.ClassMalformed, review.ClassNotFound,
+		review.ClassUnderived, review.ClassAwaited, review.ClassForbidden, review.ClassUnreadable, review.ValuesUnreadable,
+		review.OwnerBroken, review.OwnerForbidden, review.OwnerUnreadable, review.BinaryMalformed, review.BinaryLost,
+		review.RequireUnsatisfied, review.NeighboursForbidden, review.NeighboursUnreadable:
+		return true
+	}
+	return false
+}
+
+// EventVerdict classifies an Event. The message of a violation that was admitted starts by saying so.
+func EventVerdict(e *corev1.Event) review.Kind {
+	message := strings.TrimPrefix(e.Message, "(combined from similar events): ")
+	if IsVerdictReason(e.Reason) && e.InvolvedObject.Kind != state.AffinityClass.Kind && !strings.HasPrefix(message, "admitted ") {
+		return review.Denied
+	}
+	return review.Warned
+}

@@ -1,0 +1,251 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file reports the Pods that are Pending, or would be if they were created again.
+
+// Cause says why a Pod finds no node.
+type Cause struct {
+	Kind CauseKind `json:"kind"`
+	// Term is the taint as key=value:Effect, the Pod's own node constraints, the topology key or the
+	// resource, depending on Kind.
+	Term string `json:"term,omitempty"`
+	// Detail is the explanation of the filter that rejected the most suitable node.
+	Detail string `json:"detail,omitempty"`
+	// Classes limit the Pod to the nodes that are in all of them or, with Fence, in any of them.
+	Classes []string `json:"classes,omitempty"`
+	Fence   bool     `json:"fence,omitempty"`
+	// Workload is the top-level owner of the first affected Pod, if it is known.
+	Workload Object `json:"workload,omitzero"`
+}
+
+// CauseKind names the filter that rejects the nodes of a class.
+type CauseKind string
+
+// The kinds of Cause.
+const (
+	CauseNoNode       CauseKind = "NoNode"   // the class has no node
+	CauseSelector     CauseKind = "Selector" // the Pod's own node constraints exclude the class's nodes
+	CauseTaint        CauseKind = "Taint"
+	CauseCordon       CauseKind = "Cordon"
+	CauseVolume       CauseKind = "Volume"
+	CauseSpread       CauseKind = "Spread"
+	CauseAntiAffinity CauseKind = "AntiAffinity"
+	CauseAffinity     CauseKind = "Affinity"
+	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
+	CauseOther        CauseKind = "Other"
+)
+
+func (l nodeLimit) cause(kind CauseKind) *Cause {
+	c := &Cause{Kind: kind, Fence: l.fence}
+	for _, class := range l.classes {
+		c.Classes = append(c.Classes, class.Name())
+	}
+	return c
+}
+
+// causeOf classifies the reason why no node fits a new Pod.
+func (e *Evaluator) causeOf(u *unfit, limit nodeLimit) *Cause {
+	c, reason := limit.cause(CauseOther), u.reason
+	c.Detail = bounded.Shorten(reason.Summary(), 256)
+	switch stage := reason.Stage; {
+	case !slices.ContainsFunc(e.nodes(), limit.has):
+		c.Kind, c.Detail = CauseNoNode, ""
+	case u.full:
+		if c.Kind = CauseCapacity; len(reason.Short) > 0 {
+			c.Term = reason.Short[0].Resource
+		}
+	case stage == placement.StageNodeSelector || stage == placement.StageNodeName:
+		c.Kind, c.Term, c.Detail = CauseSelector, ownConstraints(u.own), ""
+	case stage == placement.StageTaints:
+		c.Kind, c.Term = CauseTaint, reason.Term
+	case stage == placement.StageUnschedulable:
+		c.Kind = CauseCordon
+	case stage == placement.StageVolumeBinding || stage == placement.StageVolumeZone:
+		c.Kind = CauseVolume
+	case stage == placement.StageSpread:
+		c.Kind, c.Term = CauseSpread, cmp.Or(reason.TopologyKey, reason.Lacks)
+	case stage == placement.StageAntiAffinity:
+		c.Kind, c.Term = CauseAntiAffinity, reason.TopologyKey
+	case stage == placement.StageAffinity || stage == placement.StageTags:
+		c.Kind, c.Term = CauseAffinity, reason.TopologyKey
+	}
+	return c
+}
+
+// ownConstraints formats the node constraints of a Pod.
+func ownConstraints(pod *corev1.Pod) string {
+	var parts []string
+	if pod.Spec.NodeName != "" {
+		parts = append(parts, "nodeName "+pod.Spec.NodeName)
+	}
+	if len(pod.Spec.NodeSelector) > 0 {
+		parts = append(parts, "nodeSelector "+labels.FormatLabels(pod.Spec.NodeSelector))
+	}
+	if request, err := placement.FromPod(pod); err == nil && request.AffinityText != "" {
+		parts = append(parts, "node affinity "+request.AffinityText)
+	}
+	return bounded.Shorten(cmp.Or(strings.Join(parts, " and "), "combination of classes"), 256)
+}
+
+// describeCause returns the cause in words, and the advice for it.
+func describeCause(c *Cause, limit nodeLimit) (cause, advice string) {
+	switch c.Kind {
+	case CauseNoNode:
+		return fmt.Sprintf("there is no node in %s", limit), "add or label a node, or name another class"
+	case CauseSelector:
+		return fmt.Sprintf("its %s excludes every node in %s", c.Term, limit), "remove that constraint, or name another class"
+	case CauseTaint:
+		return fmt.Sprintf("the nodes in %s that suit it have the taint %s", limit, c.Term), "add that toleration to the class or the workload"
+	case CauseCordon:
+		return fmt.Sprintf("the nodes in %s that suit it are cordoned", limit), "uncordon one"
+	case CauseVolume:
+		return fmt.Sprintf("no node in %s that suits it can reach its volume (%s)", limit, c.Detail), "move the data, or name a class that contains the volume"
+	case CauseSpread:
+		return fmt.Sprintf("the nodes in %s cannot satisfy its spread over %s (%s)", limit, c.Term, c.Detail), "add a suitable node to each domain, or use ScheduleAnyway"
+	case CauseAntiAffinity:
+		return fmt.Sprintf("%s has too few nodes for its Pod anti-affinity (%s)", limit, c.Detail), "add nodes to the class, or make the anti-affinity preferred"
+	case CauseCapacity:
+		return fmt.Sprintf("the nodes in %s are full (%s)", limit, c.Detail), "make room there, or name another class"
+	}
+	return fmt.Sprintf("no node in %s fits (%s)", limit, c.Detail), "change the workload, or name another class"
+}
+
+// addCause records a finding about Pods that find no node. effect starts the message.
+func (d *Diagnosis) addCause(v *review.Verdict, reason review.Reason, effect string, c *Cause, limit nodeLimit, object Object) {
+	cause, advice := describeCause(c, limit)
+	problem := d.add(groupOf(object.Namespace, v), reason, effect+": "+cause+"; "+advice, object)
+	problem.Cause = cmp.Or(problem.Cause, c)
+}
+
+// addUnfit reports a Pod or template for whose new Pod no node fits. Only what the policy causes is a
+// problem, and a predicted lack of capacity is only a warning.
+func (d *Diagnosis) addUnfit(st *Standing) {
+	u, v := st.unfit, &st.evaluation.verdict
+	if u == nil && st.volumesErr == nil || st.Stranded || d.evaluator.Never(st.Object.Namespace) {
+		return
+	}
+	limit := d.limitOf(st.Object.Namespace, v)
+	if limit.isEmpty() || !st.isPod() && d.stranded[st.Object] != "" {
+		return
+	}
+	if st.volumesErr != nil && st.Node != "" {
+		d.noteUnread(st.volumesErr)
+	}
+	if u == nil {
+		return
+	}
+	c, effect := d.evaluator.causeOf(u, limit), "a new Pod would stay Pending"
+	observed := st.isUnschedulable()
+	if c.Workload = st.Workload.Object; observed {
+		effect = "Pending"
+	}
+	switch pools := d.poolsFor(u.pod); {
+	case len(pools) > 0 && c.Kind != CauseVolume:
+		d.add(groupOf(st.Object.Namespace, v), AwaitingNodePool, describePools(pools), st.Object)
+	case u.blame == blameOther:
+		if observed {
+			d.add(groupOf(st.Object.Namespace, v), PendingAnyway, "Pending, but not because of its class: "+bounded.Shorten(u.reason.Summary(), 256), st.Object)
+		}
+	case observed:
+		d.addCause(v, PendingInClass, effect, c, limit, st.Object)
+	case c.Kind == CauseNoNode:
+		if u.blame == blamePolicy {
+			d.addCause(v, NoNodeInClass, effect, c, limit, st.Object)
+		}
+	case u.full || u.blame == blameConstraint:
+		d.addCause(v, MayStayPending, effect, c, limit, st.Object)
+	default:
+		d.addCause(v, PendingInClass, effect, c, limit, st.Object)
+	}
+}
+
+func (d *Diagnosis) poolsFor(pod *corev1.Pod) []string {
+	if d.nodePools == nil {
+		return nil
+	}
+	return d.nodePools(pod)
+}
+
+func describePools(pools []string) string {
+	return "no node fits now, but NodePool " + bounded.JoinTruncated(pools, Shown, len(pools)) + " may add one"
+}
+
+// addNoNode reports an object whose class has no node, unless a node pool can add one.
+func (d *Diagnosis) addNoNode(object Object, v *review.Verdict, limit nodeLimit) {
+	if missing := d.state.Unread("", state.Node); missing != nil && d.requireClassNodes {
+		d.noteUnread(fmt.Errorf("cannot determine whether every class has nodes: %w", missing))
+	}
+	if d.evaluator.lacksNodes(limit) && !d.hasPool(limit) {
+		d.addCause(v, NoNodeInClass, "a new Pod would stay Pending", limit.cause(CauseNoNode), limit, object)
+	}
+}
+
+// hasPool reports whether a node pool could add a node to one of the classes, whatever its taints.
+func (d *Diagnosis) hasPool(limit nodeLimit) bool {
+	return slices.ContainsFunc(limit.classes, func(class *affinityclass.Class) bool {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}}
+		injection, _ := affinityclass.Inject(pod, class)
+		injection.Apply(pod)
+		return len(d.poolsFor(pod)) > 0
+	})
+}
+
+// lacksNodes reports whether a limit is known to contain no node.
+func (e *Evaluator) lacksNodes(limit nodeLimit) bool {
+	return !limit.isEmpty() && e.state.Unread("", state.Node) == nil && !slices.ContainsFunc(e.nodes(), limit.has)
+}
+
+// addPending reports a Pod that the scheduler rejects although the model finds a node, for example
+// because the Pods of other namespaces were not read. Its class is a cause if the scheduler ruled out
+// nodes by affinity while there are nodes outside the class.
+func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
+	if missing := d.state.Unread("", state.Node); missing != nil {
+		d.noteUnread(fmt.Errorf("cannot determine whether Pods are Pending because of their class: %w", missing))
+		return
+	}
+	c := limit.cause(CauseOther)
+	reasons, _, _ := strings.Cut(pod.unschedulable, " preemption:")
+	if c.Detail = "the scheduler reports: " + reasons; strings.Contains(reasons, "Insufficient") || strings.Contains(reasons, "Too many pods") {
+		c.Kind = CauseCapacity
+	}
+	hasOthers := slices.ContainsFunc(d.evaluator.nodes(), func(node *corev1.Node) bool { return !limit.has(node) })
+	switch pools := d.poolsFor(corePod(&review.Request{Pod: pod.Pod}, pod.needs)); {
+	case d.evaluator.PredatesInjection(&pod.Pod, v):
+		if strings.Contains(reasons, "node affinity") {
+			d.add(groupOf(pod.Namespace, v), PendingInClass, fmt.Sprintf("Pending: it was created before %s applied; delete the Pod, because its replacement fits", limit), pod.object())
+		}
+	case len(pools) > 0:
+		d.add(groupOf(pod.Namespace, v), AwaitingNodePool, describePools(pools), pod.object())
+	case d.evaluator.lacksNodes(limit):
+		d.addCause(v, PendingInClass, "Pending", limit.cause(CauseNoNode), limit, pod.object())
+	case hasOthers && strings.Contains(reasons, "node affinity"):
+		d.addCause(v, PendingInClass, "Pending", c, limit, pod.object())
+	}
+}
+
+// addObservedDenial reports a workload whose Pods the server denies although its template passes.
+func (d *Diagnosis) addObservedDenial(record *WorkloadRecord) {
+	seen := &record.Observed
+	effect := fmt.Sprintf("it is missing %d Pods", seen.Missing)
+	if seen.Gated > 0 {
+		effect = fmt.Sprintf("%d of its Pods stay gated", seen.Gated)
+	}
+	message := fmt.Sprintf("%s, and the server has denied them although the template passes, so another webhook or controller may change them. The last denial was: %s",
+		effect, bounded.Shorten(seen.Denial.Message, 1024))
+	d.add(groupOf(record.Object.Namespace, &record.Worst.evaluation.verdict), PodsDenied, message, record.Object)
+}

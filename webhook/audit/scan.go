@@ -1,0 +1,331 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// scan holds the state of one run of the pipeline.
+type scan struct {
+	*Scan
+	scanner   *Scanner
+	evaluator *Evaluator
+	diagnosis *Diagnosis
+	templates templateVerdicts
+	records   map[ownerKey]*WorkloadRecord
+	// delivered holds the class that each release had before a change, by namespace/name.
+	delivered map[string]*affinityclass.Class
+	hints     map[*affinityclass.Class]classHints // a cache
+	mounted   map[types.NamespacedName]bool       // the claims that are in the placement snapshot
+}
+
+// Scan predicts what would happen to every added Pod and template if its Pods were created now, in
+// the mode of its namespace. It fails only if ctx ends.
+func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error) {
+	s := sc.newScan(evaluator)
+	if err := s.run(ctx, sc.subjects); err != nil {
+		return nil, err
+	}
+	releases := sc.Releases()
+	for _, release := range sc.ExtraReleases {
+		if _, held := sc.state.Releases().Release(release.Namespace, release.Name); !held {
+			releases = append(slices.Clip(releases), release)
+		}
+	}
+	for _, release := range releases {
+		s.diagnosis.AddRelease(ctx, release, sc.isListed(targetNamespace(release)))
+	}
+	s.diagnosis.addUnlistedReleases(ctx)
+	s.conclude()
+	return s.Scan, ctx.Err()
+}
+
+func (sc *Scanner) newScan(evaluator *Evaluator) *scan {
+	d := evaluator.NewDiagnosis()
+	d.Adopting, d.requireClassNodes, d.nodePools = sc.Adopting, sc.RequireClassNodes, sc.NodePools
+	d.Releases = sc.ExtraReleases
+	d.partial, d.presentOnly = sc.partial || sc.PodsUnread(), evaluator.options.Mode == ""
+	return &scan{Scan: &Scan{}, scanner: sc, evaluator: evaluator, diagnosis: d, templates: templateVerdicts{},
+		mounted: map[types.NamespacedName]bool{}, hints: map[*affinityclass.Class]classHints{}}
+}
+
+// run takes the subjects through the pipeline.
+func (s *scan) run(ctx context.Context, subjects []*subject) error {
+	s.selectSubjects(subjects)
+	s.admitAll(ctx) // steps 1 to 3
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	s.groupByWorkload()
+	for _, record := range s.Workloads {
+		s.findReplacements(record)
+		s.schedule(ctx, record) // step 4
+	}
+	s.diagnose(ctx)
+	return ctx.Err()
+}
+
+// selectSubjects starts a Standing for each subject in the scanned namespaces, ordered by kind. It
+// skips a Pod that is about to end, because its replacement is evaluated separately.
+func (s *scan) selectSubjects(subjects []*subject) {
+	subjects = slices.DeleteFunc(slices.Clone(subjects), func(each *subject) bool {
+		return each.absent || !s.scanner.isListed(each.object.Namespace) || each.endsSoon(s.evaluator.options.Now)
+	})
+	kinds, byKind := s.scanner.kinds.WorkloadKinds(), map[schema.GroupKind][]*subject{}
+	for _, each := range subjects {
+		kind := state.Pod
+		if each.templates != nil {
+			kind = each.templates.Owner.Object.GroupKind
+		}
+		byKind[kind] = append(byKind[kind], each)
+	}
+	s.all = make([]Standing, 0, len(subjects))
+	for _, kind := range append(kinds, state.Pod) {
+		for _, each := range byKind[kind] {
+			s.all = append(s.all, Standing{Object: each.object, Node: each.node, subject: each})
+		}
+	}
+}
+
+const workers = 16 // concurrent evaluations; most of the time is spent waiting for owner reads
+
+// admitAll sets the verdict of every Standing. Pods that share a request share a verdict too, unless
+// its text would name each of them.
+func (s *scan) admitAll(ctx context.Context) {
+	var starts []int
+	for at := range s.all {
+		if at == 0 || s.all[at].subject.request != s.all[at-1].subject.request {
+			starts = append(starts, at)
+		}
+	}
+	starts = append(starts, len(s.all))
+	workqueue.ParallelizeUntil(ctx, workers, len(starts)-1, func(n int) {
+		var shared Standing // the fields that do not depend on the node
+		var outside func(node string) bool
+		for at := starts[n]; at < starts[n+1]; at++ {
+			st, e := &s.all[at], shared.evaluation
+			if e == nil || e.request.Pod.Metadata.GenerateName == "" && (e.verdict.Wrong() || len(e.verdict.Warnings) > 0) {
+				shared = s.standingOf(st.subject, s.evaluator.admit(ctx, st.subject))
+				outside = outsideChecker(s.scanner.state, st.Object.Namespace, &shared.evaluation.verdict)
+			}
+			shared.Object, shared.Node, shared.subject = st.Object, st.Node, st.subject
+			shared.Outside = st.Node != "" && shared.evaluation.request.Template == nil && outside(st.Node) // an applied template replaces the Pod
+			*st = shared
+		}
+	})
+}
+
+func (s *scan) standingOf(of *subject, e *evaluation) Standing {
+	st := Standing{Stand: standOf(&e.verdict), Source: SourceOf(&e.verdict), evaluation: e}
+	if t := of.templates; t != nil {
+		st.Path, st.Missing, st.Idle = e.request.Template.Path, t.missing, t.idle
+	} else {
+		st.Outdated, st.Gated = s.evaluator.PredatesInjection(&e.request.Pod, &e.verdict), isGated(e.request)
+	}
+	if instead, ungoverned := s.evaluator.ungovernedVerdict(of.object.Namespace); ungoverned {
+		st.Verdict, st.Reason, st.Code, st.Message, st.Injected = instead.Kind, "", 0, instead.Message, false
+	}
+	return st
+}
+
+func standOf(v *review.Verdict) Stand {
+	return Stand{Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message, Injected: v.Facts.Injection != nil, Release: v.Facts.Release}
+}
+
+// ungovernedVerdict returns a verdict without a reason, and true, if the namespace is not governed
+// or could not be read.
+func (e *Evaluator) ungovernedVerdict(namespace string) (review.Verdict, bool) {
+	if _, known := state.Object[*corev1.Namespace](e.state, state.Namespace, types.NamespacedName{Name: namespace}); !known && e.options.Mode == "" {
+		return review.Verdict{Kind: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}, true
+	}
+	_, governed := e.Mode(namespace)
+	return review.Verdict{Kind: review.NotGoverned}, !governed
+}
+
+// groupByWorkload creates the records, and counts what is observed.
+func (s *scan) groupByWorkload() {
+	records := map[ownerKey]*WorkloadRecord{}
+	s.records = records
+	for at := range s.all {
+		st := &s.all[at]
+		object, owner, v := st.evaluation.top, st.evaluation.topOwner, &st.evaluation.verdict
+		if object == (Object{}) {
+			object = st.Object
+		}
+		key := object.key()
+		if t := s.scanner.workloads[key]; t != nil {
+			object, owner = ObjectOf(&t.Owner), t.Owner.Object
+		}
+		if records[key] == nil {
+			records[key] = &WorkloadRecord{Object: object, Owner: owner, Observed: Observed{Idle: true}}
+			s.Workloads = append(s.Workloads, records[key])
+		}
+		record := records[key]
+		st.Workload, record.Release = record, cmp.Or(record.Release, st.Release)
+		if t := st.subject.templates; t != nil {
+			s.templates.add(t, v)
+			if s.templates.repeatsController(t, v) {
+				record.Observed.Missing = max(record.Observed.Missing, st.Missing)
+				continue
+			}
+		}
+		s.Standings, record.Standings = append(s.Standings, st), append(record.Standings, st)
+		record.observe(st)
+	}
+}
+
+func (r *WorkloadRecord) observe(st *Standing) {
+	for _, class := range st.evaluation.verdict.Facts.Classes {
+		if !slices.Contains(r.Classes, class) {
+			r.Classes = append(r.Classes, class)
+		}
+	}
+	seen := &r.Observed
+	seen.Missing, seen.Idle = max(seen.Missing, st.Missing), seen.Idle && st.Idle
+	if st.isPod() {
+		seen.Pods++
+	}
+	if st.Gated {
+		seen.Gated++
+	} else if st.isUnschedulable() {
+		seen.Pending++
+	}
+}
+
+func (s *Standing) isUnschedulable() bool { return s.Node == "" && s.subject.unschedulable != "" }
+
+// diagnose looks for the problems that verdicts do not show. A Diagnosis needs the Pods first.
+func (s *scan) diagnose(ctx context.Context) {
+	d := s.diagnosis
+	for at := range s.all {
+		if st := &s.all[at]; st.isPod() {
+			pod := Pod{Pod: st.subject.request.Pod, Namespace: st.Object.Namespace, Node: st.Node, podDetails: st.subject.podDetails}
+			if pod.Metadata.Name = st.Object.Name; st.unfit != nil {
+				pod.unschedulable = "" // addUnfit knows the cause
+			}
+			st.Stranded = d.AddPod(ctx, &pod, &st.evaluation.verdict)
+		}
+	}
+	for at := range s.all {
+		if st := &s.all[at]; !st.isPod() {
+			d.AddTemplate(ctx, st.subject.templates, &st.evaluation.verdict)
+		}
+	}
+	for _, t := range s.scanner.storage {
+		if s.scanner.isListed(t.Owner.Object.Namespace) {
+			d.AddControlled(ctx, t)
+		}
+	}
+	for _, st := range s.Standings {
+		d.addUnfit(st)
+	}
+}
+
+// conclude sets the outcome and the findings of each workload.
+func (s *scan) conclude() {
+	for _, record := range s.Workloads {
+		s.setOutcome(record)
+	}
+	for _, problem := range s.diagnosis.Problems() {
+		if problem.Severity == SeverityNote {
+			s.Notes = append(s.Notes, problem)
+		} else {
+			s.Problems = append(s.Problems, problem)
+		}
+	}
+	named := map[Object][]*Problem{}
+	for _, problems := range [][]Problem{s.Problems, s.Notes} {
+		for i := range problems {
+			for _, object := range problems[i].Objects {
+				named[object] = append(named[object], &problems[i])
+			}
+		}
+	}
+	attach := func(record *WorkloadRecord, object Object) {
+		for _, problem := range named[object] {
+			if record.members == nil {
+				record.members = map[Object]bool{}
+			}
+			if record.members[object] = true; !slices.Contains(record.Problems, problem) {
+				record.Problems = append(record.Problems, problem)
+			}
+		}
+	}
+	for at := range s.all {
+		attach(s.all[at].Workload, s.all[at].Object)
+	}
+	for _, record := range s.Workloads {
+		attach(record, record.Object)
+	}
+	for _, t := range s.scanner.storage {
+		controllers := append([]*Templates{t}, s.scanner.controllersAbove(t.Owner.Object.Namespace, t.Owner.Object.Owners)...)
+		if record := s.records[controllers[len(controllers)-1].key()]; record != nil {
+			attach(record, ObjectOf(&t.Owner))
+		}
+	}
+	for _, u := range s.scanner.unread {
+		if u.namespace == "" || s.scanner.isListed(u.namespace) {
+			s.unread = append(s.unread, u)
+		}
+	}
+	for _, err := range s.diagnosis.unread {
+		s.unread = append(s.unread, unreadInput{"", err})
+	}
+	for _, u := range s.unread {
+		s.Unread = append(s.Unread, u.err)
+	}
+}
+
+// setOutcome finds the worst prediction of a workload, and lets a recent denial outrank it.
+func (s *scan) setOutcome(record *WorkloadRecord) {
+	order := []Outcome{"", OutcomeRuns, OutcomeUnknown, OutcomePending, OutcomeDenied}
+	for _, st := range record.Standings {
+		if outcome := s.outcomeOf(st); slices.Index(order, outcome) > slices.Index(order, record.Outcome) {
+			record.Outcome, record.Worst = outcome, st
+		}
+	}
+	if seen := &record.Observed; record.Worst != nil && record.Worst.Reason != "" && seen.Missing+seen.Gated > 0 {
+		seen.Denial = s.scanner.denials[Object{Kind: record.Object.Kind, Namespace: record.Object.Namespace, Name: record.Object.Name}]
+		if seen.Denial != nil && record.Outcome != OutcomeDenied && !record.Worst.isRefused() {
+			record.Outcome = OutcomeDenied
+			s.diagnosis.addObservedDenial(record)
+		}
+	}
+}
+
+func (s *scan) outcomeOf(st *Standing) Outcome {
+	switch {
+	case st.isRefused():
+		return OutcomeDenied
+	case st.unfit != nil || st.Stranded || st.isUnschedulable():
+		return OutcomePending
+	case st.Verdict == review.Unknown || st.volumesErr != nil || s.scanner.state.Unread("", state.Node) != nil:
+		return OutcomeUnknown
+	}
+	return OutcomeRuns
+}
+
+// isRefused reports whether the server denies the Pod. It does so too if it may not read the owner.
+func (s *Standing) isRefused() bool {
+	return s.Verdict == review.Denied || s.Verdict == review.Unknown && s.RefusedOwner() != ""
+}
+
+// Lineage walks the owners of the object of s. It returns that object and the outcome of the walk.
+func (sc *Scanner) Lineage(ctx context.Context, d *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
+	start := s.subject.request.Subject()
+	if s.subject.request.Template == nil {
+		start.Name, start.UID = s.Object.Name, s.subject.uid // the request may be shared with a sibling Pod
+	}
+	return start, d.Lineage(ctx, start)
+}
