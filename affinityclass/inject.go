@@ -50,7 +50,7 @@ func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
 	}
 	in.spread(classes)
 	if in.terms != required {
-		in.added.NodeAffinity = &AffinityChange{Before: required, After: in.terms}
+		in.added.NodeAffinity = &AffinityChange{Before: required, After: in.terms, Digest: digestOf(in.terms)}
 	}
 	if a := &in.added; a.NodeAffinity == nil && len(a.NodeSelector)+len(a.Tolerations)+len(a.Preferred)+len(a.TopologySpread) == 0 {
 		return nil, nil
@@ -188,9 +188,7 @@ func selectorOf(term corev1.NodeSelectorTerm) *corev1.NodeSelector {
 func appendMissing(own, more []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
 	all := slices.Clip(own)
 	for _, r := range more {
-		if !slices.ContainsFunc(own, func(have corev1.NodeSelectorRequirement) bool {
-			return have.Key == r.Key && have.Operator == r.Operator && slices.Equal(have.Values, r.Values)
-		}) {
+		if !slices.ContainsFunc(own, func(have corev1.NodeSelectorRequirement) bool { return sameRequirement(have, r) }) {
 			all = append(all, r)
 		}
 	}

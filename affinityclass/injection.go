@@ -1,22 +1,28 @@
 package affinityclass
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"maps"
 	"slices"
 
 	"github.com/go-json-experiment/json"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 )
 
-// InjectedAnnotation records an Injection on a Pod, as JSON. It is informational: the admission
-// server never reads it.
+// InjectedAnnotation records an Injection on a Pod, as JSON. The Pod's author can write it, so the
+// admission server uses it only as a request for a class, and to undo or restore what it added.
 const InjectedAnnotation = "affinity.cozystack.io/injected"
 
 // Injection is what Inject adds to a Pod.
 type Injection struct {
 	// Classes are the names of the classes that were injected.
 	Classes []string `json:"classes"`
+	// Sources says for each of the Pod's classes whether it came from a "release", an "annotation" or a
+	// "default". The admission server sets it. Records of the first format lack it.
+	Sources map[string]string `json:"sources,omitzero"`
+	// Node is the node to which the Pod was pinned when it was created, if any.
+	Node string `json:"node,omitempty"`
 	// NodeSelector holds the pairs to add to spec.nodeSelector.
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
 	// Tolerations are to be appended to spec.tolerations, unless they replace one of ReplacedTolerations.
@@ -37,20 +43,48 @@ type Injection struct {
 type AffinityChange struct {
 	Before *corev1.NodeSelector `json:"before,omitempty"` // nil if the Pod had none
 	After  *corev1.NodeSelector `json:"-"`                // not recorded, because it is in the Pod's spec
+	// Digest identifies After. Records of the first format lack it.
+	Digest string `json:"digest,omitempty"`
 }
+
+func digestOf(selector *corev1.NodeSelector) string {
+	text, _ := json.Marshal(selector) // plain data
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// Limits on a record, which is untrusted input. A class adds at most 16 items to a list.
+const (
+	maxRecordBytes = 32 << 10
+	maxRecordItems = 128
+)
 
 // RecordedInjection returns the injection in a Pod's InjectedAnnotation, or nil. It can be reverted
 // but not applied. The Pod's author can write the annotation, so it proves nothing.
 func RecordedInjection(annotations map[string]string) *Injection {
 	text, ok := annotations[InjectedAnnotation]
-	if !ok {
+	if !ok || len(text) > maxRecordBytes {
 		return nil
 	}
 	var recorded Injection
-	if json.Unmarshal([]byte(text), &recorded) != nil {
+	if json.Unmarshal([]byte(text), &recorded) != nil ||
+		len(recorded.Classes)+len(recorded.Tolerations)+len(recorded.ReplacedTolerations)+len(recorded.Preferred)+len(recorded.TopologySpread) > maxRecordItems {
 		return nil
 	}
 	return &recorded
+}
+
+// Record returns the value of the InjectedAnnotation in at most room bytes, or "" if nothing fits. A
+// record that is too long first loses the Pod's original node affinity, and then all but the classes.
+func (i *Injection) Record(room int) string {
+	short := *i
+	short.NodeAffinity = nil
+	for _, version := range []*Injection{i, &short, {Classes: i.Classes, Sources: i.Sources, Node: i.Node}} {
+		if text, _ := json.Marshal(version, json.Deterministic(true)); len(text) <= min(room, maxRecordBytes) { // plain data
+			return string(text)
+		}
+	}
+	return ""
 }
 
 // Apply adds the injection to a Pod. It replaces the maps, slices and pointers that it changes, so
@@ -78,7 +112,8 @@ func (i *Injection) Apply(pod *corev1.Pod) {
 }
 
 // Revert removes the injection from a Pod. Like Apply, it is safe on a shallow copy, and a nil
-// Injection changes nothing.
+// Injection changes nothing. It keeps required node affinity that was replaced after the injection,
+// as the DaemonSet controller does.
 func (i *Injection) Revert(pod *corev1.Pod) {
 	if i == nil {
 		return
@@ -99,17 +134,35 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 		pod.Labels = maps.Clone(pod.Labels)
 		delete(pod.Labels, WorkloadLabel)
 	}
-	if i.NodeAffinity != nil {
-		copyNodeAffinity(spec).RequiredDuringSchedulingIgnoredDuringExecution = i.NodeAffinity.Before
+	if change := i.NodeAffinity; change != nil &&
+		(change.Digest == "" || change.Digest == digestOf(nodeAffinityOf(spec).RequiredDuringSchedulingIgnoredDuringExecution)) {
+		copyNodeAffinity(spec).RequiredDuringSchedulingIgnoredDuringExecution = change.Before
+		pruneAffinity(spec)
 	}
 	if len(i.Preferred) > 0 {
 		preferred := &copyNodeAffinity(spec).PreferredDuringSchedulingIgnoredDuringExecution
 		*preferred = without(*preferred, i.Preferred, samePreference)
+		pruneAffinity(spec)
+	}
+}
+
+// pruneAffinity removes the empty structs that a revert leaves in the spec's own copy of its affinity.
+func pruneAffinity(spec *corev1.PodSpec) {
+	if node := spec.Affinity.NodeAffinity; node.RequiredDuringSchedulingIgnoredDuringExecution == nil && len(node.PreferredDuringSchedulingIgnoredDuringExecution) == 0 {
+		spec.Affinity.NodeAffinity = nil
+	}
+	if *spec.Affinity == (corev1.Affinity{}) {
+		spec.Affinity = nil
 	}
 }
 
 func samePreference(a, b corev1.PreferredSchedulingTerm) bool {
-	return equality.Semantic.DeepEqual(a.Preference, b.Preference)
+	return slices.EqualFunc(a.Preference.MatchExpressions, b.Preference.MatchExpressions, sameRequirement) &&
+		slices.EqualFunc(a.Preference.MatchFields, b.Preference.MatchFields, sameRequirement)
+}
+
+func sameRequirement(a, b corev1.NodeSelectorRequirement) bool {
+	return a.Key == b.Key && a.Operator == b.Operator && slices.Equal(a.Values, b.Values)
 }
 
 // without returns a copy of all without the items that equal one in removed.

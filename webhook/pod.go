@@ -81,3 +81,14 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 		return resp, nil
 	}))
 }
+
+// RestorePod returns a handler for Pod updates. It puts back the injected fields that an update
+// drops, so that an unchanged manifest can be applied again. It never denies.
+func RestorePod(config Config) http.Handler {
+	return newHandler(&config, alwaysFailOpen, newEndpoint(func(_ context.Context, req *request[review.Pod]) (response, error) {
+		if !req.isFor(podResource) || req.Operation != opUpdate || !req.isCreateOrUpdate() {
+			return response{}, errNotPod
+		}
+		return patchResponse(&config, req.UID, review.Restore(req.Object, req.OldObject)), nil
+	}))
+}

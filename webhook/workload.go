@@ -52,6 +52,29 @@ func ValidateWorkload(config Config, mode review.Mode) http.Handler {
 	}, workloadDraft))
 }
 
+// MutateWorkload returns a handler that injects a class into the template of a DaemonSet that names
+// one, or of a Job that Kueue manages. It never denies. If it cannot evaluate a request, the webhook's
+// failurePolicy decides.
+func MutateWorkload(config Config) http.Handler {
+	onFailure := func(*requestSummary) failureAction { return deferToCluster }
+	return newHandler(&config, onFailure, newEndpoint(func(ctx context.Context, req *request[jsontext.Value]) (response, error) {
+		if !req.isCreateOrUpdate() || req.Subresource != "" || !isWorkload(req.Resource) {
+			return response{}, review.ErrNoTemplate
+		}
+		var old []byte
+		if req.Operation == opUpdate {
+			old = *req.OldObject
+		}
+		mutation, err := config.Reviewer.MutateTemplate(ctx, req.Namespace, req.Resource.Group, *req.Object, old)
+		if err != nil {
+			return response{}, err
+		}
+		resp := patchResponse(&config, req.UID, mutation.Patch)
+		resp.Warnings = mutation.Warnings
+		return resp, nil
+	}))
+}
+
 // annotationsOf returns the annotations of an object in JSON. The result is not nil.
 func annotationsOf(object []byte) (map[string]string, error) {
 	var head struct {

@@ -493,4 +493,390 @@ webhooks:
         - helmreleases
         scope: Namespaced
     reinvocationPolicy: IfNeeded
+  - name: restore-pod.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /restore-pod
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 2
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: injected
+        expression: >-
+          ['affinity.cozystack.io/injected', 'affinity.cozystack.io/binary'].exists(k, oldObject.metadata.?annotations[?k].hasValue())
+      - name: other-scheduling-fields
+        expression: >-
+          object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity != oldObject.spec.?affinity
+          || object.spec.?tolerations != oldObject.spec.?tolerations
+          || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - UPDATE
+        resources:
+        - pods
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-workload.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-workload
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: may-need-a-class
+        expression: >-
+          request.resource.resource == 'daemonsets'
+          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
+          : (request.operation == 'CREATE'
+          || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
+          && (object.spec.template != oldObject.spec.template
+          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+          || !oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue())))
+    rules:
+      - apiGroups:
+        - apps
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - daemonsets
+        scope: Namespaced
+      - apiGroups:
+        - batch
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - jobs
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-injected-daemonset.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-workload
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: another-injected-template
+        expression: >-
+          oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue()
+          && object.spec.template != oldObject.spec.template
+    rules:
+      - apiGroups:
+        - apps
+        apiVersions:
+        - v1
+        operations:
+        - UPDATE
+        resources:
+        - daemonsets
+        scope: Namespaced
+    reinvocationPolicy: Never
+  - name: restore-pod-warn.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /restore-pod
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 2
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: injected
+        expression: >-
+          ['affinity.cozystack.io/injected', 'affinity.cozystack.io/binary'].exists(k, oldObject.metadata.?annotations[?k].hasValue())
+      - name: other-scheduling-fields
+        expression: >-
+          object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity != oldObject.spec.?affinity
+          || object.spec.?tolerations != oldObject.spec.?tolerations
+          || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - UPDATE
+        resources:
+        - pods
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-workload-warn.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-workload
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: may-need-a-class
+        expression: >-
+          request.resource.resource == 'daemonsets'
+          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
+          : (request.operation == 'CREATE'
+          || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
+          && (object.spec.template != oldObject.spec.template
+          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+          || !oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue())))
+    rules:
+      - apiGroups:
+        - apps
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - daemonsets
+        scope: Namespaced
+      - apiGroups:
+        - batch
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - jobs
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: restore-pod-audit.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /restore-pod
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 2
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: injected
+        expression: >-
+          ['affinity.cozystack.io/injected', 'affinity.cozystack.io/binary'].exists(k, oldObject.metadata.?annotations[?k].hasValue())
+      - name: other-scheduling-fields
+        expression: >-
+          object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity != oldObject.spec.?affinity
+          || object.spec.?tolerations != oldObject.spec.?tolerations
+          || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - UPDATE
+        resources:
+        - pods
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-workload-audit.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-workload
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: may-need-a-class
+        expression: >-
+          request.resource.resource == 'daemonsets'
+          ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
+          : (request.operation == 'CREATE'
+          || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
+          && (object.spec.template != oldObject.spec.template
+          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+          || !oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue())))
+    rules:
+      - apiGroups:
+        - apps
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - daemonsets
+        scope: Namespaced
+      - apiGroups:
+        - batch
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - jobs
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
 

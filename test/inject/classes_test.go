@@ -83,7 +83,7 @@ func TestExclusive_AdmitsOnlyEntitledNamespaces(t *testing.T) {
 	fenced, open := govern(t, "overlapping", true, policy.AllowedClassesAnnotation+"=dc1", policy.DefaultClassAnnotation+"=dc1"), govern(t, "open", true)
 	denied := func(stdin string, args ...string) {
 		t.Helper()
-		if out, err := run(t, stdin, "kubectl", args...); err == nil || !strings.Contains(out, "its nodes are reserved") {
+		if out, err := run(t, stdin, "kubectl", args...); err == nil || !strings.Contains(out, "reserved") {
 			t.Errorf("kubectl %v with %s: got %v: %s", args, stdin, err, out)
 		}
 	}

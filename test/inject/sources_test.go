@@ -95,12 +95,12 @@ func TestValidation_WarnsAboutClassChangeWithoutInjection(t *testing.T) {
 	awaitPlacement(t, namespace, nil, zone, map[string]int{"dc2": 1})
 }
 
-func TestInjection_LeavesContradictionsAndPinnedPodsToValidation(t *testing.T) {
+func TestInjection_LeavesContradictionsToValidation(t *testing.T) {
 	createZoneClasses(t)
 	namespace := govern(t, "denied", true, policy.DefaultClassAnnotation+"=dc1")
 	for spec, want := range map[string]string{
 		"nodeSelector: {" + zone + ": dc2}": "requires " + zone + `=dc2, which contradicts AffinityClass "dc1" (` + zone + "=dc1)",
-		"nodeName: dc1":                     "Pods with spec.nodeName are not injected",
+		"nodeName: dc2":                     "pinned to node dc2",
 	} {
 		if out, err := run(t, pod("p", spec), "kubectl", "apply", "-n", namespace, "-f", "-"); err == nil || !strings.Contains(out, want) {
 			t.Errorf("%s: got %v: %s", spec, err, out)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -19,6 +20,10 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 	}
 	if req.isMirrorPod() {
 		return r.newPodReview(req).verdict(NotGoverned, MirrorPod)
+	}
+	if !req.Stored && !req.BeforeMutation && req.ready == nil && req.Template == nil {
+		created := *req
+		created.mutated, req = true, &created
 	}
 	reads := r.begin(req.Namespace)
 	found := r.findClasses(ctx, req, reads)
@@ -74,7 +79,7 @@ func (r *Reviewer) evaluateLive(ctx context.Context, found *podReview) Verdict {
 	if err != nil {
 		return found.policyUnread(err)
 	}
-	r.findNode(ctx, found, policies, true)
+	r.useNodes(ctx, found, true)
 	return found.evaluate(policies)
 }
 
@@ -83,20 +88,17 @@ func (r *Reviewer) evaluateCached(ctx context.Context, found *podReview) Verdict
 	if err != nil {
 		return found.policyUnread(err)
 	}
-	r.findNode(ctx, found, policies, false)
 	return found.evaluate(policies)
 }
 
 // findClasses walks the Pod's owners and collects the classes that apply to it.
 func (r *Reviewer) findClasses(ctx context.Context, req *Request, get lineage.Getter) *podReview {
 	found := r.newPodReview(req)
-	if r.options.Class != "" {
-		found.classes = []string{r.options.Class}
-	} else {
+	if r.options.Class == "" {
 		found.outcome = lineage.Trace(ctx, req.Subject(), get)
-		found.classes, found.former = classNames(found.outcome)
 	}
-	found.addAnnotatedClasses()
+	found.readRequestedClasses()
+	r.useNodes(ctx, found, false)
 	found.boundVolumes = r.volumeReader(ctx, req)
 	if found.unresolved() && r.options.Deployers != nil {
 		found.deployers = func() ([]*lineage.Object, error) { return r.options.Deployers.Deploying(ctx, req.Namespace) }
@@ -105,7 +107,7 @@ func (r *Reviewer) findClasses(ctx context.Context, req *Request, get lineage.Ge
 }
 
 func (r *Reviewer) newPodReview(req *Request) *podReview {
-	found := &podReview{request: req, options: &r.options}
+	found := &podReview{request: req, options: &r.options, record: affinityclass.RecordedInjection(req.Pod.Metadata.Annotations)}
 	found.readBinary()
 	return found
 }

@@ -41,6 +41,7 @@ func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, 
 		req.Pod.Spec.RuntimeClassName = *name
 	}
 	v := evaluate(req)
+	v.Facts.Reverted.Revert(pod)
 	if injection := v.Facts.Injection; injection != nil {
 		injection.Apply(pod)
 		for _, class := range injection.Classes {
@@ -117,7 +118,7 @@ const RuntimeClassRejected Reason = "RuntimeClassRejected"
 
 // rejectRuntimeClass turns a verdict into the API server's rejection, which comes before any webhook.
 func rejectRuntimeClass(v Verdict, problem, fix string) Verdict {
-	v.Facts.Injection, v.Facts.InjectionPatch, v.Facts.Exempt = nil, nil, ""
+	v.Facts.Reverted, v.Facts.Injection, v.Facts.InjectionPatch, v.Facts.Exempt = nil, nil, nil, ""
 	v = v.deny(&denial{kind: Denied, reason: RuntimeClassRejected, code: http.StatusForbidden, problem: "the API server rejects its Pods: " + problem, fix: fix})
 	v.Warnings, v.Repeated = []string{clip(printable(v.Message))}, 1
 	return v

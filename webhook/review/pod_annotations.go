@@ -8,45 +8,6 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// addAnnotatedClasses adds the class in the Pod's annotation or, if it has none, in that of its
-// top-level owner. It applies in addition to the release's class. An annotation is only a request:
-// the fence decides where the Pod may run.
-func (p *podReview) addAnnotatedClasses() {
-	if name := p.request.Pod.Metadata.Annotations[policy.ClassAnnotation]; name != "" {
-		p.addClass(name, "annotation "+policy.ClassAnnotation+" of the Pod")
-		return
-	}
-	for _, owner := range p.topLevelOwners() {
-		if name := owner.Annotations[policy.ClassAnnotation]; name != "" {
-			p.addClass(name, fmt.Sprintf("annotation %s of %s %s", policy.ClassAnnotation, owner.Kind, owner.Name))
-		}
-	}
-}
-
-// applyDefault gives a Pod without a class the default of its namespace. A Tenant's default applies
-// only to Pods of no release, and only where it is injected: releases take it when they are created.
-func (p *podReview) applyDefault(policies *policy.Snapshot) {
-	if len(p.classes) > 0 || p.awaited() {
-		return
-	}
-	switch tenancy := policies.Tenancy(p.request.Namespace); {
-	case tenancy.DefaultByNamespace:
-		p.addClass(tenancy.Default, "annotation "+policy.DefaultClassAnnotation+" of the namespace")
-	case tenancy.Default != "" && len(branches(p.outcome)) == 0 && p.injectionIsOn(policies):
-		p.addClass(tenancy.Default, "the Tenant's default")
-	}
-}
-
-func (p *podReview) addClass(name, source string) {
-	if name = lineage.ClassName(name); slices.Contains(p.classes, name) {
-		return
-	}
-	if p.sources == nil {
-		p.sources = map[string]string{}
-	}
-	p.classes, p.sources[name] = append(p.classes, name), source
-}
-
 // ownerChains returns the Pod's owners below its first release, bottom up, for each branch of the
 // walk. For a template, a chain starts at the object that holds it.
 func (p *podReview) ownerChains() (chains [][]*lineage.Object) {

@@ -53,6 +53,9 @@ func previousClasses(release *lineage.Object, class string) []string {
 // neededClasses returns every class that the verdict may depend on.
 func (p *podReview) neededClasses() []string {
 	asked := slices.Clone(p.classes)
+	if p.record != nil {
+		asked = append(asked, p.record.Classes...)
+	}
 	for _, former := range p.former {
 		for _, name := range former {
 			if name != policy.NoneBefore && !slices.Contains(asked, name) {
@@ -95,7 +98,7 @@ func (p *podReview) awaited() bool {
 
 // classAwaited is the verdict for a Pod whose class is not known yet. An exempt Pod is admitted.
 func (p *podReview) classAwaited(policies *policy.Snapshot) Verdict {
-	p.classes = slices.DeleteFunc(p.classes, func(name string) bool { // an admitting verdict must not name classes that do not exist
+	p.classes = slices.DeleteFunc(slices.Clone(p.classes), func(name string) bool { // an admitting verdict must not name classes that do not exist
 		_, err := policies.Class(name)
 		return errors.Is(err, policy.ErrClassNotFound)
 	})

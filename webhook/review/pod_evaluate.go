@@ -23,23 +23,19 @@ type podReview struct {
 	binary      binaryaffinity.Parsed      // the parsed binary-affinity annotation
 	invalid     field.ErrorList            // errors in that annotation, with paths relative to the Pod
 	outcome     lineage.Outcome            // nil if Options.Class is set and no walk was made
-	classes     []string                   // distinct, in the order of the releases
-	former      map[string][]string        // previous classes that are still accepted, by current class
+	record      *affinityclass.Injection   // the Pod's record of an injection, which its author may have written
+	requested   podClasses                 // the classes that the Pod and its owners name
+	resolution                             // the requested classes until resolve has been called
 	action      v1alpha1.EnforcementAction // the effective action, once the classes are known
-	tenancy     *policy.Tenancy            // the namespace's tenant policy, once it is known
 	constraints affinityclass.Asked        // the Pod's node constraints
 	// unexempt is the exemption that would cover the Pod if it had no scheduling gates.
 	unexempt *affinityclass.Exemption
 	// assumed is set when outcome is one possible lineage of a Pod whose owner is unresolved.
 	assumed bool
-	// sources says where each class comes from, for the classes that are not a release's.
-	sources map[string]string
-	// injection and injectionPatch are the result of simulateInjection.
-	injection      *affinityclass.Injection
-	injectionPatch []PatchOp
-	// node is the node in spec.nodeName, if it matters and exists. nodeErr is why that is not known.
-	node    *corev1.Node
-	nodeErr error
+	// simulated is the result of simulateInjection.
+	simulated injectionPlan
+	// node returns the named node, or nil if it does not exist.
+	node func(name string) (*corev1.Node, error)
 	// deployers lists the releases that the Pod may belong to, if its owner is unresolved.
 	deployers func() ([]*lineage.Object, error)
 	// boundVolumes reads the volumes of the Pod's claims. It is nil if the Pod has none.
@@ -51,7 +47,7 @@ type podReview struct {
 // evaluate returns the verdict under the given classes and tenants. An unresolved owner is denied
 // first.
 func (p *podReview) evaluate(policies *policy.Snapshot) Verdict {
-	p.applyDefault(policies)
+	p.resolve(policies)
 	p.simulateInjection(policies)
 	if v, ok := p.denyUnresolved(); ok {
 		return v
@@ -59,22 +55,14 @@ func (p *podReview) evaluate(policies *policy.Snapshot) Verdict {
 	if p.awaited() {
 		return p.classAwaited(policies)
 	}
-	p.tenancy, p.constraints = &policy.Tenancy{}, affinityclass.Ask(p.request.Pod.Spec.Constraints)
-	if p.options.Class == "" {
-		p.tenancy = policies.Tenancy(p.request.Namespace)
+	switch failed := p.unusable; {
+	case failed.malformed():
+		return p.classMalformed(failed.class, failed.why)
+	case p.classErr != nil:
+		return p.deny(classUnavailable(&failed, p.classErr))
 	}
-	compiled := make([]*affinityclass.Class, 0, 1)
-	for _, name := range p.classes {
-		if why := policy.MalformedName(name); why != "" {
-			return p.classMalformed(name, why)
-		}
-		class, err := policies.Class(name)
-		if err != nil {
-			return p.deny(classUnavailable(&classRef{class: name, source: p.sources[name]}, err))
-		}
-		compiled = append(compiled, class)
-	}
-	return p.checkConstraints(compiled, policies)
+	p.constraints = affinityclass.Ask(p.request.Pod.Spec.Constraints)
+	return p.checkConstraints(p.compiled, policies)
 }
 
 // denyUnresolved returns the denial for a Pod whose owner is unreadable or missing.
@@ -93,11 +81,9 @@ func (p *podReview) denyUnresolved() (Verdict, bool) {
 func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *policy.Snapshot) Verdict {
 	broken, escaped, reason := p.checkClasses(classes, policies)
 	outside := p.checkFence(classes, escaped)
-	var intrusions []affinityclass.Violation
-	if p.options.Class == "" { // with Options.Class, no allow-list is consulted
-		intrusions = p.checkExclusive(policies, p.request.Pod.Spec.Tolerations)
-	}
-	if len(broken)+len(outside)+len(intrusions) == 0 {
+	intrusions := append(p.checkEntitlement(escaped), p.checkExclusive(policies, p.request.Pod.Spec.Tolerations)...)
+	misplaced := p.checkPinnedNode(policies, len(broken)+len(outside)+len(intrusions) == 0)
+	if len(broken)+len(outside)+len(intrusions) == 0 && misplaced == nil {
 		if len(classes) > 0 { // without a class, no action applies
 			p.action = p.effectiveAction(classes)
 		}
@@ -108,8 +94,14 @@ func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *p
 		return v
 	}
 	p.action = p.effectiveAction(escaped) // only the violated classes set the action
-	if len(outside)+len(intrusions) > 0 {
+	if misplaced != nil {
+		p.action = p.effectiveAction(slices.Concat(escaped, misplaced.classes))
+	}
+	if misplaced != nil && misplaced.fenced || len(outside)+len(intrusions) > 0 {
 		p.action = p.fenceAction()
+	}
+	if misplaced != nil { // which constraints are missing depends on the node, and must not be shown
+		broken, outside, intrusions = nil, []affinityclass.Violation{misplaced.violation}, nil
 	}
 	if exemption, ok := p.findExemption(policies); ok {
 		if !p.request.gated() {
@@ -118,7 +110,9 @@ func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *p
 		p.unexempt = exemption
 	}
 	switch {
-	case len(outside) > 0:
+	case misplaced != nil:
+		return p.pinnedVerdict(misplaced)
+	case len(outside) > 0 && (len(intrusions) == 0 || intrusions[0].Field != classField): // a reserved class was not injected
 		return p.applyAction(p.fenceBroken(outside, broken, classes, policies))
 	case len(intrusions) > 0:
 		return p.exclusiveVerdict(intrusions)

@@ -2,93 +2,60 @@ package review
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file keeps Pods off the nodes of the exclusive classes that their namespace is not allowed.
 
-// checkExclusive returns a violation for each exclusive class whose nodes the Pod could reach with
-// these tolerations, or by naming a node.
-func (p *podReview) checkExclusive(policies *policy.Snapshot, tolerations []corev1.Toleration) (intrusions []affinityclass.Violation) {
+// reservedClasses returns the exclusive classes whose nodes the Pod's namespace may not use.
+func (p *podReview) reservedClasses(policies *policy.Snapshot) (reserved []*affinityclass.Class) {
+	if p.options.Class != "" { // no allow-list is consulted
+		return nil
+	}
 	for _, class := range policies.Exclusive() {
-		if p.tenancy.Entitles(class.Name()) {
-			continue
+		if !p.tenancy.Entitles(class.Name()) {
+			reserved = append(reserved, class)
 		}
-		if message := p.namesNodeOf(class); message != "" {
-			intrusions = append(intrusions, affinityclass.Violation{Class: class.Name(), Field: nodeNameField, Message: "its nodes are reserved, and " + message})
-		} else if violation, ok := p.constraints.Intrudes(class, tolerations); ok {
+	}
+	return reserved
+}
+
+// checkExclusive returns a violation for each exclusive class whose nodes the Pod could reach with
+// these tolerations. checkPinnedNode covers a Pod that names its node.
+func (p *podReview) checkExclusive(policies *policy.Snapshot, tolerations []corev1.Toleration) (intrusions []affinityclass.Violation) {
+	for _, class := range p.reservedClasses(policies) {
+		if slices.Contains(p.forbidden, class.Name()) {
+			continue // naming it is the violation
+		}
+		if violation, ok := p.constraints.Intrudes(class, tolerations); ok {
 			intrusions = append(intrusions, violation)
 		}
 	}
 	return intrusions
 }
 
-// namesNodeOf returns a message if spec.nodeName may be a node of the class, and "" otherwise. A
-// node that does not exist yet may join the class, so only the Pod's constraints can rule that out.
-// The kubelet checks them, except for a mirror Pod.
-func (p *podReview) namesNodeOf(class *affinityclass.Class) string {
-	if !p.request.namesNode() {
-		return ""
-	}
-	name := quoted(p.request.Pod.Spec.NodeName)
-	_, mirror := p.request.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod]
-	switch {
-	case p.node != nil && class.Has(p.node):
-		return fmt.Sprintf("%s %s is one of them", nodeNameField, name)
-	case p.node == nil && (p.nodeErr != nil || mirror || !p.constraints.Avoids(class)):
-		return fmt.Sprintf("%s %s is not a known node, so it may be one of them", nodeNameField, name)
-	}
-	return ""
-}
-
-// namesNode reports whether the author of a new Pod chose its node.
-func (r *Request) namesNode() bool { return r.Pod.Spec.NodeName != "" && !r.Stored }
-
-// findNode looks up the node in spec.nodeName, if an exclusive class makes it matter.
-func (r *Reviewer) findNode(ctx context.Context, p *podReview, policies *policy.Snapshot, live bool) {
-	if !p.request.namesNode() || len(policies.Exclusive()) == 0 {
-		return
-	}
-	name := p.request.Pod.Spec.NodeName
-	p.node, p.nodeErr = nil, nil
-	var known []*corev1.Node
-	if r.options.Nodes != nil {
-		known = r.options.Nodes()
-	}
-	switch i := slices.IndexFunc(known, func(node *corev1.Node) bool { return node.Name == name }); {
-	case live && r.options.ReadNode != nil:
-		p.node, p.nodeErr = r.options.ReadNode(ctx, p.request.Namespace, name)
-	case i >= 0:
-		p.node = known[i]
-	case len(known) == 0 && r.options.ReadNode == nil:
-		p.nodeErr = errNoNodes
-	}
-	if rec, on := ctx.Value(recordingKey{}).(*Recording); on && p.nodeErr == nil {
-		rec.Node = &metav1.ObjectMeta{}
-		if p.node != nil {
-			rec.Node.Name, rec.Node.Labels = p.node.Name, p.node.Labels
+// checkEntitlement returns a violation for each exclusive class that the Pod names without being
+// entitled to it. A release's class counts only if the Pod violates it, for lack of an injection.
+func (p *podReview) checkEntitlement(escaped []*affinityclass.Class) (intrusions []affinityclass.Violation) {
+	for _, name := range p.classes {
+		inRelease := slices.ContainsFunc(escaped, func(class *affinityclass.Class) bool { return class.Name() == name && !p.mayUse(class) })
+		if p.tenancy.Allows(name) && (inRelease || slices.Contains(p.forbidden, name)) {
+			intrusions = append(intrusions, affinityclass.Violation{Class: name, Field: classField, Message: "its nodes are reserved"})
 		}
 	}
+	return intrusions
 }
-
-var errNoNodes = errors.New("no Nodes were read")
 
 // exclusiveVerdict is the verdict for a Pod that could run on reserved nodes.
 func (p *podReview) exclusiveVerdict(intrusions []affinityclass.Violation) Verdict {
 	first := intrusions[0]
-	if first.Field == nodeNameField && p.nodeErr != nil {
-		return p.policyUnread(&policy.Unread{What: "the node in " + nodeNameField + " (it may be reserved by an exclusive AffinityClass)", Reason: p.nodeErr})
-	}
 	d := &denial{kind: Denied, reason: ClassReserved, code: http.StatusForbidden, problem: violationText(first)}
 	if more := len(intrusions) - 1; more > 0 {
 		d.problem += fmt.Sprintf(" (and those of %d more classes)", more)
@@ -104,8 +71,6 @@ func (p *podReview) exclusiveVerdict(intrusions []affinityclass.Violation) Verdi
 	case slices.Contains(p.classes, first.Class):
 		d.problem += "; naming an exclusive class does not entitle a Pod to it"
 		d.fix = allow
-	case first.Field == nodeNameField:
-		d.fix = "remove " + nodeNameField + ", or " + allow
 	default:
 		d.fix = "remove the toleration, exclude those nodes with a node selector or node affinity, or " + allow
 	}

@@ -93,6 +93,7 @@ func (p *podReview) exemptionLabels() map[string]string {
 // exempt is the verdict for a new Pod that an exemption covers.
 func (p *podReview) exempt(exemption *affinityclass.Exemption, broken []affinityclass.Violation) Verdict {
 	v := p.verdict(Allowed, Exempt)
+	v.Facts.Classes = p.permittedNames()
 	v.Violations = broken
 	v.Facts.Exempt = exemption.Name() + ": " + exemption.Reason()
 	return v

@@ -16,7 +16,7 @@ func (p *podReview) verdict(kind Kind, reason Reason) Verdict {
 
 func (p *podReview) facts() Facts {
 	facts := Facts{Subject: p.subject(), Classes: p.classes, Action: string(p.action), DryRun: p.request.DryRun}
-	facts.Sources, facts.Injection, facts.InjectionPatch = p.sources, p.injection, p.injectionPatch
+	facts.Sources, facts.Reverted, facts.Injection, facts.InjectionPatch = p.sources, p.simulated.reverted, p.simulated.added, p.simulated.patch
 	facts.Hops = max(0, len(p.chain())-1)
 	if found := branches(p.outcome); len(found) > 0 {
 		facts.Release = found[0].Release

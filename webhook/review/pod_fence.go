@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-
-	corev1 "k8s.io/api/core/v1"
+	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -20,9 +19,8 @@ import (
 // finalizer keeps it.
 const mirrorField = "metadata.annotations[" + lineage.AnnotationMirrorPod + "]"
 
-// nodeNameField lets a Pod occupy any node until the kubelet marks it as failed. A Pod that is as
-// large as etcd allows cannot be updated, so it stays.
-const nodeNameField = "spec.nodeName"
+// classField is the annotation in which a Pod names its class.
+const classField = "metadata.annotations[" + policy.ClassAnnotation + "]"
 
 // checkFence returns a violation if the Pod could run outside the classes that its tenant allows.
 func (p *podReview) checkFence(classes, escaped []*affinityclass.Class) []affinityclass.Violation {
@@ -32,13 +30,24 @@ func (p *podReview) checkFence(classes, escaped []*affinityclass.Class) []affini
 	if _, mirror := p.request.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod]; mirror {
 		return []affinityclass.Violation{{Fence: true, Field: mirrorField, Message: "the kubelet does not check a mirror Pod's node constraints"}}
 	}
+	if name := p.unlistedClass(); name != "" {
+		allowed := `"` + strings.Join(p.tenancy.Allowed, `", "`) + `"`
+		return []affinityclass.Violation{{Fence: true, Field: classField, Message: fmt.Sprintf("AffinityClass %q is not one of the allowed classes: %s", quoted(name), allowed)}}
+	}
 	if v, outside := p.leavesFence(classes, escaped); outside {
 		return []affinityclass.Violation{v}
 	}
-	if p.request.Pod.Spec.NodeName != "" && !p.request.Stored {
-		return []affinityclass.Violation{{Fence: true, Field: nodeNameField, Message: nodeNameField + " bypasses the Pod's node constraints"}}
-	}
 	return nil
+}
+
+// unlistedClass returns a class that an annotation names and the allow-list lacks, or "".
+func (p *podReview) unlistedClass() string {
+	for _, name := range p.forbidden {
+		if !p.tenancy.Allows(name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // leavesFence returns a violation if the Pod's constraints match a node outside the fence. A Pod
@@ -87,11 +96,8 @@ func (p *podReview) fenceBroken(outside, broken []affinityclass.Violation, class
 // fenceAdvice returns the fix for a fence violation. It distinguishes an application that names no
 // class, one that names a forbidden class, and a chart that does not apply its class.
 func (p *podReview) fenceAdvice(broken []affinityclass.Violation, policies *policy.Snapshot) string {
-	switch broken[0].Field {
-	case mirrorField:
+	if broken[0].Field == mirrorField {
 		return "remove " + mirrorField + ", which only nodes may set"
-	case nodeNameField:
-		return "remove it, and select the node with the label " + corev1.LabelHostname + " in spec.nodeSelector"
 	}
 	for _, name := range p.classes {
 		if source := p.sources[name]; !p.tenancy.Allows(name) && source != "" {
@@ -128,7 +134,7 @@ func (p *podReview) suggestClass(policies *policy.Snapshot) string {
 		selector = "require " + class.String() + " in " + p.placeOf(affinityclass.NodeAffinityField)
 	}
 	switch {
-	case p.injectionIsOn(policies) && p.request.neverInjected() == "":
+	case p.injectionIsOn(policies):
 		target := "the Pod"
 		if owners := p.topLevelOwners(); len(owners) > 0 {
 			target = owners[0].Kind + " " + owners[0].Name

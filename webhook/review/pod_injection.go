@@ -7,10 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/go-json-experiment/json"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
@@ -32,35 +30,122 @@ type Mutation struct {
 	Facts Facts
 }
 
-// Mutate returns the changes to a new Pod: its classes, where injection is on, and the derived
-// labels in keep (see DeriveLabels). It never denies. A Pod whose class cannot be injected is left
-// as it is, and validation reports why.
+// Mutate returns the changes to a new Pod: its classes, where injection is on or the Pod is pinned to
+// a node, and the derived labels in keep (see DeriveLabels). It never denies. A class that cannot be
+// injected is left out, and validation reports why.
 func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Mutation {
-	m := Mutation{Pod: req.Pod}
 	if req.isMirrorPod() {
-		return m
+		return Mutation{Pod: req.Pod}
 	}
-	found := r.findClasses(ctx, req, r.begin(req.Namespace))
-	if policies, err := r.policies.Current(ctx, req.Namespace); err == nil {
-		found.applyDefault(policies)
-		classes, err := found.classesToInject(policies)
-		if errors.Is(err, policy.ErrClassNotFound) { // it may be too new for the cache
-			if policies, err = r.policies.Live(ctx, req.Namespace, found.neededClasses()); err == nil {
-				classes, _ = found.classesToInject(policies)
-			}
-		}
-		if injection, err := req.inject(classes); err == nil && len(classes) > 0 {
-			found.relaxSpread(injection, classes)
-			m.Injection, m.Classes, m.Facts = injection, classes, found.facts()
-			m.Facts.Top = topOwner(found.chain())
-			m.Pod, m.Patch = inject(req.Pod, injection)
-		}
+	found, plan := r.planInjection(ctx, req, false)
+	m := Mutation{Pod: plan.pod, Patch: plan.patch, Injection: plan.added, Classes: plan.classes}
+	if len(plan.classes) > 0 {
+		m.Facts = found.facts()
+		m.Facts.Top = topOwner(found.chain())
 	}
 	injected := *req
 	injected.Pod, found.request = m.Pod, &injected
 	labels, warnings := found.labelPatch(keep)
 	m.Patch, m.Warnings = append(m.Patch, labels...), warnings
 	return m
+}
+
+// injectionPlan is what the mutating webhook does to the scheduling fields of a Pod or template.
+type injectionPlan struct {
+	// decided is false if the Pod is left alone: injection is off, the Pod is exempt, or its classes
+	// are not known.
+	decided  bool
+	classes  []*affinityclass.Class   // the classes that the Pod now satisfies
+	reverted *affinityclass.Injection // the earlier injection that was removed, if any
+	added    *affinityclass.Injection // nil if nothing was added
+	pod      Pod
+	patch    []PatchOp
+}
+
+// planInjection plans from cached data. Validation reads live data before it denies, so a plan that
+// would end in a denial is made again from live data, as is every plan if live is set.
+func (r *Reviewer) planInjection(ctx context.Context, req *Request, live bool) (*podReview, injectionPlan) {
+	reads := r.begin(req.Namespace)
+	found := r.findClasses(ctx, req, reads)
+	policies, err := r.policies.Current(ctx, req.Namespace)
+	if err != nil {
+		return found, injectionPlan{pod: req.Pod}
+	}
+	found.resolve(policies)
+	plan := found.plan(policies)
+	if !live && (!found.injects && found.pinnedNode() == "" || found.unresolved() || !found.wouldDeny(plan.pod, policies)) {
+		return found, plan
+	}
+	fresh := r.findClasses(ctx, req, reads.Live())
+	if policies, err = r.policies.Live(ctx, req.Namespace, fresh.neededClasses()); err != nil || fresh.unresolved() {
+		return found, plan
+	}
+	r.useNodes(ctx, fresh, true)
+	fresh.resolve(policies)
+	return fresh, fresh.plan(policies)
+}
+
+// wouldDeny reports whether validation would deny the Pod, now or when its scheduling gates are removed.
+func (p *podReview) wouldDeny(pod Pod, policies *policy.Snapshot) bool {
+	request, after := *p.request, *p
+	request.Pod, after.request, after.record = pod, &request, nil
+	v := after.evaluate(policies)
+	return v.Kind == Denied || v.Reason == Gated
+}
+
+// plan removes an earlier injection from the Pod, and adds its resolved classes. Where injection is
+// off, it only adds the node constraints of a pinned Pod, which cannot change where that Pod runs.
+func (p *podReview) plan(policies *policy.Snapshot) injectionPlan {
+	plan := injectionPlan{pod: p.request.Pod}
+	if !p.injects && p.pinnedNode() == "" || p.request.isDaemonSetTemplate() && !p.injectsDaemonSet() ||
+		p.unusable.class != "" || p.awaited() || p.ownerMayNameClass() || p.releaseMayReplaceDefault(policies) {
+		return plan
+	}
+	if _, exempt := p.findExemption(policies); exempt && !p.request.gated() && !p.request.writesTemplate {
+		return plan
+	}
+	request, original := *p.request, *p
+	original.request = &request
+	if p.injects && p.record != nil {
+		plan.reverted = p.record
+		request.Pod.edit(p.record.Revert)
+	}
+
+	classes := slices.DeleteFunc(slices.Clone(p.compiled), func(class *affinityclass.Class) bool { return !p.mayUse(class) })
+	node := original.pinnedNode()
+	var err error
+	if node != "" {
+		plan.added, err = original.injectPinned(node, classes, policies)
+	} else if plan.added, err = request.inject(classes); request.writesTemplate || request.isDaemonSetTemplate() {
+		plan.added = forTemplate(plan.added)
+	} else {
+		p.relaxSpread(plan.added, classes)
+	}
+	if _, unread := errors.AsType[*policy.Unread](err); unread || !p.injects && plan.added == nil {
+		return injectionPlan{pod: p.request.Pod}
+	}
+	if err == nil {
+		plan.classes = classes
+	}
+	plan.decided, plan.pod = true, request.Pod
+	plan.pod.edit(plan.added.Apply)
+	plan.pod.setRecord(p.newRecord(plan.added, node))
+	plan.patch = schedulingPatch(&p.request.Pod, &plan.pod)
+	return plan
+}
+
+// newRecord returns the record of an injection, or nil if there is nothing to record. A Pod with an
+// owner gets one even without a class, because its owner may be given one before the Pod is validated.
+func (p *podReview) newRecord(added *affinityclass.Injection, node string) *affinityclass.Injection {
+	record := affinityclass.Injection{}
+	if added != nil {
+		record = *added
+	} else if len(p.classes) == 0 && (p.request.Template != nil || len(p.request.Pod.Metadata.OwnerReferences) == 0) {
+		return nil
+	}
+	record.Node, record.Sources = node, map[string]string{}
+	maps.Copy(record.Sources, p.origins)
+	return &record
 }
 
 // injectionIsOn reports whether the Pod's namespace, or a release on its chain, asks for injection.
@@ -80,41 +165,6 @@ func (p *podReview) injectionIsOn(policies *policy.Snapshot) bool {
 func (o *Options) deliversToPods(release *lineage.Object) bool {
 	how, err := o.Deliveries.Select(delivery.Target{Chart: release.Release.Chart, InstalledChart: release.Release.InstalledChart, Annotations: release.Annotations})
 	return err == nil && how.Form == delivery.Pod
-}
-
-// neverInjected returns why the Pod is only validated, or "". The node of such a Pod is already
-// chosen, so narrowing its constraints could only keep it from running.
-func (r *Request) neverInjected() string {
-	daemonSet := schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
-	if controller := r.creation().Controller; controller != nil && *controller == daemonSet || r.Template != nil && r.Template.Owner.GroupKind == daemonSet {
-		return "DaemonSet Pods are not injected"
-	}
-	if r.Pod.Spec.NodeName != "" && !r.Stored {
-		return "Pods with spec.nodeName are not injected"
-	}
-	return ""
-}
-
-// classesToInject returns the classes to inject into the Pod, or none if it is not injected.
-func (p *podReview) classesToInject(policies *policy.Snapshot) ([]*affinityclass.Class, error) {
-	if len(p.classes) == 0 || !p.injectionIsOn(policies) || p.request.neverInjected() != "" || p.awaited() || p.ownerMayNameClass() || p.releaseMayReplaceDefault(policies) {
-		return nil, nil
-	}
-	if _, exempt := p.findExemption(policies); exempt && !p.request.gated() {
-		return nil, nil
-	}
-	classes := make([]*affinityclass.Class, 0, len(p.classes))
-	for _, name := range p.classes {
-		if why := policy.MalformedName(name); why != "" {
-			return nil, errors.New(why)
-		}
-		class, err := policies.Class(name)
-		if err != nil {
-			return nil, err
-		}
-		classes = append(classes, class)
-	}
-	return classes, nil
 }
 
 // ownerMayNameClass reports whether an owner could not be read for now, and its annotation would
@@ -138,25 +188,16 @@ func (p *podReview) releaseMayReplaceDefault(policies *policy.Snapshot) bool {
 }
 
 // simulateInjection replaces a Pod that has not passed the mutating webhook with the Pod that the
-// validating webhook would see. A Pod that was injected earlier is injected again from its original
-// constraints, as its replacement would be.
+// validating webhook would see.
 func (p *podReview) simulateInjection(policies *policy.Snapshot) {
 	if !p.request.BeforeMutation {
 		return
 	}
+	p.simulated = p.plan(policies)
 	request := *p.request
-	request.BeforeMutation, p.request = false, &request
-	classes, _ := p.classesToInject(policies) // evaluation reports a missing class
-	if len(classes) == 0 {
-		return
-	}
-	if request.Stored {
-		request.Pod.edit(affinityclass.RecordedInjection(request.Pod.Metadata.Annotations).Revert)
-	}
-	if injection, err := request.inject(classes); err == nil {
-		p.relaxSpread(injection, classes)
-		request.Pod, p.injectionPatch = inject(request.Pod, injection)
-		p.injection = injection
+	request.Pod, request.BeforeMutation, p.request = p.simulated.pod, false, &request
+	if p.simulated.decided {
+		p.record = affinityclass.RecordedInjection(request.Pod.Metadata.Annotations)
 	}
 }
 
@@ -188,73 +229,18 @@ func (p *Pod) edit(change func(*corev1.Pod)) {
 	p.Spec.Tolerations, p.Spec.TopologySpreadConstraints = pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints
 }
 
-// maxInjectionRecord limits the injection annotation. All annotations of a Pod share 256 KiB.
-const maxInjectionRecord = 32 << 10
-
-// inject returns the Pod with the injection applied and recorded, and the patch that does the same.
-func inject(pod Pod, injection *affinityclass.Injection) (Pod, []PatchOp) {
-	if injection == nil {
-		return pod, nil
-	}
-	const required, preferred = "requiredDuringSchedulingIgnoredDuringExecution", "preferredDuringSchedulingIgnoredDuringExecution"
-	before, labels := pod.Spec, pod.Metadata.Labels
-	pod.edit(injection.Apply)
-
-	var ops []PatchOp
-	if len(injection.NodeSelector) > 0 && len(before.NodeSelector) == 0 {
-		ops = append(ops, PatchOp{Op: "add", Path: "/spec/nodeSelector", Value: injection.NodeSelector})
-	} else {
-		for _, key := range slices.Sorted(maps.Keys(injection.NodeSelector)) {
-			ops = append(ops, PatchOp{Op: "add", Path: pathOf("/spec/nodeSelector", key), Value: injection.NodeSelector[key]})
-		}
-	}
-	switch {
-	case injection.NodeAffinity == nil && len(injection.Preferred) == 0:
-	case before.Affinity == nil:
-		ops = append(ops, PatchOp{Op: "add", Path: affinityPath, Value: pod.Spec.Affinity})
-	case before.Affinity.NodeAffinity == nil:
-		ops = append(ops, PatchOp{Op: "add", Path: affinityPath + "/nodeAffinity", Value: pod.Spec.Affinity.NodeAffinity})
-	default:
-		if injection.NodeAffinity != nil {
-			ops = append(ops, PatchOp{Op: "add", Path: affinityPath + "/nodeAffinity/" + required, Value: injection.NodeAffinity.After})
-		}
-		ops = appendToList(ops, affinityPath+"/nodeAffinity/"+preferred, before.Affinity.NodeAffinity.Preferred, injection.Preferred)
-	}
-	if len(injection.ReplacedTolerations) > 0 {
-		ops = append(ops, PatchOp{Op: "add", Path: "/spec/tolerations", Value: pod.Spec.Tolerations})
-	} else {
-		ops = appendToList(ops, "/spec/tolerations", before.Tolerations, injection.Tolerations)
-	}
-	ops = appendToList(ops, "/spec/topologySpreadConstraints", before.TopologySpreadConstraints, injection.TopologySpread)
-	ops = append(ops, patchMap("labels", labels, pod.Metadata.Labels, LabelSet{affinityclass.WorkloadLabel})...)
-
-	record, _ := json.Marshal(injection, json.Deterministic(true)) // plain data
-	if len(record) > maxInjectionRecord {
-		short := *injection
-		short.NodeAffinity = nil
-		record, _ = json.Marshal(&short, json.Deterministic(true))
-	}
-	annotations := map[string]string{}
-	maps.Copy(annotations, pod.Metadata.Annotations)
-	annotations[affinityclass.InjectedAnnotation] = string(record)
-	ops = append(ops, patchMap("annotations", pod.Metadata.Annotations, annotations, LabelSet{affinityclass.InjectedAnnotation})...)
-	pod.Metadata.Annotations = annotations
-	return pod, ops
-}
-
 // explainInjection adds to the denial of a class violation why injection did not prevent it, or
 // that injection would.
 func (p *podReview) explainInjection(d *denial, classes []*affinityclass.Class, policies *policy.Snapshot) {
 	on := p.injectionIsOn(policies)
-	if why := p.request.neverInjected(); why != "" {
-		if on {
-			d.problem += "; " + why
-		}
+	if p.request.isDaemonSetTemplate() && !p.injectsDaemonSet() {
 		return
 	}
 	_, err := p.request.inject(classes)
 	failure, failed := errors.AsType[*affinityclass.InjectionError](err)
 	switch {
+	case on && slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !p.mayUse(class) }):
+		d.problem, d.fix = d.problem+"; the class was not injected because the namespace may not use it", "name an allowed class on the application"
 	case on && p.request.ready != nil:
 		d.problem, d.fix = d.problem+"; a class is injected only when a Pod is created", "delete the Pod so that it is created again"
 	case on && failed && failure.Contradiction:

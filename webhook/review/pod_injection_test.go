@@ -58,7 +58,15 @@ func (c *injectionCase) inRelease(class string) *lineage.Object {
 func (c *injectionCase) reviewer() *review.Reviewer {
 	c.classes = c.classes.WithNamespace(c.req.Namespace, c.namespace)
 	c.liveClasses = c.classes
-	return review.New(c.begin, c.world, review.Options{Deployers: c.world, State: review.NotAsked{}})
+	return review.New(c.begin, c.world, review.Options{Deployers: c.world, State: review.NotAsked{}, Nodes: pinnedNodes})
+}
+
+// pinnedNodes returns one node of class dc1 and one of dc2.
+func pinnedNodes() []*corev1.Node {
+	n1, n2 := &corev1.Node{}, &corev1.Node{}
+	n1.Name, n1.Labels = "n1", map[string]string{"zone": "dc1", "disk": "ssd"}
+	n2.Name, n2.Labels = "n2", map[string]string{"zone": "dc2", "disk": "ssd"}
+	return []*corev1.Node{n1, n2}
 }
 
 // admit mutates the Pod twice, as under reinvocation, by applying the JSON patches, and validates it.
@@ -136,23 +144,31 @@ func TestInjection_Sources(t *testing.T) {
 		}, []string{"dc1"}, review.ContractKept, ""},
 		"class outside the namespace's fence": {func(c *injectionCase) {
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.deployment.Annotations = true, "dc1", classAnnotation("dc2")
-		}, []string{"dc2"}, review.FenceBroken, `instead of "dc2"`},
+		}, nil, review.FenceBroken, `instead of "dc2"`},
 		"empty allow-list": {func(c *injectionCase) { c.namespace.Restricted, c.namespace.DefaultClass = true, "dc1" }, nil, review.FenceBroken, "allows no AffinityClass"},
 		"allow-lists intersect": {func(c *injectionCase) {
 			tenant(c)
 			c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc2"}})
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.deployment.Annotations = true, "dc1, dc2", classAnnotation("dc1")
-		}, []string{"dc1"}, review.FenceBroken, ""},
+		}, nil, review.FenceBroken, ""},
 		"missing class":   {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc9") }, nil, review.ClassNotFound, "of Deployment web"},
 		"malformed class": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("Dc_1") }, nil, review.ClassMalformed, "of Deployment web"},
 		"contradiction": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.req.Pod.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc2"}
 		}, nil, review.ContractBroken, `the Pod requires zone=dc2, which contradicts AffinityClass "dc1" (disk=ssd, zone=dc1)`},
-		"nodeName": {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "a" }, nil, review.ContractBroken, "not injected"},
-		"DaemonSet": {func(c *injectionCase) {
-			set := object(schema.GroupKind{Group: "apps", Kind: "DaemonSet"}, "agent")
-			c.namespace.DefaultClass, c.cached["DaemonSet/agent"], c.req.Pod.Metadata.OwnerReferences = "dc1", set, podOwnedBy(set).Pod.Metadata.OwnerReferences
-		}, nil, review.ContractBroken, "DaemonSet Pods are not injected"},
+		"nodeName inside the class":  {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n1" }, []string{"dc1"}, review.ContractKept, ""},
+		"nodeName outside the class": {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n2" }, nil, review.ContractBroken, "pinned to node n2"},
+		"nodeName inside the fence, without injection": {func(c *injectionCase) {
+			c.namespace.Inject, c.namespace.Restricted, c.namespace.AllowedClasses, c.req.Pod.Spec.NodeName = false, true, "dc1,dc2", "n2"
+		}, []string{"dc2"}, review.FenceKept, ""},
+		"a later webhook names another class": {func(c *injectionCase) {
+			c.req.Pod.Spec.NodeSelector, c.req.Pod.Metadata.Annotations = map[string]string{"zone": "dc1"}, classAnnotation("dc2")
+			c.req.Pod.Metadata.Annotations[affinityclass.InjectedAnnotation] = `{"classes":["dc1"],"sources":{"dc1":"default"},"nodeSelector":{"zone":"dc1"}}`
+		}, []string{"dc2"}, review.ContractKept, ""},
+		"a copy with a record of the first format keeps its class": {func(c *injectionCase) {
+			c.namespace.DefaultClass, c.req.Pod.Metadata.OwnerReferences, c.req.Pod.Spec.NodeSelector = "dc1", nil, map[string]string{"zone": "dc2"}
+			c.req.Pod.Metadata.Annotations = map[string]string{affinityclass.InjectedAnnotation: `{"classes":["dc2"],"nodeSelector":{"zone":"dc2"}}`}
+		}, []string{"dc2"}, review.ContractKept, ""},
 		"forbidden owner gets the default": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
 		}, []string{"dc1"}, review.OwnerForbidden, "has no effect"},
@@ -203,6 +219,23 @@ func TestPod_IgnoresInjectedAnnotation(t *testing.T) {
 	c.req.Pod.Metadata.Annotations = map[string]string{affinityclass.InjectedAnnotation: `{"classes":["dc1"],"nodeSelector":{"disk":"ssd","zone":"dc1"}}`}
 	if got := c.reviewer().Pod(t.Context(), c.req); got.Kind != review.Denied {
 		t.Errorf("got %s %s", got.Kind, got.Reason)
+	}
+}
+
+// The replica that validates a Pod may see its owner's annotation before the one that mutated it.
+func TestPod_OwnerAnnotatedBetweenMutationAndValidation(t *testing.T) {
+	for _, fallback := range []string{"", "dc1"} {
+		c := newInjectionCase(t)
+		c.namespace.DefaultClass = fallback
+		c.req.Pod, _ = c.admit(t)
+		c.deployment.Annotations = classAnnotation("dc2")
+		if got := c.reviewer().Pod(t.Context(), c.req); got.Kind != review.Allowed || got.Reason != review.ClassChanging {
+			t.Errorf("default %q: got %s %s: %s", fallback, got.Kind, got.Reason, got.Message)
+		}
+		c.namespace.Restricted, c.namespace.AllowedClasses = true, "dc2"
+		if got := c.reviewer().Pod(t.Context(), c.req); got.Kind != review.Denied || got.Reason != review.FenceBroken {
+			t.Errorf("default %q, outside the fence: got %s %s", fallback, got.Kind, got.Reason)
+		}
 	}
 }
 

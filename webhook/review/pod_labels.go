@@ -55,7 +55,7 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 	}
 	found := r.findClasses(ctx, req, r.begin(req.Namespace))
 	if policies, err := r.policies.Current(ctx, req.Namespace); err == nil {
-		found.applyDefault(policies)
+		found.resolve(policies)
 	}
 	return found.labelPatch(keep)
 }
@@ -100,7 +100,7 @@ func (p *podReview) derivedLabels() map[string]string {
 	default:
 		return nil
 	}
-	if len(p.classes) > 0 && policy.MalformedName(p.classes[0]) == "" {
+	if len(p.classes) > 0 && policy.MalformedName(p.classes[0]) == "" && !slices.Contains(p.forbidden, p.classes[0]) {
 		labels[policy.ClassLabel] = p.classes[0]
 	}
 	return labels

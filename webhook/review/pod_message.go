@@ -31,21 +31,11 @@ func (p *podReview) denyViolations(d *denial, broken []affinityclass.Violation) 
 	if p.request.ready != nil {
 		d.fix += afterGates
 	}
-	if name := p.explicitNodeName(); name != "" {
-		d.problem += fmt.Sprintf("; spec.nodeName %s does not satisfy a class, because a node's labels can change", name)
+	if p.request.isDaemonSetTemplate() && len(broken) > 0 && broken[0].Field != classField {
+		d.fix = p.daemonSetAdvice(d.fix)
 	}
 	d.broken, d.causes = broken, violationCauses(broken)
 	return p.deny(d)
-}
-
-// explicitNodeName returns spec.nodeName if the author set it instead of a node selector. On a Pod
-// with an owner it was probably set by the scheduler, so it is ignored.
-func (p *podReview) explicitNodeName() string {
-	spec, made := &p.request.Pod.Spec, p.request.Template == nil && len(p.request.Pod.Metadata.OwnerReferences) > 0
-	if made || len(spec.NodeSelector) > 0 || spec.Affinity != nil {
-		return ""
-	}
-	return spec.NodeName
 }
 
 func (p *podReview) title() string {
@@ -158,7 +148,7 @@ func violationCauses(broken []affinityclass.Violation) []metav1.StatusCause {
 }
 
 func violationText(v affinityclass.Violation) string {
-	if v.Fence {
+	if v.Fence || v.Class == "" {
 		return v.Message
 	}
 	return fmt.Sprintf("AffinityClass %q: %s", v.Class, v.Message)

@@ -168,7 +168,7 @@ func TestNeighbours_Verdicts(t *testing.T) {
 			if tt.change != nil {
 				tt.change(req)
 			}
-			v := review.New(w.begin, w, review.Options{State: &tt.state}).Pod(t.Context(), req)
+			v := review.New(w.begin, w, review.Options{State: &tt.state, Nodes: pinnedNodes}).Pod(t.Context(), req)
 			if v.Reason != tt.reason || v.Message != tt.message || tt.state.lists != tt.lists {
 				t.Errorf("%s, %d live lists, want %s, %d\n got %q\nwant %q", v.Reason, tt.state.lists, tt.reason, tt.lists, v.Message, tt.message)
 			}

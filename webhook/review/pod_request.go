@@ -49,6 +49,10 @@ type Request struct {
 	ready *gateRemoval
 	// changesBinary is set when an update changes the binary-affinity value.
 	changesBinary bool
+	// mutated is set while a new Pod that has just passed the mutating webhook is validated.
+	mutated bool
+	// writesTemplate is set when the classes are injected into the template itself.
+	writesTemplate bool
 }
 
 // gateRemoval holds the warnings from the earlier steps of such an update.

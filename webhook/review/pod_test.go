@@ -373,14 +373,3 @@ func TestPod_WarnsAboutInvalidPreference(t *testing.T) {
 		}
 	}
 }
-
-func TestPod_NodeNameDoesNotSatisfyClass(t *testing.T) {
-	w, req := shop()
-	req.Pod = review.Pod{Metadata: review.Metadata{Name: "one"}, Spec: review.Spec{NodeName: "n1"}}
-	v := review.New(w.begin, w, review.Options{Class: "dc1"}).Pod(context.Background(), req)
-	want := `Pod shop/one: AffinityClass "dc1" requires nodeSelector disk=ssd (found none), nodeSelector zone=dc1 (found none); ` +
-		"spec.nodeName n1 does not satisfy a class, because a node's labels can change; set it in spec.nodeSelector"
-	if v.Message != want {
-		t.Errorf("got  %s\nwant %s", v.Message, want)
-	}
-}

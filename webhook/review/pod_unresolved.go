@@ -93,7 +93,7 @@ func (r *Reviewer) admittedUnderAnyOwner(ctx context.Context, p *podReview, cach
 		if err != nil {
 			return err
 		}
-		if r.findNode(ctx, candidate, fresh, true); !candidate.admittedBy(fresh) {
+		if r.useNodes(ctx, candidate, true); !candidate.admittedBy(fresh) {
 			return errOwnerMatters
 		}
 		return nil
@@ -176,7 +176,7 @@ func chainNamespaces(namespaces []string, chain []lineage.Hop) []string {
 func (p *podReview) assuming(outcome lineage.Outcome) (*podReview, error) {
 	request := *p.request
 	request.Mode = policy.Deny
-	candidate := &podReview{request: &request, options: p.options, outcome: outcome, assumed: true, node: p.node, nodeErr: p.nodeErr}
+	candidate := &podReview{request: &request, options: p.options, outcome: outcome, assumed: true, node: p.node, record: p.record}
 	if candidate.unresolved() {
 		reached := lineage.Resolved{Chain: candidate.chain()}
 		releases := reached.Releases()
@@ -190,8 +190,7 @@ func (p *podReview) assuming(outcome lineage.Outcome) (*podReview, error) {
 		reached.Release = releases[len(releases)-1]
 		candidate.outcome = reached
 	}
-	candidate.classes, candidate.former = classNames(candidate.outcome)
-	candidate.addAnnotatedClasses()
+	candidate.readRequestedClasses()
 	return candidate, nil
 }
 

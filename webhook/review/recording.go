@@ -30,7 +30,7 @@ type Recording struct {
 	// Deployers are the releases that the Pod might belong to, by the namespace that they deploy
 	// into. It is set only if an owner of the Pod is missing.
 	Deployers map[string][]*lineage.Object `json:"deployers,omitempty"`
-	// Node is set if the node in spec.nodeName was looked up. It has no name if there was none.
+	// Node is set if the node of a pinned Pod was looked up. It has no name if there was none.
 	Node   *metav1.ObjectMeta `json:"node,omitempty"`
 	Answer Answer             `json:"answer"`
 
@@ -173,7 +173,7 @@ func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options O
 	if rec.Deployers != nil {
 		options.Deployers = recordedDeployers(rec.Deployers)
 	}
-	options.Nodes, options.ReadNode = nil, func(context.Context, string, string) (*corev1.Node, error) {
+	options.Nodes, options.Node, options.ReadNode = nil, nil, func(context.Context, string, string) (*corev1.Node, error) {
 		switch {
 		case rec.Node == nil:
 			return nil, errNotRecorded

@@ -43,11 +43,13 @@ type Options struct {
 	// ExternalApplicationLabels is set when another webhook derives the application labels of
 	// Pods. Exemptions then match those labels as the Pod has them.
 	ExternalApplicationLabels bool
-	// Nodes returns the known nodes, to warn about a class that matches none, and to check
-	// spec.nodeName against the exclusive classes.
+	// Nodes returns the known nodes, to warn about a class that matches none, and to check the node
+	// of a pinned Pod.
 	Nodes func() []*corev1.Node
-	// ReadNode, if set, reads a node again before a Pod in the namespace is denied for naming it. It
-	// returns nil if the node does not exist.
+	// Node, if set, returns one of the known nodes or nil, without listing them all.
+	Node func(name string) *corev1.Node
+	// ReadNode, if set, reads a node that is not known, and reads a node again before a Pod in the
+	// namespace is denied for naming it. It returns nil if the node does not exist.
 	ReadNode func(ctx context.Context, namespace, name string) (*corev1.Node, error)
 	// BoundVolumes returns the volumes that claims are bound to. It is called before a DoNotSchedule
 	// spread constraint is injected into a Pod with claims. If it is nil, no claim is bound.

@@ -100,7 +100,7 @@ func (r *Reviewer) findSelectors(ctx context.Context, namespace string, releases
 	}
 	reads, all := r.begin(namespace), map[string]string{}
 	asked := []*podReview{r.findClasses(ctx, podOfRelease(namespace, nil), reads)}
-	asked[0].applyDefault(policies)
+	asked[0].resolve(policies)
 	for _, class := range asked[0].classes {
 		maps.Copy(all, classSelector(policies, class))
 	}

@@ -125,6 +125,8 @@ type Facts struct {
 	// InjectionPatch is the same as a patch of the Pod.
 	Injection      *affinityclass.Injection
 	InjectionPatch []PatchOp
+	// Reverted is an earlier injection that is removed from such a Pod first, or nil.
+	Reverted *affinityclass.Injection
 	// Ignored describes class annotations and labels that have no effect. They are warnings too.
 	Ignored []string
 	// Weighted is set if a deprecated binary-affinity value with weights was accepted.

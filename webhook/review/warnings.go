@@ -30,6 +30,7 @@ func (p *podReview) applyAction(denial Verdict) Verdict {
 	case p.request.gated():
 		p.setWarnings(&denial)
 		denial.Kind, denial.Code, denial.Reason = Allowed, 0, Gated
+		denial.Facts.Classes = p.permittedNames()
 	}
 	return denial
 }
@@ -73,6 +74,9 @@ func (p *podReview) setWarnings(v *Verdict) {
 func (p *podReview) violationWarnings(v *Verdict) []string {
 	if len(v.Violations) == 0 {
 		return []string{clip(v.Message)}
+	}
+	if p.request.isDaemonSetTemplate() && v.Reason != BinaryMalformed {
+		return []string{p.daemonSetWarning(v)}
 	}
 	warnings := make([]string, 0, len(v.Violations)+1)
 	if p.unexempt != nil {

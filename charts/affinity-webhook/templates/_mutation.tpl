@@ -1,4 +1,4 @@
-{{/* Which Pods the mutating webhook receives. */}}
+{{/* Which Pods and workloads the mutating webhook receives. */}}
 
 {{/*
 Returns "true" if the server labels Pods. A missing value, as after helm upgrade --reuse-values,
@@ -21,7 +21,7 @@ counts as true.
 {{/*
 The webhook entries that mutate the Pods of one scope. Takes root and scope.
 
-Without Pod labels, only injected namespaces and Pods with binary affinity need the webhook. A
+Without Pod labels, only injected namespaces, Pods with binary affinity and pinned Pods need the webhook. A
 selector has no OR, so each case has its own entry. A Pod with binary affinity in a namespace that
 the platform injects matches two entries, which is harmless: the second call changes nothing.
 
@@ -37,7 +37,9 @@ mutator replaced the node selector or the affinity.
 {{- $entries = list
   (dict "suffix" "-inject" "selector" (include "affinity-webhook.narrowed" (list $scope.selector (dict "key" $key "operator" "In" "values" (list "true")))))
   (dict "suffix" "-binary" "selector" (include "affinity-webhook.narrowed" (list $scope.selector (dict "key" $key "operator" "NotIn" "values" (list "true"))))
-    "only" (dict "name" "binary-affinity" "expression" (include "affinity-webhook.hasBinaryAffinity" $root))) }}
+    "only" (dict "name" "binary-affinity" "expression" (include "affinity-webhook.hasBinaryAffinity" $root)))
+  (dict "suffix" "-pinned" "selector" (include "affinity-webhook.narrowed" (list $scope.selector (dict "key" $key "operator" "NotIn" "values" (list "true"))))
+    "only" (dict "name" "names-a-node" "expression" (include "affinity-webhook.namesANode" $root))) }}
 {{- if $root.Values.platformNamespaces.inject }}
 {{- $platform := include "affinity-webhook.platformLabel" $root | fromYamlArray | first }}
 {{- $entries = append $entries (dict "suffix" "-inject-by-platform"
@@ -50,5 +52,75 @@ mutator replaced the node selector or the affinity.
   "rules" $rules "selector" .selector "conditions" (include "affinity-webhook.notAMirror" $root) "only" .only
   "onFailure" (ternary "Fail" "Ignore" (and $scope.enforces (not $root.Values.failStatic)))) }}
   reinvocationPolicy: IfNeeded
+{{- end }}
+{{- end }}
+
+{{/* A CEL expression: the Pod may be pinned to a node. */}}
+{{- define "affinity-webhook.namesANode" -}}
+has(object.spec.nodeName) || object.spec.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).exists(t, has(t.matchFields))
+{{- end }}
+
+{{/* Matches an update of the scheduling fields of a Pod to which the server has added some. */}}
+{{- define "affinity-webhook.changedInjectedPod" -}}
+- name: injected
+  expression: >-
+    ['affinity.cozystack.io/injected', 'affinity.cozystack.io/binary'].exists(k, oldObject.metadata.?annotations[?k].hasValue())
+- name: other-scheduling-fields
+  expression: >-
+    object.spec.?nodeSelector != oldObject.spec.?nodeSelector || object.spec.?affinity != oldObject.spec.?affinity
+    || object.spec.?tolerations != oldObject.spec.?tolerations
+    || object.spec.?topologySpreadConstraints != oldObject.spec.?topologySpreadConstraints
+{{- end }}
+
+{{/*
+Matches the writes of a DaemonSet or Job whose template may need a class. It matches every new Job,
+because Kueue's webhook may add the queue label later, and only a webhook that was called is called again.
+*/}}
+{{- define "affinity-webhook.choosesNodes" -}}
+- name: not-being-deleted
+  expression: "!has(object.metadata.deletionTimestamp)"
+- name: may-need-a-class
+  expression: >-
+    request.resource.resource == 'daemonsets'
+    ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+    || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
+    : (request.operation == 'CREATE'
+    || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
+    && (object.spec.template != oldObject.spec.template
+    || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+    || !oldObject.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue())))
+{{- end }}
+
+{{/* Matches a change of a template into which a class was injected. */}}
+{{- define "affinity-webhook.changedInjectedTemplate" -}}
+- name: another-injected-template
+  expression: >-
+    oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue()
+    && object.spec.template != oldObject.spec.template
+{{- end }}
+
+{{/*
+The webhook entries for Pod updates and for templates. Takes root and scope. They fail open, with one
+exception in deny mode: without the server, applying a DaemonSet again would drop its class and replace
+its Pods with ones that are denied.
+*/}}
+{{- define "affinity-webhook.mutateUpdatesAndTemplates" -}}
+{{- $root := .root }}
+{{- $scope := .scope }}
+{{- $rule := dict "apiVersions" (list "v1") "scope" "Namespaced" }}
+{{- $pods := merge (dict "apiGroups" (list "") "resources" (list "pods") "operations" (list "UPDATE")) $rule }}
+{{- $daemonSets := merge (dict "apiGroups" (list "apps") "resources" (list "daemonsets") "operations" (list "CREATE" "UPDATE")) $rule }}
+{{- $jobs := merge (dict "apiGroups" (list "batch") "resources" (list "jobs") "operations" (list "CREATE" "UPDATE")) $rule }}
+{{ include "affinity-webhook.entry" (dict "root" $root "name" (print "restore-pod" $scope.name) "path" "/restore-pod" "rules" (list $pods)
+  "selector" $scope.selector "conditions" (include "affinity-webhook.changedInjectedPod" $root) "onFailure" "Ignore" "timeout" 2) }}
+  reinvocationPolicy: IfNeeded
+{{ include "affinity-webhook.entry" (dict "root" $root "name" (print "mutate-workload" $scope.name) "path" "/mutate-workload" "rules" (list $daemonSets $jobs)
+  "selector" $scope.selector "conditions" (include "affinity-webhook.choosesNodes" $root) "onFailure" "Ignore") }}
+  reinvocationPolicy: IfNeeded
+{{- if $scope.enforces }}
+{{ include "affinity-webhook.entry" (dict "root" $root "name" (print "mutate-injected-daemonset" $scope.name) "path" "/mutate-workload"
+  "rules" (list (merge (dict "operations" (list "UPDATE")) $daemonSets))
+  "selector" $scope.selector "conditions" (include "affinity-webhook.changedInjectedTemplate" $root)) }}
+  reinvocationPolicy: Never
 {{- end }}
 {{- end }}

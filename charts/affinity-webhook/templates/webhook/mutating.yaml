@@ -24,3 +24,6 @@ webhooks:
     "selector" .selector "conditions" (include "affinity-webhook.settledRelease" $) "onFailure" "Ignore") | nindent 2 }}
     reinvocationPolicy: IfNeeded
   {{- end }}
+  {{- range $scopes }}
+  {{- include "affinity-webhook.mutateUpdatesAndTemplates" (dict "root" $ "scope" .) | trim | nindent 2 }}
+  {{- end }}

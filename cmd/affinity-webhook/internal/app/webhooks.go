@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
@@ -65,6 +66,10 @@ func (s *server) setUpWebhooks() error {
 	options.State, options.Scheduler, options.Admission = s.places, scheduler, s.state
 	options.Nodes = func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) }
 	options.ReadNode, options.BoundVolumes = s.policies.ReadNode, boundVolumesFrom(config.Volumes)
+	options.Node = func(name string) *corev1.Node {
+		node, _ := state.Object[*corev1.Node](s.state, state.Node, types.NamespacedName{Name: name})
+		return node
+	}
 	s.reviewer = review.New(begin, s.policies, options)
 	config.Reviewer = s.reviewer
 
@@ -76,6 +81,8 @@ func (s *server) setUpWebhooks() error {
 		register("/mutate-helmrelease"+suffix, webhook.MutateReleaseInMode(config, mode))
 		register("/validate-helmrelease"+suffix, webhook.ValidateReleaseInMode(config, mode))
 	}
+	register("/restore-pod", webhook.RestorePod(config))
+	register("/mutate-workload", webhook.MutateWorkload(config))
 	register("/refuse-touch", webhook.RefuseTouch(config))
 	register(validateApplicationPath, webhook.ValidateApplication(config))
 	register(validateTenantPath, webhook.ValidateTenant(config))

@@ -1,0 +1,265 @@
+package review
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// This file holds the rule for a Pod that is pinned to one node, whatever owns it. If the Pod may use
+// that node, mutation adds the constraints that prove so by labels, and the kubelet checks them too.
+// Otherwise the Pod is a violation.
+
+const nodeNameField = "spec.nodeName"
+
+// pinnedNode returns the one node to which the Pod's author limited it, or "". On an existing Pod,
+// spec.nodeName counts only if the record says that the scheduler did not set it.
+func (p *podReview) pinnedNode() string {
+	own := &p.request.Pod.Spec
+	if own.NodeName != "" && (!p.request.Stored || p.record != nil && p.record.Node == own.NodeName) {
+		return own.NodeName
+	}
+	if own.Affinity == nil || own.Affinity.NodeAffinity == nil || p.request.isDaemonSetTemplate() {
+		return ""
+	}
+	if names := affinityclass.PinnedNodes(new(own.PodSpec())); len(names) == 1 {
+		return names[0]
+	}
+	return ""
+}
+
+var (
+	errNoNodes   = errors.New("no Nodes were read")
+	errWrongNode = errors.New("the Pod may not use its node")
+)
+
+// useNodes sets how the review looks up the node of a pinned Pod. A node that is not cached may be
+// new, so it is read live.
+func (r *Reviewer) useNodes(ctx context.Context, p *podReview, live bool) {
+	var last string
+	var node *corev1.Node
+	var err error
+	p.node = func(name string) (*corev1.Node, error) {
+		if name == last {
+			return node, err
+		}
+		last = name
+		if node, err = r.cachedNode(name); r.options.ReadNode != nil && (live || node == nil) {
+			node, err = r.options.ReadNode(ctx, p.request.Namespace, name)
+		}
+		if err != nil {
+			node, err = nil, &policy.Unread{What: "the node to which it is pinned", Reason: err}
+		} else if rec, on := ctx.Value(recordingKey{}).(*Recording); on {
+			rec.Node = &metav1.ObjectMeta{}
+			if node != nil {
+				rec.Node.Name, rec.Node.Labels = node.Name, node.Labels
+			}
+		}
+		return node, err
+	}
+}
+
+func (r *Reviewer) cachedNode(name string) (*corev1.Node, error) {
+	if r.options.Node != nil {
+		return r.options.Node(name), nil
+	}
+	var known []*corev1.Node
+	if r.options.Nodes != nil {
+		known = r.options.Nodes()
+	}
+	if len(known) == 0 {
+		return nil, errNoNodes
+	}
+	if i := slices.IndexFunc(known, func(node *corev1.Node) bool { return node.Name == name }); i >= 0 {
+		return known[i], nil
+	}
+	return nil, nil
+}
+
+// nodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
+type nodeFit struct {
+	inside   []*affinityclass.Class // for each class that has the node: that class, or a previous one
+	outside  []*affinityclass.Class // the classes that lack it
+	allowed  *affinityclass.Class   // a class of the allow-list that has it
+	unfenced bool                   // it is inside the fence and not reserved for others
+}
+
+// fitOf evaluates a node, which is nil if it is not known. Such a node may join any class later.
+func (p *podReview) fitOf(node *corev1.Node, classes []*affinityclass.Class, policies *policy.Snapshot) (fit nodeFit) {
+	has := func(class *affinityclass.Class) bool { return node != nil && class.Has(node) }
+	for _, class := range classes {
+		former := p.former[class.Name()]
+		candidates := append([]*affinityclass.Class{class}, existingClasses(policies, former)...)
+		if i := slices.IndexFunc(candidates, has); i >= 0 {
+			fit.inside = append(fit.inside, candidates[i])
+		} else if !slices.Contains(former, policy.NoneBefore) {
+			fit.outside = append(fit.outside, class)
+		}
+	}
+	allowed, reserved := existingClasses(policies, p.tenancy.Allowed), p.reservedClasses(policies)
+	if i := slices.IndexFunc(allowed, has); i >= 0 {
+		fit.allowed = allowed[i]
+	}
+	fit.unfenced = (!p.tenancy.Restricted || fit.allowed != nil) && (len(reserved) == 0 || node != nil && !slices.ContainsFunc(reserved, has))
+	return fit
+}
+
+// nodeMatters reports whether some node is closed to the Pod.
+func (p *podReview) nodeMatters(policies *policy.Snapshot) bool {
+	return len(p.compiled) > 0 || p.tenancy.Restricted || len(p.reservedClasses(policies)) > 0
+}
+
+// injectPinned returns the constraints that prove that the Pod may run on its node: those of its
+// classes, of an allowed class, and against the exclusive classes whose taints it tolerates.
+// Preferences and spread have no use here. Tolerations are added only where injection is on.
+func (p *podReview) injectPinned(name string, classes []*affinityclass.Class, policies *policy.Snapshot) (*affinityclass.Injection, error) {
+	if !p.nodeMatters(policies) {
+		return nil, nil
+	}
+	node, err := p.node(name)
+	if err != nil {
+		return nil, err
+	}
+	fit := p.fitOf(node, classes, policies)
+	if len(fit.outside) > 0 || !fit.unfenced || len(p.forbidden) > 0 {
+		return nil, errWrongNode
+	}
+	own := slices.DeleteFunc(fit.inside, func(class *affinityclass.Class) bool { return !p.mayUse(class) })
+	injection, err := p.request.inject(own)
+	if err != nil {
+		return nil, err
+	}
+	added := &affinityclass.Injection{}
+	if injection != nil && p.injects {
+		added.Tolerations, added.ReplacedTolerations = injection.Tolerations, injection.ReplacedTolerations
+	}
+	after := p.request.Pod
+	after.edit(injection.Apply)
+	constraints, proof := affinityclass.Ask(after.Spec.Constraints), own
+	if fit.allowed != nil {
+		if _, leaves := constraints.Leaves(&p.tenancy.Fence); leaves {
+			proof = append(proof, fit.allowed)
+		}
+	}
+	for _, class := range proof {
+		added.Classes = append(added.Classes, class.Name())
+	}
+	for _, class := range p.reservedClasses(policies) {
+		if _, intrudes := constraints.Intrudes(class, after.Spec.Tolerations); intrudes {
+			proof = append(proof, class.Complement(node))
+		}
+	}
+	if injection, err = p.request.inject(proof); injection != nil {
+		added.NodeSelector, added.NodeAffinity = injection.NodeSelector, injection.NodeAffinity
+	}
+	if err != nil || added.NodeAffinity == nil && len(added.NodeSelector)+len(added.Tolerations) == 0 {
+		return nil, err
+	}
+	return added, nil
+}
+
+// misplacement describes a Pod that is pinned to a node which it may not use.
+type misplacement struct {
+	violation affinityclass.Violation
+	classes   []*affinityclass.Class // the classes that lack the node
+	fenced    bool                   // the node may be outside the fence, or reserved
+	err       error                  // why the node could not be read
+}
+
+// checkPinnedNode returns nil unless the Pod is pinned to a node that it may not use, or that could not
+// be read. proven is true if the Pod's constraints have no violation.
+func (p *podReview) checkPinnedNode(policies *policy.Snapshot, proven bool) *misplacement {
+	name, spec := p.pinnedNode(), &p.request.Pod.Spec
+	_, mirror := p.request.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod]
+	switch {
+	case name == "" || !p.nodeMatters(policies):
+		return nil
+	case len(p.forbidden) > 0, mirror && p.tenancy.Restricted:
+		return nil // a violation on any node
+	case proven && p.request.Stored && spec.NodeName != "":
+		return nil // it runs there, so the kubelet has checked its constraints
+	case proven && spec.NodeName == "" && slices.ContainsFunc(p.compiled, pinsItsPods):
+		return nil // the class chose the node
+	}
+	node, err := p.node(name)
+	fit := p.fitOf(node, p.compiled, policies)
+	if len(fit.outside) == 0 && fit.unfenced {
+		return nil
+	}
+	if err != nil && !proven {
+		if _, contradiction := p.request.inject(p.compiled); contradiction != nil {
+			return nil // a violation on any node
+		}
+	}
+	m := &misplacement{classes: fit.outside, fenced: !fit.unfenced, err: err}
+	m.violation = affinityclass.Violation{Fence: p.tenancy.Restricted, Field: nodeNameField,
+		Message: fmt.Sprintf("it is pinned to node %s, which is not one of %s", quoted(name), p.usableNodes(policies))}
+	if spec.NodeName == "" || p.request.Stored {
+		m.violation.Field = affinityclass.NodeAffinityField
+	}
+	return m
+}
+
+func pinsItsPods(class *affinityclass.Class) bool {
+	required := class.Scheduling().NodeAffinity.Required
+	return affinityclass.PinnedNodes(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: required}}}) != nil
+}
+
+// usableNodes describes the nodes that the Pod may use.
+func (p *podReview) usableNodes(policies *policy.Snapshot) string {
+	text := "the nodes"
+	switch {
+	case len(p.compiled) > 0:
+		text += fmt.Sprintf(" of AffinityClass %q", p.compiled[0].Name())
+		for _, class := range p.compiled[1:] {
+			text += fmt.Sprintf(" and %q", class.Name())
+		}
+	case p.tenancy.Restricted:
+		text += " of the allowed classes"
+	}
+	if len(p.reservedClasses(policies)) > 0 {
+		text += " that are not reserved for other namespaces"
+	}
+	return text
+}
+
+// pinnedVerdict is the verdict for a misplaced Pod. Its reason and text depend only on the Pod and the
+// policy, so they do not reveal whether the node exists.
+func (p *podReview) pinnedVerdict(m *misplacement) Verdict {
+	if m.err != nil {
+		v := p.policyUnread(m.err)
+		if errors.Is(m.err, errNoNodes) {
+			v = p.deny(&denial{kind: Unknown, reason: ClassUnreadable, code: http.StatusServiceUnavailable, cause: CauseClass, field: m.violation.Field, err: m.err,
+				problem: "it is pinned to a node by " + m.violation.Field + ", and no Nodes were read", fix: "add that Node to the input, or select nodes by labels"})
+		}
+		if p.action == v1alpha1.Deny || !enforces(p.request.Mode) {
+			return v
+		}
+		return v.admitWithWarning("admitted because its class is not enforced")
+	}
+	d := &denial{kind: Denied, reason: ClassReserved, code: http.StatusForbidden, problem: m.violation.Message}
+	if p.tenancy.Restricted {
+		d.reason = FenceBroken
+	} else if len(p.compiled) > 0 {
+		d.reason = ContractBroken
+	}
+	switch controller := p.request.creation().Controller; {
+	case controller != nil && *controller == daemonSetKind:
+		d.fix = p.daemonSetAdvice("select only those nodes in " + p.placeOf(affinityclass.NodeSelectorField))
+	case m.violation.Field == nodeNameField:
+		d.fix = "name one of them in " + p.placeOf(nodeNameField) + ", or remove that field"
+	default:
+		d.fix = "select only those nodes in " + p.placeOf(affinityclass.NodeAffinityField)
+	}
+	return p.applyAction(p.denyViolations(d, []affinityclass.Violation{m.violation}))
+}
