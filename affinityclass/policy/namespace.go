@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
@@ -126,9 +127,18 @@ func (s *Snapshot) WithNamespace(name string, namespace Namespace) *Snapshot {
 	if before, ok := s.governed.get(name); ok && before.Namespace == namespace {
 		return s
 	}
-	next := *s
+	next := s.copyForNamespace(name, namespace)
 	next.governed = s.governed.with(name, &namespaceEntry{Namespace: namespace})
-	return &next
+	return next
+}
+
+// copyForNamespace returns a copy of the snapshot in which to change a namespace. It has a new version if
+// the cached tenancies of the namespace's descendants may become stale.
+func (s *Snapshot) copyForNamespace(name string, after Namespace) *Snapshot {
+	if before, _ := s.Namespace(name); (before.Restricted || after.Restricted) && tenantv1.Path(name) != nil {
+		return s.withNewVersion()
+	}
+	return new(*s)
 }
 
 // WithoutNamespace returns a snapshot in which the namespace is not governed.
@@ -137,9 +147,9 @@ func (s *Snapshot) WithoutNamespace(name string) *Snapshot {
 	if !found {
 		return s
 	}
-	next := *s
+	next := s.copyForNamespace(name, Namespace{})
 	next.governed = governed
-	return &next
+	return next
 }
 
 // Namespace returns the settings of a governed namespace, or false if the snapshot does not list it

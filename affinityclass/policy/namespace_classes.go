@@ -51,6 +51,10 @@ func (n Namespace) Allowed() []string {
 	return names
 }
 
+// restrictsDescendants reports whether the namespace's allow-list applies to the tenants below it. A
+// snapshot may hold a namespace that is not governed yet, whose annotations have no effect.
+func (n Namespace) restrictsDescendants() bool { return n.Restricted && n.Mode != "" }
+
 // Classes returns the sorted names of the classes that the namespace's annotations refer to.
 func (n Namespace) Classes() []string {
 	names := n.Allowed()
@@ -67,14 +71,15 @@ type namespaceEntry struct {
 	cached atomic.Pointer[namespaceTenancy]
 }
 
-// namespaceTenancy is a cached Tenancy. It is valid until a class or a Tenant changes.
+// namespaceTenancy is a cached Tenancy. It is valid until the snapshot's version changes.
 type namespaceTenancy struct {
 	tenancy *Tenancy
 	validAt *version
 }
 
 // Tenancy returns the classes that a namespace may use and its default class, according to its
-// Tenants and its own annotations. The result is shared and must not be modified.
+// Tenants, its own annotations and its ancestors' allow-lists. The result is shared and must not be
+// modified.
 func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 	own, ok := s.governed.get(namespace)
 	if !ok || !own.Restricted && own.DefaultClass == "" {

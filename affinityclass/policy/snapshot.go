@@ -39,7 +39,7 @@ type Snapshot struct {
 
 	exclusive *[]*affinityclass.Class // see Exclusive; a pointer keeps Snapshot comparable
 
-	version *version // replaced whenever classes or tenants change
+	version *version // replaced whenever classes, tenants or their Namespaces' allow-lists change
 }
 
 // version is compared by address. It has a field because zero-size values may share an address.

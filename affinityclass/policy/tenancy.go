@@ -7,8 +7,8 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// This file computes which AffinityClasses a namespace may use, from its Tenant and that Tenant's
-// ancestors.
+// This file computes which AffinityClasses a namespace may use, from its Tenant, that Tenant's
+// ancestors, and the annotations of the ancestors' Namespaces.
 
 // Tenancy is the combined effect of all Tenants from the root down to a namespace. The zero value
 // describes a namespace that belongs to no tenant and is unrestricted. It is shared and must not be
@@ -23,10 +23,14 @@ type Tenancy struct {
 	Missing bool
 	// Fence is the union of the allowed classes.
 	Fence affinityclass.Fence
-	// SelfRestricted is true if only child Tenants list allowed classes. A tenant can write those.
+	// SelfRestricted is true if no list grants exclusive classes. The list of a child Tenant does not,
+	// because a tenant can write it. The root Namespace's annotation does not grant them to other
+	// namespaces, because it must name the classes of every tenant.
 	SelfRestricted bool
 	// RestrictedByNamespace is true if the namespace's own annotation limits Allowed.
 	RestrictedByNamespace bool
+	// RestrictedByAncestor is the nearest ancestor whose Namespace annotation limits Allowed, if any.
+	RestrictedByAncestor string
 	// DefaultByNamespace is true if Default comes from the namespace's own annotation.
 	DefaultByNamespace bool
 }
@@ -49,14 +53,15 @@ type cachedTenancy struct {
 	validAt *version      // the last snapshot version in which the inputs were checked
 }
 
-// pathEntry is a namespace on a tenant path and its Tenant, which may be nil.
+// pathEntry is a namespace on a tenant path, with its Tenant and its settings. Both may be nil.
 type pathEntry struct {
 	namespace string
 	tenant    *tenantEntry
+	settings  *namespaceEntry
 }
 
-// tenantsTenancy returns the tenancy that the Tenants alone give a namespace. It is computed again
-// only after a Tenant on the path, or a class that they allow, has changed.
+// tenantsTenancy returns the tenancy of a namespace without its own annotations. It is computed again
+// only after a Tenant or a Namespace on the path, or a class that they allow, has changed.
 func (s *Snapshot) tenantsTenancy(namespace string) *Tenancy {
 	own, ok := s.tenants.get(namespace)
 	if !ok {
@@ -81,7 +86,8 @@ func (s *Snapshot) computeCachedTenancy(namespace string) cachedTenancy {
 	f := cachedTenancy{tenancy: s.computeTenancy(namespace)}
 	for _, above := range tenantv1.Path(namespace) {
 		governor, _ := s.tenants.get(above)
-		f.path = append(f.path, pathEntry{above, governor})
+		settings, _ := s.governed.get(above)
+		f.path = append(f.path, pathEntry{above, governor, settings})
 	}
 	for _, name := range f.tenancy.Allowed {
 		class, _ := s.classes.get(name)
@@ -90,11 +96,11 @@ func (s *Snapshot) computeCachedTenancy(namespace string) cachedTenancy {
 	return f
 }
 
-// validIn reports whether all inputs are unchanged in s. TenantLabel is not an input, because it
-// has no effect on a namespace whose Tenant exists.
+// validIn reports whether all inputs are unchanged in s.
 func (f *cachedTenancy) validIn(s *Snapshot) bool {
 	for _, at := range f.path {
-		if governor, _ := s.tenants.get(at.namespace); governor != at.tenant {
+		governor, _ := s.tenants.get(at.namespace)
+		if settings, _ := s.governed.get(at.namespace); governor != at.tenant || settings != at.settings {
 			return false
 		}
 	}
@@ -136,6 +142,7 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	if t.Missing {
 		return &Tenancy{Tenant: true, Restricted: true, Missing: true}
 	}
+	s.restrictByAncestors(t, path[:len(path)-1])
 	for _, nearest := range slices.Backward(defaults) {
 		if t.Allows(nearest) {
 			t.Default = nearest
@@ -144,6 +151,20 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	}
 	t.Fence = s.buildFence(t.Allowed)
 	return t
+}
+
+// restrictByAncestors intersects a tenancy with the annotations of its ancestors' Namespaces, given from
+// the root down. Otherwise a tenant could leave its own annotation by creating a child.
+func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
+	for _, above := range ancestors {
+		settings, _ := s.Namespace(above)
+		if !settings.restrictsDescendants() {
+			continue
+		}
+		t.SelfRestricted = above == rootNamespace && (t.SelfRestricted || !t.Restricted)
+		t.RestrictedByAncestor = above
+		t.restrictTo(settings.Allowed())
+	}
 }
 
 // isTenantPath reports whether the last namespace of a path belongs to a tenant by its name: it has

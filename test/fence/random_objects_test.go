@@ -1,6 +1,7 @@
 package fence_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 
@@ -85,10 +86,48 @@ func drawAnnotations(rng *rand.Rand) any {
 	return pick[any](rng, nil, nil, object{"kubernetes.io/config.mirror": "x"}, object{"affinity.cozystack.io/class": "dc3"},
 		object{"affinity.cozystack.io/class": pick(rng, "dc1", "dc2", "lenient", gpu, gpu, "dc1,dc3", "")},
 		object{"affinity.cozystack.io/class": pick(rng, "dc1", "dc3", gpu), "affinity.cozystack.io/delivery": "pod"},
-		object{"affinity.cozystack.io/injected": `{"classes":["dc1"],"nodeSelector":{"` + zone + `":"dc3"},"tolerations":[{"operator":"Exists"}]}`},
+		object{"affinity.cozystack.io/injected": drawRecord(rng)}, object{"affinity.cozystack.io/injected": drawRecord(rng)},
 		object{"affinity.cozystack.io/allowed-classes": "dc3,gpu", "affinity.cozystack.io/default-class": "dc3"},
 		object{"affinity.cozystack.io/binary": pick(rng, `{"prefer_with_tag":["a"]}`, `{"require_without_tag":["a"]}`, `{`)},
 		object{"affinity.cozystack.io/previous-class": "-,dc3,lenient", "affinity.cozystack.io/class-source": "default"})
+}
+
+func drawNodeName(rng *rand.Rand) string {
+	return pick(rng, "in1", "in1", "far", reservedNode().Name, "absent")
+}
+
+// drawRecord returns a forged injection record. Reverting it can remove the Pod's constraints and
+// restore others.
+func drawRecord(rng *rand.Rand) string {
+	class := pick(rng, "dc1", "dc2", "dc3", "lenient", gpu)
+	text, _ := json.Marshal(objectOf( // plain data
+		"classes", []any{class}, "sources", pick[any](rng, nil, object{class: pick(rng, "release", "annotation", "default")}),
+		"node", pick[any](rng, nil, drawNodeName(rng)), "nodeSelector", drawNodeSelector(rng),
+		"nodeAffinity", pick[any](rng, nil, object{}, object{"before": object{"nodeSelectorTerms": []any{drawTerm(rng)}}}),
+		"tolerations", drawUpTo(rng, 2, func() any { return drawToleration(rng) }),
+		"replacedTolerations", drawUpTo(rng, 2, func() any { return drawToleration(rng) })))
+	return string(text)
+}
+
+// pinnedPod returns a Pod that names its node by spec.nodeName, by terms, or by both.
+func (p *program) pinnedPod() object {
+	rng, pod := p.rng, p.pod()
+	nodeTerm := func() any {
+		term := pick[any](rng, object{}, object{}, drawTerm(rng)).(object)
+		term["matchFields"] = []any{object{"key": "metadata.name", "operator": "In", "values": []any{drawNodeName(rng)}}}
+		return term
+	}
+	terms := append(drawUpTo(rng, 1, pick(rng, nodeTerm, nodeTerm, func() any { return drawTerm(rng) })), nodeTerm())
+	var name, affinity any = drawNodeName(rng), object{"nodeAffinity": object{"requiredDuringSchedulingIgnoredDuringExecution": object{"nodeSelectorTerms": terms}}}
+	switch rng.IntN(5) {
+	case 0, 1:
+		name = nil
+	case 2, 3:
+		affinity = nil
+	}
+	pod["spec"] = objectOf("containers", []any{object{"name": "c", "image": "i"}}, "nodeName", name, "affinity", affinity,
+		"nodeSelector", pick[any](rng, nil, nil, object{zone: "dc1"}, drawNodeSelector(rng)), "tolerations", pick[any](rng, nil, []any{drawToleration(rng)}))
+	return pod
 }
 
 func (p *program) owners() any {

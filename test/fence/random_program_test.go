@@ -44,8 +44,10 @@ func (p *program) run(steps int) {
 
 func (p *program) step() (string, error) {
 	switch n := p.rng.IntN(100); {
-	case n < 30:
+	case n < 22:
 		return p.create(p.pod())
+	case n < 30:
+		return p.create(p.pinnedPod())
 	case n < 38:
 		return p.addToleration()
 	case n < 55:
@@ -56,6 +58,8 @@ func (p *program) step() (string, error) {
 		return p.updateOwner()
 	case n < 72:
 		return p.create(p.release())
+	case n < 75 && p.env.parent != nil:
+		return p.updateOwnTenant()
 	case n < 75:
 		return p.create(p.tenant())
 	case n < 87:
@@ -148,6 +152,13 @@ func (p *program) updateOwner() (string, error) {
 	return fmt.Sprintf("change %s: %s", what, text), p.env.user.Patch(p.env.ctx, at, mergePatch(string(text)))
 }
 
+// updateOwnTenant changes the lists of the child Tenant that the program runs in.
+func (p *program) updateOwnTenant() (string, error) {
+	spec := fmt.Sprintf(`{"allowedAffinityClasses":%s,"defaultAffinityClass":%s}`,
+		pick(p.rng, `null`, `["dc1"]`, `["dc3"]`, `["dc1","dc2","dc3"]`, `["dc1","gpu"]`), pick(p.rng, `null`, `null`, `"dc1"`, `"dc3"`, `"gpu"`))
+	return "change the own Tenant to " + spec, p.env.setOwnTenant(spec)
+}
+
 // writeSubresource writes to a random subresource of a Pod.
 func (p *program) writeSubresource() (string, error) {
 	at := p.named("Pod")
@@ -224,6 +235,11 @@ func (p *program) cleanUp() (err error) {
 }
 
 func (p *program) cleanUpOnce() error {
+	if p.env.parent != nil {
+		if err := p.env.setOwnTenant(`{"allowedAffinityClasses":null,"defaultAffinityClass":null}`); err != nil {
+			return err
+		}
+	}
 	for _, kind := range []struct{ version, kind string }{
 		{"apps/v1", "Deployment"}, {"apps/v1", "ReplicaSet"}, {"apps/v1", "StatefulSet"}, {"apps/v1", "DaemonSet"}, {"batch/v1", "CronJob"}, {"batch/v1", "Job"}, {"v1", "ReplicationController"},
 		{"helm.toolkit.fluxcd.io/v2", "HelmRelease"}, {"apps.cozystack.io/v1alpha1", "Tenant"}, {"v1", "Pod"},

@@ -29,7 +29,7 @@ import (
 const stepsPerProgram = 20
 
 // programCount returns the number of programs to run, from -programs or the test size.
-func programCount() int { return cmp.Or(*programsFlag, draws.Size(64, 20_000)) }
+func programCount() int { return cmp.Or(*programsFlag, draws.Size(80, 20_000)) }
 
 var programsFlag = flag.Int("programs", 0, "how many random programs are run, for a long run in parts")
 
@@ -153,7 +153,14 @@ func randomTargets(t *testing.T) []target {
 		must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"labels":{"`+policy.InjectLabel+`":"true"}}}`)))
 		return a
 	}
+	child := func(parent string) *tenantEnv { // only the parent's Namespace has a list
+		a := tenant(parent)
+		must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"annotations":{"`+policy.AllowedClassesAnnotation+`":"dc1,dc2"}}}`)))
+		return a.newChild()
+	}
 	return []target{
+		{child("random6"), true, false},
+		{injected(child("random7")), true, false},
 		{tenant("random0", "dc1", "dc2"), true, false},
 		{tenant("random1", "dc1", "dc2"), true, false},
 		{injected(tenant("random2", "dc1", "dc2")), true, false},

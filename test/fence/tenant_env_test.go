@@ -30,6 +30,8 @@ type tenantEnv struct {
 	t         *testing.T
 	// labels and annotations are those that the platform gives the namespace.
 	labels, annotations map[string]string
+	// parent is set for a child Tenant, which the parent's user can edit.
+	parent *tenantEnv
 }
 
 // newTenant creates a Tenant, its namespace and its user. If allowed is nil, the tenant has no
@@ -40,6 +42,25 @@ func newTenant(t *testing.T, name string, allowed []string) *tenantEnv {
 	tenant.Spec.AllowedAffinityClasses = allowed
 	must(t, env.Client.Create(t.Context(), tenant))
 	return newNamespace(t, name, "tenant-"+name, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}, nil)
+}
+
+// childName is the name of the Tenant that newChild creates.
+const childName = "kid"
+
+// newChild creates a child Tenant as the user, and its namespace as the platform would.
+func (a *tenantEnv) newChild() *tenantEnv {
+	a.t.Helper()
+	must(a.t, a.user.Create(a.ctx, &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: childName}}))
+	name := a.namespace + "-" + childName
+	child := newNamespace(a.t, name, name, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}, nil)
+	child.parent = a
+	return child
+}
+
+// setOwnTenant patches the spec of a child Tenant as its parent's user.
+func (a *tenantEnv) setOwnTenant(spec string) error {
+	own := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.parent.namespace, Name: childName}}
+	return a.parent.user.Patch(a.ctx, own, mergePatch(`{"spec":`+spec+`}`))
 }
 
 // newNamespace creates a namespace and the user "user-of-" + name, who has full access to it.

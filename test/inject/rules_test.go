@@ -28,6 +28,30 @@ func TestTolerationSeconds_ReplaceTheDefaultButNotThePodsOwn(t *testing.T) {
 	}
 }
 
+func TestChildTenant_StaysInsideItsParentsAnnotation(t *testing.T) {
+	t.Parallel()
+	createZoneClasses(t)
+	mustRun(t, `{apiVersion: v1, kind: Namespace, metadata: {name: tenant-root}}`, "kubectl", "apply", "--server-side", "-f", "-")
+	tenant := func(name, spec string) string {
+		return `{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: ` + name + `}, spec: {` + spec + `}}`
+	}
+	apply(t, "tenant-root", tenant("parent", ""))
+	parent := govern(t, "tenant-parent", false, policy.AllowedClassesAnnotation+"=dc1")
+	if out, err := run(t, tenant("kid", "allowedAffinityClasses: [dc2]"), "kubectl", "apply", "-n", parent, "-f", "-"); err == nil || !strings.Contains(out, "of namespace "+parent) {
+		t.Errorf("a child that lists dc2: got %v: %s", err, out)
+	}
+	apply(t, parent, tenant("kid", ""))
+	child := govern(t, parent+"-kid", false)
+	inDC2 := pod("p", "nodeSelector: {"+zone+": dc2}")
+	for _, command := range [][]string{{"kubectl", "apply"}, {"affinityctl", "why"}} {
+		if out, err := run(t, inDC2, command[0], command[1], "-n", child, "-f", "-"); err == nil || !strings.Contains(out, "outside") {
+			t.Errorf("%s with a Pod in dc2: got %v: %s", command, err, out)
+		}
+	}
+	mustRun(t, "", "kubectl", "annotate", "--overwrite", "namespace", parent, policy.AllowedClassesAnnotation+"=dc1,dc2")
+	apply(t, child, inDC2) // a denial would rest on a live read, so there is no need to wait
+}
+
 func TestRolloutUndo_WarnsIfItTakesTheClass(t *testing.T) {
 	t.Parallel()
 	createZoneClasses(t)

@@ -28,7 +28,7 @@ func TestInjection_PlacesEveryWorkloadByEachSource(t *testing.T) {
 			return govern(t, "by-namespace", true, policy.DefaultClassAnnotation+"=dc1", policy.AllowedClassesAnnotation+"=dc1")
 		}, `labels={}`},
 		"Tenant": {func(t *testing.T) string {
-			mustRun(t, "", "kubectl", "create", "namespace", "tenant-root")
+			mustRun(t, `{apiVersion: v1, kind: Namespace, metadata: {name: tenant-root}}`, "kubectl", "apply", "--server-side", "-f", "-")
 			apply(t, "tenant-root", `{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme}, spec: {defaultAffinityClass: dc1}}`)
 			return govern(t, "tenant-acme", true)
 		}, `labels={}`},

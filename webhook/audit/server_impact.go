@@ -87,7 +87,7 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
 	name := c.Object.GetName()
 	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
-		return []string{name}
+		return append(known.Below(name), name)
 	}
 	governs, ok := (&policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}).Governs()
 	if c.Kind != state.Tenant || !ok || governs == tenantv1.Root {

@@ -168,13 +168,25 @@ func checkAllowed(r *classRef, tenancy *policy.Tenancy) *denial {
 	if tenancy.RestrictedByNamespace {
 		return notAllowed(r, tenancy, "is not allowed in its namespace", "name an allowed class, or ask the platform admin to change annotation "+policy.AllowedClassesAnnotation)
 	}
+	if above := tenancy.RestrictedByAncestor; above != "" {
+		return notAllowed(r, tenancy, "is not allowed by its tenant", "name an allowed class, or ask the platform admin to allow this one"+inAnnotationOf(above))
+	}
 	return notAllowed(r, tenancy, "is not allowed by its tenant", "name an allowed class, or ask the tenant's admin to allow this one")
 }
 
 // checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not
 // allow.
 func checkAllowedByParents(r *classRef, left *policy.Tenancy) *denial {
-	return notAllowed(r, left, "is not allowed by the parent tenants", "remove it, or allow it in the parent Tenant")
+	fix := "remove it, or allow it in the parent Tenant"
+	if above := left.RestrictedByAncestor; above != "" {
+		fix = "remove it, or ask the platform admin to allow it" + inAnnotationOf(above)
+	}
+	return notAllowed(r, left, "is not allowed by the parent tenants", fix)
+}
+
+// inAnnotationOf names the places that must allow a class if an ancestor's annotation restricts a tenant.
+func inAnnotationOf(ancestor string) string {
+	return " in the Tenants and in annotation " + policy.AllowedClassesAnnotation + " of namespace " + ancestor
 }
 
 // defaultNotListed is the denial for a default class that is missing from the Tenant's own

@@ -97,6 +97,10 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 	}
 	warn(missing, "AffinityClass %s does not exist, so no Pod can use it; create it, or correct the annotation")
 	warn(terminating, "AffinityClass %s is being deleted; name another class, so that the deletion can finish")
-	warn(notAllowed, "its Tenant does not allow AffinityClass %s, so the annotations cannot grant it; add it to the Tenant's spec.allowedAffinityClasses")
+	fix := "add it to the Tenant's spec.allowedAffinityClasses"
+	if above := byTenants.RestrictedByAncestor; above != "" {
+		fix = "allow it" + inAnnotationOf(above)
+	}
+	warn(notAllowed, "its Tenant does not allow AffinityClass %s, so the annotations cannot grant it; "+fix)
 	return warnings
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,9 +15,10 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// Path loads one namespace and its chain of Tenants into a State with GET requests, for users who
-// may not list them cluster-wide. Objects that cannot be read are recorded as unread for that
-// namespace. Path returns an error only if the namespace does not exist or ctx ends.
+// Path loads one namespace, its chain of Tenants and their Namespaces into a State with GET requests,
+// for users who may not list them cluster-wide. Objects that cannot be read are recorded as unread for
+// that namespace, and an unread ancestor counts as an unread Tenant. Path returns an error only if the
+// namespace does not exist or ctx ends.
 func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) error {
 	err := c.get(ctx, into, state.Lookup(state.Namespace), client.ObjectKey{Name: namespace})
 	if apierrors.IsNotFound(err) {
@@ -35,8 +37,32 @@ func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) 
 			failed = err
 		}
 	}
+	if _, isTenant := into.Policy().TenantOf(namespace); isTenant && failed == nil {
+		failed = c.getAncestors(ctx, into, namespace)
+	}
 	into.SetUnread(entry.GroupKind(), namespace, failed)
 	return ctx.Err()
+}
+
+// getAncestors loads the Namespaces above a tenant namespace, unless the State has them. Their
+// annotations restrict it as their Tenants do.
+func (c Cluster) getAncestors(ctx context.Context, into *state.State, namespace string) error {
+	for _, above := range ancestorsOf(namespace) {
+		key := client.ObjectKey{Name: above}
+		if _, loaded := state.Object[*corev1.Namespace](into, state.Namespace, key); loaded {
+			continue
+		}
+		if err := c.get(ctx, into, state.Lookup(state.Namespace), key); err != nil && !Absent(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// ancestorsOf returns the namespaces above a tenant namespace, from the root down.
+func ancestorsOf(namespace string) []string {
+	path := tenantv1.Path(namespace)
+	return path[:max(0, len(path)-1)]
 }
 
 func (c Cluster) get(ctx context.Context, into *state.State, entry *state.Kind, key client.ObjectKey) error {

@@ -132,8 +132,8 @@ func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 
 // Live returns a policy that was read after the call began. It contains the named classes, the
 // namespace's Tenants, the classes that it allows, the exclusive classes, and all exemptions. Only
-// the settings of other namespaces come from the watch. An object that does not exist is left out of
-// the snapshot; any other API error is returned.
+// the settings of namespaces other than this one and its ancestors come from the watch. An object
+// that does not exist is left out of the snapshot; any other API error is returned.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
 	tenants, err := p.liveTenants(ctx, since, namespace)
@@ -147,6 +147,13 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	governed, err := p.liveNamespace(ctx, since, namespace, known)
 	if err != nil {
 		return nil, err
+	}
+	if len(tenants) > 0 {
+		for _, above := range ancestorsOf(namespace) {
+			if governed, err = p.liveNamespace(ctx, since, above, governed); err != nil {
+				return nil, err
+			}
+		}
 	}
 	tenancy := governed.Only(nil, nil, tenants).Tenancy(namespace)
 	if len(names) == 0 && !tenancy.Tenant && !tenancy.Restricted && tenancy.Default == "" && len(known.Exclusive()) == 0 {

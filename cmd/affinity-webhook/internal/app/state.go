@@ -51,8 +51,10 @@ func (s *server) onObject(kind schema.GroupKind, object client.Object) {
 	if kind == state.Namespace {
 		namespace, _ := s.options.rules.Scope.ReadMetadata(object.GetName(), object.GetLabels(), object.GetAnnotations())
 		s.usage.SetNamespace(object.GetName(), namespace.Classes())
-		s.children.Namespace(object.GetName())
-		s.checks.Namespace(object.GetName())
+		for _, name := range append(s.state.Policy().Below(object.GetName()), object.GetName()) { // its allow-list applies below it
+			s.children.Namespace(name)
+			s.checks.Namespace(name)
+		}
 	}
 }
 

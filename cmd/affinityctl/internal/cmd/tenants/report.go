@@ -17,7 +17,7 @@ type Tenant struct {
 	Depth       int      `json:"depth"`     // number of ancestors
 	Restricted  bool     `json:"restricted"`
 	Allowed     []string `json:"allowed"`               // effective allowed classes; meaningful only if Restricted
-	AllowedFrom []string `json:"allowedFrom"`           // namespaces of the Tenants that restrict the list
+	AllowedFrom []string `json:"allowedFrom"`           // namespaces whose Tenant restricts the list, and ancestors whose annotation does
 	Default     string   `json:"default"`               // effective default class; empty if none
 	DefaultFrom string   `json:"defaultFrom,omitempty"` // namespace of the Tenant that sets the default
 	Missing     bool     `json:"missing"`               // true if an ancestor does not exist, so no class is allowed

@@ -99,7 +99,8 @@ func describeTenants(read *state.State) []Tenant {
 		t.Depth = max(0, len(path)-1)
 		for _, above := range path {
 			tenant, ok := policies.TenantOf(above)
-			if ok && tenant.Allowed != nil {
+			settings, _ := policies.Namespace(above)
+			if ok && tenant.Allowed != nil || above != namespace && settings.Restricted && settings.Mode != "" {
 				t.AllowedFrom = append(t.AllowedFrom, above)
 			}
 			if ok && !t.DefaultByAnnotation && tenant.Default != "" && tenant.Default == tenancy.Default {
