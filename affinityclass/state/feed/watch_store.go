@@ -309,19 +309,37 @@ func (s *watchStore) hasVersion(version string) bool {
 // needs no restart. It is also the minimum delay in retryWatch.
 const retryInterval = 2 * time.Second
 
-// waitUntilServed waits until the API server serves the kind. It returns false if ctx ends first.
+// maxAbsentInterval is the longest wait between two checks for an optional kind. Most clusters never
+// install one.
+const maxAbsentInterval = time.Minute
+
+// waitUntilServed waits until the API server serves the kind, and logs each new cause once. It returns
+// false if ctx ends first.
 func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool {
-	for {
+	for interval, logged := retryInterval, ""; ; {
 		err := s.checkServed(ctx)
 		s.absent.Store(s.kind.Optional && meta.IsNoMatchError(err))
-		if err == nil {
+		switch {
+		case err == nil && logged != "":
+			log.Info("the kind is served now")
 			return true
+		case err == nil:
+			return true
+		case err.Error() == logged:
+		case s.absent.Load():
+			log.Info("the cluster does not serve this optional kind; it will be watched if it is installed")
+		default:
+			log.Info("waiting for a kind to be served", "error", err.Error())
 		}
-		log.Info("waiting for a kind to be served", "error", err.Error())
+		logged = err.Error()
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(retryInterval):
+		case <-time.After(interval):
+		}
+		// Tenants do not back off, because their restrictions are not enforced until they are watched.
+		if interval = min(2*interval, maxAbsentInterval); !s.absent.Load() || s.kind.GroupKind() == s.options.Tenants.Kind().GroupKind() {
+			interval = retryInterval
 		}
 	}
 }

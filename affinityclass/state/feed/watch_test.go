@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"github.com/go-logr/logr/funcr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -245,6 +246,30 @@ func TestWatch_KindIsAbsentOnlyOnceAPIServerIsReady(t *testing.T) {
 			if got := w.HasSynced(state.Tenant); got != step.absent {
 				t.Errorf("step %d: the API server is up: %t, and there are no Tenants: %t", i, step.up, got)
 			}
+		}
+	})
+}
+
+// countingClient is a noKindsClient that counts the lookups of kinds.
+type countingClient struct {
+	noKindsClient
+	lookups *atomic.Int32
+}
+
+func (c countingClient) RESTMapper() meta.RESTMapper {
+	c.lookups.Add(1)
+	return c.noKindsClient.RESTMapper()
+}
+
+func TestWatch_AbsentKindIsLoggedOnceAndRarelyChecked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lookups, lines atomic.Int32
+		log := funcr.New(func(string, string) { lines.Add(1) }, funcr.Options{})
+		w := NewWatch(countingClient{lookups: &lookups}, state.New(state.Options{}), log)
+		go w.kinds[state.HelmRelease].run(t.Context(), log)
+		time.Sleep(time.Hour)
+		if lines.Load() != 1 || lookups.Load() < 60 || lookups.Load() > 70 {
+			t.Errorf("%d log lines and %d lookups in an hour", lines.Load(), lookups.Load())
 		}
 	})
 }
