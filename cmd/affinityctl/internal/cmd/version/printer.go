@@ -20,11 +20,13 @@ func (r *Report) text(program string) string {
 	return text
 }
 
-// skewAdvice returns a warning line if the client is a release whose version differs from the
-// server's.
+// skewAdvice returns a warning line if the two versions are known and differ. A program that was
+// built without version control information has the version "(devel)".
 func skewAdvice(client, server string) string {
 	client, _, _ = strings.Cut(client, ",")
-	if _, err := semver.ParseSemantic(client); err != nil || client == server {
+	clientVersion, clientErr := semver.ParseSemantic(client)
+	serverVersion, serverErr := semver.ParseSemantic(server)
+	if clientErr != nil || serverErr != nil || clientVersion.EqualTo(serverVersion) { // ignores build metadata, such as +dirty
 		return ""
 	}
 	return fmt.Sprintf("the versions differ: use affinityctl %s to get the same verdicts as this server\n", server)

@@ -9,9 +9,8 @@ import (
 	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
@@ -36,21 +35,25 @@ func Run(ctx context.Context, src *source.Source, o Options) *Report {
 	return report
 }
 
-// serverVersion reads the version label that the chart or install.yaml sets on the server's
-// Deployment. A user who cannot see the Deployment gets the version in the published settings.
+// serverVersion returns the version that the server publishes. If it publishes none, the version
+// comes from the label of its Deployment. That label is the chart's version, so it counts only if the
+// image has the same tag: "make install" runs another image with the same chart.
 func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string, error) {
+	if src.Settings != nil && src.Settings.Namespace == o.ServerNamespace {
+		return src.Settings.Version, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	cluster, err := src.Connect()
 	if err != nil {
 		return "", err
 	}
-	found := &metav1.PartialObjectMetadataList{}
-	found.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind("DeploymentList"))
-	err = cluster.Reader.List(ctx, found, client.InNamespace(o.ServerNamespace), client.MatchingLabels{"app.kubernetes.io/name": "affinity-webhook"})
+	clients, err := kubernetes.NewForConfig(cluster.Config)
+	if err != nil {
+		return "", err
+	}
+	found, err := clients.AppsV1().Deployments(o.ServerNamespace).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=affinity-webhook"})
 	switch {
-	case (err != nil || len(found.Items) == 0) && src.Settings != nil && src.Settings.Namespace == o.ServerNamespace:
-		return src.Settings.Version, nil
 	case err != nil:
 		return "", err
 	case len(found.Items) == 0:
@@ -60,7 +63,12 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 	if served == "" {
 		return "", errors.New("the Deployment has no app.kubernetes.io/version label")
 	}
-	return "v" + strings.TrimPrefix(served, "v"), nil
+	for _, container := range found.Items[0].Spec.Template.Spec.Containers {
+		if image, _, _ := strings.Cut(container.Image, "@"); strings.HasSuffix(image, ":"+served) || strings.HasSuffix(image, ":v"+served) {
+			return "v" + strings.TrimPrefix(served, "v"), nil
+		}
+	}
+	return "", fmt.Errorf("it has not published its settings, and its image is not that of chart version %s", served)
 }
 
 // Client returns this program's version from its Go build information.

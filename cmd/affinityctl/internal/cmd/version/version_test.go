@@ -37,7 +37,8 @@ func TestVersion_BuildInfo(t *testing.T) {
 func TestVersion_Server(t *testing.T) {
 	t.Parallel()
 	deployed := apiserver.New(t, `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"affinity-system","name":"affinity-webhook",`+
-		`"labels":{"app.kubernetes.io/name":"affinity-webhook","app.kubernetes.io/version":"0.2.0"}}}`)
+		`"labels":{"app.kubernetes.io/name":"affinity-webhook","app.kubernetes.io/version":"0.2.0"}},`+
+		`"spec":{"template":{"spec":{"containers":[{"image":"registry.example/affinity-webhook:0.2.0@sha256:00"}]}}}}`)
 	for _, tt := range []struct {
 		args, want string
 	}{
@@ -52,10 +53,29 @@ func TestVersion_Server(t *testing.T) {
 			t.Errorf("the client alone: exit code %d, %q", code, out)
 		}
 	}
-	for client, want := range map[string]bool{"v0.2.0, go1": false, "v0.1.0, commit a, go1": true, "(devel), go1": false} {
+	for client, want := range map[string]bool{"v0.2.0, go1": false, "v0.1.0, commit a, go1": true, "(devel), go1": false, "v0.2.0+dirty, go1": false} {
 		if got := version.SkewAdvice(client, "v0.2.0") != ""; got != want {
 			t.Errorf("%s differs: %t", client, got)
 		}
+	}
+}
+
+// "make install" runs an image of the checkout with a chart that has a fixed version.
+func TestVersion_InstalledFromCheckout(t *testing.T) {
+	t.Parallel()
+	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"affinity-system","name":"affinity-webhook",
+"labels":{"app.kubernetes.io/name":"affinity-webhook","app.kubernetes.io/version":"0.1.0"}},
+"spec":{"template":{"spec":{"containers":[{"image":"registry.example/affinity-webhook:dev-0123456789ab@sha256:00"}]}}}}`
+	published := clitest.DefaultSettings()
+	published.Version = "v0.0.0-20260102030405-0123456789ab"
+	cluster := apiserver.New(t, deployment)
+	kubeconfig := cluster.Kubeconfig(t, "shop")
+	if _, out, _ := clitest.Invoke(t, "", "version", "--kubeconfig", kubeconfig); strings.Contains(out, "v0.1.0") {
+		t.Errorf("the chart's version is reported as the server's: %s", out)
+	}
+	cluster.Add(t, []byte(clitest.SettingsConfigMap(t, published)))
+	if _, out, _ := clitest.Invoke(t, "", "version", "--kubeconfig", kubeconfig); !strings.HasSuffix(out, " version "+published.Version+"\n") {
+		t.Errorf("the published version is not reported: %s", out)
 	}
 }
 
