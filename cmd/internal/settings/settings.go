@@ -34,6 +34,9 @@ const (
 	Key       = "settings.json"
 )
 
+// LeaseName is the Lease that the leader holds in the server's namespace.
+const LeaseName = "affinity-webhook.cozystack.io"
+
 // ErrNotPublished means that the ConfigMap is missing or empty: the server is not installed, has
 // not started yet, or does not publish its settings.
 var ErrNotPublished = errors.New("the affinity webhook has not published its settings in ConfigMap " + Namespace + "/" + Name)

@@ -12,12 +12,11 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	ctrlelection "sigs.k8s.io/controller-runtime/pkg/leaderelection"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
+
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
 )
 
-const (
-	leaseName     = "affinity-webhook.cozystack.io"
-	renewDeadline = 10 * time.Second
-)
+const renewDeadline = 10 * time.Second
 
 // leaderElection runs tasks on one replica at a time. A replica that loses the lease stops the
 // tasks, keeps serving reviews, and becomes a candidate again. controller-runtime's own election
@@ -32,7 +31,7 @@ type leaderElection struct {
 
 func newLeaderElection(config *rest.Config, namespace string, tasks func(context.Context), manager manager.Manager) (*leaderElection, error) {
 	lock, err := ctrlelection.NewResourceLock(config, manager, ctrlelection.Options{
-		LeaderElection: true, LeaderElectionID: leaseName, LeaderElectionNamespace: namespace, RenewDeadline: renewDeadline,
+		LeaderElection: true, LeaderElectionID: settings.LeaseName, LeaderElectionNamespace: namespace, RenewDeadline: renewDeadline,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("create the leader election lock (outside a cluster, set --leader-election-namespace): %w", err)
@@ -48,7 +47,7 @@ func (e *leaderElection) Start(ctx context.Context) error {
 	for ctx.Err() == nil {
 		elector, err := leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
 			Lock: e.lock, LeaseDuration: 15 * time.Second, RenewDeadline: renewDeadline, RetryPeriod: 2 * time.Second,
-			ReleaseOnCancel: true, Name: leaseName,
+			ReleaseOnCancel: true, Name: settings.LeaseName,
 			Callbacks: leaderelection.LeaderCallbacks{
 				OnStartedLeading: e.lead,
 				OnStoppedLeading: func() { e.log.Info("not elected") },

@@ -9,6 +9,7 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -40,6 +41,8 @@ type installation struct {
 
 	deployment    *appsv1.Deployment // nil if there is none, or if deploymentErr is set
 	deploymentErr error
+	// leads is set if there is no Deployment, but a server renews the leader's Lease.
+	leads bool
 
 	// validating and mutating report whether a webhook configuration has a webhook for Pods or
 	// HelmReleases. They are meaningful only if configurationErr is nil.
@@ -65,8 +68,17 @@ func findInstallation(ctx context.Context, cluster *source.Cluster, src *source.
 	deployments, err := clients.AppsV1().Deployments(in.namespace).List(ctx, selector)
 	if in.deploymentErr = err; err == nil && len(deployments.Items) > 0 {
 		in.deployment = &deployments.Items[0]
+	} else if err == nil {
+		lease, err := clients.CoordinationV1().Leases(in.namespace).Get(ctx, settings.LeaseName, metav1.GetOptions{})
+		in.leads = err == nil && isHeld(&lease.Spec)
 	}
 	return in
+}
+
+// isHeld reports whether a Lease has a holder and has not expired.
+func isHeld(lease *coordinationv1.LeaseSpec) bool {
+	return lease.HolderIdentity != nil && *lease.HolderIdentity != "" && lease.RenewTime != nil && lease.LeaseDurationSeconds != nil &&
+		time.Since(lease.RenewTime.Time) < time.Duration(*lease.LeaseDurationSeconds)*time.Second
 }
 
 func (in *installation) findConfigurations(ctx context.Context, clients kubernetes.Interface) error {
@@ -127,6 +139,8 @@ func (in *installation) checkServer(answers bool) Check {
 		c = newCheck(name, NotChecked, "only an admin can see its replicas")
 	case in.deploymentErr != nil:
 		c = failedCheck(name, Unknown, "Unread", "list Deployments: "+in.deploymentErr.Error(), "try again")
+	case in.leads:
+		c = newCheck(name, OK, "it runs without a Deployment and holds its Lease in namespace %s", in.namespace)
 	case in.deployment == nil && answers:
 		c = newCheck(name, NotChecked, "it answers, but has no Deployment in namespace %s", in.namespace)
 	case in.deployment == nil:
