@@ -61,7 +61,7 @@ func describeRequirement(key, operator string, values []string) string {
 	return key + " is " + list
 }
 
-// Example returns a Pod spec fragment that satisfies the class.
+// Example returns a Pod spec fragment that satisfies the class and tolerates the taints of its nodes.
 func (c *class) Example() string {
 	spec := map[string]any{}
 	if len(c.Selector) > 0 {
@@ -71,6 +71,9 @@ func (c *class) Example() string {
 		spec["affinity"] = map[string]any{"nodeAffinity": map[string]any{
 			"requiredDuringSchedulingIgnoredDuringExecution": map[string]any{"nodeSelectorTerms": c.Terms}}}
 	}
+	if len(c.Tolerations) > 0 {
+		spec["tolerations"] = c.Tolerations
+	}
 	text, err := yaml.Marshal(spec)
 	if err != nil {
 		return err.Error()
@@ -78,10 +81,21 @@ func (c *class) Example() string {
 	return string(text)
 }
 
-// resourceBars returns CPU and memory bars summed over the schedulable nodes that include selects.
+// resourceBars returns the bars of CPU, memory and each extended resource, such as a GPU, summed over
+// the schedulable nodes that include selects.
 func resourceBars(list []nodes.Node, include func(*nodes.Node) bool) []bar {
+	extended := map[string]bool{}
+	for i := range list {
+		if n := &list[i]; n.Usage != nil {
+			for name := range n.Usage.Allocatable {
+				if isExtendedResource(name) {
+					extended[name] = true
+				}
+			}
+		}
+	}
 	var bars []bar
-	for _, name := range []string{"cpu", "memory"} {
+	for _, name := range append([]string{"cpu", "memory"}, sortedKeys(extended)...) {
 		var used, all resource.Quantity
 		for i := range list {
 			n := &list[i]
@@ -97,6 +111,9 @@ func resourceBars(list []nodes.Node, include func(*nodes.Node) bool) []bar {
 	}
 	return bars
 }
+
+// isExtendedResource reports whether a resource has a domain, as in nvidia.com/gpu. Built-in ones have none.
+func isExtendedResource(name string) bool { return strings.Contains(name, "/") }
 
 func parseQuantityOrZero(text string) resource.Quantity {
 	found, err := resource.ParseQuantity(text)

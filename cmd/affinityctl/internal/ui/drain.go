@@ -29,7 +29,6 @@ func placeChip(verdict string) chip {
 type drainView struct {
 	drain.Report
 	links
-	Node           string
 	Nodes, Classes []string // options for the form
 	Before, After  []bar
 	Plan           *maintain.Report
@@ -68,7 +67,7 @@ func queryDrain(r *http.Request) (query, error) {
 }
 
 func fillDrain(req *viewRequest, q query) (_ any, err error) {
-	v := &drainView{links: req.links(), Node: req.FormValue("node")}
+	v := &drainView{links: req.links()}
 	// This query goes first, because the node list may be served stale while it is refreshed.
 	switch q.Options.(type) {
 	case maintain.Options:

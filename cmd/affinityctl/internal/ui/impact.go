@@ -14,9 +14,7 @@ import (
 type impactView struct {
 	audit.ImpactReport
 	pages
-	Submitted, Delete bool
-	Manifest, Of      string
-	What, To          string
+	Submitted bool
 }
 
 // changeManifest builds a manifest from the fields of the short form: the kind of change, the
@@ -65,8 +63,7 @@ func queryImpact(r *http.Request) (query, error) {
 }
 
 func fillImpact(req *viewRequest, q query) (any, error) {
-	v := &impactView{pages: pages{links: req.links()}, Submitted: !q.empty(), Manifest: req.manifest(), Delete: req.FormValue("delete") != "",
-		What: req.FormValue("what"), Of: req.FormValue("of"), To: req.FormValue("to")}
+	v := &impactView{pages: pages{links: req.links()}, Submitted: !q.empty()}
 	if !v.Submitted {
 		return v, nil
 	}

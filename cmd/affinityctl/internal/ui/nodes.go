@@ -15,7 +15,7 @@ import (
 
 // This file builds the web UI pages that list nodes and show one node.
 
-// nodeBars returns a node's bars for CPU, memory, Pods and any other resource that is requested.
+// nodeBars returns a node's bars for CPU, memory, Pods, extended resources and any other that is requested.
 func nodeBars(n *nodes.Node) []bar {
 	if n.Usage == nil {
 		return nil
@@ -25,7 +25,8 @@ func nodeBars(n *nodes.Node) []bar {
 		bars = append(bars, newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name]))
 	}
 	for _, name := range slices.Sorted(maps.Keys(n.Usage.Requested)) {
-		if more := newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name]); more.Percent > 0 && !slices.ContainsFunc(bars, func(b bar) bool { return b.Name == name }) {
+		more := newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name])
+		if (more.Percent > 0 || isExtendedResource(name) && more.Has != "0") && !slices.ContainsFunc(bars, func(b bar) bool { return b.Name == name }) {
 			bars = append(bars, more)
 		}
 	}

@@ -79,10 +79,9 @@ type cell struct {
 type previewView struct {
 	preview.Report
 	pages
-	Rows             []nodeRow
-	More             int // Pods that are not in the table
-	Manifest, Object string
-	Submitted        bool
+	Rows      []nodeRow
+	More      int // Pods that are not in the table
+	Submitted bool
 }
 
 // maxPreviewEvaluations limits Pods times nodes in one preview. It is far below the command's default,
@@ -118,7 +117,7 @@ func queryPreview(r *http.Request) (query, error) {
 }
 
 func fillPreview(req *viewRequest, q query) (any, error) {
-	v := &previewView{Manifest: req.manifest(), Object: req.FormValue("object"), Submitted: !q.empty(), pages: pages{links: req.links()}}
+	v := &previewView{Submitted: !q.empty(), pages: pages{links: req.links()}}
 	if !v.Submitted {
 		return v, nil
 	}

@@ -66,6 +66,7 @@ func contentHash(content template.HTML) string {
 type links struct {
 	at     *url.URL
 	access access
+	form   url.Values // the query and the body of a POST
 }
 
 // To returns the path of another view, with the selected namespace.
@@ -107,8 +108,9 @@ func (l links) With(pairs ...string) string {
 	return strings.TrimSuffix(l.at.Path+"?"+query.Encode(), "?")
 }
 
-// Has returns the value of a query parameter.
-func (l links) Has(name string) string { return l.at.Query().Get(name) }
+// Has returns the value of a query parameter or form field, with Unix line endings. A carriage return
+// would be displayed as [U+000D].
+func (l links) Has(name string) string { return strings.ReplaceAll(l.form.Get(name), "\r\n", "\n") }
 
 // pages is the pagination state of a list.
 type pages struct {

@@ -330,3 +330,37 @@ func TestViews_RedisplaySubmittedManifest(t *testing.T) {
 		}
 	}
 }
+
+func TestForms_KeepInputAfterError(t *testing.T) {
+	handler := newTestHandler(t, &fakeBackend{}) // every command fails
+	long := strings.Repeat("a", maxURLLength)
+	for _, tt := range []struct {
+		method, path, form string
+		want               []string
+	}{
+		{"GET", "/preview", "manifest=kind:+Pod&namespace=shop", []string{">kind: Pod</textarea>", `value="shop"`}},
+		{"POST", "/preview", "namespace=shop&manifest=" + long, []string{long + "</textarea>", `value="shop"`}},
+		{"GET", "/preview", "object=nonsense/a/b", []string{`value="nonsense/a/b"`}},
+		{"GET", "/impact", "manifest=kind:+Node&delete=yes", []string{">kind: Node</textarea>", `value="yes" checked`}},
+		{"GET", "/impact", "what=label&of=n1&to=a%3Db", []string{`value="label" selected`, `value="n1"`, `value="a=b"`}},
+		{"GET", "/drain", "node=n1&parallel=x&class=dc1", []string{`value="n1"`, `value="x"`, "<option selected>dc1"}},
+		{"GET", "/nodes", "selector=a+in&taint=gpu&sort=cpu", []string{`value="a in"`, "<option selected>gpu", `value="cpu" selected`}},
+		{"GET", "/applications", "search=web&verdict=Denied", []string{`value="web"`, "<option selected>Denied"}},
+		{"GET", "/", "namespace=shop", []string{`value="shop"`}},
+		{"GET", "/classes", "namespace=shop", []string{`value="shop"`}},
+		{"GET", "/denials", "namespace=shop", []string{`value="shop"`}},
+		{"GET", "/namespaces", "search=shop", []string{`value="shop"`}},
+		{"GET", "/tenants", "search=acme", []string{`value="acme"`}},
+	} {
+		target, body := tt.path+"?"+tt.form, ""
+		if tt.method == http.MethodPost {
+			target, body = tt.path, tt.form
+		}
+		w := call(handler, tt.method, target, body, nil)
+		for _, want := range append(tt.want, `role="alert"`) {
+			if w.Code < http.StatusBadRequest || !strings.Contains(w.Body.String(), want) {
+				t.Errorf("%.60s: status %d, and the page lacks %.40s", target, w.Code, want)
+			}
+		}
+	}
+}

@@ -50,7 +50,7 @@ func (req *viewRequest) readAccess() {
 	}
 }
 
-func (req *viewRequest) links() links { return links{req.URL, req.access} }
+func (req *viewRequest) links() links { return links{req.URL, req.access, req.Form} }
 
 // search returns a function that reports whether a name contains the search parameter, ignoring case.
 func (req *viewRequest) search() func(name string) bool {
@@ -62,12 +62,6 @@ func (req *viewRequest) search() func(name string) bool {
 func searchRows[T any](req *viewRequest, all []T, name func(*T) string) []T {
 	matches := req.search()
 	return slices.DeleteFunc(slices.Clone(all), func(row T) bool { return !matches(name(&row)) })
-}
-
-// manifest returns the form's manifest field with Unix line endings. A carriage return would be
-// displayed as [U+000D].
-func (req *viewRequest) manifest() string {
-	return strings.ReplaceAll(req.FormValue("manifest"), "\r\n", "\n")
 }
 
 // errEmptyForm is returned for a JSON request with an empty form.
@@ -176,10 +170,39 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	}
 	form, body, err := req.renderContent()
 	if err != nil {
-		s.writeError(w, r, statusOf(err), err.Error())
+		req.writeFormError(w, err)
 		return
 	}
 	s.write(w, http.StatusOK, req.frame(form, body))
+}
+
+// submittedForm is the data of a view's form after its query has failed. Each list of options holds
+// only the submitted value, because the others come from the query.
+type submittedForm struct {
+	links
+	Submitted                               bool
+	Namespace                               string
+	Classes, Taints, Sorts, Verdicts, Nodes []string
+}
+
+// writeFormError responds with the view's form as it was submitted, and the error below it.
+func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
+	l := req.links()
+	chosen := func(name string) []string { return strings.Fields(l.Has(name)) }
+	form, formErr := render(req.view.template+"-form", submittedForm{
+		links: l, Classes: chosen("class"), Taints: chosen("taint"), Sorts: chosen("sort"), Verdicts: chosen("verdict"),
+	})
+	body, err := render("form-error", failure.Error())
+	if form == "" || formErr != nil || err != nil || len(req.Form) == 0 || !strings.Contains(req.Header.Get("Accept"), "text/html") {
+		req.writeError(w, req.Request, statusOf(failure), failure.Error())
+		return
+	}
+	status, page := statusOf(failure), req.frame(form, body)
+	if explainForbidden(failure.Error()) != "" {
+		status = http.StatusForbidden
+	}
+	page.Live = false
+	req.write(w, status, page)
 }
 
 // chooseNamespace sends a user who may not read all namespaces to their own, or asks for its name.

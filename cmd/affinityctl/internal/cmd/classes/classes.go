@@ -183,7 +183,7 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 	spec := &class.Spec
 	c := Class{
 		Name: class.Name, Description: spec.Description, Selector: spec.NodeSelector, Terms: spec.NodeSelectorTerms,
-		Exclusive: spec.Exclusive, Preferred: spec.PreferredNodeSelectorTerms, Spread: spec.TopologySpread,
+		Exclusive: spec.Exclusive, Preferred: spec.PreferredNodeSelectorTerms, Spread: spec.TopologySpread, Tolerations: spec.Tolerations,
 		Nodes: []string{}, Releases: []string{}, Tenants: []string{},
 	}
 	compiled, err := s.Policy().Class(class.Name)
