@@ -1,6 +1,9 @@
 package lineage
 
 import (
+	"slices"
+	"strings"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -63,11 +66,24 @@ func capLength[T ~string](text T) T {
 }
 
 // OwnerAnnotations returns the annotations that are read on an owner other than a HelmRelease, or
-// nil if it has none of them.
+// nil if it has none of them. A few other keys under affinity.cozystack.io/ are kept to report that
+// they have no effect.
 func OwnerAnnotations(annotations map[string]string) map[string]string {
-	kept := filterKeys(annotations, classKey)
+	kept := filterKeys(annotations, append(ownKeys(annotations), classKey)...)
 	for key, value := range kept {
 		kept[key] = ClassName(value)
 	}
 	return kept
+}
+
+// ownKeys returns the first few keys under affinity.cozystack.io/, in sorted order.
+func ownKeys(all map[string]string) (keys []string) {
+	const limit = 4
+	for key := range all {
+		if strings.HasPrefix(key, "affinity.cozystack.io/") {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys[:min(len(keys), limit)]
 }

@@ -328,7 +328,7 @@ webhooks:
           request.operation == 'CREATE'
           || (request.dryRun && object.spec != oldObject.spec)
           || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
+          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
           || (has(object.spec.jobTemplate)
           ? object.spec.jobTemplate != oldObject.spec.jobTemplate
           : object.spec.template != oldObject.spec.template)
@@ -396,7 +396,7 @@ webhooks:
           request.operation == 'CREATE'
           || (request.dryRun && object.spec != oldObject.spec)
           || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
+          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
           || (has(object.spec.jobTemplate)
           ? object.spec.jobTemplate != oldObject.spec.jobTemplate
           : object.spec.template != oldObject.spec.template)
@@ -464,7 +464,7 @@ webhooks:
           request.operation == 'CREATE'
           || (request.dryRun && object.spec != oldObject.spec)
           || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-          || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
+          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
           || (has(object.spec.jobTemplate)
           ? object.spec.jobTemplate != oldObject.spec.jobTemplate
           : object.spec.template != oldObject.spec.template)
@@ -963,11 +963,7 @@ webhooks:
     matchConditions:
       - name: sets-a-class-or-injection
         expression: >-
-          (['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes'] + ['affinity.cozystack.io/inject', 'affinity.cozystack.io/class']).exists(k,
-          (object.metadata.?annotations[?k].hasValue()
-          && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-          || (object.metadata.?labels[?k].hasValue()
-          && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])))
+          object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/enforce' && k != 'affinity.cozystack.io/tenant' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
     rules:
       - apiGroups:
         - ""
@@ -978,6 +974,133 @@ webhooks:
         - UPDATE
         resources:
         - namespaces
+        scope: Cluster
+  - name: warn-metadata.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-metadata
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 1
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: Exists
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: sets-a-key-without-effect
+        expression: >-
+          request.resource.resource == 'helmreleases'
+          ? (object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/class' && k != 'affinity.cozystack.io/class-source' && k != 'affinity.cozystack.io/delivered' && k != 'affinity.cozystack.io/delivery' && k != 'affinity.cozystack.io/inject-values' && k != 'affinity.cozystack.io/previous-class' && k != 'affinity.cozystack.io/resolve' && k != 'affinity.cozystack.io/values' && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))
+          : (object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/workload' && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && k != 'affinity.cozystack.io/binary' && k != 'affinity.cozystack.io/class' && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])))
+    rules:
+      - apiGroups:
+        - acid.zalan.do
+        - acme.cert-manager.io
+        - agent.k8s.elastic.co
+        - apm.k8s.elastic.co
+        - apps.cozystack.io
+        - apps.foundationdb.org
+        - apps.kruise.io
+        - argoproj.io
+        - backups.cozystack.io
+        - beat.k8s.elastic.co
+        - cdi.kubevirt.io
+        - cert-manager.io
+        - clickhouse-keeper.altinity.com
+        - clickhouse.altinity.com
+        - cluster.x-k8s.io
+        - controlplane.cluster.x-k8s.io
+        - core.strimzi.io
+        - databases.spotahome.com
+        - elasticsearch.k8s.elastic.co
+        - enterprisesearch.k8s.elastic.co
+        - etcd-operator.cozystack.io
+        - etcd.aenix.io
+        - gateway.cozystack.io
+        - gateway.networking.k8s.io
+        - grafana.integreatly.org
+        - helm.toolkit.fluxcd.io
+        - infrastructure.cluster.x-k8s.io
+        - k8s.keycloak.org
+        - k8s.mariadb.com
+        - kafka.strimzi.io
+        - kamaji.clastix.io
+        - keda.sh
+        - kibana.k8s.elastic.co
+        - kubevirt.io
+        - logstash.k8s.elastic.co
+        - maps.k8s.elastic.co
+        - minio.min.io
+        - monitoring.coreos.com
+        - nats.io
+        - opensearch.opster.io
+        - opensearch.org
+        - operator.victoriametrics.com
+        - pool.kubevirt.io
+        - postgresql.cnpg.io
+        - psmdb.percona.com
+        - rabbitmq.com
+        - ray.io
+        - redis.redis.opstreelabs.in
+        - seaweed.seaweedfs.com
+        - serving.knative.dev
+        - sources.knative.dev
+        - sparkoperator.k8s.io
+        - tekton.dev
+        - triggers.tekton.dev
+        - velero.io
+        apiVersions:
+        - '*'
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - '*'
+        scope: Namespaced
+  - name: warn-policy.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-metadata
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 1
+    matchConditions:
+      - name: exempts-everywhere-or-sets-a-key
+        expression: >-
+          (request.resource.resource == 'affinityexemptions' && !has(object.spec.namespaces) && (oldObject == null || object.spec != oldObject.spec))
+          || object.metadata.?labels.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])) || object.metadata.?annotations.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/') && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+    rules:
+      - apiGroups:
+        - cozystack.io
+        apiVersions:
+        - v1alpha1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - affinityclasses
+        - affinityexemptions
         scope: Cluster
   - name: preview-impact.affinity.cozystack.io
     admissionReviewVersions:

@@ -105,7 +105,12 @@ func TestWebhookScope_SelectsUpdates(t *testing.T) {
 		{"a toleration in place of a duplicate", pod, `{"op":"replace","path":"/spec/tolerations/1/key","value":"spot"}`, []string{validate}},
 		{"a Deployment's annotation", deployment, annotate("note"), nil},
 		{"a Deployment's class", deployment, annotate("affinity.cozystack.io/class"), []string{"/validate-workload"}},
+		{"a Deployment's misspelled key", deployment, annotate("affinity.cozystack.io/clas"), []string{"/validate-workload"}},
+		{"the same key of a Deployment", deployment, annotate("affinity.cozystack.io/clas"), nil},
 		{"a Namespace's annotation", governed, annotate("note"), nil},
+		{"a Namespace's mode", governed, `{"op":"replace","path":"/metadata/labels/affinity.cozystack.io~1enforce","value":"warn"}`, nil},
+		{"a Namespace's misspelled key", governed, annotate("affinity.cozystack.io/allowed-class"), []string{"/validate-namespace"}},
+		{"a label beside the misspelled key", governed, `{"op":"add","path":"/metadata/labels/team","value":"a"}`, nil},
 		{"a Namespace's default class", governed, annotate(defaultClass), []string{"/validate-namespace"}},
 		{"the same default class", governed, annotate(defaultClass), nil},
 	} {

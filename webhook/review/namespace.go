@@ -7,8 +7,11 @@ import (
 	"maps"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file warns about Namespace settings that will not work as written. It never denies: a
@@ -20,6 +23,8 @@ type Namespace struct {
 	Metadata Metadata `json:"metadata"`
 }
 
+var namespaceKind = schema.GroupKind{Kind: "Namespace"}
+
 // maxNamespaceClasses is the number of classes that are checked. The chart allows no more.
 const maxNamespaceClasses = 256
 
@@ -27,7 +32,10 @@ const maxNamespaceClasses = 256
 func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, namespace *Namespace) []string {
 	meta := &namespace.Metadata
 	settings, governed := scope.ReadMetadata(meta.Name, meta.Labels, meta.Annotations)
-	warnings := misplacedNamespaceKeys(meta)
+	var warnings []string
+	for _, m := range KeyMistakes(&lineage.Object{GroupKind: namespaceKind, Name: meta.Name, Labels: meta.Labels, Annotations: meta.Annotations}) {
+		warnings = append(warnings, m.warningAbout(""))
+	}
 	if !governed && (settings.Inject || settings.Restricted || settings.DefaultClass != "") {
 		why := fmt.Sprintf("until it is governed; label it %s=deny, warn or audit", policy.EnforceLabel)
 		if _, couldBe := scope.ModeOf(meta.Name, withLabel(meta.Labels, policy.EnforceLabel, string(policy.Deny))); !couldBe {
@@ -48,22 +56,6 @@ func withLabel(labels map[string]string, key, value string) map[string]string {
 	maps.Copy(more, labels)
 	more[key] = value
 	return more
-}
-
-// misplacedNamespaceKeys describes the keys that are set where they have no effect.
-func misplacedNamespaceKeys(meta *Metadata) (warnings []string) {
-	for _, key := range []string{policy.DefaultClassAnnotation, policy.AllowedClassesAnnotation} {
-		if _, ok := meta.Labels[key]; ok {
-			warnings = append(warnings, fmt.Sprintf("label %s has no effect; set it as an annotation", key))
-		}
-	}
-	if _, ok := meta.Annotations[policy.InjectLabel]; ok {
-		warnings = append(warnings, fmt.Sprintf("annotation %s has no effect; set it as a label", policy.InjectLabel))
-	}
-	if meta.Annotations[policy.ClassAnnotation] != "" || meta.Labels[policy.ClassAnnotation] != "" {
-		warnings = append(warnings, fmt.Sprintf("%s has no effect on a Namespace; set the annotation %s", policy.ClassAnnotation, policy.DefaultClassAnnotation))
-	}
-	return warnings
 }
 
 // namespaceClassWarnings describes the named classes that the namespace cannot use. It reads them
@@ -95,6 +87,19 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 			warnings = append(warnings, fmt.Sprintf(problem, bounded.JoinTruncated(classes, maxNamed, len(classes))))
 		}
 	}
+	var candidates []string
+	if len(missing) > 0 {
+		if cached, err := r.policies.Current(ctx, name); err == nil { // the live policy has only the named classes
+			candidates = slices.DeleteFunc(slices.Clone(cached.Names()), func(class string) bool { return !byTenants.Allows(class) })
+		}
+	}
+	missing = slices.DeleteFunc(missing, func(class string) bool {
+		nearest := nearestClassName(class, candidates)
+		if nearest != "" {
+			warnings = append(warnings, fmt.Sprintf("AffinityClass %s does not exist; did you mean %s?", class, nearest))
+		}
+		return nearest != ""
+	})
 	warn(missing, "AffinityClass %s does not exist, so no Pod can use it; create it, or correct the annotation")
 	warn(terminating, "AffinityClass %s is being deleted; name another class, so that the deletion can finish")
 	fix := "add it to the Tenant's spec.allowedAffinityClasses"

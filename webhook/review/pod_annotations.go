@@ -53,8 +53,8 @@ func (p *podReview) topLevelOwners() (owners []*lineage.Object) {
 	return owners
 }
 
-// ignoredClassRequests describes the places that name a class to no effect: the annotation on an
-// owner in between, and a label instead of the annotation.
+// ignoredClassRequests describes the class annotations of owners in between and of a jobTemplate,
+// which have no effect.
 func (p *podReview) ignoredClassRequests() (ignored []string) {
 	unused := func(name string) bool { return name != "" && !slices.Contains(p.classes, name) }
 	for _, chain := range p.ownerChains() {
@@ -69,16 +69,6 @@ func (p *podReview) ignoredClassRequests() (ignored []string) {
 	}
 	if t := p.request.Template; t != nil && unused(t.JobClass) {
 		ignored = append(ignored, clip(printable(fmt.Sprintf("annotation %s=%s in spec.jobTemplate.metadata has no effect; set it on the CronJob", policy.ClassAnnotation, quoted(t.JobClass)))))
-	}
-	labelled := []map[string]string{p.request.Pod.Metadata.Labels}
-	for _, owner := range p.topLevelOwners() {
-		labelled = append(labelled, owner.Labels)
-	}
-	for _, labels := range labelled {
-		if name := labels[policy.ClassAnnotation]; unused(name) {
-			ignored = append(ignored, clip(printable(fmt.Sprintf("label %s=%s has no effect; set it as an annotation", policy.ClassAnnotation, quoted(name)))))
-			break
-		}
 	}
 	return ignored[:min(len(ignored), 2)]
 }

@@ -29,8 +29,9 @@ type Weighted struct {
 // Pods of a workload are not reported again, because its author was already warned.
 func (p *podReview) addNotices(v Verdict) Verdict {
 	accepted := v.Admits() || p.request.Template != nil && v.Reason != BinaryMalformed
-	v.Facts.Ignored = p.ignoredClassRequests()
+	v.Facts.Ignored, v.Facts.Mistakes = p.ignoredKeys()
 	if !accepted {
+		v.Warnings = slices.Concat(v.Facts.Ignored, v.Warnings) // a misspelled key may be the cause
 		return v
 	}
 	v.Warnings = slices.Concat(p.notices(), v.Warnings)
@@ -49,7 +50,8 @@ func (p *podReview) notices() []string {
 	if p.request.ready != nil {
 		return p.request.ready.notes
 	}
-	never := append(p.impossibleTermWarnings(), p.ignoredClassRequests()...)
+	ignored, _ := p.ignoredKeys()
+	never := append(p.impossibleTermWarnings(), ignored...)
 	if !p.reportsWeights() {
 		return never
 	}
@@ -58,6 +60,17 @@ func (p *podReview) notices() []string {
 		note = p.weightsNotice() + "; affinityctl binary convert prints what to write"
 	}
 	return append([]string{note}, never...)
+}
+
+// ignoredKeys returns a warning for each label or annotation that has no effect, and the Mistakes
+// among them.
+func (p *podReview) ignoredKeys() (warnings []string, mistakes []Mistake) {
+	mistakes = p.keyMistakes()
+	for _, m := range mistakes {
+		warnings = append(warnings, m.warningAbout(""))
+	}
+	warnings = append(warnings, p.ignoredClassRequests()...)
+	return warnings[:min(len(warnings), maxKeyMistakes)], mistakes
 }
 
 // impossibleTermWarnings warns about node affinity terms that can match no node.

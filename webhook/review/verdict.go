@@ -127,8 +127,10 @@ type Facts struct {
 	InjectionPatch []PatchOp
 	// Reverted is an earlier injection that is removed from such a Pod first, or nil.
 	Reverted *affinityclass.Injection
-	// Ignored describes class annotations and labels that have no effect. They are warnings too.
+	// Ignored describes the labels and annotations that have no effect. They are warnings too.
 	Ignored []string
+	// Mistakes are the unknown and misplaced keys among Ignored, with their fixes.
+	Mistakes []Mistake
 	// Weighted is set if a deprecated binary-affinity value with weights was accepted.
 	Weighted *Weighted
 	Hops     int

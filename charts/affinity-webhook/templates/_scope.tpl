@@ -165,9 +165,20 @@ has(object.metadata.annotations) && 'affinity.cozystack.io/asked' in object.meta
 {{- end }}
 
 {{/*
-Matches a new or changed Pod template, a change of the class that the workload names, and any spec
-change in a dry run. It skips what the Kubernetes controllers create and real ReplicaSets: their
-templates were checked on the owner. The label has no effect, and gets a warning that says so.
+A CEL expression: the write adds or changes a label or annotation under affinity.cozystack.io/ that is
+not listed. The argument is a dict of two lists, labels and annotations, of names without that prefix.
+*/}}
+{{- define "affinity-webhook.setsOtherKey" -}}
+{{- range $i, $map := list "labels" "annotations" }}{{ if $i }} || {{ end -}}
+object.metadata.?{{ $map }}.orValue({}).exists(k, k.startsWith('affinity.cozystack.io/')
+{{- range get $ $map | default list }} && k != 'affinity.cozystack.io/{{ . }}'{{ end }} && (oldObject == null || object.metadata.?{{ $map }}[?k] != oldObject.metadata.?{{ $map }}[?k]))
+{{- end }}
+{{- end }}
+
+{{/*
+Matches a new or changed Pod template, a change of the class that the workload names, a new key that
+has no effect, and any spec change in a dry run. It skips what the Kubernetes controllers create and
+real ReplicaSets: their templates were checked on the owner.
 */}}
 {{- define "affinity-webhook.changedTemplate" -}}
 - name: not-by-a-controller-of-kubernetes
@@ -180,7 +191,7 @@ templates were checked on the owner. The label has no effect, and gets a warning
     request.operation == 'CREATE'
     || (request.dryRun && object.spec != oldObject.spec)
     || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
-    || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
+    || {{ include "affinity-webhook.setsOtherKey" (dict "labels" (list "workload")) }}
     || (has(object.spec.jobTemplate)
     ? object.spec.jobTemplate != oldObject.spec.jobTemplate
     : object.spec.template != oldObject.spec.template)
@@ -283,17 +294,43 @@ wait for the preview.
 {{- end }}
 
 {{/*
-Matches a Namespace write that sets or changes a class setting, also as a label where an annotation
-is needed or the reverse. Other Namespace writes never wait for the server.
+Matches a Namespace write that sets or changes a class setting, or a key that has no effect. Other
+Namespace writes never wait for the server.
 */}}
 {{- define "affinity-webhook.changedNamespace" -}}
 - name: sets-a-class-or-injection
   expression: >-
-    ({{ include "affinity-webhook.namespaceClassKeys" . }} + ['affinity.cozystack.io/inject', 'affinity.cozystack.io/class']).exists(k,
-    (object.metadata.?annotations[?k].hasValue()
-    && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
-    || (object.metadata.?labels[?k].hasValue()
-    && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])))
+    {{ include "affinity-webhook.setsOtherKey" (dict "labels" (list "enforce" "tenant")) }}
+{{- end }}
+
+{{/*
+Warns about a key that has no effect on a HelmRelease, an application or an operator's resource. Only
+a write that sets such a key waits for the server. The built-in groups are left out: workloads and Pods
+have their own entries, and the server must never receive a Secret.
+*/}}
+{{- define "affinity-webhook.warnMetadata" -}}
+{{- $groups := list "apps.cozystack.io" "helm.toolkit.fluxcd.io" }}
+{{- range include "affinity-webhook.configuredOwnerKinds" .root | fromYamlArray }}{{ $groups = append $groups .group }}{{ end }}
+{{- $rules := list (dict "apiGroups" (without $groups "" "apps" "batch" | uniq | sortAlpha) "apiVersions" (list "*")
+  "operations" (list "CREATE" "UPDATE") "resources" (list "*") "scope" "Namespaced") }}
+{{- include "affinity-webhook.entry" (dict "root" .root "name" .name "path" "/validate-metadata" "selector" .selector "rules" $rules
+  "conditions" (include "affinity-webhook.setsIgnoredKey" .root) "onFailure" "Ignore" "timeout" 1) }}
+{{- end }}
+{{- define "affinity-webhook.setsIgnoredKey" -}}
+- name: sets-a-key-without-effect
+  expression: >-
+    request.resource.resource == 'helmreleases'
+    ? ({{ include "affinity-webhook.setsOtherKey" (dict "labels" (list "workload")
+    "annotations" (list "class" "class-source" "delivered" "delivery" "inject-values" "previous-class" "resolve" "values")) }})
+    : ({{ include "affinity-webhook.setsOtherKey" (dict "labels" (list "workload") "annotations" (list "binary" "class")) }})
+{{- end }}
+
+{{/* Matches an AffinityExemption that applies in all namespaces, and a class or exemption with a key of ours. */}}
+{{- define "affinity-webhook.riskyPolicy" -}}
+- name: exempts-everywhere-or-sets-a-key
+  expression: >-
+    (request.resource.resource == 'affinityexemptions' && !has(object.spec.namespaces) && (oldObject == null || object.spec != oldObject.spec))
+    || {{ include "affinity-webhook.setsOtherKey" dict }}
 {{- end }}
 
 {{- define "affinity-webhook.releaseRules" -}}

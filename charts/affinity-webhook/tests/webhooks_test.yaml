@@ -101,6 +101,16 @@ tests:
       - equal: {path: "webhooks[?(@.name == 'validate-affinityclass.affinity.cozystack.io')].failurePolicy", value: Fail}
       - equal: {path: "webhooks[?(@.name == 'validate-affinityclass.affinity.cozystack.io')].rules[0].operations", value: [DELETE]}
 
+  - it: fails open for warnings about keys, and never sends a Secret
+    template: webhook/validating.yaml
+    set:
+      extraOwnerKinds: [{group: "", resources: [configmaps]}, {group: example.com, resources: [widgets]}]
+    asserts:
+      - equal: {path: "webhooks[?(@.name == 'warn-metadata.affinity.cozystack.io')].failurePolicy", value: Ignore}
+      - equal: {path: "webhooks[?(@.name == 'warn-policy.affinity.cozystack.io')].failurePolicy", value: Ignore}
+      - contains: {path: "webhooks[?(@.name == 'warn-metadata.affinity.cozystack.io')].rules[0].apiGroups", content: example.com}
+      - notContains: {path: "webhooks[?(@.name == 'warn-metadata.affinity.cozystack.io')].rules[0].apiGroups", content: ""}
+
   - it: mutates releases, and fails open when it only drops the previous class
     template: webhook/mutating.yaml
     asserts:

@@ -60,6 +60,14 @@ webhooks:
     "rules" (list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE")
     "resources" (list "namespaces") "scope" "Cluster"))
     "conditions" (include "affinity-webhook.changedNamespace" .) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
+  {{- include "affinity-webhook.warnMetadata" (dict "root" . "name" "warn-metadata" "selector" (include "affinity-webhook.optedIn" .)) | nindent 2 }}
+  {{- if .Values.platformNamespaces.labelKey }}
+  {{- include "affinity-webhook.warnMetadata" (dict "root" . "name" "warn-metadata-platform" "selector" (include "affinity-webhook.platform" .)) | nindent 2 }}
+  {{- end }}
+  {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-policy" "path" "/validate-metadata"
+    "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE" "UPDATE")
+    "resources" (list "affinityclasses" "affinityexemptions") "scope" "Cluster"))
+    "conditions" (include "affinity-webhook.riskyPolicy" .) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
   {{- if .Values.previews.enabled }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "preview-impact" "path" "/preview-impact"
     "rules" (include "affinity-webhook.policyRules" . | fromYamlArray) "conditions" (include "affinity-webhook.triedPolicy" .)

@@ -88,6 +88,7 @@ func (s *server) setUpWebhooks() error {
 	register(validateTenantPath, webhook.ValidateTenant(config))
 	register("/validate-affinityclass", webhook.ValidateClass(config))
 	register("/validate-namespace", webhook.ValidateNamespace(config, o.rules.Scope))
+	register("/validate-metadata", webhook.ValidateMetadata(config))
 	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
 	return nil
 }

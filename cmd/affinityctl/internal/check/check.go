@@ -66,6 +66,11 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 		report.Warn(loader.Findings[i].String())
 	}
 	c.checkNamespaces(ctx, report, known)
+	for _, exemption := range c.state.Policy().Exemptions() {
+		for _, mistake := range review.ExemptionMistakes(exemption.Name(), exemption.Spec(), in.Now) {
+			report.Warn(mistake.Warning())
+		}
+	}
 	if in.Class != "" && slices.ContainsFunc(report.Results, func(r Result) bool { return r.isPod }) {
 		for _, class := range c.state.Policy().Exclusive() {
 			report.addGap(gapExclusive, "AffinityClass "+class.Name())

@@ -51,6 +51,11 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	case item.unknownKind:
 		c.addUnknownKind(ctx, report, item)
 	}
+	if len(item.requests) == 0 && len(object.Owners) == 0 && object.GroupKind != state.Namespace { // the others are reported with their verdict
+		for _, mistake := range review.KeyMistakes(object) {
+			report.Warn(mistake.Warning())
+		}
+	}
 	for _, request := range item.requests {
 		if len(report.Results) > 0 && !report.Results[0].isPod {
 			break // the object is reported as a whole

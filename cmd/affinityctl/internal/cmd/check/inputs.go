@@ -52,8 +52,15 @@ func (o *Options) readInputs(src *source.Source) (*inputs, error) {
 	if in.Deliveries, err = files.ReadDeliveryConfig(o.ServerConfig); err != nil {
 		return nil, err
 	}
-	if in.Context, err = reader.Read(o.ClassFiles); err != nil {
-		return nil, err
+	for _, path := range o.ClassFiles {
+		documents, err := reader.Read([]string{path})
+		if err != nil {
+			return nil, err
+		}
+		if len(documents) == 0 { // as after a failed kubectl get
+			return nil, fmt.Errorf("--classes %s is empty; it must contain AffinityClasses, Namespaces or other Kubernetes objects", path)
+		}
+		in.Context = append(in.Context, documents...)
 	}
 	if in.lookups, err = reader.Read(o.LookupFiles); err != nil {
 		return nil, err

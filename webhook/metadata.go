@@ -1,0 +1,55 @@
+package webhook
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+var (
+	exemptionResource = resource{Group: "cozystack.io", Version: "v1alpha1", Resource: "affinityexemptions"}
+	errNotWrite       = errors.New("this path handles only CREATE and UPDATE")
+)
+
+// anyObject holds the fields that objects of all kinds have.
+type anyObject struct {
+	Kind     string          `json:"kind"`
+	Metadata review.Metadata `json:"metadata"`
+	Spec     bounded.Unread  `json:"spec"`
+	Status   bounded.Unread  `json:"status"`
+}
+
+// ValidateMetadata returns a handler that warns about the labels and annotations of any object that
+// have no effect, and about an AffinityExemption that is wider than it seems. It never denies a request.
+func ValidateMetadata(config Config) http.Handler {
+	return newHandler(&config, alwaysFailOpen, newEndpoint(func(_ context.Context, req *request[anyObject]) (response, error) {
+		if !req.isCreateOrUpdate() {
+			return response{}, errNotWrite
+		}
+		meta := &req.Object.Metadata
+		mistakes := review.KeyMistakes(&lineage.Object{
+			GroupKind: schema.GroupKind{Group: req.Resource.Group, Kind: req.Object.Kind},
+			Namespace: req.Namespace, Name: meta.Name, Labels: meta.Labels, Annotations: meta.Annotations,
+		})
+		if req.isFor(exemptionResource) {
+			exemption, err := decodeRequest[v1alpha1.AffinityExemption](req.body)
+			if err != nil {
+				return response{}, err
+			}
+			mistakes = append(mistakes, review.ExemptionMistakes(meta.Name, exemption.Object.Spec, time.Now())...)
+		}
+		resp := response{UID: req.UID, Allowed: true}
+		for _, mistake := range mistakes {
+			resp.Warnings = append(resp.Warnings, mistake.Warning())
+		}
+		return resp, nil
+	}))
+}
