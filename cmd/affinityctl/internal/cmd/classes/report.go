@@ -48,8 +48,8 @@ type Class struct {
 	Exclusive  *v1alpha1.Exclusive                  `json:"exclusive,omitempty"`
 	Preferred  []v1alpha1.PreferredNodeSelectorTerm `json:"preferredNodeSelectorTerms,omitempty"`
 	Spread     []v1alpha1.TopologySpread            `json:"topologySpread,omitempty"`
-	// Tolerations are those that the class adds to its Pods.
-	Tolerations []v1alpha1.Toleration `json:"tolerations,omitempty"`
+	// Tolerations are those that the class adds to its Pods, for the web UI's sample Pod spec.
+	Tolerations []v1alpha1.Toleration `json:"-"`
 }
 
 func (c *Class) selector() string {
