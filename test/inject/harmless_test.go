@@ -112,6 +112,11 @@ func TestTemplate_DaemonSetFollowsTheClassThatItNames(t *testing.T) {
 		applyEveryWay(t, namespace, "daemonset/agent", manifest)
 	}
 
+	mustRun(t, agentSet("agent", "", own), "kubectl", "replace", "-n", namespace, "-f", "-")
+	if got := fieldOf(t, namespace, "daemonset/agent", ".spec.template"); strings.Contains(got, "only-z3") {
+		t.Errorf("the class stayed in the template after its annotation was removed: %s", got)
+	}
+
 	out := apply(t, namespace, agentSet("other", "", "priority: 0"))
 	if strings.Count(out, "Warning") != 1 || !strings.Contains(out, policy.ClassAnnotation+"=only-z2") || !strings.Contains(out, "AffinityExemption") {
 		t.Errorf("want one warning with both ways out, got: %s", out)

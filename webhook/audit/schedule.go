@@ -254,6 +254,7 @@ func (s *scan) newPod(from *Standing, with variant) *corev1.Pod {
 		affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 	} else {
 		podmodel.Admit(pod, s.scanner.state)
+		v.Facts.Reverted.Revert(pod)
 	}
 	previous, class := s.redelivery(from)
 	for _, old := range previous {

@@ -65,8 +65,10 @@ func (r *Reviewer) injectTemplate(ctx context.Context, req *Request) (m Mutation
 	switch {
 	case plan.decided:
 		return Mutation{Patch: plan.patch}, true
-	case found.tenancy == nil || found.record == nil || found.injects && (!req.isDaemonSetTemplate() || found.injectsDaemonSet()):
+	case found.tenancy == nil || found.unresolved() || found.injects && (!req.isDaemonSetTemplate() || found.injectsDaemonSet()):
 		return m, false
+	case found.record == nil:
+		return m, true
 	}
 	original := req.Pod
 	original.edit(found.record.Revert)
