@@ -110,6 +110,8 @@ func operators() []Entry {
 		}},
 		{Group: "kafka.strimzi.io", Kind: "KafkaNodePool", Roles: []Role{strimzi("spec.template", "pod")}}, // without a template it inherits the Kafka's
 		{Group: "databases.spotahome.com", Kind: "RedisFailover", Roles: []Role{podSpec("spec", "redis"), podSpec("spec", "sentinel")}},
+		// The operator ignores the scheduling fields in spec.replication.replica.bootstrapFrom.restoreJob,
+		// and gives that Job the ones in spec.
 		{Group: "k8s.mariadb.com", Kind: "MariaDB", Roles: []Role{
 			podSpec("spec"), whileEnabled("spec.metrics", "enabled", "exporter"), podSpec("spec.bootstrapFrom", "restoreJob"),
 			{At: "spec.maxScale", Enabled: "enabled"}, // only a separate MaxScale resource has scheduling fields
@@ -125,6 +127,9 @@ func operators() []Entry {
 			percona("spec.replsets[]", ""), percona("spec.replsets[].arbiter", "enabled"),
 			percona("spec.replsets[].nonvoting", "enabled"), percona("spec.replsets[].hidden", "enabled"),
 			percona("spec.sharding", "enabled", "configsvrReplSet"), percona("spec.sharding", "enabled", "mongos"),
+			// The operator always disables the arbiter of the config servers.
+			percona("spec.sharding", "enabled,configsvrReplSet.nonvoting.enabled", "configsvrReplSet.nonvoting"),
+			percona("spec.sharding", "enabled,configsvrReplSet.hidden.enabled", "configsvrReplSet.hidden"),
 		}},
 		openSearch("opensearch.opster.io"), openSearch("opensearch.org"), // the old and the new API group
 		clickHouse("clickhouse.altinity.com", "ClickHouseInstallation"),
@@ -175,6 +180,7 @@ func publicChartEntries() []Entry {
 			NodeAffinity: []string{"unsupported.podTemplate.spec.affinity.nodeAffinity", "scheduling.affinity.nodeAffinity"},
 			Tolerations:  []string{"unsupported.podTemplate.spec.tolerations", "scheduling.tolerations"},
 		}}},
+		{Group: "kafka.strimzi.io", Kind: "KafkaConnect", Roles: []Role{strimzi("spec"), strimzi("spec.build", "/spec.template.buildPod")}},
 		{Group: "nats.io", Kind: "NatsCluster", Roles: []Role{{
 			At: "spec", Pod: []string{"pod"}, NodeSelector: []string{nodeSelector}, Tolerations: []string{tolerations},
 		}}},
@@ -186,7 +192,7 @@ func publicChartEntries() []Entry {
 	} {
 		entries = append(entries, Entry{Group: group + ".k8s.elastic.co", Kind: kind, Roles: elasticParts("spec")})
 	}
-	for _, kind := range []string{"KafkaConnect", "KafkaBridge", "KafkaMirrorMaker2"} {
+	for _, kind := range []string{"KafkaBridge", "KafkaMirrorMaker2"} {
 		entries = append(entries, Entry{Group: "kafka.strimzi.io", Kind: kind, Roles: []Role{strimzi("spec")}})
 	}
 	return entries

@@ -38,3 +38,11 @@ func TestOperators_EveryKindHasTestManifests(t *testing.T) {
 		}
 	}
 }
+
+func TestOperators_DisabledShardingHasNoConfigServers(t *testing.T) {
+	kind := schema.GroupKind{Group: "psmdb.percona.com", Kind: "PerconaServerMongoDB"}
+	found, _, err := Operators().Find(kind, []byte(`{"spec":{"sharding":{"enabled":false,"configsvrReplSet":{"hidden":{"enabled":true}}}}}`))
+	if err != nil || len(found) > 0 {
+		t.Errorf("got %v, %v, want no templates", found, err)
+	}
+}

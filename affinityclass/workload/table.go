@@ -31,6 +31,7 @@ type Role struct {
 	// always counts as present.
 	At string `json:"at"`
 	// Enabled is an optional path, relative to At, that must be true for the Pods to exist.
+	// Several such paths are separated by commas.
 	Enabled string `json:"enabled,omitempty"`
 	// Unless lists paths relative to At. If any of them is present, the Pods do not exist.
 	Unless []string `json:"unless,omitempty"`
@@ -163,11 +164,20 @@ func (r *Role) createsPods(at location) (bool, *PathError) {
 			return false, err
 		}
 	}
-	if r.Enabled == "" {
-		return true, nil
+	for _, path := range r.enabledPaths() {
+		by, err := at.findAll(path)
+		if len(by) == 0 || string(by[0].value) != "true" {
+			return false, err
+		}
 	}
-	by, err := at.findAll(r.Enabled)
-	return len(by) > 0 && string(by[0].value) == "true", err
+	return true, nil
+}
+
+func (r *Role) enabledPaths() []string {
+	if r.Enabled == "" {
+		return nil
+	}
+	return strings.Split(r.Enabled, ",")
 }
 
 func (r *Role) fragments(root, at location) (Fragments, *PathError) {
@@ -221,7 +231,7 @@ func (r *Role) validate() error {
 		name  string
 		paths []string
 	}{
-		{"at", []string{r.At}}, {"enabled", optionalPath(r.Enabled)}, {"unless", r.Unless}, {"pod", r.Pod},
+		{"at", []string{r.At}}, {"enabled", r.enabledPaths()}, {"unless", r.Unless}, {"pod", r.Pod},
 		{"nodeSelector", r.NodeSelector}, {"nodeAffinity", r.NodeAffinity}, {"tolerations", r.Tolerations},
 		{"bare", optionalPath(r.Bare)},
 	} {

@@ -1,4 +1,4 @@
-# denied: spec.replsets[1].nodeSelector, spec.replsets[0].arbiter.nodeSelector, spec.replsets[0].nonvoting.nodeSelector, spec.sharding.mongos.nodeSelector
+# denied: spec.replsets[1].nodeSelector, spec.replsets[0].arbiter.nodeSelector, spec.replsets[0].nonvoting.nodeSelector, spec.sharding.mongos.nodeSelector, spec.sharding.configsvrReplSet.nonvoting.nodeSelector, spec.sharding.configsvrReplSet.hidden.nodeSelector
 apiVersion: psmdb.percona.com/v1
 kind: PerconaServerMongoDB
 metadata:
@@ -18,3 +18,5 @@ spec:
     configsvrReplSet:
       size: 3
       nodeSelector: {topology.kubernetes.io/zone: dc1}
+      nonvoting: {enabled: true, size: 1}
+      hidden: {enabled: true, size: 1}

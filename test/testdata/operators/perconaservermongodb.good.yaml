@@ -17,6 +17,8 @@ spec:
     configsvrReplSet:
       size: 3
       nodeSelector: {topology.kubernetes.io/zone: dc1}
+      arbiter: {enabled: true, size: 1}
+      hidden: {enabled: true, size: 1, nodeSelector: {topology.kubernetes.io/zone: dc1}}
     mongos:
       size: 3
       nodeSelector: {topology.kubernetes.io/zone: dc1}

@@ -1,4 +1,4 @@
-# denied: spec.template.pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution
+# denied: spec.template.pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution, spec.template.buildPod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaConnect
 metadata:
@@ -6,3 +6,6 @@ metadata:
   namespace: shop
 spec:
   replicas: 1
+  build:
+    output: {type: docker, image: registry.example/connect}
+    plugins: []
