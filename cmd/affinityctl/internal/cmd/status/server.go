@@ -48,6 +48,7 @@ type installation struct {
 	// HelmReleases. They are meaningful only if configurationErr is nil.
 	validating, mutating bool
 	configurationErr     error
+	leftovers            []Finding
 }
 
 func findInstallation(ctx context.Context, cluster *source.Cluster, src *source.Source, namespace string) *installation {
@@ -88,6 +89,7 @@ func (in *installation) findConfigurations(ctx context.Context, clients kubernet
 	}
 	for _, configuration := range validating.Items {
 		in.validating = in.validating || slices.ContainsFunc(configuration.Webhooks, func(w admissionv1.ValidatingWebhook) bool { return w.Name == "validate-pod"+webhookSuffix })
+		in.leftovers = append(in.leftovers, findLeftovers(ctx, clients, &configuration)...)
 	}
 	mutating, err := clients.AdmissionregistrationV1().MutatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -185,10 +187,11 @@ func (in *installation) checkCertificate() Check {
 	}
 }
 
-// addConfigurationFindings reports a missing webhook configuration. A user who may not list them
-// relies on the dry run.
+// addConfigurationFindings reports a missing or broken webhook configuration. A user who may not
+// list them relies on the dry run.
 func (in *installation) addConfigurationFindings(c *Check) {
 	const reason = "WebhookNotConfigured"
+	addLeftovers(c, in.leftovers)
 	switch {
 	case apierrors.IsForbidden(in.configurationErr):
 	case in.configurationErr != nil:

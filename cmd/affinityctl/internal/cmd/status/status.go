@@ -123,6 +123,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 	if err != nil {
 		return nil, err
 	}
+	source.ExplainKueue(ctx, loaded.Cluster, scan)
 	st := loaded.State()
 	r.Classes = classes.DescribeAll(st)
 	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {

@@ -32,6 +32,7 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document, requests 
 	if err != nil {
 		return exit.Unavailable(err)
 	}
+	e.inventory.explainKueue(e.ctx, scan)
 	explained := map[audit.Object]bool{}
 	for _, s := range scan.Standings {
 		if s.Object.Kind == d.Object.Kind && s.Object.Name == d.Object.Name && schema.FromAPIVersionAndKind(s.Object.APIVersion, s.Object.Kind).Group == d.Object.Group {
@@ -79,6 +80,7 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 	if err != nil {
 		return exit.Unavailable(err)
 	}
+	e.inventory.explainKueue(e.ctx, scan)
 	for _, err := range scan.Unread {
 		if !slices.Contains(unevaluated, err.Error()) {
 			report.Notes = append(report.Notes, err.Error())

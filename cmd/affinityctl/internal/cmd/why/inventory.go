@@ -42,6 +42,7 @@ type inventory interface {
 	// it includes the other namespaces in which the object can have some. unlisted says why there may
 	// be more of those.
 	scanner(ctx context.Context, of *lineage.Object, descendants bool) (scanner *audit.Scanner, namespaces []string, unlisted []error)
+	explainKueue(ctx context.Context, scan *audit.Scan)
 	placementState(ctx context.Context) (*state.State, error)
 	placementRecords(ctx context.Context, namespace string) ([]placement.Record, error)
 }
@@ -158,6 +159,10 @@ func (c *clusterInventory) scanner(ctx context.Context, of *lineage.Object, desc
 	return c.workloads, namespaces, unlisted
 }
 
+func (c *clusterInventory) explainKueue(ctx context.Context, scan *audit.Scan) {
+	source.ExplainKueue(ctx, c.cluster, scan)
+}
+
 func (c *clusterInventory) placementState(ctx context.Context) (*state.State, error) {
 	st := state.New(state.Options{})
 	err := c.cluster.List(ctx, st, "", append(state.Placing(), state.Storage(st.Options())...)...)
@@ -250,6 +255,10 @@ func (s *snapshotInventory) scanner(ctx context.Context, of *lineage.Object, des
 		s.workloads.ListedIn(namespace)
 	}
 	return s.workloads, namespaces, nil
+}
+
+func (s *snapshotInventory) explainKueue(ctx context.Context, scan *audit.Scan) {
+	source.ExplainKueue(ctx, nil, scan)
 }
 
 func (s *snapshotInventory) placementState(context.Context) (*state.State, error) {

@@ -1,0 +1,72 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+)
+
+// This file finds match conditions that an earlier chart value left on a validating webhook. That
+// happens when a value and the way of applying the chart change together.
+
+// findLeftovers returns a finding for each condition that makes the API server skip the webhook for
+// objects that nothing else validates.
+func findLeftovers(ctx context.Context, clients kubernetes.Interface, configuration *admissionv1.ValidatingWebhookConfiguration) []Finding {
+	var findings []Finding
+	for _, webhook := range configuration.Webhooks {
+		name, ours := strings.CutSuffix(webhook.Name, webhookSuffix)
+		if !ours {
+			continue
+		}
+		for _, condition := range webhook.MatchConditions {
+			var cause string
+			switch {
+			case condition.Expression == "true":
+			case condition.Name == "asked-when-it-was-created":
+				binding := configuration.Name + "-fail-static" + strings.TrimPrefix(name, "validate-pod")
+				_, err := clients.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, binding, metav1.GetOptions{})
+				if apierrors.IsNotFound(err) {
+					cause = "failStatic, which is off, so new Pods are not validated"
+				} else if err != nil && !apierrors.IsForbidden(err) {
+					findings = append(findings, Finding{Result: Unknown, Reason: "Unread", Message: "get the fail-static policy binding: " + err.Error(), Fix: "try again"})
+				}
+			case condition.Name == "no-binary-affinity" && failsClosed(&webhook):
+				cause = "another platformNamespaces.mode, so Pods with binary affinity are not denied"
+			case condition.Name == "names-no-class" && failsClosed(&webhook):
+				cause = "another platformNamespaces.mode, so it skips HelmReleases that name a class"
+			}
+			if cause == "" {
+				continue
+			}
+			findings = append(findings, Finding{
+				Result: Problem, Reason: "LeftoverCondition",
+				Message: fmt.Sprintf("webhook %s has the match condition %s left over from %s", name, condition.Name, cause),
+				Fix: fmt.Sprintf(`kubectl patch validatingwebhookconfiguration %s -p '{"webhooks":[{"name":%q,"matchConditions":[{"name":%q,"expression":"true"}]}]}'`,
+					configuration.Name, webhook.Name, condition.Name),
+			})
+		}
+	}
+	return findings
+}
+
+func failsClosed(webhook *admissionv1.ValidatingWebhook) bool {
+	return webhook.FailurePolicy != nil && *webhook.FailurePolicy == admissionv1.Fail
+}
+
+// addLeftovers adds the findings to the check. They replace the result of a dry run that skipped
+// the webhook, because they are its cause.
+func addLeftovers(c *Check, leftovers []Finding) {
+	for _, finding := range leftovers {
+		if finding.Result == Problem {
+			c.Summary = "a leftover match condition skips it"
+			c.Findings = slices.DeleteFunc(c.Findings, func(f Finding) bool { return f.Reason == "WebhookNotCalled" })
+		}
+		c.add(finding)
+	}
+}
