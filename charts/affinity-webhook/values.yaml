@@ -58,6 +58,13 @@ podLabels: {}
 # It cannot be combined with networkPolicy.enabled.
 hostNetwork: false
 
+# Extra annotations for the webhook configurations. On AKS, set admissions.enforcer/disabled: "true".
+webhookAnnotations: {}
+
+# Leave out the admission rules that GKE Autopilot rejects: those for nodes and those with wildcards.
+# Enforcement is unchanged. See docs/install/platforms.md.
+gkeAutopilot: false
+
 # Pod security context of the server and the UI. On OpenShift, which assigns user IDs, set
 # runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
@@ -339,12 +346,16 @@ extraOwnerKinds: []
 ownerKinds:
   - {group: acid.zalan.do, resources: [postgresqls]}
   - {group: acme.cert-manager.io, resources: [challenges, orders]}
+  - {group: actions.github.com, resources: [autoscalinglisteners, autoscalingrunnersets, ephemeralrunners, ephemeralrunnersets]}
+  - {group: actions.summerwind.dev, resources: [runnerdeployments, runnerreplicasets, runners, runnersets]}
   - {group: agent.k8s.elastic.co, resources: [agents]}
   - {group: apm.k8s.elastic.co, resources: [apmservers]}
   - {group: apps.foundationdb.org, resources: [foundationdbbackups, foundationdbclusters]}
   - {group: apps.kruise.io, resources: [advancedcronjobs, broadcastjobs, clonesets, daemonsets, statefulsets, uniteddeployments]}
   - {group: argoproj.io, resources: [analysisruns, cronworkflows, experiments, rollouts, workflows]}
+  - {group: backup.kubevirt.io, resources: [virtualmachinebackups]}
   - {group: backups.cozystack.io, resources: [backupjobs, plans, restorejobs]}
+  - {group: batch.volcano.sh, resources: [cronjobs, jobs]}
   - {group: beat.k8s.elastic.co, resources: [beats]}
   - {group: cdi.kubevirt.io, resources: [dataimportcrons, datavolumes]}
   - {group: cert-manager.io, resources: [certificaterequests, certificates]}
@@ -354,21 +365,26 @@ ownerKinds:
   - {group: controlplane.cluster.x-k8s.io, resources: [kamajicontrolplanes]}
   - {group: core.strimzi.io, resources: [strimzipodsets]}
   - {group: databases.spotahome.com, resources: [redisfailovers]}
+  - {group: disaggregatedset.x-k8s.io, resources: [disaggregatedsets]}
   - {group: elasticsearch.k8s.elastic.co, resources: [elasticsearches]}
   - {group: enterprisesearch.k8s.elastic.co, resources: [enterprisesearches]}
   - {group: etcd-operator.cozystack.io, resources: [etcdclusters, etcdmembers, etcdsnapshots]}
   - {group: etcd.aenix.io, resources: [etcdclusters, etcdmembers]}
+  - {group: export.kubevirt.io, resources: [virtualmachineexports]}
+  - {group: flow.volcano.sh, resources: [jobflows]}
   - {group: gateway.cozystack.io, resources: [tenantgateways]}
   - {group: gateway.networking.k8s.io, resources: [gateways]}
   - {group: grafana.integreatly.org, resources: [grafanas]}
   - {group: infrastructure.cluster.x-k8s.io, resources: [kubevirtmachinetemplates]}
+  - {group: jobset.x-k8s.io, resources: [jobsets]}
   - {group: k8s.keycloak.org, resources: [keycloakrealmimports, keycloaks]}
   - {group: k8s.mariadb.com, resources: [backups, mariadbs, maxscales, physicalbackups, restores, sqljobs]}
   - {group: kafka.strimzi.io, resources: [kafkabridges, kafkaconnects, kafkamirrormaker2s, kafkanodepools, kafkas]}
   - {group: kamaji.clastix.io, resources: [tenantcontrolplanes]}
   - {group: keda.sh, resources: [scaledjobs]}
   - {group: kibana.k8s.elastic.co, resources: [kibanas]}
-  - {group: kubevirt.io, resources: [virtualmachineinstancereplicasets, virtualmachineinstances, virtualmachines]}
+  - {group: kubevirt.io, resources: [virtualmachineinstancemigrations, virtualmachineinstancereplicasets, virtualmachineinstances, virtualmachines]}
+  - {group: leaderworkerset.x-k8s.io, resources: [leaderworkersets]}
   - {group: logstash.k8s.elastic.co, resources: [logstashes]}
   - {group: maps.k8s.elastic.co, resources: [elasticmapsservers]}
   - {group: minio.min.io, resources: [tenants]}
@@ -376,13 +392,14 @@ ownerKinds:
   - {group: nats.io, resources: [natsclusters]}
   - {group: opensearch.opster.io, resources: [opensearchclusters]}
   - {group: opensearch.org, resources: [opensearchclusters]}
-  - {group: operator.victoriametrics.com, resources: [vlagents, vlclusters, vlogs, vlsingles, vmagents, vmalertmanagers, vmalerts, vmauths, vmclusters, vmsingles]}
+  - {group: operator.victoriametrics.com, resources: [vlagents, vlclusters, vlogs, vlsingles, vmagents, vmalertmanagers, vmalerts, vmauths, vmclusters, vmsingles, vtclusters, vtsingles]}
   - {group: pool.kubevirt.io, resources: [virtualmachinepools]}
   - {group: postgresql.cnpg.io, resources: [clusters, poolers]}
   - {group: psmdb.percona.com, resources: [perconaservermongodbs]}
   - {group: rabbitmq.com, resources: [rabbitmqclusters]}
   - {group: ray.io, resources: [rayclusters, raycronjobs, rayjobs, rayservices]}
   - {group: redis.redis.opstreelabs.in, resources: [redis, redisclusters, redisreplications, redissentinels]}
+  - {group: scheduling.k8s.io, resources: [compositepodgroups, podgroups, workloads]}
   - {group: seaweed.seaweedfs.com, resources: [seaweeds]}
   - {group: serving.knative.dev, resources: [configurations, revisions, services]}
   - {group: sources.knative.dev, resources: [apiserversources, containersources]}

@@ -11,6 +11,8 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups:
           - ""
@@ -98,6 +100,7 @@ spec:
   failurePolicy: Ignore
   matchConstraints:
     matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchExpressions:
         - key: affinity.cozystack.io/enforce
@@ -119,14 +122,14 @@ spec:
             - "true"
     resourceRules:
       - apiGroups:
-          - "*"
+          - '*'
         apiVersions:
           - "*"
         operations:
           - CREATE
           - UPDATE
         resources:
-          - "*"
+          - '*'
         scope: Namespaced
       - apiGroups:
           - ""

@@ -46,6 +46,24 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "actions.github.com"
+    resources:
+      - autoscalinglisteners
+      - autoscalingrunnersets
+      - ephemeralrunners
+      - ephemeralrunnersets
+    verbs:
+      - get
+  - apiGroups:
+      - "actions.summerwind.dev"
+    resources:
+      - runnerdeployments
+      - runnerreplicasets
+      - runners
+      - runnersets
+    verbs:
+      - get
+  - apiGroups:
       - "agent.k8s.elastic.co"
     resources:
       - agents
@@ -95,6 +113,12 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "backup.kubevirt.io"
+    resources:
+      - virtualmachinebackups
+    verbs:
+      - get
+  - apiGroups:
       - "backups.cozystack.io"
     resources:
       - backupjobs
@@ -104,6 +128,13 @@ rules:
       - get
   - apiGroups:
       - "batch"
+    resources:
+      - cronjobs
+      - jobs
+    verbs:
+      - get
+  - apiGroups:
+      - "batch.volcano.sh"
     resources:
       - cronjobs
       - jobs
@@ -169,6 +200,12 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "disaggregatedset.x-k8s.io"
+    resources:
+      - disaggregatedsets
+    verbs:
+      - get
+  - apiGroups:
       - "elasticsearch.k8s.elastic.co"
     resources:
       - elasticsearches
@@ -196,6 +233,18 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "export.kubevirt.io"
+    resources:
+      - virtualmachineexports
+    verbs:
+      - get
+  - apiGroups:
+      - "flow.volcano.sh"
+    resources:
+      - jobflows
+    verbs:
+      - get
+  - apiGroups:
       - "gateway.cozystack.io"
     resources:
       - tenantgateways
@@ -217,6 +266,12 @@ rules:
       - "infrastructure.cluster.x-k8s.io"
     resources:
       - kubevirtmachinetemplates
+    verbs:
+      - get
+  - apiGroups:
+      - "jobset.x-k8s.io"
+    resources:
+      - jobsets
     verbs:
       - get
   - apiGroups:
@@ -268,9 +323,16 @@ rules:
   - apiGroups:
       - "kubevirt.io"
     resources:
+      - virtualmachineinstancemigrations
       - virtualmachineinstancereplicasets
       - virtualmachineinstances
       - virtualmachines
+    verbs:
+      - get
+  - apiGroups:
+      - "leaderworkerset.x-k8s.io"
+    resources:
+      - leaderworkersets
     verbs:
       - get
   - apiGroups:
@@ -337,6 +399,8 @@ rules:
       - vmauths
       - vmclusters
       - vmsingles
+      - vtclusters
+      - vtsingles
     verbs:
       - get
   - apiGroups:
@@ -380,6 +444,14 @@ rules:
       - redisclusters
       - redisreplications
       - redissentinels
+    verbs:
+      - get
+  - apiGroups:
+      - "scheduling.k8s.io"
+    resources:
+      - compositepodgroups
+      - podgroups
+      - workloads
     verbs:
       - get
   - apiGroups:

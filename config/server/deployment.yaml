@@ -86,6 +86,8 @@ spec:
               valueFrom:
                 resourceFieldRef:
                   resource: limits.memory
+                  # The stored default, which means bytes. Without it, GitOps tools see a difference.
+                  divisor: "0"
           ports:
             - name: webhook
               containerPort: 9443

@@ -48,6 +48,8 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
+      - name: asked-when-it-was-created
+        expression: "true"
       - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
@@ -55,6 +57,8 @@ webhooks:
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
           || object.spec.?tolerations != oldObject.spec.?tolerations
+      - name: created-or-ready-to-be-scheduled-or-asking-anew
+        expression: "true"
     rules:
       - apiGroups:
         - ""
@@ -101,6 +105,8 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
+      - name: asked-when-it-was-created
+        expression: "true"
       - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
@@ -108,6 +114,8 @@ webhooks:
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
           || object.spec.?tolerations != oldObject.spec.?tolerations
+      - name: created-or-ready-to-be-scheduled-or-asking-anew
+        expression: "true"
       - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
         name: no-binary-affinity
     rules:
@@ -156,6 +164,8 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
+      - name: asked-when-it-was-created
+        expression: "true"
       - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
@@ -163,6 +173,8 @@ webhooks:
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
           || object.spec.?tolerations != oldObject.spec.?tolerations
+      - name: created-or-ready-to-be-scheduled-or-asking-anew
+        expression: "true"
       - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
         name: binary-affinity
     rules:
@@ -211,6 +223,8 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
+      - name: asked-when-it-was-created
+        expression: "true"
       - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
@@ -218,6 +232,8 @@ webhooks:
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
           || object.spec.?tolerations != oldObject.spec.?tolerations
+      - name: created-or-ready-to-be-scheduled-or-asking-anew
+        expression: "true"
       - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
         name: no-binary-affinity
     rules:
@@ -266,6 +282,8 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
+      - name: asked-when-it-was-created
+        expression: "true"
       - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
@@ -273,6 +291,8 @@ webhooks:
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
           || object.spec.?tolerations != oldObject.spec.?tolerations
+      - name: created-or-ready-to-be-scheduled-or-asking-anew
+        expression: "true"
       - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
         name: binary-affinity
     rules:
@@ -1011,13 +1031,17 @@ webhooks:
       - apiGroups:
         - acid.zalan.do
         - acme.cert-manager.io
+        - actions.github.com
+        - actions.summerwind.dev
         - agent.k8s.elastic.co
         - apm.k8s.elastic.co
         - apps.cozystack.io
         - apps.foundationdb.org
         - apps.kruise.io
         - argoproj.io
+        - backup.kubevirt.io
         - backups.cozystack.io
+        - batch.volcano.sh
         - beat.k8s.elastic.co
         - cdi.kubevirt.io
         - cert-manager.io
@@ -1027,15 +1051,19 @@ webhooks:
         - controlplane.cluster.x-k8s.io
         - core.strimzi.io
         - databases.spotahome.com
+        - disaggregatedset.x-k8s.io
         - elasticsearch.k8s.elastic.co
         - enterprisesearch.k8s.elastic.co
         - etcd-operator.cozystack.io
         - etcd.aenix.io
+        - export.kubevirt.io
+        - flow.volcano.sh
         - gateway.cozystack.io
         - gateway.networking.k8s.io
         - grafana.integreatly.org
         - helm.toolkit.fluxcd.io
         - infrastructure.cluster.x-k8s.io
+        - jobset.x-k8s.io
         - k8s.keycloak.org
         - k8s.mariadb.com
         - kafka.strimzi.io
@@ -1043,6 +1071,7 @@ webhooks:
         - keda.sh
         - kibana.k8s.elastic.co
         - kubevirt.io
+        - leaderworkerset.x-k8s.io
         - logstash.k8s.elastic.co
         - maps.k8s.elastic.co
         - minio.min.io
@@ -1057,6 +1086,7 @@ webhooks:
         - rabbitmq.com
         - ray.io
         - redis.redis.opstreelabs.in
+        - scheduling.k8s.io
         - seaweed.seaweedfs.com
         - serving.knative.dev
         - sources.knative.dev

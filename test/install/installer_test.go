@@ -41,7 +41,7 @@ func (u *installer) try(stdin, program string, args ...string) (string, error) {
 	command.Env, command.Stdin = u.env, strings.NewReader(stdin)
 	out, err := command.CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("%s %s: %w\n%s", program, strings.Join(args, " "), err, out)
+		return string(out), fmt.Errorf("%s %s: %w\n%s", program, strings.Join(args, " "), err, out)
 	}
 	return string(out), nil
 }

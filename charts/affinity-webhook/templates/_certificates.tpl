@@ -60,11 +60,16 @@ Nothing renews it, so the serving certificate is valid for as long as its CA.
 
 {{/*
 The annotations field of a webhook configuration's metadata, with its leading newline and
-indentation. It asks cert-manager to inject the caBundle, and is empty for other providers.
+indentation. It holds webhookAnnotations, and asks cert-manager to inject the caBundle if that is
+the provider.
 */}}
 {{- define "affinity-webhook.caInjection" -}}
+{{- $annotations := deepCopy (.Values.webhookAnnotations | default dict) }}
 {{- if eq (include "affinity-webhook.certificateProvider" .) "cert-manager" }}
+{{- $_ := set $annotations "cert-manager.io/inject-ca-from" (printf "%s/%s" .Release.Namespace (include "affinity-webhook.fullname" .)) }}
+{{- end }}
+{{- with $annotations }}
   annotations:
-    cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ include "affinity-webhook.fullname" . }}
+    {{- toYaml . | nindent 4 }}
 {{- end }}
 {{- end }}

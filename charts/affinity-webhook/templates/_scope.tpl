@@ -1,5 +1,9 @@
 {{/*
 Selectors, match conditions and rules for the webhooks. They are defined once so that all entries agree.
+
+The names of an entry's match conditions must not depend on a value, and a released name must not be
+removed. The API server merges conditions by name, and keeps one that another field manager owns, so a
+condition that is no longer rendered can stay and skip the webhook. Render it as "true" instead.
 */}}
 
 {{/* The values of affinity.cozystack.io/enforce that the server knows. */}}
@@ -65,6 +69,17 @@ matchExpressions:
   {{- include "affinity-webhook.exclusions" . | nindent 2 }}
 {{- end }}
 
+{{/*
+The matchResources of a policy binding. Takes the rendered namespaceSelector. Server-side apply
+compares matchResources and matchConstraints as a whole, so the chart renders their defaults.
+*/}}
+{{- define "affinity-webhook.matchResources" -}}
+matchPolicy: Equivalent
+objectSelector: {}
+namespaceSelector:
+  {{- . | nindent 2 }}
+{{- end }}
+
 {{/* A CEL expression for admission policies: the object's namespace has the platform's label. */}}
 {{- define "affinity-webhook.hasPlatformLabel" -}}
 {{- with .Values.platformNamespaces -}}
@@ -128,13 +143,16 @@ the annotation, so it counts only when a node creates the Pod.
 {{/*
 Matches a new Pod, and an update that removes the last scheduling gate, changes the binary-affinity
 annotation or changes the tolerations. A new toleration may open the nodes of an exclusive class.
+With failStatic, a new Pod that the mutating webhook did not mark is left to the admission policy.
 */}}
 {{- define "affinity-webhook.finalPod" -}}
 {{ include "affinity-webhook.notAMirror" . }}
-{{- if .Values.failStatic }}
 - name: asked-when-it-was-created
+  {{- if .Values.failStatic }}
   expression: request.operation != 'CREATE' || {{ include "affinity-webhook.asked" . }}
-{{- end }}
+  {{- else }}
+  expression: "true"
+  {{- end }}
 - name: created-or-ungated-or-binary-changed
   expression: >-
     request.operation == 'CREATE'
@@ -142,6 +160,9 @@ annotation or changes the tolerations. A new toleration may open the nodes of an
     && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
     || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
     || object.spec.?tolerations != oldObject.spec.?tolerations
+{{- /* An earlier name of the condition above. If left behind, it would skip changes of tolerations. */}}
+- name: created-or-ready-to-be-scheduled-or-asking-anew
+  expression: "true"
 {{- end }}
 
 {{/* A CEL expression: the Pod has a binary-affinity annotation. */}}
@@ -271,7 +292,7 @@ ready since, the server drops that record. Missing one is harmless, so the entry
 - apiGroups: [""]
   apiVersions: [v1]
   operations: [UPDATE]
-  resources: [namespaces, nodes]
+  resources: [namespaces{{ if not .Values.gkeAutopilot }}, nodes{{ end }}]
   scope: Cluster
 {{- end }}
 
@@ -402,8 +423,8 @@ no objectSelector, because the author of an object chooses its labels.
 
 {{- define "affinity-webhook.validatePod" -}}
 {{- $rules := list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE") "resources" (list "pods") "scope" "Namespaced") }}
-{{- /* The fail-static policy covers deny namespaces only, and their entry has no extra condition. */}}
-{{- $conditions := include "affinity-webhook.finalPod" (ternary (dict "Values" (dict "failStatic" false)) .root (hasKey . "only")) }}
+{{- /* The fail-static policy covers deny namespaces only. */}}
+{{- $conditions := include "affinity-webhook.finalPod" (dict "Values" (dict "failStatic" (and .enforces .root.Values.failStatic))) }}
 {{- include "affinity-webhook.entry" (dict "root" .root "name" .name "path" .path "selector" .selector "rules" $rules
   "conditions" $conditions "onFailure" .onFailure "only" .only) }}
 {{- end }}

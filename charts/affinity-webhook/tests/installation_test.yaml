@@ -130,7 +130,7 @@ tests:
     template: monitoring/servicemonitor.yaml
     set: {serviceMonitor.enabled: true}
     asserts:
-      - equal: {path: "spec.endpoints[0]", value: {port: metrics, interval: 30s}}
+      - equal: {path: "spec.endpoints[0]", value: {port: metrics, interval: 30s, honorLabels: true}}
 
   - it: binds the fail-static policy only to namespaces in deny mode
     template: policy/fail-static.yaml

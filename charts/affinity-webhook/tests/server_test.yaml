@@ -47,7 +47,7 @@ tests:
       reviewRecords: {enabled: true}
     asserts:
       - contains: {path: "spec.template.spec.containers[0].args", content: --record-reviews=/reviews/$(POD_NAME)/reviews.jsonl}
-      - contains: {path: "spec.template.spec.containers[0].env", content: {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}}
+      - contains: {path: "spec.template.spec.containers[0].env", content: {name: POD_NAME, valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}}}
       - contains: {path: "spec.template.spec.containers[0].volumeMounts", content: {name: reviews, mountPath: /reviews}}
       - contains: {path: spec.template.spec.volumes, content: {name: reviews, emptyDir: {}}}
 
@@ -102,7 +102,7 @@ tests:
           path: spec.template.spec.containers[0].env
           value:
             - name: MEMORY_LIMIT
-              valueFrom: {resourceFieldRef: {resource: limits.memory}}
+              valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "0"}}
 
   - it: has readiness and liveness probes
     template: server/deployment.yaml
@@ -174,8 +174,8 @@ tests:
       - equal:
           path: spec.ingress
           value:
-            - {from: [{ipBlock: {cidr: 192.0.2.10/32}}], ports: [{port: webhook}]}
-            - {ports: [{port: metrics}, {port: probes}]}
+            - {from: [{ipBlock: {cidr: 192.0.2.10/32}}], ports: [{port: webhook, protocol: TCP}]}
+            - {ports: [{port: metrics, protocol: TCP}, {port: probes, protocol: TCP}]}
 
   - it: rejects a NetworkPolicy without peers
     template: server/networkpolicy.yaml

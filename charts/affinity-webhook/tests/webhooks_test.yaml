@@ -60,6 +60,8 @@ tests:
         template: webhook/validating.yaml
       - equal: {path: "webhooks[0].matchConditions[1].name", value: asked-when-it-was-created}
         template: webhook/validating.yaml
+      - matchRegex: {path: "webhooks[0].matchConditions[1].expression", pattern: affinity.cozystack.io/asked}
+        template: webhook/validating.yaml
 
   - it: fails open for workloads
     template: webhook/validating.yaml
@@ -142,10 +144,10 @@ tests:
           path: webhooks[0].rules
           value:
             - {apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods], scope: Namespaced}
-      - equal: {path: "webhooks[0].matchConditions[1].name", value: created-or-ungated-or-binary-changed}
+      - equal: {path: "webhooks[0].matchConditions[2].name", value: created-or-ungated-or-binary-changed}
 
       - matchRegex:
-          path: "webhooks[0].matchConditions[1].expression"
+          path: "webhooks[0].matchConditions[2].expression"
           pattern: "annotations\\[\\?'affinity.cozystack.io/binary'\\]"
 
   - it: has no entry for the platform while it has no label

@@ -16,4 +16,6 @@ spec:
   endpoints:
     - port: metrics
       interval: {{ .Values.serviceMonitor.interval }}
+      # Keep a metric's own namespace label, which Prometheus would replace with the server's.
+      honorLabels: true
 {{- end }}

@@ -32,6 +32,7 @@ only input is the ConfigMap below, which the leader keeps current and which outl
 {{- $_ = set $spec "validations" (concat $spec.validations (include "affinity-webhook.namespaceUnchanged" . | fromYamlArray)) }}
 {{- /* The validating webhook receives every update that matters, and fails closed. */}}
 {{- $_ = set (first $spec.matchConstraints.resourceRules) "operations" (list "CREATE") }}
+{{- range list "namespaceSelector" "objectSelector" }}{{ $_ = set $spec.matchConstraints . dict }}{{ end }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -62,8 +63,7 @@ spec:
   validationActions:
     - Deny
   matchResources:
-    namespaceSelector:
-      {{- $selector | nindent 6 }}
+    {{- include "affinity-webhook.matchResources" $selector | nindent 4 }}
 {{- end }}
 ---
 apiVersion: v1

@@ -19,6 +19,8 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
@@ -74,6 +76,5 @@ spec:
   validationActions:
     - Deny
   matchResources:
-    namespaceSelector:
-      {{- $selector | nindent 6 }}
+    {{- include "affinity-webhook.matchResources" $selector | nindent 4 }}
 {{- end }}

@@ -17,6 +17,8 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups:
           - ""
@@ -99,6 +101,7 @@ spec:
   failurePolicy: Ignore
   matchConstraints:
     matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchExpressions:
         - key: affinity.cozystack.io/enforce
@@ -110,14 +113,14 @@ spec:
         {{- include "affinity-webhook.exclusions" . | nindent 8 }}
     resourceRules:
       - apiGroups:
-          - "*"
+          {{- ternary (list "" "apps" "batch") (list "*") (eq (toString .Values.gkeAutopilot) "true") | toYaml | nindent 10 }}
         apiVersions:
           - "*"
         operations:
           - CREATE
           - UPDATE
         resources:
-          - "*"
+          {{- ternary (list "pods" "daemonsets" "deployments" "statefulsets" "cronjobs" "jobs") (list "*") (eq (toString .Values.gkeAutopilot) "true") | toYaml | nindent 10 }}
         scope: Namespaced
       - apiGroups:
           - ""

@@ -26,6 +26,8 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       {{- include "affinity-webhook.releaseRules" . | nindent 6 }}
   matchConditions:
@@ -56,7 +58,6 @@ spec:
   validationActions:
     - {{ ternary "Deny" "Warn" .enforces }}
   matchResources:
-    namespaceSelector:
-      {{- .selector | nindent 6 }}
+    {{- include "affinity-webhook.matchResources" .selector | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -152,10 +152,13 @@ spec:
               valueFrom:
                 resourceFieldRef:
                   resource: limits.memory
+                  # The stored default, which means bytes. Without it, GitOps tools see a difference.
+                  divisor: "0"
             {{- if .Values.reviewRecords.enabled }}
             - name: POD_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.name
             {{- end }}
           ports:

@@ -22,9 +22,9 @@ spec:
     - from:
         {{- concat .Values.networkPolicy.apiServer (.Values.networkPolicy.aggregatedAPIServers | default list) | toYaml | nindent 8 }}
       ports:
-        - port: webhook
+        - {port: webhook, protocol: TCP}
     # Metrics and probes are read-only and expose no tenant data.
     - ports:
-        - port: metrics
-        - port: probes
+        - {port: metrics, protocol: TCP}
+        - {port: probes, protocol: TCP}
 {{- end }}

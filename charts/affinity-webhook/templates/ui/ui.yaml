@@ -106,5 +106,5 @@ spec:
     - from:
         {{- toYaml .Values.ui.from | nindent 8 }}
       ports:
-        - port: http
+        - {port: http, protocol: TCP}
 {{- end }}

@@ -12,7 +12,9 @@ webhooks:
   {{- $name := print "validate-pod" .name }}
   {{- $path := print "/validate-pod" .path }}
   {{- if .enforces }}
-  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector) | nindent 2 }}
+  {{- /* The platform's mode is a value, so its entries have the same conditions in every mode. */}}
+  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector "enforces" true
+    "only" (ternary (dict "name" "no-binary-affinity" "expression" "true") dict (eq .name "-platform"))) | nindent 2 }}
   {{- else }}
   {{- /* Warn and audit fail open, except for a Pod that asks for the binary-affinity check. */}}
   {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector "onFailure" "Ignore"
@@ -29,7 +31,8 @@ webhooks:
   {{- range $scopes }}
   {{- $name := print "validate-helmrelease" .name }}
   {{- if .enforces }}
-  {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" $name "selector" .selector) | nindent 2 }}
+  {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" $name "selector" .selector
+    "only" (ternary (dict "name" "names-no-class" "expression" "true") dict (eq .name "-platform"))) | nindent 2 }}
   {{- else }}
   {{- /* Warn and audit fail open, except for a release that names a class. */}}
   {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" $name "path" (print "/validate-helmrelease" .path) "selector" .selector
@@ -38,9 +41,11 @@ webhooks:
     "only" (dict "name" "names-a-class" "expression" $named)) | nindent 2 }}
   {{- end }}
   {{- end }}
+  {{- if not .Values.gkeAutopilot }}
   {{- include "affinity-webhook.validateApplication" (dict "root" . "name" "validate-application" "selector" (include "affinity-webhook.optedIn" .)) | nindent 2 }}
   {{- if .Values.platformNamespaces.labelKey }}
   {{- include "affinity-webhook.validateApplication" (dict "root" . "name" "validate-application-platform" "selector" (include "affinity-webhook.platform" .)) | nindent 2 }}
+  {{- end }}
   {{- end }}
   {{- $tenantOperations := list "CREATE" "UPDATE" }}
   {{- if ne (toString .Values.protectParentTenants) "false" }}{{ $tenantOperations = append $tenantOperations "DELETE" }}{{ end }}
