@@ -65,9 +65,11 @@ webhooks:
     "rules" (list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE")
     "resources" (list "namespaces") "scope" "Cluster"))
     "conditions" (include "affinity-webhook.changedNamespace" .) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
+  {{- if not .Values.gkeAutopilot }}
   {{- include "affinity-webhook.warnMetadata" (dict "root" . "name" "warn-metadata" "selector" (include "affinity-webhook.optedIn" .)) | nindent 2 }}
   {{- if .Values.platformNamespaces.labelKey }}
   {{- include "affinity-webhook.warnMetadata" (dict "root" . "name" "warn-metadata-platform" "selector" (include "affinity-webhook.platform" .)) | nindent 2 }}
+  {{- end }}
   {{- end }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-policy" "path" "/validate-metadata"
     "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE" "UPDATE")
