@@ -38,7 +38,7 @@ type syncer struct {
 
 func newSyncer(t *testing.T) *syncer {
 	t.Helper()
-	// The CRDs outlive each test, and Helm would refuse them later if it had not created them.
+	// The CRDs outlive each test, so only Helm may own them. They stay after the uninstall.
 	s := &syncer{user: newInstaller(t)}
 	s.user.install(currentChart, "--set=certificates.provider=helm")
 	_, err := s.user.try("", "helm", "uninstall", platform.Server)
@@ -52,7 +52,7 @@ func newSyncer(t *testing.T) *syncer {
 
 func (s *syncer) sync(t *testing.T, way string, values ...string) {
 	t.Helper()
-	objects, err := platform.Rendered(t.Context(), append(values, s.certificate))
+	objects, err := platform.Rendered(t.Context(), append(values, s.certificate, "crds.install=false"))
 	must(t, err)
 	s.apply(t, way, objects)
 }
@@ -75,7 +75,7 @@ func (s *syncer) prune(t *testing.T, keep []*unstructured.Unstructured) {
 	t.Helper()
 	for _, old := range s.applied {
 		same := func(o *unstructured.Unstructured) bool { return describe(o) == describe(old) }
-		if old.GetKind() != "CustomResourceDefinition" && !slices.ContainsFunc(keep, same) {
+		if !slices.ContainsFunc(keep, same) {
 			must(t, cluster.Client.Delete(context.Background(), old))
 		}
 	}
@@ -112,7 +112,9 @@ func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
 			if _, err := s.user.try(asList(t, s.applied), "kubectl", append([]string{"diff", "--filename=-"}, flags...)...); err != nil {
 				t.Errorf("a dry run finds a difference: %v", err)
 			}
-			checkNoDefaultedDifference(t, s.applied)
+			crds, err := platform.Rendered(t.Context(), nil, "crd/crds.yaml")
+			must(t, err)
+			checkNoDefaultedDifference(t, append(crds, s.applied...))
 		})
 	}
 }
