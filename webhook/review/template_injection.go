@@ -136,15 +136,20 @@ func (p *podReview) daemonSetAdvice(limit string) string {
 	} else if len(p.tenancy.Allowed) > 0 {
 		name = p.tenancy.Allowed[0]
 	}
-	if p.injects && name != "" && (p.request.Template == nil || p.request.annotatedClass() == "") {
+	switch {
+	case p.injects && name != "" && (p.request.Template == nil || p.request.annotatedClass() == ""):
 		limit = fmt.Sprintf("annotate the DaemonSet with %s=%s", policy.ClassAnnotation, name)
-	} else if p.injects && name != "" && p.record == nil {
+	case p.injects && name != "" && p.record == nil:
 		limit = "apply the DaemonSet again, so that its class is injected"
+	case !p.injects && len(p.compiled) == 1 && len(p.compiled[0].Check(p.request.Pod.Spec.Constraints)) > 0:
+		class, field := p.compiled[0], affinityclass.NodeSelectorField
+		if class.HasTerms() {
+			field = "spec.affinity"
+		}
+		limit = fmt.Sprintf("select %s in %s", quoted(class.String()), p.placeOf(field))
 	}
-	return limit + exemptDaemonSet
+	return limit + ", or ask an admin for an AffinityExemption"
 }
-
-const exemptDaemonSet = ", or ask an admin for an AffinityExemption"
 
 // daemonSetWarning returns the single warning for a DaemonSet whose template does not fit. The fix is
 // never cut off.
