@@ -89,7 +89,11 @@ func formatNote(note string, width int) string {
 	if note == "" {
 		return ""
 	}
-	return Indent(strings.Split("  "+note, "\n"), 0, width)
+	var b strings.Builder
+	for line := range strings.SplitSeq("  "+note, "\n") {
+		b.WriteString(Wrap(line, width, len(line)-len(strings.TrimLeft(line, " "))+2))
+	}
+	return b.String()
 }
 
 // Notes formats each note on its own line, with the prefix "note: ".
