@@ -9,6 +9,8 @@
 // edit those files. To accept a break, or to dismiss a false alarm, copy the reported line
 // up to the tab into the baseline's accepted.txt, below a # comment that gives the reason.
 //
+// An exported name or method that no baseline has must be listed in test/compat/intended-api.txt.
+//
 // The check does not cover behavior, exit codes, flag defaults or metric labels. The tests
 // in this package also check that data stored by each release still loads.
 package main
@@ -78,19 +80,33 @@ func run(source, release string) error {
 		return fmt.Errorf("%s has no baseline", baselineDir)
 	}
 	failures := 0
-	for _, baseline := range baselines {
-		problems, err := checkBaseline(filepath.Join(baselineDir, baseline.Name()), current)
-		if err != nil {
-			return err
-		}
-		fmt.Printf("%s: %d problem(s)\n", baseline.Name(), len(problems))
+	report := func(title string, problems []string) {
+		fmt.Printf("%s: %d problem(s)\n", title, len(problems))
 		for _, problem := range problems {
 			fmt.Println(problem)
 		}
 		failures += len(problems)
 	}
+	var releasedAPI []string
+	for _, baseline := range baselines {
+		problems, err := checkBaseline(filepath.Join(baselineDir, baseline.Name()), current)
+		if err != nil {
+			return err
+		}
+		report(baseline.Name(), problems)
+		lines, err := readLines(filepath.Join(baselineDir, baseline.Name(), "go-api.txt"))
+		if err != nil {
+			return err
+		}
+		releasedAPI = append(releasedAPI, lines...)
+	}
+	intended, err := readLines(intendedFile)
+	if err != nil {
+		return err
+	}
+	report("new exported names", findUnintendedNames(releasedAPI, current["go-api"], intended))
 	if failures > 0 {
-		return errors.New("restore what is listed above, or see `go doc ./test/compat` for how to accept a break")
+		return errors.New("fix what is listed above, or see `go doc ./test/compat` for how to accept a break")
 	}
 	return nil
 }
