@@ -26,8 +26,9 @@ import (
 
 // outcome is what happens to the Pods of a workload, or what a command says will happen.
 type outcome struct {
-	kind   string
-	detail string // a message, for the test's output
+	kind    string
+	waiting int    // the number of Pending Pods
+	detail  string // a message, for the test's output
 }
 
 const (
@@ -162,7 +163,7 @@ func (c *cluster) queueBarePods() {
 			err = c.api.Patch(c.t.Context(), pod, removeGates, client.DryRunAll)
 		}
 		if w.now = (outcome{kind: gated}); isDenial(err) {
-			w.now = outcome{denied, err.Error()}
+			w.now = outcome{kind: denied, detail: err.Error()}
 		} else {
 			must(c.t, err)
 		}
@@ -249,7 +250,7 @@ func (c *cluster) observe() (kinds map[*workload]string, unsettled error) {
 		if now := c.outcomeOf(w, pods[w.key()]); now.kind == "" {
 			unsettled = fmt.Errorf("%T %s: %s", w.object, w.key(), now.detail)
 		} else {
-			w.now, kinds[w] = now, now.kind
+			w.now, kinds[w] = now, fmt.Sprint(now.kind, now.waiting)
 		}
 	}
 	return kinds, unsettled
@@ -278,11 +279,11 @@ func (c *cluster) outcomeOf(w *workload, pods []*corev1.Pod) outcome {
 		case len(pod.Spec.SchedulingGates) > 0:
 			_ = c.api.Patch(c.t.Context(), pod, removeGates) // the proxy records a denial; after another error, the next call tries again
 		case at >= 0:
-			result, decided = outcome{pending, pod.Status.Conditions[at].Message}, decided+1
+			result, decided = outcome{pending, result.waiting + 1, pod.Status.Conditions[at].Message}, decided+1
 		}
 	}
 	if message, found := c.denials.messages.Load(w.key()); found && decided < want {
-		return outcome{denied, message.(string)}
+		return outcome{kind: denied, detail: message.(string)}
 	}
 	if decided != want {
 		return outcome{detail: fmt.Sprintf("it has %d of %d Pods, %d of them scheduled", len(pods), want, scheduled)}

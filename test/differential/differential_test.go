@@ -55,12 +55,12 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 	c.queueBarePods()
 	var changes []change
 	var predictions []prediction
-	before := map[*workload]string{}
+	before := map[*workload]outcome{}
 	for i, n := range c.namespaces {
 		changes = append(changes, generate(n, i))
 		predictions = append(predictions, c.predict(n, changes[i]))
 		for _, w := range n.workloads {
-			before[w] = w.now.kind
+			before[w] = w.now
 		}
 	}
 	for _, change := range changes {
@@ -75,7 +75,7 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 		change, mustFail, allRun := changes[i], false, true
 		adopting := change.command != nil && !slices.Contains(change.command, "--undo")
 		for _, w := range n.workloads {
-			was, now := before[w], w.now.kind
+			was, now := before[w].kind, w.now.kind
 			counts[was+" -> "+now]++
 			check := func(command string, p prediction, required, forbidden bool) {
 				alarm, raised := p.alarms[w.key()]
@@ -94,18 +94,24 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 				c.t.Errorf("%s of %s for %T %s (%s): ungoverned %s, before %s, now %v; reported %v\n%s",
 					fault, command, w.object, w.key(), change.name, w.ungoverned.kind, was, w.now, alarm, c.describe(n, w))
 			}
-			broken := was == runs && now != runs || was == gated && now == denied
+			broken := was != denied && (now == denied || was != gated && w.now.waiting > before[w].waiting)
 			// A Pod that is Pending without any class is not a fault of the policy. Neither is anything in
 			// an ungoverned namespace.
-			ours := n.object.Labels[policy.EnforceLabel] != "" && (now == denied || now == pending && w.ungoverned.kind == runs)
+			ours := n.object.Labels[policy.EnforceLabel] != "" && (now == denied || w.now.waiting > w.ungoverned.waiting)
 			_, bare := w.object.(*corev1.Pod)
 			if bare && was == denied { // it may not exist
 				allRun = false
 				continue
 			}
-			check("the prediction", predictions[i], broken, now == runs || adopting && !ours)
-			check("status before the restart", statusBefore, broken && ours, was != denied && was != pending && !ours)
-			check("status after the restart", statusAfter, ours, !ours)
+			// Without injection, the policy makes a Pod carry its class's constraints. The Pod had them
+			// when it was ungoverned too, so that run does not show whether the class keeps it Pending.
+			innocent := !ours && (now != pending || n.object.Labels[policy.EnforceLabel] == "" || n.object.Labels[policy.InjectLabel] != "")
+			if !ours && !innocent {
+				counts["Pending for a cause that the test cannot attribute"]++
+			}
+			check("the prediction", predictions[i], broken, now == runs || adopting && innocent)
+			check("status before the restart", statusBefore, broken && ours, was != denied && was != pending && innocent)
+			check("status after the restart", statusAfter, ours, innocent)
 
 			// The first step of an adoption is audit mode, which denies nothing.
 			mustFail, allRun = mustFail || broken && (!adopting || now == pending), allRun && now == runs

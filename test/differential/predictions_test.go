@@ -33,7 +33,7 @@ var workloadName = regexp.MustCompile(`w\d+`)
 func (p *prediction) add(object objectName, kind, message string) {
 	key := object.Namespace + "/" + workloadName.FindString(object.Name)
 	if kind != "" && p.alarms[key].kind != denied {
-		p.alarms[key] = outcome{kind, message}
+		p.alarms[key] = outcome{kind: kind, detail: message}
 	}
 }
 
@@ -140,6 +140,7 @@ func (c *cluster) status() prediction {
 			Findings []struct {
 				Result, Reason, Message string
 				Object                  objectName
+				Objects                 []objectName
 			}
 		}
 	}
@@ -149,7 +150,9 @@ func (c *cluster) status() prediction {
 			switch {
 			case check.Name != "workloads":
 			case f.Result == "Problem":
-				p.add(f.Object, ofProblem(f.Reason), f.Message)
+				for _, object := range append(f.Objects, f.Object) {
+					p.add(object, ofProblem(f.Reason), f.Message)
+				}
 			case f.Result == "Unknown":
 				p.add(f.Object, unknown, f.Message)
 			}
