@@ -209,9 +209,7 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 			"node %s is reserved by exclusive AffinityClass %q, which namespace %s is not allowed; make sure that the node has the class's taints and that the namespace is governed, then delete the Pod",
 			pod.Node, class, pod.Namespace), object)
 	}
-	for _, claim := range pod.claims {
-		d.claimed[types.NamespacedName{Namespace: pod.Namespace, Name: claim}] = true
-	}
+	d.markClaimed(pod)
 	limit := d.limitOf(pod.Namespace, v)
 	if !limit.isEmpty() && pod.Node != "" && (d.requireClassNodes || d.evaluator.PredatesInjection(&pod.Pod, v)) {
 		d.addNoNode(object, v, limit)
@@ -231,6 +229,13 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 		d.addPending(pod, v, limit)
 	}
 	return stranded
+}
+
+// markClaimed keeps the claims of a Pod from being checked again through its workload.
+func (d *Diagnosis) markClaimed(pod *Pod) {
+	for _, claim := range pod.claims {
+		d.claimed[types.NamespacedName{Namespace: pod.Namespace, Name: claim}] = true
+	}
 }
 
 // limitOf returns the nodes to check a Pod against. A release that has received its class applies it

@@ -126,10 +126,11 @@ func describeCause(c *Cause, limit nodeLimit) (cause, advice string) {
 }
 
 // addCause records a finding about Pods that find no node. effect starts the message.
-func (d *Diagnosis) addCause(v *review.Verdict, reason review.Reason, effect string, c *Cause, limit nodeLimit, object Object) {
+func (d *Diagnosis) addCause(v *review.Verdict, reason review.Reason, effect string, c *Cause, limit nodeLimit, object Object) *Problem {
 	cause, advice := describeCause(c, limit)
 	problem := d.add(groupOf(object.Namespace, v), reason, effect+": "+cause+"; "+advice, object)
 	problem.Cause = cmp.Or(problem.Cause, c)
+	return problem
 }
 
 // addUnfit reports a Pod or template for whose new Pod no node fits. Only what the policy causes is a
@@ -164,8 +165,11 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 	case observed:
 		d.addCause(v, PendingInClass, effect, c, limit, st.Object)
 	case c.Kind == CauseNoNode:
+		// An autoscaler that we cannot see may serve an idle workload, but a running Pod is at risk.
 		if u.blame == blamePolicy {
-			d.addCause(v, NoNodeInClass, effect, c, limit, st.Object)
+			if problem := d.addCause(v, NoNodeInClass, effect, c, limit, st.Object); st.Node != "" {
+				problem.Severity = SeverityProblem
+			}
 		}
 	case u.full || u.blame == blameConstraint:
 		d.addCause(v, MayStayPending, effect, c, limit, st.Object)
@@ -225,6 +229,8 @@ func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
 	}
 	hasOthers := slices.ContainsFunc(d.evaluator.nodes(), func(node *corev1.Node) bool { return !limit.has(node) })
 	switch pools := d.poolsFor(corePod(&review.Request{Pod: pod.Pod}, pod.needs)); {
+	case v.Facts.Injection != nil && len(v.Facts.Injection.Tolerations) > 0 && affinityclass.RecordedInjection(pod.Metadata.Annotations) == nil:
+		d.add(groupOf(pod.Namespace, v), PendingAnyway, fmt.Sprintf("Pending, but not because of its class; its replacement gets the tolerations of %s, and fits", limit), pod.object())
 	case d.evaluator.PredatesInjection(&pod.Pod, v):
 		if strings.Contains(reasons, "node affinity") {
 			d.add(groupOf(pod.Namespace, v), PendingInClass, fmt.Sprintf("Pending: it was created before %s applied; delete the Pod, because its replacement fits", limit), pod.object())

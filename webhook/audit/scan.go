@@ -214,6 +214,10 @@ func (s *scan) diagnose(ctx context.Context) {
 			if pod.Metadata.Name = st.Object.Name; st.unfit != nil {
 				pod.unschedulable = "" // addUnfit knows the cause
 			}
+			if st.unfit != nil && st.unfit.blame == blameOther && st.Node == "" { // no class keeps it from its volumes
+				d.markClaimed(&pod)
+				pod.claims = nil
+			}
 			st.Stranded = d.AddPod(ctx, &pod, &st.evaluation.verdict)
 		}
 	}

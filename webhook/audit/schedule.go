@@ -209,6 +209,8 @@ func (s *scan) requestsFor(replicas []replica, with variant) ([]placement.Replic
 			continue
 		}
 		pod := s.newPod(from, with)
+		// If the admission plugin is off after all, the Pod fits no tainted node with or without its class.
+		new(podmodel.Result).AssumeTolerations(pod, s.scanner.state)
 		if last = from.evaluation; len(bound) > 0 {
 			last = nil
 		}

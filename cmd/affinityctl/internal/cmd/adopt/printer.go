@@ -87,6 +87,8 @@ func (a *Report) nextStep() string {
 // Text formats the report for a terminal.
 func (r *UndoReport) Text(width int) string {
 	switch {
+	case r.Blocking != nil && r.Stranded != nil:
+		return (&UndoReport{Namespace: r.Namespace, Blocking: r.Blocking}).Text(width) + "\n" + (&UndoReport{Namespace: r.Namespace, Stranded: r.Stranded}).Text(width)
 	case r.Blocking != nil:
 		return auditcmd.Report{Report: r.Blocking}.Text(width) + output.Wrap(fmt.Sprintf(
 			"Injection stays on in namespace %s: without it, deny mode would reject the Pods listed above. Fix them, or switch to warn mode first.", r.Namespace), width, 2)

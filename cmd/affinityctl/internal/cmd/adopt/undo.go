@@ -132,7 +132,6 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 		}
 		if hasDenials(&without.Summary) {
 			report.Blocking = without
-			return report, nil
 		}
 	}
 	var value *string
@@ -143,7 +142,7 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 	}
 	labels := map[string]*string{policy.InjectLabel: value}
 	var err error
-	if report.Stranded, err = findStranded(ctx, src, namespace, labels); err != nil || report.Stranded != nil {
+	if report.Stranded, err = findStranded(ctx, src, namespace, labels); err != nil || report.Stranded != nil || report.Blocking != nil {
 		return report, err
 	}
 	if report.StopsInjection, report.Applied = true, o.Apply; !o.Apply {

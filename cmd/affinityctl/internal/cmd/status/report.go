@@ -65,11 +65,13 @@ type Check struct {
 
 // Finding is something that needs attention, or a part of a check that did not run.
 type Finding struct {
-	Result  Result        `json:"result"`
-	Reason  string        `json:"reason"`
-	Object  *audit.Object `json:"object,omitempty"`
-	Message string        `json:"message"`
-	Fix     string        `json:"fix,omitempty"` // omitted if the message contains it
+	Result Result        `json:"result"`
+	Reason string        `json:"reason"`
+	Object *audit.Object `json:"object,omitempty"`
+	// Objects lists all affected objects if there are several. Object is the first.
+	Objects []audit.Object `json:"objects,omitempty"`
+	Message string         `json:"message"`
+	Fix     string         `json:"fix,omitempty"` // omitted if the message contains it
 }
 
 // add records a finding, which may make the check's result worse.

@@ -112,6 +112,9 @@ func (r *Report) addProblems(c *Check, problems []audit.Problem) {
 		if len(p.Objects) > 0 {
 			f.Object, f.Message = &p.Objects[0], output.Some(output.MapSlice(p.Objects, describeObject), maxNamed)+": "+p.Message
 		}
+		if len(p.Objects) > 1 {
+			f.Objects = p.Objects
+		}
 		switch p.Severity {
 		case audit.SeverityProblem:
 			f.Result = Problem
