@@ -39,7 +39,8 @@ type results struct {
 // fails if ctx ends or a change is invalid.
 func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
 	sc.subjects = slices.DeleteFunc(sc.subjects, func(s *subject) bool { return s.templates != nil && s.templates.controlled })
-	accounts, replace := sc.candidateCreators(changes), sc.addAppliedSubjects(ctx, evaluator)
+	sc.addAppliedSubjects()
+	accounts := sc.candidateCreators(changes)
 	before, err := sc.scanFor(ctx, evaluator, accounts, nil)
 	if err != nil {
 		return nil, err
@@ -48,7 +49,9 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 	if err != nil {
 		return nil, err
 	}
-	replace()
+	if err := sc.replaceAppliedSubjects(ctx, changed); err != nil {
+		return nil, err
+	}
 	after, err := sc.scanFor(ctx, changed, accounts, before.delivered)
 	if err != nil {
 		return nil, err

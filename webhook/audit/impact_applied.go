@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -38,45 +39,79 @@ func (sc *Scanner) Apply(stored, applied *manifest.Document) error {
 	return nil
 }
 
-// addAppliedSubjects adds the templates that exist only after the change. It returns a function that
-// makes the applied templates replace the current ones and their Pods.
-func (sc *Scanner) addAppliedSubjects(ctx context.Context, evaluator *Evaluator) (replace func()) {
-	next := map[*subject]subject{}
+// addAppliedSubjects adds the templates that exist only after the change.
+func (sc *Scanner) addAppliedSubjects() {
 	for _, a := range sc.applied {
-		t := a.templates
-		if t == nil {
+		if a.templates == nil {
 			continue
 		}
-		for _, request := range t.requests {
-			applied := templateSubject(t, request)
-			at := slices.IndexFunc(sc.subjects, func(s *subject) bool {
-				return s.templates != nil && s.templates.key() == t.key() && s.request.Template.Path == request.Template.Path
-			})
-			if at < 0 {
-				next[applied] = *applied
-				applied.absent, sc.subjects = true, append(sc.subjects, applied)
-				continue
+		for _, request := range a.templates.requests {
+			if sc.subjectOf(a.templates, request) == nil {
+				added := templateSubject(a.templates, request)
+				added.absent, sc.subjects = true, append(sc.subjects, added)
 			}
-			current := sc.subjects[at]
-			if next[current] = *applied; len(t.requests) > 1 || reflect.DeepEqual(current.request.Pod, request.Pod) && reflect.DeepEqual(current.needs, t.needs) {
+		}
+	}
+}
+
+// subjectOf returns the subject for a template of a workload, or nil.
+func (sc *Scanner) subjectOf(t *Templates, request *review.Request) *subject {
+	for _, s := range sc.subjects {
+		if s.templates != nil && s.templates.key() == t.key() && s.request.Template.Path == request.Template.Path {
+			return s
+		}
+	}
+	return nil
+}
+
+// replaceAppliedSubjects makes the applied templates replace the current ones and their Pods.
+func (sc *Scanner) replaceAppliedSubjects(ctx context.Context, evaluator *Evaluator) error {
+	for _, a := range sc.applied {
+		if a.templates == nil {
+			continue
+		}
+		t, err := sc.admittedTemplates(ctx, evaluator, a)
+		if err != nil {
+			return fmt.Errorf("%s: %w", a.applied.Object, err)
+		}
+		sc.workloads[t.key()] = t
+		for _, request := range t.requests {
+			current := sc.subjectOf(t, request)
+			keepsPods := current.absent || len(t.requests) > 1 || reflect.DeepEqual(current.request.Pod, request.Pod) && reflect.DeepEqual(current.needs, t.needs)
+			if *current = *templateSubject(t, request); keepsPods {
 				continue
 			}
 			for _, s := range sc.subjects {
 				if s.templates == nil && s.object.Namespace == t.Owner.Object.Namespace && passesThrough(evaluator.Lineage(ctx, s.request.Subject()), t.Owner.Object) {
-					pod := *s
-					pod.request, pod.needs, pod.unschedulable = request, cmp.Or(t.needs, s.needs), ""
-					next[s] = pod
+					s.request, s.needs, s.unschedulable = request, cmp.Or(t.needs, s.needs), ""
 				}
 			}
 		}
 	}
-	return func() {
-		for s, replacement := range next {
-			if *s = replacement; s.templates != nil {
-				sc.workloads[s.templates.key()] = s.templates
-			}
-		}
+	return nil
+}
+
+// admittedTemplates returns the templates of an applied workload after the mutating webhook, which
+// injects the class of some DaemonSets and Jobs.
+func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, a appliedObject) (*Templates, error) {
+	object := a.applied.Object
+	if _, governed := evaluator.Mode(object.Namespace); !governed || workload.Path(object.GroupKind) == "" {
+		return a.templates, nil
 	}
+	var old []byte
+	if a.stored != nil {
+		old = a.stored.JSON
+	}
+	mutation, err := evaluator.Able(object.Namespace).MutateTemplate(ctx, object.Namespace, object.Group, a.applied.JSON, old)
+	if err != nil || len(mutation.Patch) == 0 {
+		return a.templates, err
+	}
+	mutated := *a.applied
+	if mutated.JSON, err = Patched(mutated.JSON, mutation.Patch); err != nil {
+		return nil, err
+	}
+	t := sc.kinds.Templates(&mutated)
+	return t, t.err
 }
 
 // passesThrough reports whether an owner walk includes an object.

@@ -255,6 +255,9 @@ func (s *scan) newPod(from *Standing, with variant) *corev1.Pod {
 	if request.Template == nil {
 		affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 	} else {
+		if from.Reason != "" { // the namespace is governed
+			v.Facts.Reverted.Revert(pod)
+		}
 		podmodel.Admit(pod, s.scanner.state)
 		v.Facts.Reverted.Revert(pod)
 	}
