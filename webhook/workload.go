@@ -65,7 +65,7 @@ func MutateWorkload(config Config) http.Handler {
 		if req.Operation == opUpdate {
 			old = *req.OldObject
 		}
-		mutation, err := config.Reviewer.MutateTemplate(ctx, req.Namespace, req.Resource.Group, *req.Object, old)
+		mutation, err := config.Reviewer.MutateTemplate(ctx, req.Namespace, req.Resource.Group, *req.Object, old, time.Now())
 		if err != nil {
 			return response{}, err
 		}

@@ -102,7 +102,7 @@ func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, 
 	if a.stored != nil {
 		old = a.stored.JSON
 	}
-	mutation, err := evaluator.Able(object.Namespace).MutateTemplate(ctx, object.Namespace, object.Group, a.applied.JSON, old)
+	mutation, err := evaluator.Able(object.Namespace).MutateTemplate(ctx, object.Namespace, object.Group, a.applied.JSON, old, evaluator.options.Now)
 	if err != nil || len(mutation.Patch) == 0 {
 		return a.templates, err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -27,7 +28,7 @@ const kueueQueueLabel = "kueue.x-k8s.io/queue-name"
 
 // MutateTemplate returns the changes to a workload, given as JSON. old is nil for a create. Only the
 // Patch and Warnings of the result are set, and the patch applies to the workload.
-func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, object, old []byte) (m Mutation, err error) {
+func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, object, old []byte, now time.Time) (m Mutation, err error) {
 	req, err := NewTemplate(namespace, group, object)
 	if err != nil {
 		return m, err
@@ -36,7 +37,7 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 	if owner.GroupKind != daemonSetKind && (owner.GroupKind != jobKind || owner.Labels[kueueQueueLabel] == "") {
 		return m, nil
 	}
-	req.writesTemplate = true
+	req.writesTemplate, req.Now = true, now
 	var before *Request
 	if old != nil {
 		if before, err = NewTemplate(namespace, group, old); err != nil {
