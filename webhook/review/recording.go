@@ -237,16 +237,20 @@ type Basis struct {
 	Policy         *policy.Basis `json:"policy"`
 	OwnerKindsRole string        `json:"ownerKindsRole"`
 	policy.Binary
-	ExternalApplicationLabels bool            `json:"externalApplicationLabels,omitempty"`
-	Deliveries                delivery.Config `json:"delivery,omitzero"`
+	ExternalApplicationLabels bool             `json:"externalApplicationLabels,omitempty"`
+	Deliveries                *delivery.Config `json:"delivery,omitempty"` // a pointer keeps Basis comparable
 }
 
 // Basis returns the options that a review log records, without a policy.
 func (o *Options) Basis() Basis {
-	return Basis{OwnerKindsRole: o.OwnerKindsRole, Binary: o.Binary, ExternalApplicationLabels: o.ExternalApplicationLabels, Deliveries: o.Deliveries}
+	return Basis{OwnerKindsRole: o.OwnerKindsRole, Binary: o.Binary, ExternalApplicationLabels: o.ExternalApplicationLabels, Deliveries: new(o.Deliveries)}
 }
 
 // Options returns the Reviewer options of the basis.
 func (b *Basis) Options() Options {
-	return Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary, ExternalApplicationLabels: b.ExternalApplicationLabels, Deliveries: b.Deliveries}
+	options := Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary, ExternalApplicationLabels: b.ExternalApplicationLabels}
+	if b.Deliveries != nil {
+		options.Deliveries = *b.Deliveries
+	}
+	return options
 }
