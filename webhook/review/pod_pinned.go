@@ -239,7 +239,7 @@ func (p *podReview) pinnedVerdict(m *misplacement) Verdict {
 	if m.err != nil {
 		v := p.policyUnread(m.err)
 		if errors.Is(m.err, errNoNodes) {
-			v = p.deny(&denial{kind: Unknown, reason: ClassUnreadable, code: http.StatusServiceUnavailable, cause: CauseClass, field: m.violation.Field, err: m.err,
+			v = p.deny(&denial{kind: Unknown, reason: ClassUnreadable, code: http.StatusServiceUnavailable, cause: CauseClass, field: m.violation.Field,
 				problem: "it is pinned to a node by " + m.violation.Field + ", and no Nodes were read", fix: "add that Node to the input, or select nodes by labels"})
 		}
 		if p.action == v1alpha1.Deny || !enforces(p.request.Mode) {
