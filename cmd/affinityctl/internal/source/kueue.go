@@ -67,7 +67,7 @@ func ExplainKueue(ctx context.Context, cluster *Cluster, scan *audit.Scan) {
 		}
 		scan.Problems = append(scan.Problems, audit.Problem{
 			Reason: KueueFlavor, Severity: audit.SeverityProblem, Objects: objects,
-			Message: cause + "; recreate it with its class's nodeSelector in each Pod template, or use a queue whose flavors are inside the class",
+			Message: cause + "; use a queue whose flavors are inside its class, or add the class's nodeSelector to each Pod template that lacks it and recreate the workload",
 		})
 	}
 }
