@@ -142,6 +142,9 @@ func (s *scan) reachesScheduler(st *Standing) bool {
 	if from == nil || from.subject.failure != nil {
 		return false
 	}
+	if t := from.evaluation.request.Template; t != nil && t.Owner.GroupKind == daemonSetKind {
+		return false // its controller creates Pods only for the nodes that the template fits
+	}
 	_, class := s.redelivery(from)
 	return from.Verdict == review.NotGoverned || from.evaluation.next.Admits() || class != nil
 }
