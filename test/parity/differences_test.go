@@ -54,7 +54,7 @@ func creatorDifferences() []*difference {
 			"only an exempt creator is warned that exemptions do not cover gated Pods, and the creator is unknown"},
 		{"mirror", []string{routeCheck, routeWhyFile, routeAudit}, []string{"NotGoverned MirrorPod"}, []string{unknown},
 			"only the creator's groups identify a mirror Pod, and an exemption might cover another creator"},
-		{"mode", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Exempt"}, []string{"Warned ContractBroken"},
+		{"mode", []string{routeCheck, routeWhyFile}, []string{"Allowed Exempt"}, []string{"Warned ContractBroken"},
 			"the creator is unknown; warn mode admits the Pod anyway, so the command shows the warning for a creator that is not exempt"},
 		{"mode", []string{routeAudit}, []string{"Allowed Exempt", "Warned ContractBroken"}, []string{notListed},
 			"audit assumes an exempt creator if an exemption selects the Pod"},

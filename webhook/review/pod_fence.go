@@ -32,7 +32,7 @@ func (p *podReview) checkFence(classes, escaped []*affinityclass.Class) []affini
 	}
 	if name := p.unlistedClass(); name != "" {
 		allowed := `"` + strings.Join(p.tenancy.Allowed, `", "`) + `"`
-		return []affinityclass.Violation{{Fence: true, Field: classField, Message: fmt.Sprintf("AffinityClass %q is not one of the allowed classes: %s", quoted(name), allowed)}}
+		return []affinityclass.Violation{{Fence: true, Field: classField, Message: fmt.Sprintf("its class %q is not one of the allowed classes: %s", quoted(name), allowed)}}
 	}
 	if v, outside := p.leavesFence(classes, escaped); outside {
 		return []affinityclass.Violation{v}

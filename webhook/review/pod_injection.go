@@ -130,7 +130,11 @@ func (p *podReview) plan(policies *policy.Snapshot) injectionPlan {
 	plan.decided, plan.pod = true, request.Pod
 	plan.pod.edit(plan.added.Apply)
 	plan.pod.setRecord(p.newRecord(plan.added, node))
-	plan.patch = schedulingPatch(&p.request.Pod, &plan.pod)
+	from := &p.request.Pod
+	if request.Stored { // its replacement starts without the earlier injection
+		from = &request.Pod
+	}
+	plan.patch = schedulingPatch(from, &plan.pod)
 	return plan
 }
 
