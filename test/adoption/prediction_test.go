@@ -14,8 +14,8 @@ func webDeployment(metadata, spec string) string {
   template: {metadata: {labels: {app: web}}, spec: {containers: [{name: c, image: example.com/c:1}], %s}}}}`, metadata, spec)
 }
 
-// awaitDryRun waits until the dry run of a Pod contains the text.
-func (n namespace) awaitDryRun(text string) {
+// awaitMutatedDryRun waits until the dry run of a Pod contains the text.
+func (n namespace) awaitMutatedDryRun(text string) {
 	n.t.Helper()
 	harness.Eventually(n.t, func() error {
 		if _, out, errs := n.run("kubectl", "", "run", "probe", "--image=x", "--dry-run=server", "-o", "yaml"); !strings.Contains(out, text) {
@@ -36,7 +36,7 @@ func TestAdopt_StopsBeforeUntoleratedTaint(t *testing.T) {
 	}
 
 	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/enforce=audit", "affinity.cozystack.io/inject=true") // the step that adopt refused
-	n.awaitDryRun(zone + ": gpu")
+	n.awaitMutatedDryRun(zone + ": gpu")
 	n.kubectl("", "delete", "pods", "--all")
 	n.awaitPods("web-", unschedulable)
 	if cause := n.problem(audit.PendingInClass, "deployment/web").Cause; cause.Kind != audit.CauseTaint || cause.Term != "gpu:NoSchedule" {
@@ -48,12 +48,12 @@ func TestAudit_GatedPodAfterClassChange(t *testing.T) {
 	n := newNamespace(t, "gated", "deny")
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=dc1")
 	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true")
-	n.awaitDryRun(zone + ": dc1")
+	n.awaitMutatedDryRun(zone + ": dc1")
 	n.kubectl("", "run", "p", "--image=x", `--overrides={"spec":{"schedulingGates":[{"name":"example.com/queue"}]}}`)
 	n.assertAuditPasses()
 
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=dc2", "--overwrite")
-	n.awaitDryRun(zone + ": dc2")
+	n.awaitMutatedDryRun(zone + ": dc2")
 	for _, command := range [][]string{{"audit"}, {"why", "pod/p"}} {
 		if code, out, errs := n.run("affinityctl", "", command...); code != 1 {
 			t.Errorf("%v exits with %d: %s%s", command, code, out, errs)
@@ -81,7 +81,7 @@ spec:
       jsonPatch: {expression: '[JSONPatch{op: "add", path: "/spec/nodeSelector", value: {"` + zone + `": "dc2"}}]'}
 ---
 {apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicyBinding, metadata: {name: mutated}, spec: {policyName: mutated}}`)
-	n.awaitDryRun(zone + ": dc2")
+	n.awaitMutatedDryRun(zone + ": dc2")
 	n.apply(webDeployment(namesDC1, inDC1))
 	n.awaitPods("web-", "dc2")
 	var adoption struct{ Audit audit.Report }
