@@ -64,15 +64,15 @@ func TestKeyMistakes_NameTheValidKey(t *testing.T) {
 			[]mistake{{misplaced, "metadata.annotations[@class]", "kubectl annotate namespace web @default-class=dc1 @class-"}}},
 		{"misspelled and a label", deployment, "@affinityClass=gpu", "",
 			[]mistake{{unknown, "metadata.labels[@affinityClass]", "kubectl annotate -n shop deployment web @class=gpu && kubectl label -n shop deployment web @affinityClass-"}}},
-		{"the valid key is not overwritten", deployment, "", "@class=dc1 @clas=gpu",
-			[]mistake{{unknown, "metadata.annotations[@clas]", "kubectl annotate -n shop deployment web @clas-"}}},
+		{"the valid key is not overwritten", deployment, "", "@class=dc1 @clazz=gpu",
+			[]mistake{{unknown, "metadata.annotations[@clazz]", "kubectl annotate -n shop deployment web @clazz-"}}},
 		{"no valid key is close", deployment, "", "@priority=high",
 			[]mistake{{unknown, "metadata.annotations[@priority]", "kubectl annotate -n shop deployment web @priority-"}}},
 		{"a release", release, "", "@delivry=pod",
 			[]mistake{{unknown, "metadata.annotations[@delivry]", "kubectl annotate -n shop helmrelease.helm.toolkit.fluxcd.io web @delivery=pod @delivry-"}}},
 		{"a Pod's key on its workload", deployment, "", "@binary={}", []mistake{{misplaced, "metadata.annotations[@binary]", ""}}},
 		{"a tag as an annotation", "Pod", "", "tag.@db=", []mistake{{misplaced, "metadata.annotations[tag.@db]", ""}}},
-		{"a value that a shell would interpret", deployment, "", "@clas=$(date)", []mistake{{unknown, "metadata.annotations[@clas]", ""}}},
+		{"a value that a shell would interpret", deployment, "", "@clazz=$(date)", []mistake{{unknown, "metadata.annotations[@clazz]", ""}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			short := strings.NewReplacer(ownPrefix, "@").Replace
@@ -125,10 +125,10 @@ func TestPod_ReportsKeysOfTemplateAndTopLevelOwner(t *testing.T) {
 		return found
 	}
 	c := newInjectionCase(t)
-	c.deployment.Annotations = map[string]string{ownPrefix + "clas": "dc1"}
+	c.deployment.Annotations = map[string]string{ownPrefix + "clazz": "dc1"}
 	c.namespace.Restricted, c.namespace.AllowedClasses = true, "dc1,dc2"
 	denied := c.reviewer().Pod(t.Context(), c.req)
-	onOwner := "Deployment metadata.annotations[" + ownPrefix + "clas]"
+	onOwner := "Deployment metadata.annotations[" + ownPrefix + "clazz]"
 	if denied.Admits() || !slices.Equal(fields(denied), []string{onOwner}) || !slices.Equal(denied.Warnings, denied.Facts.Ignored) {
 		t.Errorf("a Pod is %s with the mistakes %q and the warnings %q", denied.Kind, fields(denied), denied.Warnings)
 	}
