@@ -59,7 +59,7 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.https.ClientAuth.AllowedNames, "client-allowed-names", nil,
 		"comma-separated common `names` of the accepted client certificates; if empty, any certificate signed by --client-ca is accepted")
 	f.BoolVar(&o.exemptApplications, "client-exempt-applications", false,
-		"serve /validate-tenant and /validate-application without a client certificate, for an aggregated API server that has none")
+		"serve /validate-tenant, /validate-application and /validate-metadata without a client certificate, for an aggregated API server that has none")
 	f.BoolVar(&o.https.ClientAuth.NetworkPolicy, "network-policy", false,
 		"declare that a NetworkPolicy lets only the API server reach the webhook port; this only silences the warning about a missing --client-ca")
 	f.StringVar(&o.metricsAddr, "metrics-bind-address", ":8080",

@@ -91,7 +91,7 @@ type server struct {
 func newServer(o *options, config *rest.Config) (*server, error) {
 	s := &server{options: o, config: config}
 	if o.exemptApplications {
-		o.https.ClientAuth.ExemptPaths = []string{validateTenantPath, validateApplicationPath}
+		o.https.ClientAuth.ExemptPaths = []string{validateTenantPath, validateApplicationPath, validateMetadataPath}
 	}
 	var err error
 	s.manager, err = manager.New(config, manager.Options{

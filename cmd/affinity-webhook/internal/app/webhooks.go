@@ -21,6 +21,7 @@ import (
 const (
 	validateTenantPath      = "/validate-tenant"
 	validateApplicationPath = "/validate-application"
+	validateMetadataPath    = "/validate-metadata"
 )
 
 // setUpWebhooks creates the Reviewer and registers the handlers.
@@ -88,7 +89,7 @@ func (s *server) setUpWebhooks() error {
 	register(validateTenantPath, webhook.ValidateTenant(config))
 	register("/validate-affinityclass", webhook.ValidateClass(config))
 	register("/validate-namespace", webhook.ValidateNamespace(config, o.rules.Scope))
-	register("/validate-metadata", webhook.ValidateMetadata(config))
+	register(validateMetadataPath, webhook.ValidateMetadata(config))
 	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
 	return nil
 }
