@@ -133,7 +133,8 @@ func (s *adoptionFixture) checkScheduled(t *testing.T, wanted func(adoptedWorklo
 		}
 	}
 	for _, p := range s.workloads {
-		if placed[p.name] != wanted(p) {
+		// A denied DaemonSet may still get its Pods on the nodes of its class.
+		if placed[p.name] != wanted(p) && (wanted(p) || p.kind != "DaemonSet") {
 			return fmt.Errorf("%s %s: has a Pod: %v", p.kind, p.name, placed[p.name])
 		}
 	}

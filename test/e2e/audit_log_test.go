@@ -71,7 +71,10 @@ func (a *auditLog) reads(t *testing.T) map[string]int {
 	t.Helper()
 	reads := map[string]int{}
 	for _, event := range a.events(t, platform.Account) {
-		path, _, _ := strings.Cut(event.RequestURI, "?")
+		path, query, _ := strings.Cut(event.RequestURI, "?")
+		if path == "/api/v1/nodes" && strings.Contains(query, "metadata.name") {
+			path += "/one" // the node of a pinned Pod is read as a list of one
+		}
 		written := event.ObjectRef != nil && (event.ObjectRef.Resource == "leases" || event.ObjectRef.Resource == "events")
 		if event.User.Username == platform.Account && event.Verb != "watch" && !written {
 			reads[path]++

@@ -27,8 +27,10 @@ func TestDenial_ReportedInEventsAuditLogAndMetrics(t *testing.T) {
 			w := deploy(t, release{lost, strings.ToLower(c.kind), "dc1"})
 			c.start(t, w)
 			expectDenialReported(t, log, c, w)
-			if pods := podsOf(t, lost, w.name); len(pods) > 0 {
-				t.Errorf("%d Pods were admitted", len(pods))
+			for _, pod := range podsOf(t, lost, w.name) {
+				if c.kind != "DaemonSet" || pod.Spec.NodeSelector[zone] != "dc1" { // a DaemonSet gets those on the class's nodes
+					t.Errorf("Pod %s was admitted", pod.Name)
+				}
 			}
 		})
 	}
@@ -50,9 +52,10 @@ const dc1DenialSeries = `affinity_review_total{action="Deny",class="dc1",reason=
 
 // violationMessage returns the expected denial message for a Pod of the workload.
 func violationMessage(c controllerCase, w workload, pod string) string {
-	inject := "annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or "
+	const inject = "annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or "
 	if c.kind == "DaemonSet" {
-		inject = "" // its Pods are never injected
+		return fmt.Sprintf(`Pod %s/%s (Bucket %s): it is pinned to a node that is not one of the nodes of AffinityClass "dc1"; `+
+			`select %s=dc1 in spec.nodeSelector of the Pods of DaemonSet %[3]s, or ask an admin for an AffinityExemption`, w.release.namespace, pod, w.name, zone)
 	}
 	return fmt.Sprintf(`Pod %s/%s (Bucket %s): AffinityClass "dc1" requires nodeSelector %s=dc1 (found none); `+
 		`%sset it in spec.nodeSelector of the Pods of %s %s`, w.release.namespace, pod, w.name, zone, inject, c.kind, w.name)

@@ -97,7 +97,11 @@ func TestTemplate_ViolationGetsWarning(t *testing.T) {
 	lost := deploy(t, release{ns, "lost", "dc8"})
 	audited := deploy(t, release{createNamespace(t, "template-audit", map[string]string{enforce: "audit"}), "web", "dc1"})
 	for kind, object := range workloadsByKind(bare) {
-		awaitWarnings(t, "jane", kind, []string{kind + ` template/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`}, dryCreate(t, object))
+		want := `AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`
+		if kind == "DaemonSet" {
+			want = `it selects nodes outside AffinityClass "dc1"; select topology.kubernetes.io/zone=dc1 in spec.template.spec.nodeSelector, or ask an admin for an AffinityExemption`
+		}
+		awaitWarnings(t, "jane", kind, []string{kind + " template/web (Bucket web): " + want}, dryCreate(t, object))
 	}
 	for kind, object := range workloadsByKind(lost) {
 		awaitWarnings(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; ask the platform admin to create it, or name another class on the application`}, dryCreate(t, object))

@@ -46,7 +46,7 @@ const (
 
 var commandCases = []commandCase{
 	{"why pod/web-0", 4, broken, noRelease},
-	{"why rs/web", 1, broken, noRelease},
+	{"why rs/web", 4, broken, noRelease}, // the exemptions, which may cover its Pods, cannot be read
 	{"why hr/web", 4, broken, noRelease},
 	{"why -f " + files + "pod.yaml", 4, `cannot get resource "tenants"`, ""},
 	{"lineage pod/web-0", 0, "Resolved: HelmRelease tenant-shop/web", noRelease},

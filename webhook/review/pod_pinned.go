@@ -202,12 +202,21 @@ func (p *podReview) checkPinnedNode(policies *policy.Snapshot, proven bool) *mis
 		}
 	}
 	m := &misplacement{classes: fit.outside, fenced: !fit.unfenced, err: err}
+	which := "node " + quoted(name) + ", which"
+	if p.request.ofDaemonSet() { // one message for all nodes, so that their Events are aggregated
+		which = "a node that"
+	}
 	m.violation = affinityclass.Violation{Fence: p.tenancy.Restricted, Field: nodeNameField,
-		Message: fmt.Sprintf("it is pinned to node %s, which is not one of %s", quoted(name), p.usableNodes(policies))}
+		Message: fmt.Sprintf("it is pinned to %s is not one of %s", which, p.usableNodes(policies))}
 	if spec.NodeName == "" || p.request.Stored {
 		m.violation.Field = affinityclass.NodeAffinityField
 	}
 	return m
+}
+
+func (r *Request) ofDaemonSet() bool {
+	controller := r.creation().Controller
+	return controller != nil && *controller == daemonSetKind
 }
 
 func pinsItsPods(class *affinityclass.Class) bool {
@@ -253,8 +262,8 @@ func (p *podReview) pinnedVerdict(m *misplacement) Verdict {
 	} else if len(p.compiled) > 0 {
 		d.reason = ContractBroken
 	}
-	switch controller := p.request.creation().Controller; {
-	case controller != nil && *controller == daemonSetKind:
+	switch {
+	case p.request.ofDaemonSet():
 		d.fix = p.daemonSetAdvice("select only those nodes in " + p.placeOf(affinityclass.NodeSelectorField))
 	case m.violation.Field == nodeNameField:
 		d.fix = "name one of them in " + p.placeOf(nodeNameField) + ", or remove that field"
