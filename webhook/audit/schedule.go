@@ -146,6 +146,9 @@ func (s *scan) reachesScheduler(st *Standing) bool {
 		return false // its controller creates Pods only for the nodes that the template fits
 	}
 	_, class := s.redelivery(from)
+	if controller := controllerKind(from.evaluation.request); class != nil && controller != nil && *controller == daemonSetKind {
+		return false // once the chart has the class, the DaemonSet leaves the nodes outside it
+	}
 	return from.Verdict == review.NotGoverned || from.evaluation.next.Admits() || class != nil
 }
 
@@ -262,7 +265,6 @@ func (s *scan) newPod(from *Standing, with variant) *corev1.Pod {
 			v.Facts.Reverted.Revert(pod)
 		}
 		podmodel.Admit(pod, s.scanner.state)
-		v.Facts.Reverted.Revert(pod)
 	}
 	previous, class := s.redelivery(from)
 	for _, old := range previous {

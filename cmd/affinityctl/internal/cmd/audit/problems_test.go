@@ -86,7 +86,7 @@ func TestProblems_SameInAuditWhyAndReleases(t *testing.T) {
 			"pod/db-0", []string{"NoNodeInClass db-0"}, 0},
 		{"a volume outside the fence", clitest.TwoZones(clitest.Denying, "affinity.cozystack.io/allowed-classes: dc1", database, clitest.VolumeIn("dc2")),
 			"pod/db-0", []string{"VolumeOutsideClass db-0"}, 1},
-		{"Pending on its volume", injectDC1(unscheduledPod("", inDC1+", "+clitest.MountsData, "node affinity"), clitest.VolumeIn("dc2")), "pod/p", []string{"VolumeOutsideClass p"}, 1},
+		{"Pending on its volume", injectDC1(unscheduledPod(`annotations: {affinity.cozystack.io/injected: '{"classes":["dc1"],"nodeSelector":{"zone":"dc1"}}'}`, inDC1+", "+clitest.MountsData, "node affinity"), clitest.VolumeIn("dc2")), "pod/p", []string{"VolumeOutsideClass p"}, 1},
 		{"Pending in a full class", injectDC1(unscheduledPod("", inDC1, "1 Insufficient cpu, 1 node(s) didn't match Pod's node affinity/selector.")), "pod/p", []string{"PendingInClass p"}, 1},
 		{"Pending in a class without nodes", deny(clitest.Class("dc3", "nodeSelector: {zone: dc3}"),
 			unscheduledPod("annotations: {affinity.cozystack.io/class: dc3}", "nodeSelector: {zone: dc3}", "no nodes")), "pod/p", []string{"PendingInClass p"}, 1},
