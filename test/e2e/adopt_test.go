@@ -122,7 +122,9 @@ func (s *adoptionFixture) checkPrediction(t *testing.T) {
 		return s.checkScheduled(t, func(p adoptedWorkload) bool { return !slices.Contains(s.denied, p.name) })
 	})
 	for _, pod := range s.pods(t) {
-		if !strings.HasPrefix(pod.Spec.NodeName, "dc1-") {
+		// A denied DaemonSet gets its Pods in the class late, so one may still await the scheduler.
+		awaited := pod.Spec.NodeName == "" && pod.Spec.NodeSelector[zone] == "dc1"
+		if !awaited && !strings.HasPrefix(pod.Spec.NodeName, "dc1-") {
 			t.Errorf("Pod %s was created after the label and runs on %q", pod.Name, pod.Spec.NodeName)
 		}
 	}
