@@ -41,7 +41,7 @@ func (in *injector) replaceDefaults(wanted corev1.Toleration) {
 
 // isDefaultToleration reports whether the DefaultTolerationSeconds admission plugin may have added the
 // i-th toleration. The plugin appends one for not-ready and then one for unreachable, each unless the
-// Pod has its own. A Pod's own toleration with the same value and position cannot be told apart.
+// Pod has its own. A Pod's own toleration with the same value and position looks like the default.
 func isDefaultToleration(all []corev1.Toleration, i int) bool {
 	hasDefaultForm := func(t corev1.Toleration, key string) bool {
 		return t.Key == key && t.Operator == corev1.TolerationOpExists && t.Effect == corev1.TaintEffectNoExecute && hasDefaultSeconds(t)

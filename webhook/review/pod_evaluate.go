@@ -100,7 +100,7 @@ func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *p
 	if misplaced != nil && misplaced.fenced || len(outside)+len(intrusions) > 0 {
 		p.action = p.fenceAction()
 	}
-	if misplaced != nil { // which constraints are missing depends on the node, and must not be shown
+	if misplaced != nil { // the other violations would reveal facts about the node
 		broken, outside, intrusions = nil, []affinityclass.Violation{misplaced.violation}, nil
 	}
 	if exemption, ok := p.findExemption(policies); ok {

@@ -28,7 +28,7 @@ func (p *podReview) findExemption(policies *policy.Snapshot) (*affinityclass.Exe
 	creation, creators := req.creation(), []string{req.Creator.Username}
 	if req.Template != nil && req.Maker == nil {
 		creation.Controller = new(podController(req.Template.Owner.GroupKind))
-		// No other user creates the Pods of a built-in workload, whoever applies the workload.
+		// Only the controller creates the Pods of a built-in workload, not the user who applies it.
 		if known := Creators(*creation.Controller); known != nil && !slices.Contains(known, req.Creator.Username) {
 			creators = known
 		}

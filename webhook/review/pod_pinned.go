@@ -88,10 +88,10 @@ func (r *Reviewer) cachedNode(name string) (*corev1.Node, error) {
 
 // nodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
 type nodeFit struct {
-	inside   []*affinityclass.Class // for each class that has the node: that class, or a previous one
-	outside  []*affinityclass.Class // the classes that lack it
-	allowed  *affinityclass.Class   // a class of the allow-list that has it
-	unfenced bool                   // it is inside the fence and not reserved for others
+	inside    []*affinityclass.Class // for each class that has the node: that class, or a previous one
+	outside   []*affinityclass.Class // the classes that lack it
+	allowed   *affinityclass.Class   // a class of the allow-list that has it
+	permitted bool                   // the node is inside the fence and not reserved for others
 }
 
 // fitOf evaluates a node, which is nil if it is not known. Such a node may join any class later.
@@ -110,7 +110,7 @@ func (p *podReview) fitOf(node *corev1.Node, classes []*affinityclass.Class, pol
 	if i := slices.IndexFunc(allowed, has); i >= 0 {
 		fit.allowed = allowed[i]
 	}
-	fit.unfenced = (!p.tenancy.Restricted || fit.allowed != nil) && (len(reserved) == 0 || node != nil && !slices.ContainsFunc(reserved, has))
+	fit.permitted = (!p.tenancy.Restricted || fit.allowed != nil) && (len(reserved) == 0 || node != nil && !slices.ContainsFunc(reserved, has))
 	return fit
 }
 
@@ -131,7 +131,7 @@ func (p *podReview) injectPinned(name string, classes []*affinityclass.Class, po
 		return nil, err
 	}
 	fit := p.fitOf(node, classes, policies)
-	if len(fit.outside) > 0 || !fit.unfenced || len(p.forbidden) > 0 {
+	if len(fit.outside) > 0 || !fit.permitted || len(p.forbidden) > 0 {
 		return nil, errWrongNode
 	}
 	own := slices.DeleteFunc(fit.inside, func(class *affinityclass.Class) bool { return !p.mayUse(class) })
@@ -193,7 +193,7 @@ func (p *podReview) checkPinnedNode(policies *policy.Snapshot, proven bool) *mis
 	}
 	node, err := p.node(name)
 	fit := p.fitOf(node, p.compiled, policies)
-	if len(fit.outside) == 0 && fit.unfenced {
+	if len(fit.outside) == 0 && fit.permitted {
 		return nil
 	}
 	if err != nil && !proven {
@@ -201,7 +201,7 @@ func (p *podReview) checkPinnedNode(policies *policy.Snapshot, proven bool) *mis
 			return nil // a violation on any node
 		}
 	}
-	m := &misplacement{classes: fit.outside, fenced: !fit.unfenced, err: err}
+	m := &misplacement{classes: fit.outside, fenced: !fit.permitted, err: err}
 	which := "node " + quoted(name) + ", which"
 	if p.request.ofDaemonSet() { // one message for all nodes, so that their Events are aggregated
 		which = "a node that"
