@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
 
@@ -113,4 +114,8 @@ func Malformed(subject Subject, reason Reason, broken field.ErrorList) Verdict {
 	v := Verdict{Facts: Facts{Subject: subject}}
 	return v.deny(&denial{kind: Denied, reason: reason, code: http.StatusUnprocessableEntity,
 		problem: broken.ToAggregate().Error(), causes: causesOf(broken)})
+}
+
+func fixObject(o *lineage.Object) fix.Object {
+	return fix.Object{Group: o.Group, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }

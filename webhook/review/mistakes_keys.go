@@ -3,7 +3,6 @@ package review
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -238,26 +237,14 @@ func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
 	return keys[suggest.Closest(typed, words, math.MaxInt32)], false
 }
 
-// shellWord matches text that a shell and kubectl take literally.
-var shellWord = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_.,=/]*$`)
-
 // command returns the kubectl command that sets or removes a key of the object. It returns "" for a
 // Pod or a template, because a key there is read only when a Pod is created, and for text that would
 // need quoting.
 func (m *keyedMetadata) command(typ keyType, name, change string) string {
-	o := m.object
-	words := []string{strings.TrimSuffix(strings.ToLower(o.Kind)+"."+o.Group, "."), o.Name, name + change}
-	if m.holder == onWorkload {
-		words[0] = strings.ToLower(o.Kind)
-	}
-	if m.holder == onPod || o.Namespace != "" && !shellWord.MatchString(o.Namespace) ||
-		slices.ContainsFunc(words, func(word string) bool { return !shellWord.MatchString(word) }) {
+	if m.holder == onPod {
 		return ""
 	}
-	if o.Namespace != "" {
-		words = append([]string{"-n", o.Namespace}, words...)
-	}
-	return "kubectl " + map[keyType]string{labelKey: "label", annotationKey: "annotate"}[typ] + " " + strings.Join(words, " ")
+	return fixObject(m.object).Kubectl(map[keyType]string{labelKey: "label", annotationKey: "annotate"}[typ], name+change)
 }
 
 // keyMistakes returns the ignored keys of a Pod or template, and of its top-level owners. Owners in

@@ -1,0 +1,53 @@
+package fix
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// shellWord matches text that a shell and kubectl take literally.
+var shellWord = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_.,=/]*$`)
+
+// Kubectl returns the command "kubectl <verb> <object> <args>". The verb may include flags. It returns
+// "" if the object or an argument would need quoting, because a tenant chooses those and an admin may
+// paste the command.
+func (o Object) Kubectl(verb string, args ...string) string {
+	resource := strings.ToLower(o.Kind)
+	if !slices.Contains([]string{"", "apps", "batch"}, o.Group) && o.Kind != "HelmRelease" {
+		resource += "." + o.Group
+	}
+	words := append([]string{resource, o.Name}, args...)
+	if o.Namespace != "" {
+		verb, words = verb+" -n", append([]string{o.Namespace}, words...)
+	}
+	if slices.ContainsFunc(words, func(word string) bool { return !shellWord.MatchString(word) }) {
+		return ""
+	}
+	return "kubectl " + verb + " " + strings.Join(words, " ")
+}
+
+// MergePatch returns a JSON merge patch that sets the fields at the given dotted paths. A nil value
+// removes its field. It returns "" if a path is empty or leads through a list, which such a patch
+// cannot address.
+func MergePatch(fields map[string]any) string {
+	patch := map[string]any{}
+	for path, value := range fields {
+		if path == "" || strings.Contains(path, "[") {
+			return ""
+		}
+		parent, names := patch, strings.Split(path, ".")
+		for _, name := range names[:len(names)-1] {
+			child, ok := parent[name].(map[string]any)
+			if !ok {
+				child = map[string]any{}
+				parent[name] = child
+			}
+			parent = child
+		}
+		parent[names[len(names)-1]] = value
+	}
+	text, _ := json.Marshal(patch) // plain data
+	return string(text)
+}

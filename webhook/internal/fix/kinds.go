@@ -1,0 +1,29 @@
+package fix
+
+// Kind identifies a kind of change. The test of the advice needs a case or an exception for each
+// constant of this type.
+type Kind string
+
+// The kinds that can have a Command or a Patch.
+const (
+	NameClass        Kind = "NameClass"        // name a class, or another one, where the workload gets its class
+	EnableInjection  Kind = "EnableInjection"  // give the namespace the inject label
+	DeliverToPods    Kind = "DeliverToPods"    // have a HelmRelease's class injected into its Pods
+	AddConstraints   Kind = "AddConstraints"   // add node constraints and tolerations to the workload
+	RemoveConstraint Kind = "RemoveConstraint" // remove a node constraint of the workload
+	RemoveToleration Kind = "RemoveToleration" // remove the tolerations that reach reserved nodes
+	AllowClass       Kind = "AllowClass"       // add a class to an existing allow-list
+	Recreate         Kind = "Recreate"         // delete a Pod or restart a workload, so that it is injected again
+	CorrectKey       Kind = "CorrectKey"       // replace or remove a label or annotation that has no effect
+)
+
+// The kinds that need a person.
+const (
+	Correct           Kind = "Correct"           // correct a value or an object that the problem names
+	Retry             Kind = "Retry"             // send the request again later
+	CreateClass       Kind = "CreateClass"       // choose the nodes of a missing class
+	ChangeQueue       Kind = "ChangeQueue"       // choose a Kueue queue whose flavors suit the workload
+	SeparateNamespace Kind = "SeparateNamespace" // move the workload to a namespace that may use an exclusive class
+	Exempt            Kind = "Exempt"            // decide that a workload may leave its classes
+	ScopeExemption    Kind = "ScopeExemption"    // choose the namespaces of an AffinityExemption
+)
