@@ -1,0 +1,47 @@
+package fix
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+)
+
+// maxDevices limits the work that the author of a Pod can cause.
+const maxDevices = 8
+
+// mayLimitDevice matches the JSON of every Pod that requests a device. Most Pods are then not decoded.
+var mayLimitDevice = regexp.MustCompile(`"limits"\s*:\s*\{[^}]*/`)
+
+// Devices returns the sorted names of the extended resources, such as nvidia.com/gpu, that a Pod or Pod
+// template in JSON requests. Kubernetes requires a limit for each. They only guide the choice of a fix,
+// so a Pod that cannot be decoded has none.
+func Devices(pod []byte) (names []string) {
+	type container struct {
+		Resources struct {
+			Limits map[string]jsontext.Value `json:"limits"`
+		} `json:"resources"`
+	}
+	var decoded struct {
+		Spec struct {
+			Containers     []container `json:"containers"`
+			InitContainers []container `json:"initContainers"`
+		} `json:"spec"`
+	}
+	if !mayLimitDevice.Match(pod) || bounded.Unmarshal(pod, &decoded, 0) != nil {
+		return nil
+	}
+	for _, c := range slices.Concat(decoded.Spec.Containers, decoded.Spec.InitContainers) {
+		for name, amount := range c.Resources.Limits {
+			if strings.Contains(name, "/") && strings.Trim(string(amount), `"`) != "0" {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	return names[:min(len(names), maxDevices)]
+}

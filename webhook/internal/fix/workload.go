@@ -1,0 +1,88 @@
+package fix
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// Workload is the object that a user edits to change a Pod: its top-level owner, or the Pod itself.
+type Workload struct {
+	Object
+	// Template is the path of the Pod template. It is empty for a Pod, and if the path is not known.
+	Template string
+	// Deployer is the result of DeployerOf.
+	Deployer string
+	// Unsaved is set for an object from a file, which no kubectl command can change.
+	Unsaved bool
+}
+
+// DeployerOf names the source from which a tool would overwrite a direct edit of an object, or returns "".
+func DeployerOf(labels, annotations map[string]string) string {
+	switch {
+	case annotations["argocd.argoproj.io/tracking-id"] != "":
+		return "Argo CD source"
+	case annotations["meta.helm.sh/release-name"] != "" || labels[lineage.LabelFluxName] != "":
+		return "Helm chart"
+	}
+	return ""
+}
+
+func (w Workload) isPod() bool { return w.Group == "" && w.Kind == "Pod" }
+
+// Path returns the path of a Pod field in the workload.
+func (w Workload) Path(podField string) string {
+	return strings.TrimPrefix(w.Template+"."+podField, ".")
+}
+
+// Edit completes a fix that sets the given Pod fields, as in MergePatch. It sets Object and Patch, and
+// adds to Text where the change must be made.
+func (w Workload) Edit(f Fix, podFields map[string]any) Fix {
+	f.Object = w.Object
+	if w.Template == "" && !w.isPod() {
+		f.Text, f.Field = fmt.Sprintf("%s for the Pods of %s %s", f.Text, w.Kind, w.Name), ""
+	} else if len(podFields) > 0 {
+		fields := map[string]any{}
+		for field, value := range podFields {
+			fields[w.Path(field)] = value
+		}
+		f.Patch = MergePatch(fields)
+	}
+	if w.Deployer != "" {
+		f.Text += ", through its " + w.Deployer
+	} else if w.Group == "batch" && w.Kind == "Job" && !w.Unsaved {
+		f.Text += ", and create the Job again"
+	}
+	return f
+}
+
+// NameClass returns the fix that sets the class annotation of the workload, or of its Pod template.
+// overwrite says that the annotation exists. Helm and Argo CD would restore its value, but they keep an
+// annotation that kubectl adds.
+func (w Workload) NameClass(class string, inTemplate, overwrite bool) Fix {
+	const field = "metadata.annotations"
+	pair, fields := policy.ClassAnnotation+"="+class, map[string]any{field: map[string]string{policy.ClassAnnotation: class}}
+	f := Fix{Kind: NameClass, Actor: User, Text: "set the annotation " + pair, Object: w.Object, Field: field}
+	if inTemplate || w.isPod() {
+		if f.Field = w.Path(field); w.Template != "" {
+			f.Text += " in " + w.Template
+		}
+		return w.Edit(f, fields)
+	}
+	f.Text, f.Patch = fmt.Sprintf("%s on %s %s", f.Text, w.Kind, w.Name), MergePatch(fields)
+	switch {
+	case overwrite && w.Deployer != "":
+		f.Text += ", through its " + w.Deployer
+	case w.Unsaved:
+	case overwrite:
+		f.Command = w.Kubectl("annotate --overwrite", pair)
+	default:
+		f.Command = w.Kubectl("annotate", pair)
+	}
+	if f.Command != "" {
+		f.Text = fmt.Sprintf("use class %q", class)
+	}
+	return f
+}
