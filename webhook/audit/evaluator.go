@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -240,11 +239,12 @@ func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Ve
 	if class := policy.OfRelease(release); class.Source != policy.Parent {
 		written.Spec.Values = fmt.Appendf(nil, `{"affinityClass":%q}`, class.Class)
 	}
-	v := e.reviewer.Release(ctx, &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true})
+	request := &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true}
 	if release.Release != nil && release.Release.Class == "" { // the class is in the values only for this evaluation
 		source := map[policy.Source]string{policy.Default: "the default when the release was created", policy.Taken: "spec.valuesFrom"}[policy.OfRelease(release).Source]
-		v.Message = strings.Replace(v.Message, "spec.values.affinityClass", cmp.Or(source, "annotation "+policy.ClassAnnotation), 1)
+		request.ClassOrigin = cmp.Or(source, "annotation "+policy.ClassAnnotation)
 	}
+	v := e.reviewer.Release(ctx, request)
 	v.Facts.Release = release
 	return v
 }

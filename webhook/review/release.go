@@ -28,6 +28,8 @@ type ReleaseRequest struct {
 	// ClassOnly checks only that the release may use its class. It skips delivery and the check that
 	// the derived fields are set.
 	ClassOnly bool
+	// ClassOrigin, if set, says in messages where the class in the values of Object really comes from.
+	ClassOrigin string
 	// InstalledChart is the chart name in the status.history of Old, if it has one.
 	InstalledChart string
 

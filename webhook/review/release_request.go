@@ -15,6 +15,9 @@ import (
 func (req *ReleaseRequest) classRef() classRef {
 	values, _ := req.Object.readValues()
 	if ref := req.Object.classRef(&values); req.taken == nil || ref.class != "" || ref.malformed() {
+		if req.ClassOrigin != "" {
+			ref.field = req.ClassOrigin
+		}
 		return ref
 	}
 	return *req.taken

@@ -82,10 +82,14 @@ func IsVerdictReason(reason string) bool {
 	return false
 }
 
-// EventVerdict classifies an Event. The message of a violation that was admitted starts by saying so.
+// admittedToken starts the message of an Event about a violation that was admitted, in every release
+// of the server. It cannot be an annotation, because client-go drops those when it combines Events.
+const admittedToken = "admitted "
+
+// EventVerdict classifies an Event.
 func EventVerdict(e *corev1.Event) review.Kind {
 	message := strings.TrimPrefix(e.Message, "(combined from similar events): ")
-	if IsVerdictReason(e.Reason) && e.InvolvedObject.Kind != state.AffinityClass.Kind && !strings.HasPrefix(message, "admitted ") {
+	if IsVerdictReason(e.Reason) && e.InvolvedObject.Kind != state.AffinityClass.Kind && !strings.HasPrefix(message, admittedToken) {
 		return review.Denied
 	}
 	return review.Warned
