@@ -22,7 +22,7 @@ func TestMessageReference_ListsExactlyTheReasonsInTheCode(t *testing.T) {
 		listed = append(listed, row[1])
 	}
 	problems := regexp.MustCompile("(?m)^\\| `([A-Z]\\w+)` \\|.*\\| (`\\w+`|never fails) \\|$")
-	for _, row := range problems.FindAllStringSubmatch(read(t, "docs/guides/rollout.md"), -1) {
+	for _, row := range problems.FindAllStringSubmatch(read(t, "docs/reference/findings.md"), -1) {
 		if !slices.Contains(listed, row[1]) {
 			listed = append(listed, row[1])
 		}

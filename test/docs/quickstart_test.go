@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -40,9 +41,9 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	shell.succeed(fencedBlock.FindStringSubmatch(textFrom(t, "README.md", "Three commands"))[2])
 	shell.expect("kubectl get pods -n team -o 'jsonpath={.items[*].spec.nodeSelector}'", strings.TrimSpace(strings.Repeat(`{"`+corev1.LabelTopologyZone+`":"dc1"} `, 4)))
 
-	shell.succeed("kubectl create namespace shop && kubectl label namespace shop affinity.cozystack.io/enforce=deny")
-	example := fencedBlock.FindStringSubmatch(textFrom(t, "README.md", "## Validation without injection"))[2]
-	shell.succeed("kubectl apply -f - <<END\n" + example + "END")
+	// The uninstall needs a release with a delivered class.
+	flux, _, _ := strings.Cut(textFrom(t, "docs/quickstart.md", "## 6. "), "Remove the release")
+	shell.follow(flux)
 	shell.expect("kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}'", node.Name)
 	shell.succeed(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
 
@@ -119,4 +120,18 @@ func (s clusterShell) run(script string) (string, error) {
 	command.Env = append(os.Environ(), "KUBECONFIG="+s.kubeconfig, "PATH="+pathWith(s.t, "affinityctl", "kubectl"))
 	output, err := command.CombinedOutput()
 	return string(output), err
+}
+
+// pathWith returns a PATH that starts with the directories of the named built programs.
+func pathWith(t *testing.T, programs ...string) string {
+	t.Helper()
+	var dirs []string
+	for _, name := range programs {
+		path, err := controlplane.Binary(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		dirs = append(dirs, filepath.Dir(path))
+	}
+	return strings.Join(append(dirs, os.Getenv("PATH")), ":")
 }

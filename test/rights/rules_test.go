@@ -93,8 +93,12 @@ func (n requirement) covers(used permission, ownerPermissions []permission) bool
 	return n.verb == used.verb && n.resource == used.resource && (n.name == "" || n.name == used.name)
 }
 
-// row matches a row of the documented table: verb, resource, optional object name, purpose.
-var row = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| `([^`]+)`(?: `([^`]+)`)? \\| ([^|]+) \\|$")
+var (
+	// row matches a row of the documented table: verbs, resources and purpose.
+	row = regexp.MustCompile("(?m)^\\| (`[^|]+) \\| (`[^|]+) \\| [^|]+ \\|$")
+	// entry matches a verb, or a resource with an optional object name.
+	entry = regexp.MustCompile("`([^`]+)`(?: `([^`]+)`)?")
+)
 
 // The docs must list the same permissions, each with a purpose. Its wording is not compared.
 func TestDocs_ListEveryPermission(t *testing.T) {
@@ -105,11 +109,17 @@ func TestDocs_ListEveryPermission(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n## ")
 	var documented, known []string
 	for _, cells := range row.FindAllStringSubmatch(section, -1) {
-		documented = append(documented, permission{cells[1], cells[2], cells[3]}.String())
+		for _, verb := range entry.FindAllStringSubmatch(cells[1], -1) {
+			for _, resource := range entry.FindAllStringSubmatch(cells[2], -1) {
+				documented = append(documented, permission{verb[1], resource[1], resource[2]}.String())
+			}
+		}
 	}
 	for _, requirement := range requirements {
 		known = append(known, requirement.String())
 	}
+	slices.Sort(known)
+	slices.Sort(documented)
 	if diff := cmp.Diff(known, documented); diff != "" {
 		t.Errorf("the table of %s (-required +documented):\n%s", permissionsPage, diff)
 	}

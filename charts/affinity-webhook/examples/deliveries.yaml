@@ -1,13 +1,16 @@
 # Values that pass a class to well-known charts: helm upgrade ... -f examples/deliveries.yaml
 # The entries come from `affinityctl deliver` and were verified with `affinityctl check --delivery`.
-# docs/guides/charts.md lists the chart versions.
+# Each version below passed with both values and postRenderer delivery, for a class of one label and
+# for a class of two terms and a toleration. None was installed on a cluster.
 deliveries:
+  # 41.3.0: closed schema
   - chart: traefik
     delivery: values
     values:
       affinity: affinity
       nodeSelector: nodeSelector
       tolerations: tolerations
+  # 4.15.1: two hook Jobs have no `affinity` value; use `postRenderer` for a class with terms
   - chart: ingress-nginx
     delivery: values
     values:
@@ -19,6 +22,7 @@ deliveries:
       defaultBackend.affinity: affinity
       defaultBackend.nodeSelector: nodeSelector
       defaultBackend.tolerations: tolerations
+  # 1.21.1: closed schema
   - chart: cert-manager
     delivery: values
     values:
@@ -35,6 +39,7 @@ deliveries:
       webhook.affinity: affinity
       webhook.nodeSelector: nodeSelector
       webhook.tolerations: tolerations
+  # 88.5.3: includes subcharts
   - chart: kube-prometheus-stack
     delivery: values
     values:
@@ -68,24 +73,28 @@ deliveries:
       thanosRuler.thanosRulerSpec.affinity: affinity
       thanosRuler.thanosRulerSpec.nodeSelector: nodeSelector
       thanosRuler.thanosRulerSpec.tolerations: tolerations
+  # 0.170.0: closed schema; checked with `mode` and `image.repository` set
   - chart: opentelemetry-collector
     delivery: values
     values:
       affinity: affinity
       nodeSelector: nodeSelector
       tolerations: tolerations
+  # 3.13.1
   - chart: metrics-server
     delivery: values
     values:
       affinity: affinity
       nodeSelector: nodeSelector
       tolerations: tolerations
+  # 1.21.1: checked with `policy` set
   - chart: external-dns
     delivery: values
     values:
       affinity: affinity
       nodeSelector: nodeSelector
       tolerations: tolerations
+  # 10.1.1: checked without its optional subchart
   - chart: argo-cd
     delivery: values
     values:
@@ -123,6 +132,7 @@ deliveries:
       server.affinity: affinity
       server.nodeSelector: nodeSelector
       server.tolerations: tolerations
+  # 2.9.0: checked without its optional subchart
   - chart: external-secrets
     delivery: values
     values:
@@ -138,6 +148,7 @@ deliveries:
       webhook.affinity: affinity
       webhook.nodeSelector: nodeSelector
       webhook.tolerations: tolerations
+  # 1.19.1
   - chart: harbor
     delivery: values
     values:

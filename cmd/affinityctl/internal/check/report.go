@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report is the result of a check. Its JSON form is described in docs/guides/ci.md.
+// Report is the result of a check. Its JSON form is described in docs/check.schema.json.
 type Report struct {
 	Results []Result       `json:"results"`
 	Summary audit.Verdicts `json:"summary"`
