@@ -26,6 +26,12 @@ kube_ldflags = -s -w $(foreach stamp,$(kube_stamps),\
 	-X k8s.io/component-base/version.$(stamp) -X k8s.io/client-go/pkg/version.$(stamp))
 
 components := etcd kube-apiserver kube-controller-manager kube-scheduler kubectl
+kubernetes := $(addprefix bin/,$(components))
+
+# The oldest supported Kubernetes is 1.$(oldest_minor).
+oldest_minor := 32
+# Only the demo and test-oldest may use another Kubernetes than the one in bin/.
+unexport AFFINITYCLASS_KUBERNETES_DIR
 
 # Test tiers. A tier is a list of patterns over the directories that hold tests, in any module.
 # check-tiers fails when such a directory matches no tier.
@@ -56,11 +62,24 @@ concurrent_packages = $(call packages,$(sort $(dir $(shell grep -lE '$(starts_go
 help:
 	@sed -n 's/^## \([^:]*\): /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{ printf "  make %-17s %s\n", $$1, $$2 }'
 
-## demo: start a local control plane, run a guided tour, and leave the cluster running
+TOUR ?= short
+tour_needs_short := bin/kwok-stages
+tour_needs_long := bin/kwok-stages bin/fluxlike bin/helm bin/pgop
+
+## demo: start a local control plane and run a tour; TOUR=long shows Flux, tenants and binary affinity
 .PHONY: demo
-demo: control-plane programs
+demo: demo-kubernetes programs $(tour_needs_$(TOUR))
 	@$(step) "build the demo: up to a minute the first time" go build -buildvcs=false -o bin/demo ./test/demo
-	@bin/demo up
+	@bin/demo -tour $(TOUR) up
+
+# The demo uses the Kubernetes in bin/ if it is there, or else prebuilt programs. Building is the
+# last resort.
+.PHONY: demo-kubernetes
+demo-kubernetes:
+	$(if $(tour_needs_$(TOUR)),,$(error TOUR must be short or long, not "$(TOUR)"))
+	@ls -L $(kubernetes) >/dev/null 2>&1 || test/cluster/prebuilt.sh bin/prebuilt $(oldest_minor) || $(build_kubernetes)
+# MAKE is hidden in a variable, because make -n would run a line that names it.
+build_kubernetes = $(MAKE) --no-print-directory $(kubernetes)
 
 ## demo-down: stop the demo cluster
 .PHONY: demo-down
@@ -102,6 +121,16 @@ test-integration: check-tiers control-plane programs bin/chromium
 		go test -count=1 -p 2 -timeout 40m $(call packages,$(integration_dirs))
 	@$(step) "scheduler conformance, fluxlike and pgop: up to 10 minutes the first time" \
 		xargs -P 2 -I {} env GOGC=400 go -C {} test -count=1 -timeout 20m ./... < <(printf '%s\n' $(integration_modules))
+
+## test-oldest: run the install and smoke tests on the oldest supported Kubernetes (prebuilt)
+.PHONY: test-oldest
+test-oldest: oldest-kubernetes programs bin/kwok-stages bin/fluxlike bin/helm bin/pgop
+	@AFFINITYCLASS_KUBERNETES_DIR=$(bin)/oldest $(step) "install and smoke tests on Kubernetes 1.$(oldest_minor): up to 10 minutes" \
+		go test -count=1 -p 2 -timeout 20m ./test/install ./test/smoke
+
+.PHONY: oldest-kubernetes
+oldest-kubernetes:
+	@test/cluster/prebuilt.sh bin/oldest $(oldest_minor) $(oldest_minor)
 
 ## test-long: run the random and load tests at full size, then soak, cert-manager and fuzz tests (hours)
 .PHONY: test-long
@@ -207,7 +236,7 @@ bin/release:
 
 ## control-plane: build Kubernetes, KWOK, Helm and the stand-in operators into bin/
 .PHONY: control-plane
-control-plane: $(addprefix bin/,$(components)) bin/kwok bin/kwok-stages bin/fluxlike bin/helm bin/pgop
+control-plane: $(kubernetes) bin/kwok bin/kwok-stages bin/fluxlike bin/helm bin/pgop
 
 ## programs: build affinity-webhook and affinityctl into bin/
 .PHONY: programs

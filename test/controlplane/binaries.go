@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -31,9 +32,26 @@ func Root() (string, error) {
 	}
 }
 
+// KubernetesDirEnv is the environment variable that names a directory from which to take the
+// KubernetesPrograms, to run another version than the one in bin/.
+const KubernetesDirEnv = "AFFINITYCLASS_KUBERNETES_DIR"
+
+// KubernetesPrograms returns the programs whose versions must fit together.
+func KubernetesPrograms() []string {
+	return []string{Etcd, APIServer, ControllerManager, Scheduler, "kubectl"}
+}
+
 // Binary returns the path of a program in the repository's bin/ directory, such as etcd or
-// kubectl. `make control-plane` builds the programs or links to installed ones.
+// kubectl. `make control-plane` builds the programs or links to installed ones. See also
+// KubernetesDirEnv.
 func Binary(name string) (string, error) {
+	if dir := os.Getenv(KubernetesDirEnv); dir != "" && slices.Contains(KubernetesPrograms(), name) {
+		path := filepath.Join(dir, name)
+		if !exists(path) {
+			return "", fmt.Errorf("%s is %s, which has no %s", KubernetesDirEnv, dir, name)
+		}
+		return path, nil
+	}
 	root, err := Root()
 	if err != nil {
 		return "", err

@@ -19,6 +19,24 @@ func TestBinary_FoundInBin(t *testing.T) {
 	}
 }
 
+func TestBinary_OtherKubernetesIsNotMixedWithBin(t *testing.T) {
+	root, other := emptyRepository(t), t.TempDir()
+	bin := filepath.Join(root, "bin")
+	writeFakeBinary(t, bin, "etcd", "")
+	writeFakeBinary(t, bin, "kubectl", "")
+	t.Chdir(root)
+	t.Setenv(controlplane.KubernetesDirEnv, other)
+	for name, dir := range map[string]string{"etcd": other, "helm": bin} {
+		want := writeFakeBinary(t, dir, name, "")
+		if got, err := controlplane.Binary(name); err != nil || got != want {
+			t.Errorf("found %q, %v; want %q", got, err, want)
+		}
+	}
+	if got, err := controlplane.Binary("kubectl"); err == nil {
+		t.Errorf("found %s, which belongs to another version", got)
+	}
+}
+
 // The Makefile reuses an installed binary only if its minor version matches, so a control plane
 // never mixes versions.
 func TestInstalledBinaries_ReusedOnlyIfVersionMatches(t *testing.T) {

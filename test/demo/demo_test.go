@@ -8,9 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/test/charts"
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
@@ -27,13 +29,13 @@ func TestMain(m *testing.M) {
 }
 
 // demoCommand returns a command that runs the demo in a separate process.
-func demoCommand(t *testing.T, dir, verb string) *exec.Cmd {
+func demoCommand(t *testing.T, dir string, args ...string) *exec.Cmd {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	demo := exec.CommandContext(t.Context(), self, "-dir", dir, verb)
+	demo := exec.CommandContext(t.Context(), self, append([]string{"-dir", dir}, args...)...)
 	demo.Env = append(os.Environ(), asDemo+"=1")
 	return demo
 }
@@ -43,14 +45,59 @@ func runToEnd(demo *exec.Cmd) (string, error) {
 	return string(out), err
 }
 
-func TestDemo_UpAndDown(t *testing.T) {
+// The default tour must stay short, and leave a cluster on which the README's suggestions work.
+func TestDemo_ShortTour(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "plane")
-	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // Only a failed test leaves something to stop.
+	t.Cleanup(func() {
+		if err := controlplane.Stop(dir); err != nil {
+			t.Error(err)
+		}
+	})
 	out, err := runToEnd(demoCommand(t, dir, "up"))
 	if err != nil {
 		t.Fatalf("up: %v\n%s", err, out)
 	}
-	last := fmt.Sprintf("== %d of %[1]d.", len(story()))
+	t.Log(out)
+	const maxLines = 130
+	if lines := strings.Count(out, "\n"); lines > maxLines || !strings.Contains(out, "== 7 of 7.") {
+		t.Errorf("got %d lines, want seven steps in at most %d", lines, maxLines)
+	}
+	if !strings.Contains(out, "Using Kubernetes v1.") || strings.Contains(out, charts.ReleaseController) {
+		t.Error("the tour must name its Kubernetes, and run without the stand-in for Flux")
+	}
+
+	d, err := newDemo(dir, t.Output())
+	if err != nil {
+		t.Fatal(err)
+	}
+	readme, err := os.ReadFile(filepath.Join(d.root, "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(readme), "\n## The demo")
+	section, _, _ = strings.Cut(section, "\n## ")
+	var suggested []action
+	for _, command := range regexp.MustCompile(`(?m)^affinityctl .*`).FindAllString(section, -1) {
+		suggested = append(suggested, observe("", command))
+	}
+	if len(suggested) == 0 {
+		t.Fatal("the README suggests no command for the demo cluster")
+	}
+	if err := d.play(t.Context(), []step{{"the README's suggestions", suggested}}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestDemo_LongTourUpAndDown(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "plane")
+	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // Only a failed test leaves something to stop.
+	out, err := runToEnd(demoCommand(t, dir, "-tour", "long", "up"))
+	if err != nil {
+		t.Fatalf("up: %v\n%s", err, out)
+	}
+	last := fmt.Sprintf("== %d of %[1]d.", len(longTour().steps))
 	for _, part := range []string{last, needsZone, noClass, "(Conflict)", dc3NotAllowed, outsideFence, "The demo is complete", "export KUBECONFIG=" + dir, "-dir " + dir + " down"} {
 		if !strings.Contains(out, part) {
 			t.Errorf("the output of up lacks %q:\n%s", part, out)
@@ -184,8 +231,8 @@ func TestPlay_FailsOnUnexpectedResult(t *testing.T) {
 	}
 }
 
-func TestStory_FitsEightyColumns(t *testing.T) {
-	for _, step := range story() {
+func TestTours_FitEightyColumns(t *testing.T) {
+	for _, step := range append(shortTour().steps, longTour().steps...) {
 		for _, act := range step.actions {
 			for line := range strings.Lines("$ " + act.command) {
 				if len(strings.TrimRight(line, "\n")) > 80 {

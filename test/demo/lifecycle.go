@@ -16,23 +16,26 @@ import (
 
 // This file starts and stops the demo cluster.
 
-// up starts the cluster and plays the story. It leaves the cluster running even if a step fails,
+// up starts the cluster and plays the tour. It leaves the cluster running even if a step fails,
 // so that the user can investigate.
-func (d *demo) up(ctx context.Context) error {
+func (d *demo) up(ctx context.Context, t tour) error {
+	if err := d.chooseKubernetes(); err != nil {
+		return err
+	}
 	switch _, err := os.Stat(d.kubeconfig()); {
 	case err == nil:
 		return d.reportRunning(ctx)
 	case !errors.Is(err, os.ErrNotExist):
 		return fmt.Errorf("look for a running demo: %w", err)
 	}
-	if err := d.start(ctx); err != nil {
+	if err := d.start(ctx, t); err != nil {
 		return err
 	}
-	if err := d.play(ctx, story()); err != nil {
+	if err := d.play(ctx, t.steps); err != nil {
 		return fmt.Errorf("%w\n\nThe cluster is still running, so you can investigate.\n%s", err, d.instructions())
 	}
 	d.screen.title("The demo is complete. The cluster is still running.")
-	d.screen.plain(d.instructions() + suggestions)
+	d.screen.plain(d.instructions() + t.suggestions)
 	return nil
 }
 
@@ -44,26 +47,29 @@ func (d *demo) reportRunning(ctx context.Context) error {
 		return fmt.Errorf("the demo in %s does not respond; it is still starting or has crashed\nstop it with `%s`, then start again", d.dir, d.stopCommand())
 	}
 	d.screen.title("A demo is already running in " + d.dir)
-	d.screen.plain(d.instructions() + suggestions)
+	d.screen.plain(d.instructions())
 	return nil
 }
 
 // errInterrupted means that a signal interrupted the start. The user has already been notified.
 var errInterrupted = errors.New("interrupted")
 
-// start starts the control plane and installs everything that the story needs. On failure it
+// start starts the control plane and installs everything that the tour needs. On failure it
 // stops what it started, and keeps the logs unless it was interrupted.
 //
 // The control plane handles signals itself: it stops and then terminates this process. It gets
 // an uncancellable context, so that it does not report the interrupt as a startup failure.
-func (d *demo) start(ctx context.Context) error {
+func (d *demo) start(ctx context.Context, t tour) error {
 	d.screen.title("Starting a control plane with six nodes and the affinity webhook")
+	if err := d.reportKubernetes(ctx); err != nil {
+		return err
+	}
 	stopNotifying := context.AfterFunc(ctx, func() { d.screen.plain("demo: interrupted, stopping the cluster") })
 	defer stopNotifying()
 	options := controlplane.Options{Dir: d.dir, Detach: true, Log: d.screen.out}
 	cp, err := controlplane.Start(context.WithoutCancel(ctx), options)
 	if err == nil {
-		err = d.installOrStop(ctx, cp)
+		err = d.installOrStop(ctx, cp, t)
 	}
 	if ctx.Err() != nil {
 		return errInterrupted
@@ -72,8 +78,8 @@ func (d *demo) start(ctx context.Context) error {
 }
 
 // installOrStop runs install, and stops the control plane if that fails or is interrupted.
-func (d *demo) installOrStop(ctx context.Context, cp *controlplane.ControlPlane) error {
-	err := install(ctx, cp)
+func (d *demo) installOrStop(ctx context.Context, cp *controlplane.ControlPlane, t tour) error {
+	err := install(ctx, cp, t)
 	switch {
 	case ctx.Err() != nil:
 		return cp.Stop()
@@ -84,14 +90,16 @@ func (d *demo) installOrStop(ctx context.Context, cp *controlplane.ControlPlane)
 	return nil
 }
 
-func install(ctx context.Context, cp *controlplane.ControlPlane) error {
+func install(ctx context.Context, cp *controlplane.ControlPlane, t tour) error {
 	if _, err := platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return fmt.Errorf("install the affinity webhook: %w", err)
 	}
-	if err := charts.Run(ctx, cp, charts.Examples); err != nil {
-		return fmt.Errorf("start the release controller and database operator: %w", err)
+	if t.needsFlux {
+		if err := charts.Run(ctx, cp, charts.Examples); err != nil {
+			return fmt.Errorf("start the release controller and database operator: %w", err)
+		}
 	}
-	return cp.AddNodes(ctx, nodes())
+	return cp.AddNodes(ctx, t.nodes)
 }
 
 // down stops the demo. It succeeds if no demo is running.
@@ -112,20 +120,12 @@ func (d *demo) kubeconfig() string { return filepath.Join(d.dir, "admin.kubeconf
 // instructions explains how to use the running cluster and how to stop it.
 func (d *demo) instructions() string {
 	return fmt.Sprintf(`
-To use the cluster from this shell:
-
+To use it from this shell, or in a browser with "affinityctl ui":
   export KUBECONFIG=%s
   export PATH=%s:$PATH
-  cd %s
-
-To open the web UI from that shell:
-
-  affinityctl ui
-
-To stop the cluster:
-
+To stop it:
   %s
-`, d.kubeconfig(), strings.Join(d.binDirs(), ":"), filepath.Join(d.root, manifests), d.stopCommand())
+`, d.kubeconfig(), strings.Join(d.binDirs(), ":"), d.stopCommand())
 }
 
 func (d *demo) stopCommand() string {
@@ -134,19 +134,3 @@ func (d *demo) stopCommand() string {
 	}
 	return filepath.Join(d.root, "bin", "demo") + " -dir " + d.dir + " down"
 }
-
-const suggestions = `
-Three things to try:
-
-  # Switch the denied application to a correct chart. Its Pods start in dc1.
-  kubectl patch helmrelease proxy -n shop --type merge \
-    -p '{"spec":{"chart":{"spec":{"chart":"web"}}}}'
-
-  # Try to change a class. The API server rejects it: classes are immutable.
-  kubectl patch affinityclass dc1 --type merge \
-    -p '{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc2"}}}'
-
-  # Check a chart rendered for dc1 against class dc2. It is denied.
-  helm template web ../../../charts/examples/web -f values/dc1.yaml \
-    | affinityctl check -f - --classes class-dc2.yaml --class dc2
-`

@@ -40,11 +40,12 @@ func main() {
 // exitInterrupted is the conventional exit status after SIGINT.
 const exitInterrupted = 130
 
-const usage = "usage: demo [-dir DIR] up|down"
+const usage = "usage: demo [-dir DIR] [-tour short|long] up|down"
 
 func run(ctx context.Context, args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("demo", flag.ContinueOnError)
 	dir := flags.String("dir", "", "directory for the control plane's files (default: .demo in the repository)")
+	tourName := flags.String("tour", "short", "tour to play: short, or long for Flux, tenants and binary affinity")
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("%w\n%s", err, usage)
 	}
@@ -54,7 +55,11 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	}
 	switch flags.Arg(0) {
 	case "up":
-		return d.up(ctx)
+		chosen, ok := tours()[*tourName]
+		if !ok {
+			return fmt.Errorf("unknown tour %q\n%s", *tourName, usage)
+		}
+		return d.up(ctx, chosen)
 	case "down":
 		return d.down()
 	default:

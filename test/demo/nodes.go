@@ -7,8 +7,9 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// nodes returns three nodes in each of two datacenters. One has a GPU and one has a taint.
-func nodes() []controlplane.NodeSpec {
+// nodes returns three nodes in each of two datacenters. One has a GPU and the given taints, and
+// another is tainted for backups.
+func nodes(gpuTaints ...corev1.Taint) []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for _, name := range []string{"dc1-a", "dc1-b", "dc1-c", "dc2-a", "dc2-b", "dc2-c"} {
 		zone := name[:len("dc1")]
@@ -16,6 +17,7 @@ func nodes() []controlplane.NodeSpec {
 	}
 	gpu, tainted := &specs[2], &specs[5]
 	gpu.Capacity = corev1.ResourceList{"nvidia.com/gpu": resource.MustParse("1")}
+	gpu.Labels["node.kubernetes.io/gpu"], gpu.Taints = "true", gpuTaints
 	tainted.Taints = []corev1.Taint{{Key: "dedicated", Value: "backup", Effect: corev1.TaintEffectNoSchedule}}
 	return specs
 }

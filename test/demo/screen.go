@@ -37,7 +37,9 @@ func (s screen) title(text string) {
 
 // narrate prints text as a shell comment.
 func (s screen) narrate(text string) {
-	fmt.Fprintln(s.out)
+	if text == "" {
+		return
+	}
 	for _, line := range wrap(text, width-len("# ")) {
 		fmt.Fprintf(s.out, "%s# %s%s\n", s.cyan, line, s.reset)
 	}

@@ -16,10 +16,10 @@ import (
 
 // This file runs the steps of the demo: it executes each command in a shell and checks the output.
 
-// manifests is the working directory of the story's commands, relative to the repository root.
+// manifests is the working directory of the tour's commands, relative to the repository root.
 const manifests = "test/demo/manifests"
 
-// step is one titled section of the story.
+// step is one titled section of a tour.
 type step struct {
 	title   string
 	actions []action
@@ -121,7 +121,7 @@ func (d *demo) shell(ctx context.Context, text string) (output string, code int,
 func (d *demo) binDirs() []string {
 	places := []string{filepath.Join(d.root, "bin")}
 	if path, err := controlplane.Binary("kubectl"); err == nil && !slices.Contains(places, filepath.Dir(path)) {
-		places = append(places, filepath.Dir(path))
+		places = slices.Insert(places, 0, filepath.Dir(path))
 	}
 	return places
 }

@@ -1,4 +1,4 @@
-name: fuzz
+name: nightly
 on:
   schedule:
     - cron: "17 3 * * *"
@@ -31,3 +31,15 @@ jobs:
           go-version: "1.26.x"
           check-latest: true # the newest patch release; go.mod only sets the minimum
       - run: AFFINITYCLASS_TEST_SEED=new make test test-integration
+  oldest-kubernetes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version: "1.26.x"
+          check-latest: true # the newest patch release; go.mod only sets the minimum
+      - uses: mamba-org/setup-micromamba@v2
+      - run: make test-oldest
+      - run: make demo demo-down

@@ -1,0 +1,34 @@
+# The default class has no effect until the namespace is governed.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: store
+  annotations:
+    affinity.cozystack.io/default-class: dc1
+---
+# No two of these Pods may share a node.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+  namespace: store
+spec:
+  replicas: 3
+  strategy: {type: Recreate}
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: web}
+      containers:
+        - name: web
+          image: example.com/web:1
+          resources:
+            requests: {cpu: "2", memory: 4Gi}
