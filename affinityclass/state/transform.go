@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
@@ -87,7 +86,7 @@ func stripNamespace(_ Options, object client.Object) {
 	annotations := namespace.Annotations
 	stripMeta(&namespace.ObjectMeta)
 	for key, value := range annotations {
-		if key == policy.DefaultClassAnnotation || key == policy.AllowedClassesAnnotation || isPluginAnnotation(key, value) {
+		if strings.HasPrefix(key, "affinity.cozystack.io/") || isPluginAnnotation(key, value) { // a misspelled key is reported
 			metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, key, value)
 		}
 	}

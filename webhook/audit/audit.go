@@ -120,7 +120,7 @@ func (a *Audit) addPod(st *Standing) *review.Verdict {
 		group.Findings = append(group.Findings, Finding{
 			Pod: st.Object.Name, Controller: formatKind(controllerKind(request)), Node: st.Node, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
 			Outside: outside, Message: v.Message, Violations: ViolationsOf(nil, v), Outdated: st.Outdated, Stranded: st.Stranded,
-			unfit: st.unfit != nil && !st.unfit.full,
+			Workload: st.Workload.Object, Advice: a.adviceOn(st, v),
 		})
 	}
 	return v
@@ -149,7 +149,7 @@ func (a *Audit) addWorkload(st *Standing) {
 	group := a.groupFor(groupOf(st.Object.Namespace, v))
 	group.Workloads = append(group.Workloads, Workload{
 		Kind: st.Object.Kind, Name: st.Object.Name, Missing: st.Missing, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
-		Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...),
+		Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...), Advice: a.adviceOn(st, v),
 	})
 }
 

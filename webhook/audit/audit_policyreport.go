@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -147,6 +148,8 @@ func (r *Report) redact() {
 		for i := range release.Problems {
 			if p := &release.Problems[i]; p.private {
 				p.Message = "run affinityctl audit for details"
+			} else if len(p.Fixes) > 0 && p.Fixes[0].Actor == fix.Admin { // the command may name nodes
+				p.Message = p.Problem + "; " + p.Fixes[0].Instruction()
 			}
 		}
 		for i := range release.Workloads {

@@ -73,6 +73,7 @@ type Workload struct {
 	Code       int32                     `json:"code"`
 	Message    string                    `json:"message"`
 	Violations []affinityclass.Violation `json:"violations"`
+	Advice
 }
 
 // Finding describes the problem with one Pod.
@@ -91,8 +92,9 @@ type Finding struct {
 	Outdated bool `json:"outdated,omitempty"`
 	// Stranded is true if a volume of the Pod is outside its class.
 	Stranded bool `json:"stranded,omitempty"`
-
-	unfit bool // no node fits its replacement
+	// Workload is the Pod's top-level owner, or the Pod itself.
+	Workload Object `json:"workload,omitzero"`
+	Advice
 }
 
 // buildReport returns the sorted findings.
@@ -150,13 +152,8 @@ func (f *Finding) Sentence() string {
 		return "verdict unknown: " + f.Message
 	case f.Message != "":
 		return f.Message
-	case f.Stranded:
-		return "do not delete it: its volume is outside the class, so a replacement would stay Pending"
-	case f.Outdated && f.unfit:
-		return "do not delete it yet: no node of its class fits, so a replacement would stay Pending"
-	case f.Outdated:
-		return "it was created before its class applied; a replacement will be inside the class, so restart the workload or delete the Pod"
-	default:
-		return "its constraints satisfy the class, but its node is outside the class: move the Pod or label the node"
+	case len(f.Fixes) > 0:
+		return f.Problem + "; " + f.Fixes[0].Instruction()
 	}
+	return cmp.Or(f.Problem, "its node is outside its class")
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -77,6 +79,11 @@ type Problem struct {
 	Reason  review.Reason `json:"reason"`
 	Message string        `json:"message"` // the fault and its fix
 	Objects []Object      `json:"objects"` // the affected objects
+	Advice
+	// Details lists further causes of the same kind, such as the volumes of other replicas.
+	Details []string `json:"details,omitempty"`
+	// Workload is the top-level owner of the Objects. It is zero for a finding about a release.
+	Workload Object `json:"workload,omitzero"`
 	// PreviousClasses lists the classes that a release had before a class change; "-" means none.
 	PreviousClasses []string `json:"previousClasses,omitempty"`
 	// Severity follows from the reason.
@@ -85,7 +92,8 @@ type Problem struct {
 	Cause *Cause `json:"cause,omitempty"`
 
 	group   groupKey
-	private bool // the message names objects of another namespace
+	topic   string // separates the findings of one workload that have the same reason
+	private bool   // the message names objects of another namespace
 }
 
 // Release returns the release that the problem belongs to as namespace/name, or "".
@@ -177,10 +185,11 @@ func (d *Diagnosis) noteUnread(err error) {
 }
 
 // add records a problem. Objects with the same message share one Problem.
-func (d *Diagnosis) add(group groupKey, reason review.Reason, message string, objects ...Object) *Problem {
+func (d *Diagnosis) add(group groupKey, reason review.Reason, advice Advice, objects ...Object) *Problem {
+	message := advice.sentence()
 	key := problemKey{group, reason, message}
 	if d.byMessage[key] == nil {
-		d.byMessage[key] = &Problem{Reason: reason, Severity: severityOf(reason), Message: message, group: group}
+		d.byMessage[key] = &Problem{Reason: reason, Severity: severityOf(reason), Message: message, Advice: advice, group: group}
 		d.problems = append(d.problems, d.byMessage[key])
 	}
 	problem := d.byMessage[key]
@@ -205,9 +214,7 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 		d.withPods[topKey(v)] = true
 	}
 	if class := d.evaluator.reservedFor(pod.Namespace, pod.Node, v); class != "" && (d.isGoverned(pod.Namespace) || !pod.runsOnEveryNode()) {
-		d.add(groupOf(pod.Namespace, v), ForeignPod, fmt.Sprintf(
-			"node %s is reserved by exclusive AffinityClass %q, which namespace %s is not allowed; make sure that the node has the class's taints and that the namespace is governed, then delete the Pod",
-			pod.Node, class, pod.Namespace), object)
+		d.addForeign(pod, v, class)
 	}
 	d.markClaimed(pod)
 	limit := d.limitOf(pod.Namespace, v)
@@ -229,6 +236,22 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 		d.addPending(pod, v, limit)
 	}
 	return stranded
+}
+
+// addForeign reports a Pod on a node of an exclusive class, with the first step that keeps its
+// replacement away.
+func (d *Diagnosis) addForeign(pod *Pod, v *review.Verdict, name string) {
+	advice := advise(fmt.Sprintf("node %s is reserved for class %q, which namespace %s may not use", pod.Node, name, pod.Namespace),
+		fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod"})
+	class, _ := d.state.Policy().Class(name) // reservedFor has found it
+	switch taint := TaintFix(class, []*corev1.Node{nodeNamed(d.state, pod.Node)}); {
+	case taint.Command != "":
+		taint.Text += ", and then recreate the Pod"
+		advice.Fixes[0] = taint
+	case len(v.Fixes) > 0:
+		advice.Fixes = v.Fixes
+	}
+	d.add(groupOf(pod.Namespace, v), ForeignPod, advice, pod.object()).Details = []string{advice.Problem}
 }
 
 // markClaimed keeps the claims of a Pod from being checked again through its workload.
@@ -292,12 +315,11 @@ func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Ver
 		d.addHook(object, v)
 	}
 	if owner.GroupKind == jobKind && t.missing > 0 && violatesClass(v.Kind, v.Reason) && d.isGoverned(owner.Namespace) {
-		fix := "fix its manifest, delete it and create it again"
+		f := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "correct its manifest, delete the Job and create it again", Command: object.fixObject().Kubectl("delete")}
 		if len(owner.Owners) > 0 {
-			fix = fmt.Sprintf("%s %s does not replace a Job that still exists, so fix that owner and then delete the Job", owner.Owners[0].Kind, owner.Owners[0].Name)
+			f.Text = fmt.Sprintf("correct %s %s first, and then delete the Job, so that it is replaced", owner.Owners[0].Kind, owner.Owners[0].Name)
 		}
-		d.add(groupOf(owner.Namespace, v), JobBlocked, fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed; %s: kubectl delete job %s -n %s",
-			owner.Name, fix, owner.Name, owner.Namespace), object)
+		d.add(groupOf(owner.Namespace, v), JobBlocked, advise(fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed", owner.Name), f), object)
 	}
 	if limit := d.limitOf(owner.Namespace, v); !limit.isEmpty() && d.requireClassNodes && !t.idle {
 		d.addNoNode(object, v, limit)
@@ -336,23 +358,29 @@ func (d *Diagnosis) addUnmountedClaims(ctx context.Context, t *Templates, v *rev
 // AddIgnored reports the class annotations and labels that have no effect on an object. AddPod and
 // AddTemplate include this, which is all that applies to an object that does not exist yet.
 func (d *Diagnosis) AddIgnored(object Object, v *review.Verdict, annotations map[string]string) {
-	for _, message := range v.Facts.Ignored {
-		d.add(groupOf(object.Namespace, v), ClassIgnored, message, object)
+	group := groupOf(object.Namespace, v)
+	for _, m := range v.Facts.Mistakes {
+		_, key, _ := strings.Cut(m.Field, "metadata.") // the same in a template and in its Pods
+		d.add(group, ClassIgnored, advise(m.Problem, m.Fix), object).topic = key
+	}
+	for _, message := range v.Facts.Ignored[min(len(v.Facts.Mistakes), len(v.Facts.Ignored)):] {
+		d.add(group, ClassIgnored, advise(message), object).topic = message
 	}
 	if len(v.Facts.Sources) == 0 && annotations[policy.ClassAnnotation] == "" || d.isGoverned(object.Namespace) {
 		return
 	}
 	if d.evaluator.Never(object.Namespace) {
-		d.add(groupOf(object.Namespace, v), ClassIgnored, fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace), object)
+		d.add(group, ClassIgnored, advise(fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace),
+			fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "remove the annotation"}), object)
 		return
 	}
 	for _, class := range slices.Sorted(maps.Keys(v.Facts.Sources)) {
-		d.add(groupOf(object.Namespace, v), ClassIgnored, notGovernedMessage(v.Facts.Sources[class], object.Namespace), object)
+		d.add(group, ClassIgnored, notGovernedAdvice(v.Facts.Sources[class], object.Namespace, v.Wrong()), object)
 	}
 }
 
-func notGovernedMessage(source, namespace string) string {
-	return fmt.Sprintf("%s has no effect, because namespace %s is not governed; run affinityctl adopt %s", source, namespace, namespace)
+func notGovernedAdvice(source, namespace string, inject bool) Advice {
+	return advise(fmt.Sprintf("%s has no effect, because namespace %s is not governed", source, namespace), governFix(namespace, inject))
 }
 
 func (d *Diagnosis) isGoverned(namespace string) bool {
@@ -369,14 +397,9 @@ func (e *Evaluator) isGoverned(namespace string, adopting bool) bool {
 func (d *Diagnosis) addHook(object Object, v *review.Verdict) {
 	hasClass := func(release *lineage.Object) bool { return policy.OfRelease(release).Class != "" }
 	if d.isGoverned(object.Namespace) && slices.ContainsFunc(append(d.state.Releases().Deploying(object.Namespace), d.Releases...), hasClass) {
-		d.add(groupOf(object.Namespace, v), HookWithoutRelease, fmt.Sprintf(
-			"a Helm hook has no Flux label, so the class of its release does not apply to it; add the label %s to the hook in the chart, or %s",
-			lineage.LabelFluxName, defaultClassAdvice("CLASS")), object)
+		d.add(groupOf(object.Namespace, v), HookWithoutRelease, advise("a Helm hook has no Flux label, so the class of its release does not apply to it",
+			fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "in the chart, give the hook the label " + lineage.LabelFluxName + " with the name of its HelmRelease"}), object)
 	}
-}
-
-func defaultClassAdvice(class string) string {
-	return fmt.Sprintf("give the namespace the annotation %s=%s and the label %s=true", policy.DefaultClassAnnotation, class, policy.InjectLabel)
 }
 
 // addStranded reports the claims whose volumes cannot be reached from the allowed nodes, and returns
@@ -388,7 +411,8 @@ func (d *Diagnosis) addStranded(ctx context.Context, object Object, v *review.Ve
 		d.noteUnread(err)
 	}
 	for _, message := range messages {
-		d.add(groupOf(object.Namespace, v), VolumeOutsideClass, message, object).Cause = limit.cause(CauseVolume)
+		problem := d.add(groupOf(object.Namespace, v), VolumeOutsideClass, advise(message, moveData), object)
+		problem.Cause, problem.Details = limit.cause(CauseVolume), []string{message}
 		d.stranded[object] = messages[0]
 	}
 	return len(messages) > 0

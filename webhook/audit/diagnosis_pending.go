@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -29,8 +30,6 @@ type Cause struct {
 	// Classes limit the Pod to the nodes that are in all of them or, with Fence, in any of them.
 	Classes []string `json:"classes,omitempty"`
 	Fence   bool     `json:"fence,omitempty"`
-	// Workload is the top-level owner of the first affected Pod, if it is known.
-	Workload Object `json:"workload,omitzero"`
 }
 
 // CauseKind names the filter that rejects the nodes of a class.
@@ -47,6 +46,7 @@ const (
 	CauseAntiAffinity CauseKind = "AntiAffinity"
 	CauseAffinity     CauseKind = "Affinity"
 	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
+	CauseResource     CauseKind = "Resource" // no node has enough of a resource, even when it is empty
 	CauseOther        CauseKind = "Other"
 )
 
@@ -71,6 +71,8 @@ func (e *Evaluator) causeOf(u *unfit, limit nodeLimit) *Cause {
 		}
 	case stage == placement.StageNodeSelector || stage == placement.StageNodeName:
 		c.Kind, c.Term, c.Detail = CauseSelector, ownConstraints(u.own), ""
+	case stage == placement.StageResources && len(reason.Short) > 0:
+		c.Kind, c.Term = CauseResource, reason.Short[0].Resource
 	case stage == placement.StageTaints:
 		c.Kind, c.Term = CauseTaint, reason.Term
 	case stage == placement.StageUnschedulable:
@@ -102,34 +104,45 @@ func ownConstraints(pod *corev1.Pod) string {
 	return bounded.Shorten(cmp.Or(strings.Join(parts, " and "), "combination of classes"), 256)
 }
 
-// describeCause returns the cause in words, and the advice for it.
-func describeCause(c *Cause, limit nodeLimit) (cause, advice string) {
+const uncordonText = "uncordon one once its maintenance is over"
+
+var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data to a volume inside the class"}
+
+// describeCause returns the cause in words, and the fix to offer if pendingFixes finds no better one.
+func describeCause(c *Cause, limit nodeLimit) Advice {
+	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
 	switch c.Kind {
 	case CauseNoNode:
-		return fmt.Sprintf("there is no node in %s", limit), "add or label a node, or name another class"
+		return advise(fmt.Sprintf("there is no node in %s", limit), addNodes("add or label a node that matches "+limit.selector()))
 	case CauseSelector:
-		return fmt.Sprintf("its %s excludes every node in %s", c.Term, limit), "remove that constraint, or name another class"
+		return advise(fmt.Sprintf("its %s excludes every node in %s", c.Term, limit), addNodes("add such a node to the class"))
 	case CauseTaint:
-		return fmt.Sprintf("the nodes in %s that suit it have the taint %s", limit, c.Term), "add that toleration to the class or the workload"
+		return advise(fmt.Sprintf("the nodes in %s that suit it have the taint %s", limit, c.Term), addNodes("provide a node without that taint in the class"))
 	case CauseCordon:
-		return fmt.Sprintf("the nodes in %s that suit it are cordoned", limit), "uncordon one"
+		return advise(fmt.Sprintf("the nodes in %s that suit it are cordoned", limit), fix.Fix{Kind: fix.Uncordon, Actor: fix.Admin, Text: uncordonText})
 	case CauseVolume:
-		return fmt.Sprintf("no node in %s that suits it can reach its volume (%s)", limit, c.Detail), "move the data, or name a class that contains the volume"
+		return advise(fmt.Sprintf("no node in %s that suits it can reach its volume (%s)", limit, c.Detail), moveData)
 	case CauseSpread:
-		return fmt.Sprintf("the nodes in %s cannot satisfy its spread over %s (%s)", limit, c.Term, c.Detail), "add a suitable node to each domain, or use ScheduleAnyway"
+		return advise(fmt.Sprintf("the nodes in %s cannot satisfy its spread over %s", limit, c.Term), addNodes("add a suitable node to each domain"))
 	case CauseAntiAffinity:
-		return fmt.Sprintf("%s has too few nodes for its Pod anti-affinity (%s)", limit, c.Detail), "add nodes to the class, or make the anti-affinity preferred"
+		return advise(fmt.Sprintf("%s has too few nodes for its Pod anti-affinity", limit), addNodes("add a node with another "+cmp.Or(c.Term, "topology domain")+" to the class"))
 	case CauseCapacity:
-		return fmt.Sprintf("the nodes in %s are full (%s)", limit, c.Detail), "make room there, or name another class"
+		return advise(fmt.Sprintf("the nodes in %s are full (%s)", limit, c.Detail), addNodes("add capacity to the class"))
+	case CauseResource:
+		return advise(fmt.Sprintf("no node in %s has the %s that it requests", limit, c.Term), addNodes("add such a node to the class"))
 	}
-	return fmt.Sprintf("no node in %s fits (%s)", limit, c.Detail), "change the workload, or name another class"
+	return advise(fmt.Sprintf("no node in %s fits (%s)", limit, c.Detail),
+		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "see what rejects each node with affinityctl preview --explain"})
 }
 
 // addCause records a finding about Pods that find no node. effect starts the message.
 func (d *Diagnosis) addCause(v *review.Verdict, reason review.Reason, effect string, c *Cause, limit nodeLimit, object Object) *Problem {
-	cause, advice := describeCause(c, limit)
-	problem := d.add(groupOf(object.Namespace, v), reason, effect+": "+cause+"; "+advice, object)
-	problem.Cause = cmp.Or(problem.Cause, c)
+	advice := describeCause(c, limit)
+	advice.Problem = effect + ": " + advice.Problem
+	problem := d.add(groupOf(object.Namespace, v), reason, advice, object)
+	if problem.Cause = cmp.Or(problem.Cause, c); c.Kind == CauseSpread || c.Kind == CauseAntiAffinity || c.Kind == CauseResource {
+		problem.Details = []string{c.Detail}
+	}
 	return problem
 }
 
@@ -152,15 +165,15 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 	}
 	c, effect := d.evaluator.causeOf(u, limit), "a new Pod would stay Pending"
 	observed := st.isUnschedulable()
-	if c.Workload = st.Workload.Object; observed {
+	if observed {
 		effect = "Pending"
 	}
 	switch pools := d.poolsFor(u.pod); {
 	case len(pools) > 0 && c.Kind != CauseVolume:
-		d.add(groupOf(st.Object.Namespace, v), AwaitingNodePool, describePools(pools), st.Object)
+		d.add(groupOf(st.Object.Namespace, v), AwaitingNodePool, advise(describePools(pools)), st.Object)
 	case u.blame == blameOther:
 		if observed {
-			d.add(groupOf(st.Object.Namespace, v), PendingAnyway, "Pending, but not because of its class: "+bounded.Shorten(u.reason.Summary(), 256), st.Object)
+			d.add(groupOf(st.Object.Namespace, v), PendingAnyway, advise("Pending, but not because of its class: "+bounded.Shorten(u.reason.Summary(), 256)), st.Object)
 		}
 	case observed:
 		d.addCause(v, PendingInClass, effect, c, limit, st.Object)
@@ -227,21 +240,28 @@ func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
 	if c.Detail = "the scheduler reports: " + reasons; strings.Contains(reasons, "Insufficient") || strings.Contains(reasons, "Too many pods") {
 		c.Kind = CauseCapacity
 	}
+	recreate := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod and create it again"}
 	hasOthers := slices.ContainsFunc(d.evaluator.nodes(), func(node *corev1.Node) bool { return !limit.has(node) })
 	switch pools := d.poolsFor(corePod(&review.Request{Pod: pod.Pod}, pod.needs)); {
 	case v.Facts.Injection != nil && len(v.Facts.Injection.Tolerations) > 0 && affinityclass.RecordedInjection(pod.Metadata.Annotations) == nil:
-		d.add(groupOf(pod.Namespace, v), PendingAnyway, fmt.Sprintf("Pending, but not because of its class; its replacement gets the tolerations of %s, and fits", limit), pod.object())
+		d.add(groupOf(pod.Namespace, v), PendingAnyway, advise(fmt.Sprintf("Pending: it lacks the tolerations of %s, which its replacement gets", limit), recreate), pod.object())
 	case d.evaluator.PredatesInjection(&pod.Pod, v):
 		if strings.Contains(reasons, "node affinity") {
-			d.add(groupOf(pod.Namespace, v), PendingInClass, fmt.Sprintf("Pending: it was created before %s applied; delete the Pod, because its replacement fits", limit), pod.object())
+			d.add(groupOf(pod.Namespace, v), PendingInClass, advise(fmt.Sprintf("Pending: it was created before %s applied, and its replacement fits", limit), recreate), pod.object())
 		}
+	case v.Facts.Injection != nil && strings.Contains(reasons, "untolerated taint") && slices.ContainsFunc(v.Facts.Injection.Tolerations, pod.lacksToleration):
+		d.add(groupOf(pod.Namespace, v), PendingInClass, advise(fmt.Sprintf("Pending: it was created before %s got its tolerations", limit), recreate), pod.object())
 	case len(pools) > 0:
-		d.add(groupOf(pod.Namespace, v), AwaitingNodePool, describePools(pools), pod.object())
+		d.add(groupOf(pod.Namespace, v), AwaitingNodePool, advise(describePools(pools)), pod.object())
 	case d.evaluator.lacksNodes(limit):
 		d.addCause(v, PendingInClass, "Pending", limit.cause(CauseNoNode), limit, pod.object())
 	case hasOthers && strings.Contains(reasons, "node affinity"):
 		d.addCause(v, PendingInClass, "Pending", c, limit, pod.object())
 	}
+}
+
+func (p *Pod) lacksToleration(wanted corev1.Toleration) bool {
+	return !slices.ContainsFunc(p.Spec.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&wanted) })
 }
 
 // addObservedDenial reports a workload whose Pods the server denies although its template passes.
@@ -251,7 +271,7 @@ func (d *Diagnosis) addObservedDenial(record *WorkloadRecord) {
 	if seen.Gated > 0 {
 		effect = fmt.Sprintf("%d of its Pods stay gated", seen.Gated)
 	}
-	message := fmt.Sprintf("%s, and the server has denied them although the template passes, so another webhook or controller may change them. The last denial was: %s",
-		effect, bounded.Shorten(seen.Denial.Message, 1024))
-	d.add(groupOf(record.Object.Namespace, &record.Worst.evaluation.verdict), PodsDenied, message, record.Object)
+	advice := advise(fmt.Sprintf("%s, and the server has denied them although the template passes. The last denial was: %s", effect, bounded.Shorten(seen.Denial.Message, 1024)),
+		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "if the cause was just fixed, wait for the controller's next attempt; otherwise look for another webhook or controller that changes the Pods"})
+	d.add(groupOf(record.Object.Namespace, &record.Worst.evaluation.verdict), PodsDenied, advice, record.Object).Workload = record.Object
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -23,15 +24,18 @@ import (
 func (d *Diagnosis) AddRelease(ctx context.Context, release *lineage.Object, complete bool) {
 	delete(d.changing, releaseName(release))
 	derived := policy.OfRelease(release)
+	group := groupKey{namespace: release.Namespace, release: releaseName(release), class: derived.Class}
+	for _, m := range review.KeyMistakes(release) {
+		d.add(group, m.Reason, advise(m.Problem, m.Fix), releaseObject(release))
+	}
 	if derived.Class == "" || release.Release.Remote || release.Release.Terminating {
 		return
 	}
 	target := targetNamespace(release)
-	group := groupKey{namespace: release.Namespace, release: releaseName(release), class: derived.Class}
 	switch {
 	case !d.isGoverned(release.Namespace) && !d.isGoverned(target):
 		if release.Annotations[policy.ClassAnnotation] != "" {
-			d.add(group, ClassIgnored, notGovernedMessage("annotation "+policy.ClassAnnotation+" of HelmRelease "+release.Name, target), releaseObject(release))
+			d.add(group, ClassIgnored, notGovernedAdvice("annotation "+policy.ClassAnnotation+" of HelmRelease "+release.Name, target, false), releaseObject(release))
 		}
 	case isChangingClass(release):
 		d.addClassChange(ctx, group, release, complete)
@@ -94,18 +98,20 @@ func (d *Diagnosis) addClassChange(ctx context.Context, group groupKey, release 
 	case d.partial || d.state.Unread("", state.Node) != nil:
 		pods = fmt.Sprintf("Pods outside %s: could not be determined", group.class)
 	}
-	reason, message := ClassChangeRunning, fmt.Sprintf("%s is in progress until the release is Ready. %s", change, pods)
-	if failure := d.upgradeFailure(ctx, release); failure != "" {
-		reason, message = ClassChangeStuck, fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted; fix the upgrade, or restore the previous class. %s. %s", change, pods, failure)
+	reason, advice := ClassChangeRunning, advise(fmt.Sprintf("%s is in progress until the release is Ready. %s", change, pods))
+	if failure, todo := d.upgradeFailure(ctx, release); failure != "" {
+		reason, advice = ClassChangeStuck, advise(fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted. %s. %s", change, pods, failure),
+			fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: todo, Object: releaseObject(release).fixObject()})
 	}
-	problem := d.add(group, reason, message, append([]Object{releaseObject(release)}, outside...)...)
+	problem := d.add(group, reason, advice, append([]Object{releaseObject(release)}, outside...)...)
 	problem.PreviousClasses = previous
 	return problem
 }
 
-// upgradeFailure returns why a release that is not ready makes no progress, or "". The State keeps
-// neither the conditions of a release nor spec.suspend, so it reads the whole object.
-func (d *Diagnosis) upgradeFailure(ctx context.Context, release *lineage.Object) string {
+// upgradeFailure returns why a release that is not ready makes no progress and what to do, or "". The
+// State keeps neither the conditions of a release nor spec.suspend, so it reads the whole object.
+func (d *Diagnosis) upgradeFailure(ctx context.Context, release *lineage.Object) (failure, todo string) {
+	const repair = "repair the upgrade, or restore the previous class"
 	var whole struct {
 		Spec   struct{ Suspend bool }
 		Status struct {
@@ -115,19 +121,19 @@ func (d *Diagnosis) upgradeFailure(ctx context.Context, release *lineage.Object)
 	document, err := d.evaluator.Objects().Get(ctx, state.HelmRelease, release.Namespace, release.Name)
 	if document == nil || err != nil || json.Unmarshal(document.JSON, &whole, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)) != nil {
 		if r := release.Release; !r.Ready && r.ObservedGeneration == r.Generation {
-			return "The release is not Ready"
+			return "The release is not Ready", repair
 		}
-		return ""
+		return "", ""
 	}
 	if whole.Spec.Suspend {
-		return "The release is suspended"
+		return "The release is suspended", "resume the release"
 	}
 	for _, c := range whole.Status.Conditions {
 		if (c.Type == "Ready" || c.Type == "Released") && c.Status == "False" {
-			return bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, strings.Join(strings.Fields(c.Message), " ")), 400)
+			return bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, strings.Join(strings.Fields(c.Message), " ")), 400), repair
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // addUnreached reports a release to which no Pod leads. Many charts have no Pods, so a release that
@@ -143,16 +149,15 @@ func (d *Diagnosis) addUnreached(ctx context.Context, group groupKey, release *l
 	if found, ok := d.evaluator.Lineage(ctx, release).(lineage.Resolved); ok && releaseName(found.Release) != group.release {
 		return // its Pods count for its parent release
 	}
-	message := fmt.Sprintf("no Pod leads to this release, so AffinityClass %q places nothing. If its operator sets no owner references, annotate the Pods with %s=%s, or %s",
-		group.class, policy.ClassAnnotation, group.class, defaultClassAdvice(group.class))
-	if len(strays.classless) == 0 {
-		message += ". If the chart has no Pods, remove the class"
-	} else {
+	advice := advise(fmt.Sprintf("no Pod leads to this release, so class %q places nothing", group.class),
+		fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if the chart has no Pods, remove the class"})
+	if len(strays.classless) > 0 {
+		advice.Fixes[0].Text = fmt.Sprintf("if its operator creates these Pods without owner references, have it annotate them with %s=%s", policy.ClassAnnotation, group.class)
 		var names []string
 		for _, pod := range strays.classless[:min(len(strays.classless), Shown)] {
 			names = append(names, pod.Name)
 		}
-		message += ". Pods without a release or class: " + bounded.JoinTruncated(names, Shown, len(strays.classless))
+		advice.Problem += ". Pods without a release or class: " + bounded.JoinTruncated(names, Shown, len(strays.classless))
 	}
-	d.add(group, NoPodInRelease, message, releaseObject(release)).private = targetNamespace(release) != release.Namespace
+	d.add(group, NoPodInRelease, advice, releaseObject(release)).private = targetNamespace(release) != release.Namespace
 }

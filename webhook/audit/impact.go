@@ -87,7 +87,7 @@ func (sc *Scanner) scanFor(ctx context.Context, evaluator *Evaluator, accounts [
 		if err := s.run(ctx, subjects); err != nil {
 			return nil, err
 		}
-		s.addStands(found)
+		s.addStands(ctx, found)
 		if n == 0 {
 			s.addReleaseStands(ctx, found)
 			subjects = slices.DeleteFunc(slices.Clone(subjects), func(s *subject) bool { return !evaluator.isCreatorOpen(s.request) })
@@ -97,9 +97,11 @@ func (sc *Scanner) scanFor(ctx context.Context, evaluator *Evaluator, accounts [
 }
 
 // addStands adds the result of every Pod and template.
-func (s *scan) addStands(found *results) {
+func (s *scan) addStands(ctx context.Context, found *results) {
 	for _, record := range s.Workloads {
-		pending, waiting := "", "" // of the first Pod that has one, for the templates
+		var pending *Advice // of the first Pod that has one, for the templates
+		waiting, fixes := "", map[CauseKind][]review.Fix{}
+		workload := record.Object // a copy, so that the result does not keep the scan in memory
 		for _, st := range slices.Backward(record.Standings) {
 			stand, v := st.Stand, &st.evaluation.verdict
 			limit := s.diagnosis.limitOf(st.Object.Namespace, v)
@@ -108,11 +110,17 @@ func (s *scan) addStands(found *results) {
 			} else if stand.hints = s.hintsOf(limit); st.Node != "" && st.subject.request.Template == nil {
 				stand.Reserved = s.evaluator.reservedFor(st.Object.Namespace, st.Node, v)
 			}
-			stand.Pending, stand.waiting = s.whyPending(st, limit)
+			stand.pendingAdvice, stand.waiting = s.whyPending(ctx, st, limit, fixes)
 			if st.isPod() {
-				pending, waiting = cmp.Or(stand.Pending, pending), cmp.Or(stand.waiting, waiting)
+				pending, waiting = cmp.Or(stand.pendingAdvice, pending), cmp.Or(stand.waiting, waiting)
 			} else {
-				stand.Pending, stand.waiting = cmp.Or(stand.Pending, pending), cmp.Or(stand.waiting, waiting)
+				stand.pendingAdvice, stand.waiting = cmp.Or(stand.pendingAdvice, pending), cmp.Or(stand.waiting, waiting)
+			}
+			if stand.workload = &workload; stand.pendingAdvice != nil {
+				stand.Pending = stand.pendingAdvice.sentence()
+			}
+			if st.Message != "" {
+				stand.advice = new(st.Advice())
 			}
 			found.stands[st.subject] = append(found.stands[st.subject], stand)
 			if err := cmp.Or(s.diagnosis.unreadVolumes[st.Object], st.volumesErr); err != nil {
@@ -126,29 +134,34 @@ func (s *scan) addStands(found *results) {
 }
 
 // whyPending explains why a new Pod would stay Pending for good, or else why it would have to wait.
-func (s *scan) whyPending(st *Standing, limit nodeLimit) (pending, waiting string) {
+// fixes caches the fixes of the workload.
+func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodeLimit, fixes map[CauseKind][]review.Fix) (pending *Advice, waiting string) {
+	withFixes := func(why Advice, c *Cause) *Advice {
+		if _, known := fixes[c.Kind]; !known {
+			fixes[c.Kind] = s.pendingFixes(ctx, st, c, why.Fixes)
+		}
+		return &Advice{why.Problem, fixes[c.Kind]}
+	}
 	u := st.unfit
 	switch {
 	case s.diagnosis.stranded[st.Object] != "":
-		return s.diagnosis.stranded[st.Object], ""
+		return withFixes(advise(s.diagnosis.stranded[st.Object], moveData), limit.cause(CauseVolume)), ""
 	case u == nil && st.replacement == nil && st.Reason != "" && !st.Idle && s.evaluator.lacksNodes(limit) && !s.diagnosis.hasPool(limit):
-		cause, advice := describeCause(limit.cause(CauseNoNode), limit)
-		return cause + "; " + advice, ""
+		return new(describeCause(limit.cause(CauseNoNode), limit)), ""
 	case u == nil:
-		return "", ""
+		return nil, ""
 	}
-	c, why := s.evaluator.causeOf(u, limit), "no node fits: "+u.reason.Summary()
+	c, why := s.evaluator.causeOf(u, limit), advise("no node fits: "+u.reason.Summary())
 	if !limit.isEmpty() {
-		cause, advice := describeCause(c, limit)
-		why = cause + "; " + advice
+		why = describeCause(c, limit)
 	}
 	if pools := s.diagnosis.poolsFor(u.pod); len(pools) > 0 && c.Kind != CauseVolume {
-		return "", describePools(pools)
+		return nil, describePools(pools)
 	}
 	if u.full {
-		return "", "a new Pod would have to wait: " + why
+		return nil, "a new Pod would have to wait: " + why.sentence()
 	}
-	return why, ""
+	return withFixes(why, c), ""
 }
 
 // addReleaseStands evaluates each release that has a class as if it were created now.
@@ -162,6 +175,7 @@ func (s *scan) addReleaseStands(ctx context.Context, found *results) {
 			v = s.evaluator.Anew(ctx, release)
 		}
 		stand := standOf(&v)
+		stand.advice = new(AdviceOf(&v))
 		if stand.Release = release; !ungoverned {
 			stand.hints = s.hintsOf(s.evaluator.limitOf(release.Namespace, &v))
 		}

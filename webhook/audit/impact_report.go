@@ -43,6 +43,10 @@ type ImpactChange struct {
 	// Effect describes what no verdict shows: a change to what the class adds to new Pods, or a wait
 	// for capacity.
 	Effect string `json:"effect,omitempty"`
+	// Workload is the top-level owner of Object. It is zero for a release.
+	Workload Object `json:"workload,omitzero"`
+	// Advice is about the problem that the object has after the change.
+	Advice
 }
 
 // Stand is the result of evaluating one object against the policy.
@@ -61,10 +65,13 @@ type Stand struct {
 	// set only for a predicted change.
 	Reserved string `json:"reserved,omitempty"`
 
-	Release *lineage.Object `json:"-"` // the release that the object belongs to, or nil
-	hints   classHints
-	waiting string // why a new Pod would have to wait for capacity or for a node pool
-	absent  bool   // the object is new, or is a release without a class
+	Release  *lineage.Object `json:"-"` // the release that the object belongs to, or nil
+	hints    classHints
+	workload *Object
+	// advice explains Message, and pendingAdvice Pending. They are pointers to keep the type comparable.
+	advice, pendingAdvice *Advice
+	waiting               string // why a new Pod would have to wait for capacity or for a node pool
+	absent                bool   // the object is new, or is a release without a class
 }
 
 func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
@@ -128,6 +135,14 @@ func changesByCreator(accounts []string, before, after []Stand) (found []ImpactC
 func (c *ImpactChange) mayDiffer() bool { return !c.Before.equivalent(&c.After) || c.isUnknown() }
 
 func (r *ImpactReport) add(change ImpactChange) {
+	if change.newlyPending() != "" {
+		change.Advice = *change.After.pendingAdvice
+	} else if change.After.advice != nil {
+		change.Advice = *change.After.advice
+	}
+	if change.After.workload != nil {
+		change.Workload = *change.After.workload
+	}
 	switch {
 	case change.isUnknown():
 		r.Summary.Unknown++
@@ -151,9 +166,9 @@ const Shown = 8
 // the new verdict has none.
 func (c *ImpactChange) Sentence() string {
 	if why := cmp.Or(c.newlyPending(), c.After.Message, c.Before.Message, c.Effect); why != "" {
-		return c.headline() + ": " + why
+		return c.Headline() + ": " + why
 	}
-	return c.headline()
+	return c.Headline()
 }
 
 func (c *ImpactChange) newlyPending() string {
@@ -163,7 +178,8 @@ func (c *ImpactChange) newlyPending() string {
 	return c.After.Pending
 }
 
-func (c *ImpactChange) headline() string {
+// Headline names the results before and after the change.
+func (c *ImpactChange) Headline() string {
 	before, after := c.Before, c.After
 	if before.Pending != "" && after.Pending != "" { // the change is not the cause
 		before.Pending, after.Pending = "", ""

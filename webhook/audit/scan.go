@@ -234,6 +234,7 @@ func (s *scan) diagnose(ctx context.Context) {
 	for _, st := range s.Standings {
 		d.addUnfit(st)
 	}
+	s.mergeByWorkload(ctx)
 }
 
 // conclude sets the outcome and the findings of each workload.

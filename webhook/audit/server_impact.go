@@ -112,7 +112,7 @@ func (r *ImpactReport) lines() []string {
 		names := map[string][]string{}
 		for i := range r.Changes {
 			if c := &r.Changes[i]; c.isWorse() == worse {
-				text := cmp.Or(c.Release, "no release, namespace "+c.Object.Namespace) + ": " + c.headline()
+				text := cmp.Or(c.Release, "namespace "+c.Object.Namespace) + ": " + c.Headline()
 				if names[text] = append(names[text], c.Object.Kind+" "+c.Object.Name); len(names[text]) == 1 {
 					headlines = append(headlines, text)
 				}

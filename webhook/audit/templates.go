@@ -42,6 +42,7 @@ type Templates struct {
 	revision   string // identifies its current template, if its controller records that
 	wanted     int    // the number of Pods to schedule; 0 for a DaemonSet, whose Pods have their nodes
 	ordered    bool   // it creates each Pod only after the previous one is ready
+	rollsOut   bool   // kubectl rollout restart replaces all its Pods
 	// podDetails describes the Pods of a built-in workload. Its claims are those of all replicas.
 	podDetails
 	sharedClaims, firstOrdinal int // the number of leading claims that every replica uses; see Spec.Ordinals
@@ -119,7 +120,10 @@ type workloadStatus struct {
 		Replicas, Parallelism, Completions *int
 		Suspend, Paused                    bool
 		PodManagementPolicy                string
-		UpdateStrategy                     struct{ RollingUpdate struct{ Partition int } }
+		UpdateStrategy                     struct {
+			Type          string
+			RollingUpdate struct{ Partition int }
+		}
 
 		Template    templateDetails
 		JobTemplate struct {
@@ -160,6 +164,7 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 	if !builtIn {
 		return
 	}
+	t.rollsOut = !t.halted && spec.UpdateStrategy.Type != "OnDelete" && t.Owner.Object.Group == "apps" && t.Owner.Object.GroupKind != replicaSetKind
 	replicas := valueOrOne(spec.Replicas)
 	t.idle = t.idle || replicas == 0 || has("Complete", "True") || has("Failed", "True")
 	switch kind := t.Owner.Object.GroupKind; {

@@ -96,9 +96,20 @@ func (l nodeLimit) String() string {
 		names[i] = fmt.Sprintf("%q", class.Name())
 	}
 	if l.fence {
-		return "the allowed AffinityClass " + strings.Join(names, " or ")
+		return "the allowed class " + strings.Join(names, " or ")
 	}
-	return "AffinityClass " + strings.Join(names, " and ")
+	return "class " + strings.Join(names, " and ")
+}
+
+// selector returns the node constraints that put a node inside the limit.
+func (l nodeLimit) selector() string {
+	var all []string
+	for _, class := range l.classes {
+		if all = append(all, class.String()); l.fence {
+			break
+		}
+	}
+	return strings.Join(all, " and ")
 }
 
 // volumeCache holds the claims and volumes that an Evaluator has listed. It lists them on first use,
@@ -222,7 +233,7 @@ func (e *Evaluator) strandedVolumes(ctx context.Context, namespace string, claim
 			continue
 		}
 		if conflict, found := limit.conflict(claim, bound, e.nodes()); found {
-			messages = append(messages, conflict.String()+", so a Pod in the class stays Pending; move the data, or name a class that contains the volume")
+			messages = append(messages, conflict.String())
 		} else if missing := e.state.Unread("", state.Node); missing != nil && isPinned(bound) {
 			err = unreadVolumes(missing) // only a node shows which class a hostname belongs to
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // shellWord matches text that a shell and kubectl take literally.
-var shellWord = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_.,=/]*$`)
+var shellWord = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_.,=/:]*$`)
 
 // Kubectl returns the command "kubectl <verb> <object> <args>". The verb may include flags. It returns
 // "" if the object or an argument would need quoting, because a tenant chooses those and an admin may

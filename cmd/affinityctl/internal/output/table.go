@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file lays out tables and wrapped text for a terminal.
@@ -16,7 +17,8 @@ import (
 type Row struct {
 	Cells []string
 	Note  string
-	Names []string // the objects of the row, for -o name
+	Fixes []review.Fix // the best one is printed below the note
+	Names []string     // the objects of the row, for -o name
 }
 
 // Table formats rows in aligned columns under a header. Notes are indented below their row and do
@@ -32,7 +34,7 @@ func Table(width int, header []string, rows []Row) string {
 	var b strings.Builder
 	b.WriteString(lines[0] + "\n")
 	for i, row := range rows {
-		b.WriteString(lines[i+1] + "\n" + formatNote(row.Note, width))
+		b.WriteString(lines[i+1] + "\n" + formatNote(row.Note, width) + Fix(row.Fixes, "  ", width))
 	}
 	return b.String()
 }
@@ -79,7 +81,7 @@ func formatBlocks(width int, header []string, rows []Row) string {
 				b.WriteString(Wrap(lead+cell, width, len(lead)))
 			}
 		}
-		b.WriteString(formatNote(row.Note, width))
+		b.WriteString(formatNote(row.Note, width) + Fix(row.Fixes, "  ", width))
 	}
 	return b.String()
 }

@@ -65,9 +65,10 @@ func ExplainKueue(ctx context.Context, cluster *Cluster, scan *audit.Scan) {
 				objects = append(objects, s.Object)
 			}
 		}
+		change := review.Fix{Kind: "ChangeQueue", Actor: "user", Text: "use a queue whose flavors are inside its class, or add the class's nodeSelector to each Pod template that lacks it and recreate the workload"}
 		scan.Problems = append(scan.Problems, audit.Problem{
 			Reason: KueueFlavor, Severity: audit.SeverityProblem, Objects: objects,
-			Message: cause + "; use a queue whose flavors are inside its class, or add the class's nodeSelector to each Pod template that lacks it and recreate the workload",
+			Workload: record.Object, Message: cause + "; " + change.Text, Advice: audit.Advice{Problem: cause, Fixes: []review.Fix{change}},
 		})
 	}
 }

@@ -39,12 +39,13 @@ type PodModel struct {
 	loaded    map[string]error // the result of reading the policy of each namespace
 	applied   []appliedObject
 	notes     []string
+	denials   map[string]audit.Advice // by podmodel.Result.Rejected
 }
 
 // NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
 // state.Admission kinds to the State now, and the policy when a governed namespace first needs it.
 func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
-	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, source: s, state: st, loaded: map[string]error{}}
+	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, source: s, state: st, loaded: map[string]error{}, denials: map[string]audit.Advice{}}
 	if len(s.Files) > 0 {
 		for _, kind := range append(state.Admission(), state.HelmRelease) {
 			st.SetUnread(kind, "", notInSnapshot(st, kind))
@@ -107,6 +108,14 @@ func (m *PodModel) Request(pod *corev1.Pod) (*placement.Request, error) {
 // Notes returns what could not be read for the requests so far, and what was assumed instead.
 func (m *PodModel) Notes() []string { return m.notes }
 
+// Rejection explains why the Pod of a request would not be created. It is zero if the Pod is admitted.
+func (m *PodModel) Rejection(r *placement.Request) audit.Advice {
+	if advice, denied := m.denials[r.Admission.Rejected]; denied {
+		return advice
+	}
+	return audit.Advice{Problem: r.Admission.Rejected}
+}
+
 func (m *PodModel) note(text string) {
 	if !slices.Contains(m.notes, text) {
 		m.notes = append(m.notes, text)
@@ -114,15 +123,22 @@ func (m *PodModel) note(text string) {
 }
 
 func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) podmodel.Result {
+	var verdict review.Verdict
 	var evaluate func(*review.Request) review.Verdict
 	if namespace, _ := m.state.Policy().Namespace(pod.Namespace); namespace.Mode != "" {
-		evaluate = m.evaluate
+		evaluate = func(request *review.Request) review.Verdict {
+			verdict = m.evaluate(request)
+			return verdict
+		}
 	} else if m.lacksNamespace(pod.Namespace) && namesClass(pod, template) {
 		evaluate = func(*review.Request) review.Verdict {
 			return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
 		}
 	}
 	result := review.Predict(pod, template, m.state, evaluate)
+	if verdict.Kind == review.Denied {
+		m.denials[result.Rejected] = audit.Advice{Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem), Fixes: verdict.Fixes}
+	}
 	if m.cluster == nil && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
 		m.note("the snapshot has no LimitRanges: containers get no default requests")
 	}

@@ -1,7 +1,6 @@
 package adopt
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,15 +11,11 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-func (e *ExemptionCandidate) String() string {
-	by := cmp.Or(e.Creator, "unknown creator")
-	if e.Controller != "" {
-		by = cmp.Or(e.Creator, "the account of its operator")
-	}
-	return fmt.Sprintf("%s (%s): %s", by, cmp.Or(e.Controller, "no controller"), output.Some(e.Pods, 5))
-}
+// maxExemptions limits the exemptions in the text. JSON and YAML are complete.
+const maxExemptions = 3
 
 // Text formats the report for a terminal.
 func (a *Report) Text(width int) string {
@@ -38,10 +33,18 @@ func (a *Report) Text(width int) string {
 		if !a.Injecting && !a.InjectNext && !a.injectBlocked {
 			b.WriteString(output.Wrap("With --inject, the server adds the class to Pods that lack it.", width, 2))
 		}
-		b.WriteString(output.Wrap(fmt.Sprintf("For Pods that cannot be fixed, add an AffinityExemption for their creator, with namespaces: [%s] and a podSelector for those Pods. "+
-			"Without both, it also exempts the other workloads whose Pods that user creates:", a.Audit.Namespace), width, 2))
+		var exemptions []review.Fix
 		for i := range a.Exempt {
-			b.WriteString(output.Wrap("  "+a.Exempt[i].String(), width, 4))
+			exemptions = append(exemptions, a.Exempt[i].Fixes...)
+		}
+		if len(exemptions) > 0 {
+			b.WriteString(output.Wrap("Only for a workload that must stay outside its class:", width, 2))
+		}
+		for i := range min(len(exemptions), maxExemptions) {
+			b.WriteString(output.Fix(exemptions[i:], "  ", width))
+		}
+		if more := len(exemptions) - maxExemptions; more > 0 {
+			fmt.Fprintf(&b, "  and %d more; -o yaml lists all\n", more)
 		}
 	}
 	return b.String()

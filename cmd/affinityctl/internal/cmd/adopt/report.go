@@ -120,13 +120,15 @@ func (a *Report) releasesWithLostClass() (names []string) {
 	return names
 }
 
-// ExemptionCandidate is a group of denied Pods that one AffinityExemption could cover.
+// ExemptionCandidate is a group of denied Pods that have the same creator.
 type ExemptionCandidate struct {
 	// Controller is the kind.group of their controller, or empty if they have none.
 	Controller string `json:"controller"`
 	// Creator is the account that creates them, or empty if the kind does not determine it.
 	Creator string   `json:"creator"`
 	Pods    []string `json:"pods"`
+	// Fixes has an exemption for each workload of the Pods.
+	Fixes []review.Fix `json:"fixes,omitempty"`
 }
 
 // exemptionCandidates groups the denied Pods by controller kind.
@@ -144,6 +146,11 @@ func exemptionCandidates(report *audit.Report) (found []ExemptionCandidate) {
 				}
 			}
 			found[at].Pods = append(found[at].Pods, f.Pod)
+			for _, fix := range f.Fixes {
+				if fix.Kind == "Exempt" && !slices.Contains(found[at].Fixes, fix) {
+					found[at].Fixes = append(found[at].Fixes, fix)
+				}
+			}
 		}
 	}
 	return found

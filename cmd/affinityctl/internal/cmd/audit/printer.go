@@ -48,8 +48,8 @@ func (r Report) Listing() output.Listing {
 	named := map[[3]string]bool{}
 	for i := range r.Releases {
 		release := &r.Releases[i]
-		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node, note string) {
-			row := output.Row{Note: note, Cells: []string{namespace, strings.ToLower(kind) + "/" + name, cmp.Or(string(verdict), "-"), string(reason),
+		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node string, advice audit.Advice) {
+			row := output.Row{Note: advice.Problem, Fixes: advice.Fixes, Cells: []string{namespace, strings.ToLower(kind) + "/" + name, cmp.Or(string(verdict), "-"), string(reason),
 				cmp.Or(release.Class, "-"), cmp.Or(release.Release, "-"), cmp.Or(node, "-")}}
 			if key := [3]string{namespace, kind, name}; !named[key] {
 				named[key], row.Names = true, output.Names("", kind, name)
@@ -57,17 +57,17 @@ func (r Report) Listing() output.Listing {
 			listing.Rows = append(listing.Rows, row)
 		}
 		for _, f := range release.Findings {
-			add(release.Namespace, "Pod", f.Pod, f.Verdict, f.Reason, f.Node, f.Sentence())
+			add(release.Namespace, "Pod", f.Pod, f.Verdict, f.Reason, f.Node, adviceOn(&f))
 		}
 		for _, w := range release.Workloads {
-			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, "", w.Lacks()+": "+w.Message)
+			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, "", audit.Advice{Problem: w.Lacks() + ": " + w.Problem, Fixes: w.Fixes})
 		}
 		if release.Underived != "" {
-			add(release.Namespace, "HelmRelease", path.Base(release.Release), "", review.ClassUnderived, "", release.Underived)
+			add(release.Namespace, "HelmRelease", path.Base(release.Release), "", review.ClassUnderived, "", audit.Advice{Problem: release.Underived})
 		}
 		for _, p := range release.Problems {
 			for _, object := range p.Objects {
-				add(object.Namespace, object.Kind, object.Name, "", p.Reason, "", p.Message)
+				add(object.Namespace, object.Kind, object.Name, "", p.Reason, "", p.Advice)
 			}
 		}
 	}
@@ -84,7 +84,7 @@ func (r Report) scope() string {
 }
 
 func printRelease(b *strings.Builder, r *audit.Release, width int) {
-	head := "No release, namespace " + r.Namespace
+	head := "Namespace " + r.Namespace
 	if r.Release != "" {
 		head = "HelmRelease " + r.Release
 		if !strings.HasPrefix(r.Release, r.Namespace+"/") {
@@ -97,29 +97,47 @@ func printRelease(b *strings.Builder, r *audit.Release, width int) {
 	}
 	head += fmt.Sprintf(" (class %s, mode %s): %d of %d Pods", class, cmp.Or(string(r.Mode), "none"), len(r.Findings), r.Pods)
 	b.WriteString(output.Wrap(head, width, 2))
+	workloads := slices.Clone(r.Workloads)
 	for _, group := range groupFindings(r.Findings) {
 		first := group[0]
-		b.WriteString(output.Wrap(fmt.Sprintf("  %s: %s", headline(&first), first.Sentence()), width, 4))
-		b.WriteString(output.Wrap("    "+podNames(group), width, 4))
+		first.Outside = slices.ContainsFunc(group, func(f audit.Finding) bool { return f.Outside })
+		title, advice := first.Workload.Kind+" "+first.Workload.Name, adviceOn(&first)
+		if at := slices.IndexFunc(workloads, func(w audit.Workload) bool { return w.Kind+" "+w.Name == title && w.Reason == first.Reason }); at >= 0 {
+			title += " " + workloads[at].Lacks()
+			workloads = slices.Delete(workloads, at, at+1)
+		}
+		b.WriteString(output.Wrap(fmt.Sprintf("  %s: %s: %s", title, headline(&first), advice.Problem), width, 4))
+		if first.Workload.Kind != "Pod" || first.Outside {
+			b.WriteString(output.Wrap("    Pods: "+podNames(group), width, 6))
+		}
+		b.WriteString(output.Fix(advice.Fixes, "    ", width))
 	}
 	if r.Underived != "" {
 		b.WriteString(output.Wrap("  Class not received: "+r.Underived, width, 4))
 	}
-	for _, w := range r.Workloads {
-		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s %s: %s", w.Kind, w.Name, w.Lacks(), w.Message), width, 4))
+	for _, w := range workloads {
+		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s %s: %s", w.Kind, w.Name, w.Lacks(), w.Problem), width, 4) + output.Fix(w.Fixes, "    ", width))
 	}
-	b.WriteString(FormatProblems(r.Problems, "  ", width))
+	for i := range r.Problems {
+		b.WriteString(FormatProblem(&r.Problems[i], "  ", width))
+	}
 }
 
-// FormatProblems formats each problem, with the affected objects on a line below it.
-func FormatProblems(problems []audit.Problem, indent string, width int) string {
-	var b strings.Builder
-	for i := range problems {
-		p := &problems[i]
-		b.WriteString(output.Wrap(fmt.Sprintf("%s%s: %s", indent, p.Reason, p.Message), width, len(indent)+2))
-		b.WriteString(output.Wrap(indent+"  "+ObjectNames(p), width, len(indent)+2))
+func adviceOn(f *audit.Finding) audit.Advice {
+	if f.Problem == "" {
+		return audit.Advice{Problem: f.Sentence()}
 	}
-	return b.String()
+	return f.Advice
+}
+
+// FormatProblem formats the cause of a problem, the affected objects and the fix on separate lines.
+func FormatProblem(p *audit.Problem, indent string, width int) string {
+	subject := cmp.Or(p.Workload, p.Objects[0])
+	text := output.Wrap(fmt.Sprintf("%s%s %s: %s: %s", indent, subject.Kind, subject.Name, p.Reason, p.Problem), width, len(indent)+2)
+	if others := slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return o == subject }); len(others) > 0 {
+		text += output.Wrap(indent+"  affects: "+ObjectNames(&audit.Problem{Objects: others}), width, len(indent)+4)
+	}
+	return text + output.Fix(p.Fixes, indent+"  ", width)
 }
 
 // ObjectNames lists the first objects that a problem affects.
@@ -127,12 +145,12 @@ func ObjectNames(p *audit.Problem) string {
 	return output.Some(output.MapSlice(p.Objects, func(o audit.Object) string { return o.Kind + " " + o.Name }), audit.Shown)
 }
 
-// groupFindings groups findings with the same headline and message, in order of first appearance.
+// groupFindings groups the findings of a workload that have the same verdict, in order of first appearance.
 func groupFindings(all []audit.Finding) [][]audit.Finding {
 	at := map[string]int{}
 	var groups [][]audit.Finding
 	for _, f := range all {
-		key := headline(&f) + f.Sentence()
+		key := fmt.Sprint(f.Workload, f.Verdict, f.Reason)
 		i, ok := at[key]
 		if !ok {
 			i = len(groups)

@@ -45,6 +45,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	slices.SortStableFunc(found.Denials, func(a, b Denial) int { return cmp.Compare(b.Last, a.Last) })
+	found.mergeByWorkload()
 	if o.Evaluate && len(found.Denials) > 0 {
 		src.Stdin, src.Stderr = &stdin, io.Discard // the first read has printed the notes about skipped files
 		if err := found.setStates(ctx, src); err != nil {

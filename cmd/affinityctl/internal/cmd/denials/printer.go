@@ -33,7 +33,7 @@ func (r *Report) Listing() output.Listing {
 		if len(d.Objects) == 0 {
 			d.Objects = []string{"HelmRelease/" + d.Release}
 		}
-		row := output.Row{Note: d.Message, Cells: []string{
+		row := output.Row{Note: cmp.Or(d.Problem, d.Message), Fixes: d.Fixes, Cells: []string{
 			d.Namespace, strings.Join(d.Objects, ","), string(d.State), string(d.Verdict), d.Reason, strconv.Itoa(int(d.Count)), output.Age(d.Last),
 			cmp.Or(d.Release, "-"), d.First, d.Last}}
 		for _, object := range d.Objects {

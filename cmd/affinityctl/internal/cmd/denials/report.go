@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -36,6 +37,8 @@ type Denial struct {
 	// Verdict is Denied if the server rejected a request, and Warned for any other Event.
 	Verdict review.Kind `json:"verdict,omitempty"`
 	State   State       `json:"state,omitempty"`
+	// Advice is set if the problem is current. It reflects the cluster as it is now.
+	audit.Advice
 }
 
 // State reports whether the problem behind an Event still exists: Current, Resolved or Unknown.
@@ -69,4 +72,23 @@ func (r *Report) add(e *corev1.Event) {
 	if key := [4]string{e.Namespace, reason, message, name}; !r.named[key] {
 		r.named[key], d.Objects = true, append(d.Objects, name)
 	}
+}
+
+// mergeByWorkload keeps only the newest message of each workload and reason, because a message may name
+// one Pod or node. The denials must be sorted, newest first.
+func (r *Report) mergeByWorkload() {
+	type workloadKey struct {
+		namespace, objects, reason string
+		verdict                    review.Kind
+	}
+	index, merged := map[workloadKey]int{}, r.Denials[:0]
+	for _, d := range r.Denials {
+		key := workloadKey{d.Namespace, strings.Join(d.Objects, ","), d.Reason, d.Verdict}
+		if at, known := index[key]; known && len(d.Objects) > 0 {
+			merged[at].Count, merged[at].First = merged[at].Count+d.Count, min(merged[at].First, d.First)
+			continue
+		}
+		index[key], merged = len(merged), append(merged, d)
+	}
+	r.Denials = merged
 }

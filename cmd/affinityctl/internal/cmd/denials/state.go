@@ -43,7 +43,7 @@ type presentVerdicts struct {
 }
 
 // stateOf returns Current if any object of the denial still has a problem, and Resolved only if all
-// of them are known to have none.
+// of them are known to have none. It sets the advice of a current denial.
 func (p *presentVerdicts) stateOf(d *Denial) State {
 	var states []State
 	for _, object := range d.Objects {
@@ -70,7 +70,11 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 		same := s.Object.Kind == kind && s.Object.Name == name
 		child := s.Workload.Object.Kind == kind && s.Workload.Object.Name == name // one of its Pods, ReplicaSets or Jobs
 		switch {
-		case (same || child) && repeats(d, s), child && d.Verdict == review.Denied && s.Workload.Observed.Denial != nil && s.Workload.Observed.Denial.Reason == d.Reason:
+		case (same || child) && repeats(d, s):
+			d.Advice = s.Advice()
+			return Current
+		case child && d.Verdict == review.Denied && s.Workload.Observed.Denial != nil && s.Workload.Observed.Denial.Reason == d.Reason:
+			d.Advice = s.Workload.Advice()
 			return Current
 		case same && s.Message != "":
 			return StateUnknown // it has another problem, which may hide this one
@@ -93,7 +97,8 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 // of the release, which are not stored, so the absence of a problem proves nothing.
 func (p *presentVerdicts) releaseState(d *Denial) State {
 	standings := p.byRelease[[2]string{d.Namespace, d.Release}]
-	if slices.ContainsFunc(standings, func(s *audit.Standing) bool { return repeats(d, s) }) {
+	if at := slices.IndexFunc(standings, func(s *audit.Standing) bool { return repeats(d, s) }); at >= 0 {
+		d.Advice = standings[at].Advice()
 		return Current
 	}
 	return StateUnknown

@@ -8,34 +8,37 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Text formats the report for a terminal, grouping objects by release and change.
+// Text formats the report for a terminal, grouping objects by release and workload.
 func (r Report) Text(width int) string {
 	var b strings.Builder
-	release, lastChange := "", ""
-	var names []string
-	flushNames := func() {
-		if len(names) > 0 {
-			b.WriteString(output.Wrap("    "+output.Some(names, audit.Shown), width, 4))
+	heading := ""
+	for _, group := range groupChanges(r.Changes) {
+		c, next := group[0], "Namespace "+group[0].Object.Namespace
+		if c.Release != "" {
+			next = "HelmRelease " + c.Release
 		}
-		names = nil
+		if next != heading {
+			heading = next
+			b.WriteString(output.Wrap(heading, width, 2))
+		}
+		text := c.Sentence()
+		if c.Problem != "" {
+			text = c.Headline() + ": " + c.Problem
+		} else if c.Before.Message != "" && c.Before.Verdict != review.Unknown { // the change resolves that problem
+			text = strings.TrimSuffix(c.Headline()+": "+c.Effect, ": ")
+		}
+		names := output.MapSlice(group, func(c *audit.ImpactChange) string {
+			name := strings.TrimSuffix(c.Object.Kind+" "+c.Object.Name+" "+c.Path, " ")
+			if c.After.Outside && !group[0].After.Outside {
+				name += " (outside its class)"
+			}
+			return name
+		})
+		b.WriteString(output.Wrap("  "+text, width, 4) + output.Wrap("    "+output.Some(names, audit.Shown), width, 4) + output.Fix(c.Fixes, "    ", width))
 	}
-	for i := range r.Changes {
-		c := &r.Changes[i]
-		if head := cmp.Or(c.Release, "no release, namespace "+c.Object.Namespace); head != release || i == 0 {
-			flushNames()
-			release, lastChange = head, ""
-			b.WriteString(output.Wrap(strings.Replace("HelmRelease "+head, "HelmRelease no", "No", 1), width, 2))
-		}
-		if text := c.Sentence(); text != lastChange {
-			flushNames()
-			lastChange = text
-			b.WriteString(output.Wrap("  "+text, width, 4))
-		}
-		names = append(names, strings.TrimSuffix(c.Object.Kind+" "+c.Object.Name+" "+c.Path, " "))
-	}
-	flushNames()
 	b.WriteString(output.Notes(slices.Concat(r.Notes, r.Caveats), width))
 	for _, why := range r.Rejected {
 		b.WriteString(output.Wrap("The API server would reject this change: "+why, width, 2))
@@ -47,4 +50,31 @@ func (r Report) Text(width int) string {
 	}
 	b.WriteString(output.Wrap(text, width, 2))
 	return b.String()
+}
+
+// groupChanges groups the objects of a workload that change in the same way, whatever their nodes.
+// Workloads without a problem share a group. A template comes before its Pods.
+func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange) {
+	type groupKey struct {
+		release, namespace, change string
+		workload                   audit.Object
+	}
+	index := map[groupKey]int{}
+	for i := range changes {
+		c := &changes[i]
+		key := groupKey{release: c.Release, namespace: c.Object.Namespace, change: c.Headline() + c.Effect}
+		if c.Problem != "" {
+			anyNode := *c
+			anyNode.Before.Outside, anyNode.After.Outside = false, false
+			key.change, key.workload = anyNode.Headline(), cmp.Or(c.Workload, c.Object)
+		}
+		if _, known := index[key]; !known {
+			index[key], groups = len(groups), append(groups, nil)
+		}
+		groups[index[key]] = append(groups[index[key]], c)
+	}
+	for _, group := range groups {
+		slices.SortStableFunc(group, func(a, b *audit.ImpactChange) int { return min(len(b.Path), 1) - min(len(a.Path), 1) })
+	}
+	return groups
 }

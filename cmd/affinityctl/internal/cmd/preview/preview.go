@@ -72,7 +72,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		if r := requests[p.Index]; len(p.Candidates) == 0 && r.Pod != nil && r.NodeName == "" && r.Admission.Rejected == "" && !isOverQuota(p) {
 			report.Items[i].NodePools = source.MatchingNodePools(loaded.State, r.Pod)
 		}
-		report.Items[i].Rejected = requests[p.Index].Admission.Rejected
+		item := &report.Items[i]
+		if item.Rejected = requests[p.Index].Admission.Rejected; item.Rejected != "" {
+			item.Advice = loaded.model.Rejection(requests[p.Index])
+		} else if len(p.Candidates) == 0 && !p.Running {
+			item.Problem = p.Aggregate()
+		}
 	}
 	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
 	report.Incomplete = len(ranked) == 0 && len(loaded.idle) > 0 || loaded.partial || len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||

@@ -20,7 +20,7 @@ func (r *Report) Text(width int) string {
 		item := &r.Items[i]
 		text := item.text(width)
 		if item.Rejected != "" && len(item.Matrix) == 0 && !shown[item.Rejected] {
-			shown[item.Rejected], text = true, text+output.Wrap("  "+item.Rejected, width, 4)
+			shown[item.Rejected], text = true, text+output.Wrap("  "+item.Problem, width, 4)+output.Fix(item.Fixes, "  ", width)
 		}
 		items = append(items, text)
 	}

@@ -3,6 +3,7 @@ package preview
 import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file defines the report of "affinityctl preview": the possible nodes of each Pod or Kairon
@@ -47,6 +48,8 @@ type Item struct {
 	Stages            []Stage           `json:"stages"`
 	Reasons           []string          `json:"reasons"`
 	Matrix            []Row             `json:"matrix,omitempty"` // with --explain
+	// Advice is set for a Pod without a candidate. It has fixes if the affinity webhook denies the Pod.
+	audit.Advice
 
 	total      int
 	unknown    []string

@@ -13,12 +13,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file checks that the settings of namespaces and classes have their intended effect.
@@ -36,6 +38,9 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator) Ch
 			c.add(f)
 		}
 	}
+	addProblems(&c, slices.DeleteFunc(source.PolicyMistakes(st), func(p audit.Problem) bool {
+		return p.Objects[0].Kind == state.Namespace.Kind && r.Namespace != "" && p.Objects[0].Name != r.Namespace
+	}))
 	var counts []string
 	for _, mode := range policy.Modes() {
 		if count := byMode[string(mode)]; count > 0 {
@@ -44,6 +49,7 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator) Ch
 	}
 	c.Summary = strings.Join(counts, ", ")
 	if len(counts) > 0 {
+		c.leadWithFindings()
 		return c
 	}
 	c.Summary = "none is governed, so nothing is enforced"
@@ -51,12 +57,40 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator) Ch
 		c.Summary = r.Namespace + " is not governed, so nothing is enforced there"
 	}
 	if rank(c.Result) < rank(Warning) {
-		c.add(Finding{Result: Warning, Reason: "NotGoverned", Message: c.Summary, Fix: adoptCommand(cmp.Or(r.Namespace, "NAMESPACE"))})
+		c.add(advisedFinding(Warning, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: governFix(cmp.Or(r.Namespace, "NAMESPACE"))}))
 	}
 	return c
 }
 
-func adoptCommand(namespace string) string { return "affinityctl adopt " + namespace + " --apply" }
+// leadWithFindings starts the summary with the objects that need attention, so that the rest of it is
+// not read as the problem.
+func (c *Check) leadWithFindings() {
+	var names []string
+	for _, f := range c.Findings {
+		if f.Object != nil && (f.Result == Warning || f.Result == Problem) {
+			names = append(names, describeObject(*f.Object))
+		}
+	}
+	switch names = slices.Compact(slices.Sorted(slices.Values(names))); {
+	case len(names) == 1:
+		c.Summary = names[0] + " needs attention; in total: " + c.Summary
+	case len(names) > 1:
+		c.Summary = fmt.Sprintf("%d need attention; in total: %s", len(names), c.Summary)
+	}
+}
+
+// governFix returns the fix for a namespace that is not in deny mode. It leaves injection as it is.
+func governFix(namespace string) []review.Fix {
+	return []review.Fix{{Kind: "Govern", Actor: "admin", Text: "adopt the namespace", Command: "affinityctl adopt " + namespace + " --apply"}}
+}
+
+// missingClassFix says what to do about the name of a class that does not exist.
+func missingClassFix(st *state.State, name string) string {
+	if nearest := suggest.Closest(name, st.Policy().Names(), min(len(name)-1, 2)); nearest != "" {
+		return "correct the name to " + nearest + ", if that class was meant"
+	}
+	return "create the AffinityClass"
+}
 
 // namespaceFindings reports the settings of a namespace that have no effect or block all its Pods.
 // excluded is true if no label can make it governed.
@@ -65,9 +99,12 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool) (fo
 		found = append(found, Finding{Result: result, Reason: reason, Fix: fix, Message: "namespace " + n.Name + " " + fmt.Sprintf(format, values...)})
 	}
 	own, _ := st.Policy().Namespace(n.Name)
-	tenancy, governFix := st.Policy().Tenancy(n.Name), adoptCommand(n.Name)
+	tenancy, govern := st.Policy().Tenancy(n.Name), governFix(n.Name)
 	if excluded {
-		governFix = "it is excluded from the webhook: remove its settings, or take it out of the chart value excludedNamespaces"
+		govern = []review.Fix{{Kind: "Correct", Actor: "admin", Text: "remove its settings, or take it out of the chart value excludedNamespaces"}}
+	}
+	notEnforced := func(result Result, format string, values ...any) {
+		found = append(found, advisedFinding(result, "NotEnforced", "namespace "+n.Name+" ", audit.Advice{Problem: fmt.Sprintf(format, values...), Fixes: govern}))
 	}
 	switch {
 	case n.TenantsUnread && n.Governed():
@@ -76,11 +113,11 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool) (fo
 	case tenancy.Missing && n.Governed():
 		add(Problem, "TenantMissing", "create the Tenant again, or delete the namespace", "may use no class, because its Tenant or an ancestor does not exist")
 	case n.Restricted && !n.Governed():
-		add(Problem, "NotEnforced", governFix, "is restricted (allowed: %s), but it is not governed, so nothing is enforced", n.AllowedText())
+		notEnforced(Problem, "is restricted (allowed: %s), but it is not governed, so nothing is enforced", n.AllowedText())
 	case n.HasRules() && !n.Governed():
-		add(Warning, "NotEnforced", governFix, "has a default class or injection, but it is not governed, so they have no effect")
+		notEnforced(Warning, "has a default class or injection, but it is not governed, so they have no effect")
 	case n.Restricted && n.Mode != string(policy.Deny):
-		add(Warning, "NotEnforced", governFix, "is restricted (allowed: %s), but %s mode admits Pods outside these classes", n.AllowedText(), n.Mode)
+		notEnforced(Warning, "is restricted (allowed: %s), but %s mode admits Pods outside these classes", n.AllowedText(), n.Mode)
 	}
 	if own.Unknown {
 		add(Warning, "UnknownMode", fmt.Sprintf("kubectl label namespace %s %s=deny --overwrite", n.Name, policy.EnforceLabel), "has an invalid mode, which counts as deny")
@@ -93,11 +130,11 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool) (fo
 		switch {
 		case name == "" || st.Unread("", state.AffinityClass) != nil:
 		case !slices.Contains(st.Policy().Names(), name) && name == n.Default:
-			add(Problem, "ClassNotFound", "create the AffinityClass, or change the default", "has the default class %s, which does not exist", name)
+			add(Problem, "ClassNotFound", missingClassFix(st, name), "has the default class %s, which does not exist", name)
 		case !slices.Contains(st.Policy().Names(), name):
-			add(Warning, "ClassNotFound", "create the AffinityClass, or remove it from the allow-list", "allows class %s, which does not exist", name)
+			add(Warning, "ClassNotFound", missingClassFix(st, name), "allows class %s, which does not exist", name)
 		case err == nil && name == n.Default && len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(name) && !n.TenantsUnread:
-			add(Problem, "ClassReserved", "name the class in the annotation "+policy.AllowedClassesAnnotation, "has the exclusive default class %s, but no allow-list that names it", name)
+			add(Problem, "ClassReserved", "list it in the annotation "+policy.AllowedClassesAnnotation+", together with every other class that the namespace uses", "has the exclusive default class %s, but no allow-list that names it", name)
 		}
 	}
 	return found
@@ -134,7 +171,7 @@ func (r *Report) checkClasses(st *state.State, standings []*audit.Standing) Chec
 			continue
 		}
 		counts = append(counts, fmt.Sprintf("%s (%s)", class.Name, output.Plural(int(class.NodeCounts.Matching), "node")))
-		for _, f := range classFindings(class, used[class.Name], poolsOf(st, class.Name)) {
+		for _, f := range classFindings(st, class, used[class.Name], poolsOf(st, class.Name)) {
 			f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name}
 			c.add(f)
 		}
@@ -147,6 +184,7 @@ func (r *Report) checkClasses(st *state.State, standings []*audit.Standing) Chec
 		c.add(Finding{Result: result, Reason: "Unread", Message: "the nodes of " + output.JoinShort(uncounted)})
 	}
 	c.Summary = cmp.Or(output.JoinShort(counts), "none in use")
+	c.leadWithFindings()
 	return c
 }
 
@@ -163,7 +201,7 @@ func poolsOf(st *state.State, name string) []string {
 
 // classFindings reports why a class cannot run Pods or does not reserve its nodes. A class without
 // nodes is a problem only if it is in use, because a node pool may be scaled to zero.
-func classFindings(class *classes.Class, used bool, pools []string) (found []Finding) {
+func classFindings(st *state.State, class *classes.Class, used bool, pools []string) (found []Finding) {
 	add := func(result Result, reason, message, fix string) {
 		found = append(found, Finding{Result: result, Reason: reason, Message: "class " + class.Name + " " + message, Fix: fix})
 	}
@@ -182,10 +220,11 @@ func classFindings(class *classes.Class, used bool, pools []string) (found []Fin
 	case nodes.Ready == 0:
 		add(severity, "NoReadyNodes", "has no node that is ready and not cordoned", "repair or uncordon one; list them with "+listNodes)
 	}
-	if class.NodeCounts.Untainted > 0 {
-		taints := strings.Join(output.MapSlice(class.Exclusive.Taints, v1alpha1.ExclusiveTaint.String), " ")
-		add(Problem, "NodesUntainted", fmt.Sprintf("is exclusive, but any Pod can run on %s without its taints", output.Plural(int(class.NodeCounts.Untainted), "node")),
-			fmt.Sprintf("kubectl taint nodes NODE %s; list them with %s", taints, listNodes))
+	if compiled, err := st.Policy().Class(class.Name); err == nil && class.NodeCounts.Untainted > 0 {
+		found = append(found, advisedFinding(Problem, "NodesUntainted", "class "+class.Name+" ", audit.Advice{
+			Problem: fmt.Sprintf("is exclusive, but any Pod can run on %s without its taints", output.Plural(int(class.NodeCounts.Untainted), "node")),
+			Fixes:   []review.Fix{audit.TaintFix(compiled, state.Objects[*corev1.Node](st, state.Node))},
+		}))
 	}
 	return found
 }

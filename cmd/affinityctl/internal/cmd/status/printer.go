@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // These limits keep the text on about one screen. JSON and YAML are complete.
@@ -34,8 +35,8 @@ func (r *Report) Text(width int) string {
 	worstFirst := slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return rank(b.Result) - rank(a.Result) })
 	for _, c := range worstFirst {
 		c.writeFindings(&findings, width)
-		for _, f := range c.Findings {
-			counts[f.Result]++
+		for _, group := range c.findingsByWorkload() {
+			counts[group[0].Result]++
 		}
 	}
 	if findings.Len() > 0 {
@@ -57,22 +58,35 @@ func (r *Report) namespaceTable(width int) string {
 	return text
 }
 
+// findingsByWorkload groups the findings about the same workload. Any other finding is its own group.
+func (c *Check) findingsByWorkload() (groups [][]Finding) {
+	index := map[audit.Object]int{}
+	for _, f := range c.Findings {
+		if at, known := index[f.Workload]; known && f.Workload != (audit.Object{}) {
+			groups[at] = append(groups[at], f)
+			continue
+		}
+		index[f.Workload], groups = len(groups), append(groups, []Finding{f})
+	}
+	return groups
+}
+
+// writeFindings prints the worst finding of each workload, and only names its others.
 func (c *Check) writeFindings(b *strings.Builder, width int) {
-	for i, f := range c.Findings {
+	groups := c.findingsByWorkload()
+	for i, group := range groups {
 		if i == maxFindingsPerCheck {
-			fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", len(c.Findings)-i, c.Name)
+			fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", len(groups)-i, c.Name)
 			break
 		}
-		message := f.Message
-		if message == c.Summary { // a summary relies on the name of its check
-			message = c.Name + ": " + message
+		f := group[0]
+		if f.Message == c.Summary { // a summary relies on the name of its check
+			f.Problem = c.Name + ": " + f.Problem
 		}
-		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s", f.Result, message), width, 2))
-		switch {
-		case strings.HasPrefix(f.Fix, "kubectl ") || strings.HasPrefix(f.Fix, "affinityctl "):
-			fmt.Fprintf(b, "  run: %s\n", f.Fix) // not wrapped, so that it can be copied
-		case f.Fix != "":
-			b.WriteString(output.Wrap("  fix: "+f.Fix, width, 7))
+		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s", f.Result, f.Problem), width, 2) + output.Fix(f.Fixes, "  ", width))
+		if w := f.Workload; len(group) > 1 {
+			reasons := output.MapSlice(group[1:], func(f Finding) string { return f.Reason })
+			b.WriteString(output.Wrap(fmt.Sprintf("  also: %s; see affinityctl why -n %s %s/%s", output.JoinShort(slices.Compact(reasons)), w.Namespace, strings.ToLower(w.Kind), w.Name), width, 8))
 		}
 	}
 }

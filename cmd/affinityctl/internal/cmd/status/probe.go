@@ -111,5 +111,5 @@ func podProbeResult(err error, namespace, fix string) Check {
 type probeWarnings struct{ answered bool }
 
 func (w *probeWarnings) HandleWarningHeaderWithContext(_ context.Context, _ int, _, text string) {
-	w.answered = w.answered || strings.HasPrefix(text, "AffinityClass "+probeName)
+	w.answered = w.answered || strings.Contains(text, probeName)
 }

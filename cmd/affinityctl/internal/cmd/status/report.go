@@ -1,8 +1,10 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
@@ -71,7 +73,41 @@ type Finding struct {
 	// Objects lists all affected objects if there are several. Object is the first.
 	Objects []audit.Object `json:"objects,omitempty"`
 	Message string         `json:"message"`
-	Fix     string         `json:"fix,omitempty"` // omitted if the message contains it
+	Fix     string         `json:"fix,omitempty"` // the command or the text of the best fix
+	// Workload is the top-level owner of the objects, for a finding about Pods.
+	Workload audit.Object `json:"workload,omitzero"`
+	audit.Advice
+}
+
+// advisedFinding returns a finding whose cause starts with the given subject.
+func advisedFinding(result Result, reason, subject string, advice audit.Advice) Finding {
+	advice.Problem = subject + advice.Problem
+	f := Finding{Result: result, Reason: reason, Message: advice.Problem, Advice: advice}
+	if len(advice.Fixes) > 0 {
+		f.Fix = cmp.Or(advice.Fixes[0].Command, advice.Fixes[0].Instruction())
+	}
+	return f
+}
+
+// completeAdvice fills in the advice of a finding that has only a Message and a Fix. Such a fix needs a
+// person, and its kind follows from the check.
+func (f *Finding) completeAdvice(check string) {
+	if f.Problem = cmp.Or(f.Problem, f.Message); f.Fix == "" || f.Fixes != nil {
+		return
+	}
+	fix := review.Fix{Kind: "RepairInstallation", Actor: "admin", Text: "check and repair the installation"}
+	switch {
+	case f.Result == Unknown || f.Result == NotChecked:
+		fix = review.Fix{Kind: "Inspect", Actor: "user", Text: "look at the details"}
+	case check == "namespaces" || check == "classes":
+		fix.Kind, fix.Text = "Correct", "change that setting"
+	}
+	if strings.HasPrefix(f.Fix, "kubectl ") || strings.HasPrefix(f.Fix, "affinityctl ") {
+		fix.Command = f.Fix
+	} else {
+		fix.Text = f.Fix
+	}
+	f.Fixes = []review.Fix{fix}
 }
 
 // add records a finding, which may make the check's result worse.
@@ -112,4 +148,7 @@ type Blocked struct {
 	Missing int           `json:"missing"` // Pods that it lacks now; 0 if only its next Pod would be denied
 	Reason  review.Reason `json:"reason"`
 	Message string        `json:"message"` // the problem and its fix
+	audit.Advice
+
+	workload audit.Object
 }

@@ -48,6 +48,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	r.Result = OK
 	for i := range r.Checks {
 		r.Result = worse(r.Result, r.Checks[i].Result)
+		for n := range r.Checks[i].Findings {
+			r.Checks[i].Findings[n].completeAdvice(r.Checks[i].Name)
+		}
 		slices.SortStableFunc(r.Checks[i].Findings, func(a, b Finding) int {
 			return rank(b.Result) - rank(a.Result)
 		})

@@ -37,7 +37,7 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.S
 		}
 		denied := s.Verdict == review.Denied || s.Verdict == review.Unknown && kind != "" // the server denies what it cannot determine
 		switch {
-		case denied && isPod && blocked[s.Workload]:
+		case denied && blocked[s.Workload]:
 		case denied && (s.Idle || isPod && !s.Gated && (kind != "" || s.Workload.Object == s.Object)):
 			deniedLater = append(deniedLater, s)
 		case denied:
@@ -51,18 +51,11 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.S
 	}
 	r.Pods.Outside = len(outside)
 	r.addBlocked(&workloads)
-	r.addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
+	addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
-	if len(outside) > 0 {
-		workloads.add(Finding{Result: Warning, Reason: "OutsideClass", Fix: auditCommand,
-			Message: fmt.Sprintf("%s on a node outside their class: %s", output.Plural(len(outside), "Pod"), describeObjects(outside))})
-	}
-	if len(deniedLater) > 0 && len(r.Blocked) == 0 {
-		workloads.add(Finding{Result: Warning, Reason: "WouldBeDenied", Fix: auditCommand, Message: "would be denied if created again or scaled up: " + describeObjects(deniedLater)})
-	}
-	if len(warned) > 0 {
-		workloads.add(Finding{Result: Warning, Reason: "Tolerated", Fix: auditCommand, Message: "admitted despite a violation: " + describeObjects(warned)})
-	}
+	addWarnings(&workloads, "WouldBeDenied", "would be denied if created again or scaled up", deniedLater)
+	addWarnings(&workloads, "Tolerated", "is admitted despite a violation", warned)
+	addWarnings(&workloads, "OutsideClass", "runs on a node outside its class", outside)
 	r.addUnread(&workloads, unknown, scan.Unread, auditCommand)
 	workloads.Summary = r.Pods.text()
 	if podsUnread && r.Pods.Total == 0 {
@@ -75,7 +68,7 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.S
 }
 
 func newBlocked(s *audit.Standing) Blocked {
-	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message}
+	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice(), workload: s.Workload.Object}
 	if s.Path == "" { // the template passes, but its Pods do not
 		b.Object, b.Missing = s.Workload.Object, s.Workload.Observed.Missing
 		if s.Gated {
@@ -99,19 +92,31 @@ func (r *Report) addBlocked(c *Check) {
 		if b.Missing > 0 {
 			effect = "is missing " + output.Plural(b.Missing, "Pod")
 		}
-		title := describeObject(b.Object)
-		c.add(Finding{Result: Problem, Reason: string(b.Reason), Object: &b.Object, Message: title + " " + effect + ": " + strings.TrimPrefix(b.Message, title+": ")})
+		f := advisedFinding(Problem, string(b.Reason), describeObject(b.Object)+" "+effect+": ", b.Advice)
+		f.Object, f.Workload = &b.Object, b.workload
+		c.add(f)
+	}
+}
+
+// addWarnings adds one warning for each workload of the given Pods and templates.
+func addWarnings(c *Check, reason, effect string, standings []*audit.Standing) {
+	seen := map[*audit.WorkloadRecord]bool{}
+	for _, s := range standings {
+		if !seen[s.Workload] {
+			seen[s.Workload] = true
+			f := advisedFinding(Warning, reason, describeObject(s.Workload.Object)+" "+effect+": ", s.Advice())
+			f.Object, f.Workload = new(s.Workload.Object), s.Workload.Object
+			c.add(f)
+		}
 	}
 }
 
 // addProblems adds the faults that verdicts do not show. Only those that keep Pods from running are
 // problems.
-func (r *Report) addProblems(c *Check, problems []audit.Problem) {
+func addProblems(c *Check, problems []audit.Problem) {
 	for _, p := range problems {
-		f := Finding{Result: Warning, Reason: string(p.Reason), Message: p.Message}
-		if len(p.Objects) > 0 {
-			f.Object, f.Message = &p.Objects[0], output.Some(output.MapSlice(p.Objects, describeObject), maxNamed)+": "+p.Message
-		}
+		f := advisedFinding(Warning, string(p.Reason), describeObject(cmp.Or(p.Workload, p.Objects[0]))+": ", p.Advice)
+		f.Object, f.Workload = &p.Objects[0], p.Workload
 		if len(p.Objects) > 1 {
 			f.Objects = p.Objects
 		}
@@ -190,7 +195,9 @@ func (r *Report) namespaceFlag() string {
 // maxNamed is the number of objects that a finding names before it counts the rest.
 const maxNamed = 3
 
-func describeObject(o audit.Object) string { return o.Kind + " " + o.Namespace + "/" + o.Name }
+func describeObject(o audit.Object) string {
+	return o.Kind + " " + strings.TrimPrefix(o.Namespace+"/"+o.Name, "/")
+}
 
 // describeObjects names the first few objects, workloads before their Pods.
 func describeObjects(standings []*audit.Standing) string {

@@ -131,7 +131,10 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 		v = &review.Verdict{Kind: s.Verdict, Reason: s.Reason, Facts: v.Facts}
 	}
 	item := e.newItem(e.stored, subjectOf(request), request, v)
-	item.Node, item.Outdated, item.Outside, item.stranded = s.Node, s.Outdated, s.Outside, s.Stranded
+	item.Node, item.Outdated, item.Outside = s.Node, s.Outdated, s.Outside
+	if item.Governed {
+		item.Advice = s.Advice()
+	}
 	item.nodeUnread = len(v.Facts.Classes) > 0 && e.inventory.policies().Unread("", state.Node) != nil
 	return item
 }

@@ -9,7 +9,6 @@ import (
 
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -26,7 +25,12 @@ func (r *Report) Text(width int) string {
 		}
 		r.Items[n].text(&b, width)
 	}
-	b.WriteString(auditcmd.FormatProblems(r.Problems, "", width))
+	for i := range r.Problems {
+		b.WriteString(auditcmd.FormatProblem(&r.Problems[i], "", width))
+		for _, detail := range r.Problems[i].Details {
+			b.WriteString(output.Wrap("  detail: "+detail, width, 4))
+		}
+	}
 	b.WriteString(output.Notes(r.Notes, width))
 	return b.String()
 }
@@ -53,12 +57,7 @@ func (i *Item) text(b *strings.Builder, width int) {
 		line(fmt.Sprintf("  namespace %s is not governed, so the webhook is not called; in %s mode the result would be:", o.Namespace, i.Mode), 4)
 		line("  "+i.summary(), 4)
 	}
-	for _, violation := range i.Violations {
-		inMessage := strings.Contains(i.Message, violation.Message) || violation.Key != "" && strings.Contains(i.Message, violation.Key+"="+violation.Want)
-		if !inMessage {
-			line(fmt.Sprintf("  - %s: %s", violation.Field, violation.Message), 6)
-		}
-	}
+	b.WriteString(output.Fix(i.Fixes, "  ", width))
 	for _, warning := range i.Warnings[:len(i.Warnings)-i.repeated] {
 		if !slices.Contains(i.ignored, warning) {
 			line("  warning: "+warning, 4)
@@ -73,7 +72,7 @@ func (i *Item) text(b *strings.Builder, width int) {
 	}
 	line("  lineage", 4)
 	i.Lineage.Tree(b, "    ", width)
-	if i.Lineage.Why != "" {
+	if i.Lineage.Why != "" && i.Lineage.Outcome != "Unmanaged" {
 		line(fmt.Sprintf("    %s: %s", i.Lineage.Outcome, i.Lineage.Why), 6)
 	}
 }
@@ -82,15 +81,15 @@ func (i *Item) text(b *strings.Builder, width int) {
 func (i *Item) summary() string {
 	switch {
 	case i.Verdict == review.Unknown:
-		return "could not determine the verdict: " + i.Message
+		return "could not determine the verdict: " + i.Problem
 	case i.Message != "":
-		return i.Message
+		return i.Problem
 	case i.Verdict == review.NotGoverned:
-		return "no requirements apply: no release or annotation names an AffinityClass for it, and its namespace has no list of allowed classes"
+		return "no requirements apply: it has no class, and its namespace has no list of allowed classes"
 	case i.Reason == review.Exempt:
 		return "it violates its class or fence, and is admitted only if created by a user named in AffinityExemption " + i.exemption
 	case i.Outside || i.Outdated:
-		return (&audit.Finding{Reason: i.Reason, Outdated: i.Outdated, Stranded: i.stranded}).Sentence()
+		return cmp.Or(i.Problem, "it is not inside its class")
 	case i.Reason == review.ClassChanging:
 		return "it satisfies a previous class of its release, which is accepted until the release is Ready"
 	case len(i.Patch) > 0:
@@ -106,6 +105,12 @@ func (i *Item) rows() [][2]string {
 		if value != "" {
 			rows = append(rows, [2]string{name, value})
 		}
+	}
+	for _, other := range i.Fixes[min(1, len(i.Fixes)):] {
+		add("other fix", other.Instruction())
+	}
+	for _, violation := range i.Violations {
+		add("detail", violation.Field+": "+violation.Message)
 	}
 	class := i.Class
 	if i.Selector != "" {

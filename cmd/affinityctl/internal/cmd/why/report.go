@@ -5,7 +5,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -23,6 +25,20 @@ type Report struct {
 // noteUnevaluated records something that was not evaluated and might be denied.
 func (r *Report) noteUnevaluated(what string) {
 	r.Notes, r.partial = append(r.Notes, "not evaluated: "+what), true
+}
+
+// addMistakes adds the mistakes in the Namespaces of the items, and in the exemptions if an item is exempt.
+func (r *Report) addMistakes(st *state.State) {
+	var namespaces []string
+	for i := range r.Items {
+		namespaces = append(namespaces, r.Items[i].Object.Namespace)
+	}
+	exempt := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Reason == review.Exempt })
+	for _, p := range source.PolicyMistakes(st) {
+		if p.Reason == review.ExemptionUnscoped && exempt || p.Reason != review.ExemptionUnscoped && slices.Contains(namespaces, p.Objects[0].Name) {
+			r.Problems = append(r.Problems, p)
+		}
+	}
 }
 
 // Item is the verdict on one Pod or Pod template.
@@ -47,6 +63,7 @@ type Item struct {
 	Placed     string                    `json:"placed,omitempty"`     // how the Pod was placed, if the server recorded it
 	Next       string                    `json:"next,omitempty"`       // a command that shows more detail
 
+	audit.Advice
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
 	// Patch is the JSON patch with which the server would inject the class into a new Pod.
@@ -59,7 +76,6 @@ type Item struct {
 
 	exemption  string // name and reason of the exemption that admits it
 	nodeUnread bool
-	stranded   bool     // a volume of the Pod is outside its class
 	controlled bool     // it is listed below its controller
 	ignored    []string // the Warnings that are also Problems
 }
@@ -69,7 +85,7 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 	i := Item{Object: object, Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Mode: request.Mode, Class: v.Facts.Class(),
 		Release: audit.ReleaseOf(v), Message: v.Message, Violations: audit.ViolationsOf(request.Template, v), Warnings: append([]string{}, v.Warnings...), repeated: v.Repeated, Labels: []string{}}
 	i.ClassSource, i.Patch, i.ignored = audit.SourceOf(v), v.Facts.InjectionPatch, v.Facts.Ignored
-	i.exemption = v.Facts.Exempt
+	i.exemption, i.Advice = v.Facts.Exempt, audit.AdviceOf(v)
 	if request.Template != nil {
 		i.Path = request.Template.Path
 	}

@@ -39,5 +39,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	report.addMistakes(e.inventory.policies())
 	return report, nil
 }

@@ -1,0 +1,34 @@
+package source
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// PolicyMistakes returns the keys of Namespaces that have no effect, and the exemptions that are wider
+// than they look. The mistakes of workloads and releases are among the findings of a scan.
+func PolicyMistakes(st *state.State) (found []audit.Problem) {
+	add := func(apiVersion string, mistakes []review.Mistake) {
+		for _, m := range mistakes {
+			found = append(found, audit.Problem{
+				Reason: m.Reason, Severity: audit.SeverityWarning, Message: m.Problem + "; " + m.Fix.String(),
+				Objects: []audit.Object{{APIVersion: apiVersion, Kind: m.Object.Kind, Name: m.Object.Name}},
+				Advice:  audit.Advice{Problem: m.Problem, Fixes: []review.Fix{m.Fix}},
+			})
+		}
+	}
+	for _, n := range state.Objects[*corev1.Namespace](st, state.Namespace) {
+		add("v1", review.KeyMistakes(&lineage.Object{GroupKind: state.Namespace, Name: n.Name, Labels: n.Labels, Annotations: n.Annotations}))
+	}
+	for _, exemption := range st.Policy().Exemptions() {
+		add(v1alpha1.GroupVersion.String(), review.ExemptionMistakes(exemption.Name(), exemption.Spec(), time.Now()))
+	}
+	return found
+}

@@ -1,0 +1,133 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file chooses the one cause and fix that reports show for a Pod, a template or a workload.
+
+// Advice is the cause of a problem, and the changes that resolve it. It is zero if there is no problem.
+type Advice struct {
+	Problem string       `json:"problem,omitempty"`
+	Fixes   []review.Fix `json:"fixes,omitempty"` // the best one first
+}
+
+// AdviceOf returns the cause and the fixes of a verdict.
+func AdviceOf(v *review.Verdict) Advice {
+	if !v.Wrong() {
+		return Advice{}
+	}
+	return Advice{cmp.Or(v.Problem, v.Message), v.Fixes}
+}
+
+func advise(problem string, fixes ...fix.Fix) Advice { return Advice{problem, fixes} }
+
+// sentence returns the cause and the best fix on one line.
+func (a Advice) sentence() string {
+	if len(a.Fixes) == 0 {
+		return a.Problem
+	}
+	return a.Problem + "; " + a.Fixes[0].String()
+}
+
+// Advice explains the verdict on a Pod or template, or else why a Pod is outside its class. A Pod gets
+// the advice of its template if both have the same reason, so the Pods of a workload agree.
+func (s *Standing) Advice() Advice {
+	switch {
+	case s.Message == "" && s.Reason != "" && (s.Outside || s.Outdated || s.Reason == review.Exempt):
+		return s.outsideAdvice()
+	case s.Message == "" || s.Reason == "":
+		return advise(s.Message)
+	}
+	record, from := s.Workload, s
+	if t := record.template(); t != nil && s.isPod() && !s.Gated && t.Reason == s.Reason && t.Verdict == s.Verdict && t.Message != "" {
+		from = t
+	}
+	advice := AdviceOf(&from.evaluation.verdict)
+	// Admission reads no volumes, and its fix would leave these Pods Pending.
+	if p := record.problem(VolumeOutsideClass); p != nil && (s.Reason == review.ContractBroken || s.Reason == review.FenceBroken) {
+		return Advice{advice.Problem + ", and " + p.Problem, p.Fixes}
+	}
+	advice.Fixes = slices.Clone(advice.Fixes)
+	for i, f := range advice.Fixes {
+		advice.Fixes[i] = record.withCommand(f)
+	}
+	return advice
+}
+
+// adviceOn returns the advice for an entry of an audit, which also evaluates namespaces that are not
+// governed. During an adoption, the last fix of a denied Pod is an exemption.
+func (a *Audit) adviceOn(st *Standing, v *review.Verdict) Advice {
+	if st.Reason == "" {
+		return AdviceOf(v)
+	}
+	advice := st.Advice()
+	if a.Adopting && st.isPod() && !st.Gated && violatesClass(v.Kind, v.Reason) {
+		advice.Fixes = append(slices.DeleteFunc(slices.Clone(advice.Fixes), func(f fix.Fix) bool { return f.Kind == fix.Exempt }), st.exemption())
+	}
+	return advice
+}
+
+// outsideAdvice explains why an admitted Pod is on a node outside its class, or may be.
+func (s *Standing) outsideAdvice() Advice {
+	record, problem := s.Workload, "it was created before its class applied"
+	switch {
+	case s.Reason == review.Exempt:
+		return advise("an AffinityExemption allows it outside its class or tenant fence")
+	case s.Reason == review.ClassChanging:
+		return advise("it satisfies a previous class of its release, which is accepted until the release is Ready")
+	case !s.Outdated:
+		problem = "its constraints satisfy the class, but its node is outside the class"
+	}
+	if p := record.problem(VolumeOutsideClass, PendingInClass, NoNodeInClass, MayStayPending); p != nil {
+		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", p.Fixes}
+	}
+	return advise(problem, record.recreate(func(st *Standing) bool { return st.Outside || st.Outdated }))
+}
+
+// Advice returns the most urgent problem of the workload and its fixes.
+func (r *WorkloadRecord) Advice() Advice {
+	if r.Worst != nil && r.Worst.isRefused() {
+		return r.Worst.Advice()
+	}
+	withSeverity := func(severity Severity) int {
+		return slices.IndexFunc(r.Problems, func(p *Problem) bool { return p.Severity == severity })
+	}
+	if at := withSeverity(SeverityProblem); at >= 0 {
+		return r.Problems[at].Advice
+	}
+	for _, st := range r.Standings {
+		if st.Message != "" && st.Reason != review.Gated || st.Outside && st.Reason != "" && st.Reason != review.Exempt {
+			return st.Advice()
+		}
+	}
+	if len(r.Problems) > 0 {
+		return r.Problems[max(0, withSeverity(SeverityWarning))].Advice
+	}
+	return Advice{}
+}
+
+// problem returns the workload's first finding that has one of the reasons, or nil.
+func (r *WorkloadRecord) problem(reasons ...review.Reason) *Problem {
+	if at := slices.IndexFunc(r.Problems, func(p *Problem) bool { return slices.Contains(reasons, p.Reason) }); at >= 0 {
+		return r.Problems[at]
+	}
+	return nil
+}
+
+// template returns the Pod template of a built-in workload, or nil.
+func (r *WorkloadRecord) template() *Standing {
+	for _, st := range r.Standings {
+		if st.isPod() {
+			break
+		}
+		if st.Object == r.Object && st.subject.needs != nil {
+			return st
+		}
+	}
+	return nil
+}
