@@ -41,7 +41,7 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 		found.verdict = *s.failure
 		return found
 	}
-	if request.Template == nil {
+	if request.Stored {
 		request.Pod.Metadata.Name, request.Pod.Metadata.UID = s.object.Name, s.uid
 	} else if s.needs != nil {
 		request.Pod.Spec.Tolerations = e.admittedTolerations(request, s.needs)

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -28,6 +29,7 @@ type scan struct {
 	delivered map[string]*affinityclass.Class
 	hints     map[*affinityclass.Class]classHints // a cache
 	mounted   map[types.NamespacedName]bool       // the claims that are in the placement snapshot
+	replaced  []types.NamespacedName              // scheduled Pods that make way for the subjects
 }
 
 // Scan predicts what would happen to every added Pod and template if its Pods were created now, in
@@ -49,6 +51,50 @@ func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error
 	s.diagnosis.addUnlistedReleases(ctx)
 	s.conclude()
 	return s.Scan, ctx.Err()
+}
+
+// ScanObject is like Scan for one Pod or workload, which need not have been added. Its Pods take the
+// place of those of the added object with the same name. Unless the Evaluator is for running objects,
+// the object is evaluated as if it were created now.
+func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *manifest.Document) (*Scan, error) {
+	requests, err := evaluator.Asked(d)
+	if err != nil {
+		return nil, err
+	}
+	like := subject{object: ObjectOf(d), uid: d.Object.UID}
+	if d.Object.GroupKind == state.Pod {
+		pod, _, err := ReadPod(d)
+		if err != nil {
+			return nil, err
+		}
+		like.claims, like.needs = pod.claims, pod.needs
+		requests[0].Stored = evaluator.options.Running // a UID in a file does not prove that the Pod exists
+		if like.needs != nil {
+			state.ClampQuantities(like.needs)
+		}
+	} else {
+		t := sc.kinds.Templates(d)
+		t.controlled, t.missing = false, 0
+		like.templates, like.podDetails = t, t.podDetails
+	}
+	subjects := make([]*subject, len(requests))
+	for i := range requests {
+		subjects[i] = new(like)
+		subjects[i].request = requests[i]
+	}
+	alone := *sc
+	alone.storage, alone.listed, alone.unread = nil, nil, nil
+	s := alone.newScan(evaluator)
+	for _, each := range sc.subjects {
+		if each.node != "" && each.object.Namespace == d.Object.Namespace && (each.object == like.object || slices.Contains(sc.controllersOf(each), sc.workloads[keyOf(d.Object)])) {
+			s.replaced = append(s.replaced, types.NamespacedName{Namespace: each.object.Namespace, Name: each.object.Name})
+		}
+	}
+	if err := s.run(ctx, subjects); err != nil {
+		return nil, err
+	}
+	s.conclude()
+	return s.Scan, nil
 }
 
 func (sc *Scanner) newScan(evaluator *Evaluator) *scan {
@@ -130,7 +176,7 @@ func (s *scan) standingOf(of *subject, e *evaluation) Standing {
 	st := Standing{Stand: standOf(&e.verdict), Source: SourceOf(&e.verdict), evaluation: e}
 	if t := of.templates; t != nil {
 		st.Path, st.Missing, st.Idle = e.request.Template.Path, t.missing, t.idle
-	} else {
+	} else if e.request.Stored {
 		st.Outdated, st.Gated = s.evaluator.PredatesInjection(&e.request.Pod, &e.verdict), isGated(e.request)
 	}
 	if instead, ungoverned := s.evaluator.ungovernedVerdict(of.object.Namespace); ungoverned {

@@ -172,7 +172,7 @@ func countFailures(all []fitted, full bool) (count int) {
 
 // fit places the replicas. If they cannot be evaluated, it records that and returns nothing.
 func (s *scan) fit(ctx context.Context, record *WorkloadRecord, replicas []replica, with variant) []fitted {
-	options := placement.ReplicaOptions{Ordered: s.isOrdered(record)}
+	options := placement.ReplicaOptions{Ordered: s.isOrdered(record), Replaced: slices.Clip(s.replaced)}
 	options.Scheduler, options.Limit, options.Done = s.evaluator.options.Scheduler, maxSchedulingSteps, ctx.Done()
 	for _, st := range record.Standings {
 		if st.Node != "" {
@@ -258,7 +258,7 @@ func (s *scan) loadVolumes(ctx context.Context, namespace string, found []fitted
 func (s *scan) newPod(from *Standing, with variant) *corev1.Pod {
 	request, v := from.evaluation.request, from.evaluation.next
 	pod := corePod(request, from.subject.needs).DeepCopy()
-	if request.Template == nil {
+	if request.Stored {
 		affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 	} else {
 		if from.Reason != "" { // the namespace is governed

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,13 +9,16 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Inventory is the input of a scan: the policy, nodes, Pods and workloads of a cluster or snapshot.
@@ -23,8 +27,12 @@ type Inventory struct {
 	Evaluator *audit.Evaluator
 	Cluster   *Cluster  // nil for a snapshot
 	Snapshot  *Snapshot // nil for a cluster
+	// Reads reads owners with the user's own permissions. The Evaluator also applies the server's.
+	Reads review.Begin
 
-	source *Source
+	source       *Source
+	policies     *policyLoader // nil for a snapshot
+	hypothetical bool
 }
 
 // InventoryOptions select what LoadInventory reads. The source selects the namespace.
@@ -41,47 +49,118 @@ type InventoryOptions struct {
 
 // LoadInventory reads the selected namespace, or all namespaces. A kind of workload that the user may
 // not list is recorded as unread.
-func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (in *Inventory, err error) {
-	in = &Inventory{source: s}
+func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Inventory, error) {
+	in, err := s.OpenInventory(ctx, o, audit.Options{Running: true})
+	if err != nil || in.Snapshot != nil {
+		return in, err
+	}
+	if *s.Namespace != "" {
+		err = in.Cluster.CheckNamespace(ctx)
+	}
+	if err == nil {
+		err = in.policies.loadStrictly(ctx, *s.Namespace, o.Needed)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := in.LoadWorkloads(ctx, *s.Namespace); err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	return in, nil
+}
+
+// OpenInventory reads a snapshot, or the classes and nodes of a cluster. It is for a caller that learns
+// later which namespaces it needs, and calls LoadPolicy and LoadWorkloads for each. options says who
+// creates the Pods.
+func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options audit.Options) (in *Inventory, err error) {
+	in, options.Mode = &Inventory{source: s, hypothetical: o.Hypothetical}, o.Mode
 	s.Rules.Whole = append(slices.Clip(s.Rules.Whole), state.NodePool)
 	if len(s.Files) > 0 {
 		if in.Snapshot, err = s.loadSnapshot(o, true); err != nil {
 			return nil, err
 		}
-		in.Scanner, in.Evaluator = in.Snapshot.scanner, in.Snapshot.NewEvaluator(audit.Options{Mode: o.Mode, Running: true})
-	} else if err = in.loadCluster(ctx, o); err != nil {
+		in.Scanner, in.Evaluator, in.Reads = in.Snapshot.scanner, in.Snapshot.NewEvaluator(options), review.Files(in.Snapshot)
+	} else if err = in.openCluster(ctx, options); err != nil {
 		return nil, err
 	}
 	in.NodePools = func(pod *corev1.Pod) []string { return MatchingNodePools(in.State(), pod) }
 	return in, nil
 }
 
-func (in *Inventory) loadCluster(ctx context.Context, o InventoryOptions) (err error) {
-	namespace := *in.source.Namespace
-	if in.Cluster, err = in.source.Connect(); err == nil && namespace != "" {
-		err = in.Cluster.CheckNamespace(ctx)
-	}
-	if err != nil {
+func (in *Inventory) openCluster(ctx context.Context, options audit.Options) (err error) {
+	if in.Cluster, err = in.source.Connect(); err != nil {
 		return err
 	}
-	st, err := in.source.LoadPolicies(ctx, in.Cluster, namespace, o.Needed...)
-	if err != nil {
+	if in.policies, err = in.source.newPolicyLoader(ctx, in.Cluster); err != nil {
 		return err
 	}
-	in.Scanner = audit.NewScanner(st, audit.KnownKinds())
-	if in.Evaluator, err = in.Cluster.newEvaluator(ctx, st, in.Owners(), o.Mode); err != nil {
-		return err
-	}
+	st := in.policies.state
 	// Pools that cannot be read count as absent, which only makes a finding more severe.
-	if err := errors.Join(in.Cluster.List(ctx, st, "", state.NodePool), in.Load(ctx, in.Cluster.Objects(), in.Cluster.Mirror, namespace)); err != nil {
+	if err := in.Cluster.List(ctx, st, "", state.NodePool); err != nil {
 		return exit.Unavailable(err)
 	}
-	if !o.Hypothetical && in.LacksPods() {
+	in.Scanner, options.Options = audit.NewScanner(st, audit.KnownKinds()), in.Cluster.ServerOptions()
+	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
+	in.Evaluator, in.Reads, err = in.Cluster.newEvaluator(ctx, st, in.Owners(), options)
+	return err
+}
+
+// LoadPolicy reads what determines the verdicts in a namespace. If a release may name a class that was
+// not read, the State marks the namespace's ConfigMaps as unread.
+func (in *Inventory) LoadPolicy(ctx context.Context, namespace string) error {
+	if in.Snapshot == nil {
+		return in.policies.load(ctx, namespace)
+	}
+	if mismatch := RulesMismatch(in.State(), namespace); mismatch != nil {
+		return exit.Unavailable(mismatch)
+	}
+	in.State().SetUnread(audit.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
+	return in.Snapshot.CheckNamespace(namespace)
+}
+
+// LoadWorkloads includes the Pods, workloads and denials of a namespace in the scan.
+func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error {
+	if in.ListedIn(namespace); in.Snapshot != nil {
+		return nil
+	}
+	err := in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
+	if err == nil && !in.hypothetical && in.LacksPods() {
 		if err := in.Cluster.VisitEvents(ctx, namespace, DenialsTo(in.Scanner)); err != nil && !apierrors.IsForbidden(err) {
 			in.Note("cannot determine whether missing Pods were denied: " + err.Error())
 		}
 	}
-	return nil
+	return err
+}
+
+// trackedPods records in a State that Pods could not be listed. Required binary affinity would
+// otherwise be evaluated as if there were none.
+type trackedPods struct {
+	audit.Objects
+	state *state.State
+}
+
+func (t trackedPods) Pods(ctx context.Context, namespace string, visit func(audit.Pod) error) error {
+	err := t.Objects.Pods(ctx, namespace, visit)
+	if err != nil {
+		t.state.SetUnread(state.Pod, "", err)
+	}
+	return err
+}
+
+// Namespace returns the namespace of an object that names none.
+func (in *Inventory) Namespace() string {
+	if in.Snapshot == nil {
+		return in.Cluster.Namespace
+	}
+	return cmp.Or(*in.source.Namespace, metav1.NamespaceDefault)
+}
+
+// GetObject returns an object of that namespace.
+func (in *Inventory) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Document, error) {
+	if in.Snapshot == nil {
+		return in.Cluster.GetObject(ctx, ref)
+	}
+	return in.Snapshot.GetObject(ref, in.Namespace())
 }
 
 // NoteGaps limits the scan to the selected namespace, and records the parts of the policy and of the

@@ -229,20 +229,15 @@ func (m *PodModel) setUpEvaluator() error {
 	options := audit.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
 	options.State, options.Admission = review.NotAsked{}, m.state // placement evaluates binary affinity itself
 	options.Nodes, options.BoundVolumes = m.state.Placement().NodeObjects, m.boundVolumes
-	begin := review.Files(m.Owners)
-	options.Deployers = state.Fixed{State: m.state}
-	if m.cluster != nil {
-		if err := m.cluster.List(m.ctx, m.state, "", state.AffinityClass, state.AffinityExemption); err != nil {
-			return err
-		}
-		IgnoreUnserved(m.state, state.AffinityClass, state.AffinityExemption)
-		reader, err := m.cluster.NewLineageReader(m.state.Releases())
-		if err != nil {
-			return err
-		}
-		begin = audit.Once(reader, &audit.Owners{})
-		options.Deployers, options.Refusal = audit.ListDeployers(m.cluster.Cluster), m.cluster.OwnerKindChecker(m.ctx)
+	if m.cluster == nil {
+		options.Deployers = state.Fixed{State: m.state}
+		m.evaluator = audit.NewEvaluator(m.state, review.Files(m.Owners), audit.KnownKinds(), options)
+		return nil
 	}
-	m.evaluator = audit.NewEvaluator(m.state, begin, audit.KnownKinds(), options)
-	return nil
+	err := m.cluster.List(m.ctx, m.state, "", state.AffinityClass, state.AffinityExemption)
+	if err == nil {
+		IgnoreUnserved(m.state, state.AffinityClass, state.AffinityExemption)
+		m.evaluator, _, err = m.cluster.newEvaluator(m.ctx, m.state, &audit.Owners{}, options)
+	}
+	return err
 }

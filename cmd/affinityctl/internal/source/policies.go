@@ -5,10 +5,8 @@ import (
 	"slices"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -20,49 +18,79 @@ import (
 // partial policy would give wrong verdicts. HelmReleases that may not be listed are fetched one by
 // one later. Without Nodes, the only loss is that Pods outside their class are not found.
 func (s *Source) LoadPolicies(ctx context.Context, cluster *Cluster, namespace string, needed ...schema.GroupKind) (*state.State, error) {
-	rules := s.Rules
-	rules.Extent, rules.Tentative = state.TagsOnly, true
-	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
-	valuesFrom := &ValuesFromResolver{Cluster: cluster, AssumeGoverned: append(slices.Clip(s.AssumeGoverned), namespace)}
-	rules.Observe.Object = valuesFrom.Observe
-	st := state.New(rules)
-	tenants := st.Options().Tenants.Kind().GroupKind()
-	kinds := []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.RuntimeClass}
-	if namespace == "" {
-		kinds = append(kinds, state.Namespace)
-	}
-	err := cluster.List(ctx, st, "", kinds...)
-	if err == nil {
-		err = cluster.LoadTenancy(ctx, st, namespace)
-	}
+	l, err := s.newPolicyLoader(ctx, cluster)
 	if err != nil {
-		return nil, exit.Unavailable(err)
-	}
-	IgnoreUnserved(st, state.AffinityExemption)
-	if missing := st.Unread(namespace, tenants); missing == nil || namespace == "" || !apierrors.IsForbidden(missing) {
-		needed = append(needed, tenants) // if forbidden in one namespace, each Pod's verdict reports it
-	}
-	if err := RequireKinds(st, namespace, append(needed, state.AffinityClass, state.Namespace)...); err != nil {
 		return nil, err
 	}
-	if missing := st.Unread(namespace, state.HelmRelease, state.Node); missing != nil && !apierrors.IsForbidden(missing) {
-		return nil, exit.Unavailable(missing) // if forbidden, each Pod's verdict reports it
-	}
-	return st, valuesFrom.Resolve(ctx, st, namespace)
+	return l.state, l.loadStrictly(ctx, namespace, needed)
 }
 
-// newEvaluator returns an evaluator for existing objects. If mode is empty, each namespace's own mode
-// applies.
-func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *audit.Owners, mode policy.Mode) (*audit.Evaluator, error) {
+// policyLoader reads the policy of a cluster into a State, one namespace at a time.
+type policyLoader struct {
+	cluster    *Cluster
+	state      *state.State
+	valuesFrom *ValuesFromResolver
+}
+
+// newPolicyLoader reads the kinds that apply to all namespaces.
+func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster) (*policyLoader, error) {
+	l := &policyLoader{cluster: cluster, valuesFrom: &ValuesFromResolver{Cluster: cluster, AssumeGoverned: slices.Clip(s.AssumeGoverned)}}
+	rules := s.Rules
+	rules.Extent, rules.Tentative, rules.Observe.Object = state.TagsOnly, true, l.valuesFrom.Observe
+	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
+	l.state = state.New(rules)
+	if err := cluster.List(ctx, l.state, "", state.AffinityClass, state.AffinityExemption, state.Node, state.RuntimeClass); err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	IgnoreUnserved(l.state, state.AffinityExemption)
+	return l, nil
+}
+
+// load reads a Namespace with its Tenants and releases, or all of them if namespace is "".
+func (l *policyLoader) load(ctx context.Context, namespace string) (err error) {
+	if namespace == "" {
+		err = l.cluster.List(ctx, l.state, "", state.Namespace)
+	}
+	if err == nil {
+		err = l.cluster.LoadTenancy(ctx, l.state, namespace)
+	}
+	if err != nil {
+		return exit.Unavailable(err)
+	}
+	tenants := l.state.Unread(namespace, l.state.Options().Tenants.Kind().GroupKind())
+	if tenants != nil && (namespace == "" || !isForbidden(tenants)) {
+		return exit.Unavailable(tenants) // if forbidden in one namespace, each Pod's verdict reports it
+	}
+	if err := RequireKinds(l.state, namespace, state.AffinityClass, state.Namespace); err != nil {
+		return err
+	}
+	l.valuesFrom.AssumeGoverned = append(l.valuesFrom.AssumeGoverned, namespace)
+	return l.valuesFrom.Resolve(ctx, l.state, namespace)
+}
+
+// loadStrictly is like load, but also fails if a needed kind was not read, or if releases or nodes
+// were not read for another reason than RBAC.
+func (l *policyLoader) loadStrictly(ctx context.Context, namespace string, needed []schema.GroupKind) error {
+	if err := l.load(ctx, namespace); err != nil {
+		return err
+	}
+	if missing := l.state.Unread(namespace, state.HelmRelease, state.Node); missing != nil && !isForbidden(missing) {
+		return exit.Unavailable(missing)
+	}
+	return RequireKinds(l.state, namespace, needed...)
+}
+
+// newEvaluator returns an evaluator that reads from the cluster what st and owners lack, and its source
+// of owners.
+func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *audit.Owners, options audit.Options) (*audit.Evaluator, review.Begin, error) {
 	reader, err := c.NewLineageReader(st.Releases())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	options := audit.Options{Options: c.ServerOptions(), Mode: mode, Now: time.Now(), Running: true, Objects: c.Objects(), Refusal: c.OwnerKindChecker(ctx)}
-	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
-	options.Values = &ValuesFromResolver{Cluster: c}
-	options.Deployers = audit.ListDeployers(c.Cluster)
-	return audit.NewEvaluator(st, audit.Once(reader, owners), audit.KnownKinds(), options), nil
+	options.Now, options.Objects, options.Refusal = time.Now(), c.Objects(), c.OwnerKindChecker(ctx)
+	options.Values, options.Deployers = &ValuesFromResolver{Cluster: c}, audit.ListDeployers(c.Cluster)
+	begin := audit.Once(reader, owners)
+	return audit.NewEvaluator(st, begin, audit.KnownKinds(), options), begin, nil
 }
 
 // Objects returns a reader for the cluster's complete objects.

@@ -35,14 +35,20 @@ func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineageclu
 		if err := cmp.Or(c.List(ctx, st, namespaces[i], state.HelmRelease), source.RequireKinds(st, namespaces[i], state.HelmRelease)); err != nil {
 			unlisted = append(unlisted, err)
 		}
-		for _, release := range append(st.Releases().All(), object) {
-			if release.Release == nil || release.Release.TargetNamespace == "" || release.Release.Remote || slices.Contains(namespaces, release.Release.TargetNamespace) {
-				continue
-			}
-			if chain := Trace(ctx, reader, release); PassesThrough(chain, object) || chain.Outcome == "Unknown" {
-				namespaces = append(namespaces, release.Release.TargetNamespace)
-			}
-		}
+		namespaces = AppendTargets(namespaces, st.Releases().All(), object, func(from *lineage.Object) *Report { return Trace(ctx, reader, from) })
 	}
 	return namespaces, unlisted
+}
+
+// AppendTargets appends the new target namespaces of an object, and of the releases that may belong to it.
+func AppendTargets(namespaces []string, releases []*lineage.Object, object *lineage.Object, trace func(*lineage.Object) *Report) []string {
+	for _, release := range append(slices.Clip(releases), object) {
+		if release.Release == nil || release.Release.TargetNamespace == "" || release.Release.Remote || slices.Contains(namespaces, release.Release.TargetNamespace) {
+			continue
+		}
+		if chain := trace(release); PassesThrough(chain, object) || chain.Outcome == "Unknown" {
+			namespaces = append(namespaces, release.Release.TargetNamespace)
+		}
+	}
+	return namespaces
 }

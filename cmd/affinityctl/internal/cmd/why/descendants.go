@@ -14,6 +14,7 @@ import (
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -23,16 +24,14 @@ import (
 
 // explainNamed explains an existing Pod or workload, and what its template does not show, such as an
 // older ReplicaSet whose Pods are denied. The object has its verdict, so a failure to list is only a note.
-func (e *explainer) explainNamed(report *Report, d *manifest.Document, requests []*review.Request) error {
+func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 	if err := e.loadNamespace(report, d.Object.Namespace); err != nil {
 		return err
 	}
-	scanner, _, unlisted := e.inventory.scanner(e.ctx, d.Object, false)
-	scan, err := scanner.Scan(e.ctx, e.stored)
+	scan, err := e.scan()
 	if err != nil {
-		return exit.Unavailable(err)
+		return err
 	}
-	e.inventory.explainKueue(e.ctx, scan)
 	explained := map[audit.Object]bool{}
 	for _, s := range scan.Standings {
 		if s.Object.Kind == d.Object.Kind && s.Object.Name == d.Object.Name && schema.FromAPIVersionAndKind(s.Object.APIVersion, s.Object.Kind).Group == d.Object.Group {
@@ -40,52 +39,74 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document, requests 
 		}
 	}
 	if len(explained) == 0 { // it has finished, its controller stands for it, or its kind could not be listed
-		for _, request := range requests {
-			request.Stored = request.Template == nil
-			report.Items = append(report.Items, e.newItem(e.stored, d.Object, request, new(e.stored.Verdict(e.ctx, request))))
+		if _, err := e.addItems(report, d); err != nil {
+			return err
 		}
 	}
 	if explained[audit.ObjectOf(d)] = true; d.Object.GroupKind != state.Pod {
 		e.addDescendants(report, scan, d.Object, explained)
 	}
-	for _, err := range slices.Concat(unlisted, scan.Unread) {
-		report.Notes = append(report.Notes, err.Error())
-	}
+	report.addUnread(scan)
 	report.addProblems(scan, explained, "")
 	return nil
+}
+
+// scan scans the loaded namespaces.
+func (e *explainer) scan() (*audit.Scan, error) {
+	scan, err := e.inventory.Scan(e.ctx, e.inventory.Evaluator)
+	if err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	source.ExplainKueue(e.ctx, e.inventory.Cluster, scan)
+	return scan, nil
+}
+
+// addUnread adds a note for each input that a scan could not read, except those that are noted already.
+func (r *Report) addUnread(scan *audit.Scan, noted ...string) {
+	for _, err := range scan.Unread {
+		if !slices.Contains(noted, err.Error()) && !slices.Contains(r.Notes, err.Error()) {
+			r.Notes = append(r.Notes, err.Error())
+		}
+	}
+}
+
+// loadTargets loads and returns the namespaces that can contain descendants of an object: its own, and
+// the target namespaces of the releases that may belong to it.
+func (e *explainer) loadTargets(report *Report, ancestor *lineage.Object) ([]string, error) {
+	namespaces := []string{ancestor.Namespace}
+	for i := 0; i < len(namespaces); i++ {
+		if err := e.loadNamespace(report, namespaces[i]); err != nil {
+			return nil, err
+		}
+		if e.inventory.Snapshot == nil {
+			e.inventory.Unread(namespaces[i], state.HelmRelease)
+		}
+		namespaces = lineagecmd.AppendTargets(namespaces, e.inventory.State().Releases().Releases(namespaces[i:i+1]), ancestor, e.trace)
+	}
+	return namespaces, nil
 }
 
 // explainDescendants explains the workloads, operator resources and Pods whose lineage passes through
 // an object, such as a release or an application.
 func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object) error {
-	scanner, namespaces, unlisted := e.inventory.scanner(e.ctx, ancestor, true)
-	for _, namespace := range namespaces {
-		if err := e.loadNamespace(report, namespace); err != nil {
-			return err
-		}
+	namespaces, err := e.loadTargets(report, ancestor)
+	if err != nil {
+		return err
 	}
 	release := ""
 	if ancestor.GroupKind == lineage.HelmRelease {
-		release, scanner.ExtraReleases = ancestor.Namespace+"/"+ancestor.Name, []*lineage.Object{ancestor}
+		release, e.inventory.ExtraReleases = ancestor.Namespace+"/"+ancestor.Name, []*lineage.Object{ancestor}
 		e.noteReleaseClass(report, ancestor)
 	}
-	for _, err := range unlisted {
-		scanner.Note(err.Error())
-	}
-	unevaluated := scanner.Notes()
+	unevaluated := e.inventory.Notes()
 	for _, note := range unevaluated {
 		report.noteUnevaluated(note)
 	}
-	scan, err := scanner.Scan(e.ctx, e.stored)
+	scan, err := e.scan()
 	if err != nil {
-		return exit.Unavailable(err)
+		return err
 	}
-	e.inventory.explainKueue(e.ctx, scan)
-	for _, err := range scan.Unread {
-		if !slices.Contains(unevaluated, err.Error()) {
-			report.Notes = append(report.Notes, err.Error())
-		}
-	}
+	report.addUnread(scan, unevaluated...)
 	explained := map[audit.Object]bool{}
 	e.addDescendants(report, scan, ancestor, explained)
 	report.addProblems(scan, explained, release)
@@ -107,7 +128,7 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 		request, _ := s.Review()
 		object := subjectOf(request)
 		controlled := s.Workload.Object != s.Object && s.Workload.Standings[0].Path != ""
-		switch chain := e.inventory.trace(e.ctx, object); {
+		switch chain := e.trace(object); {
 		case named[s.Object]:
 		case lineagecmd.PassesThrough(chain, ancestor):
 			item := e.itemOf(s)
@@ -124,18 +145,24 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 func (e *explainer) itemOf(s *audit.Standing) Item {
 	shared, v := s.Review()
 	request := new(*shared)
-	if s.Path == "" {
+	if request.Stored {
 		request.Pod.Metadata.Name = s.Object.Name
 	}
 	if s.Outdated && s.Verdict == review.Allowed && v.Kind == review.Denied {
 		v = &review.Verdict{Kind: s.Verdict, Reason: s.Reason, Facts: v.Facts}
 	}
-	item := e.newItem(e.stored, subjectOf(request), request, v)
+	object := subjectOf(request)
+	item := itemFromVerdict(lineagecmd.NameOf(object), request, v)
+	_, item.Governed = e.inventory.Evaluator.Mode(object.Namespace)
+	item.Selector, item.Lineage = e.describeSelectors(v.Facts.Classes), e.trace(object)
+	if request.Template == nil {
+		item.setLabelChanges(e.inventory.Evaluator.Labels(e.ctx, request))
+	}
 	item.Node, item.Outdated, item.Outside = s.Node, s.Outdated, s.Outside
 	if item.Governed {
 		item.Advice = s.Advice()
 	}
-	item.nodeUnread = len(v.Facts.Classes) > 0 && e.inventory.policies().Unread("", state.Node) != nil
+	item.nodeUnread = len(v.Facts.Classes) > 0 && e.inventory.State().Unread("", state.Node) != nil
 	return item
 }
 
@@ -184,8 +211,8 @@ func (e *explainer) noteReleaseClass(report *Report, release *lineage.Object) {
 	switch {
 	case class == "":
 		report.Notes = append(report.Notes, release.String()+" names no AffinityClass")
-	case policy.Underived(release) && e.loadNamespace(report, release.Namespace) == nil:
-		reason, _ := audit.Underived(e.inventory.policies(), release)
+	case policy.Underived(release):
+		reason, _ := audit.Underived(e.inventory.State(), release)
 		report.Notes = append(report.Notes, fmt.Sprintf("%s names AffinityClass %q but has not received it: %s; its Pods must still satisfy the class", release, class, reason))
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
@@ -21,43 +23,52 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// explainer evaluates objects against the policy of a cluster or snapshot, and builds the report items.
+// explainer builds the report from scans of a cluster or snapshot.
 type explainer struct {
 	ctx       context.Context
-	inventory inventory
-	// planned evaluates objects in files. stored evaluates existing objects, whose controllers reveal
-	// who creates their Pods.
-	planned, stored *audit.Evaluator
-	loaded          map[string]error // the result of loading each namespace
+	inventory *source.Inventory
+	loaded    map[string]bool // by namespace
+	// assumesGoverned is true if the verdicts count even in a namespace that is not governed.
+	assumesGoverned bool
 }
 
-func (o *Options) newExplainer(ctx context.Context, src *source.Source) (e *explainer, err error) {
-	e = &explainer{ctx: ctx, loaded: map[string]error{}}
-	if len(src.Files) > 0 {
-		e.inventory, err = openSnapshot(ctx, src, o.Object)
-	} else {
-		e.inventory, err = o.openCluster(ctx, src)
-	}
-	if err != nil {
-		return nil, err
-	}
-	options := audit.Options{Mode: o.Mode, Creator: o.Creator}
-	e.planned = e.inventory.newEvaluator(options)
-	options.Running, options.AssumeNoCreator = true, true
-	e.stored = e.inventory.newEvaluator(options)
-	return e, e.inventory.loadNodes(ctx)
+func (o *Options) newExplainer(ctx context.Context, src *source.Source) (*explainer, error) {
+	ref, _ := source.ParseObjectRef(o.Object) // explainObject reports the error
+	previewed := ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: ref.Name}) || ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: ref.Name})
+	in, err := src.OpenInventory(ctx, source.InventoryOptions{Mode: o.Mode, Placement: previewed, KeepPod: ref.Matches, Hypothetical: o.Object == ""},
+		audit.Options{Creator: o.Creator, Running: o.Object != "", AssumeNoCreator: true})
+	return &explainer{ctx: ctx, inventory: in, loaded: map[string]bool{}, assumesGoverned: o.Mode != ""}, err
 }
 
-// loadNamespace loads the Namespace and its Tenants on first use.
+// loadNamespace loads the policy and the workloads of a namespace on first use.
 func (e *explainer) loadNamespace(report *Report, namespace string) error {
-	if _, read := e.loaded[namespace]; !read {
-		var unread []string
-		unread, e.loaded[namespace] = e.inventory.loadNamespace(e.ctx, namespace)
-		for _, what := range unread {
-			report.noteUnevaluated(what)
+	if e.loaded[namespace] {
+		return nil
+	}
+	e.loaded[namespace] = true
+	if err := e.inventory.LoadPolicy(e.ctx, namespace); exit.HasCode(err) {
+		return exit.Unavailable(fmt.Errorf("could not determine the verdict: %w", err))
+	} else if err != nil {
+		return err
+	}
+	st := e.inventory.State()
+	if settings, _ := st.Policy().Namespace(namespace); settings.Mode == "" { // the server has not labelled its releases
+		missing := st.Unread(namespace, audit.ConfigMap)
+		if e.inventory.Snapshot == nil {
+			missing = cmp.Or(missing, st.Unread(namespace, state.HelmRelease))
+		}
+		if missing != nil && (e.assumesGoverned || e.inventory.Snapshot != nil) {
+			report.noteUnevaluated("the classes named by releases: " + missing.Error())
 		}
 	}
-	return e.loaded[namespace]
+	if err := e.inventory.LoadWorkloads(e.ctx, namespace); err != nil && !apierrors.IsForbidden(err) { // the Scanner notes each forbidden kind
+		e.inventory.Note(err.Error())
+	}
+	return nil
+}
+
+func (e *explainer) trace(from *lineage.Object) *lineagecmd.Report {
+	return lineagecmd.NewReport(from, lineage.Trace(e.ctx, from, e.inventory.Reads(from.Namespace)))
 }
 
 // explainObject adds the verdicts for an existing object, given as KIND/NAME.
@@ -66,19 +77,19 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	if err != nil {
 		return err
 	}
-	found, err := e.inventory.getObject(e.ctx, ref)
+	found, err := e.inventory.GetObject(e.ctx, ref)
 	if err != nil {
 		return err
 	}
 	if found.Object.GroupKind == state.Machine {
 		return e.explainMachine(report, ref, found.JSON)
 	}
-	requests, err := e.stored.Asked(found)
+	_, err = e.inventory.Evaluator.Asked(found)
 	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
 		return e.explainDescendants(report, found.Object)
 	}
 	if err == nil {
-		err = e.explainNamed(report, found, requests)
+		err = e.explainNamed(report, found)
 	}
 	if err != nil {
 		return wrapObjectError(err, ref.String())
@@ -93,7 +104,7 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 
 // explainFiles adds the verdicts for the objects in files, as if they were created now.
 func (e *explainer) explainFiles(report *Report, src *source.Source, names []string, strict bool) error {
-	documents, err := src.ManifestReader(e.inventory.namespace()).Read(names)
+	documents, err := src.ManifestReader(e.inventory.Namespace()).Read(names)
 	if err != nil {
 		return err
 	}
@@ -126,40 +137,36 @@ func (e *explainer) explainFiles(report *Report, src *source.Source, names []str
 
 // explainPlanned adds a report item for each Pod or Pod template of an object that is not created yet.
 func (e *explainer) explainPlanned(report *Report, d *manifest.Document) error {
-	requests, err := e.planned.Asked(d)
-	if err == nil {
-		err = e.loadNamespace(report, d.Object.Namespace)
-	}
-	if err != nil {
+	if _, err := e.inventory.Evaluator.Asked(d); err != nil {
 		return err
 	}
-	for _, request := range requests {
-		request.Stored = false // a uid in a file does not prove that the object exists
-		v := e.planned.Verdict(e.ctx, request)
-		diagnosis := e.planned.NewDiagnosis()
-		diagnosis.AddIgnored(audit.ObjectOf(d), &v, d.Object.Annotations)
-		report.Problems = append(report.Problems, diagnosis.Problems()...)
-		report.Items = append(report.Items, e.newItem(e.planned, d.Object, request, &v))
+	if err := e.loadNamespace(report, d.Object.Namespace); err != nil {
+		return err
 	}
-	return nil
+	scan, err := e.addItems(report, d)
+	if err == nil {
+		report.Problems = slices.Concat(report.Problems, scan.Problems, scan.Notes)
+		report.addUnread(scan)
+	}
+	return err
 }
 
-func (e *explainer) newItem(evaluator *audit.Evaluator, object *lineage.Object, request *review.Request, v *review.Verdict) Item {
-	item := itemFromVerdict(lineagecmd.NameOf(object), request, v)
-	_, item.Governed = evaluator.Mode(object.Namespace)
-	item.Selector = e.describeSelectors(v.Facts.Classes)
-	item.Object.Name = cmp.Or(object.Name, v.Facts.Subject.Name)
-	if request.Template == nil {
-		item.setLabelChanges(evaluator.Labels(e.ctx, request))
+// addItems scans one object, and adds an item for each of its Pods or Pod templates.
+func (e *explainer) addItems(report *Report, d *manifest.Document) (*audit.Scan, error) {
+	scan, err := e.inventory.ScanObject(e.ctx, e.inventory.Evaluator, d)
+	if err != nil {
+		return nil, err
 	}
-	item.Lineage = e.inventory.trace(e.ctx, subjectOf(request))
-	return item
+	for _, s := range scan.Standings {
+		report.Items = append(report.Items, e.itemOf(s))
+	}
+	return scan, nil
 }
 
 // describeSelectors returns the node selectors of the named classes as text.
 func (e *explainer) describeSelectors(names []string) string {
 	var all []string
-	for _, class := range state.Objects[*v1alpha1.AffinityClass](e.inventory.policies(), state.AffinityClass) {
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](e.inventory.State(), state.AffinityClass) {
 		text := class.Spec.Text()
 		if text != "" && slices.Contains(names, class.Name) {
 			all = append(all, text)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -52,9 +53,15 @@ func (e *explainer) describePending(request *placement.Request) string {
 
 // preview loads the cluster's placement state and previews a request.
 func (e *explainer) preview(request *placement.Request) (*placement.Preview, error) {
-	st, err := e.inventory.placementState(e.ctx)
-	if err != nil {
-		return nil, err
+	st, needed := e.inventory.State(), []schema.GroupKind{state.Node}
+	if cluster := e.inventory.Cluster; cluster != nil { // a scan has only the Pods of one namespace
+		st, needed = state.New(state.Options{}), state.Placing()
+		if err := cluster.List(e.ctx, st, "", append(state.Placing(), state.Storage(st.Options())...)...); err != nil {
+			return nil, err
+		}
+	}
+	if missing := st.Unread("", needed...); missing != nil {
+		return nil, missing
 	}
 	return st.Placement().Preview(request, placement.Options{}), nil
 }
@@ -77,7 +84,10 @@ func (e *explainer) explainMachine(report *Report, ref source.ObjectRef, object 
 // describePlacement summarizes the placement record of a Pod, if there is one, and returns a command
 // that shows more detail.
 func (e *explainer) describePlacement(pod *lineage.Object) (summary, next string) {
-	records, err := e.inventory.placementRecords(e.ctx, pod.Namespace)
+	if e.inventory.Cluster == nil {
+		return "", "" // the server's records are not read from files
+	}
+	records, err := e.inventory.Cluster.PlacementRecords(e.ctx, pod.Namespace)
 	at := slices.IndexFunc(records, func(r placement.Record) bool { return r.UID == string(pod.UID) })
 	if err != nil || at < 0 {
 		return "", ""

@@ -39,6 +39,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	report.addMistakes(e.inventory.policies())
+	report.addMistakes(e.inventory.State())
 	return report, nil
 }

@@ -2,6 +2,7 @@ package why_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -237,5 +238,30 @@ func TestWhy_ModeKeepsTenantsUnread(t *testing.T) {
 	code, out, errs := clitest.Invoke(t, clitest.PodInZone("tenant-x", "dc1"), "why", "-f", "-", "--mode", "deny", "--tenant-source", "helmreleases", "--kubeconfig", cluster.Kubeconfig(t, ""))
 	if code != exit.CodeUnavailable || !strings.Contains(out, "Unknown") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// A file goes through the scheduling step too. The Pods that it replaces do not count against it.
+func TestWhy_FileIsScheduled(t *testing.T) {
+	t.Parallel()
+	const web = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: web, namespace: shop, uid: web}, spec: {replicas: %d, template: {metadata: {labels: {app: web}},
+  spec: {containers: [{name: c}], affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {matchLabels: {app: web}}}]}}}}}}`
+	kubeconfig := apiserver.New(t, fmt.Sprintf(web, 1)+`
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web-0, namespace: shop, labels: {app: web}, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: web, uid: web, controller: true}]}, spec: {nodeName: a}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {zone: a}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "true"}, annotations: {affinity.cozystack.io/default-class: a}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: a, labels: {zone: a}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: b, labels: {zone: b}}}
+`).Kubeconfig(t, "shop")
+	for replicas, pending := range map[int]bool{1: false, 2: true} {
+		code, out, errs := clitest.Invoke(t, fmt.Sprintf(web, replicas), "why", "-f", "-", "-o", "json", "--kubeconfig", kubeconfig)
+		if code != 0 || strings.Contains(out, "PendingInClass") != pending {
+			t.Errorf("%d replicas: exit code %d: %s%s", replicas, code, out, errs)
+		}
 	}
 }
