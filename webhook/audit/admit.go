@@ -4,16 +4,13 @@ import (
 	"context"
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -57,7 +54,7 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 		found.next = new(e.verdictOnCreation(ctx, new(*request)))
 	}
 	if t := s.templates; t != nil && t.Owner.Object.GroupKind == daemonSetKind && (found.verdict.Wrong() || t.missing > 0) {
-		e.admitDaemonPods(ctx, found, s.needs)
+		e.admitDaemonPods(ctx, found, s)
 	}
 	found.top, found.topOwner = topOf(request.Subject(), e.Lineage(ctx, request.Subject()))
 	return found
@@ -79,98 +76,13 @@ func (e *Evaluator) admittedTolerations(template *review.Request, needs *podNeed
 	return append(slices.Clip(own), added...)
 }
 
-// admitDaemonPods revises the verdict on the template of a DaemonSet by those on the Pods that its
-// controller creates, one for each node that the template selects.
-func (e *Evaluator) admitDaemonPods(ctx context.Context, template *evaluation, needs *podNeeds) {
-	owner := template.request.Template.Owner
-	if owner.UID == "" || template.verdict.Kind == review.Unknown || template.verdict.Reason == review.RuntimeClassRejected {
-		return
-	}
-	pod := corePod(template.request, needs).DeepCopy()
-	pod.GenerateName = owner.Name + "-"
-	pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: owner.Kind, Name: owner.Name, UID: owner.UID, Controller: new(true)}}
-	pod.Spec.Tolerations = append(pod.Spec.Tolerations, daemonTolerations(pod.Spec.HostNetwork)...)
-	required, blocks := nodeaffinity.GetRequiredNodeAffinity(pod), func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
-	var worst *review.Verdict
-	for _, node := range e.nodes() {
-		_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, pod.Spec.Tolerations, blocks, false)
-		if matches, _ := required.Match(node); !matches || untolerated || ctx.Err() != nil {
-			continue
-		}
-		request := &review.Request{Namespace: owner.Namespace, Pod: template.request.Pod}
-		request.Pod.Metadata.Name, request.Pod.Metadata.GenerateName, request.Pod.Metadata.OwnerReferences = "", pod.GenerateName, pod.OwnerReferences
-		request.Pod.Spec.Tolerations = pod.Spec.Tolerations
-		request.Pod.Spec.Affinity = pinnedTo(node.Name, request.Pod.Spec.Affinity)
-		var err error
-		if request.Pod, err = Completed(request.Pod); err != nil {
-			return
-		}
-		if v := e.Verdict(ctx, request); worst == nil || rankOf(&v) > rankOf(worst) {
-			worst = &v
-		}
-		if !worst.Admits() {
-			break
-		}
-	}
-	if worst != nil && worst.Reason != review.Gated && rankOf(worst) != rankOf(&template.verdict) {
-		template.verdict = *worst
-	}
-}
-
 func rankOf(v *review.Verdict) review.Rank { return review.RankOf(v.Kind, v.Message) }
-
-// pinnedTo returns the affinity with its required node terms replaced by the name of one node.
-func pinnedTo(node string, affinity *affinityclass.Affinity) *affinityclass.Affinity {
-	pinned, nodes := affinityclass.Affinity{}, affinityclass.NodeAffinity{}
-	if affinity != nil {
-		pinned = *affinity
-	}
-	if pinned.NodeAffinity != nil {
-		nodes = *pinned.NodeAffinity
-	}
-	name := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}
-	nodes.Required = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: []corev1.NodeSelectorRequirement{name}}}}
-	pinned.NodeAffinity = &nodes
-	return &pinned
-}
-
-// daemonTolerations returns the tolerations that the DaemonSet controller adds.
-func daemonTolerations(hostNetwork bool) (all []corev1.Toleration) {
-	tolerate := func(effect corev1.TaintEffect, keys ...string) {
-		for _, key := range keys {
-			all = append(all, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists, Effect: effect})
-		}
-	}
-	tolerate(corev1.TaintEffectNoExecute, corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable)
-	tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeDiskPressure, corev1.TaintNodeMemoryPressure, corev1.TaintNodePIDPressure, corev1.TaintNodeUnschedulable)
-	if hostNetwork {
-		tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeNetworkUnavailable)
-	}
-	return all
-}
-
-// chainOf returns the hops of an owner walk, or of its first branch.
-func chainOf(outcome lineage.Outcome) []lineage.Hop {
-	switch o := outcome.(type) {
-	case lineage.Resolved:
-		return o.Chain
-	case lineage.Unmanaged:
-		return o.Chain
-	case lineage.Broken:
-		return o.Chain
-	case lineage.Unknown:
-		return o.Chain
-	case lineage.Ambiguous:
-		return o.Branches[0].Chain
-	}
-	return nil
-}
 
 // topOf returns the last owner below the first release of a walk. If the walk could not read that
 // owner's controller, it returns the controller's identity and no object.
 func topOf(start *lineage.Object, outcome lineage.Outcome) (top Object, owner *lineage.Object) {
 	owner = start
-	for _, hop := range chainOf(outcome) {
+	for _, hop := range walk.Chain(outcome) {
 		next := hop.Object
 		if hop.Bypassed != nil {
 			next = hop.Bypassed

@@ -167,6 +167,8 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 	observed := st.isUnschedulable()
 	if observed {
 		effect = "Pending"
+	} else if u.noDaemonNodes {
+		effect = "the DaemonSet runs on no node"
 	}
 	switch pools := d.poolsFor(u.pod); {
 	case len(pools) > 0 && c.Kind != CauseVolume:

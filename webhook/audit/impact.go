@@ -155,6 +155,9 @@ func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodeLimit, fi
 	if !limit.isEmpty() {
 		why = describeCause(c, limit)
 	}
+	if u.noDaemonNodes {
+		why = "the DaemonSet would run on no node: " + why
+	}
 	if pools := s.diagnosis.poolsFor(u.pod); len(pools) > 0 && c.Kind != CauseVolume {
 		return nil, describePools(pools)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -116,7 +117,7 @@ func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, 
 
 // passesThrough reports whether an owner walk includes an object.
 func passesThrough(outcome lineage.Outcome, object *lineage.Object) bool {
-	chain := chainOf(outcome)
+	chain := walk.Chain(outcome)
 	if ambiguous, ok := outcome.(lineage.Ambiguous); ok {
 		for _, branch := range ambiguous.Branches[1:] {
 			chain = slices.Concat(chain, branch.Chain)

@@ -83,10 +83,7 @@ func (s *scan) findReplacements(record *WorkloadRecord) {
 		if st.Node != "" && violatesClass(st.Verdict, st.Reason) && !s.templates[t.key()].refused {
 			st.Verdict, st.Reason, st.Code, st.Message, st.Outdated = review.Allowed, review.ContractKept, 0, "", true
 		}
-		switch {
-		case t.Owner.Object.GroupKind == daemonSetKind:
-			st.replacement = nil // its controller chooses the nodes again
-		case t.needs != nil:
+		if t.needs != nil {
 			st.replacement = templates[0]
 		}
 	}

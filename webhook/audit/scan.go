@@ -30,6 +30,8 @@ type scan struct {
 	hints     map[*affinityclass.Class]classHints // a cache
 	mounted   map[types.NamespacedName]bool       // the claims that are in the placement snapshot
 	replaced  []types.NamespacedName              // scheduled Pods that make way for the subjects
+	// daemonPods holds the Pods that the template of a DaemonSet lacks.
+	daemonPods map[*Standing][]*Standing
 }
 
 // Scan predicts what would happen to every added Pod and template if its Pods were created now, in
@@ -103,7 +105,7 @@ func (sc *Scanner) newScan(evaluator *Evaluator) *scan {
 	d.Releases = sc.ExtraReleases
 	d.partial, d.presentOnly = sc.partial || sc.PodsUnread(), evaluator.options.Mode == ""
 	return &scan{Scan: &Scan{}, scanner: sc, evaluator: evaluator, diagnosis: d, templates: templateVerdicts{},
-		mounted: map[types.NamespacedName]bool{}, hints: map[*affinityclass.Class]classHints{}}
+		mounted: map[types.NamespacedName]bool{}, hints: map[*affinityclass.Class]classHints{}, daemonPods: map[*Standing][]*Standing{}}
 }
 
 // run takes the subjects through the pipeline.
@@ -116,7 +118,12 @@ func (s *scan) run(ctx context.Context, subjects []*subject) error {
 	s.groupByWorkload()
 	for _, record := range s.Workloads {
 		s.findReplacements(record)
+		if len(record.Standings) == 0 {
+			continue
+		}
+		s.buildDaemonPods(ctx, record)
 		s.schedule(ctx, record) // step 4
+		s.collectDaemonPods(record.Standings[0])
 	}
 	s.diagnose(ctx)
 	return ctx.Err()
@@ -359,6 +366,8 @@ func (s *scan) outcomeOf(st *Standing) Outcome {
 	switch {
 	case st.isRefused():
 		return OutcomeDenied
+	case st.unfit != nil && st.unfit.noDaemonNodes && st.unfit.blame == blameOther:
+		return OutcomeRuns // it wants no Pods
 	case st.unfit != nil || st.Stranded || st.isUnschedulable():
 		return OutcomePending
 	case st.Verdict == review.Unknown || st.volumesErr != nil || s.scanner.state.Unread("", state.Node) != nil:

@@ -41,6 +41,8 @@ type unfit struct {
 	own    *corev1.Pod // without what the policy adds
 	full   bool        // a node would fit if its resources were free
 	blame  blame
+	// noDaemonNodes is true for a DaemonSet that selects no node. It has no Pods, not Pending ones.
+	noDaemonNodes bool
 }
 
 // blame says what keeps a Pod from being scheduled.
@@ -71,7 +73,9 @@ func (s *scan) schedule(ctx context.Context, record *WorkloadRecord) {
 	}
 	found := s.fit(ctx, record, replicas, withPolicy)
 	// A Pod that stays on its node can reach its volumes, so they are rarely read.
-	if slices.ContainsFunc(found, func(f fitted) bool { return len(f.claims) > 0 && (f.node == "" || f.node != f.of.Node) }) {
+	if slices.ContainsFunc(found, func(f fitted) bool {
+		return len(f.claims) > 0 && (f.node == "" || f.node != f.of.Node || !f.of.isPod())
+	}) {
 		s.loadVolumes(ctx, record.Object.Namespace, found, replicas)
 		found = s.fit(ctx, record, replicas, withPolicy)
 	}
@@ -115,6 +119,9 @@ func (s *scan) replicasOf(record *WorkloadRecord) (replicas []replica) {
 		if t == nil || t.controlled || !s.reachesScheduler(st) {
 			continue
 		}
+		for _, built := range s.daemonPods[st] {
+			replicas = append(replicas, replica{built, built.Node, t.claims})
+		}
 		for n, missing := 0, min(t.wanted-have[t], maxMissingReplicas); missing > 0 && n < t.wanted; n++ {
 			if name := fmt.Sprint(st.Object.Name, "-", t.firstOrdinal+n); !names[name] {
 				replicas, missing = append(replicas, replica{st, name, t.claimsOf(n)}), missing-1
@@ -142,13 +149,7 @@ func (s *scan) reachesScheduler(st *Standing) bool {
 	if from == nil || from.subject.failure != nil {
 		return false
 	}
-	if t := from.evaluation.request.Template; t != nil && t.Owner.GroupKind == daemonSetKind {
-		return false // its controller creates Pods only for the nodes that the template fits
-	}
 	_, class := s.redelivery(from)
-	if controller := controllerKind(from.evaluation.request); class != nil && controller != nil && *controller == daemonSetKind {
-		return false // once the chart has the class, the DaemonSet leaves the nodes outside it
-	}
 	return from.Verdict == review.NotGoverned || from.evaluation.next.Admits() || class != nil
 }
 
@@ -189,9 +190,7 @@ func (s *scan) fit(ctx context.Context, record *WorkloadRecord, replicas []repli
 		err = placement.ErrTooMuch
 	}
 	if err != nil {
-		if len(record.Classes) > 0 {
-			s.diagnosis.noteUnread(fmt.Errorf("cannot determine whether the Pods of %s %s/%s can be scheduled: %w", record.Object.Kind, record.Object.Namespace, record.Object.Name, err))
-		}
+		s.noteUnscheduled(record, err)
 		return nil
 	}
 	found := make([]fitted, len(replicas))
@@ -199,6 +198,13 @@ func (s *scan) fit(ctx context.Context, record *WorkloadRecord, replicas []repli
 		found[i] = fitted{replicas[i], loaded[i].Node, cmp.Or(vacant[i].Reason, loaded[i].Reason), vacant[i].Reason == nil}
 	}
 	return found
+}
+
+// noteUnscheduled records that the filters did not run for a workload, if it has a class.
+func (s *scan) noteUnscheduled(record *WorkloadRecord, err error) {
+	if len(record.Classes) > 0 {
+		s.diagnosis.noteUnread(fmt.Errorf("cannot determine whether the Pods of %s %s/%s can be scheduled: %w", record.Object.Kind, record.Object.Namespace, record.Object.Name, err))
+	}
 }
 
 // requestsFor builds the input of the scheduler's model. It includes the volumes that were loaded.
@@ -216,7 +222,9 @@ func (s *scan) requestsFor(replicas []replica, with variant) ([]placement.Replic
 		}
 		pod := s.newPod(from, with)
 		// If the admission plugin is off after all, the Pod fits no tainted node with or without its class.
-		new(podmodel.Result).AssumeTolerations(pod, s.scanner.state)
+		if !isDaemonTemplate(from.evaluation.request) {
+			new(podmodel.Result).AssumeTolerations(pod, s.scanner.state)
+		}
 		if last = from.evaluation; len(bound) > 0 {
 			last = nil
 		}
@@ -255,13 +263,23 @@ func (s *scan) loadVolumes(ctx context.Context, namespace string, found []fitted
 }
 
 // newPod returns the Pod that is built from an existing Pod or a template, as the scheduler gets it.
+// For the template of a DaemonSet, it returns the Pod by which the controller chooses the nodes.
 func (s *scan) newPod(from *Standing, with variant) *corev1.Pod {
 	request, v := from.evaluation.request, from.evaluation.next
 	pod := corePod(request, from.subject.needs).DeepCopy()
-	if request.Stored {
+	mutated := from.Reason != "" // the namespace is governed
+	switch {
+	case request.Stored:
 		affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
-	} else {
-		if from.Reason != "" { // the namespace is governed
+	case isDaemonTemplate(request):
+		pod, mutated = daemonTemplate(from.subject), mutated && request.Template.Owner.UID == ""
+		if with != withPolicy || mutated && v.Facts.Reverted != nil {
+			affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
+		}
+	default:
+		// The node of a DaemonSet's Pod was chosen with the injection in its template, so the policy is to
+		// blame if the Pod loses that.
+		if mutated && (with == withPolicy || !isDaemonTemplate(from.subject.request)) {
 			v.Facts.Reverted.Revert(pod)
 		}
 		podmodel.Admit(pod, s.scanner.state)
@@ -275,7 +293,7 @@ func (s *scan) newPod(from *Standing, with variant) *corev1.Pod {
 			delivered.TopologySpread = nil // a chart spreads by its own labels, if at all
 			delivered.Apply(pod)
 		}
-		if from.Reason != "" { // the namespace is governed
+		if mutated {
 			v.Facts.Injection.Apply(pod)
 		}
 		return pod.DeepCopy() // the scheduler's model modifies it

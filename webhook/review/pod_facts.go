@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
 
 // This file fills in the details that every Pod verdict reports, such as the owner chain and the
@@ -33,20 +34,7 @@ func (p *podReview) subject() Subject {
 
 // chain returns the hops of the owner walk. If it reached several releases, it returns the first
 // branch.
-func (p *podReview) chain() []lineage.Hop {
-	switch outcome := p.outcome.(type) {
-	case lineage.Unmanaged:
-		return outcome.Chain
-	case lineage.Broken:
-		return outcome.Chain
-	case lineage.Unknown:
-		return outcome.Chain
-	}
-	if found := branches(p.outcome); len(found) > 0 {
-		return found[0].Chain
-	}
-	return nil
-}
+func (p *podReview) chain() []lineage.Hop { return walk.Chain(p.outcome) }
 
 // visibleChain returns the part of the chain that the caller may see. It ends at the first object in
 // another namespace.

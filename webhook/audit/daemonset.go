@@ -1,0 +1,179 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file holds step 1 for a DaemonSet. Its controller chooses the nodes from the stored template,
+// before any admission, and creates one Pod that is pinned to each.
+
+// isDaemonTemplate reports whether a request is for the template of a DaemonSet.
+func isDaemonTemplate(request *review.Request) bool {
+	return request.Template != nil && request.Template.Owner.GroupKind == daemonSetKind
+}
+
+// daemonTemplate returns a copy of a template as the controller matches it against nodes.
+func daemonTemplate(template *subject) *corev1.Pod {
+	pod := corePod(template.request, template.needs).DeepCopy()
+	pod.Spec.Tolerations = append(pod.Spec.Tolerations, daemonTolerations(pod.Spec.HostNetwork)...)
+	return pod
+}
+
+// daemonNodes returns those of the nodes for which the controller creates a Pod.
+func daemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node) (chosen []*corev1.Node) {
+	required, blocks := nodeaffinity.GetRequiredNodeAffinity(template), func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
+	for _, node := range nodes {
+		if ctx.Err() != nil {
+			break
+		}
+		_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, template.Spec.Tolerations, blocks, false)
+		if matches, _ := required.Match(node); matches && !untolerated && cmp.Or(template.Spec.NodeName, node.Name) == node.Name {
+			chosen = append(chosen, node)
+		}
+	}
+	return chosen
+}
+
+// admitDaemonPod evaluates the Pod that the controller builds for a node. template has the constraints.
+func (e *Evaluator) admitDaemonPod(ctx context.Context, of *subject, template *corev1.Pod, node string) *evaluation {
+	owner := of.request.Template.Owner
+	found := &evaluation{request: &review.Request{Namespace: owner.Namespace, Pod: of.request.Pod}, verdict: review.Verdict{Kind: review.Allowed}}
+	found.next = &found.verdict
+	pod := &found.request.Pod
+	pod.Metadata.Name, pod.Metadata.GenerateName = "", owner.Name+"-"
+	pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: owner.Kind, Name: owner.Name, UID: owner.UID, Controller: new(true)}}
+	pod.Spec.NodeSelector, pod.Spec.Affinity, pod.Spec.Tolerations = template.Spec.NodeSelector, pinnedTo(node, pod.Spec.Affinity), template.Spec.Tolerations
+	pod.Spec.Tolerations = e.admittedTolerations(found.request, of.needs)
+	if owner.UID != "" { // no Pod can refer to a DaemonSet that is not stored, so only its template has a verdict
+		*pod, _ = Completed(*pod) // the verdict reports missing terms
+		found.verdict = e.Verdict(ctx, found.request)
+	}
+	return found
+}
+
+// admitDaemonPods revises the verdict on the template of a DaemonSet by those on its Pods.
+func (e *Evaluator) admitDaemonPods(ctx context.Context, template *evaluation, of *subject) {
+	if of.request.Template.Owner.UID == "" || template.verdict.Kind == review.Unknown || template.verdict.Reason == review.RuntimeClassRejected {
+		return
+	}
+	pod := daemonTemplate(of)
+	var worst *review.Verdict
+	for _, node := range daemonNodes(ctx, pod, e.nodes()) {
+		if v := &e.admitDaemonPod(ctx, of, pod, node.Name).verdict; worst == nil || rankOf(v) > rankOf(worst) {
+			worst = v
+		}
+		if !worst.Admits() || ctx.Err() != nil {
+			break
+		}
+	}
+	if worst != nil && worst.Reason != review.Gated && rankOf(worst) != rankOf(&template.verdict) {
+		template.verdict = *worst
+	}
+}
+
+// buildDaemonPods decides which Pods the DaemonSets of a workload would have. An existing Pod has a
+// replacement only if its node is chosen again. The Pods for other nodes are added to s.daemonPods.
+func (s *scan) buildDaemonPods(ctx context.Context, record *WorkloadRecord) {
+	existing := map[string]*Standing{} // by node
+	template := record.Standings[0]
+	if template.isPod() || !isDaemonTemplate(template.subject.request) || template.subject.templates.controlled || !s.reachesScheduler(template) {
+		template = nil
+	}
+	for _, st := range record.Standings {
+		if controller := controllerKind(st.subject.request); !st.isPod() || controller == nil || *controller != daemonSetKind {
+			continue
+		}
+		if _, class := s.redelivery(st); st.replacement != st || st.subject.request.Template != nil || class != nil {
+			st.replacement = nil // it does not show what the template is now
+		}
+		if st.Node != "" {
+			existing[st.Node] = st
+		} else if pinned := affinityclass.PinnedNodes(new(st.subject.request.Pod.Spec.PodSpec())); len(pinned) == 1 {
+			existing[pinned[0]] = st
+		}
+	}
+	if template == nil || len(s.evaluator.nodes()) == 0 {
+		return
+	}
+	pod := s.newPod(template, withPolicy)
+	chosen, injected := daemonNodes(ctx, pod, s.evaluator.nodes()), affinityclass.RecordedInjection(pod.Annotations)
+	if len(chosen) == 0 {
+		s.daemonPods[template] = []*Standing{template} // the filters then tell why
+	}
+	remaining := maxPodBytes / estimateSize(&template.subject.request.Pod, &template.subject.podDetails)
+	for _, node := range chosen {
+		st := existing[node.Name]
+		delete(existing, node.Name)
+		// A Pod's record does not tell the tolerations of its template from those that were added to it.
+		if st != nil && st.replacement == st && (injected == nil || len(injected.Tolerations) == 0) {
+			continue
+		}
+		if remaining--; remaining < 0 || ctx.Err() != nil {
+			s.noteUnscheduled(record, placement.ErrTooMuch)
+			return
+		}
+		built := new(*template)
+		built.Node, built.replacement, built.evaluation = node.Name, built, s.evaluator.admitDaemonPod(ctx, template.subject, pod, node.Name)
+		if st != nil {
+			st.replacement = built
+		} else if s.reachesScheduler(built) {
+			s.daemonPods[template] = append(s.daemonPods[template], built)
+		}
+	}
+	for _, st := range existing {
+		st.replacement = nil
+	}
+}
+
+// collectDaemonPods gives the template of a DaemonSet the result of the first missing Pod that does not
+// fit, and frees the others.
+func (s *scan) collectDaemonPods(template *Standing) {
+	built := s.daemonPods[template]
+	delete(s.daemonPods, template)
+	if at := slices.IndexFunc(built, func(st *Standing) bool { return st.unfit != nil }); at >= 0 {
+		template.unfit, s.daemonPods[template] = built[at].unfit, []*Standing{built[at]}
+		template.unfit.noDaemonNodes = built[at] == template
+	}
+}
+
+// pinnedTo returns the affinity with its required node terms replaced by the name of one node.
+func pinnedTo(node string, affinity *affinityclass.Affinity) *affinityclass.Affinity {
+	pinned, nodes := affinityclass.Affinity{}, affinityclass.NodeAffinity{}
+	if affinity != nil {
+		pinned = *affinity
+	}
+	if pinned.NodeAffinity != nil {
+		nodes = *pinned.NodeAffinity
+	}
+	name := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}
+	nodes.Required = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: []corev1.NodeSelectorRequirement{name}}}}
+	pinned.NodeAffinity = &nodes
+	return &pinned
+}
+
+// daemonTolerations returns the tolerations that the DaemonSet controller adds.
+func daemonTolerations(hostNetwork bool) (all []corev1.Toleration) {
+	tolerate := func(effect corev1.TaintEffect, keys ...string) {
+		for _, key := range keys {
+			all = append(all, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists, Effect: effect})
+		}
+	}
+	tolerate(corev1.TaintEffectNoExecute, corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable)
+	tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeDiskPressure, corev1.TaintNodeMemoryPressure, corev1.TaintNodePIDPressure, corev1.TaintNodeUnschedulable)
+	if hostNetwork {
+		tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeNetworkUnavailable)
+	}
+	return all
+}
