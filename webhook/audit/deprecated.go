@@ -103,7 +103,7 @@ func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) 
 			return false
 		}
 	}
-	if len(t.requests) == 0 || t.halted || !isOlder(&review.Request{Pod: pod.Pod}, nil, t) {
+	if len(t.requests) == 0 || t.KeepsRevision(pod.Metadata.Name) || !isOlder(&review.Request{Pod: pod.Pod}, nil, t) {
 		return false
 	}
 	*v = review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: v.Facts}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"strconv"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -77,7 +79,7 @@ func (s *scan) findReplacements(record *WorkloadRecord) {
 			continue
 		}
 		controllers, t := s.scanner.controllersOf(st.subject), templates[0].subject.templates
-		if t.halted || !slices.Contains(controllers, t) || !isOlder(st.subject.request, controllers, t) {
+		if t.KeepsRevision(st.Object.Name) || !slices.Contains(controllers, t) || !isOlder(st.subject.request, controllers, t) {
 			continue
 		}
 		if st.Node != "" && violatesClass(st.Verdict, st.Reason) && !s.templates[t.key()].refused {
@@ -87,6 +89,13 @@ func (s *scan) findReplacements(record *WorkloadRecord) {
 			st.replacement = templates[0]
 		}
 	}
+}
+
+// KeepsRevision reports whether the controller may create the named Pod again from an older template:
+// the rollout is paused or stuck, or the Pod is below the partition of a StatefulSet.
+func (t *Templates) KeepsRevision(pod string) bool {
+	ordinal, _ := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:]) // only the Pods of a StatefulSet have one
+	return t.halted || t.partition > 0 && ordinal < t.firstOrdinal+t.partition
 }
 
 // controllersOf returns the added workloads that control a Pod, from its direct controller upwards.

@@ -40,6 +40,7 @@ type Templates struct {
 	idle       bool   // it wants no Pods now: it is suspended, finished or scaled to zero
 	halted     bool   // a deleted Pod may be recreated from an older template
 	revision   string // identifies its current template, if its controller records that
+	partition  int    // the number of leading replicas that a StatefulSet keeps at an older revision
 	wanted     int    // the number of Pods to schedule; 0 for a DaemonSet, whose Pods have their nodes
 	ordered    bool   // it creates each Pod only after the previous one is ready
 	rollsOut   bool   // kubectl rollout restart replaces all its Pods
@@ -138,8 +139,8 @@ type workloadStatus struct {
 		Active, Succeeded                              int
 		Conditions                                     []condition
 
-		UpdateRevision           string // of a StatefulSet
-		StableRS, CurrentPodHash string // the revisions of an Argo Rollout
+		CurrentRevision, UpdateRevision string // of a StatefulSet
+		StableRS, CurrentPodHash        string // the revisions of an Argo Rollout
 	}
 }
 
@@ -160,7 +161,7 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 	spec, status := &w.Spec, &w.Status
 	has := func(kind, value string) bool { return slices.Contains(status.Conditions, condition{kind, value}) }
 	t.idle = spec.Suspend
-	t.halted = spec.Paused || spec.UpdateStrategy.RollingUpdate.Partition > 0 || has("Progressing", "False") || status.StableRS != status.CurrentPodHash
+	t.halted = spec.Paused || !builtIn && spec.UpdateStrategy.RollingUpdate.Partition > 0 || has("Progressing", "False") || status.StableRS != status.CurrentPodHash
 	if !builtIn {
 		return
 	}
@@ -190,6 +191,9 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 	state.ClampQuantities(t.needs)
 	if t.Owner.Object.GroupKind == statefulSetKind {
 		t.revision, t.ordered, t.firstOrdinal = status.UpdateRevision, spec.PodManagementPolicy != "Parallel", spec.Ordinals.Start
+		if t.revision == "" || t.revision != status.CurrentRevision {
+			t.partition = spec.UpdateStrategy.RollingUpdate.Partition
+		}
 	}
 	t.missing = max(0, t.missing)
 	if t.idle && t.Owner.Object.GroupKind == jobKind && !spec.Suspend {

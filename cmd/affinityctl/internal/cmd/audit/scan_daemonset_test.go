@@ -23,7 +23,7 @@ func TestScan_DaemonSetNodes(t *testing.T) {
 	t.Parallel()
 	record := func(tolerations ...corev1.Toleration) string {
 		injection := affinityclass.Injection{Classes: []string{"pool"}, NodeSelector: map[string]string{"pool": "p"}, Tolerations: tolerations}
-		return fmt.Sprintf("annotations: {%s: '%s'}", affinityclass.InjectedAnnotation, injection.Record())
+		return fmt.Sprintf("annotations: {%s: '%s'}", affinityclass.InjectedAnnotation, injection.Record(1<<10))
 	}
 	arm := corev1.Toleration{Key: "arch", Value: "arm", Effect: corev1.TaintEffectNoSchedule}
 	problem := []string{"Problem PendingInClass"}

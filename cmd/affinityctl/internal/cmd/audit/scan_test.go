@@ -176,3 +176,17 @@ func TestScan_ObservationOutranksTemplate(t *testing.T) {
 		}
 	}
 }
+
+func TestScan_StatefulSetPartition(t *testing.T) {
+	t.Parallel()
+	for partition, want := range map[int][]string{1: {"Problem PendingInClass"}, 2: nil} {
+		objects := []string{sizedNode("p1", "pool: p", tainted), clitest.Object("apps/v1", "StatefulSet", "db", "", fmt.Sprintf(
+			"spec: {replicas: 2, updateStrategy: {rollingUpdate: {partition: %d}}, template: {spec: {}}}, status: {replicas: 2, currentRevision: old, updateRevision: new}", partition))}
+		for _, name := range []string{"db-0", "db-1"} {
+			objects = append(objects, clitest.Object("v1", "Pod", name, "labels: {controller-revision-hash: old}, "+clitest.OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: p1, "+tolerating+"}"))
+		}
+		if _, found := statusFindings(t, poolWorld("", objects...)); !slices.Equal(found, want) {
+			t.Errorf("partition %d: got %v, want %v", partition, found, want)
+		}
+	}
+}

@@ -9,17 +9,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	kjson "sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -63,7 +58,8 @@ func controllerKey(pod *corev1.Pod) (ownerKey, bool) {
 
 // ownerSet holds the workloads that control evicted Pods.
 type ownerSet struct {
-	objects map[ownerKey][]byte // JSON
+	kinds   *audit.Kinds
+	objects map[ownerKey]*manifest.Document
 	failed  map[ownerKey]error
 }
 
@@ -74,21 +70,13 @@ func documentKey(d *manifest.Document) ownerKey {
 // readOwners reads the controllers of the Pods from the snapshot or the cluster. A controller that
 // cannot be read is not an error here; get reports it.
 func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*ownerSet, error) {
-	o := &ownerSet{objects: map[ownerKey][]byte{}, failed: map[ownerKey]error{}}
+	o := &ownerSet{kinds: audit.KnownKinds(), objects: map[ownerKey]*manifest.Document{}, failed: map[ownerKey]error{}}
 	if len(src.Files) == 0 {
 		return o, o.readCluster(ctx, src, pods)
 	}
-	if cache := src.Cache.Mirror; cache != nil { // the web UI reads its files only once
-		for _, cached := range cache.Files() {
-			if workload, ok := cached.Reduced.(*audit.Templates); ok {
-				o.objects[documentKey(&workload.Owner)] = workload.Owner.JSON
-			}
-		}
-		return o, nil
-	}
 	documents, err := snapshot.Documents()
 	for i := range documents {
-		o.objects[documentKey(&documents[i])] = documents[i].JSON
+		o.objects[documentKey(&documents[i])] = &documents[i]
 	}
 	for _, pod := range pods {
 		if key, ok := controllerKey(pod); ok && err != nil {
@@ -120,36 +108,21 @@ func (o *ownerSet) readCluster(ctx context.Context, src *source.Source, pods []*
 		}
 	}
 	for kind, keys := range wanted {
-		if len(keys) > maxOwnerGets && o.list(ctx, cluster, kind, keys) == nil {
+		keep := func(d *manifest.Document) error {
+			if key := documentKey(d); keys[key] {
+				o.objects[key] = new(*d)
+				o.objects[key].JSON = slices.Clone(d.JSON)
+			}
+			return nil
+		}
+		if len(keys) > maxOwnerGets && cluster.Objects().List(ctx, kind, "", keep) == nil {
 			continue
 		}
 		for key := range keys {
-			o.fetch(ctx, cluster, key)
+			o.objects[key], o.failed[key] = cluster.Objects().Get(ctx, kind, key.Namespace, key.Name)
 		}
 	}
 	return ctx.Err()
-}
-
-func (o *ownerSet) list(ctx context.Context, cluster *source.Cluster, kind schema.GroupKind, wanted map[ownerKey]bool) error {
-	resource := feed.Resource{GroupVersionKind: kind.WithVersion("v1"), Resource: state.Resource(kind)}
-	return feed.Documents(ctx, cluster.Config, resource, "", func(d *manifest.Document) error {
-		if key := documentKey(d); wanted[key] {
-			o.objects[key] = slices.Clone(d.JSON)
-		}
-		return nil
-	})
-}
-
-func (o *ownerSet) fetch(ctx context.Context, cluster *source.Cluster, key ownerKey) {
-	object := &unstructured.Unstructured{}
-	object.SetGroupVersionKind(key.WithVersion("v1"))
-	err := cluster.Reader.Get(ctx, key.NamespacedName, object)
-	if err == nil {
-		o.objects[key], err = object.MarshalJSON()
-	}
-	if err != nil && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
-		o.failed[key] = err
-	}
 }
 
 // owner holds the fields of a workload that determine its next Pod.
@@ -162,19 +135,15 @@ type owner struct {
 		Ordinals             struct {
 			Start int `json:"start"`
 		} `json:"ordinals"`
-		UpdateStrategy struct {
-			RollingUpdate struct {
-				Partition int `json:"partition"`
-			} `json:"rollingUpdate"`
-		} `json:"updateStrategy"`
 		Paused bool `json:"paused"`
 	} `json:"spec"`
 	Status struct {
-		CurrentRevision string `json:"currentRevision"`
 		UpdateRevision  string `json:"updateRevision"`
 		Replicas        int    `json:"replicas"`
 		UpdatedReplicas int    `json:"updatedReplicas"`
 	} `json:"status"`
+
+	templates *audit.Templates
 }
 
 // get returns the controller of a Pod, or errOwnerAbsent. If a snapshot has a Deployment but not its
@@ -196,29 +165,21 @@ func (o *ownerSet) decode(key ownerKey) (*owner, error) {
 	if err := o.failed[key]; err != nil {
 		return nil, err
 	}
-	text, ok := o.objects[key]
-	if !ok {
+	d := o.objects[key]
+	if d == nil {
 		return nil, errOwnerAbsent
 	}
-	if text == nil {
+	if d.JSON == nil {
 		return nil, fmt.Errorf("the template of %s %s is not cached", key.Kind, key.NamespacedName)
 	}
-	var found owner
-	if err := kjson.UnmarshalCaseSensitivePreserveInts(text, &found); err != nil {
+	found := owner{templates: o.kinds.Templates(d)}
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &found); err != nil {
 		return nil, fmt.Errorf("read %s %s: %w", key.Kind, key.NamespacedName, err)
 	}
 	if len(found.Spec.Template.Spec.Containers) == 0 { // a snapshot with only the metadata of workloads
 		return nil, errOwnerAbsent
 	}
 	return &found, nil
-}
-
-// keepsOldRevision reports whether a StatefulSet recreates the Pod from the revision that it runs
-// now, because the Pod is below the partition of an unfinished rollout.
-func (w *owner) keepsOldRevision(pod *corev1.Pod) bool {
-	ordinal, ok := ordinalOf(pod)
-	finished := w.Status.UpdateRevision != "" && w.Status.UpdateRevision == w.Status.CurrentRevision
-	return ok && !finished && ordinal < w.Spec.Ordinals.Start+w.Spec.UpdateStrategy.RollingUpdate.Partition
 }
 
 // hasNewRevision reports whether a StatefulSet's template changed since the Pod was created.

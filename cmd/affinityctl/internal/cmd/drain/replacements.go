@@ -125,7 +125,7 @@ func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string)
 		case err != nil:
 			p.errors.Insert(err.Error())
 			return original, "the template of " + name
-		case !workload.keepsOldRevision(evicted):
+		case !workload.templates.KeepsRevision(evicted.Name):
 			return p.fromTemplate(workload, evicted, original), ""
 		}
 	}

@@ -23,7 +23,7 @@ const (
 // jobOutcomes returns the outcome for each of a Job's evicted Pods.
 func (o *ownerSet) jobOutcomes(key ownerKey, pods []*corev1.Pod) []outcome {
 	var job batchv1.Job
-	if _, err := o.decode(key); err != nil || kjson.UnmarshalCaseSensitivePreserveInts(o.objects[key], &job) != nil {
+	if _, err := o.decode(key); err != nil || kjson.UnmarshalCaseSensitivePreserveInts(o.objects[key].JSON, &job) != nil {
 		return slices.Repeat([]outcome{{doubt: doubtAbout(key)}}, len(pods))
 	}
 	outcomes, ifKilled := evictJobPods(key, &job, pods, exitTerminated), evictJobPods(key, &job, pods, exitKilled)
