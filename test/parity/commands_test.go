@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -114,9 +115,21 @@ func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, 
 	wait.Wait()
 }
 
-// compareAudit runs audit on all namespaces. audit lists problems and only counts the other Pods, so
-// those are checked through the summary.
+// compareAudit runs audit once for each mode, and compares the cases whose namespaces have that mode.
 func (w *scenario) compareAudit(t *testing.T, s *server, all []*evaluation, tally *tally) {
+	byMode := map[policy.Mode][]*evaluation{}
+	for _, j := range all {
+		mode := s.mode(j.key.Namespace)
+		byMode[mode] = append(byMode[mode], j)
+	}
+	for mode, group := range byMode {
+		w.compareAuditInMode(t, s, mode, group, tally)
+	}
+}
+
+// compareAuditInMode runs audit on all namespaces. audit lists problems and only counts the other Pods,
+// so those are checked through the summary.
+func (w *scenario) compareAuditInMode(t *testing.T, s *server, mode policy.Mode, all []*evaluation, tally *tally) {
 	var report struct {
 		Summary  map[string]int
 		Releases []struct {
@@ -124,7 +137,7 @@ func (w *scenario) compareAudit(t *testing.T, s *server, all []*evaluation, tall
 			Findings                  []result
 		}
 	}
-	answered := runAffinityctl(t, &report, append([]string{"audit", "-A", "--kubeconfig", s.kubeconfig}, w.flags...)...)
+	answered := runAffinityctl(t, &report, append([]string{"audit", "-A", "--mode", string(mode), "--kubeconfig", s.kubeconfig}, w.flags...)...)
 	found := map[key]outcome{}
 	for _, r := range report.Releases {
 		for _, f := range r.Findings {

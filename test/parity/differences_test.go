@@ -2,8 +2,9 @@ package parity_test
 
 import "slices"
 
-// difference is an accepted disagreement between a command and the server. The test fails on a
-// disagreement that no row covers, and on a route in a row that no case needs.
+// difference is a case in which a command has other input than the server, or answers another
+// question. Any other disagreement is a bug. The test fails on one that no row covers, and on a route
+// in a row that no case needs.
 type difference struct {
 	// matches testCase.about
 	about  string
@@ -15,6 +16,9 @@ type difference struct {
 }
 
 func (d *difference) allows(j *evaluation, route string, got *outcome) bool {
+	if j.testCase.passCreator && route != routeAudit && (d.about == "exemption" || d.about == "mode") {
+		return false // the command knows the creator
+	}
 	return d.about == j.testCase.about && slices.Contains(d.routes, route) && slices.Contains(d.command, got.short()) &&
 		(d.server == nil || slices.Contains(d.server, j.server.short())) && (j.server.short() != notStored || got.Code == j.server.Code)
 }
@@ -58,8 +62,6 @@ func creatorDifferences() []*difference {
 			"the creator is unknown; warn mode admits the Pod anyway, so the command shows the warning for a creator that is not exempt"},
 		{"mode", []string{routeAudit}, []string{"Allowed Exempt", "Warned ContractBroken"}, []string{notListed},
 			"audit assumes an exempt creator if an exemption selects the Pod"},
-		{"mode", []string{routeAudit}, []string{"Warned ContractBroken", "Allowed ContractBroken"}, []string{"Denied ContractBroken", "Warned ContractBroken"},
-			"audit evaluates in deny mode by default, because it is run before switching to that mode"},
 	}
 }
 
@@ -96,10 +98,6 @@ func readFailureDifferences() []*difference {
 		{"unread neighbours", []string{routeCheck}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"Denied RequireUnsatisfied"}, files},
 		{"unread neighbours", []string{routeAudit}, []string{"Unknown NeighboursUnreadable", "Denied BinaryMalformed"}, []string{noResult},
 			"audit needs the nodes to find Pods outside their class, so it fails if listing nodes fails"},
-		{"mode", []string{routeAudit}, []string{"Warned ClassMalformed", "Warned ClassNotFound", "Warned ClassesConflict"}, []string{"Denied ClassMalformed", "Denied ClassNotFound", "Denied ClassesConflict"},
-			"audit evaluates in deny mode by default"},
-		{"unresolved owner", []string{routeAudit}, []string{"Warned OwnerBroken", "Warned OwnerForbidden"}, []string{"Denied OwnerBroken", "Unknown OwnerForbidden"},
-			"audit evaluates in deny mode by default"},
 		{"unresolved owner", []string{routeCheck}, []string{"Warned OwnerBroken", "Denied OwnerBroken", "Warned OwnerForbidden", "Unknown OwnerForbidden"}, []string{"Unknown OwnerUnreadable"},
 			"an owner that is not in the files may still exist in the cluster, so check cannot evaluate the Pod"},
 		{"unread owner", []string{routeCheck}, []string{"Unknown OwnerForbidden", "Unknown OwnerUnreadable"}, []string{"Denied ContractBroken", "Denied OwnerBroken"}, files},
