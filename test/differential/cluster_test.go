@@ -27,8 +27,11 @@ import (
 // outcome is what happens to the Pods of a workload, or what a command says will happen.
 type outcome struct {
 	kind    string
-	waiting int    // the number of Pending Pods
-	detail  string // a message, for the test's output
+	waiting int      // the number of Pending Pods
+	detail  string   // a message, for the test's output
+	names   []string // of the Pending Pods
+	noNodes bool     // it is a DaemonSet that selects no node, which counts as one Pending Pod
+	cause   string   // byPolicy, byConstraint, or empty if the Pods run or would be Pending without their class
 }
 
 const (
@@ -46,6 +49,7 @@ type cluster struct {
 	nodes      []controlplane.NodeSpec
 	namespaces []*namespace
 	denials    *denialLog
+	controls   int // the number of namespaces that attributeOutcomes has created
 }
 
 func must(t *testing.T, err error) {
@@ -72,8 +76,17 @@ func newCluster(t *testing.T, g generator, namespaces int, resourceTolerations b
 	must(t, c.cp.AddNodes(t.Context(), c.nodes))
 	c.create(sharedPolicy()...)
 	for i := range namespaces {
-		n := g.namespace(fmt.Sprintf("n%d", i))
-		c.namespaces = append(c.namespaces, n)
+		c.namespaces = append(c.namespaces, g.namespace(fmt.Sprintf("n%d", i)))
+	}
+	c.runNamespaces()
+	return c
+}
+
+// runNamespaces creates the namespaces, which are not governed, and waits for their workloads.
+func (c *cluster) runNamespaces() {
+	t := c.t
+	t.Helper()
+	for _, n := range c.namespaces {
 		for _, class := range n.classes {
 			c.create(class)
 		}
@@ -97,7 +110,6 @@ func newCluster(t *testing.T, g generator, namespaces int, resourceTolerations b
 	for _, w := range c.workloads() {
 		w.ungoverned = w.now
 	}
-	return c
 }
 
 func (c *cluster) create(objects ...client.Object) {
@@ -163,7 +175,7 @@ func (c *cluster) queueBarePods() {
 			err = c.api.Patch(c.t.Context(), pod, removeGates, client.DryRunAll)
 		}
 		if w.now = (outcome{kind: gated}); isDenial(err) {
-			w.now = outcome{kind: denied, detail: err.Error()}
+			w.now = outcome{kind: denied, detail: err.Error(), cause: byPolicy}
 		} else {
 			must(c.t, err)
 		}
@@ -268,7 +280,9 @@ func (c *cluster) outcomeOf(w *workload, pods []*corev1.Pod) outcome {
 		if c.refresh(object); object.Status.ObservedGeneration != object.Generation {
 			return outcome{detail: "its status is out of date"}
 		}
-		want = int(object.Status.DesiredNumberScheduled)
+		if want = int(object.Status.DesiredNumberScheduled); want == 0 {
+			return outcome{kind: pending, waiting: 1, noNodes: true}
+		}
 	}
 	result, scheduled, decided := outcome{kind: runs}, 0, 0
 	for _, pod := range pods {
@@ -279,7 +293,7 @@ func (c *cluster) outcomeOf(w *workload, pods []*corev1.Pod) outcome {
 		case len(pod.Spec.SchedulingGates) > 0:
 			_ = c.api.Patch(c.t.Context(), pod, removeGates) // the proxy records a denial; after another error, the next call tries again
 		case at >= 0:
-			result, decided = outcome{pending, result.waiting + 1, pod.Status.Conditions[at].Message}, decided+1
+			result, decided = outcome{kind: pending, waiting: result.waiting + 1, detail: pod.Status.Conditions[at].Message, names: append(result.names, pod.Name)}, decided+1
 		}
 	}
 	if message, found := c.denials.messages.Load(w.key()); found && decided < want {

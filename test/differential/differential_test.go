@@ -10,6 +10,7 @@
 package differential_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -23,7 +24,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
@@ -43,7 +43,7 @@ func TestPredictions_MatchReality(t *testing.T) {
 	for _, what := range slices.Sorted(maps.Keys(counts)) {
 		t.Logf("%5d %s", counts[what], what)
 	}
-	for _, what := range []string{"runs -> runs", "runs -> denied", "runs -> pending"} {
+	for _, what := range []string{"runs -> runs", "runs -> denied", "runs -> pending", "Pending, cause: not the policy"} {
 		if counts[what] == 0 {
 			t.Errorf("no workload had the outcomes %s", what)
 		}
@@ -70,6 +70,7 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 	statusBefore := c.status()
 	c.recreatePods()
 	statusAfter := c.status()
+	c.attributeOutcomes()
 
 	for i, n := range c.namespaces {
 		change, mustFail, allRun := changes[i], false, true
@@ -81,6 +82,10 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 				alarm, raised := p.alarms[w.key()]
 				fault := ""
 				switch {
+				case w.now.noNodes && (alarm.kind == denied || !raised && p.emptyClass[w.key()]):
+					// There is no Pod to deny, and an empty class is only a warning while no Pod is at risk.
+					counts["answers that report a DaemonSet without nodes as denied or as a warning"]++
+					return
 				case required && !raised:
 					fault = `false "safe"`
 				case forbidden && raised:
@@ -95,23 +100,24 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 					fault, command, w.object, w.key(), change.name, w.ungoverned.kind, was, w.now, alarm, c.describe(n, w))
 			}
 			broken := was != denied && (now == denied || was != gated && w.now.waiting > before[w].waiting)
-			// A Pod that is Pending without any class is not a fault of the policy. Neither is anything in
-			// an ungoverned namespace.
-			ours := n.object.Labels[policy.EnforceLabel] != "" && (now == denied || w.now.waiting > w.ungoverned.waiting)
 			_, bare := w.object.(*corev1.Pod)
 			if bare && was == denied { // it may not exist
 				allRun = false
 				continue
 			}
-			// Without injection, the policy makes a Pod carry its class's constraints. The Pod had them
-			// when it was ungoverned too, so that run does not show whether the class keeps it Pending.
-			innocent := !ours && (now != pending || n.object.Labels[policy.EnforceLabel] == "" || n.object.Labels[policy.InjectLabel] != "")
-			if !ours && !innocent {
-				counts["Pending for a cause that the test cannot attribute"]++
+			if now == pending {
+				counts["Pending, cause: "+cmp.Or(w.now.cause, "not the policy")]++
 			}
-			check("the prediction", predictions[i], broken, now == runs || adopting && innocent)
-			check("status before the restart", statusBefore, broken && ours, was != denied && was != pending && innocent)
-			check("status after the restart", statusAfter, ours, innocent)
+			if w.now.noNodes {
+				counts["DaemonSets without nodes"]++
+			}
+			// adopt reports what the policy causes. impact and adopt --undo report what the change causes.
+			ours, innocent := w.now.cause == byPolicy, w.now.cause == ""
+			unaffected := was == pending && now == pending && !broken && !w.hasNewPending(before[w])
+			check("the prediction", predictions[i], broken, now == runs || adopting && innocent || !adopting && unaffected)
+			// Until the restart, status also reports what the previous policy did to the Pods.
+			check("status before the restart", statusBefore, broken && ours, innocent && before[w].cause == "")
+			check("status after the restart", statusAfter, ours || !innocent && !w.now.noNodes, innocent)
 
 			// The first step of an adoption is audit mode, which denies nothing.
 			mustFail, allRun = mustFail || broken && (!adopting || now == pending), allRun && now == runs

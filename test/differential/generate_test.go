@@ -133,7 +133,8 @@ type namespace struct {
 // while the policy changes.
 type workload struct {
 	object   client.Object
-	replicas int // not used for a DaemonSet
+	manifest client.Object // the object as it was generated
+	replicas int           // not used for a DaemonSet
 	// ungoverned is what happens to its Pods without any class, and now is what happened last.
 	ungoverned, now outcome
 }
@@ -217,6 +218,7 @@ func (g generator) addWorkload(n *namespace, name string) {
 		template.Spec.SchedulingGates, w.replicas, meta.Labels = gates, 1, template.Labels
 		w.object = &corev1.Pod{ObjectMeta: meta, Spec: template.Spec}
 	}
+	w.manifest = w.object.DeepCopyObject().(client.Object)
 	n.workloads = append(n.workloads, w)
 }
 

@@ -20,8 +20,9 @@ import (
 
 // prediction holds the workloads of which a command says that they will not run, by their keys.
 type prediction struct {
-	alarms map[string]outcome
-	failed bool // the exit status is 1
+	alarms     map[string]outcome
+	emptyClass map[string]bool // the workloads with a warning that their class has no node
+	failed     bool            // the exit status is 1
 }
 
 type objectName struct{ Namespace, Name string }
@@ -29,10 +30,11 @@ type objectName struct{ Namespace, Name string }
 // workloadName finds the name of a workload in that of its Pod, ReplicaSet or claim.
 var workloadName = regexp.MustCompile(`w\d+`)
 
+func (o objectName) workloadKey() string { return o.Namespace + "/" + workloadName.FindString(o.Name) }
+
 // add records an alarm. A denial outranks the others, because a denied Pod is never scheduled.
 func (p *prediction) add(object objectName, kind, message string) {
-	key := object.Namespace + "/" + workloadName.FindString(object.Name)
-	if kind != "" && p.alarms[key].kind != denied {
+	if key := object.workloadKey(); kind != "" && p.alarms[key].kind != denied {
 		p.alarms[key] = outcome{kind: kind, detail: message}
 	}
 }
@@ -77,15 +79,15 @@ func (p *prediction) addAudit(report *auditReport) {
 
 type impactReport struct {
 	Changes []struct {
-		Object objectName
-		After  struct{ Verdict, Message, Pending string }
+		Object        objectName
+		Before, After struct{ Verdict, Message, Pending string }
 	}
 }
 
 func (p *prediction) addImpact(report *impactReport) {
 	for _, change := range report.Changes {
 		p.add(change.Object, ofVerdict(change.After.Verdict), change.After.Message)
-		if change.After.Pending != "" {
+		if change.After.Pending != "" && change.Before.Pending == "" {
 			p.add(change.Object, pending, change.After.Pending)
 		}
 	}
@@ -144,7 +146,7 @@ func (c *cluster) status() prediction {
 			}
 		}
 	}
-	p := prediction{alarms: map[string]outcome{}, failed: c.affinityctl(nil, &report, "status", "-A")}
+	p := prediction{alarms: map[string]outcome{}, emptyClass: map[string]bool{}, failed: c.affinityctl(nil, &report, "status", "-A")}
 	for _, check := range report.Checks {
 		for _, f := range check.Findings {
 			switch {
@@ -152,6 +154,10 @@ func (c *cluster) status() prediction {
 			case f.Result == "Problem":
 				for _, object := range append(f.Objects, f.Object) {
 					p.add(object, ofProblem(f.Reason), f.Message)
+				}
+			case f.Reason == "NoNodeInClass":
+				for _, object := range append(f.Objects, f.Object) {
+					p.emptyClass[object.workloadKey()] = true
 				}
 			case f.Result == "Unknown":
 				p.add(f.Object, unknown, f.Message)
