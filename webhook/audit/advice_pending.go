@@ -103,6 +103,8 @@ func (f *fixSearch) runs(ctx context.Context, pod *corev1.Pod) bool {
 		return false
 	}
 	changed := *f.source
+	changed.subject = new(*changed.subject)
+	changed.subject.request = &request
 	changed.evaluation, changed.replacement = &evaluation{request: &request, verdict: v, next: &v}, &changed
 	trial := *f.record
 	trial.Standings = nil

@@ -156,7 +156,7 @@ func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodeLimit, fi
 		why = describeCause(c, limit)
 	}
 	if u.noDaemonNodes {
-		why = "the DaemonSet would run on no node: " + why
+		why.Problem = "the DaemonSet would run on no node: " + why.Problem
 	}
 	if pools := s.diagnosis.poolsFor(u.pod); len(pools) > 0 && c.Kind != CauseVolume {
 		return nil, describePools(pools)
