@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -25,7 +26,7 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		}
 		reviewRequest := &review.Request{
 			Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
-			Now: req.Object.Metadata.NotBefore(time.Now()),
+			Now: req.Object.Metadata.NotBefore(time.Now()), Devices: func() []string { return requestedDevices(req.body) },
 		}
 		_, old := req.objects()
 		switch {
@@ -42,6 +43,23 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 	}
 	evaluate := withReporting(&config, podResource.Resource, decide)
 	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, evaluate, podDraft))
+}
+
+// requestedDevices returns the extended resources that the Pod in an AdmissionReview requests.
+func requestedDevices(body []byte) []string {
+	req, err := decodeRequest[deviceList](body)
+	if err != nil || req.Object == nil {
+		return nil
+	}
+	return *req.Object
+}
+
+// deviceList decodes from the JSON of a Pod, without copying it.
+type deviceList []string
+
+func (d *deviceList) UnmarshalJSON(pod []byte) error {
+	*d = fix.Devices(pod)
+	return nil
 }
 
 // podFailurePolicy applies in warn and audit namespaces. There, only a Pod with the binary

@@ -71,5 +71,5 @@ func (r *Reviewer) checkClassUsable(ctx context.Context, namespace string, ref *
 	if policies, err = r.policies.Live(ctx, namespace, []string{ref.class}); err != nil {
 		return policyUnread(err)
 	}
-	return checkNewClass(namespace, ref, policies)
+	return r.suggestClass(ctx, namespace, checkNewClass(namespace, ref, policies))
 }

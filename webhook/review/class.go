@@ -59,12 +59,12 @@ func (r *Reviewer) classDeletion(ctx context.Context, req *ClassRequest) Verdict
 	switch {
 	case err != nil:
 		return v.deny(&denial{kind: Unknown, reason: ClassUnreadable, code: http.StatusServiceUnavailable, err: err,
-			problem: "could not list the objects that use it", fix: "try again"})
+			problem: "could not list the objects that use it", fixes: retry()})
 	case total == 0:
 		return v
 	}
 	d := &denial{kind: Denied, reason: ClassInUse, code: http.StatusConflict,
-		problem: "it is in use by " + bounded.JoinTruncated(names, maxNamed, total), fix: "change them to another class first"}
+		problem: "it is in use by " + bounded.JoinTruncated(names, maxNamed, total), fixes: byUser("change them to another class first")}
 	for _, name := range names {
 		d.causes = append(d.causes, metav1.StatusCause{Type: CauseReferrer, Message: name})
 	}

@@ -2,18 +2,22 @@ package review
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
 
 // classRef is a reference to an AffinityClass by name, with the field in which the name was found.
@@ -48,7 +52,7 @@ func (r *classRef) another() string {
 		return nameAnother + " in " + r.source
 	}
 	if r.ofPod() {
-		return nameAnother + " on the application"
+		return nameAnother + " in its release"
 	}
 	return nameAnother
 }
@@ -135,7 +139,7 @@ func quoted(chosen string) string { return bounded.Shorten(chosen, maxQuotedLeng
 // checkNewClass returns a denial if an object in the namespace cannot start using the class. The
 // allow-list is checked before existence.
 func checkNewClass(namespace string, r *classRef, policies *policy.Snapshot) *denial {
-	if d := checkAllowed(r, policies.Tenancy(namespace)); d != nil {
+	if d := checkAllowed(namespace, r, policies); d != nil {
 		return d
 	}
 	return checkClassExists(r, policies)
@@ -154,34 +158,60 @@ func checkClassExists(r *classRef, policies *policy.Snapshot) *denial {
 
 func malformedRef(r *classRef) *denial {
 	return &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass, field: r.field,
-		problem: r.field + ": " + r.why, fix: "name an AffinityClass, or none"}
+		problem: r.field + ": " + r.why, fixes: byUser("name an AffinityClass, or none")}
 }
 
 func valuesNotObject(h *HelmRelease) *denial {
 	return &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass, field: "spec.values",
 		problem: fmt.Sprintf("spec.values: it is %s, but must be an object so that %s can be added", describeJSONKind(h.Spec.Values), delivery.SchedulingKey),
-		fix:     "make it an object, or set the annotation " + delivery.FormAnnotation + ": none"}
+		fixes:   byUser("make it an object, or set the annotation " + delivery.FormAnnotation + ": none")}
 }
 
 // checkAllowed returns a denial if the tenant does not allow the class, whether or not it exists.
-func checkAllowed(r *classRef, tenancy *policy.Tenancy) *denial {
-	if tenancy.RestrictedByNamespace {
-		return notAllowed(r, tenancy, "is not allowed in its namespace", "name an allowed class, or ask the platform admin to change annotation "+policy.AllowedClassesAnnotation)
+func checkAllowed(namespace string, r *classRef, policies *policy.Snapshot) *denial {
+	tenancy := policies.Tenancy(namespace)
+	if tenancy.Allows(r.class) {
+		return nil
 	}
-	if above := tenancy.RestrictedByAncestor; above != "" {
-		return notAllowed(r, tenancy, "is not allowed by its tenant", "name an allowed class, or ask the platform admin to allow this one"+inAnnotationOf(above))
+	fixes := []Fix{grantClass(namespace, r.class, policies)}
+	if nearest := nearestClass(r.class, tenancy, policies); nearest != nil {
+		fixes = slices.Insert(fixes, 0, useClass(nearest))
+	} else if len(tenancy.Allowed) > 0 {
+		fixes = append(byUser("name an allowed class"), fixes...)
 	}
-	return notAllowed(r, tenancy, "is not allowed by its tenant", "name an allowed class, or ask the tenant's admin to allow this one")
+	return notAllowed(r, tenancy, "its namespace allows", fixes)
+}
+
+// useClass returns the fix for a misspelled class in the field that the problem names.
+func useClass(class *affinityclass.Class) Fix {
+	return Fix{Kind: fix.Correct, Actor: fix.User, Text: fmt.Sprintf("use class %q", class.Name())}
+}
+
+// suggestClass puts the nearest usable class first among the fixes of a denial for a missing class. It
+// uses the cached policy, because a live one has only the named classes. d may be nil.
+func (r *Reviewer) suggestClass(ctx context.Context, namespace string, d *denial) *denial {
+	if d == nil || d.missing == "" {
+		return d
+	}
+	if policies, err := r.policies.Current(ctx, namespace); err == nil {
+		if nearest := nearestClass(d.missing, policies.Tenancy(namespace), policies); nearest != nil {
+			d.fixes = []Fix{useClass(nearest), d.fixes[0]}
+		}
+	}
+	return d
 }
 
 // checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not
 // allow.
 func checkAllowedByParents(r *classRef, left *policy.Tenancy) *denial {
-	fix := "remove it, or allow it in the parent Tenant"
-	if above := left.RestrictedByAncestor; above != "" {
-		fix = "remove it, or ask the platform admin to allow it" + inAnnotationOf(above)
+	if left.Allows(r.class) {
+		return nil
 	}
-	return notAllowed(r, left, "is not allowed by the parent tenants", fix)
+	allow := "allow it in the parent Tenant"
+	if above := left.RestrictedByAncestor; above != "" {
+		allow = "allow it" + inAnnotationOf(above)
+	}
+	return notAllowed(r, left, "the parent tenants allow", append(byUser("remove it"), byAdmin(allow)...))
 }
 
 // inAnnotationOf names the places that must allow a class if an ancestor's annotation restricts a tenant.
@@ -194,28 +224,29 @@ func inAnnotationOf(ancestor string) string {
 func defaultNotListed(r *classRef, list []string) *denial {
 	return &denial{kind: Denied, reason: ClassNotAllowed, code: http.StatusForbidden, cause: CauseClass, field: r.field,
 		problem: fmt.Sprintf("%s is not in the Tenant's own list, %s: %s", r, allowedField, cmp.Or(strings.Join(list, ", "), "which is empty")),
-		fix:     "add it there, or name another default"}
+		fixes:   byUser("add it there, or name another default")}
 }
 
-func notAllowed(r *classRef, tenancy *policy.Tenancy, is, todo string) *denial {
-	if tenancy.Allows(r.class) {
-		return nil
-	}
+const missingTenant = "the namespace's Tenant or one of its parents does not exist, so no class is allowed"
+
+func notAllowed(r *classRef, tenancy *policy.Tenancy, whoAllows string, fixes []Fix) *denial {
+	d := &denial{kind: Denied, reason: ClassNotAllowed, code: http.StatusForbidden, cause: CauseClass, field: r.field,
+		problem: fmt.Sprintf("%s is not allowed: %s %s", r, whoAllows, allowedNames(tenancy)), fixes: fixes}
 	if tenancy.Missing {
-		todo = "ask the platform admin to restore the Tenant"
+		d.problem, d.fixes = missingTenant, byAdmin("restore the Tenant")
 	}
-	return &denial{kind: Denied, reason: ClassNotAllowed, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-		problem: fmt.Sprintf("%s %s; %s", r, is, allowedText(tenancy)), fix: todo}
+	return d
 }
 
-func allowedText(tenancy *policy.Tenancy) string {
-	switch {
-	case tenancy.Missing:
-		return "the namespace's Tenant or one of its parents does not exist, so no class is allowed"
-	case len(tenancy.Allowed) == 0:
-		return "none is allowed"
+// allowedNames completes a phrase such as "the namespace allows".
+func allowedNames(tenancy *policy.Tenancy) string {
+	switch names := tenancy.Allowed; {
+	case len(names) == 0:
+		return "no class"
+	case len(names) == 1 || len(names) > maxNamed:
+		return "only " + bounded.JoinTruncated(names, maxNamed, len(names))
 	default:
-		return "allowed: " + strings.Join(tenancy.Allowed, ", ")
+		return "only " + strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 	}
 }
 
@@ -224,10 +255,11 @@ func allowedText(tenancy *policy.Tenancy) string {
 func classUnavailable(r *classRef, err error) *denial {
 	if !errors.Is(err, policy.ErrClassNotFound) {
 		return &denial{kind: Denied, reason: ClassInvalid, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-			problem: fmt.Sprintf("%s is invalid: %v", r, err), fix: "ask the platform admin to replace it, or " + r.another()}
+			problem: fmt.Sprintf("%s is invalid: %v", r, err), fixes: append(byAdmin("replace it"), byUser(r.another())...)}
 	}
 	d := &denial{kind: Denied, reason: ClassNotFound, code: http.StatusForbidden, cause: CauseNotFound, field: r.field,
-		problem: r.String() + " not found", fix: "ask the platform admin to create it, or " + r.another()}
+		problem: r.String() + " not found", missing: r.class,
+		fixes: append([]Fix{{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create it"}}, byUser(r.another())...)}
 	if r.ofPod() {
 		d.code = http.StatusConflict
 	}
@@ -239,33 +271,33 @@ func classUnavailable(r *classRef, err error) *denial {
 // reaches the cache soon.
 func hiddenClass(r *classRef) *denial {
 	return &denial{kind: Unknown, reason: ValuesUnreadable, code: http.StatusServiceUnavailable, cause: CauseClass, field: "spec.valuesFrom",
-		problem: r.field + ": it is not the name of a known AffinityClass", fix: useAnnotationAdvice}
+		problem: r.field + ": it is not the name of a known AffinityClass", fixes: byUser(useAnnotationAdvice)}
 }
 
 func classTerminating(r *classRef) *denial {
 	return &denial{kind: Denied, reason: ClassNotFound, code: http.StatusForbidden, cause: CauseNotFound, field: r.field,
-		problem: r.String() + " is being deleted", fix: nameAnother}
+		problem: r.String() + " is being deleted", fixes: byUser(nameAnother)}
 }
 
 func parentDiffers(r *classRef, parent string) *denial {
 	return &denial{kind: Denied, reason: ClassOfParent, code: http.StatusForbidden, cause: CauseClass, field: r.field,
 		problem: fmt.Sprintf("%s differs from %q, the class of its parent release", r, parent),
-		fix:     "remove the name: a child release inherits its parent's class"}
+		fixes:   byUser("remove the name: a child release inherits its parent's class")}
 }
 
 func parentsDiffer(classes []string) *denial {
 	return &denial{kind: Denied, reason: ClassOfParent, code: http.StatusForbidden, cause: CauseClass, field: ownersField,
 		problem: fmt.Sprintf("its parent releases have different AffinityClasses (%s)", strings.Join(classes, ", ")),
-		fix:     "give the parents the same class, or keep only one owner reference"}
+		fixes:   byUser("give the parents the same class, or keep only one owner reference")}
 }
 
 // parentUnread is the verdict for a release whose owner could not be read.
 func parentUnread(outcome lineage.Unknown) *denial {
-	d := ownerUnread(outcome, retryAdvice)
+	d := ownerUnread(outcome)
 	if outcome.Lasting {
 		d.reason, d.code = OwnerForbidden, http.StatusForbidden
 		d.problem = fmt.Sprintf("its owner's kind %s cannot be read by the affinity webhook", kindText(outcome))
-		d.fix = "remove the owner reference, or add the kind to the chart value extraOwnerKinds"
+		d.fixes = append(byAdmin("add the kind to the chart value extraOwnerKinds"), byUser("remove the owner reference")...)
 	}
 	return d
 }

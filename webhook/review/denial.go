@@ -30,12 +30,13 @@ const (
 	CauseOfLineage metav1.CauseType = "Lineage"
 )
 
-// Advice for a failed read.
-const (
-	retryPodAdvice = "the Pod may be valid, so try again"
-	retryAdvice    = "the object may be valid, so try again"
-	restoreRole    = "ask the platform admin to restore the webhook's ClusterRole"
-)
+// causeFix is the type of the causes that list the fixes which the message leaves out.
+const causeFix metav1.CauseType = "AlternativeFix"
+
+// byUser, byAdmin and retry return a fix that has no command or patch.
+func byUser(text string) []Fix  { return []Fix{{Kind: fix.Correct, Actor: fix.User, Text: text}} }
+func byAdmin(text string) []Fix { return []Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: text}} }
+func retry() []Fix              { return []Fix{{Kind: fix.Retry, Actor: fix.User, Text: "try again"}} }
 
 // denial holds the parts of a verdict that rejects a request. Only a Pod denial may use code 409:
 // other objects are applied server-side, where a 409 looks like a field ownership conflict.
@@ -43,26 +44,30 @@ type denial struct {
 	kind    Kind // Denied, or Unknown if the verdict could not be determined
 	reason  Reason
 	code    int32
-	problem string           // the problem
-	fix     string           // the fix, unless the problem already implies it
+	problem string
+	fixes   []Fix            // the best one first
 	cause   metav1.CauseType // type of the single cause; empty if causes lists several
 	field   string
 	causes  []metav1.StatusCause
 	broken  []affinityclass.Violation
-	err     error // the cause of an Unknown verdict, for the log
+	missing string // the named class, if it does not exist
+	err     error  // the cause of an Unknown verdict, for the log
 }
 
 // apply turns a verdict into this denial. Every message has the form "<object>: <problem>; <fix>".
 func (d *denial) apply(v Verdict, title string) Verdict {
 	v.Kind, v.Reason, v.Code, v.Facts.Err = d.kind, d.reason, d.code, d.err
 	v.Message, v.Violations, v.Causes = title+": "+d.problem, d.broken, d.causes
-	v.Problem, v.Fixes = d.problem, nil
-	if d.fix != "" {
-		v.Message += "; " + d.fix
-		v.Fixes = []Fix{{Kind: fix.Correct, Actor: fix.User, Text: d.fix}}
-	}
+	v.Problem, v.Fixes = d.problem, d.fixes
 	if d.cause != "" {
 		v.Causes = append(v.Causes, metav1.StatusCause{Type: d.cause, Field: d.field, Message: d.problem})
+	}
+	for i, f := range d.fixes {
+		if i == 0 {
+			v.Message += "; " + f.String()
+		} else {
+			v.Causes = append(v.Causes, metav1.StatusCause{Type: causeFix, Message: f.String()})
+		}
 	}
 	return v
 }
@@ -80,14 +85,14 @@ func causesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
 
 // unread completes a denial for a failed read. The verdict is Unknown, because nothing was proven. A
 // Forbidden error gets code 403 and its own reason, because retrying does not help.
-func (d *denial) unread(err error, todo string, forbidden Reason) *denial {
+func (d *denial) unread(err error, fixes []Fix, forbidden Reason) *denial {
 	d.kind, d.err = Unknown, err
 	if apierrors.IsForbidden(err) {
-		d.reason, d.code, d.fix = forbidden, http.StatusForbidden, restoreRole
+		d.reason, d.code, d.fixes = forbidden, http.StatusForbidden, byAdmin("restore the webhook's ClusterRole")
 		d.problem += " may not be read by the affinity webhook"
 		return d
 	}
-	d.code, d.fix = http.StatusServiceUnavailable, todo
+	d.code, d.fixes = http.StatusServiceUnavailable, fixes
 	d.problem += " could not be read now"
 	return d
 }
@@ -96,7 +101,7 @@ func (d *denial) unread(err error, todo string, forbidden Reason) *denial {
 // is not cached or to confirm a denial.
 func policyUnread(err error) *denial {
 	d := &denial{reason: ClassUnreadable, cause: CauseClass, problem: unreadSubject(err, "AffinityClass or Tenant")}
-	return d.unread(err, retryAdvice, ClassForbidden)
+	return d.unread(err, retry(), ClassForbidden)
 }
 
 // unreadSubject returns what could not be read, if the error names it.

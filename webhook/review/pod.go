@@ -80,6 +80,7 @@ func (r *Reviewer) evaluateLive(ctx context.Context, found *podReview) Verdict {
 		return found.policyUnread(err)
 	}
 	r.useNodes(ctx, found, true)
+	found.cachedPolicies, _ = r.policies.Current(ctx, found.request.Namespace) // only for suggestions
 	return found.evaluate(policies)
 }
 

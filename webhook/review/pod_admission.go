@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
 
 // This file predicts the Pod that a template really produces: the API server's admission plugins
@@ -37,6 +38,7 @@ func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, 
 		Constraints: affinityclass.ConstraintsOf(&pod.Spec), NodeName: pod.Spec.NodeName, Tolerations: pod.Spec.Tolerations,
 		SchedulingGates: pod.Spec.SchedulingGates, TopologySpreadConstraints: pod.Spec.TopologySpreadConstraints, Claims: claimsOf(pod.Spec.Volumes),
 	}
+	req.Devices = func() []string { return fix.DevicesOf(&pod.Spec) }
 	if name := pod.Spec.RuntimeClassName; name != nil {
 		req.Pod.Spec.RuntimeClassName = *name
 	}
@@ -75,7 +77,7 @@ func (r *Request) needsRuntimeClass() bool {
 func (r *Reviewer) withRuntimeClass(req *Request, evaluate func(*Request) Verdict) Verdict {
 	merged := *req
 	spec, name := &merged.Pod.Spec, req.Pod.Spec.RuntimeClassName
-	spec.RuntimeClassName = ""
+	spec.RuntimeClassName, merged.runtimeClass = "", name
 	class, err := r.options.Admission.RuntimeClass(name)
 	switch {
 	case class != nil:
@@ -92,6 +94,7 @@ func (r *Reviewer) withRuntimeClass(req *Request, evaluate func(*Request) Verdic
 	case len(v.Violations) > 0 && v.Wrong():
 		unread += ", and its nodeSelector may remove the violation"
 		v.Message += "; " + unread
+		v.Problem += "; " + unread
 		if v.Kind == Denied {
 			v.Kind, v.Reason, v.Code = Unknown, RuntimeClassUnread, http.StatusServiceUnavailable
 		}
@@ -117,9 +120,9 @@ func (r *Reviewer) withRuntimeClass(req *Request, evaluate func(*Request) Verdic
 const RuntimeClassRejected Reason = "RuntimeClassRejected"
 
 // rejectRuntimeClass turns a verdict into the API server's rejection, which comes before any webhook.
-func rejectRuntimeClass(v Verdict, problem, fix string) Verdict {
+func rejectRuntimeClass(v Verdict, problem, advice string) Verdict {
 	v.Facts.Reverted, v.Facts.Injection, v.Facts.InjectionPatch, v.Facts.Exempt = nil, nil, nil, ""
-	v = v.deny(&denial{kind: Denied, reason: RuntimeClassRejected, code: http.StatusForbidden, problem: "the API server rejects its Pods: " + problem, fix: fix})
+	v = v.deny(&denial{kind: Denied, reason: RuntimeClassRejected, code: http.StatusForbidden, problem: "the API server rejects its Pods: " + problem, fixes: byUser(advice)})
 	v.Warnings, v.Repeated = []string{clip(printable(v.Message))}, 1
 	return v
 }

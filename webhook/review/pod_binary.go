@@ -48,7 +48,7 @@ func (p *podReview) denyBinary() (Verdict, bool) {
 
 func (p *podReview) binaryMalformed() Verdict {
 	d := &denial{kind: Denied, reason: BinaryMalformed, code: http.StatusBadRequest,
-		fix: "correct the annotation" + p.ownerSuffix(), causes: causesOf(p.invalid)}
+		fixes: byUser("correct the annotation" + p.ownerSuffix()), causes: causesOf(p.invalid)}
 	var texts []string
 	for i, err := range p.invalid {
 		violation := affinityclass.Violation{Field: err.Field, Message: err.ErrorBody()}
@@ -75,8 +75,7 @@ func (p *podReview) binaryLost(lost binaryaffinity.Value) Verdict {
 		kind: Unknown, reason: BinaryLost, code: http.StatusServiceUnavailable,
 		cause: CauseBinary, field: "spec.affinity",
 		problem: fmt.Sprintf("%s requires %s, but spec.affinity has no matching terms", binaryField(), quoted(lost.String())),
-		fix: "the mutating affinity webhook was not called, or another webhook removed them: " +
-			"try again, and if the error persists, ask the platform admin to check the mutating webhooks",
+		fixes:   append(retry(), byAdmin("check that the mutating affinity webhook is called, and that no other webhook removes the terms")...),
 	})
 }
 

@@ -108,7 +108,7 @@ func (p *podReview) classAwaited(policies *policy.Snapshot) Verdict {
 	p.action = p.request.Mode.Milder(v1alpha1.Deny)
 	v := p.deny(&denial{kind: Unknown, reason: ClassAwaited, code: http.StatusServiceUnavailable,
 		problem: "the AffinityClass of its release is not known yet, because an object in the release's spec.valuesFrom did not exist",
-		fix:     "create that object, or name the class in the release's " + valuesField})
+		fixes:   byUser("create that object, or name the class in the release's " + valuesField)})
 	if !enforces(p.request.Mode) {
 		return v // Reviewer.tolerate turns it into a warning
 	}

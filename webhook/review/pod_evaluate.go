@@ -1,7 +1,6 @@
 package review
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 
@@ -40,8 +39,11 @@ type podReview struct {
 	deployers func() ([]*lineage.Object, error)
 	// boundVolumes reads the volumes of the Pod's claims. It is nil if the Pod has none.
 	boundVolumes func() (volumes []*corev1.PersistentVolume, known bool)
-	// fix is the advice in the Pod's denial.
-	fix string
+	// verdictOnly is set if nobody reads the message, so that no fix is searched for.
+	verdictOnly bool
+	// cachedPolicies is set while a denial is confirmed. The live policy has only the classes that the
+	// verdict needs, which are too few to suggest one.
+	cachedPolicies *policy.Snapshot
 }
 
 // evaluate returns the verdict under the given classes and tenants. An unresolved owner is denied
@@ -55,11 +57,8 @@ func (p *podReview) evaluate(policies *policy.Snapshot) Verdict {
 	if p.awaited() {
 		return p.classAwaited(policies)
 	}
-	switch failed := p.unusable; {
-	case failed.malformed():
-		return p.classMalformed(failed.class, failed.why)
-	case p.classErr != nil:
-		return p.deny(classUnavailable(&failed, p.classErr))
+	if p.unusable.malformed() || p.classErr != nil {
+		return p.classUnusable(policies)
 	}
 	p.constraints = affinityclass.Ask(p.request.Pod.Spec.Constraints)
 	return p.checkConstraints(p.compiled, policies)
@@ -111,15 +110,15 @@ func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *p
 	}
 	switch {
 	case misplaced != nil:
-		return p.pinnedVerdict(misplaced)
+		return p.pinnedVerdict(misplaced, policies)
 	case len(outside) > 0 && (len(intrusions) == 0 || intrusions[0].Field != classField): // a reserved class was not injected
-		return p.applyAction(p.fenceBroken(outside, broken, classes, policies))
+		return p.violated(FenceBroken, append(outside, broken...), policies, (*adviser).explain)
 	case len(intrusions) > 0:
-		return p.exclusiveVerdict(intrusions)
+		return p.violated(ClassReserved, intrusions, policies, (*adviser).explain)
 	case contradictory(classes):
-		return p.applyAction(p.classesConflict(classes, broken))
+		return p.violated(ClassesConflict, broken, policies, (*adviser).explain)
 	default:
-		return p.applyAction(p.contractBroken(broken, classes, policies))
+		return p.violated(ContractBroken, broken, policies, (*adviser).explain)
 	}
 }
 
@@ -201,22 +200,8 @@ func contradictory(classes []*affinityclass.Class) bool {
 	return false
 }
 
-func (p *podReview) classMalformed(name, why string) Verdict {
-	if source := p.sources[name]; source != "" {
-		return p.deny(&denial{
-			kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass,
-			problem: fmt.Sprintf("%s is %q, which is not the name of an AffinityClass: %s", source, quoted(name), why), fix: nameAnother,
-		})
-	}
-	return p.deny(&denial{
-		kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass,
-		problem: fmt.Sprintf("its release names %q, which is not the name of an AffinityClass: %s", quoted(name), why),
-		fix:     nameAnother + " on the application",
-	})
-}
-
 // policyUnread is the verdict when the Pod's class or tenant could not be read.
 func (p *podReview) policyUnread(err error) Verdict {
 	d := &denial{reason: ClassUnreadable, cause: CauseClass, problem: unreadSubject(err, "its AffinityClass or Tenant")}
-	return p.deny(d.unread(err, retryPodAdvice, ClassForbidden))
+	return p.deny(d.unread(err, retry(), ClassForbidden))
 }

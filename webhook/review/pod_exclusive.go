@@ -2,8 +2,6 @@ package review
 
 import (
 	"context"
-	"fmt"
-	"net/http"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -53,34 +51,6 @@ func (p *podReview) checkEntitlement(escaped []*affinityclass.Class) (intrusions
 	return intrusions
 }
 
-// exclusiveVerdict is the verdict for a Pod that could run on reserved nodes.
-func (p *podReview) exclusiveVerdict(intrusions []affinityclass.Violation) Verdict {
-	first := intrusions[0]
-	d := &denial{kind: Denied, reason: ClassReserved, code: http.StatusForbidden, problem: violationText(first)}
-	if more := len(intrusions) - 1; more > 0 {
-		d.problem += fmt.Sprintf(" (and those of %d more classes)", more)
-	}
-	allow := fmt.Sprintf("ask the platform admin to add %q to annotation %s of the namespace", first.Class, policy.AllowedClassesAnnotation)
-	switch {
-	case !p.tenancy.Restricted || p.tenancy.SelfRestricted: // starting a list here would deny the other Pods
-		allow = fmt.Sprintf("ask the platform admin for a separate namespace whose fence lists %q", first.Class)
-	case p.tenancy.Tenant && !p.tenancy.RestrictedByNamespace:
-		allow = fmt.Sprintf("ask the platform admin to add %q to the allowed classes of the top-level Tenant", first.Class)
-	}
-	switch {
-	case slices.Contains(p.classes, first.Class):
-		d.problem += "; naming an exclusive class does not entitle a Pod to it"
-		d.fix = allow
-	default:
-		d.fix = "remove the toleration, exclude those nodes with a node selector or node affinity, or " + allow
-	}
-	d.broken, d.causes = intrusions, violationCauses(intrusions)
-	if p.request.ready != nil {
-		d.fix += afterGates
-	}
-	return p.applyAction(p.deny(d))
-}
-
 // addedTolerations returns the tolerations that an update adds to a Pod. A change of
 // tolerationSeconds adds none.
 func addedTolerations(pod, old *Pod) (added []corev1.Toleration) {
@@ -113,7 +83,7 @@ func (r *Reviewer) evaluateAddedTolerations(ctx context.Context, req *Request, a
 			return Verdict{Kind: NotGoverned, Reason: Unchanged}
 		}
 		p.action = p.fenceAction()
-		return p.exclusiveVerdict(intrusions)
+		return p.violated(ClassReserved, intrusions, policies, (*adviser).explainAddedToleration)
 	}
 	v := evaluate(r.policies.Current(ctx, req.Namespace))
 	if v.Kind == Denied {

@@ -14,9 +14,6 @@ import (
 
 // This file finds the AffinityExemption that exempts a Pod from its AffinityClass.
 
-// afterGates is appended to a denial of the update that removes the last scheduling gate.
-const afterGates = "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point"
-
 // findExemption returns the exemption that covers the Pod, or the Pods of a template. Exemptions match
 // the Pod's creator. Kubernetes does not record who created an existing Pod, so a Pod is not exempt
 // when its last scheduling gate is removed, and neither is a template that has gates.

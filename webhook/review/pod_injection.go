@@ -3,7 +3,6 @@ package review
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -88,7 +87,7 @@ func (r *Reviewer) planInjection(ctx context.Context, req *Request, live bool) (
 // wouldDeny reports whether validation would deny the Pod, now or when its scheduling gates are removed.
 func (p *podReview) wouldDeny(pod Pod, policies *policy.Snapshot) bool {
 	request, after := *p.request, *p
-	request.Pod, after.request, after.record = pod, &request, nil
+	request.Pod, after.request, after.record, after.verdictOnly = pod, &request, nil, true
 	v := after.evaluate(policies)
 	return v.Kind == Denied || v.Reason == Gated
 }
@@ -231,30 +230,4 @@ func (p *Pod) edit(change func(*corev1.Pod)) {
 	change(pod)
 	p.Metadata.Labels, p.Spec.Constraints = pod.Labels, affinityclass.ConstraintsOf(&pod.Spec)
 	p.Spec.Tolerations, p.Spec.TopologySpreadConstraints = pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints
-}
-
-// explainInjection adds to the denial of a class violation why injection did not prevent it, or
-// that injection would.
-func (p *podReview) explainInjection(d *denial, classes []*affinityclass.Class, policies *policy.Snapshot) {
-	on := p.injectionIsOn(policies)
-	if p.request.isDaemonSetTemplate() && !p.injectsDaemonSet() {
-		return
-	}
-	_, err := p.request.inject(classes)
-	failure, failed := errors.AsType[*affinityclass.InjectionError](err)
-	switch {
-	case on && slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !p.mayUse(class) }):
-		d.problem, d.fix = d.problem+"; the class was not injected because the namespace may not use it", "name an allowed class on the application"
-	case on && p.request.ready != nil:
-		d.problem, d.fix = d.problem+"; a class is injected only when a Pod is created", "delete the Pod so that it is created again"
-	case on && failed && failure.Contradiction:
-		d.problem, d.fix = d.problem+"; the class was not injected because "+failure.Error(), "remove the conflicting constraint, or name another class"
-	case on && failed:
-		d.problem, d.fix = d.problem+"; the class was not injected because "+failure.Error(), "use fewer terms, or "+d.fix
-	case on:
-		d.problem += "; injection is on, but the mutating webhook did not add the class or another webhook removed it"
-		d.fix = "try again, or " + d.fix
-	case !on && !failed && len(branches(p.outcome)) > 0:
-		d.fix = fmt.Sprintf("annotate its HelmRelease with %s: %s, or %s", delivery.FormAnnotation, delivery.Pod, d.fix)
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
 
 // This file checks a Pod's binary affinity tags, which attract or repel other Pods, against the
@@ -98,13 +99,14 @@ func (r *Reviewer) firstPodWarning(ctx context.Context, p *podReview) string {
 	if len(first) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: %s", p.title(), firstOfGroupAdvice(first))
+	return fmt.Sprintf("%s: %s; %s", p.title(), firstOfGroupProblem(first), firstOfGroupAdvice)
 }
 
 // firstOfGroupAdvice explains how to start a group of Pods that require each other.
-func firstOfGroupAdvice(tags []string) string {
-	return fmt.Sprintf("it requires its own tag %s, which no scheduled Pod in the namespace has: start the group with a Pod that "+
-		"has the tag but does not require it, or use %s", quoted(strings.Join(tags, ", ")), binaryaffinity.PreferWith)
+const firstOfGroupAdvice = "start the group with a Pod that has the tag but does not require it, or use " + string(binaryaffinity.PreferWith)
+
+func firstOfGroupProblem(tags []string) string {
+	return fmt.Sprintf("it requires its own tag %s, which no scheduled Pod in the namespace has", quoted(strings.Join(tags, ", ")))
 }
 
 // checkRequirement returns true if the Pod's requirement leaves it a node, and the denial otherwise.
@@ -201,28 +203,21 @@ func (p *podReview) requireUnsatisfied(now *Neighbours, value binaryaffinity.Val
 		cause: CauseBinary, field: binaryField().String(),
 		problem: fmt.Sprintf("%s: %s rules out all %d node(s) that match its node constraints: %s",
 			binaryaffinity.Stage, quoted(value.String()), now.Nodes, now.Refused),
-		fix: "it may be admitted when the namespace's scheduled Pods change: " + p.request.retryAdvice(),
+		fixes: []Fix{{Kind: fix.Retry, Actor: fix.User, Text: "try again when the namespace's scheduled Pods have changed"}},
 	}
 	if first := now.FirstOfGroup; len(first) > 0 {
-		d.fix = firstOfGroupAdvice(first)
+		d.problem, d.fixes = firstOfGroupProblem(first), byUser(firstOfGroupAdvice)
 	}
 	return p.deny(d)
-}
-
-func (r *Request) retryAdvice() string {
-	if r.ready != nil {
-		return "try again then; the Pod keeps the terms that it was created with"
-	}
-	return "try again then, or change the annotation"
 }
 
 // neighboursUnread is the verdict when nodes or Pods could not be read to confirm a denial.
 func (p *podReview) neighboursUnread(err error) Verdict {
 	d := &denial{reason: NeighboursUnreadable, cause: CauseBinary, field: binaryField().String(),
 		problem: "the nodes and Pods needed to check its binary affinity"}
-	todo := retryPodAdvice
+	todo := retry()
 	if errors.Is(err, placement.ErrTooMuch) {
-		todo = err.Error() + ": give it fewer terms, requirements and tolerations"
+		todo = byUser("give it fewer terms, requirements and tolerations: " + err.Error())
 	}
 	return p.deny(d.unread(err, todo, NeighboursForbidden))
 }

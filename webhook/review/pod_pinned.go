@@ -244,31 +244,23 @@ func (p *podReview) usableNodes(policies *policy.Snapshot) string {
 
 // pinnedVerdict is the verdict for a misplaced Pod. Its reason and text depend only on the Pod and the
 // policy, so they do not reveal whether the node exists.
-func (p *podReview) pinnedVerdict(m *misplacement) Verdict {
+func (p *podReview) pinnedVerdict(m *misplacement, policies *policy.Snapshot) Verdict {
 	if m.err != nil {
 		v := p.policyUnread(m.err)
 		if errors.Is(m.err, errNoNodes) {
 			v = p.deny(&denial{kind: Unknown, reason: ClassUnreadable, code: http.StatusServiceUnavailable, cause: CauseClass, field: m.violation.Field,
-				problem: "it is pinned to a node by " + m.violation.Field + ", and no Nodes were read", fix: "add that Node to the input, or select nodes by labels"})
+				problem: "it is pinned to a node by " + m.violation.Field + ", and no Nodes were read", fixes: byUser("add that Node to the input")})
 		}
 		if p.action == v1alpha1.Deny || !enforces(p.request.Mode) {
 			return v
 		}
 		return v.admitWithWarning("admitted because its class is not enforced")
 	}
-	d := &denial{kind: Denied, reason: ClassReserved, code: http.StatusForbidden, problem: m.violation.Message}
+	reason := ClassReserved
 	if p.tenancy.Restricted {
-		d.reason = FenceBroken
+		reason = FenceBroken
 	} else if len(p.compiled) > 0 {
-		d.reason = ContractBroken
+		reason = ContractBroken
 	}
-	switch {
-	case p.request.ofDaemonSet():
-		d.fix = p.daemonSetAdvice("select only those nodes in " + p.placeOf(affinityclass.NodeSelectorField))
-	case m.violation.Field == nodeNameField:
-		d.fix = "name one of them in " + p.placeOf(nodeNameField) + ", or remove that field"
-	default:
-		d.fix = "select only those nodes in " + p.placeOf(affinityclass.NodeAffinityField)
-	}
-	return p.applyAction(p.denyViolations(d, []affinityclass.Violation{m.violation}))
+	return p.violated(reason, []affinityclass.Violation{m.violation}, policies, (*adviser).explainPinned)
 }

@@ -44,6 +44,11 @@ type Request struct {
 	// BeforeMutation is set if the Pod has not passed the mutating webhook. It is then evaluated as
 	// it would be after injection.
 	BeforeMutation bool
+	// Devices, if set, returns the extended resources that the Pod requests. It is called only to choose
+	// a fix, so the containers of a valid Pod are never decoded.
+	Devices func() []string
+	// runtimeClass is the RuntimeClass whose scheduling fields were merged into the Pod.
+	runtimeClass string
 	// ready is set when an update removes the last scheduling gate. Checks that were final at
 	// creation are not repeated.
 	ready *gateRemoval

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
 
 // This file turns the Pod template of a workload into a request that can be evaluated like a Pod.
@@ -39,6 +40,9 @@ func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 		return nil, templateError(template.Path, err)
 	}
 	req.addClaimTemplates(object)
+	if devices := fix.Devices(template.JSON); len(devices) > 0 { // read now, so that the request does not keep the JSON
+		req.Devices = func() []string { return devices }
+	}
 	if req.Template.Owner.GroupKind == (schema.GroupKind{Group: "batch", Kind: "CronJob"}) {
 		req.Template.JobClass, err = jobTemplateClass(object)
 	}

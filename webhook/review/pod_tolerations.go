@@ -24,17 +24,22 @@ func (p *podReview) missingTolerationWarnings(classes []*affinityclass.Class) []
 	if err != nil || missing == nil {
 		return nil
 	}
-	var taints []string
-	for _, t := range missing.Tolerations {
+	taints := blockingTaints(missing.Tolerations)
+	if len(taints) == 0 {
+		return nil
+	}
+	return []string{clip(fmt.Sprintf("%s: it cannot run on nodes with the taint %s, which its class tolerates; add that toleration to %s",
+		p.title(), strings.Join(taints, " or "), template.Field(affinityclass.TolerationsField)))}
+}
+
+// blockingTaints describes the taints that would keep a Pod off a node without these tolerations.
+func blockingTaints(tolerations []corev1.Toleration) (taints []string) {
+	for _, t := range tolerations {
 		// A Pod can run without tolerating a preference, or a node condition such as unreachable.
 		if t.Effect != corev1.TaintEffectPreferNoSchedule && !strings.HasPrefix(t.Key, "node.kubernetes.io/") {
 			taint := corev1.Taint{Key: cmp.Or(t.Key, "*"), Value: t.Value, Effect: t.Effect}
 			taints = append(taints, strings.TrimSuffix(taint.ToString(), ":"))
 		}
 	}
-	if len(taints) == 0 {
-		return nil
-	}
-	return []string{clip(fmt.Sprintf("%s: it cannot run on nodes with the taint %s, which its class tolerates; add that toleration to %s",
-		p.title(), strings.Join(taints, " or "), template.Field(affinityclass.TolerationsField)))}
+	return taints
 }

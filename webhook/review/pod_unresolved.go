@@ -176,7 +176,7 @@ func chainNamespaces(namespaces []string, chain []lineage.Hop) []string {
 func (p *podReview) assuming(outcome lineage.Outcome) (*podReview, error) {
 	request := *p.request
 	request.Mode = policy.Deny
-	candidate := &podReview{request: &request, options: p.options, outcome: outcome, assumed: true, node: p.node, record: p.record}
+	candidate := &podReview{request: &request, options: p.options, outcome: outcome, assumed: true, verdictOnly: true, node: p.node, record: p.record}
 	if candidate.unresolved() {
 		reached := lineage.Resolved{Chain: candidate.chain()}
 		releases := reached.Releases()

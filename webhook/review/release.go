@@ -83,7 +83,8 @@ func (r *Reviewer) Release(ctx context.Context, req *ReleaseRequest) Verdict {
 func (r *Reviewer) deriveConfirmed(ctx context.Context, req *ReleaseRequest) *derivation {
 	d := r.deriveCached(ctx, req)
 	if d.denial != nil && d.denial.kind == Denied {
-		return r.deriveLive(ctx, req)
+		d = r.deriveLive(ctx, req)
+		d.denial = r.suggestClass(ctx, req.Namespace, d.denial)
 	}
 	return d
 }
@@ -161,7 +162,7 @@ func (d *derivation) resolveClass(parent *parentage, policies *policy.Snapshot) 
 		return hiddenClass(&ref)
 	}
 	ref.class, ref.field = d.derived.Class, d.classOrigin(&ref)
-	if denial := checkAllowed(&ref, d.tenancy); denial != nil {
+	if denial := checkAllowed(d.req.Namespace, &ref, policies); denial != nil {
 		return denial
 	}
 	class, err := policies.Class(d.derived.Class)
@@ -221,7 +222,7 @@ func (d *derivation) verdict() Verdict {
 		return v
 	case !d.req.ClassOnly && len(d.patch()) > 0:
 		return v.deny(&denial{kind: Unknown, reason: ClassUnderived, code: http.StatusServiceUnavailable,
-			problem: "it lacks the fields that the mutating webhook derives from its class", fix: retryAdvice})
+			problem: "it lacks the fields that the mutating webhook derives from its class", fixes: retry()})
 	}
 	if !d.stored && d.derived.Class != "" { // a stored class was not checked for existence
 		v.Facts.Classes = []string{d.derived.Class}

@@ -129,7 +129,7 @@ func malformedDelivery(err error) *denial {
 		field = "metadata.annotations[" + wrong.Annotation + "]"
 	}
 	return &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass, field: field,
-		problem: field + ": " + clip(err.Error()), fix: "fix or remove the annotation"}
+		problem: field + ": " + clip(err.Error()), fixes: byUser("fix or remove the annotation")}
 }
 
 // Below a path of this many bytes or keys, a value is replaced as a whole. Each level decodes

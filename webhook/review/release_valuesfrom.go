@@ -198,7 +198,7 @@ func findClassInValues(text []byte, path string, left *int) (class jsontext.Valu
 // valuesUnread is the verdict when a valuesFrom source that might name a class could not be read.
 func valuesUnread(field string, err error) *denial {
 	d := &denial{reason: ValuesUnreadable, cause: CauseClass, field: "spec.valuesFrom", problem: bounded.Shorten(field, maxQuotedLength*2)}
-	return d.unread(err, "it may name the AffinityClass: "+useAnnotationAdvice, ValuesUnreadable)
+	return d.unread(err, byUser(useAnnotationAdvice), ValuesUnreadable)
 }
 
 // useAnnotationAdvice is a fix that works for every chart, whatever its values schema.

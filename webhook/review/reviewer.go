@@ -29,6 +29,8 @@ type Options struct {
 	Class string
 	// Inject turns on injection in every namespace.
 	Inject bool
+	// NoPodDelivery is set if the installation rejects "delivery: pod", so that no fix recommends it.
+	NoPodDelivery bool
 	// OwnerKindsRole is the ClusterRole that messages name when the server may not read an owner.
 	OwnerKindsRole string
 	// Referrers is used when an AffinityClass is deleted.

@@ -3,7 +3,6 @@ package review
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -126,41 +125,4 @@ func forTemplate(injection *affinityclass.Injection) *affinityclass.Injection {
 			return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
 		}),
 	}
-}
-
-// daemonSetAdvice returns both ways out for a DaemonSet that reaches nodes which it may not use: limit
-// it, or exempt it. Where injection is on, naming its class limits it.
-func (p *podReview) daemonSetAdvice(limit string) string {
-	name := ""
-	if len(p.classes) > 0 {
-		name = p.classes[0]
-	} else if len(p.tenancy.Allowed) > 0 {
-		name = p.tenancy.Allowed[0]
-	}
-	switch {
-	case p.injects && name != "" && (p.request.Template == nil || p.request.annotatedClass() == ""):
-		limit = fmt.Sprintf("annotate the DaemonSet with %s=%s", policy.ClassAnnotation, name)
-	case p.injects && name != "" && p.record == nil:
-		limit = "apply the DaemonSet again, so that its class is injected"
-	case !p.injects && len(p.compiled) == 1 && len(p.compiled[0].Check(p.request.Pod.Spec.Constraints)) > 0:
-		class, field := p.compiled[0], affinityclass.NodeSelectorField
-		if class.HasTerms() {
-			field = "spec.affinity"
-		}
-		limit = fmt.Sprintf("select %s in %s", quoted(class.String()), p.placeOf(field))
-	}
-	return limit + ", or ask an admin for an AffinityExemption"
-}
-
-// daemonSetWarning returns the single warning for a DaemonSet whose template does not fit. The fix is
-// never cut off.
-func (p *podReview) daemonSetWarning(v *Verdict) string {
-	problem := "it selects nodes outside the allowed classes"
-	switch first := v.Violations[0]; {
-	case v.Reason == ClassReserved || first.Field == classField:
-		problem = violationText(first)
-	case len(p.compiled) > 0:
-		problem = fmt.Sprintf("it selects nodes outside AffinityClass %q", p.compiled[0].Name())
-	}
-	return clip(bounded.Shorten(p.title()+": "+problem, max(maxQuotedLength, maxWarningLength-len(p.fix)-len("; "))) + "; " + p.fix)
 }

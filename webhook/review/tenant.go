@@ -54,7 +54,7 @@ func (r *Reviewer) Tenant(ctx context.Context, req *TenantRequest) Verdict {
 			return v.deny(policyUnread(err))
 		}
 		if d := req.checkClasses(live); d != nil {
-			return v.deny(d)
+			return v.deny(r.suggestClass(ctx, req.Namespace, d))
 		}
 	}
 	v.Warnings = r.narrowingWarnings(req, before)
@@ -101,7 +101,7 @@ func (req *TenantRequest) checkName() *denial {
 	}
 	return &denial{kind: Denied, reason: TenantMalformed, code: http.StatusBadRequest, field: "metadata", cause: CauseClass,
 		problem: fmt.Sprintf("Tenant %s in namespace %s does not map to a tenant namespace", req.Object.Name, req.Namespace),
-		fix:     "give it a name without dashes, in the namespace of its parent, such as " + tenantv1.Root}
+		fixes:   byUser("give it a name without dashes, in the namespace of its parent, such as " + tenantv1.Root)}
 }
 
 const (
@@ -243,7 +243,7 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *TenantRequest) Verdi
 		return v
 	}
 	return v.deny(&denial{kind: Denied, reason: TenantInUse, code: http.StatusForbidden, cause: CauseReferrer,
-		problem: "it has child tenants: " + bounded.JoinTruncated(names, maxNamed, total), fix: "delete them first"})
+		problem: "it has child tenants: " + bounded.JoinTruncated(names, maxNamed, total), fixes: byUser("delete them first")})
 }
 
 // orphanedReleaseWarnings names the releases in the namespace of a deleted Tenant. Without the

@@ -127,7 +127,8 @@ func leadsTo(outcome lineage.Outcome, owner lineage.Ref) bool {
 func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict {
 	const (
 		maxListed = 3
-		advice    = "a Pod that mounts it stays Pending; choose a class that includes the volume, or move the data to a new claim"
+		effect    = "a Pod that mounts it stays Pending"
+		advice    = "choose a class that includes the volume, or move the data to a new claim"
 	)
 	v, title := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}, facts.Subject.title()
 	for _, conflict := range conflicts[:min(len(conflicts), maxListed)] {
@@ -138,8 +139,9 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		if len(conflicts) > 1 {
 			more = fmt.Sprintf(" (%d claims are affected)", len(conflicts))
 		}
-		v.Message = fmt.Sprintf("%s: %s%s; %s", title, conflicts[0], more, advice)
-		v.Warnings = append(v.Warnings, advice+more)
+		v.Problem, v.Fixes = fmt.Sprintf("%s%s; %s", conflicts[0], more, effect), byUser(advice)
+		v.Message = fmt.Sprintf("%s: %s; %s", title, v.Problem, advice)
+		v.Warnings = append(v.Warnings, effect+"; "+advice+more)
 	}
 	if v.Facts.Err = err; err != nil { // the error is only for the log
 		v.Warnings = append(v.Warnings, clip(title+": could not determine whether its class can reach all of its volumes; check with affinityctl audit"))

@@ -2,8 +2,9 @@ package review
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -47,50 +48,43 @@ func notEnforced(mode Mode) string {
 // The problem, the fix and the explanation are separate warnings if one would be too long.
 func (v Verdict) admitWithWarning(explanation string) Verdict {
 	v.Kind = Warned
-	problem := printable(v.Message)
+	v.Warnings = append(v.messageWarnings(), explanation)
 	v.Message += "; " + explanation
-	switch cut := strings.LastIndex(problem, "; "); {
-	case len(v.Message) <= maxWarningLength:
+	v.Problem += "; " + explanation
+	if len(v.Message) <= maxWarningLength {
 		v.Warnings = []string{printable(v.Message)}
-	case len(problem) <= maxWarningLength || cut < 0:
-		v.Warnings = []string{clip(problem), explanation}
-	default:
-		v.Warnings = []string{clip(problem[:cut]), clip(problem[cut+len("; "):]), explanation}
 	}
 	v.Repeated = len(v.Warnings)
 	return v
 }
 
-// setWarnings sets the verdict's warnings from its violations.
+// messageWarnings returns the message as one warning or, if it is too long, as the problem and the fix.
+// A command is never truncated, because the rest of it could still run.
+func (v *Verdict) messageWarnings() []string {
+	if len(v.Message) <= maxWarningLength || len(v.Fixes) == 0 {
+		return []string{clip(printable(v.Message))}
+	}
+	advice := v.Fixes[0].String()
+	if len(advice) > maxWarningLength {
+		advice = v.Fixes[0].Instruction()
+	}
+	return []string{clip(printable(v.Facts.Subject.title() + ": " + v.Problem)), clip(printable(advice))}
+}
+
+// setWarnings repeats the verdict's message in its warnings.
 func (p *podReview) setWarnings(v *Verdict) {
-	v.Warnings = p.violationWarnings(v)
-	if v.Repeated = len(v.Warnings); p.unexempt != nil && len(v.Violations) > 0 {
-		v.Repeated-- // the first warning is about the exemption
+	if v.Warnings = v.messageWarnings(); v.Reason == BinaryMalformed {
+		v.Warnings = p.binaryWarnings(v.Violations)
+	}
+	if v.Repeated = len(v.Warnings); p.unexempt != nil {
+		v.Warnings = slices.Insert(v.Warnings, 0, clip(p.title()+": "+p.gatedExemptionWarning()))
 	}
 }
 
-// violationWarnings returns one warning per violation, because the whole message may be too long for
-// one.
-func (p *podReview) violationWarnings(v *Verdict) []string {
-	if len(v.Violations) == 0 {
-		return []string{clip(v.Message)}
-	}
-	if p.request.isDaemonSetTemplate() && v.Reason != BinaryMalformed {
-		return []string{p.daemonSetWarning(v)}
-	}
-	warnings := make([]string, 0, len(v.Violations)+1)
-	if p.unexempt != nil {
-		warnings = append(warnings, clip(p.title()+": "+p.gatedExemptionWarning()))
-	}
-	for _, violation := range v.Violations {
-		said := violationText(violation)
-		if v.Reason == BinaryMalformed {
-			said = p.binaryText(violation)
-		}
-		warnings = append(warnings, clip(p.title()+": "+said))
-	}
-	if p.request.Template != nil && (v.Reason == FenceBroken || v.Reason == ClassReserved) { // their violations do not imply the fix
-		warnings = append(warnings, clip(p.title()+": "+p.fix))
+// binaryWarnings returns one warning for each error in the binary affinity annotation.
+func (p *podReview) binaryWarnings(violations []affinityclass.Violation) (warnings []string) {
+	for _, violation := range violations {
+		warnings = append(warnings, clip(p.title()+": "+p.binaryText(violation)))
 	}
 	room := maxWarnings - len(p.notices())
 	if more := len(warnings) - room; more > 0 {

@@ -123,6 +123,7 @@ func (s *Settings) ReviewOptions() review.Options {
 	}
 	return review.Options{
 		OwnerKindsRole:            s.OwnerKindsRole,
+		NoPodDelivery:             !s.PodLabels,
 		ExternalApplicationLabels: !s.LineageLabels,
 		Binary:                    policy.Binary{UnsatisfiableRequire: s.UnsatisfiableRequire, RefuseWeights: s.RefuseWeights},
 		Deliveries:                s.Delivery,

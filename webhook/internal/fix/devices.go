@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
@@ -44,4 +46,10 @@ func Devices(pod []byte) (names []string) {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	return names[:min(len(names), maxDevices)]
+}
+
+// DevicesOf is like Devices for a decoded Pod.
+func DevicesOf(spec *corev1.PodSpec) []string {
+	text, _ := json.Marshal(corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: spec.Containers, InitContainers: spec.InitContainers}}) // plain data
+	return Devices(text)
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
 )
 
 // shellWord matches text that a shell and kubectl take literally.
@@ -50,4 +52,13 @@ func MergePatch(fields map[string]any) string {
 	}
 	text, _ := json.Marshal(patch) // plain data
 	return string(text)
+}
+
+// And returns one fix that makes both changes. It has a Patch if both patch the same object.
+func (f Fix) And(next Fix) Fix {
+	both := Fix{Kind: f.Kind, Actor: f.Actor, Text: f.Text + ", and " + next.Text, Object: f.Object, Field: f.Field}
+	if patch, err := jsonpatch.MergeMergePatches([]byte(f.Patch), []byte(next.Patch)); err == nil && f.Object == next.Object {
+		both.Patch = string(patch)
+	}
+	return both
 }

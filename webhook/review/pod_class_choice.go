@@ -1,0 +1,114 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+)
+
+// This file chooses the class that a fix recommends.
+
+// usableClasses returns the classes that a workload with this tenancy can start to use.
+func usableClasses(tenancy *policy.Tenancy, policies *policy.Snapshot) []*affinityclass.Class {
+	names := tenancy.Allowed
+	if !tenancy.Restricted {
+		names = policies.Names()
+	}
+	return slices.DeleteFunc(existingClasses(policies, names), func(class *affinityclass.Class) bool {
+		return class.Terminating() || len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(class.Name())
+	})
+}
+
+func (a *adviser) usableClasses() []*affinityclass.Class { return usableClasses(a.tenancy, a.policies) }
+
+// nearestClass returns the usable class that a misspelled name probably stands for, or nil. A name in
+// the allow-list is not misspelled: its class is missing.
+func nearestClass(name string, tenancy *policy.Tenancy, policies *policy.Snapshot) *affinityclass.Class {
+	if name == "" || tenancy.Restricted && tenancy.Allows(name) {
+		return nil
+	}
+	var names []string
+	for _, class := range usableClasses(tenancy, policies) {
+		names = append(names, class.Name())
+	}
+	class, _ := policies.Class(nearestClassName(quoted(name), names)) // nil if no name is near
+	return class
+}
+
+// maxComparedClasses limits the classes for which the nodes are searched.
+const maxComparedClasses = 16
+
+// chooseClass returns the allowed class that suits the Pod best, or nil if there is none. It reports
+// false if the Pod requests a device that the nodes of no such class have. named is the class that the
+// Pod names in vain, if any.
+func (a *adviser) chooseClass(named string) (best *affinityclass.Class, fits bool) {
+	candidates, nearest := a.usableClasses(), nearestClass(named, a.tenancy, a.policies)
+	if len(candidates) == 0 {
+		return nil, false
+	}
+	asked, ranks := affinityclass.Ask(a.unpinned.Spec.Constraints), map[*affinityclass.Class][]bool{}
+	const compatible = 0
+	for _, class := range candidates {
+		tolerations := class.Scheduling().Tolerations
+		ranks[class] = []bool{
+			compatible: a.isLarge() || !asked.Avoids(class), class == nearest, class.Name() == a.tenancy.Default,
+			// Tainted nodes are special. This also decides where no node is known, as in a pool that scales from zero.
+			(len(tolerations) > 0) == (len(a.devices()) > 0), !class.HasTerms(),
+		}
+	}
+	slices.SortStableFunc(candidates, func(x, y *affinityclass.Class) int { return slices.CompareFunc(ranks[x], ranks[y], trueFirst) })
+	best = candidates[0]
+	if a.isLarge() || len(candidates) == 1 && len(a.devices()) == 0 {
+		return best, true
+	}
+	for _, class := range candidates[:min(len(candidates), maxComparedClasses)] {
+		pod := a.unpinned
+		if !ranks[best][compatible] {
+			pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
+		}
+		if a.hasNodeFor(&pod, class) {
+			return class, true
+		}
+	}
+	return best, len(a.devices()) == 0 || len(a.nodes()) == 0
+}
+
+func trueFirst(x, y bool) int {
+	switch {
+	case x == y:
+		return 0
+	case x:
+		return -1
+	}
+	return 1
+}
+
+// hasNodeFor reports whether a node that is not reserved suits the Pod's constraints, tolerations and
+// devices, in the class unless that is nil. Free capacity is ignored, because it changes.
+func (a *adviser) hasNodeFor(pod *Pod, class *affinityclass.Class) bool {
+	tolerant := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: pod.Spec.Tolerations}}
+	if class != nil {
+		injection, _ := affinityclass.Inject(tolerant, class) // without constraints, nothing conflicts
+		injection.Apply(tolerant)
+	}
+	required := nodeaffinity.GetRequiredNodeAffinity(pod.core())
+	blocks := func(taint *corev1.Taint) bool { return taint.Effect != corev1.TaintEffectPreferNoSchedule }
+	return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool {
+		lacks := func(device string) bool {
+			return node.Status.Allocatable.Name(corev1.ResourceName(device), "").IsZero()
+		}
+		reserves := func(reserved *affinityclass.Class) bool { return reserved.Has(node) }
+		if class != nil && !class.Has(node) || slices.ContainsFunc(a.devices(), lacks) || slices.ContainsFunc(a.reserved, reserves) {
+			return false
+		}
+		_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, tolerant.Spec.Tolerations, blocks, false)
+		matches, _ := required.Match(node) // an invalid term matches nothing
+		return matches && !untolerated
+	})
+}
