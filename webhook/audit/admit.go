@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -40,6 +41,7 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	}
 	if request.Stored {
 		request.Pod.Metadata.Name, request.Pod.Metadata.UID = s.object.Name, s.uid
+		request.Devices = func() []string { return fix.DevicesOf(&corePod(request, s.needs).Spec) }
 	} else if s.needs != nil {
 		request.Pod.Spec.Tolerations = e.admittedTolerations(request, s.needs)
 	}

@@ -196,7 +196,10 @@ func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
 		v.Kind, v.Warnings, v.Repeated = review.Unknown, v.Warnings[:len(v.Warnings)-v.Repeated], 0
 	}
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
-		v.Message = v.Facts.Err.Error()
+		v.Message, v.Problem = v.Facts.Err.Error(), v.Facts.Err.Error()
+		if _, refused := errors.AsType[serverRefusal](v.Facts.Err); !refused && !e.options.serverCredentials {
+			v.Fixes = nil // they assume that the server's read failed
+		}
 	}
 	return v
 }

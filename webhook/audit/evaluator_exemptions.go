@@ -21,7 +21,8 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 	missing := e.state.Unread("", state.AffinityExemption)
 	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, anyUser) {
 		v.Kind, v.Reason, v.Facts.Err = review.Unknown, CreatorUnknown, missing
-		v.Message += "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
+		doubt := "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
+		v.Message, v.Problem = v.Message+doubt, v.Problem+doubt
 		return v
 	}
 	if e.options.Creator != "" {
@@ -34,7 +35,8 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 		for _, username := range exemption.Usernames() {
 			if exemptsCreator(ctx, e.reviewer, request, exampleUsername(username)) {
 				v.Kind, v.Reason = review.Unknown, CreatorUnknown
-				v.Message += fmt.Sprintf("; admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name())
+				doubt := fmt.Sprintf("; admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name())
+				v.Message, v.Problem = v.Message+doubt, v.Problem+doubt
 				return v
 			}
 		}
@@ -137,6 +139,7 @@ func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verd
 		return v, creatorKnown
 	}
 	v.Kind, v.Reason, v.Code, v.Message, v.Violations, v.Causes = review.Allowed, review.Exempt, 0, "", nil, nil
+	v.Problem, v.Fixes = "", nil
 	v.Facts.Exempt = exemption.Name() + ": " + exemption.Reason()
 	return v, true
 }

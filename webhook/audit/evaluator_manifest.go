@@ -38,7 +38,7 @@ func (e *Evaluator) findInvalidLabel(request *review.Request, v *review.Verdict)
 		field = request.Template.Field(field)
 	}
 	message := fmt.Sprintf("%s %s/%s: %s: %s", subject.Kind, subject.Namespace, subject.Name, field, invalid.Message)
-	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Facts: v.Facts}, true
+	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Problem: field + ": " + invalid.Message, Facts: v.Facts}, true
 }
 
 // warnOfNamespaceSelector adds a warning for each annotation of the namespace with which an optional

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -71,6 +72,9 @@ func podRequest(namespace string, object []byte) (*review.Request, error) {
 	var err error
 	request.Pod, err = Completed(request.Pod)
 	request.Stored = request.Pod.Metadata.UID != ""
+	if devices := fix.Devices(object); len(devices) > 0 {
+		request.Devices = func() []string { return devices }
+	}
 	return request, err
 }
 

@@ -105,7 +105,7 @@ func (e *Evaluator) verdictWithoutTenants(namespace string, ask func(*Evaluator)
 	v := ask(e.tenantless)
 	if v.Admits() {
 		v.Kind, v.Reason, v.Facts.Err = review.Unknown, review.ClassUnreadable, fmt.Errorf("it passes every other check, but its tenant may deny it: %w", missing)
-		v.Message = v.Facts.Err.Error()
+		v.Message, v.Problem, v.Fixes = v.Facts.Err.Error(), v.Facts.Err.Error(), nil
 	}
 	return v, true
 }

@@ -51,6 +51,7 @@ type Chart struct {
 	capabilities *common.Capabilities
 	delivery     delivery.Form // how the release passes the class to the chart
 	injected     bool          // the class is injected into the chart's Pods
+	plainHelm    bool          // nothing in the input shows that a HelmRelease installs the chart
 }
 
 // Load reads a chart and its values. An error names the file.

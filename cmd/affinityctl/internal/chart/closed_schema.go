@@ -55,14 +55,13 @@ func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	file, line := c.chart.schemaLine()
 	said := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
 	object := audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
-	return check.Result{
+	result := check.Result{
 		Object: object, Verdict: review.Denied, Reason: SchemaClosed, Violations: []affinityclass.Violation{},
-		Source: check.Source{File: file, Document: 1, Line: line, End: line},
-		Message: fmt.Sprintf("%s %s/%s: the chart's values schema %s rejects the class (%s), so the release cannot be installed; "+
-			"set the annotation %s to %s, %s, %s or %s; run affinityctl deliver --chart %s for a suggestion",
-			object.Kind, object.Namespace, object.Name, file, said,
-			delivery.FormAnnotation, delivery.Pod, delivery.Values, delivery.PostRenderer, delivery.None, c.chart.options.Dir),
+		Source:  check.Source{File: file, Document: 1, Line: line, End: line},
+		Problem: fmt.Sprintf("the chart's values schema %s rejects the class (%s), so the release cannot be installed", file, said),
 	}
+	result.PreferFix(fmt.Sprintf("set the annotation %s to the form that affinityctl deliver --chart %s suggests", delivery.FormAnnotation, c.chart.options.Dir))
+	return result
 }
 
 // schemaLine returns the position of the schema's first "additionalProperties": false.

@@ -35,7 +35,9 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 		if len(r.Violations) > 0 {
 			found.values = c.sourceSchedulingFields(t, r.Source.Line, found)
 			found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
-			r.FixHint = c.fixHint(t, r, found)
+			if r.FixHint = c.fixHint(t, r, found); r.FixHint != "" {
+				r.PreferFix(r.FixHint)
+			}
 		}
 		r.Source.File = stripInstallNumber(t.File)
 	}
@@ -67,12 +69,13 @@ func enclosingPath(path string) string {
 func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
 	where, first := includePath(r), &r.Violations[0]
 	inject := "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
-	if r.Release == "" { // the release's injection does not reach another namespace
+	if c.plainHelm || r.Release == "" { // the release's injection does not reach another namespace
 		inject = "label namespace " + r.Object.Namespace + " " + policy.InjectLabel + "=true (check it with --inject)"
 	}
 	postRender := "set " + delivery.FormAnnotation + ": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
 	switch usesScheduling := c.values[delivery.SchedulingKey] != nil; {
-	case r.Reason == review.ClassReserved || r.Class == "":
+	case r.Reason == review.ClassReserved || r.Reason == review.BinaryMalformed || r.Reason == review.ClassesConflict || r.Class == "",
+		len(r.Fixes) == 0 || r.Fixes[0].Kind == "NameClass":
 		return "" // the chart does not lack a class, and the message has the fix
 	case first.Key != "" && first.Got != "" && first.Got != affinityclass.NotImplied:
 		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", where, first.Key, first.Got)
@@ -80,6 +83,8 @@ func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
 		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", where)
 	case r.Pinned && c.delivery == delivery.PostRenderer:
 		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where)
+	case r.Pinned && c.plainHelm && (!usesScheduling || t.Sub):
+		return ""
 	case r.Pinned && (!usesScheduling || t.Sub):
 		return "DaemonSet Pods and Pods with nodeName are not injected: " + postRender
 	case c.delivery == delivery.PostRenderer:

@@ -18,6 +18,7 @@ import (
 
 // Release returns a HelmRelease that installs the chart with the given class and extra annotations.
 func (c *Chart) Release(class string, annotations map[string]string) (*manifest.Document, error) {
+	c.plainHelm = len(annotations) == 0
 	noted := map[string]string{}
 	if class != "" {
 		noted[policy.ClassAnnotation] = class

@@ -93,7 +93,13 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 		result = item.notChecked("metadata.namespace", "metadata.namespace is a placeholder, so the rules of its namespace are unknown; substitute variables first")
 	}
 	if item.workloadRef.Name != "" && result.Message != "" {
-		result.Message += "; the template is in " + item.workloadRef.String()
+		where := "; the template is in " + item.workloadRef.String()
+		result.Message, result.Problem = result.Message+where, result.Problem+where
+		for i := range result.Fixes {
+			if f := &result.Fixes[i]; strings.HasPrefix(f.Field, request.Template.Path) {
+				f.Object.Group, f.Object.Kind, f.Object.Name = "apps", item.workloadRef.Kind, item.workloadRef.Name
+			}
+		}
 	}
 	result.isPod, result.Pinned = true, item.document.Object.Kind == "DaemonSet" || request.Pod.Spec.NodeName != ""
 	report.Add(result)

@@ -18,12 +18,12 @@ func findingOf(r *Result) (finding, bool) {
 	if r.Verdict == review.Allowed && r.Reason != review.Gated || r.Verdict == review.NotGoverned {
 		return finding{}, false
 	}
-	found := finding{result: r, field: r.Path, text: r.Message}
+	found := finding{result: r, field: r.Path, text: objectTitle(r) + ": " + r.Problem}
 	if len(r.Violations) > 0 {
 		found.field = r.Violations[0].Field
 	}
-	if r.FixHint != "" {
-		found.text += "\nchart: " + r.FixHint
+	if len(r.Fixes) > 0 {
+		found.text += "\nfix: " + r.Fixes[0].String()
 	}
 	return found, true
 }

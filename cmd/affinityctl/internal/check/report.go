@@ -1,6 +1,8 @@
 package check
 
 import (
+	"cmp"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -76,7 +78,7 @@ func NewReport() *Report { return &Report{Results: []Result{}} }
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
 		Object: audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
-		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Problem: v.Problem, Fixes: v.Fixes,
+		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Problem: cmp.Or(v.Problem, v.Message), Fixes: v.Fixes,
 		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: i.source(),
 		ClassSources: v.Facts.Sources, Patch: v.Facts.InjectionPatch, installsChart: i.InstallsChart(), details: detailsOf(v),
 	}
@@ -91,6 +93,12 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 		}
 	}
 	return result
+}
+
+// PreferFix makes a change that only the command knows of the first fix, and rewrites Message.
+func (r *Result) PreferFix(text string) {
+	r.Fixes = append([]review.Fix{{Kind: "Correct", Actor: "user", Text: text}}, r.Fixes...)
+	r.Message = objectTitle(r) + ": " + r.Problem + "; " + text
 }
 
 func (i *Item) source() Source {

@@ -82,15 +82,19 @@ func (r *Result) row() output.Row {
 	if r.Place != nil && r.Place.Custom {
 		object += " " + r.Path // an operator's resource can have several Pod templates
 	}
-	note := r.Message
-	if r.FixHint != "" {
-		note += fmt.Sprintf("\n  %s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)
+	row := output.Row{Cells: []string{string(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}}
+	var lines []string
+	if r.Problem != "" {
+		lines = append(lines, "cause: "+r.Problem)
 	}
-	for _, line := range r.details {
-		if note != "" {
-			note += "\n  "
+	lines = append(lines, r.details...)
+	if len(r.Fixes) > 0 {
+		where := ""
+		if r.FixHint != "" {
+			where = fmt.Sprintf("%s:%d-%d: ", r.Source.File, r.Source.Line, r.Source.End)
 		}
-		note += line
+		lines, row.Command = append(lines, "fix: "+where+r.Fixes[0].Instruction()), r.Fixes[0].Command
 	}
-	return output.Row{Cells: []string{string(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}, Note: note}
+	row.Note = strings.Join(lines, "\n  ")
+	return row
 }

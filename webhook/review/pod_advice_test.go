@@ -1,0 +1,175 @@
+package review_test
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+func fromYAML[T any](t *testing.T, text string) (value T) {
+	t.Helper()
+	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
+
+// firstFix returns the recommended fix, or a zero one.
+func firstFix(v review.Verdict) review.Fix { return append(v.Fixes, review.Fix{})[0] }
+
+// namedOnly reads only the named, allowed and exclusive classes live, as the server does.
+type namedOnly struct{ *world }
+
+func (n namedOnly) Live(_ context.Context, namespace string, names []string) (*policy.Snapshot, error) {
+	live, needed := n.classes, fmt.Sprint(names, n.classes.Tenancy(namespace).Allowed, "gpu")
+	for _, name := range n.classes.Names() {
+		if !strings.Contains(needed, name) {
+			live = live.Without(name)
+		}
+	}
+	return live, nil
+}
+
+func adviceReviewer(t *testing.T, namespace policy.Namespace, options review.Options) *review.Reviewer {
+	w, _ := shop()
+	namespace.Mode, namespace.Restricted = policy.Deny, namespace.AllowedClasses != ""
+	w.classes = policy.New(fromYAML[[]*v1alpha1.AffinityClass](t, `
+- {metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
+- {metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}
+- {metadata: {name: bare}, spec: {nodeSelector: {zone: none}}}
+- {metadata: {name: europe}, spec: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [dc1, dc2]}]}]}}
+- {metadata: {name: arm}, spec: {nodeSelector: {arch: arm}, tolerations: [{key: arch, value: arm, effect: NoSchedule}]}}
+- {metadata: {name: gpu}, spec: {nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}}
+`)...).WithNamespace("shop", namespace)
+	nodes := fromYAML[[]*corev1.Node](t, `
+- {metadata: {name: n1, labels: {zone: dc1}}}
+- {metadata: {name: n2, labels: {zone: dc2, disk: ssd}}}
+- {metadata: {name: n3, labels: {arch: arm}}, spec: {taints: [{key: arch, value: arm, effect: NoSchedule}]}}
+- {metadata: {name: n4, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}, status: {allocatable: {nvidia.com/gpu: 1}}}
+`)
+	options.State, options.Nodes = review.NotAsked{}, func() []*corev1.Node { return nodes }
+	return review.New(w.begin, namedOnly{w}, options)
+}
+
+// Each case checks the first fix. If that patches the workload, the result must be admitted without a
+// warning.
+func TestAdvice_FirstFix(t *testing.T) {
+	const (
+		gpu      = "containers: [{resources: {limits: {nvidia.com/gpu: 1}}}]"
+		inject   = "kubectl label --overwrite namespace shop affinity.cozystack.io/inject=true"
+		annotate = "kubectl annotate -n shop deployment web affinity.cozystack.io/class="
+		replace  = "kubectl annotate --overwrite -n shop deployment web affinity.cozystack.io/class="
+		flux     = "helm.toolkit.fluxcd.io/name: web"
+		kueue    = "labels: {kueue.x-k8s.io/podset: main}"
+	)
+	for name, tt := range map[string]struct {
+		injects, noPodDelivery, daemonSet bool
+		allowed, class                    string
+		labels, annotations, podMeta, pod string
+
+		reason  review.Reason
+		kind    fix.Kind
+		command string
+		spec    string // the patch of the Pod spec, if the case checks it
+	}{
+		"no injection":             {class: "dc1", reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
+		"Flux":                     {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods, command: "kubectl annotate --overwrite -n shop helmrelease web affinity.cozystack.io/delivery=pod"},
+		"Flux without Pod labels":  {labels: flux, noPodDelivery: true, reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
+		"own selector":             {injects: true, allowed: "dc1,gpu", class: "dc1", pod: "nodeSelector: {zone: dc2, disk: ssd}", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":null}}`},
+		"own selector, by hand":    {class: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.AddConstraints, spec: `{"nodeSelector":{"zone":"dc1"}}`},
+		"selector against terms":   {class: "europe", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.RemoveConstraint},
+		"selector of Kueue":        {class: "dc1", podMeta: kueue, pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChangeQueue},
+		"toleration of Kueue":      {podMeta: kueue, pod: "tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.ChangeQueue},
+		"no class":                 {injects: true, allowed: "arm,bare,dc1,gpu", reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "dc1"},
+		"no class, GPU":            {injects: true, allowed: "arm,dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "gpu"},
+		"no class, selector":       {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "dc2"},
+		"no class, conflict":       {injects: true, allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.NameClass},
+		"no class, by hand":        {allowed: "dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.AddConstraints, spec: `{"nodeSelector":{"pool":"gpu"},"tolerations":[{"key":"gpu","operator":"Exists"}]}`},
+		"misspelled":               {injects: true, class: "eruope", reason: review.ClassNotFound, kind: fix.NameClass, command: replace + "europe"},
+		"misspelled, by hand":      {class: "dc-1", reason: review.ClassNotFound, kind: fix.NameClass},
+		"misspelled, Helm":         {injects: true, class: "eruope", annotations: "meta.helm.sh/release-name: web", reason: review.ClassNotFound, kind: fix.NameClass},
+		"misspelled, in template":  {injects: true, podMeta: "annotations: {affinity.cozystack.io/class: DC2}", reason: review.ClassMalformed, kind: fix.NameClass},
+		"misspelled, in a fence":   {injects: true, allowed: "dc1,europe", class: "eruope", reason: review.FenceBroken, kind: fix.NameClass, command: replace + "europe"},
+		"near a reserved class":    {injects: true, class: "gpus", reason: review.ClassNotFound, kind: fix.CreateClass},
+		"allowed, but missing":     {injects: true, allowed: "dc1,dc3", class: "dc3", reason: review.ClassNotFound, kind: fix.CreateClass},
+		"against its release":      {injects: true, labels: flux, class: "dc2", reason: review.ClassesConflict, kind: fix.NameClass},
+		"reserved, without a list": {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.SeparateNamespace},
+		"reserved, with a list":    {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.AllowClass, command: "kubectl annotate --overwrite namespace shop affinity.cozystack.io/allowed-classes=dc1,gpu"},
+		"toleration":               {pod: "tolerations: [{key: gpu, operator: Exists}, {key: spot}]", reason: review.ClassReserved, kind: fix.RemoveToleration, spec: `{"tolerations":[{"key":"spot"}]}`},
+		"toleration that it needs": {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.SeparateNamespace},
+		"wildcard toleration":      {daemonSet: true, pod: "tolerations: [{operator: Exists}]", reason: review.ClassReserved, kind: fix.AddConstraints},
+		"pinned":                   {injects: true, class: "dc1", pod: "nodeName: n2", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null}`},
+		"pinned, by hand":          {allowed: "dc1", pod: "nodeName: n2", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null,"nodeSelector":{"zone":"dc1"}}`},
+		"DaemonSet, tainted class": {daemonSet: true, class: "arm", reason: review.ContractBroken, kind: fix.AddConstraints, spec: `{"nodeSelector":{"arch":"arm"},"tolerations":[{"key":"arch","value":"arm","effect":"NoSchedule"}]}`},
+		"DaemonSet, two classes":   {daemonSet: true, injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.AddConstraints},
+		"DaemonSet, our selector": {daemonSet: true, injects: true, class: "dc1", pod: "nodeSelector: {zone: dc2}", podMeta: `annotations: {affinity.cozystack.io/injected: '{"classes":["dc2"],"nodeSelector":{"zone":"dc2"}}'}`,
+			reason: review.ContractBroken, kind: fix.Recreate, command: "kubectl rollout restart -n shop daemonset web"},
+		"own affinity": {injects: true, class: "dc1", pod: "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: NotIn, values: [dc1]}, {key: disk, operator: Exists}]}]}}}",
+			reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"disk","operator":"Exists"}]}]}}}}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			reviewer := adviceReviewer(t, policy.Namespace{Inject: tt.injects, AllowedClasses: tt.allowed}, review.Options{NoPodDelivery: tt.noPodDelivery})
+			evaluate := func(object []byte, err error) review.Verdict {
+				req, decodeErr := review.NewTemplate("shop", "apps", object)
+				if err = cmp.Or(err, decodeErr); err != nil {
+					t.Fatal(err)
+				}
+				req.BeforeMutation = true
+				return reviewer.Pod(t.Context(), req)
+			}
+			kind := map[bool]string{false: "Deployment", true: "DaemonSet"}[tt.daemonSet]
+			object, err := yaml.YAMLToJSON(fmt.Appendf(nil, "{kind: %s, metadata: {name: web, uid: u, labels: {%s}, annotations: {%s: %q, %s}}, spec: {template: {metadata: {%s}, spec: {%s}}}}",
+				kind, tt.labels, policy.ClassAnnotation, tt.class, tt.annotations, tt.podMeta, tt.pod))
+			v := evaluate(object, err)
+			first := firstFix(v)
+			t.Logf("%d bytes: %s", len(v.Message), v.Message)
+			if v.Reason != tt.reason || first.Kind != tt.kind || first.Command != tt.command || tt.spec != "" && first.Patch != `{"spec":{"template":{"spec":`+tt.spec+`}}}` {
+				t.Errorf("got %s with %#v", v.Reason, first)
+			}
+			if len(v.Message) > 256 || strings.Count(v.Message, "zone=dc1") > 1 || !strings.HasSuffix(v.Message, ": "+v.Problem+"; "+first.String()) {
+				t.Error("the message is not one short cause and its first fix")
+			}
+			if first.Object.Kind == kind && first.Kind != fix.Recreate {
+				if after := evaluate(jsonpatch.MergePatch(object, []byte(first.Patch))); after.Wrong() || len(after.Warnings) > 0 {
+					t.Errorf("after the patch %s: %s %q", first.Patch, after.Message, after.Warnings)
+				}
+			}
+		})
+	}
+}
+
+func TestAdvice_NearestClassOfApplication(t *testing.T) {
+	for _, tt := range []struct{ allowed, class, want string }{
+		{"", "eruope", `use class "europe"`},
+		{"dc1,europe", "eruope", `use class "europe"`},
+		{"dc1", "eruope", "name an allowed class"},
+		{"", "gpus", "create it"},
+	} {
+		app := fromYAML[review.Application](t, "spec: {affinityClass: "+tt.class+"}")
+		v := adviceReviewer(t, policy.Namespace{AllowedClasses: tt.allowed}, review.Options{}).Application(t.Context(), &review.ApplicationRequest{Namespace: "shop", Object: &app})
+		if got := firstFix(v).Text; got != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}
+
+// A tenant chooses the names of some owners, and an admin may paste the command.
+func TestAdvice_NoCommandForUnsafeName(t *testing.T) {
+	for _, name := range []string{"two words", "--all", "a;b"} {
+		f := fix.Workload{Object: fix.Object{Group: "example.com", Kind: "Cache", Namespace: "shop", Name: name}}.NameClass("dc1", false, false)
+		if f.Command != "" || f.Patch == "" {
+			t.Errorf("%q: %#v", name, f)
+		}
+	}
+}
