@@ -48,7 +48,7 @@ func TestDenial_UnservedOwnerKind(t *testing.T) {
 	ns := governedWithClass(t, "codes-none")
 	pod := podOf(ns, "part", owner("nobody.example.org/v1", "Ghost", "thing", "u"))
 	expectDenied(t, pod, ownerDenial(403, "Pod codes-none/part: its owner's kind Ghost.nobody.example.org is not served by this cluster; "+
-		"remove the owner reference, or ask the platform admin to install its CRD"))
+		"remove the owner reference"))
 }
 
 // While an aggregated API is down, discovery cannot determine whether it serves the owner's kind.
@@ -56,7 +56,7 @@ func TestDenial_UnavailableOwnerIsRetryable(t *testing.T) {
 	ns := governedWithClass(t, "codes-down")
 	breakAPI(t)
 	expectDenied(t, podOf(ns, "part", downOwner()), ownerDenial(503,
-		"Pod codes-down/part: its owner, a Thing.down.example.org, could not be read now; the Pod may be valid, so try again"))
+		"Pod codes-down/part: its owner, a Thing.down.example.org, could not be read now; try again"))
 }
 
 func downOwner() metav1.OwnerReference { return owner("down.example.org/v1", "Thing", "thing", "u") }

@@ -33,5 +33,5 @@ func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
 	})
 	awaitDenial(t, pod, "could not be read now")
 	expectDenied(t, pod, denial{503, metav1.StatusReasonServiceUnavailable, []metav1.CauseType{review.CauseClass},
-		"Pod codes-away/web (Bucket web): its AffinityClass or Tenant could not be read now; the Pod may be valid, so try again"})
+		"Pod codes-away/web (Bucket web): its AffinityClass or Tenant could not be read now; try again"})
 }

@@ -69,7 +69,7 @@ func TestKeyMistakes_NameTheValidKey(t *testing.T) {
 		{"no valid key is close", deployment, "", "@priority=high",
 			[]mistake{{unknown, "metadata.annotations[@priority]", "kubectl annotate -n shop deployment web @priority-"}}},
 		{"a release", release, "", "@delivry=pod",
-			[]mistake{{unknown, "metadata.annotations[@delivry]", "kubectl annotate -n shop helmrelease.helm.toolkit.fluxcd.io web @delivery=pod @delivry-"}}},
+			[]mistake{{unknown, "metadata.annotations[@delivry]", "kubectl annotate -n shop helmrelease web @delivery=pod @delivry-"}}},
 		{"a Pod's key on its workload", deployment, "", "@binary={}", []mistake{{misplaced, "metadata.annotations[@binary]", ""}}},
 		{"a tag as an annotation", "Pod", "", "tag.@db=", []mistake{{misplaced, "metadata.annotations[tag.@db]", ""}}},
 		{"a value that a shell would interpret", deployment, "", "@clazz=$(date)", []mistake{{unknown, "metadata.annotations[@clazz]", ""}}},

@@ -30,6 +30,7 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 	if verdict, denied := found.denyBinary(); denied {
 		return verdict
 	}
+	found.unconfirmed = true
 	verdict := r.evaluateCached(ctx, found)
 	var live lineage.Getter
 	if verdict.Kind == Denied || found.unresolved() {

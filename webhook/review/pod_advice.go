@@ -20,10 +20,10 @@ import (
 
 // adviser holds the situation of a Pod that has a problem.
 type adviser struct {
-	*podReview
-	policies *policy.Snapshot
-	reserved []*affinityclass.Class
-	workload fix.Workload
+	podReview // a copy, so that the review of a valid Pod can stay on the stack
+	policies  *policy.Snapshot
+	reserved  []*affinityclass.Class
+	workload  fix.Workload
 	// written is the Pod as its author wrote it, and unpinned is the same without the name of a node that
 	// it may not use.
 	written, unpinned Pod
@@ -32,7 +32,7 @@ type adviser struct {
 }
 
 func (p *podReview) newAdviser(policies *policy.Snapshot) *adviser {
-	a := &adviser{podReview: p, policies: policies, reserved: p.reservedClasses(policies), workload: p.editedWorkload(), written: p.request.Pod}
+	a := &adviser{podReview: *p, policies: policies, reserved: p.reservedClasses(policies), workload: p.editedWorkload(), written: p.request.Pod}
 	a.devices, a.nodes = onceOrNothing(p.request.Devices), onceOrNothing(p.options.Nodes)
 	if p.injects {
 		a.written.edit(p.record.Revert)

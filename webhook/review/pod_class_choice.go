@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 )
 
 // This file chooses the class that a fix recommends.
@@ -52,6 +53,7 @@ func (a *adviser) chooseClass(named string) (best *affinityclass.Class, fits boo
 	if len(candidates) == 0 {
 		return nil, false
 	}
+	candidates = a.reachingVolumes(candidates)
 	asked, ranks := affinityclass.Ask(a.unpinned.Spec.Constraints), map[*affinityclass.Class][]bool{}
 	const compatible = 0
 	for _, class := range candidates {
@@ -77,6 +79,24 @@ func (a *adviser) chooseClass(named string) (best *affinityclass.Class, fits boo
 		}
 	}
 	return best, len(a.devices()) == 0 || len(a.nodes()) == 0
+}
+
+// reachingVolumes returns the classes that can reach the Pod's bound volumes, or all of them if none can.
+func (a *adviser) reachingVolumes(classes []*affinityclass.Class) []*affinityclass.Class {
+	if a.boundVolumes == nil || len(classes) == 1 || len(classes) > maxComparedClasses {
+		return classes
+	}
+	volumes, _ := a.boundVolumes() // an unread volume rules out nothing
+	reaching := slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool {
+		return slices.ContainsFunc(volumes, func(bound *corev1.PersistentVolume) bool {
+			_, conflict := volume.Check("", bound, a.nodes(), class)
+			return conflict
+		})
+	})
+	if len(reaching) == 0 {
+		return classes
+	}
+	return reaching
 }
 
 func trueFirst(x, y bool) int {

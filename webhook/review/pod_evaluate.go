@@ -41,6 +41,8 @@ type podReview struct {
 	boundVolumes func() (volumes []*corev1.PersistentVolume, known bool)
 	// verdictOnly is set if nobody reads the message, so that no fix is searched for.
 	verdictOnly bool
+	// unconfirmed is set if a denial is evaluated again with live data, so that it needs no fix yet.
+	unconfirmed bool
 	// cachedPolicies is set while a denial is confirmed. The live policy has only the classes that the
 	// verdict needs, which are too few to suggest one.
 	cachedPolicies *policy.Snapshot

@@ -55,7 +55,7 @@ func TestFence_Verdicts(t *testing.T) {
 		{"the namespace's mode is the fence's", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Warn }, review.Warned, review.FenceBroken, ""},
 		{"audit lets pass", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Audit }, review.Allowed, review.FenceBroken, ""},
 		{"a lost Tenant closes it", "dc1", "", func(w *world, _ *review.Request) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
-			review.Denied, review.FenceBroken, "no AffinityClass is allowed; ask the platform admin to restore the Tenant"},
+			review.Denied, review.FenceBroken, "no AffinityClass is allowed; have an admin restore the Tenant"},
 		{"an empty list closes it", "dc1", "", func(w *world, _ *review.Request) {
 			w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}})
 		}, review.Denied, review.FenceBroken, "its tenant allows no AffinityClass"},

@@ -122,15 +122,16 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []Fix {
 	if a.isLarge() {
 		return []Fix{name}
 	}
-	e := a.planEdit([]*affinityclass.Class{class}, a.injects)
+	injects := a.injects && a.request.ready == nil // an existing Pod is not injected again
+	e := a.planEdit([]*affinityclass.Class{class}, injects)
 	if len(e.fields()) == 0 {
 		return []Fix{name}
 	}
 	edit := a.editFixes(e, class.String())[0]
 	switch {
-	case old == "" && !a.injects && len(branches(a.outcome)) > 0 && lineage.IsApplication(a.visibleReleases()[0]) && e.conflict() == "" && !a.isPinned():
+	case old == "" && !injects && len(branches(a.outcome)) > 0 && lineage.IsApplication(a.visibleReleases()[0]) && e.conflict() == "" && !a.isPinned():
 		return []Fix{name, edit} // the chart of an application applies its class
-	case old == "" && !a.injects, edit.Actor == fix.Admin:
+	case old == "" && !injects, edit.Actor == fix.Admin:
 		return []Fix{edit}
 	case name.Object != edit.Object && e.conflict() == "" && !a.isPinned(), a.origins[old] == fromRelease:
 		return []Fix{name}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/fix"
 )
@@ -32,7 +33,7 @@ func (p *podReview) violated(reason Reason, violations []affinityclass.Violation
 	if reason == ClassesConflict {
 		d.code = http.StatusConflict
 	}
-	if !p.verdictOnly {
+	if repeated := p.unconfirmed && p.action == v1alpha1.Deny && !p.request.gated(); !repeated && !p.verdictOnly {
 		a := p.newAdviser(policies)
 		if d.problem, d.fixes = explain(a, violations[0]); a.isDaemonSet() {
 			d.fixes = append(d.fixes, Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for its namespace, if it must run on every node"})
@@ -74,7 +75,8 @@ func (p *podReview) classUnusable(policies *policy.Snapshot) Verdict {
 		d = &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass,
 			problem: fmt.Sprintf("its class %q is not a valid name", quoted(ref.class)), fixes: byUser(ref.another())}
 	}
-	if p.verdictOnly || d.reason == ClassInvalid {
+	// A release is validated when it is written, so its class was deleted and not misspelled.
+	if p.verdictOnly || p.unconfirmed || d.reason == ClassInvalid || p.origins[ref.class] == fromRelease {
 		return p.deny(d)
 	}
 	if nearest := nearestClass(ref.class, p.tenancy, cmp.Or(p.cachedPolicies, policies)); nearest != nil {

@@ -109,7 +109,7 @@ const (
 		`that match its node constraints: 2 node(s): require_with_tag web: no Pod on the node has this tag; `
 	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_without_tag":["batch"]} rules out all 1 node(s) ` +
 		`that match its node constraints: 1 node(s): require_without_tag batch: a Pod on the node has this tag; `
-	later         = "it may be admitted when the namespace's scheduled Pods change: try again then, or change the annotation"
+	later         = "try again when the namespace's scheduled Pods have changed"
 	templateError = "Pod shop/web-7c-* (Postgres web): the nodes and Pods needed to check its binary affinity "
 )
 
@@ -157,9 +157,9 @@ func TestNeighbours_Verdicts(t *testing.T) {
 		{name: "neither mode nor exemption softens it", value: withWeb, state: placedAt{live: nodes}, change: func(r *review.Request) { r.Mode = "audit" },
 			reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},
 		{name: "a list that fails gives Unknown", value: withWeb, state: placedAt{cached: nodes, err: errors.New("etcd is unavailable")},
-			reason: review.NeighboursUnreadable, message: templateError + "could not be read now; the Pod may be valid, so try again", lists: 1},
+			reason: review.NeighboursUnreadable, message: templateError + "could not be read now; try again", lists: 1},
 		{name: "a list that is forbidden names the role", value: withWeb, state: placedAt{cached: nodes, err: forbidden},
-			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; ask the platform admin to restore the webhook's ClusterRole", lists: 1},
+			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; have an admin restore the webhook's ClusterRole", lists: 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -280,7 +280,7 @@ func TestNeighbours_WarnOption(t *testing.T) {
 // When the last gate is removed, the terms from the Pod's creation count, not its current
 // annotation.
 func TestNeighbours_CheckedOnGateRemoval(t *testing.T) {
-	const kept = "it may be admitted when the namespace's scheduled Pods change: try again then; the Pod keeps the terms that it was created with"
+	const kept = "try again when the namespace's scheduled Pods have changed"
 	tests := []struct {
 		name, created, annotation string // "-" removes it
 		want                      review.Reason

@@ -134,7 +134,7 @@ func TestPod_Verdicts(t *testing.T) {
 			review.NotGoverned, review.NoClass, 0, ""},
 		{"a class that does not exist may still be made", func(w *world, _ *review.Request) { w.classes, w.liveClasses = policy.New(), policy.New() },
 			review.Denied, review.ClassNotFound, 409,
-			`Pod shop/web-7c-* (Postgres web): AffinityClass "dc1" not found; ask the platform admin to create it, or name another class on the application`},
+			`Pod shop/web-7c-* (Postgres web): AffinityClass "dc1" not found; have an admin create it`},
 		{"a label that is no name of a class is malformed", func(w *world, _ *review.Request) { w.cached["HelmRelease/web"] = release("web", "Dc_1") },
 			review.Denied, review.ClassMalformed, 400, ""},
 		{"a class stored without a selector holds nothing", func(w *world, _ *review.Request) {
@@ -155,13 +155,13 @@ func TestPod_Verdicts(t *testing.T) {
 			"Pod shop/web-7c-*: an owner reference leads to no such object; recreate it under an owner that exists, or without the owner reference"},
 		{"an owner that could not be read is unknown, not unmanaged", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = errors.New("i/o timeout at 10.0.0.1") },
 			review.Unknown, review.OwnerUnreadable, 503,
-			"Pod shop/web-7c-*: its owner, a ReplicaSet.apps, could not be read now; the Pod may be valid, so try again"},
+			"Pod shop/web-7c-*: its owner, a ReplicaSet.apps, could not be read now; try again"},
 		{"a forbidden kind names the role to extend", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrForbidden },
 			review.Unknown, review.OwnerForbidden, 403,
-			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"},
+			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; have an admin add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"},
 		{"a kind nobody serves is lasting too", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrNoKind },
 			review.Unknown, review.OwnerForbidden, 403,
-			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps is not served by this cluster; remove the owner reference, or ask the platform admin to install its CRD"},
+			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps is not served by this cluster; remove the owner reference"},
 		{"nobody is asked to open Secrets to us", func(w *world, r *review.Request) {
 			r.Pod.Metadata.OwnerReferences[0].APIVersion, r.Pod.Metadata.OwnerReferences[0].Kind = "v1", "Secret"
 			w.failing["Secret"] = lineage.ErrForbidden
@@ -232,7 +232,7 @@ func TestPod_DenialUsesLiveReads(t *testing.T) {
 func TestPod_NamesWhatCouldNotBeRead(t *testing.T) {
 	w, req := shop()
 	w.classes, w.liveClassesErr = policy.New(), &policy.Unread{What: "the AffinityExemptions", Reason: errors.New("timeout")}
-	want := "Pod shop/web-7c-* (Postgres web): the AffinityExemptions could not be read now; the Pod may be valid, so try again"
+	want := "Pod shop/web-7c-* (Postgres web): the AffinityExemptions could not be read now; try again"
 	if got := evaluatePod(w, req); got.Kind != review.Unknown || got.Message != want {
 		t.Errorf("got %s: %s", got.Kind, got.Message)
 	}
