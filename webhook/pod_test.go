@@ -39,11 +39,12 @@ func TestValidatePod_AdmitsCompliantPod(t *testing.T) {
 func TestValidatePod_DeniesViolatingPod(t *testing.T) {
 	s := newServer(releaseInDC1)
 	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), violatingPod()))
-	const message = `Pod shop/db-1 (Postgres db): AffinityClass "dc1" requires nodeSelector zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector`
+	const message = `Pod shop/db-1 (Postgres db): it lacks nodeSelector zone=dc1 of class "dc1"; have an admin turn on injection: kubectl annotate -n shop helmrelease db affinity.cozystack.io/delivery=pod`
 	want := &admissionv1.AdmissionResponse{UID: "u1",
 		Result: &metav1.Status{Status: "Failure", Code: 403, Reason: "Forbidden", Message: message,
 			Details: &metav1.StatusDetails{Kind: "Pod", Name: "db-1", Causes: []metav1.StatusCause{
 				{Type: "AffinityClassViolation", Field: "spec.nodeSelector[zone]", Message: `AffinityClass "dc1": nodeSelector zone=dc1 is required, found none`},
+				{Type: "AlternativeFix", Message: "set the class's selector in spec.nodeSelector"},
 				{Type: "AffinityClass", Message: "dc1"},
 				{Type: "HelmRelease", Message: "shop/db"},
 				{Type: "Lineage", Message: "Pod shop/db-1 < HelmRelease shop/db"}}}},

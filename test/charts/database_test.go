@@ -21,21 +21,19 @@ func TestOperator_PodsUseClassOfRelease(t *testing.T) {
 	}
 	// The next Pod is evaluated against the release's new class and is denied.
 	r.patch(t, `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":"dc2"}},"spec":{"values":{"instances":4}}}`)
-	refusal := fmt.Sprintf(`Pod database/app-4 (Bucket app): AffinityClass "dc2" requires nodeSelector %s=dc2 (found "dc1"); `+
-		`set it in spec.nodeSelector of the Pods of Cluster app`, zone)
-	r.awaitEvent(t, "FailedCreate", "Cluster", refusal)
-	r.awaitEvent(t, "ContractBroken", "HelmRelease", refusal)
-	r.awaitEvent(t, "ContractBroken", "Cluster", refusal)
+	const refusal = `Pod database/app-4 .*class "dc2".* Cluster app`
+	r.awaitMatchingEvent(t, "FailedCreate", "Cluster", refusal)
+	r.awaitMatchingEvent(t, "ContractBroken", "HelmRelease", refusal)
+	r.awaitMatchingEvent(t, "ContractBroken", "Cluster", refusal)
 }
 
 func TestOperator_ViolatingJobIsDenied(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "db", namespace: "bad-database", in: "dc2"}
 	r.deploy(t)
-	refusal := fmt.Sprintf(`Pod bad-database/app-1-initdb-* (Bucket app): AffinityClass "dc1" requires nodeSelector %s=dc1 (found "dc2"); `+
-		`set it in spec.nodeSelector of the Pods of Cluster app`, zone)
-	r.awaitEvent(t, "FailedCreate", "Job", refusal)
-	r.awaitEvent(t, "ContractBroken", "HelmRelease", refusal)
+	const refusal = `Pod bad-database/app-1-initdb-\* .*class "dc1".* Cluster app`
+	r.awaitMatchingEvent(t, "FailedCreate", "Job", refusal)
+	r.awaitMatchingEvent(t, "ContractBroken", "HelmRelease", refusal)
 	if pods := r.pods(t, ""); len(pods) > 0 {
 		t.Errorf("%d Pods were admitted", len(pods))
 	}

@@ -1,7 +1,6 @@
 package charts_test
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -51,10 +50,9 @@ func TestHooks_ViolationFailsInstall(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "bad-hooks"}
 	r.deploy(t)
-	refusal := fmt.Sprintf(`Pod bad-hooks/app-prepare-* (Bucket app): AffinityClass "dc1" requires nodeSelector %s=dc1 (found none); `+
-		`annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector of the Pods of Job app-prepare`, zone)
-	r.awaitEvent(t, "FailedCreate", "Job", refusal)
-	r.awaitEvent(t, "ContractBroken", "HelmRelease", refusal)
+	const refusal = `Pod bad-hooks/app-prepare-\* .*class "dc1"`
+	r.awaitMatchingEvent(t, "FailedCreate", "Job", refusal)
+	r.awaitMatchingEvent(t, "ContractBroken", "HelmRelease", refusal)
 	r.awaitReady(t, "False", "failed pre-install")
 	if pods := r.pods(t, ""); len(pods) > 0 {
 		t.Errorf("%d Pods were admitted", len(pods))
@@ -68,7 +66,7 @@ func TestHooks_UnlabelledAreNotGoverned(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "old-flux", hooks: "nohooks"}
 	r.deploy(t)
-	r.awaitEvent(t, "ContractBroken", "HelmRelease", "set it in spec.nodeSelector of the Pods of Deployment app")
+	r.awaitEvent(t, "ContractBroken", "HelmRelease", "helmrelease app affinity.cozystack.io/delivery=pod")
 	hooks := r.pods(t, "app-prepare-")
 	if len(hooks) != 1 {
 		t.Fatalf("%d Pods of the hook were admitted, want 1", len(hooks))

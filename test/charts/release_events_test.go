@@ -41,7 +41,7 @@ func TestEvent_RunningChartIgnoresNewClass(t *testing.T) {
 	r.awaitMatchingEvent(t, reconcile.TemplatesViolateClass, "HelmRelease", "StatefulSet ignores-class/app.*"+podAdvice)
 
 	r.deleteScheduledWorkers(t)
-	r.awaitMatchingEvent(t, "FailedCreate", "StatefulSet", `AffinityClass "dc1"`)
+	r.awaitMatchingEvent(t, "FailedCreate", "StatefulSet", `class "dc1"`)
 	r.deliverByPod(t)
 	r.awaitRunningIn(t, "dc1")
 }
@@ -72,7 +72,7 @@ func TestEvent_ReleaseInUngovernedNamespace(t *testing.T) {
 	}
 	create(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace}}, governedNamespace(target.namespace), object)
 	r.awaitMatchingEvent(t, reconcile.ClassNotDelivered, "HelmRelease", podAdvice)
-	target.awaitMatchingEvent(t, "FailedCreate", "ReplicaSet", `AffinityClass "dc2"`)
+	target.awaitMatchingEvent(t, "FailedCreate", "ReplicaSet", `class "dc2"`)
 	r.deliverByPod(t)
 	target.awaitRunningIn(t, "dc2")
 }

@@ -78,7 +78,7 @@ func TestClassDeletion_TerminatingClassIsStillEnforced(t *testing.T) {
 	if got := getClass(t, held.Name); got.DeletionTimestamp == nil {
 		t.Fatal("the class is not being deleted")
 	}
-	if got, denied := tryCreate(t, web.pod()); !denied || got.Code != 403 || !strings.Contains(got.Message, `AffinityClass "terminated" requires`) {
+	if got, denied := tryCreate(t, web.pod()); !denied || got.Code != 403 || !strings.Contains(got.Message, `class "terminated"`) {
 		t.Errorf("a Pod that breaks a terminating class: %+v", got)
 	}
 	if got, denied := tryCreate(t, web.inZone("dc1").pod()); denied {

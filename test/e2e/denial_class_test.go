@@ -13,34 +13,11 @@ import (
 func TestDenial_ClassWithSelector(t *testing.T) {
 	ns := governed(t, "codes-class")
 	east, west := deploy(t, release{ns, "east", "dc1"}), deploy(t, release{ns, "west", "dc2"})
-	for _, test := range []struct {
-		name string
-		pod  *corev1.Pod
-		want denial
-	}{
-		{
-			name: "invalid class name", pod: deploy(t, release{ns, "shout", "DC1"}).pod(),
-			want: denial{400, metav1.StatusReasonBadRequest, []metav1.CauseType{review.CauseClass},
-				`Pod codes-class/shout (Bucket shout): its release names "DC1", which is not the name of an AffinityClass: ` +
-					`a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character ` +
-					`(e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?'); name another class on the application`},
-		}, {
-			name: "missing node selector", pod: east.pod(),
-			want: denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseViolation},
-				`Pod codes-class/east (Bucket east): AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector`},
-		}, {
-			name: "node selector with another value", pod: east.inZone("dc2").pod(),
-			want: denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseViolation},
-				`Pod codes-class/east (Bucket east): AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found "dc2"); set it in spec.nodeSelector`},
-		}, {
-			name: "two releases that contradict each other", pod: podOfTwoReleases(t, east, west),
-			want: denial{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseViolation},
-				`Pod codes-class/torn (Bucket east, Bucket west): it belongs to releases with contradicting classes: AffinityClass "dc1" and "dc2"; ` +
-					`give the releases the same class, or keep only one owner reference`},
-		},
-	} {
-		t.Run(test.name, func(t *testing.T) { expectDenied(t, test.pod, test.want) })
-	}
+	expectDenied(t, deploy(t, release{ns, "shout", "DC1"}).pod(), denial{400, metav1.StatusReasonBadRequest, []metav1.CauseType{review.CauseClass},
+		`Pod codes-class/shout (Bucket shout): its class "DC1" is not a valid name; name another class in its release`})
+	expectViolations(t, east.pod(), 403, zoneField)
+	expectViolations(t, east.inZone("dc2").pod(), 403, zoneField)
+	expectViolations(t, podOfTwoReleases(t, east, west), 409, zoneField)
 }
 
 // podOfTwoReleases returns a Pod with an owner in each release. It satisfies the class of the first.
@@ -71,7 +48,7 @@ func TestDenial_ShownByKubectl(t *testing.T) {
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	_, got, err := kubectl(t, toManifest(t, pod), "create", "-f", "-")
 	want := `Error from server (Forbidden): error when creating "STDIN": ` + deniedBy +
-		`Pod codes-shell/web (Bucket web): AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector` + "\n"
+		`Pod codes-shell/web (Bucket web): ` + lacksZone("dc1") + "; " + deliverToPods(ns, "web") + "\n"
 	if err == nil || got != want {
 		t.Errorf("kubectl says\n%s\nwant\n%s(%v)", got, want, err)
 	}

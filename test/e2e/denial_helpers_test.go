@@ -22,7 +22,7 @@ import (
 type denial struct {
 	Code    int32
 	Reason  metav1.StatusReason
-	Causes  []metav1.CauseType // without the causes that name the class, release and lineage
+	Causes  []metav1.CauseType // without the causes that name the class, release, lineage and other fixes
 	Message string             // without the API server's prefix
 }
 
@@ -52,7 +52,7 @@ func parseDenial(t *testing.T, status metav1.Status) denial {
 	if status.Details.RetryAfterSeconds != 0 {
 		t.Errorf("the response has a retry delay of %d s", status.Details.RetryAfterSeconds)
 	}
-	grounds := []metav1.CauseType{review.CauseOfClass, review.CauseOfRelease, review.CauseOfLineage}
+	grounds := []metav1.CauseType{review.CauseOfClass, review.CauseOfRelease, review.CauseOfLineage, "AlternativeFix"}
 	r := denial{Code: status.Code, Reason: status.Reason, Message: message}
 	for _, cause := range status.Details.Causes {
 		if cause.Message == "" {
@@ -79,6 +79,40 @@ func expectDenied(t *testing.T, pod *corev1.Pod, want denial) {
 		t.Errorf("kubectl says\n%swanted\n%s", output, line)
 	}
 }
+
+// expectViolations checks the code of the Pod's denial and the fields of its violations.
+func expectViolations(t *testing.T, pod *corev1.Pod, code int32, fields ...string) {
+	t.Helper()
+	err := env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
+	denied, ok := errors.AsType[*apierrors.StatusError](err)
+	if !ok || parseDenial(t, denied.ErrStatus).Code != code {
+		t.Fatalf("got %v, want a denial with code %d", err, code)
+	}
+	var got []string
+	for _, cause := range denied.ErrStatus.Details.Causes {
+		if cause.Type == review.CauseViolation {
+			got = append(got, cause.Field)
+		}
+	}
+	if !slices.Equal(got, fields) {
+		t.Errorf("got violations of %q, want %q", got, fields)
+	}
+}
+
+const zoneField = "spec.nodeSelector[" + zone + "]"
+
+// lacksZone and deliverToPods return the problem and the fix of a release's Pod without a node selector.
+// They are for tests that follow one message through kubectl, Events and logs.
+func lacksZone(class string) string {
+	return fmt.Sprintf("it lacks nodeSelector %s=dc1 of class %q", zone, class)
+}
+
+func deliverToPods(namespace, release string) string {
+	return fmt.Sprintf("have an admin turn on injection: kubectl annotate -n %s helmrelease %s affinity.cozystack.io/delivery=pod", namespace, release)
+}
+
+// editDaemonSet is the fix for a DaemonSet.
+const editDaemonSet = "set the class's selector in spec.template.spec.nodeSelector, through its Helm chart"
 
 // kubectlDryRunStderr creates the Pod with kubectl as a dry run and returns kubectl's standard
 // error.

@@ -63,7 +63,7 @@ func removeClassValidation(t *testing.T) {
 func TestDenial_ClassReadForbidden(t *testing.T) {
 	ns := governed(t, "codes-rights")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
-	t.Cleanup(func() { awaitDenial(t, pod, "requires nodeSelector") }) // runs after the roles are restored
+	t.Cleanup(func() { awaitDenial(t, pod, lacksZone("dc1")) }) // runs after the roles are restored
 	// The second role lets every authenticated user read classes, including the webhook.
 	for _, name := range []string{"affinity-webhook", "affinity-webhook-classes"} {
 		revokeClassReads(t, name)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // applyGuideExemption applies an exemption from the guide. It moves the expiry date, if there is
@@ -101,7 +103,7 @@ func TestExemption_GuideExamples(t *testing.T) {
 func isDeniedByClass(t *testing.T, c client.Client, pod *corev1.Pod) bool {
 	t.Helper()
 	err := c.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
-	if err != nil && !strings.Contains(err.Error(), `AffinityClass "dc1" requires`) {
+	if err != nil && !apierrors.HasStatusCause(err, review.CauseViolation) {
 		t.Fatalf("create Pod %s: %v", pod.Name, err)
 	}
 	return err != nil

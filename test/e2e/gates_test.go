@@ -15,18 +15,18 @@ func TestGatedPod_EvaluatedWhenLastGateIsRemoved(t *testing.T) {
 	pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.org/a"}, {Name: "example.org/b"}}
 	log := openAuditLog(t)
 	_, output, err := kubectl(t, toManifest(t, pod), "create", "-f", "-")
-	const title = `Pod gates/web (Bucket web): AffinityClass "dc1"`
-	if want := "Warning: " + title + ": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none\n"; err != nil || output != want {
+	const title = "Pod gates/web (Bucket web): "
+	broken := title + lacksZone("dc1") + "; " + deliverToPods(ns, "web")
+	if want := "Warning: " + broken + "\n"; err != nil || output != want {
 		t.Errorf("kubectl create: %v\n%s\nwant\n%s", err, output, want)
 	}
-	const broken = title + " requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector"
 	of := map[string]string{"class": "dc1", "release": "gates/web"}
 	expectAuditAnnotations(t, log, "create", withPairs(of, "verdict", "Allowed", "reason", "Gated", "message", broken))
 
 	const gateB, none = `{"spec":{"schedulingGates":[{"name":"example.org/b"}]}}`, `{"spec":{"schedulingGates":null}}`
 	expectPatchOutput(t, gateB, "")
-	const now = "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point"
-	expectPatchOutput(t, none, "Error from server (Forbidden): "+deniedBy+broken+now+"\n")
+	now := title + "its last scheduling gate cannot be removed: " + lacksZone("dc1") + "; set the class's selector in spec.nodeSelector"
+	expectPatchOutput(t, none, "Error from server (Forbidden): "+deniedBy+now+"\n")
 	expectPatchOutput(t, `{"metadata":{"labels":{"app":"other"}}}`, "")
 	expectPatchOutput(t, `{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}`, "")
 	expectPatchOutput(t, none, "")

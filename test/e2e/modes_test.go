@@ -69,12 +69,8 @@ func (s modeCase) check(t *testing.T) {
 	}
 }
 
-func (s modeCase) title() string {
-	return fmt.Sprintf(`Pod %s/%s (Bucket %s): AffinityClass %q`, s.ns, s.name, s.name, s.class)
-}
-
 func (s modeCase) message() string {
-	return fmt.Sprintf("%s requires nodeSelector %s=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector of the Pods of ReplicaSet %s", s.title(), zone, s.name)
+	return fmt.Sprintf("Pod %s/%s (Bucket %[2]s): %s; %s", s.ns, s.name, lacksZone(s.class), deliverToPods(s.ns, s.name))
 }
 
 // eventMessage returns the expected message of the Event.
@@ -94,7 +90,7 @@ func (s modeCase) kubectlStderr() string {
 	case v1alpha1.Deny:
 		return `Error from server (Forbidden): error when creating "STDIN": ` + deniedBy + s.message() + "\n"
 	case v1alpha1.Warn:
-		return fmt.Sprintf("Warning: %s: nodeSelector %s=dc1 is required, found none\n", s.title(), zone)
+		return "Warning: " + s.message() + "\n"
 	}
 	return ""
 }

@@ -52,13 +52,11 @@ const dc1DenialSeries = `affinity_review_total{action="Deny",class="dc1",reason=
 
 // violationMessage returns the expected denial message for a Pod of the workload.
 func violationMessage(c controllerCase, w workload, pod string) string {
-	const inject = "annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or "
+	fix := deliverToPods(w.release.namespace, w.release.name)
 	if c.kind == "DaemonSet" {
-		return fmt.Sprintf(`Pod %s/%s (Bucket %s): it is pinned to a node that is not one of the nodes of AffinityClass "dc1"; `+
-			`select %s=dc1 in spec.nodeSelector of the Pods of DaemonSet %[3]s, or ask an admin for an AffinityExemption`, w.release.namespace, pod, w.name, zone)
+		fix = editDaemonSet
 	}
-	return fmt.Sprintf(`Pod %s/%s (Bucket %s): AffinityClass "dc1" requires nodeSelector %s=dc1 (found none); `+
-		`%sset it in spec.nodeSelector of the Pods of %s %s`, w.release.namespace, pod, w.name, zone, inject, c.kind, w.name)
+	return fmt.Sprintf("Pod %s/%s (Bucket %s): %s; %s", w.release.namespace, pod, w.name, lacksZone("dc1"), fix)
 }
 
 func expectDenialReported(t *testing.T, log *auditLog, c controllerCase, w workload) {

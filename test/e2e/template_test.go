@@ -97,9 +97,9 @@ func TestTemplate_ViolationGetsWarning(t *testing.T) {
 	lost := deploy(t, release{ns, "lost", "dc8"})
 	audited := deploy(t, release{createNamespace(t, "template-audit", map[string]string{enforce: "audit"}), "web", "dc1"})
 	for kind, object := range workloadsByKind(bare) {
-		want := `AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`
+		want := lacksZone("dc1") + "; " + deliverToPods(ns, "web")
 		if kind == "DaemonSet" {
-			want = `it selects nodes outside AffinityClass "dc1"; select topology.kubernetes.io/zone=dc1 in spec.template.spec.nodeSelector, or ask an admin for an AffinityExemption`
+			want = lacksZone("dc1") + "; " + editDaemonSet
 		}
 		awaitWarnings(t, "jane", kind, []string{kind + " template/web (Bucket web): " + want}, dryCreate(t, object))
 	}
@@ -170,7 +170,7 @@ func TestTemplate_OnlyTemplateUpdatesAreReviewed(t *testing.T) {
 		t.Errorf("an edit outside the template was reviewed %v times", asked)
 	}
 	awaitWarnings(t, "jane", "an edit that drops the selector",
-		[]string{`Deployment template-edit/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`},
+		[]string{`Deployment template-edit/web (Bucket web): ` + lacksZone("dc1") + "; " + deliverToPods(ns, "web")},
 		edit(func(d *appsv1.Deployment) { d.Spec.Template.Spec.NodeSelector = nil }))
 }
 
@@ -179,7 +179,7 @@ const deploymentSeries = `affinity_review_total{action="Deny",class="dc1",reason
 func TestTemplate_WarningShownByKubectl(t *testing.T) {
 	ns := governed(t, "template-shell")
 	w := deploy(t, release{ns, "web", "dc1"})
-	const want = `Warning: Deployment template-shell/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none` + "\n"
+	want := `Warning: Deployment template-shell/web (Bucket web): ` + lacksZone("dc1") + "; " + deliverToPods(ns, "web") + "\n"
 	harness.Eventually(t, func() error {
 		out, output, err := kubectl(t, toManifest(t, w.deployment(0)), "apply", "--dry-run=server", "-f", "-")
 		if err != nil || output != want || !strings.Contains(out, "deployment.apps/web created") {

@@ -29,7 +29,7 @@ func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
 	serve(t.Context(), "null", `{"namespace":"default","name":"nowhere","port":443}`)
 	t.Cleanup(func() {
 		serve(context.WithoutCancel(t.Context()), `"true"`, "null")
-		awaitDenial(t, pod, "requires nodeSelector")
+		awaitDenial(t, pod, lacksZone("dc1"))
 	})
 	awaitDenial(t, pod, "could not be read now")
 	expectDenied(t, pod, denial{503, metav1.StatusReasonServiceUnavailable, []metav1.CauseType{review.CauseClass},

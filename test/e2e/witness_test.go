@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -17,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // violatingPod builds a Pod that violates the class "racks", which selects SSD nodes in dc1 and
@@ -94,9 +96,9 @@ var witnessPattern = regexp.MustCompile(`a node with (.+) would be accepted by t
 // witnessOf returns the labels of the witness node in the Pod's denial.
 func witnessOf(t *testing.T, pod *corev1.Pod) map[string]string {
 	t.Helper()
-	got, _ := tryCreate(t, pod)
+	got, _ := apierrors.StatusCause(env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll), review.CauseViolation)
 	shown := witnessPattern.FindStringSubmatch(got.Message)
-	if got.Code != 403 || shown == nil {
+	if shown == nil {
 		t.Fatalf("no witness in %+v", got)
 	}
 	labels := map[string]string{}

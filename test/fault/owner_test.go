@@ -20,6 +20,8 @@ func checkResponse(got reply, code int32, text string) error {
 		return fmt.Errorf("no answer: %d %s", got.status, got.body)
 	case code == 0 && got.Allowed && got.AuditAnnotations["reason"] == text:
 		return nil
+	case code != 0 && !got.Allowed && got.Result.Code == code && got.AuditAnnotations["reason"]+" "+got.AuditAnnotations["class"] == text:
+		return nil
 	case code != 0 && !got.Allowed && got.Result.Code == code && strings.Contains(got.Result.Message, text):
 		return nil
 	}
@@ -44,7 +46,7 @@ func TestOwnerWalk_ForgedOwnerReferences(t *testing.T) {
 		reason string
 	}{
 		{"the real owner", mine.owner, good, 0, "ContractKept", ""},
-		{"the owner of another app", other.owner, good, 403, `AffinityClass "dc2" requires`, "the class of that app applies"},
+		{"the owner of another app", other.owner, good, 403, "ContractBroken dc2", "the class of that app applies"},
 		{"an owner in another namespace", theirs.owner, good, 409, nowhere, "owners are looked up in the Pod's namespace"},
 		{"a local name with a foreign UID", ownerRef("apps/v1", "ReplicaSet", "mine", theirs.owner.UID), good, 409, nowhere, ""},
 		{"a ServiceAccount", ownerRef("v1", "ServiceAccount", "own", account.UID), good, 403, "kind ServiceAccount may not be read", "the server has no RBAC permission for it"},
@@ -80,8 +82,8 @@ func TestOwnerWalk_ForgedFluxLabels(t *testing.T) {
 		code int32
 		text string
 	}{
-		{"a release in this namespace", here, 403, `AffinityClass "dc1" requires`},
-		{"a release elsewhere that deploys here", into, 403, `AffinityClass "dc2" requires`},
+		{"a release in this namespace", here, 403, "ContractBroken dc1"},
+		{"a release elsewhere that deploys here", into, 403, "ContractBroken dc2"},
 		{"a release elsewhere", down, 0, "NoRelease"},
 		{"a missing release", gone, 0, "NoRelease"},
 	} {
@@ -119,7 +121,7 @@ func TestOwnerWalk_ForbiddenKindWorksOnceGranted(t *testing.T) {
 	l.waitForMore(t, 3, good, admitted)
 	l.stop()
 	l.checkInvariants(t, denied(http.StatusForbidden))
-	if err := checkResponse(reviewPod(t, installed.URL, a.pod(bad)), 403, `AffinityClass "dc1" requires`); err != nil {
+	if err := checkResponse(reviewPod(t, installed.URL, a.pod(bad)), 403, "ContractBroken dc1"); err != nil {
 		t.Error(err)
 	}
 	must(t, func() error { return installed.Client.Delete(t.Context(), role) })

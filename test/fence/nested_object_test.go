@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // JSON decoders stop at 10,000 levels of nesting. An object at that limit can be stored, but a watch
@@ -30,7 +31,7 @@ func TestFence_NarrowsDespiteDeeplyNestedTenant(t *testing.T) {
 	a.waitUntil("dc2 is withdrawn", func() error {
 		err := a.user.Create(a.ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "late"}, Spec: corev1.PodSpec{
 			NodeSelector: map[string]string{zone: "dc2"}, Containers: []corev1.Container{{Name: "c", Image: "none"}}}}, client.DryRunAll)
-		if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "could run outside its tenant") {
+		if apierrors.IsForbidden(err) && apierrors.HasStatusCause(err, review.CauseViolation) {
 			return nil
 		}
 		return errors.Join(errors.New("the Pod is not denied by the fence"), err)

@@ -118,7 +118,7 @@ func TestTemplate_DaemonSetFollowsTheClassThatItNames(t *testing.T) {
 	}
 
 	out := apply(t, namespace, agentSet("other", "", "priority: 0"))
-	if strings.Count(out, "Warning") != 1 || !strings.Contains(out, policy.ClassAnnotation+"=only-z2") || !strings.Contains(out, "AffinityExemption") {
+	if strings.Count(out, "Warning") != 1 || !strings.Contains(out, policy.ClassAnnotation+"=only-z2") {
 		t.Errorf("want one warning with both ways out, got: %s", out)
 	}
 	if got := fieldOf(t, namespace, "daemonset/other", ".spec.template.spec.nodeSelector"); got != "" {

@@ -44,7 +44,7 @@ func TestChildTenant_StaysInsideItsParentsAnnotation(t *testing.T) {
 	child := govern(t, parent+"-kid", false)
 	inDC2 := pod("p", "nodeSelector: {"+zone+": dc2}")
 	for _, command := range [][]string{{"kubectl", "apply"}, {"affinityctl", "why"}} {
-		if out, err := run(t, inDC2, command[0], command[1], "-n", child, "-f", "-"); err == nil || !strings.Contains(out, "outside") {
+		if out, err := run(t, inDC2, command[0], command[1], "-n", child, "-f", "-"); err == nil || !strings.Contains(out, "allows only dc1") {
 			t.Errorf("%s with a Pod in dc2: got %v: %s", command, err, out)
 		}
 	}

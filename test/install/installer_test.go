@@ -9,11 +9,13 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
 	"github.com/cozystack/affinityclass/test/platform"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // installer runs helm and kubectl as a user who belongs to no privileged group.
@@ -136,7 +138,7 @@ func (u *installer) checkEnforcement(namespace string) {
 	u.createEventually(application, in)
 	harness.Eventually(t, func() error {
 		_, err := u.try(fmt.Sprintf(badPod, namespace), "kubectl", "create", "--filename=-", in)
-		if err == nil || !strings.Contains(err.Error(), "denied the request") || !strings.Contains(err.Error(), `AffinityClass "dc1"`) {
+		if err == nil || !strings.Contains(err.Error(), "denied the request") || !apierrors.HasStatusCause(err, review.CauseViolation) {
 			return fmt.Errorf("want a denial that names the class, got: %w", err)
 		}
 		return nil

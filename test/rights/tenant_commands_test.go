@@ -41,7 +41,7 @@ type commandCase struct {
 const (
 	noRelease = `cannot get resource "helmreleases"`
 	noNode    = `cannot list resource "nodes"`
-	broken    = `AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1`
+	broken    = "topology.kubernetes.io/zone=dc1"
 )
 
 var commandCases = []commandCase{
@@ -83,7 +83,7 @@ var commandCases = []commandCase{
 // cannot read. They succeed once the namespace has a NamespaceAffinity.
 var casesWithNamespaceAffinity = []commandCase{
 	{"why pod/web-0", 1, broken, ""},
-	{"why -f " + files + "pod.yaml", 1, "it could run outside its tenant's AffinityClasses", ""},
+	{"why -f " + files + "pod.yaml", 1, "FenceBroken", ""},
 	{"classes", 0, "yes, default", ""},
 	{"status", 1, broken, ""},
 	{"placements", 0, "Honoured", ""},

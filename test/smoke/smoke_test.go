@@ -19,7 +19,7 @@ import (
 )
 
 // missingSelector is part of the message for a Pod of class dc1 that has no node selector.
-const missingSelector = `AffinityClass "dc1" requires nodeSelector ` + corev1.LabelTopologyZone + "=dc1"
+const missingSelector = "nodeSelector " + corev1.LabelTopologyZone + "=dc1"
 
 // appPods selects the Pods of the example charts' Deployment, but not those of their hooks.
 var appPods = client.MatchingLabels{"app": "app"}

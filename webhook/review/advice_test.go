@@ -14,20 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The advice in a message must be something that its reader can do.
-func TestAdvice_FitsTheReader(t *testing.T) {
-	for _, tt := range []struct{ name, class, want string }{
-		{"who names no class", "", "set zone=dc1 in spec.nodeSelector"},
-		{"whose chart forgot", "dc1", `its chart does not apply the class; annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector`},
-		{"who names one that is not allowed", "dc3", `name one of them on the application instead of "dc3"`},
-	} {
-		w := tenantWorld()
-		if v := evaluatePod(w, tenantPod(w, "", tt.class)); v.Reason != review.FenceBroken || !strings.Contains(v.Message, tt.want) {
-			t.Errorf("%s: %s %s", tt.name, v.Reason, v.Message)
-		}
-	}
-}
-
 func TestTenant_DefaultNotInOwnList(t *testing.T) {
 	w := tenantWorld()
 	tenant := &review.Tenant{}

@@ -84,7 +84,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		spec    string // the patch of the Pod spec, if the case checks it
 	}{
 		"no injection":             {class: "dc1", reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
-		"Flux":                     {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods, command: "kubectl annotate --overwrite -n shop helmrelease web affinity.cozystack.io/delivery=pod"},
+		"Flux":                     {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods, command: "kubectl annotate -n shop helmrelease web affinity.cozystack.io/delivery=pod"},
 		"Flux without Pod labels":  {labels: flux, noPodDelivery: true, reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
 		"own selector":             {injects: true, allowed: "dc1,gpu", class: "dc1", pod: "nodeSelector: {zone: dc2, disk: ssd}", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":null}}`},
 		"own selector, by hand":    {class: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.AddConstraints, spec: `{"nodeSelector":{"zone":"dc1"}}`},

@@ -133,7 +133,7 @@ func TestBinary_WeightsWarning(t *testing.T) {
 	}
 }
 
-func TestBinary_WarningCountIsLimited(t *testing.T) {
+func TestBinary_NoticePrecedesOneWarningForAllViolations(t *testing.T) {
 	w, req := shop()
 	wide := &v1alpha1.AffinityClass{}
 	wide.Name, wide.Spec.EnforcementAction, wide.Spec.NodeSelector = "dc1", v1alpha1.Warn, map[string]string{}
@@ -143,7 +143,7 @@ func TestBinary_WarningCountIsLimited(t *testing.T) {
 	w.classes, w.liveClasses = policy.New(wide), policy.New(wide)
 	ask(req, `{"a":1}`)
 	got := review.New(w.begin, w, review.Options{}).Pod(context.Background(), req)
-	if len(got.Warnings) != 8 || !strings.Contains(got.Warnings[0], "has weights") || got.Warnings[7] != "and 4 more" {
+	if len(got.Warnings) != 2 || got.Facts.Weighted == nil || got.Warnings[1] != got.Message || len(got.Violations) != 10 {
 		t.Errorf("got %d: %q", len(got.Warnings), got.Warnings)
 	}
 }

@@ -54,7 +54,7 @@ func TestExemption_IgnoresUserWhoRemovesGate(t *testing.T) {
 				if got.Kind != review.Denied || got.Reason != tt.want || got.Facts.Exempt != "" {
 					t.Errorf("got %s %s %q", got.Kind, got.Reason, got.Facts.Exempt)
 				}
-				if !strings.HasSuffix(got.Message, "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point") {
+				if !strings.Contains(got.Problem, "scheduling gate") {
 					t.Errorf("the message does not say why now: %s", got.Message)
 				}
 			})

@@ -1,7 +1,6 @@
 package review_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -38,33 +38,32 @@ func TestFence_Verdicts(t *testing.T) {
 		change            func(*world, *review.Request)
 		kind              review.Kind
 		reason            review.Reason
-		message           string
+		fix               fix.Kind
 	}{
-		{"a Pod of nobody is held", "", "", nil, review.Denied, review.FenceBroken,
-			`Pod tenant-acme/web-1: it could run outside its tenant's AffinityClasses: a node with no labels would be accepted by the Pod but is in none of the allowed classes: "dc1", "dc2", "dc9"; `},
+		{"a Pod of nobody is held", "", "", nil, review.Denied, review.FenceBroken, fix.AddConstraints},
 		{"and passes inside", "dc2", "", nil, review.Allowed, review.FenceKept, ""},
-		{"unless it names a node that was not read", "dc1", "dc1", func(_ *world, r *review.Request) { bound(r) }, review.Unknown, review.ClassUnreadable,
-			"no Nodes were read"},
+		{"unless it names a node that was not read", "dc1", "dc1", func(_ *world, r *review.Request) { bound(r) }, review.Unknown, review.ClassUnreadable, fix.Correct},
 		{"which one that exists may have of the scheduler", "dc2", "", func(_ *world, r *review.Request) { bound(r); r.Stored = true }, review.Allowed, review.FenceKept, ""},
 		{"a class that keeps the fence is enough", "dc1", "dc1", nil, review.Allowed, review.ContractKept, ""},
-		{"both are told", "dc3", "dc1", nil, review.Denied, review.FenceBroken, `AffinityClass "dc1" requires nodeSelector zone=dc1 (found "dc3")`},
-		{"a class that is not allowed opens nothing", "dc3", "dc3", nil, review.Denied, review.FenceBroken, "zone=dc3"},
+		{"a chart that ignores its class", "", "dc1", nil, review.Denied, review.FenceBroken, fix.DeliverToPods},
+		{"outside both the fence and its class", "dc3", "dc1", nil, review.Denied, review.FenceBroken, fix.AddConstraints},
+		{"a class that is not allowed opens nothing", "dc3", "dc3", nil, review.Denied, review.FenceBroken, fix.NameClass},
 		{"one that only warns opens nothing", "dc3", "dc3", func(w *world, _ *review.Request) { w.classes = w.classes.With(warning) },
-			review.Denied, review.FenceBroken, "zone=dc3"},
-		{"inside the fence the class still holds", "dc2", "dc1", nil, review.Denied, review.ContractBroken, ""},
-		{"the namespace's mode is the fence's", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Warn }, review.Warned, review.FenceBroken, ""},
-		{"audit lets pass", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Audit }, review.Allowed, review.FenceBroken, ""},
+			review.Denied, review.FenceBroken, fix.NameClass},
+		{"inside the fence the class still holds", "dc2", "dc1", nil, review.Denied, review.ContractBroken, fix.AddConstraints},
+		{"the namespace's mode is the fence's", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Warn }, review.Warned, review.FenceBroken, fix.AddConstraints},
+		{"audit lets pass", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Audit }, review.Allowed, review.FenceBroken, fix.AddConstraints},
 		{"a lost Tenant closes it", "dc1", "", func(w *world, _ *review.Request) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
-			review.Denied, review.FenceBroken, "no AffinityClass is allowed; have an admin restore the Tenant"},
+			review.Denied, review.FenceBroken, fix.Correct},
 		{"an empty list closes it", "dc1", "", func(w *world, _ *review.Request) {
 			w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}})
-		}, review.Denied, review.FenceBroken, "its tenant allows no AffinityClass"},
+		}, review.Denied, review.FenceBroken, fix.Correct},
 		{"without a list there is none", "", "", func(w *world, _ *review.Request) {
 			w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme"})
 		}, review.NotGoverned, review.NoRelease, ""},
 		{"a Pod with gates is warned about now and evaluated later", "", "", func(_ *world, r *review.Request) {
 			r.Pod.Spec.SchedulingGates = append(r.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "g"})
-		}, review.Allowed, review.Gated, ""},
+		}, review.Allowed, review.Gated, fix.AddConstraints},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := tenantWorld()
@@ -74,7 +73,7 @@ func TestFence_Verdicts(t *testing.T) {
 			}
 			w.liveClasses = w.classes
 			v := evaluatePod(w, req)
-			if v.Kind != tt.kind || v.Reason != tt.reason || !strings.Contains(v.Message, tt.message) {
+			if v.Kind != tt.kind || v.Reason != tt.reason || firstFix(v).Kind != tt.fix {
 				t.Errorf("got %s %s: %s", v.Kind, v.Reason, v.Message)
 			}
 		})

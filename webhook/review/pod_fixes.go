@@ -192,7 +192,11 @@ func (a *adviser) deliverToPods() (Fix, bool) {
 	if lineage.IsApplication(release) { // the platform writes that release
 		f.Actor = fix.Admin
 	}
-	if command := f.Object.Kubectl("annotate --overwrite", pair); command != "" && release.UID != "" {
+	verb := "annotate"
+	if _, set := release.Annotations[delivery.FormAnnotation]; set {
+		verb += " --overwrite"
+	}
+	if command := f.Object.Kubectl(verb, pair); command != "" && release.UID != "" {
 		f.Text, f.Command = "turn on injection", command
 	}
 	return f, true

@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -102,7 +103,7 @@ func TestInjection_Sources(t *testing.T) {
 		change   func(*injectionCase)
 		injected []string
 		reason   review.Reason
-		message  string
+		fix      fix.Kind
 	}{
 		"no class":        {func(*injectionCase) {}, nil, review.NoRelease, ""},
 		"Pod annotation":  {func(c *injectionCase) { c.req.Pod.Metadata.Annotations = classAnnotation("dc1") }, []string{"dc1"}, review.ContractKept, ""},
@@ -117,7 +118,7 @@ func TestInjection_Sources(t *testing.T) {
 		"no default for a Pod that may belong to a release": {func(c *injectionCase) {
 			c.inRelease("dc2")
 			c.namespace.DefaultClass, c.req.Pod.Metadata.OwnerReferences[0].Name = "dc1", "gone"
-		}, nil, review.OwnerBroken, ""},
+		}, nil, review.OwnerBroken, fix.Correct},
 		"Pod wins over owner": {func(c *injectionCase) {
 			c.deployment.Annotations, c.req.Pod.Metadata.Annotations = classAnnotation("dc1"), classAnnotation("dc2")
 		}, []string{"dc2"}, review.ContractKept, ""},
@@ -128,7 +129,7 @@ func TestInjection_Sources(t *testing.T) {
 		"Pod cannot leave the release's class": {func(c *injectionCase) {
 			c.inRelease("dc1")
 			c.req.Pod.Metadata.Annotations = classAnnotation("dc2")
-		}, nil, review.ClassesConflict, "annotation affinity.cozystack.io/class of the Pod"},
+		}, nil, review.ClassesConflict, fix.NameClass},
 		"namespace default": {func(c *injectionCase) { c.namespace.DefaultClass = "dc1" }, []string{"dc1"}, review.ContractKept, ""},
 		"owner wins over namespace default": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.deployment.Annotations = "dc1", classAnnotation("dc2")
@@ -136,28 +137,28 @@ func TestInjection_Sources(t *testing.T) {
 		"Tenant default":                   {tenant, []string{"dc2"}, review.ContractKept, ""},
 		"Tenant default needs injection":   {func(c *injectionCase) { tenant(c); c.namespace.Inject = false }, nil, review.NoRelease, ""},
 		"namespace wins over Tenant":       {func(c *injectionCase) { tenant(c); c.namespace.DefaultClass = "dc1" }, []string{"dc1"}, review.ContractKept, ""},
-		"validated only without injection": {func(c *injectionCase) { c.namespace.Inject, c.deployment.Annotations = false, classAnnotation("dc1") }, nil, review.ContractBroken, "of Deployment web"},
-		"a chart that ignores its class":   {func(c *injectionCase) { c.namespace.Inject = false; c.inRelease("dc1") }, nil, review.ContractBroken, "delivery: pod, or set it in"},
+		"validated only without injection": {func(c *injectionCase) { c.namespace.Inject, c.deployment.Annotations = false, classAnnotation("dc1") }, nil, review.ContractBroken, fix.EnableInjection},
+		"a chart that ignores its class":   {func(c *injectionCase) { c.namespace.Inject = false; c.inRelease("dc1") }, nil, review.ContractBroken, fix.DeliverToPods},
 		"delivery: pod": {func(c *injectionCase) {
 			c.namespace.Inject = false
 			c.inRelease("dc1").Annotations = map[string]string{delivery.FormAnnotation: "pod"}
 		}, []string{"dc1"}, review.ContractKept, ""},
 		"class outside the namespace's fence": {func(c *injectionCase) {
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.deployment.Annotations = true, "dc1", classAnnotation("dc2")
-		}, nil, review.FenceBroken, `instead of "dc2"`},
-		"empty allow-list": {func(c *injectionCase) { c.namespace.Restricted, c.namespace.DefaultClass = true, "dc1" }, nil, review.FenceBroken, "allows no AffinityClass"},
+		}, nil, review.FenceBroken, fix.NameClass},
+		"empty allow-list": {func(c *injectionCase) { c.namespace.Restricted, c.namespace.DefaultClass = true, "dc1" }, nil, review.FenceBroken, fix.Correct},
 		"allow-lists intersect": {func(c *injectionCase) {
 			tenant(c)
 			c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc2"}})
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.deployment.Annotations = true, "dc1, dc2", classAnnotation("dc1")
-		}, nil, review.FenceBroken, ""},
-		"missing class":   {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc9") }, nil, review.ClassNotFound, "of Deployment web"},
-		"malformed class": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("Dc_1") }, nil, review.ClassMalformed, "of Deployment web"},
+		}, nil, review.FenceBroken, fix.NameClass},
+		"missing class":   {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc9") }, nil, review.ClassNotFound, fix.NameClass},
+		"malformed class": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("Dc_1") }, nil, review.ClassMalformed, fix.NameClass},
 		"contradiction": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.req.Pod.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc2"}
-		}, nil, review.ContractBroken, `the Pod requires zone=dc2, which contradicts AffinityClass "dc1" (disk=ssd, zone=dc1)`},
+		}, nil, review.ContractBroken, fix.RemoveConstraint},
 		"nodeName inside the class":  {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n1" }, []string{"dc1"}, review.ContractKept, ""},
-		"nodeName outside the class": {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n2" }, nil, review.ContractBroken, "pinned to node n2"},
+		"nodeName outside the class": {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n2" }, nil, review.ContractBroken, fix.RemoveConstraint},
 		"nodeName inside the fence, without injection": {func(c *injectionCase) {
 			c.namespace.Inject, c.namespace.Restricted, c.namespace.AllowedClasses, c.req.Pod.Spec.NodeName = false, true, "dc1,dc2", "n2"
 		}, []string{"dc2"}, review.FenceKept, ""},
@@ -171,10 +172,10 @@ func TestInjection_Sources(t *testing.T) {
 		}, []string{"dc2"}, review.ContractKept, ""},
 		"forbidden owner gets the default": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
-		}, []string{"dc1"}, review.OwnerForbidden, "has no effect"},
+		}, []string{"dc1"}, review.OwnerForbidden, fix.Correct},
 		"owner that timed out does not get the default": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", context.DeadlineExceeded
-		}, nil, review.OwnerUnreadable, "try again"},
+		}, nil, review.OwnerUnreadable, fix.Retry},
 		"with binary affinity": {func(c *injectionCase) {
 			c.namespace.DefaultClass = "gpu"
 			c.req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: `{"require_without_tag":["db"]}`}
@@ -197,8 +198,8 @@ func TestInjection_Sources(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if !slices.Equal(record.Classes, tt.injected) || got.Reason != tt.reason || !strings.Contains(got.Message, tt.message) {
-				t.Errorf("injected %q, then %s %s: %s\nwant %q, then %s with %q", record.Classes, got.Kind, got.Reason, got.Message, tt.injected, tt.reason, tt.message)
+			if !slices.Equal(record.Classes, tt.injected) || got.Reason != tt.reason || firstFix(got).Kind != tt.fix {
+				t.Errorf("injected %q, then %s %s: %s\nwant %q, then %s with %q", record.Classes, got.Kind, got.Reason, got.Message, tt.injected, tt.reason, tt.fix)
 			}
 
 			// affinityctl evaluates Pods that have not been mutated, and must predict the same.
@@ -286,7 +287,7 @@ func TestTemplate_ClassAnnotations(t *testing.T) {
 		}, "applies at once"},
 		"outside the fence": {func(c *injectionCase) {
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.req.Mode = true, "dc1", policy.Warn
-		}, "annotate Deployment web with affinity.cozystack.io/class=dc1, or set disk=ssd, zone=dc1 in spec.template.spec.nodeSelector"},
+		}, "kubectl annotate -n shop deployment web affinity.cozystack.io/class=dc1"},
 		"label instead of annotation": {func(c *injectionCase) { c.deployment.Labels = classAnnotation("dc1") }, "set it as an annotation"},
 		"annotation on an owner in between": {func(c *injectionCase) {
 			job := object(schema.GroupKind{Group: "batch", Kind: "Job"}, "run", c.deployment)

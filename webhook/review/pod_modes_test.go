@@ -83,7 +83,7 @@ func TestPod_GatedOnlyWarns(t *testing.T) {
 	req.Pod.Spec.NodeSelector = nil
 	req.Pod.Spec.SchedulingGates = append(req.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "quota"})
 	got := evaluatePod(w, req)
-	if got.Kind != review.Allowed || got.Reason != review.Gated || got.Code != 0 || len(got.Warnings) != 2 || w.liveReads != 0 {
+	if got.Kind != review.Allowed || got.Reason != review.Gated || got.Code != 0 || len(got.Warnings) != 1 || w.liveReads != 0 {
 		t.Errorf("got %s %s %d %q after %d live reads", got.Kind, got.Reason, got.Code, got.Warnings, w.liveReads)
 	}
 }
@@ -99,7 +99,7 @@ func TestPod_WarningsFitAPIServerLimits(t *testing.T) {
 	req.Pod.Metadata.GenerateName = strings.Repeat("n", 240)
 	req.Pod.Spec.NodeSelector = nil
 	got := evaluatePod(w, req)
-	if len(got.Warnings) != 8 || got.Warnings[7] != "and 9 more" {
+	if len(got.Warnings) != 2 || got.Warnings[1] != firstFix(got).String() {
 		t.Fatalf("got %d warnings: %q", len(got.Warnings), got.Warnings)
 	}
 	for _, warning := range got.Warnings {

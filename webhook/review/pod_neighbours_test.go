@@ -152,7 +152,7 @@ func TestNeighbours_Verdicts(t *testing.T) {
 			change: func(r *review.Request) {
 				r.Pod.Metadata.Labels = map[string]string{binaryaffinity.TagPrefix + "web": ""}
 			},
-			reason: review.RequireUnsatisfied, lists: 1, message: refusing + "it requires its own tag web, which no scheduled Pod in the namespace has: " +
+			reason: review.RequireUnsatisfied, lists: 1, message: "Pod shop/web-7c-* (Postgres web): it requires its own tag web, which no scheduled Pod in the namespace has; " +
 				"start the group with a Pod that has the tag but does not require it, or use prefer_with_tag"},
 		{name: "neither mode nor exemption softens it", value: withWeb, state: placedAt{live: nodes}, change: func(r *review.Request) { r.Mode = "audit" },
 			reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},

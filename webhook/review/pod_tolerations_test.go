@@ -1,12 +1,11 @@
 package review_test
 
 import (
-	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -45,7 +44,7 @@ func TestExclusive_AdviceExtendsOnlyAnExistingList(t *testing.T) {
 			c.allow("dc1")
 		}
 		v := c.reviewer().Pod(t.Context(), c.req)
-		if v.Reason != review.ClassReserved || strings.Contains(v.Fixes[0].Text, policy.AllowedClassesAnnotation) != listed {
+		if v.Reason != review.ClassReserved || (v.Fixes[1].Kind == fix.AllowClass) != listed {
 			t.Errorf("with a list: %t; got %s: %s", listed, v.Reason, v.Message)
 		}
 	}

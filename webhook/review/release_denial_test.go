@@ -27,8 +27,8 @@ func TestRelease_Denials(t *testing.T) {
 		{"for values that cannot be given any", atHome, "", `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/class":"dc1"}},"spec":{"values":"x"}}`, nil,
 			400, review.ClassMalformed, "spec.values: it is a string, but must be an object"},
 		{"for a class that its tenant may not use", atHome, "", named(`"dc3"`), nil, 403, review.ClassNotAllowed,
-			`AffinityClass "dc3" (spec.values.affinityClass) is not allowed by its tenant; allowed: dc1, dc2, dc9`},
-		{"whether it exists or not", atHome, "", named(`"dc7"`), nil, 403, review.ClassNotAllowed, "allowed: dc1, dc2, dc9"},
+			`AffinityClass "dc3" (spec.values.affinityClass) is not allowed`},
+		{"whether it exists or not", atHome, "", named(`"dc7"`), nil, 403, review.ClassNotAllowed, "dc1, dc2 and dc9"},
 		{"for a class that does not exist", atHome, "", named(`"dc9"`), nil, 403, review.ClassNotFound, `AffinityClass "dc9" (spec.values.affinityClass) not found`},
 		{"for a class that goes away", atHome, "", named(`"dc2"`), func(w *world) {
 			going := simple("dc2")

@@ -31,10 +31,10 @@ func TestStatic_Selectors(t *testing.T) {
 	}{
 		{"nothing asks for anything", "shop", nil, "", ""},
 		{"all are of one class", "shop", []*lineage.Object{release("web", "dc1"), release("db", "dc1"), release("free", "")}, "disk=ssd,zone=dc1", ""},
-		{"no node is of both classes", "shop", []*lineage.Object{release("web", "dc1"), release("db", "dc2")}, "", `AffinityClass "dc`},
-		{"a release of another namespace deploys here", "shop", []*lineage.Object{release("web", "dc1"), foreign("far", "dc2")}, "", `AffinityClass "dc`},
+		{"no node is of both classes", "shop", []*lineage.Object{release("web", "dc1"), release("db", "dc2")}, "", `class "dc`},
+		{"a release of another namespace deploys here", "shop", []*lineage.Object{release("web", "dc1"), foreign("far", "dc2")}, "", `class "dc`},
 		{"a class gone hides what it asked for", "shop", []*lineage.Object{release("web", "gone")}, "", `"gone" not found`},
-		{"terms are no pairs", "shop", []*lineage.Object{release("web", "either")}, "", `outside class "either"`},
+		{"terms are no pairs", "shop", []*lineage.Object{release("web", "either")}, "", `class "either"`},
 		{"a tenant may choose, and no release has", "tenant-acme", nil, "disk=ssd,zone=dc1|disk=ssd,zone=dc2", ""},
 	} {
 		t.Run(tt.reason, func(t *testing.T) {

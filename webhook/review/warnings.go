@@ -68,7 +68,7 @@ func (v *Verdict) messageWarnings() []string {
 	if len(advice) > maxWarningLength {
 		advice = v.Fixes[0].Instruction()
 	}
-	return []string{clip(printable(v.Facts.Subject.title() + ": " + v.Problem)), clip(printable(advice))}
+	return []string{clip(printable(quoted(v.Facts.Subject.title()) + ": " + v.Problem)), clip(printable(advice))}
 }
 
 // setWarnings repeats the verdict's message in its warnings.

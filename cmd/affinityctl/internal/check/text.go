@@ -87,14 +87,9 @@ func (r *Result) row() output.Row {
 	if r.Problem != "" {
 		lines = append(lines, "cause: "+r.Problem)
 	}
-	lines = append(lines, r.details...)
-	if len(r.Fixes) > 0 {
-		where := ""
-		if r.FixHint != "" {
-			where = fmt.Sprintf("%s:%d-%d: ", r.Source.File, r.Source.Line, r.Source.End)
-		}
-		lines, row.Command = append(lines, "fix: "+where+r.Fixes[0].Instruction()), r.Fixes[0].Command
+	row.Note, row.Fixes = strings.Join(append(lines, r.details...), "\n  "), r.Fixes
+	if r.FixHint != "" {
+		row.Fixes = []review.Fix{{Text: fmt.Sprintf("%s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)}}
 	}
-	row.Note = strings.Join(lines, "\n  ")
 	return row
 }
