@@ -157,10 +157,15 @@ reviewRecords:
   volume:
     emptyDir: {}
 
-# Keep admitting some Pods in deny mode while the server is down. A ValidatingAdmissionPolicy then
-# admits a Pod if its nodeSelector satisfies the classes of all applications in its namespace.
-# See docs/operations/outages.md.
+# Keep admitting Pods in deny mode while the server is down. Admission policies then admit a Pod if
+# the server has published a decision for it (see failStaticReplay), or if its nodeSelector
+# satisfies the classes of all applications in its namespace. See docs/operations/outages.md.
 failStatic: false
+# Whether failStatic replays the server's decisions, so that running workloads can replace and scale
+# their Pods, also with injection. This needs Kubernetes 1.36, and installs the AffinityReplay CRD
+# even if crds.install is false. auto turns it on if the cluster serves MutatingAdmissionPolicy v1.
+# helm template cannot see the cluster, so set true or false there.
+failStaticReplay: auto
 
 # Audit the governed namespaces every ten minutes and write the results to a PolicyReport named
 # affinity-webhook in each. You must install the wgpolicyk8s.io/v1alpha2 CRD yourself. The server

@@ -88,6 +88,7 @@ var ownKeys = []ownKey{
 	{name: binaryaffinity.TranslatedAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
 	{name: affinityclass.InjectedAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace, hidden: true},
 	{name: StaticMark, typ: annotationKey, on: onAnyKind, hidden: true},
+	{name: replayedLabel, typ: labelKey, on: onPod, hidden: true},
 	{name: placement.RecordsLabel, typ: labelKey, on: onOther, hidden: true},
 	{name: placement.RecordsAnnotation, typ: annotationKey, on: onOther, hidden: true},
 	{name: placement.LostAnnotation, typ: annotationKey, on: onOther, hidden: true},

@@ -21,9 +21,15 @@ import (
 // it must pass the validating webhook.
 const StaticMark = "affinity.cozystack.io/asked"
 
-// Mark returns the patch that sets StaticMark.
+// replayedLabel is set by the admission policy that replays decisions while the server is down.
+const replayedLabel = "affinity.cozystack.io/replayed"
+
+// Mark returns the patch that sets StaticMark. It also removes the label that hands a Pod to the replay
+// policies, because the server decides on this Pod itself.
 func Mark(req *Request) []PatchOp {
-	return patchMap("annotations", req.Pod.Metadata.Annotations, map[string]string{StaticMark: "true"}, LabelSet{StaticMark})
+	meta := &req.Pod.Metadata
+	return append(patchMap("annotations", meta.Annotations, map[string]string{StaticMark: "true"}, LabelSet{StaticMark}),
+		patchMap("labels", meta.Labels, nil, LabelSet{replayedLabel})...)
 }
 
 // Static is the part of the policy that can be enforced with a Pod's nodeSelector alone, for example

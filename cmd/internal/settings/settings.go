@@ -74,6 +74,8 @@ type Settings struct {
 	Previews      bool `json:"previews"`
 	FailStatic    bool `json:"failStatic"`
 	PolicyReports bool `json:"policyReports"`
+	// FailStaticReplay is true if the leader publishes AffinityReplays.
+	FailStaticReplay bool `json:"failStaticReplay,omitempty"`
 	// PlacementRecordsNamespace is empty if the server keeps no placement records.
 	PlacementRecordsNamespace string `json:"placementRecordsNamespace,omitempty"`
 	// CertificateNotAfter is when the serving certificate expires, or zero if it could not be read.

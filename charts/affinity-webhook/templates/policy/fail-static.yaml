@@ -5,12 +5,7 @@ The last field of an entry holds the annotations from that time.
 {{- define "affinity-webhook.namespaceUnchanged" -}}
 - expression: >-
     variables.selectors == 'none'
-    || (namespaceObject.metadata.?labels[?'affinity.cozystack.io/inject'].orValue('') != 'true'
-    {{- with .Values.platformNamespaces }}
-    {{- if .inject }}
-    && ('affinity.cozystack.io/inject' in namespaceObject.metadata.labels || !({{ include "affinity-webhook.hasPlatformLabel" $ }}))
-    {{- end }}
-    {{- end }}
+    || (!{{ include "affinity-webhook.namespaceInjects" . }}
     && (variables.entry.size() > 2 ? variables.entry[2] : '')
     == namespaceObject.metadata.?annotations[?'affinity.cozystack.io/default-class'].orValue('')
     + namespaceObject.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].optMap(list, '/' + list).orValue(''))
@@ -24,10 +19,14 @@ The last field of an entry holds the annotations from that time.
 Validates Pods in deny mode that the mutating webhook did not mark, because the server was down
 when they were created. The validating webhook handles marked Pods and fails closed. The policy's
 only input is the ConfigMap below, which the leader keeps current and which outlasts an outage.
+A Pod on which a decision was replayed is validated by the policy in replay.yaml instead.
 */}}
 {{- $name := printf "%s-fail-static" (include "affinity-webhook.fullname" .) }}
 {{- $spec := .Files.Get "files/static/policy.yaml" | fromYaml }}
 {{- $asked := dict "name" "not-asked" "expression" (printf "!(%s)" (include "affinity-webhook.asked" .)) }}
+{{- if include "affinity-webhook.replays" . }}
+{{- $_ := set $asked "expression" (printf "%s && object.metadata.?labels[?'affinity.cozystack.io/replayed'].orValue('') != 'true'" $asked.expression) }}
+{{- end }}
 {{- $_ := set $spec "matchConditions" (append $spec.matchConditions $asked) }}
 {{- $_ = set $spec "validations" (concat $spec.validations (include "affinity-webhook.namespaceUnchanged" . | fromYamlArray)) }}
 {{- /* The validating webhook receives every update that matters, and fails closed. */}}
@@ -42,11 +41,7 @@ metadata:
 spec:
   {{- toYaml $spec | nindent 2 }}
 {{- $root := . }}
-{{- $scopes := dict "" (include "affinity-webhook.inMode" (dict "root" . "mode" "deny")) }}
-{{- if and .Values.platformNamespaces.labelKey (eq .Values.platformNamespaces.mode "deny") }}
-{{- $scopes = set $scopes "-platform" (include "affinity-webhook.platform" .) }}
-{{- end }}
-{{- range $suffix, $selector := $scopes }}
+{{- range $suffix, $selector := include "affinity-webhook.denyScopes" . | fromJson }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -59,11 +59,7 @@ spec:
         || authorizer.group('').resource('pods').subresource('status').check('update').allowed()
       reason: Forbidden
       message: setting status.nominatedNodeName on a tenant's Pod requires cluster-wide permission to update pods/status, as a scheduler has
-{{- $scopes := dict "" (include "affinity-webhook.inMode" (dict "root" . "mode" "deny")) }}
-{{- if and .Values.platformNamespaces.labelKey (eq .Values.platformNamespaces.mode "deny") }}
-{{- $scopes = set $scopes "-platform" (include "affinity-webhook.platform" .) }}
-{{- end }}
-{{- range $suffix, $selector := $scopes }}
+{{- range $suffix, $selector := include "affinity-webhook.denyScopes" . | fromJson }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -23,6 +23,9 @@ rules:
     resources:
       - affinityclasses
       - affinityexemptions
+      {{- if include "affinity-webhook.replays" . }}
+      - affinityreplays
+      {{- end }}
       - namespaceaffinities
     verbs:
       - get

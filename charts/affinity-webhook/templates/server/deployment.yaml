@@ -123,6 +123,9 @@ spec:
             {{- if .Values.failStatic }}
             - --fail-static={{ .Release.Namespace }}/{{ include "affinity-webhook.fullname" . }}-fail-static
             {{- end }}
+            {{- if include "affinity-webhook.replays" . }}
+            - --fail-static-replay
+            {{- end }}
             {{- if .Values.reviewRecords.enabled }}
             - --record-reviews=/reviews/$(POD_NAME)/reviews.jsonl
             {{- end }}

@@ -2,16 +2,21 @@ package app
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/reconcile"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/failstatic"
+	"github.com/cozystack/affinityclass/cmd/internal/decisions"
+	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -49,11 +54,36 @@ func (s *server) setUpLeaderTasks() error {
 	if o.reportsInterval > 0 {
 		reports = &reconcile.Reports{Audit: s.auditor.PolicyReports, Reader: s.live, Every: o.reportsInterval}
 	}
-	election, err := newLeaderElection(s.config, o.leaderNamespace, func(ctx context.Context) { s.runLeaderTasks(ctx, placements, reports) }, s.manager)
+	publisher, err := s.newPublisher()
+	if err != nil {
+		return err
+	}
+	election, err := newLeaderElection(s.config, o.leaderNamespace, func(ctx context.Context) { s.runLeaderTasks(ctx, placements, reports, publisher) }, s.manager)
 	if err != nil {
 		return err
 	}
 	return s.manager.Add(election)
+}
+
+// newPublisher returns the publisher of the decisions to replay, or nil if replay is off.
+func (s *server) newPublisher() (*failstatic.Publisher, error) {
+	if !s.options.failStaticReplay {
+		return nil, nil
+	}
+	owners, err := cluster.New(cluster.Options{Config: s.config, Releases: s.state.Releases(), Share: cluster.Share{Holder: tenantv1.Top}})
+	if err != nil {
+		return nil, err
+	}
+	core, err := corev1client.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
+	if err != nil {
+		return nil, fmt.Errorf("create the Pod client: %w", err)
+	}
+	options := s.auditor.Options
+	options.Node, options.Deployers = s.cachedNode, state.Fixed{State: s.state}
+	return &failstatic.Publisher{
+		Policy: s.state.Policy, Synced: s.auditor.Synced, Decider: decisions.Decider{Options: options, Labels: s.options.derivedLabels()},
+		Owners: owners, Config: s.config, Pods: core.Pods(""), Reader: s.live, Client: s.manager.GetClient(),
+	}, nil
 }
 
 // labelDeriver returns a function that computes the labels that the mutating webhook would leave on a
@@ -74,9 +104,9 @@ func (s *server) labelDeriver() func(context.Context, *corev1.Pod) map[string]st
 	}
 }
 
-// runLeaderTasks runs for one term of leadership, until ctx ends. placements and reports are nil
-// if those features are disabled.
-func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Placements, reports *reconcile.Reports) {
+// runLeaderTasks runs for one term of leadership, until ctx ends. The other arguments are nil
+// if their features are disabled.
+func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Placements, reports *reconcile.Reports, publisher *failstatic.Publisher) {
 	log := s.manager.GetLogger().WithName("reconcile")
 	go s.publishSettings(ctx)
 	if configMap := s.options.failStatic; configMap.isSet() {
@@ -84,6 +114,9 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 			ConfigMap: configMap.name, State: s.state, Watch: s.watch, Reviewer: s.reviewer, Reader: s.live, Client: s.manager.GetClient(),
 		}
 		go writer.Run(ctx, log)
+	}
+	if publisher != nil {
+		go publisher.Run(ctx, log)
 	}
 	err := reconcile.Run(ctx, reconcile.Config{
 		State: s.state, Client: s.manager.GetClient(), Changes: s.changes,

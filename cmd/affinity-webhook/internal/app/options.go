@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/httpserver"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // options holds the server's flags.
@@ -43,6 +44,7 @@ type options struct {
 	recordsNamespace string
 	reportsInterval  time.Duration
 	failStatic       configMapFlag
+	failStaticReplay bool
 	publishSettings  bool
 }
 
@@ -97,6 +99,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"how often the leader audits the governed namespaces and writes a PolicyReport to each; 0 disables reports. Needs --leader-elect")
 	f.Var(&o.failStatic, "fail-static",
 		"`namespace/name` of the ConfigMap that the leader maintains for the fail-static admission policy, which validates Pods while the server is down; empty disables it")
+	f.BoolVar(&o.failStaticReplay, "fail-static-replay", false,
+		"make the leader publish its decisions as AffinityReplays, which admission policies replay while the server is down. Needs --fail-static and --leader-elect")
 	f.Float32Var(&o.qps, "kube-api-qps", 200,
 		"maximum sustained requests per second to the API server, for each of the server's clients")
 	f.IntVar(&o.burst, "kube-api-burst", 400,
@@ -135,10 +139,24 @@ func (o *options) validate() error {
 	if o.reportsInterval < 0 || o.reportsInterval > 0 && !o.leaderElect {
 		errs = append(errs, errors.New("--policy-reports must not be negative, and needs --leader-elect"))
 	}
+	if o.failStaticReplay && (!o.failStatic.isSet() || !o.leaderElect) {
+		errs = append(errs, errors.New("--fail-static-replay needs --fail-static and --leader-elect"))
+	}
 	if o.rules.Scope.PlatformInject && o.rules.Scope.PlatformKey == "" {
 		errs = append(errs, errors.New("--platform-inject needs --platform-label"))
 	}
 	return errors.Join(errs...)
+}
+
+// derivedLabels returns the labels that the server sets on Pods.
+func (o *options) derivedLabels() review.LabelSet {
+	switch {
+	case !o.podLabels:
+		return nil
+	case !o.lineageLabels:
+		return review.ClassLabels()
+	}
+	return append(review.ClassLabels(), review.ApplicationLabels()...)
 }
 
 // configMapFlag is a pflag.Value that names a ConfigMap as namespace/name.

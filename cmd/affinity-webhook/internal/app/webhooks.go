@@ -32,6 +32,7 @@ func (s *server) setUpWebhooks() error {
 		return err
 	}
 	config := webhook.Config{
+		Labels:   o.derivedLabels(),
 		Recorder: s.events,
 		Volumes:  feed.NewVolumes(s.state, s.watch, s.live),
 		Metrics:  webhook.NewMetrics(metrics.Registry),
@@ -39,12 +40,6 @@ func (s *server) setUpWebhooks() error {
 		Load:     webhook.NewLoad(o.limits),
 		Mark:     o.failStatic.isSet(),
 		Log:      s.manager.GetLogger().WithName("webhook"),
-	}
-	if o.podLabels {
-		config.Labels = review.ClassLabels()
-	}
-	if o.podLabels && o.lineageLabels {
-		config.Labels = append(config.Labels, review.ApplicationLabels()...)
 	}
 	if o.previews {
 		clients, err := kubernetes.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
@@ -67,10 +62,7 @@ func (s *server) setUpWebhooks() error {
 	options.State, options.Scheduler, options.Admission = s.places, scheduler, s.state
 	options.Nodes = func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) }
 	options.ReadNode, options.BoundVolumes = s.policies.ReadNode, boundVolumesFrom(config.Volumes)
-	options.Node = func(name string) *corev1.Node {
-		node, _ := state.Object[*corev1.Node](s.state, state.Node, types.NamespacedName{Name: name})
-		return node
-	}
+	options.Node = s.cachedNode
 	s.reviewer = review.New(begin, s.policies, options)
 	config.Reviewer = s.reviewer
 
@@ -92,4 +84,10 @@ func (s *server) setUpWebhooks() error {
 	register(validateMetadataPath, webhook.ValidateMetadata(config))
 	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
 	return nil
+}
+
+// cachedNode returns the named node, or nil if it is not cached.
+func (s *server) cachedNode(name string) *corev1.Node {
+	node, _ := state.Object[*corev1.Node](s.state, state.Node, types.NamespacedName{Name: name})
+	return node
 }

@@ -1,8 +1,8 @@
-// Package failstatic maintains the ConfigMap that the fail-static admission policy reads.
+// Package failstatic publishes what the admission policies read while no replica of the server responds.
 //
-// While no replica of the server responds, that policy admits a Pod if it has a nodeSelector that
-// satisfies every class in use in its namespace. The ConfigMap lists those selectors by namespace,
-// in the format of review.StaticParameter.
+// Publisher writes the decisions that they replay on the Pods of known owners. Any other Pod needs a
+// nodeSelector that satisfies every class in use in its namespace. Writer lists those selectors in a
+// ConfigMap, in the format of review.StaticParameter.
 package failstatic
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// syncInterval is how often the ConfigMap is recomputed.
+// syncInterval is how often the ConfigMap and each AffinityReplay are brought up to date.
 const syncInterval = 5 * time.Second
 
 // Writer keeps the fail-static ConfigMap current. Only the leader runs it.

@@ -1,0 +1,117 @@
+{{- if include "affinity-webhook.replays" . }}
+{{- /*
+Replays the leader's published decisions on Pods that the server did not see. The policies only compare
+and copy fields; cmd/internal/decisions defines the format, and docs/adr/0010-fail-static.md the design.
+
+The mutating policy runs twice. Before the webhooks, it only sets the replayed label to "pending", which
+makes the API server invoke it again after them. If the server has marked the Pod by then, it has also
+removed the label. Otherwise the policy applies a decision and sets the label to "true", or removes it.
+*/}}
+{{- $name := printf "%s-fail-static-replay" (include "affinity-webhook.fullname" .) }}
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "affinity-webhook.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  reinvocationPolicy: IfNeeded
+  {{- include "affinity-webhook.replayMatch" (dict "root" . "objectSelector" dict) | nindent 2 }}
+  matchConditions:
+    - name: not-asked-and-of-a-known-owner
+      expression: >-
+        !({{ include "affinity-webhook.asked" . }})
+        && has(object.metadata.ownerReferences) && object.metadata.ownerReferences[0].uid in params.spec.owners
+  variables:
+    {{- include "affinity-webhook.replayVariables" . | nindent 4 }}
+    - name: spreadKeys
+      expression: object.spec.?topologySpreadConstraints.orValue([]).map(c, c.topologyKey)
+    {{- /* A class that was injected into the template, as for a DaemonSet, is already in some fields. */}}
+    - name: sides
+      expression: "'affinity.cozystack.io/injected' in variables.annotations ? ['before', 'after'] : ['before']"
+    - name: matches
+      expression: >-
+        variables.candidates.filter(d,
+        variables.sides.exists(side, variables.nodeAffinity == d[side].?nodeAffinity.orValue({}))
+        && variables.sides.exists(side, variables.nodeSelector == d[side].?nodeSelector.orValue({}))
+        && variables.sides.exists(side, sets.equivalent(variables.tolerations, d[side].?tolerations.orValue([])))
+        && variables.spreadKeys == d.?spreadKeys.orValue([])
+        && variables.labels[?'affinity.cozystack.io/workload'] == d.?labels[?'affinity.cozystack.io/workload'])
+    - name: decision
+      expression: variables.matches[0]
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        {{- $label := "'/metadata/labels/affinity.cozystack.io~1replayed'" }}
+        expression: >-
+          !has(object.metadata.labels)
+          ? [JSONPatch{op: 'add', path: '/metadata/labels', value: {'affinity.cozystack.io/replayed': 'pending'}}]
+          : object.metadata.labels[?'affinity.cozystack.io/replayed'].orValue('') != 'pending'
+          ? [JSONPatch{op: 'add', path: {{ $label }}, value: 'pending'}]
+          : variables.matches.size() == 0
+          ? [JSONPatch{op: 'remove', path: {{ $label }}}]
+          : [JSONPatch{op: 'add', path: {{ $label }}, value: 'true'}]
+          + variables.decision.?addLabels.orValue({}).map(k, !(k in variables.labels),
+          JSONPatch{op: 'add', path: '/metadata/labels/' + jsonpatch.escapeKey(k), value: variables.decision.addLabels[k]})
+          + (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}])
+          + (!has(variables.decision.record) ? [] :
+          [JSONPatch{op: 'add', path: '/metadata/annotations/affinity.cozystack.io~1injected', value: variables.decision.record}])
+          + (has(object.spec.affinity) || !has(variables.decision.after.nodeAffinity) ? [] : [JSONPatch{op: 'add', path: '/spec/affinity', value: {}}])
+          + variables.decision.after.map(field,
+          JSONPatch{op: 'add', path: (field == 'nodeAffinity' ? '/spec/affinity/' : '/spec/') + field, value: variables.decision.after[field]})
+          + (has(object.spec.topologySpreadConstraints) ? [] : [JSONPatch{op: 'add', path: '/spec/topologySpreadConstraints', value: []}])
+          + variables.decision.?addSpread.orValue([]).map(c, JSONPatch{op: 'add', path: '/spec/topologySpreadConstraints/-', value: c})
+---
+{{- /*
+Validates the Pods that have the label, in place of the fail-static policy. Forging the label gains
+nothing: the final Pod must equal one that the server has evaluated for this namespace. The label is in
+the objectSelector, so a missing AffinityReplay or CRD cannot block any other Pod.
+*/}}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "affinity-webhook.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  {{- include "affinity-webhook.replayMatch" (dict "root" . "objectSelector" (dict "matchLabels" (dict "affinity.cozystack.io/replayed" "true"))) | nindent 2 }}
+  matchConditions:
+    - name: not-asked
+      expression: >-
+        !({{ include "affinity-webhook.asked" . }})
+  variables:
+    {{- include "affinity-webhook.replayVariables" . | nindent 4 }}
+  validations:
+    - expression: >-
+        variables.candidates.exists(d, variables.nodeSelector == d.after.?nodeSelector.orValue({})
+        && variables.nodeAffinity == d.after.?nodeAffinity.orValue({})
+        && variables.tolerations == d.after.?tolerations.orValue([])
+        && {{ include "affinity-webhook.applicationLabels" . }}.all(k, k in variables.labels || !d.?addLabels[?k].hasValue()))
+      reason: Forbidden
+      message: "only the affinity webhook can validate this Pod: it differs from the Pods that its owner had when the webhook last ran"
+{{- range $suffix, $selector := include "affinity-webhook.denyScopes" . | fromJson }}
+{{- range $kind, $notFound := dict "Mutating" "Allow" "Validating" "Deny" }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: {{ $kind }}AdmissionPolicyBinding
+metadata:
+  name: {{ $name }}{{ $suffix }}
+  labels:
+    {{- include "affinity-webhook.labels" $ | nindent 4 }}
+spec:
+  policyName: {{ $name }}
+  {{- /* Not by name, because the API server would make a live read for each Pod if the object is missing. */}}
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: {{ $notFound }}
+  {{- if eq $kind "Validating" }}
+  validationActions:
+    - Deny
+  {{- end }}
+  matchResources:
+    {{- include "affinity-webhook.matchResources" $selector | nindent 4 }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,87 @@
+package failstatic
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/internal/decisions"
+)
+
+func podJSON(kind, owner, rack string) []byte {
+	restart := "Always"
+	if kind == "Job" {
+		restart = "Never"
+	}
+	return fmt.Appendf(nil, `{"metadata":{"ownerReferences":[{"kind":%q,"name":%q,"uid":%[2]q}]},"spec":{"restartPolicy":%q,"nodeSelector":{"rack":%q}}}`,
+		kind, owner, restart, rack)
+}
+
+// decidedEntry returns an entry with a decision of about 2 KiB.
+func decidedEntry(kind, owner, rack string, seen time.Time) *entry {
+	e := newEntry(podJSON(kind, owner, rack), seen)
+	e.decision = &decisions.Decision{ID: e.ID, Record: strings.Repeat("x", 2<<10)}
+	return e
+}
+
+func TestSampleSet_JobsDoNotDisplaceServices(t *testing.T) {
+	var set sampleSet
+	var job *entry
+	now := time.Now()
+	for i := range 20_000 {
+		job = decidedEntry("Job", fmt.Sprint("job-", i), "a", now.Add(time.Duration(i)))
+		if set.add(job); set.bytes > 2*decisions.MaxBytes {
+			t.Fatalf("the set holds %d bytes", set.bytes)
+		}
+	}
+	service := decidedEntry("ReplicaSet", "web", "a", now.Add(time.Hour))
+	set.add(service)
+	spec := set.spec(policy.Namespace{})
+	if text, _ := json.Marshal(spec); len(text) > decisions.MaxBytes*101/100 {
+		t.Errorf("the spec has %d bytes", len(text))
+	}
+	if got := spec.Lookup(service.Sample); got != "" {
+		t.Errorf("the service waits: %s", got)
+	}
+	if got := spec.Lookup(job.Sample); got != decisions.OverLimit {
+		t.Errorf("the newest Job has the reason %q, want OverLimit", got)
+	}
+}
+
+func TestSampleSet_LimitsTheDecisionsOfOneOwner(t *testing.T) {
+	var set sampleSet
+	for i := range decisions.MaxPerOwner + 1 {
+		set.add(decidedEntry("DaemonSet", "logs", fmt.Sprint(i), time.Now()))
+	}
+	if spec := set.spec(policy.Namespace{}); len(spec.Owners["logs"]) != decisions.MaxPerOwner || !spec.Full {
+		t.Errorf("got %d decisions and Full=%t", len(spec.Owners["logs"]), spec.Full)
+	}
+}
+
+func TestSampleSet_SampleOutlivesItsPods(t *testing.T) {
+	var set sampleSet
+	now := time.Now()
+	set.add(decidedEntry("ReplicaSet", "web", "a", now))
+	set.add(decidedEntry("Job", "once", "a", now))
+	for _, step := range []struct {
+		after time.Duration
+		want  int
+	}{{-time.Second, 2}, {time.Hour, 1}, {time.Hour + retention, 1}, {time.Hour + retention + time.Second, 0}} {
+		if set.mergeList(&sampleSet{}, now.Add(step.after)); len(set.byID) != step.want {
+			t.Errorf("an empty list after %s leaves %d samples, want %d", step.after, len(set.byID), step.want)
+		}
+	}
+}
+
+func TestWorker_JobChurnWaitsForTheNextList(t *testing.T) {
+	var w worker
+	if w.addNewPod(podJSON("Job", "once", "a")); len(w.inbox.created.byID) != 0 || !w.wantsList.Load() {
+		t.Error("a Job's Pod must only request a list")
+	}
+	if w.addNewPod(podJSON("ReplicaSet", "web", "a")); len(w.inbox.created.byID) != 1 {
+		t.Error("a ReplicaSet's Pod must be published at the next sync")
+	}
+}

@@ -1,0 +1,99 @@
+package failstatic
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/cmd/internal/decisions"
+)
+
+// This file writes and deletes AffinityReplays.
+
+const writeTimeout = 10 * time.Second
+
+// storedObject identifies what a worker wrote last.
+type storedObject struct {
+	digest          [sha256.Size]byte
+	resourceVersion string // empty if there is no object
+}
+
+func newObject(namespace string) *unstructured.Unstructured {
+	object := &unstructured.Unstructured{}
+	object.SetGroupVersionKind(decisions.Kind)
+	object.SetNamespace(namespace)
+	object.SetName(decisions.Name)
+	return object
+}
+
+// store writes the spec unless it is stored already. A namespace without samples has no object.
+func (w *worker) store(ctx context.Context, spec *decisions.Spec) error {
+	text, err := json.Marshal(spec)
+	if err != nil {
+		return err
+	}
+	next := &storedObject{digest: sha256.Sum256(text)}
+	if last := w.stored.Load(); last != nil && last.digest == next.digest {
+		return nil
+	}
+	w.stored.Store(nil)
+	if len(spec.Owners)+len(spec.Skipped) == 0 {
+		err = w.remove(ctx, w.namespace)
+	} else {
+		next.resourceVersion, err = w.replace(ctx, text)
+	}
+	switch {
+	case err == nil, apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
+		w.stored.Store(next)
+		return nil
+	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsRequestEntityTooLargeError(err):
+		// A retry would fail too, and the stored decisions may admit Pods that the server now denies.
+		return errors.Join(err, w.remove(ctx, w.namespace))
+	}
+	return err
+}
+
+// replace creates the object or replaces all of it, and returns its resourceVersion.
+func (w *worker) replace(ctx context.Context, spec json.RawMessage) (string, error) {
+	if err := w.writes.Wait(ctx); err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	object, existing := newObject(w.namespace), &metav1.PartialObjectMetadata{}
+	object.Object["spec"] = spec
+	object.SetLabels(map[string]string{"velero.io/exclude-from-backup": "true"}) // only the server may create it
+	existing.SetGroupVersionKind(decisions.Kind)
+	err := w.Reader.Get(ctx, client.ObjectKeyFromObject(object), existing)
+	if apierrors.IsNotFound(err) {
+		err = w.Client.Create(ctx, object)
+	} else if err == nil {
+		object.SetResourceVersion(existing.ResourceVersion)
+		err = w.Client.Update(ctx, object)
+	}
+	if err != nil {
+		return "", fmt.Errorf("write the AffinityReplay: %w", err)
+	}
+	return object.GetResourceVersion(), nil
+}
+
+func (t *term) remove(ctx context.Context, namespace string) error {
+	if err := t.writes.Wait(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	if err := t.Client.Delete(ctx, newObject(namespace)); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete the AffinityReplay of namespace %s: %w", namespace, err)
+	}
+	return nil
+}

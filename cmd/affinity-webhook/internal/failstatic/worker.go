@@ -1,0 +1,183 @@
+package failstatic
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/internal/decisions"
+	"github.com/cozystack/affinityclass/lineage/cluster"
+)
+
+// This file collects the samples of one namespace and keeps their decisions current.
+
+const (
+	// A namespace's Pods are listed every maxListInterval, to expire samples. They are listed every
+	// minListInterval while it creates batch Pods or exceeds a limit.
+	minListInterval = time.Minute
+	maxListInterval = 10 * time.Minute
+	listTimeout     = 30 * time.Second
+
+	// takeoverTimeout is how long a new leader keeps the stored decisions while its own are incomplete.
+	takeoverTimeout = 2 * time.Minute
+
+	// Owners are not watched, so their class annotations are polled. The interval grows with the number
+	// of samples, which limits polling to 20 reads a second.
+	minOwnerInterval       = 10 * time.Second
+	ownerIntervalPerSample = 50 * time.Millisecond
+	// maxDecisionAge bounds the delay after a change of a release or a node.
+	maxDecisionAge = time.Minute
+)
+
+// worker publishes the decisions of one namespace. It lists Pods in a second goroutine, so that a slow
+// list cannot delay the withdrawal of a decision.
+type worker struct {
+	*term
+	namespace string
+	started   time.Time
+	stop      context.CancelFunc
+	wantsList atomic.Bool
+	stored    atomic.Pointer[storedObject] // nil if it is not known
+
+	inboxMu sync.Mutex
+	inbox   inbox
+
+	// Only sync uses these.
+	set      sampleSet
+	counted  int // this namespace's share of term.samples
+	listed   bool
+	tookOver bool
+}
+
+// inbox holds the samples that have arrived since the last sync.
+type inbox struct {
+	created   sampleSet
+	listed    *sampleSet
+	listBegan time.Time
+}
+
+func (t *term) startWorker(ctx context.Context, namespace string) *worker {
+	w := &worker{term: t, namespace: namespace, started: time.Now()}
+	ctx, w.stop = context.WithCancel(ctx)
+	var lastList time.Time
+	go wait.JitterUntilWithContext(ctx, func(ctx context.Context) {
+		if w.wantsList.Swap(false) || time.Since(lastList) > maxListInterval {
+			if err := w.list(ctx); err != nil {
+				w.wantsList.Store(true)
+				w.logFailure(ctx, err)
+			}
+			lastList = time.Now()
+		}
+	}, minListInterval, 0.1, true)
+	go func() {
+		wait.UntilWithContext(ctx, func(ctx context.Context) { w.logFailure(ctx, w.sync(ctx)) }, syncInterval)
+		t.samples.Add(int64(-w.counted))
+	}()
+	return w
+}
+
+func (w *worker) logFailure(ctx context.Context, err error) {
+	if err != nil && ctx.Err() == nil {
+		w.log.Info("could not publish the decisions of a namespace; will retry", "namespace", w.namespace, "error", err.Error())
+	}
+}
+
+// addNewPod takes the JSON of a new Pod. A batch Pod waits for the next list, so that Job churn causes
+// few writes.
+func (w *worker) addNewPod(text []byte) {
+	switch e := newEntry(text, time.Now()); {
+	case e == nil:
+	case e.priority == batchPriority:
+		w.wantsList.Store(true)
+	default:
+		w.inboxMu.Lock()
+		defer w.inboxMu.Unlock()
+		w.inbox.created.add(e)
+	}
+}
+
+// list reads the namespace's unfinished Pods.
+func (w *worker) list(ctx context.Context) error {
+	select {
+	case w.lists <- struct{}{}:
+		defer func() { <-w.lists }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	listed, began := &sampleSet{}, time.Now()
+	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
+	_, err := feed.Items(ctx, w.Config, pods, w.namespace, func(text []byte) error {
+		if e := newEntry(text, began); e != nil {
+			listed.add(e)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	w.inboxMu.Lock()
+	defer w.inboxMu.Unlock()
+	w.inbox.listed, w.inbox.listBegan = listed, began
+	return nil
+}
+
+// sync brings the decisions up to date, and writes them if they have changed.
+func (w *worker) sync(ctx context.Context) error {
+	w.inboxMu.Lock()
+	in := w.inbox
+	w.inbox = inbox{}
+	w.inboxMu.Unlock()
+	if in.listed != nil {
+		w.set.mergeList(in.listed, in.listBegan)
+		w.listed = true
+	}
+	w.set.merge(&in.created)
+	entries := w.set.trim()
+	w.samples.Add(int64(len(entries) - w.counted))
+	w.counted = len(entries)
+
+	policies := w.Policy()
+	decided, complete := w.decide(ctx, entries, policies)
+	w.tookOver = w.tookOver || w.listed && complete || time.Since(w.started) > takeoverTimeout
+	if !w.tookOver || !decided && in.listed == nil && w.stored.Load() != nil {
+		return nil
+	}
+	settings, _ := policies.Namespace(w.namespace)
+	spec := w.set.spec(settings)
+	if spec.Full {
+		w.wantsList.Store(true)
+	}
+	return w.store(ctx, spec)
+}
+
+// decide makes the decisions that are missing or old. It reports whether there were any, and whether
+// all owners could be read.
+func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.Snapshot) (decided, complete bool) {
+	ctx, cancel := context.WithTimeout(ctx, syncInterval)
+	defer cancel()
+	ownerInterval := max(minOwnerInterval, time.Duration(w.samples.Load())*ownerIntervalPerSample)
+	now, ticket, complete := time.Now(), cluster.Now(), true
+	for _, e := range entries {
+		if now.Sub(e.ownersReset) >= ownerInterval {
+			e.ownersAsOf, e.ownersReset = ticket, now
+		} else if e.decidedUnder == policies && now.Sub(e.decidedAt) < maxDecisionAge {
+			continue
+		}
+		decision, reason := w.Decide(ctx, w.namespace, e.Sample, policies, w.Owners.BeginAsOf(w.namespace, e.ownersAsOf))
+		if decided, e.decidedAt = true, now; reason == decisions.OwnerUnreadable {
+			if complete, e.decidedAt = false, (time.Time{}); e.decidedUnder == policies {
+				continue // the last decision is still inside the fence
+			}
+		}
+		e.decision, e.reason, e.decidedUnder = decision, reason, policies
+	}
+	return decided, complete
+}

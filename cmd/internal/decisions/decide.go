@@ -1,0 +1,98 @@
+package decisions
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Decider makes decisions with the server's own mutation and validation.
+type Decider struct {
+	Options review.Options
+	Labels  review.LabelSet // the derived labels that the server sets
+}
+
+var errUnknownClaims = errors.New("the claims of a future Pod are not known")
+
+// Decide returns what the server would do with the sample's next Pod under a policy, or the reason why
+// that cannot be replayed. The Pod has no creator, so no exemption contributes to a decision.
+func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, policies *policy.Snapshot, owners lineage.Getter) (*Decision, Reason) {
+	options := d.Options
+	// One decision serves Pods with different claims, so their spread must not strand any volume.
+	options.BoundVolumes = func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) {
+		return nil, errUnknownClaims
+	}
+	reviewer := review.New(review.Files(owners), fixedPolicy{policies}, options)
+	request := &review.Request{Namespace: namespace, Pod: s.newPod(), Mode: policy.Deny, Now: time.Now()}
+	mutation := reviewer.Mutate(ctx, request, d.Labels)
+	labels := maps.Clone(mutation.Pod.Metadata.Labels)
+	for _, op := range mutation.Patch {
+		if value, sets := op.Value.(string); sets && slices.Contains(d.Labels, op.Key) {
+			labels[op.Key] = value
+		}
+	}
+	request.Pod = mutation.Pod
+	request.Pod.Metadata.Labels = labels
+	verdict := reviewer.Pod(ctx, request)
+
+	switch {
+	case verdict.Reason == review.OwnerUnreadable:
+		return nil, OwnerUnreadable
+	case (mutation.Injection != nil || !verdict.Admits()) && s.mayBeExempt(request, policies):
+		return nil, Exempt
+	case !verdict.Admits() || verdict.Reason == review.OwnerBroken:
+		return nil, Denied
+	}
+	spec := request.Pod.Spec.PodSpec()
+	spec.Tolerations = request.Pod.Spec.Tolerations
+	maps.DeleteFunc(labels, func(key, _ string) bool { return key != affinityclass.WorkloadLabel && !slices.Contains(d.Labels, key) })
+	return &Decision{
+		ID: s.ID, Input: s.input, After: placementOf(&spec), AddLabels: labels,
+		AddSpread: request.Pod.Spec.TopologySpreadConstraints[len(s.input.SpreadKeys):],
+		Record:    request.Pod.Metadata.Annotations[affinityclass.InjectedAnnotation],
+	}, ""
+}
+
+// mayBeExempt reports whether the server may leave the Pod alone because of its creator. An operator's
+// account is not known, so any exempt user may be the creator, unless the existing Pod was injected.
+func (s *Sample) mayBeExempt(request *review.Request, policies *policy.Snapshot) bool {
+	creation := affinityclass.Creation{Namespace: request.Namespace, Labels: request.Pod.Metadata.Labels}
+	var creators []string
+	if ref := metav1.GetControllerOfNoCopy(&metav1.ObjectMeta{OwnerReferences: s.input.OwnerReferences}); ref != nil {
+		creation.Controller = new(schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind())
+		creators = review.Creators(*creation.Controller)
+	}
+	if creators == nil && !s.injected {
+		for _, exemption := range policies.Exemptions() {
+			creators = append(creators, exemption.Spec().Usernames...)
+		}
+	}
+	for _, creation.Username = range creators {
+		if _, exempt := policies.Exempt(creation, request.Now); exempt {
+			return true
+		}
+	}
+	return false
+}
+
+// fixedPolicy serves one snapshot, so that a decision and its published Settings agree.
+type fixedPolicy struct{ snapshot *policy.Snapshot }
+
+func (f fixedPolicy) Current(context.Context, string) (*policy.Snapshot, error) {
+	return f.snapshot, nil
+}
+
+func (f fixedPolicy) Live(context.Context, string, []string) (*policy.Snapshot, error) {
+	return f.snapshot, nil
+}

@@ -1,0 +1,147 @@
+// Package decisions defines the admission decisions that the API server replays while the admission
+// server is down. The leader publishes them in one AffinityReplay for each namespace in deny mode, and
+// the chart's admission policies and affinityctl status read them.
+//
+// The policies in the chart's templates/policy/replay.yaml depend on the JSON keys in this file.
+package decisions
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+)
+
+// Kind is the kind of the published objects.
+var Kind = v1alpha1.GroupVersion.WithKind("AffinityReplay")
+
+// Name is the name of every AffinityReplay.
+const Name = "decisions"
+
+// Limits on what is published.
+const (
+	MaxBytes         = 512 << 10 // of the decisions of one namespace
+	MaxDecisionBytes = 16 << 10
+	MaxPerOwner      = 100 // a DaemonSet needs one decision for each node
+)
+
+// Spec is the spec of an AffinityReplay.
+type Spec struct {
+	// Settings are those under which the decisions were made. The policies ignore all decisions if the
+	// Namespace has changed since.
+	Settings Settings `json:"settings"`
+	// Owners holds the decisions by the UID in a Pod's first owner reference.
+	Owners map[types.UID][]*Decision `json:"owners"`
+	// Skipped says why a sample has no decision, by its ID.
+	Skipped map[string]Reason `json:"skipped,omitempty"`
+	// Full is set if some Pods were not considered because of a limit.
+	Full bool `json:"full,omitempty"`
+}
+
+// Settings are the labels and annotations of a Namespace that decisions depend on.
+type Settings struct {
+	Inject         bool   `json:"inject"`
+	Tenant         bool   `json:"tenant"`
+	DefaultClass   string `json:"defaultClass"`
+	Restricted     bool   `json:"restricted"`
+	AllowedClasses string `json:"allowedClasses"`
+}
+
+// SettingsOf returns the Settings of a namespace.
+func SettingsOf(n policy.Namespace) Settings {
+	return Settings{Inject: n.Inject, Tenant: n.Tenant, DefaultClass: n.DefaultClass, Restricted: n.Restricted, AllowedClasses: n.AllowedClasses}
+}
+
+// Decision says how the server would change and admit the Pods that match its Input.
+type Decision struct {
+	ID string `json:"id"`
+	Input
+	After Placement `json:"after"`
+	// AddSpread is appended to the Pod's topology spread constraints.
+	AddSpread []corev1.TopologySpreadConstraint `json:"addSpread,omitempty"`
+	// AddLabels are set unless the Pod has them.
+	AddLabels map[string]string `json:"addLabels,omitempty"`
+	// Record is the value of the injected annotation.
+	Record string `json:"record,omitempty"`
+}
+
+// Input holds the fields of a new Pod that a decision depends on.
+type Input struct {
+	OwnerReferences []metav1.OwnerReference `json:"ownerReferences"`
+	Class           string                  `json:"class,omitempty"`  // the class annotation
+	Labels          map[string]string       `json:"labels,omitempty"` // those in inputLabels
+	Before          Placement               `json:"before"`
+	// SpreadKeys are the topology keys of the Pod's own constraints. Their selectors are not compared,
+	// because the API server merges matchLabelKeys into them after mutation.
+	SpreadKeys []string `json:"spreadKeys,omitempty"`
+}
+
+// Placement holds the fields that decide on which nodes a Pod can run.
+type Placement struct {
+	NodeSelector map[string]string    `json:"nodeSelector,omitempty"`
+	NodeAffinity *corev1.NodeAffinity `json:"nodeAffinity,omitempty"`
+	Tolerations  []corev1.Toleration  `json:"tolerations,omitempty"`
+}
+
+// Reason says why a Pod would wait for the server.
+type Reason string
+
+// The reasons.
+const (
+	NoOwner         Reason = "NoOwner"
+	BinaryAffinity  Reason = "BinaryAffinity"
+	NodeName        Reason = "NodeName"
+	Gated           Reason = "Gated"
+	Exempt          Reason = "Exempt"
+	Denied          Reason = "Denied"
+	OwnerUnreadable Reason = "OwnerUnreadable"
+	OverLimit       Reason = "OverLimit"
+	NotPublished    Reason = "NotPublished"
+)
+
+// Lookup returns "" if the sample has a decision, or else the reason why it has none.
+func (s *Spec) Lookup(sample *Sample) Reason {
+	for _, decision := range s.Owners[sample.Owner] {
+		if decision != nil && decision.ID == sample.ID {
+			return ""
+		}
+	}
+	if reason := s.Skipped[sample.ID]; reason != "" {
+		return reason
+	}
+	if s.Full {
+		return OverLimit
+	}
+	return NotPublished
+}
+
+// List returns the published specs by namespace. An empty namespace selects all. Like the policies, it
+// ignores an object that is being deleted.
+func List(ctx context.Context, reader client.Reader, namespace string) (map[string]*Spec, error) {
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(Kind.GroupVersion().WithKind(Kind.Kind + "List"))
+	if err := reader.List(ctx, list, client.InNamespace(namespace)); err != nil {
+		return nil, fmt.Errorf("list AffinityReplays: %w", err)
+	}
+	specs := map[string]*Spec{}
+	for _, item := range list.Items {
+		var object struct {
+			Spec Spec `json:"spec"`
+		}
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &object); err != nil {
+			return nil, fmt.Errorf("read the AffinityReplay of namespace %s: %w", item.GetNamespace(), err)
+		}
+		if item.GetDeletionTimestamp() == nil {
+			specs[item.GetNamespace()] = &object.Spec
+		}
+	}
+	return specs, nil
+}

@@ -1,0 +1,111 @@
+package decisions
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// inputLabels are the labels that can lead to a release, or change what is injected.
+var inputLabels = []string{
+	lineage.LabelFluxName, lineage.LabelFluxNamespace, affinityclass.WorkloadLabel,
+	lineage.LabelApplicationGroup, lineage.LabelApplicationKind, lineage.LabelApplicationName,
+}
+
+// kueueManagedLabel marks a Pod that Kueue gated when it was created.
+const kueueManagedLabel = "kueue.x-k8s.io/managed"
+
+// Sample is an existing Pod without its injection. It stands for the next Pod of the same owner.
+//
+// A tenant controls all of it, so it is only a guess at a future request, and no evidence that the Pod
+// was admitted. Decide evaluates it like any new Pod.
+type Sample struct {
+	ID    string // equal for the samples with the same Input
+	Owner types.UID
+	Size  int // in bytes of JSON
+	// HasClaims is set if some Pod with this ID mounts a PersistentVolumeClaim.
+	HasClaims bool
+
+	input    Input
+	labels   map[string]string // all of them, for exemptions and revisions
+	injected bool              // the Pod has an injection record
+}
+
+// NewSample returns the sample for an existing Pod, or the reason why no decision can cover the Pod.
+// The sample shares memory with the Pod.
+func NewSample(stored *review.Pod) (*Sample, Reason) {
+	meta := &stored.Metadata
+	record := affinityclass.RecordedInjection(meta.Annotations)
+	pod := &corev1.Pod{Spec: stored.Spec.PodSpec()}
+	pod.Labels, pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = meta.Labels, stored.Spec.Tolerations, stored.Spec.TopologySpreadConstraints
+	record.Revert(pod)
+
+	_, binary := meta.Annotations[binaryaffinity.Annotation]
+	_, mirror := meta.Annotations[lineage.AnnotationMirrorPod]
+	switch {
+	case len(meta.OwnerReferences) == 0 || mirror:
+		return nil, NoOwner
+	case binary:
+		return nil, BinaryAffinity
+	case len(stored.Spec.SchedulingGates) > 0 || meta.Labels[kueueManagedLabel] == "true":
+		return nil, Gated
+	case record != nil && record.Node != "" && affinityclass.PinnedNodes(&pod.Spec) == nil:
+		return nil, NodeName
+	}
+
+	s := &Sample{Owner: meta.OwnerReferences[0].UID, HasClaims: len(stored.Spec.Claims) > 0, labels: map[string]string{}, injected: record != nil}
+	maps.Copy(s.labels, pod.Labels)
+	delete(s.labels, policy.ClassLabel) // it is derived again, because the class may have changed
+	s.input = Input{OwnerReferences: meta.OwnerReferences, Class: meta.Annotations[policy.ClassAnnotation], Labels: map[string]string{}, Before: placementOf(&pod.Spec)}
+	for _, key := range inputLabels {
+		if value, found := pod.Labels[key]; found {
+			s.input.Labels[key] = value
+		}
+	}
+	for _, constraint := range pod.Spec.TopologySpreadConstraints {
+		s.input.SpreadKeys = append(s.input.SpreadKeys, constraint.TopologyKey)
+	}
+	input, _ := json.Marshal(&s.input)  // plain data
+	labels, _ := json.Marshal(s.labels) // plain data
+	digest := sha256.Sum256(input)
+	if s.ID, s.Size = hex.EncodeToString(digest[:8]), len(input)+len(labels); s.Size > MaxDecisionBytes {
+		return nil, OverLimit
+	}
+	return s, ""
+}
+
+func placementOf(spec *corev1.PodSpec) Placement {
+	p := Placement{NodeSelector: spec.NodeSelector, Tolerations: spec.Tolerations}
+	if spec.Affinity != nil && spec.Affinity.NodeAffinity.Size() > 0 {
+		p.NodeAffinity = spec.Affinity.NodeAffinity
+	}
+	return p
+}
+
+// newPod returns the Pod that the sample's owner would create.
+func (s *Sample) newPod() review.Pod {
+	in := &s.input
+	pod := review.Pod{Metadata: review.Metadata{GenerateName: in.OwnerReferences[0].Name + "-", Labels: s.labels, OwnerReferences: in.OwnerReferences}}
+	if in.Class != "" {
+		pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: in.Class}
+	}
+	pod.Spec.Constraints = affinityclass.ConstraintsOf(&corev1.PodSpec{NodeSelector: in.Before.NodeSelector, Affinity: &corev1.Affinity{NodeAffinity: in.Before.NodeAffinity}})
+	pod.Spec.Tolerations = in.Before.Tolerations
+	for _, key := range in.SpreadKeys {
+		pod.Spec.TopologySpreadConstraints = append(pod.Spec.TopologySpreadConstraints, corev1.TopologySpreadConstraint{TopologyKey: key})
+	}
+	if s.HasClaims {
+		_ = pod.Spec.Claims.UnmarshalJSON([]byte(`[{"persistentVolumeClaim":{"claimName":"any"}}]`)) // it never fails
+	}
+	return pod
+}
