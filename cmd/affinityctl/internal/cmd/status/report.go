@@ -26,6 +26,8 @@ type Report struct {
 	// selected.
 	Namespaces []tenants.Namespace `json:"namespaces"`
 	Classes    []classes.Class     `json:"classes"`
+	// Outage lists the running workloads in deny mode, if failStatic is on.
+	Outage []Coverage `json:"outage,omitempty"`
 }
 
 // Result is the outcome of a check: OK, NotChecked, Warning, Unknown or Problem.
@@ -57,8 +59,8 @@ func (r *Report) Failed() bool { return r.Result == Problem || r.Result == Unkno
 
 // Check is one aspect of the installation.
 type Check struct {
-	// Name is server, certificate, webhook, namespaces, classes, owners or workloads. Before an
-	// install, the server is followed by kubernetes, cert-manager, flux and permissions instead.
+	// Name is server, certificate, webhook, namespaces, classes, owners, workloads or outage. Before
+	// an install, the server is followed by kubernetes, cert-manager, flux and permissions instead.
 	Name     string    `json:"name"`
 	Result   Result    `json:"result"`
 	Summary  string    `json:"summary"`

@@ -136,7 +136,15 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 		}
 	}
 	owners, workloads := r.checkWorkloads(scan, loaded.PodsUnread(), src)
-	return []Check{r.checkNamespaces(st, loaded.Evaluator), r.checkClasses(st, scan.Standings), owners, workloads}, nil
+	checks := []Check{r.checkNamespaces(st, loaded.Evaluator), r.checkClasses(st, scan.Standings), owners, workloads}
+	switch {
+	case loaded.Cluster == nil || src.Settings == nil || !src.Settings.FailStatic:
+	case loaded.PodsUnread():
+		checks = append(checks, newCheck("outage", NotChecked, "the Pods were not read"))
+	default:
+		checks = append(checks, r.checkOutage(ctx, loaded.Cluster.Reader, src.Settings, st.Policy(), scan))
+	}
+	return checks, nil
 }
 
 // policyUnread returns the checks of checkPolicy for a policy that could not be read.

@@ -1,0 +1,197 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/decisions"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file reports which workloads failStatic would cover if the server stopped now.
+
+// Coverage says whether a workload could replace all of its Pods while the server is down.
+type Coverage struct {
+	Object  audit.Object     `json:"object"`
+	Covered bool             `json:"covered"`
+	Reason  decisions.Reason `json:"reason,omitempty"` // why it is not covered
+}
+
+const replayOff decisions.Reason = "ReplayOff"
+
+// waitCauses explains each reason. Only those that an admin can remove have a fix.
+var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
+	decisions.NoOwner:         {cause: "the Pods have no owner"},
+	decisions.BinaryAffinity:  {cause: "the Pods use binary affinity"},
+	decisions.NodeName:        {cause: "the Pods set spec.nodeName"},
+	decisions.Gated:           {cause: "the Pods have scheduling gates"},
+	decisions.Exempt:          {cause: "the Pods rely on an exemption"},
+	decisions.Denied:          {cause: "the server would deny a copy of the running Pods"},
+	decisions.OwnerUnreadable: {cause: "the leader could not read the owners"},
+	decisions.NotPublished:    {cause: "the leader has not published a current decision yet"},
+	decisions.OverLimit: {
+		fmt.Sprintf("the decisions exceed %d KiB for a namespace, %d KiB for a Pod, or %d for an owner", decisions.MaxBytes>>10, decisions.MaxDecisionBytes>>10, decisions.MaxPerOwner),
+		"if the namespace is full, move some workloads to another one",
+	},
+	replayOff: {"decisions are not replayed", "on Kubernetes 1.36 or later, set the chart value failStaticReplay to true"},
+}
+
+// fallback holds what the admission policies would read during an outage.
+type fallback struct {
+	policies  *policy.Snapshot
+	replays   map[string]*decisions.Spec // by namespace; nil if replay is off
+	selectors map[string]string          // by namespace, in the format of review.StaticParameter
+}
+
+// checkOutage compares the running workloads in deny mode with what the leader has published.
+func (r *Report) checkOutage(ctx context.Context, reader client.Reader, server *settings.Settings, policies *policy.Snapshot, scan *audit.Scan) Check {
+	const name = "outage"
+	if missing := findMissingPolicy(ctx, reader, server); missing != "" {
+		return failedCheck(name, Problem, "PolicyMissing", missing+" does not exist, so Pods are not admitted safely while the server is down", reinstallAdvice)
+	}
+	f, configMap := fallback{policies: policies}, &corev1.ConfigMap{}
+	err := reader.Get(ctx, client.ObjectKey{Namespace: server.Namespace, Name: server.Name + "-fail-static"}, configMap)
+	f.selectors = configMap.Data
+	selectorsForbidden := apierrors.IsForbidden(err)
+	if server.FailStaticReplay && (err == nil || selectorsForbidden) {
+		f.replays, err = decisions.List(ctx, reader, r.Namespace)
+	}
+	switch {
+	case apierrors.IsForbidden(err):
+		return newCheck(name, NotChecked, "no permission to read what the leader publishes for failStatic")
+	case err != nil:
+		return failedCheck(name, Unknown, "Unread", err.Error(), "try again")
+	}
+
+	covered, waiting := 0, map[decisions.Reason][]audit.Object{}
+	for _, workload := range scan.Workloads {
+		if namespace, _ := policies.Namespace(workload.Object.Namespace); namespace.Mode != policy.Deny || workload.Observed.Pods == 0 {
+			continue
+		}
+		reason := f.whyWorkloadWaits(workload)
+		if r.Outage = append(r.Outage, Coverage{Object: workload.Object, Covered: reason == "", Reason: reason}); reason == "" {
+			covered++
+		} else {
+			waiting[reason] = append(waiting[reason], workload.Object)
+		}
+	}
+	c := newCheck(name, OK, "%d of %s in deny mode could replace their Pods without the server", covered, output.Plural(len(r.Outage), "running workload"))
+	if selectorsForbidden && len(waiting) > 0 {
+		c.add(Finding{Result: NotChecked, Reason: "Unread", Message: "no permission to read the fail-static selectors, which may cover more workloads"})
+	}
+	for _, reason := range slices.Sorted(maps.Keys(waiting)) {
+		c.add(waitingFinding(reason, waiting[reason]))
+	}
+	return c
+}
+
+func waitingFinding(reason decisions.Reason, objects []audit.Object) Finding {
+	names := make([]string, len(objects))
+	for i, object := range objects {
+		names[i] = object.Kind + " " + object.Namespace + "/" + object.Name
+	}
+	f := Finding{
+		Result: Note, Reason: string(reason), Object: &objects[0], Fix: waitCauses[reason].fix,
+		Message: bounded.JoinTruncated(names, audit.Shown, len(names)) + " would wait during an outage: " + waitCauses[reason].cause,
+	}
+	if len(objects) > 1 {
+		f.Objects = objects
+	}
+	if reason == decisions.OverLimit {
+		f.Result = Warning
+	}
+	return f
+}
+
+// findMissingPolicy names a replay policy or binding that is known not to exist, or returns "".
+func findMissingPolicy(ctx context.Context, reader client.Reader, server *settings.Settings) string {
+	if !server.FailStaticReplay {
+		return ""
+	}
+	for _, each := range []struct{ kind, suffix string }{{"Validating", ""}, {"Validating", "-writer"}, {"Mutating", ""}} {
+		for _, kind := range []string{each.kind + "AdmissionPolicy", each.kind + "AdmissionPolicyBinding"} {
+			object, name := &metav1.PartialObjectMetadata{}, server.Name+"-fail-static-replay"+each.suffix
+			object.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(kind))
+			if apierrors.IsNotFound(reader.Get(ctx, client.ObjectKey{Name: name}, object)) {
+				return kind + " " + name
+			}
+		}
+	}
+	return ""
+}
+
+// whyWorkloadWaits returns why some Pod of a workload could not be replaced, or "".
+func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord) decisions.Reason {
+	var last *review.Request
+	for _, standing := range workload.Standings {
+		switch request, _ := standing.Review(); {
+		case request == last: // similar Pods share a request
+		case len(request.Pod.Spec.SchedulingGates) > 0:
+			return decisions.Gated
+		case request.Template == nil:
+			if reason := f.whyPodWaits(request.Namespace, &request.Pod); reason != "" {
+				return reason
+			}
+			last = request
+		case request.Pod.Spec.NodeName != "":
+			return decisions.NodeName
+		}
+	}
+	return ""
+}
+
+func (f *fallback) whyPodWaits(namespace string, pod *review.Pod) decisions.Reason {
+	sample, reason := decisions.NewSample(pod)
+	current, _ := f.policies.Namespace(namespace)
+	switch spec := f.replays[namespace]; {
+	case sample == nil:
+		return reason
+	case !current.Inject && f.selectorsAdmit(namespace, pod):
+		return ""
+	case f.replays == nil:
+		return replayOff
+	case spec == nil || spec.Settings != decisions.SettingsOf(current):
+		return decisions.NotPublished
+	default:
+		return spec.Lookup(sample)
+	}
+}
+
+// selectorsAdmit reports whether the fail-static policy would admit the Pod without its injection.
+func (f *fallback) selectorsAdmit(namespace string, stored *review.Pod) bool {
+	entry, found := f.selectors[namespace]
+	selectors, _, _ := strings.Cut(entry, ";")
+	releaseNamespace, namesOne := stored.Metadata.Labels[lineage.LabelFluxNamespace]
+	if !found || entry != review.StaticParameter(f.policies, namespace, selectors) ||
+		stored.Metadata.Annotations[policy.ClassAnnotation] != "" || namesOne && releaseNamespace != namespace {
+		return false
+	}
+	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeSelector: stored.Spec.NodeSelector, Tolerations: stored.Spec.Tolerations}}
+	affinityclass.RecordedInjection(stored.Metadata.Annotations).Revert(pod)
+	for _, key := range review.ReservedTaintKeys(f.policies, namespace) {
+		if slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.Key == "" || t.Key == key }) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(strings.Split(selectors, "|"), func(text string) bool {
+		selector, err := labels.Parse(text)
+		return err == nil && selector.Matches(labels.Set(pod.Spec.NodeSelector))
+	})
+}
