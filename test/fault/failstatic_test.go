@@ -96,24 +96,10 @@ func startFailStaticCluster(t *testing.T) *platform.Platform {
 	on := controlplane.ForTest(t, controlplane.Options{ // The controller manager aggregates ClusterRoles.
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 	})
-	p, err := platform.Prepare(t.Context(), on)
+	p, err := platform.InstallFailStatic(t.Context(), on, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	rendered := func(templates ...string) []*unstructured.Unstructured {
-		objects, err := platform.Rendered(t.Context(), []string{"failStatic=true"}, templates...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return objects
-	}
-	must(t, func() error { return p.Apply(t.Context(), rendered("policy/fail-static.yaml")...) })
-	flag := "--fail-static=" + platform.Namespace + "/" + staticName
-	must(t, func() error { return p.Serve(t.Context(), platform.Options{Flags: []string{flag}}) })
-	must(t, func() error {
-		return p.Point(t.Context(), p.URL, rendered("webhook/mutating.yaml", "webhook/validating.yaml")...)
-	})
-	must(t, func() error { return p.Enforced(t.Context()) })
 	ssd := newClass("ssd")
 	ssd.Spec.NodeSelector = map[string]string{"disk": "ssd"}
 	fast := newClass("fast")

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -89,6 +90,7 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 	service.remove(platform.Server)
 	service.closeConnections()
 	mustCreate(t, deployment)
+	var rejected *appsv1.ReplicaSet
 	harness.Eventually(t, func() error {
 		var sets appsv1.ReplicaSetList
 		if err := installed.Client.List(t.Context(), &sets, client.InNamespace(namespace), client.MatchingLabels{"app": "kicked"}); err != nil {
@@ -97,6 +99,7 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 		for _, set := range sets.Items {
 			for _, condition := range set.Status.Conditions {
 				if condition.Type == appsv1.ReplicaSetReplicaFailure {
+					rejected = &set
 					return nil
 				}
 			}
@@ -107,11 +110,12 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 	for _, command := range documentedCommands(t, "## After an outage") {
 		runKubectl(t, command+" --namespace="+namespace)
 	}
+	// After so short an outage the rejected ReplicaSet soon retries by itself, so its Pods prove nothing.
 	harness.Eventually(t, func() error {
 		var pods corev1.PodList
 		err := installed.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": "kicked"})
-		if err == nil && len(pods.Items) < 2 {
-			err = fmt.Errorf("%d Pods", len(pods.Items))
+		if err == nil && !slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return !metav1.IsControlledBy(&pod, rejected) }) {
+			err = fmt.Errorf("none of the %d Pods is of a ReplicaSet without a backoff", len(pods.Items))
 		}
 		return err
 	})

@@ -34,18 +34,20 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "8"); err != nil { // the subtests mostly wait
 		panic(err)
 	}
-	options := controlplane.Options{
-		// No scheduler is needed: the tests work out from a Pod's constraints where it could run.
-		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
-	}
-	harness.Main(m, &cp, options, setUpCluster)
+	harness.Main(m, &cp, clusterOptions, setUpCluster)
 }
 
-func setUpCluster(ctx context.Context) error {
-	var err error
+// No scheduler is needed: the tests work out from a Pod's constraints where it could run.
+var clusterOptions = controlplane.Options{Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}}
+
+func setUpCluster(ctx context.Context) (err error) {
 	if env, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return err
 	}
+	return createPolicyAndNodes(ctx)
+}
+
+func createPolicyAndNodes(ctx context.Context) error {
 	for _, name := range []string{"dc1", "dc2", "dc3", "lenient"} {
 		class := &v1alpha1.AffinityClass{}
 		class.Name, class.Spec.NodeSelector = name, map[string]string{zone: name}

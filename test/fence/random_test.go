@@ -177,7 +177,11 @@ func randomTargets(t *testing.T) []target {
 // Otherwise the programs would be too weak to prove anything.
 func TestFence_HoldsAgainstRandomPrograms(t *testing.T) {
 	reserveNode(t)
-	targets := randomTargets(t)
+	runRandomPrograms(t, randomTargets(t), nil)
+}
+
+// runRandomPrograms runs the programs and checks every Pod. known is nil unless the server is down.
+func runRandomPrograms(t *testing.T, targets []target, known []*corev1.Pod) {
 	first, monitor := draws.Seed(t), watchPods(t)
 	var wait sync.WaitGroup
 	var mu sync.Mutex
@@ -186,7 +190,7 @@ func TestFence_HoldsAgainstRandomPrograms(t *testing.T) {
 		exempt := a.as("system:serviceaccount:platform:importer").user
 		wait.Go(func() {
 			for n := i; n < programCount() && !t.Failed(); n += len(targets) {
-				p := &program{env: a.tenantEnv, exempt: exempt, rng: rand.New(rand.NewPCG(first+uint64(n), 0)), uids: map[string]string{}, sent: map[string]bool{}, results: map[metav1.StatusReason]int{}}
+				p := &program{env: a.tenantEnv, exempt: exempt, known: known, rng: rand.New(rand.NewPCG(first+uint64(n), 0)), uids: map[string]string{}, sent: map[string]bool{}, results: map[metav1.StatusReason]int{}}
 				p.run(stepsPerProgram)
 				mu.Lock()
 				for reason, count := range p.results {

@@ -1,6 +1,7 @@
 package fence_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"testing"
@@ -32,6 +33,8 @@ type tenantEnv struct {
 	labels, annotations map[string]string
 	// parent is set for a child Tenant, which the parent's user can edit.
 	parent *tenantEnv
+	// usablePod, if set, replaces the Pod that checkUsable creates.
+	usablePod *corev1.Pod
 }
 
 // newTenant creates a Tenant, its namespace and its user. If allowed is nil, the tenant has no
@@ -88,7 +91,7 @@ func (a *tenantEnv) createNamespace() error {
 // the API server takes a moment to notice a recreated namespace.
 func (a *tenantEnv) checkUsable() error {
 	return retry.OnError(wait.Backoff{Duration: time.Second, Steps: 30}, func(error) bool { return true }, func() error {
-		return a.user.Create(a.ctx, pod(selectInside, func(p *corev1.Pod) { p.Namespace = a.namespace }), client.DryRunAll)
+		return a.user.Create(a.ctx, cmp.Or(a.usablePod.DeepCopy(), pod(selectInside, func(p *corev1.Pod) { p.Namespace = a.namespace })), client.DryRunAll)
 	})
 }
 

@@ -102,7 +102,7 @@ func stored(t *testing.T, rendered *unstructured.Unstructured) *unstructured.Uns
 }
 
 func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
-	const optionalObjects = "failStatic=true,podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
+	const optionalObjects = "failStatic=true,failStaticReplay=true,podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
 		"dashboard.enabled=true,platformNamespaces.labelKey=platform.example.org/tenant,ui.enabled=true,ui.from[0].ipBlock.cidr=192.0.2.0/24," +
 		"networkPolicy.enabled=true,networkPolicy.apiServer[0].ipBlock.cidr=192.0.2.0/24"
 	for way, flags := range map[string][]string{clientSide: nil, serverSide: {"--server-side", "--field-manager=platform"}} {
@@ -176,7 +176,7 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 	}{
 		{values: "failStatic=true"},
 		{values: "podLabels=false"},
-		{values: "podLabels=false,platformNamespaces.inject=true,failStatic=true"},
+		{values: "podLabels=false,platformNamespaces.inject=true,failStatic=true,failStaticReplay=true"},
 		{values: "platformNamespaces.mode=audit", platformIsOff: true},
 		{values: "platformNamespaces.labelKey=,excludedNamespaces={by-platform}", platformIsOff: true},
 		{values: "previews.enabled=false,server.tenantSource=helmreleases,protectParentTenants=false,gkeAutopilot=true"},
