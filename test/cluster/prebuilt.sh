@@ -30,7 +30,7 @@ link_from() {
 		paths[$name]=$(realpath "$path")
 	done
 	mkdir -p "$dir" || exit
-	for name in "${!paths[@]}"; do ln -sf "${paths[$name]}" "$dir/$name" || exit; done
+	for name in "${!paths[@]}"; do ln -sfr "${paths[$name]}" "$dir/$name" || exit; done
 	echo "==> prebuilt Kubernetes 1.$server from $(dirname "${paths[kube-apiserver]}")"
 }
 

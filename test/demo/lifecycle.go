@@ -9,6 +9,9 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/affinityclass/test/charts"
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/platform"
@@ -91,8 +94,13 @@ func (d *demo) installOrStop(ctx context.Context, cp *controlplane.ControlPlane,
 }
 
 func install(ctx context.Context, cp *controlplane.ControlPlane, t tour) error {
-	if _, err := platform.Install(ctx, cp, platform.Options{}); err != nil {
+	installed, err := platform.Install(ctx, cp, platform.Options{})
+	if err != nil {
 		return fmt.Errorf("install the affinity webhook: %w", err)
+	}
+	// This namespace would appear in every report.
+	if err := installed.Client.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "enforced-probe"}}); err != nil {
+		return fmt.Errorf("delete the namespace of the installation's probe: %w", err)
 	}
 	if t.needsFlux {
 		if err := charts.Run(ctx, cp, charts.Examples); err != nil {

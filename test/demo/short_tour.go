@@ -7,7 +7,7 @@ func shortTour() tour {
 	return tour{
 		nodes:       nodes(corev1.Taint{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}),
 		steps:       []step{injectionStep(), conflictStep(), adoptStep(), reserveStep(), spreadStep(), previewStep(), statusStep()},
-		suggestions: "The manifests are in " + manifests + ". For Flux and tenants, run:\n  make demo-down demo TOUR=long",
+		suggestions: "The manifests are in " + manifests + ".\nFor Flux and tenants, run: make demo-down demo TOUR=long",
 	}
 }
 
@@ -56,7 +56,7 @@ func spreadStep() step {
 			"kubectl apply -f class-ha.yaml", shows("ha created")),
 		change("", "kubectl annotate deployment web -n store affinity.cozystack.io/class=ha", shows("annotated")),
 		change("In this class the store's Pods fit, so the namespace can be governed.",
-			"affinityctl adopt store --inject --apply | tail -n 1", shows("deny")),
+			"affinityctl adopt store --inject --apply 2>&1 | tail -n 1", shows("mode deny, with injection")),
 		change("Running Pods move only when they are recreated.",
 			"kubectl rollout restart deployment web -n store", shows("restarted")),
 		observe("", "kubectl get pods -n store -l apps.cozystack.io/affinity-class=ha \\\n  -o custom-columns-file=where.columns",
