@@ -3,7 +3,9 @@ package webhook
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"sync"
 
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -14,15 +16,56 @@ var (
 )
 
 // ValidateClass returns a handler that warns about an AffinityClass that matches no node, and
-// denies the deletion of one that is in use.
+// denies the deletion of one that a release, Tenant or Namespace uses. Workloads that use it cause
+// only a warning, because anyone who can annotate a Pod could otherwise block the deletion.
 func ValidateClass(config Config) http.Handler {
+	deletions := &classDeletionWarner{config: &config}
 	return newHandler(&config, classFailurePolicy, newEndpoint(withReporting(&config, classResource.Resource, func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
 		if !req.isFor(classResource) || req.Object == nil && req.OldObject == nil {
 			return review.Verdict{}, errNotClass
 		}
 		object, old := req.objects()
-		return config.Reviewer.Class(ctx, &review.ClassRequest{Object: object, Old: old, DryRun: req.DryRun}), nil
+		verdict := config.Reviewer.Class(ctx, &review.ClassRequest{Object: object, Old: old, DryRun: req.DryRun})
+		if object == nil && verdict.Admits() && config.CountClassUsers != nil {
+			verdict.Warnings = append(verdict.Warnings, deletions.warnings(ctx, old.Name)...)
+		}
+		return verdict, nil
 	})))
+}
+
+// classDeletionWarner warns about the workloads that a deletion leaves without their class.
+type classDeletionWarner struct {
+	config   *Config
+	counting sync.Mutex // a count holds many Pods in memory, so only one runs at a time
+}
+
+// warnings names no workload, because the user may not be allowed to read its namespace.
+func (w *classDeletionWarner) warnings(ctx context.Context, class string) []string {
+	workloads, pods, err := 0, 0, errors.New("another count is in progress")
+	if w.counting.TryLock() {
+		defer w.counting.Unlock()
+		workloads, pods, err = w.config.CountClassUsers(ctx, class)
+	}
+	users := plural(workloads, "workload") + " with " + plural(pods, "Pod")
+	if err != nil {
+		w.config.Log.Info("could not count all users of a class that is being deleted", "class", class, "error", err.Error())
+		users = "at least " + users
+	}
+	problem := "it is in use by " + users + ", whose replacements will be denied in deny mode"
+	switch {
+	case workloads == 0 && err == nil:
+		return nil
+	case workloads == 0:
+		problem = "could not determine whether workloads use it"
+	}
+	return []string{fmt.Sprintf("AffinityClass %s: %s; list the workloads that need another class: affinityctl releases --class %[1]s", class, problem)}
+}
+
+func plural(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
 }
 
 // classFailurePolicy fails closed only for a deletion. For other operations the webhook

@@ -57,3 +57,25 @@ func TestValidateClass(t *testing.T) {
 		})
 	}
 }
+
+func TestValidateClass_DeletionWarnsAboutWorkloads(t *testing.T) {
+	body := fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":{"metadata":{"name":"dc1"}}`)
+	for _, tt := range []struct {
+		workloads, pods int
+		err             error
+		warning         string
+	}{
+		{0, 0, nil, ""},
+		{2, 9, nil, "by 2 workloads with 9 Pods,"},
+		{1, 1, context.DeadlineExceeded, "by at least 1 workload with 1 Pod,"},
+		{0, 0, context.DeadlineExceeded, "could not determine"},
+	} {
+		s := newServer(releaseInDC1)
+		s.config.Reviewer = review.New(nil, nil, review.Options{Referrers: fakeReferrers{}})
+		s.config.CountClassUsers = func(context.Context, string) (int, int, error) { return tt.workloads, tt.pods, tt.err }
+		got := decodeResponse(t, post(t, webhook.ValidateClass(s.config), body))
+		if text := strings.Join(got.Warnings, "\n"); !got.Allowed || !strings.Contains(text, tt.warning) || (text == "") != (tt.warning == "") {
+			t.Errorf("%+v: got %+v", tt, got)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"context"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -21,6 +22,9 @@ type Config struct {
 	Access Access
 	// Volumes is used to warn about bound volumes that a class cannot reach. Nil turns that off.
 	Volumes review.Volumes
+	// CountClassUsers, if set, counts the workloads and Pods of a class that is being deleted. With an
+	// error, the counts are lower bounds. It must return when ctx ends.
+	CountClassUsers func(ctx context.Context, class string) (workloads, pods int, err error)
 	// Record, if set, receives a replayable recording of each Pod review. The Reviewer's reads
 	// must then be wrapped with review.RecordReads. Record must not block.
 	Record func(*review.Recording)

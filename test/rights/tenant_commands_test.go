@@ -56,7 +56,7 @@ var commandCases = []commandCase{
 	{"impact -f " + files + "classes.yaml -n tenant-shop", 1, broken, noRelease},
 	{"impact -f " + files + "classes.yaml", 4, "cannot list resource", ""},
 	{"classes", 1, noNode, ""},
-	{"classes -n tenant-shop", 1, "USED BY", ""},
+	{"classes -n tenant-shop", 1, "WORKLOADS", ""},
 	{"classes dc1 -n tenant-shop", 1, "1 (tenant-shop/web)", "Releases:    unknown"},
 	{"binary find", 1, `cannot list resource "clusters"`, ""},
 	{"binary find -A", 4, `cannot list resource "pods"`, ""},

@@ -64,7 +64,7 @@ func (s *server) setUpWebhooks() error {
 	options.ReadNode, options.BoundVolumes = s.policies.ReadNode, boundVolumesFrom(config.Volumes)
 	options.Node = s.cachedNode
 	s.reviewer = review.New(begin, s.policies, options)
-	config.Reviewer = s.reviewer
+	config.Reviewer, config.CountClassUsers = s.reviewer, s.auditor.CountClassUsers
 
 	register := s.manager.GetWebhookServer().Register
 	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {

@@ -1,8 +1,8 @@
 package classes
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -23,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file runs "affinityctl classes", which lists the AffinityClasses.
@@ -33,14 +33,24 @@ type Options struct {
 	ForNamespace bool
 }
 
-// Run lists the AffinityClasses with their nodes, releases and Tenants.
+// Run lists the AffinityClasses with their nodes, and with the workloads, releases and Tenants that
+// use them.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	var seen coverage
-	read, err := seen.load(ctx, src, o)
+	load := seen.loadCluster
+	if len(src.Files) > 0 {
+		load = seen.loadFiles
+	}
+	read, inventory, err := load(ctx, src, o.ForNamespace)
 	if err != nil {
 		return nil, err
 	}
 	report := &Report{Classes: DescribeAll(read), Unread: seen.unreadKinds(), Notes: seen.notes, seen: seen}
+	if inventory != nil && !inventory.PodsUnread() {
+		if err := addUsage(ctx, inventory, report.Classes); err != nil {
+			return nil, exit.Unavailable(err)
+		}
+	}
 	if seen.namespace != "" {
 		report.Namespace = new(tenants.DescribeNamespace(read, seen.namespace))
 		describeForNamespace(read, report.Namespace, report.Classes)
@@ -68,28 +78,35 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	return &Detail{Class: all.Classes[at], Unread: all.Unread, Notes: all.Notes, namespace: all.Namespace, seen: all.seen}, nil
 }
 
-func (s *coverage) load(ctx context.Context, src *source.Source, o Options) (*state.State, error) {
-	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}}
-	if o.ForNamespace {
-		options.Whole, options.Extent = append(options.Whole, state.Pod), state.TagsOnly
+// addUsage sets the Usage of each class.
+func addUsage(ctx context.Context, inventory *source.Inventory, found []Class) error {
+	users, undetermined, err := inventory.ClassUsers(ctx, inventory.Evaluator)
+	for i := range found {
+		usage := &Usage{Workloads: append([]audit.ClassUser{}, users[found[i].Name]...), Incomplete: undetermined > 0 || len(inventory.Notes()) > 0}
+		slices.SortStableFunc(usage.Workloads, func(a, b audit.ClassUser) int {
+			return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+		})
+		for _, user := range usage.Workloads {
+			usage.Pods += user.Pods
+		}
+		found[i].Usage = usage
 	}
-	if len(src.Files) == 0 {
-		options.Scope, options.Tenants = src.Rules.Scope, src.Rules.Tenants
-		return s.loadCluster(ctx, src, o.ForNamespace, options)
+	return err
+}
+
+// loadFiles reads a snapshot, and marks the kinds that it lacks as unread.
+func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
+	if forNamespace {
+		s.namespace, src.Rules.Whole = *src.Namespace, append(slices.Clip(src.Rules.Whole), state.Pod) // for the free capacity
 	}
-	tenantKind := src.Rules.Tenants.Kind().GroupKind()
-	read, err := src.Load(ctx, options, state.AffinityClass, state.Node, state.HelmRelease, tenantKind, state.Namespace, state.Pod)
+	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	inventory.ListedIn(s.namespace)
+	read, tenantKind := inventory.State(), src.Rules.Tenants.Kind().GroupKind()
 	if read.Unread("", state.Namespace) != nil {
 		s.markUnread(state.Namespace)
-	}
-	if o.ForNamespace {
-		s.namespace = *src.Namespace
-		if _, found := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: s.namespace}); !found && !s.unread[state.Namespace] {
-			return nil, fmt.Errorf("namespace %s not found in the files", s.namespace)
-		}
 	}
 	for _, each := range []struct {
 		from, kind schema.GroupKind
@@ -100,22 +117,39 @@ func (s *coverage) load(ctx context.Context, src *source.Source, o Options) (*st
 		{state.HelmRelease, state.HelmRelease, "the files have no HelmReleases: the releases of each class are unknown"},
 		{tenantKind, state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
 	} {
-		if errors.Is(source.UnreadError(read, each.from), state.ErrNotInFiles) {
+		// Only its Namespaces can show that a cluster has no Tenants.
+		if read.Unread("", each.from) != nil || s.unread[state.Namespace] && read.Held(each.from) == 0 {
 			s.markUnread(each.kind, each.note)
 		}
 	}
-	return read, nil
+	return read, inventory, nil
 }
 
-// loadCluster reads the whole cluster or, if forNamespace is set, the objects relevant to one
+// loadCluster returns no Inventory if the user may not read the Pods or the policy that gives them
+// their classes.
+func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
+	read, err := s.loadClusterState(ctx, src, forNamespace)
+	if err != nil || read.Held(state.AffinityClass) == 0 {
+		return read, nil, err
+	}
+	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+	if err != nil && !apierrors.IsForbidden(err) {
+		s.notes = append(s.notes, "could not count the workloads: "+err.Error())
+	}
+	return read, inventory, nil
+}
+
+// loadClusterState reads the whole cluster or, if forNamespace is set, the objects relevant to one
 // namespace. AffinityClasses are required. Other forbidden kinds are marked as unread.
-func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNamespace bool, options state.Options) (*state.State, error) {
+func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, error) {
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
 	}
 	kinds := []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}
+	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: kinds, Scope: src.Rules.Scope, Tenants: src.Rules.Tenants}
 	if forNamespace {
+		options.Whole, options.Extent = append(options.Whole, state.Pod), state.TagsOnly
 		s.namespace, kinds = cluster.Namespace, []schema.GroupKind{state.AffinityClass, state.Node, state.Pod}
 		if err := cluster.CheckNamespace(ctx); err != nil {
 			return nil, err

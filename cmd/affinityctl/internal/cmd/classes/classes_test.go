@@ -1,12 +1,14 @@
 package classes_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
@@ -140,4 +142,40 @@ func TestClasses_ReservePreferSpreadAndEnforcement(t *testing.T) {
 	run("classes -n tenant-ml")
 	run("classes dc1 -n tenant-ml")
 	clitest.Golden(t, "classes-reserved.golden", transcript.String())
+}
+
+func TestClasses_CountsWorkloadsWithoutFlux(t *testing.T) {
+	t.Parallel()
+	const (
+		named = "annotations: {affinity.cozystack.io/class: dc1}"
+		owned = "ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, uid: u, controller: true}]"
+		pod   = "---\n{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: %s, %s}, spec: {containers: [{name: c}]}}\n"
+	)
+	objects := reserved + "---\n{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: open, uid: u, " + named + "}, spec: {template: {spec: {containers: [{name: c}]}}}}\n" +
+		fmt.Sprintf(pod, "db-0", "open", owned) + fmt.Sprintf(pod, "db-1", "open", owned) + fmt.Sprintf(pod, "classless", "open", "") +
+		fmt.Sprintf(pod, "ungoverned", "late", named) + fmt.Sprintf(pod, "defaulted", "tenant-ml", "")
+	check := func(want string, args ...string) {
+		t.Helper()
+		var report classes.Report
+		clitest.InvokeJSON(t, objects, &report, append([]string{"classes"}, args...)...)
+		var got []string
+		for _, c := range report.Classes {
+			if u := c.Usage; u != nil {
+				got = append(got, fmt.Sprint(len(u.Workloads), u.Pods, u.Incomplete))
+			}
+		}
+		if strings.Join(got, ", ") != want || len(report.Notes) > 0 {
+			t.Errorf("%v: got %q, want %q; notes: %q", args, got, want, report.Notes)
+		}
+	}
+	cluster := apiserver.New(t, objects)
+	connect := "--kubeconfig=" + cluster.Kubeconfig(t, "")
+	for _, from := range []string{"--snapshot=-", connect} {
+		check("1 2 false, 1 1 false", from)
+		check("1 2 false, 0 0 false", from, "-n", "open")
+	}
+	cluster.Forbid("statefulsets")
+	check("0 0 true, 1 1 true", connect)
+	cluster.Forbid("pods")
+	check("", connect)
 }

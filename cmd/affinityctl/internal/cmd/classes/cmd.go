@@ -1,5 +1,5 @@
-// Package classes implements "affinityctl classes", which lists AffinityClasses with their nodes,
-// releases and Tenants.
+// Package classes implements "affinityctl classes", which lists AffinityClasses with their nodes
+// and their users.
 package classes
 
 import (
@@ -20,13 +20,14 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "classes [NAME]",
-		Short: "Show AffinityClasses with their nodes and releases",
-		Long: `Show each AffinityClass with its nodes, the releases that use it, and the Tenants and
-namespaces that refer to it. A line below a class shows whether it reserves its nodes,
-prefers some of them or spreads Pods. The command reads the cluster or, with --snapshot,
-the output of:
+		Short: "Show AffinityClasses with their nodes and workloads",
+		Long: `Show each AffinityClass with its nodes, the workloads and Pods of governed namespaces
+that have it, and the namespaces, HelmReleases and Tenants that refer to it. A line below
+a class shows whether it reserves its nodes, prefers some of them or spreads Pods.
 
-  kubectl get affinityclasses,nodes,namespaces,helmreleases,tenants -A -o yaml
+The command reads the cluster or, with --snapshot, the output of "kubectl get -A -o yaml"
+for affinityclasses, nodes, namespaces, pods, workloads, and any helmreleases and tenants.
+If the Pods cannot be read, the workloads are unknown; that does not affect the exit code.
 
 With -n, show the classes as that namespace sees them: which it may use, which is its
 default, the selector of each, and whether anything is enforced there. This needs only

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Text formats the classes as a table.
@@ -21,16 +22,19 @@ func (l *Report) Text(width int) string { return l.Listing().Text(width) }
 // Listing returns one row for each class.
 func (l *Report) Listing() output.Listing {
 	list := output.Listing{
-		Header: []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "TENANTS", "NAMESPACES", "DESCRIPTION"}, Wide: 1,
+		Header: []string{"NAME", "SELECTOR", "ACTION", "NODES", "WORKLOADS", "PODS", "NAMESPACES", "RELEASES", "TENANTS", "DESCRIPTION"}, Wide: 1,
 		Empty: "No AffinityClasses found.", Notes: l.Notes,
+	}
+	if !l.showsReleases() {
+		list.Wide = 3
 	}
 	cells := l.clusterCells
 	if l.Namespace != nil {
-		list.Header, list.Wide, cells = []string{"NAME", "ALLOWED", "SELECTOR", "NODES", "USED BY", "FREE", "DESCRIPTION"}, 0, l.namespaceCells
+		list.Header, list.Wide, cells = []string{"NAME", "ALLOWED", "SELECTOR", "NODES", "WORKLOADS", "PODS", "FREE", "DESCRIPTION"}, 0, l.namespaceCells
 		list.Summary = l.namespaceSummary()
 		if l.seen.unread[state.Pod] || l.seen.unread[state.Node] { // a column of unknowns does not help a tenant
-			list.Header = slices.Delete(list.Header, 5, 6)
-			cells = func(c *Class) []string { return slices.Delete(l.namespaceCells(c), 5, 6) }
+			list.Header = slices.Delete(list.Header, 6, 7)
+			cells = func(c *Class) []string { return slices.Delete(l.namespaceCells(c), 6, 7) }
 		}
 		if !slices.ContainsFunc(l.Classes, func(c Class) bool { return c.Description != "" }) {
 			list.Wide = 1
@@ -42,25 +46,53 @@ func (l *Report) Listing() output.Listing {
 		for _, field := range c.optionalFields() {
 			notes = append(notes, strings.ToLower(field[0])+": "+field[1])
 		}
+		if l.Namespace != nil && len(c.Releases) > 0 {
+			notes = append(notes, "releases: "+strings.Join(c.Releases, ", "))
+		}
 		list.Rows = append(list.Rows, output.Row{Cells: cells(c), Note: strings.Join(notes, "\n  "),
 			Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name)})
+	}
+	if len(l.Classes) > 0 {
+		list.Summary = strings.TrimSpace(l.Classes[0].usageCaveat() + "\n" + list.Summary)
 	}
 	return list
 }
 
+// showsReleases reports whether HelmReleases or Tenants use a class, or may do so. A cluster without
+// Flux and Cozystack needs no columns for them.
+func (l *Report) showsReleases() bool {
+	return l.seen.unread[state.HelmRelease] || l.seen.unread[state.Tenant] ||
+		slices.ContainsFunc(l.Classes, func(c Class) bool { return len(c.Releases)+len(c.Tenants) > 0 })
+}
+
+// usageCaveat returns a sentence if the class's usage is incomplete, and otherwise "".
+func (c *Class) usageCaveat() string {
+	if c.Usage == nil || !c.Usage.Incomplete {
+		return ""
+	}
+	return "Some workloads or their owners could not be read, so the counts may be too low."
+}
+
+func (c *Class) usageCounts() (workloads, pods string) {
+	if c.Usage == nil {
+		return unknown, unknown
+	}
+	return strconv.Itoa(len(c.Usage.Workloads)), strconv.Itoa(c.Usage.Pods)
+}
+
 func (l *Report) clusterCells(c *Class) []string {
+	workloads, pods := c.usageCounts()
 	return []string{
-		c.Name, cmp.Or(c.selector(), "-"), string(c.Action), c.nodeCount(),
-		l.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))), l.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants))),
-		l.seen.valueOrUnknown(state.Namespace, strconv.Itoa(len(c.Namespaces))), cmp.Or(c.Description, "-"),
+		c.Name, cmp.Or(c.selector(), "-"), string(c.Action), c.nodeCount(), workloads, pods,
+		l.seen.valueOrUnknown(state.Namespace, strconv.Itoa(len(c.Namespaces))), l.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))),
+		l.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants))), cmp.Or(c.Description, "-"),
 	}
 }
 
 // namespaceCells describes a class as one namespace sees it.
 func (l *Report) namespaceCells(c *Class) []string {
-	used := output.JoinOrDash(output.MapSlice(c.Releases, func(name string) string { return strings.TrimPrefix(name, l.Namespace.Name+"/") }))
-	return []string{c.Name, c.Here.allowedText(), cmp.Or(c.selector(), "-"), c.nodeCount(),
-		l.seen.valueOrUnknown(state.HelmRelease, used), c.Here.freeText(), cmp.Or(c.Description, "-")}
+	workloads, pods := c.usageCounts()
+	return []string{c.Name, c.Here.allowedText(), cmp.Or(c.selector(), "-"), c.nodeCount(), workloads, pods, c.Here.freeText(), cmp.Or(c.Description, "-")}
 }
 
 // namespaceSummary says what is enforced in the namespace, and how a workload gets a class there.
@@ -137,17 +169,22 @@ func (c *Detail) Text(width int) string {
 	if c.seen.unread[state.Node] {
 		nodes = c.nodeCount()
 	}
+	workloads, pods := c.usageCounts()
+	if c.Usage != nil {
+		workloads = countAndList(output.MapSlice(c.Usage.Workloads, func(u audit.ClassUser) string {
+			return u.Object.Kind + " " + u.Object.Namespace + "/" + u.Object.Name
+		}))
+	}
 	fields := slices.Concat(
 		[][2]string{{"Name", c.Name}, {"Description", c.Description}, {"Selector", c.selector()}, {"Action", string(c.Action)}},
 		c.optionalFields(),
-		[][2]string{{"Nodes", nodes}, {"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))}},
+		[][2]string{{"Nodes", nodes}, {"Workloads", workloads}, {"Pods", pods}, {"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))}},
 	)
-	summary := ""
 	if c.namespace == nil {
 		fields = append(fields, [2]string{"Tenants", c.seen.valueOrUnknown(state.Tenant, countAndList(c.Tenants))},
 			[2]string{"Namespaces", c.seen.valueOrUnknown(state.Namespace, countAndList(c.Namespaces))})
 	} else {
-		fields, summary = append(fields, [2]string{"Allowed", c.Here.allowedText()}), c.Listing().Summary
+		fields = append(fields, [2]string{"Allowed", c.Here.allowedText()})
 	}
 	const column = 13
 	var b strings.Builder
@@ -156,7 +193,7 @@ func (c *Detail) Text(width int) string {
 			b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, field[0]+":", field[1]), width, column))
 		}
 	}
-	return b.String() + output.Listing{Summary: summary, Notes: c.Notes}.Text(width)
+	return b.String() + output.Listing{Summary: c.Listing().Summary, Notes: c.Notes}.Text(width)
 }
 
 // countAndList formats a list as "2 (a, b)".

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Report lists the AffinityClasses.
@@ -29,7 +30,7 @@ type Detail struct {
 	seen      coverage
 }
 
-// Class is an AffinityClass with its nodes, releases and Tenants.
+// Class is an AffinityClass with its nodes and its users.
 type Class struct {
 	Name        string                      `json:"name"`
 	Description string                      `json:"description,omitempty"`
@@ -50,6 +51,17 @@ type Class struct {
 	Spread     []v1alpha1.TopologySpread            `json:"topologySpread,omitempty"`
 	// Tolerations are those that the class adds to its Pods, for the web UI's sample Pod spec.
 	Tolerations []v1alpha1.Toleration `json:"-"`
+	// Usage is omitted if the Pods could not be read, and in the report of affinityctl status.
+	Usage *Usage `json:"usage,omitempty"`
+}
+
+// Usage describes the workloads of governed namespaces that have a class, from an annotation, a
+// default or their release.
+type Usage struct {
+	Workloads []audit.ClassUser `json:"workloads"` // sorted by namespace and name
+	Pods      int               `json:"pods"`
+	// Incomplete is true if some workloads or their owners could not be read, so that there may be more.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 func (c *Class) selector() string {

@@ -23,10 +23,10 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "lineage KIND/NAME | KIND NAME",
-		Short: "Show the chain of owners from an object to its HelmRelease",
-		Long: `Show the chain of owners from an object to the HelmRelease that deployed it. Each step
-shows how the owner was found. The last line names the release, or explains why there is
-none. A Pod or top-level owner that names a class in an annotation is marked; use
+		Short: "Show the chain of owners of an object",
+		Long: `Show the chain of owners from an object to its top-level owner, or to the HelmRelease
+that deployed it. Each step shows how the owner was found, and the last line how the chain
+ends. A Pod or top-level owner that names a class in an annotation is marked; use
 "affinityctl why" to see which classes apply, including the namespace's default.
 
 The command reads the cluster and changes nothing. With --snapshot it reads files

@@ -18,6 +18,9 @@ func (r *Report) Text(width int) string {
 }
 
 func (r *Report) headline() string {
+	if r.top != "" {
+		return "Top-level object: " + r.top
+	}
 	var ends []string
 	for i, release := range r.Releases {
 		end := "HelmRelease " + release

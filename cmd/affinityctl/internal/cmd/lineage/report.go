@@ -16,6 +16,8 @@ type Report struct {
 	Classes  []string   `json:"classes"`  // the class of each release, in the same order; "" if it has none
 	Why      string     `json:"why"`      // why the chain does not lead to exactly one release; empty if Resolved
 	Branches []Branch   `json:"branches"` // the chains of owners; several only if Ambiguous
+
+	top string // the end of a chain that does not refer to a release at all
 }
 
 // ObjectName identifies an object.
@@ -58,6 +60,9 @@ func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
 		}
 	case lineage.Unmanaged:
 		r.Outcome, r.Why = "Unmanaged", o.Top.String()+": "+string(o.Why)
+		if o.Why == lineage.WhyNoOwner {
+			r.top = o.Top.String()
+		}
 		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain, true)})
 	case lineage.Broken:
 		r.Outcome, r.Why = "Broken", string(o.Why)

@@ -1,0 +1,81 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file finds the workloads and Pods that use each AffinityClass.
+
+// ClassUser is a workload whose Pods or templates have a class.
+type ClassUser struct {
+	Object Object `json:"object"`
+	Pods   int    `json:"pods"` // its unfinished Pods that have the class
+}
+
+// ClassUsers returns the users of each class in the governed namespaces, and the number of workloads
+// whose classes could not be determined. It runs a scan without its scheduling step, and fails only if
+// ctx ends.
+func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *Evaluator) (users map[string][]ClassUser, unknown int, err error) {
+	s := sc.newScan(evaluator)
+	s.selectSubjects(sc.subjects)
+	if s.admitAll(ctx); ctx.Err() != nil {
+		return nil, 0, ctx.Err()
+	}
+	s.groupByWorkload()
+	users = map[string][]ClassUser{}
+	for _, record := range s.Workloads {
+		if instead, ungoverned := evaluator.ungovernedVerdict(record.Object.Namespace); ungoverned && instead.Kind == review.NotGoverned {
+			continue
+		}
+		pods, failed := map[string]int{}, false
+		for _, st := range record.Standings {
+			_, v := st.Review()
+			failed = failed || len(v.Facts.Classes) == 0 && (v.Kind == review.Unknown || v.Facts.Err != nil)
+			if st.isPod() {
+				for _, class := range v.Facts.Classes {
+					pods[class]++
+				}
+			}
+		}
+		for _, class := range record.Classes {
+			users[class] = append(users[class], ClassUser{record.Object, pods[class]})
+		}
+		if failed {
+			unknown++
+		}
+	}
+	return users, unknown, nil
+}
+
+// CountClassUsers counts the unfinished Pods that have a class, and their workloads. With an error,
+// the counts are lower bounds. It does not find a workload without Pods, because by default the server
+// may not list workloads.
+func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads, pods int, err error) {
+	if !r.Synced() {
+		return 0, 0, errUnsynced
+	}
+	known := r.State.Fork()
+	evaluator := r.newEvaluator(known)
+	scanner := NewScanner(known, evaluator.Kinds)
+	scanner.maxBytes = maxPodBytes
+	err = Pods(ctx, r.Config, "", func(pod Pod) error {
+		if _, governed := evaluator.Mode(pod.Namespace); !governed {
+			return nil
+		}
+		return scanner.addPod(pod)
+	})
+	if err != nil {
+		return 0, 0, err
+	}
+	users, unknown, err := scanner.ClassUsers(ctx, evaluator)
+	for _, user := range users[class] {
+		pods += user.Pods
+	}
+	if unknown > 0 {
+		err = fmt.Errorf("the classes of %d workloads could not be determined", unknown)
+	}
+	return len(users[class]), pods, err
+}
