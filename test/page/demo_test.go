@@ -12,15 +12,22 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// demoSnapshot runs the demo and returns a snapshot of the resulting cluster.
+// demoSnapshot runs the demo, checks its overview and returns a snapshot of the resulting cluster.
 func demoSnapshot(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "plane")
 	defer func() { _ = controlplane.Stop(dir) }() // fails if the demo did not start
-	if out, err := exec.CommandContext(t.Context(), "go", "run", "../demo", "-dir", dir, "up").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "run", "../demo", "-dir", dir, "-tour", "long", "up").CombinedOutput(); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
-	return writeSnapshot(t, filepath.Join(dir, "admin.kubeconfig"))
+	kubeconfig := filepath.Join(dir, "admin.kubeconfig")
+	t.Run("the live overview finds the server", func(t *testing.T) {
+		at, tab := startUI(t, "--kubeconfig", kubeconfig), openTab(t, screens[0])
+		logIn(t, tab, at)
+		assertShows(t, tab, "/", "server OK")
+		assertAccessible(t, tab, screens[0], "/")
+	})
+	return writeSnapshot(t, kubeconfig)
 }
 
 // Unlike the fixture, the demo's objects are written by real controllers.
@@ -42,7 +49,7 @@ func TestEveryView_DemoSnapshot(t *testing.T) {
 		"/denials":                  "shop/proxy ContractBroken",
 		"/drain?node=dc1-a":         "memory and can be scheduled on",
 		"/drain?class=dc1":          "the plan includes every node of AffinityClass dc1",
-		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "requires nodeSelector topology.kubernetes.io/zone=dc2",
+		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "topology.kubernetes.io/zone=dc2",
 		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Pod shop/search-0 Fits",
 	} {
 		do(t, tab, chromedp.Navigate(base+path))

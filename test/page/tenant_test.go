@@ -67,7 +67,7 @@ func TestViews_InstalledServer(t *testing.T) {
 		}{
 			{"", []string{"Overview of tenant-acme", "tenant-acme/reports", "Mode deny", "Allowed classes fast-disk frankfurt"}},
 			{`main a[href^="/applications/tenant-acme/reports"]`, []string{"reports-5d8f-0", "Denied", "14 times"}},
-			{`nav a[href^="/applications"]`, []string{"2 releases", "tenant-acme/postgres"}},
+			{`nav a[href^="/applications"]`, []string{"2 workloads", "tenant-acme/postgres"}},
 			{`nav a[href^="/denials"]`, []string{"Current denials", "tenant-acme/reports"}},
 			{`nav a[href^="/namespaces"]`, []string{"1 namespace,", "tenant-acme deny frankfurt fast-disk frankfurt"}},
 			{`nav a[href^="/classes"]`, []string{"Allowed in tenant-acme", "yes, default", "topology.kubernetes.io/region is fra"}},

@@ -19,6 +19,16 @@ type Row struct {
 	Note  string
 	Fixes []review.Fix // the best one is printed below the note
 	Names []string     // the objects of the row, for -o name
+	More  []Row        // further notes with their fixes; they have no cells
+}
+
+// details formats the lines below the row.
+func (row Row) details(width int) string {
+	text := formatNote(row.Note, width) + Fix(row.Fixes, "  ", width)
+	for _, more := range row.More {
+		text += more.details(width)
+	}
+	return text
 }
 
 // Table formats rows in aligned columns under a header. Notes are indented below their row and do
@@ -34,7 +44,7 @@ func Table(width int, header []string, rows []Row) string {
 	var b strings.Builder
 	b.WriteString(lines[0] + "\n")
 	for i, row := range rows {
-		b.WriteString(lines[i+1] + "\n" + formatNote(row.Note, width) + Fix(row.Fixes, "  ", width))
+		b.WriteString(lines[i+1] + "\n" + row.details(width))
 	}
 	return b.String()
 }
@@ -81,7 +91,7 @@ func formatBlocks(width int, header []string, rows []Row) string {
 				b.WriteString(Wrap(lead+cell, width, len(lead)))
 			}
 		}
-		b.WriteString(formatNote(row.Note, width) + Fix(row.Fixes, "  ", width))
+		b.WriteString(row.details(width))
 	}
 	return b.String()
 }

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
@@ -27,15 +28,49 @@ func verdictChip(verdict review.Kind, violates bool) chip {
 	return chip{kinds[verdict], string(verdict)}
 }
 
-// releaseChip returns the chip for a release's verdict, or for a class that it has not received.
-func releaseChip(r *releases.Release) chip {
-	if r.Underived != "" && r.Verdict != review.Denied {
-		return chip{"warned", "class not received"}
+// releaseChips returns the chips for the problems of a release itself.
+func releaseChips(r *releases.Release) (chips []chip) {
+	if r.Underived != "" {
+		chips = append(chips, chip{"warned", "class not received"})
 	}
-	if r.Verdict == "" {
-		return chip{"", "no Pod found"}
+	for _, f := range r.Findings(nil) {
+		chips = append(chips, findingChip(f.Finding))
 	}
-	return verdictChip(r.Verdict, r.Spared > 0)
+	return chips
+}
+
+// stateChip returns the chip for the present state of a workload.
+func stateChip(w *releases.Workload) chip {
+	switch w.State {
+	case releases.Blocked:
+		return chip{"denied", output.Plural(cmp.Or(w.Missing, w.Pending), "Pod") + " blocked"}
+	case releases.Pending:
+		return chip{"warned", output.Plural(w.Pending, "Pod") + " Pending"}
+	case releases.Gated:
+		return chip{"", output.Plural(w.Pending, "Pod") + " gated"}
+	case releases.MissingPods:
+		return chip{"warned", output.Plural(w.Missing, "Pod") + " missing"}
+	case releases.Scheduled:
+		return chip{"kept", string(w.State)}
+	case releases.NoPods:
+		return chip{"", "No Pods"}
+	}
+	return chip{"", string(w.State)}
+}
+
+// workloadChips returns the chip for the verdict on a workload's Pods. If they are admitted, it adds
+// one for each finding.
+func workloadChips(w *releases.Workload) []chip {
+	chips := []chip{verdictChip(w.Verdict, w.Spared)}
+	if w.Verdict != review.Denied && w.Verdict != review.Unknown {
+		chips = append(chips, output.MapSlice(w.Findings, findingChip)...)
+	}
+	return slices.Compact(chips)
+}
+
+func findingChip(f releases.Finding) chip {
+	kinds := map[audit.Severity]string{audit.SeverityWarning: "warned", audit.SeverityProblem: "denied"}
+	return chip{kinds[f.Severity], string(f.Reason)}
 }
 
 // standChip returns the chip for an object's verdict before or after a change.
@@ -50,7 +85,7 @@ func partChip(p *releases.Part) chip {
 
 // messageGroup is a message with the objects that it applies to.
 type messageGroup struct {
-	Message string
+	audit.Advice
 	State   chip
 	Objects []string
 }
@@ -64,13 +99,15 @@ type messageGroups struct {
 	More   int // objects whose message is left out, because there are more than pageSize groups
 }
 
-func (m *messageGroups) add(state chip, message string, objects ...string) {
-	at := slices.IndexFunc(m.Groups, func(g messageGroup) bool { return g.Message == message && g.State == state })
+func (m *messageGroups) add(state chip, advice audit.Advice, objects ...string) {
+	at := slices.IndexFunc(m.Groups, func(g messageGroup) bool {
+		return g.Problem == advice.Problem && slices.Equal(g.Fixes, advice.Fixes) && g.State == state
+	})
 	switch {
 	case at >= 0:
 		m.Groups[at].Objects = append(m.Groups[at].Objects, objects...)
 	case len(m.Groups) < pageSize:
-		m.Groups = append(m.Groups, messageGroup{message, state, slices.Clone(objects)})
+		m.Groups = append(m.Groups, messageGroup{advice, state, slices.Clone(objects)})
 	default:
 		m.More += len(objects)
 	}

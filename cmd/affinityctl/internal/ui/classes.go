@@ -131,7 +131,6 @@ func (u unreadKinds) Lacks(kind string) bool { return slices.Contains(u, kind) }
 
 type classesView struct {
 	links
-	unreadKinds
 	Classes   []class
 	Namespace *tenants.Namespace // the selected one, or nil
 	Notes     []string
@@ -151,7 +150,7 @@ func fillClasses(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 	all, notes := readNodes(req)
-	v := &classesView{links: req.links(), unreadKinds: found.Unread, Namespace: found.Namespace, Notes: slices.Concat(found.Notes, notes)}
+	v := &classesView{links: req.links(), Namespace: found.Namespace, Notes: slices.Concat(found.Notes, notes)}
 	for _, c := range searchRows(req, found.Classes, func(c *classes.Class) string { return c.Name }) {
 		bars := resourceBars(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) })
 		v.Classes = append(v.Classes, class{Class: c, Bars: bars})
@@ -165,7 +164,7 @@ type classView struct {
 	pages
 	unreadKinds
 	Map      zones
-	Running  []releases.Release
+	Rows     []workloadRow
 	Problems []string
 }
 
@@ -186,11 +185,11 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	v := &classView{class: class{Class: found.Class}, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	is := func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) }
 	v.Bars, v.Map = resourceBars(all, is), zoneMap(all, is)
-	running, err := read[releases.Report](req, releasesQuery(q.Namespace, releases.Filter{Class: found.Name}))
+	running, err := read[releases.Report](req, releasesQuery(q.Namespace))
 	if err != nil {
-		v.Problems = append(v.Problems, "Could not read the applications in this class: "+err.Error())
+		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+err.Error())
 	}
 	v.Problems = append(v.Problems, running.Notes...)
-	v.Running, v.pages = paginate(req, running.Releases)
+	v.Rows, v.pages = paginate(req, workloadRows(&running, releases.Filter{Class: found.Name}))
 	return v, nil
 }

@@ -7,10 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file builds the web UI page that simulates a node drain.
@@ -35,6 +38,9 @@ type drainView struct {
 	Problems       messageGroups // what blocks the drain or the plan
 	Advice         []advice
 	Remarks        []string // the notes that recommend no option
+
+	// deniedWorkloads returns the workloads whose Pods would be denied, by namespace.
+	deniedWorkloads func() map[string][]*releases.Workload
 }
 
 // advice is a note that recommends an option, with the link that applies it.
@@ -68,6 +74,7 @@ func queryDrain(r *http.Request) (query, error) {
 
 func fillDrain(req *viewRequest, q query) (_ any, err error) {
 	v := &drainView{links: req.links()}
+	v.deniedWorkloads = sync.OnceValue(func() map[string][]*releases.Workload { return readDeniedWorkloads(req) })
 	// This query goes first, because the node list may be served stale while it is refreshed.
 	switch q.Options.(type) {
 	case maintain.Options:
@@ -89,6 +96,32 @@ func fillDrain(req *viewRequest, q query) (_ any, err error) {
 	all, err := read[nodes.Report](req, nodesQuery())
 	v.setNodes(all.Nodes)
 	return v, err
+}
+
+func readDeniedWorkloads(req *viewRequest) map[string][]*releases.Workload {
+	report, _ := read[releases.Report](req, releasesQuery("")) // without it, a denial keeps the drain's own message
+	denied := map[string][]*releases.Workload{}
+	for i := range report.Workloads {
+		if w := &report.Workloads[i]; w.Outcome == audit.OutcomeDenied && len(w.Findings) > 0 {
+			denied[w.Object.Namespace] = append(denied[w.Object.Namespace], w)
+		}
+	}
+	return denied
+}
+
+// adviceOn returns the cause of a stop. For a denied Pod it is that of its workload, with the fix.
+func (v *drainView) adviceOn(stop maintain.Stop) audit.Advice {
+	if stop.Reason == drain.ReasonDenied {
+		namespace, pod, _ := strings.Cut(stop.Name, "/")
+		for _, w := range v.deniedWorkloads()[namespace] {
+			if slices.ContainsFunc(w.PodsOn(cmp.Or(stop.Node, v.Candidate)), func(p releases.Part) bool { return p.Object.Name == pod }) {
+				return audit.Advice{Problem: "its replacement would be denied: " + w.Findings[0].Problem, Fixes: w.Findings[0].Fixes}
+			}
+		}
+	}
+	// A denial names its Pod, so that name is removed to make the denials of one workload equal.
+	object := stop.Kind + " " + stop.Name
+	return audit.Advice{Problem: strings.NewReplacer(object+": ", "", object+" (", "the Pod (").Replace(stop.Message)}
 }
 
 func (v *drainView) addPlanProblems() {
@@ -125,15 +158,13 @@ func (v *drainView) addDrainProblems() {
 	}
 }
 
-// addProblem adds an object to the group of its message. A denial names its Pod, so that name is
-// removed to make the denials of one workload equal.
+// addProblem adds an object to the group of its cause.
 func (v *drainView) addProblem(stop maintain.Stop) {
 	object := stop.Kind + " " + stop.Name
-	message := strings.NewReplacer(object+": ", "", object+" (", "the Pod (").Replace(stop.Message)
 	if stop.Node != "" {
 		object += " on " + stop.Node
 	}
-	v.Problems.add(chip{"denied", stop.Reason}, message, object)
+	v.Problems.add(chip{"denied", stop.Reason}, v.adviceOn(stop), object)
 	offer := advice{"the placeholder may be admitted in another namespace", "Choose a namespace", "#placeholder-namespace"}
 	if stop.Reason == drain.ReasonPlaceholderDenied && !slices.Contains(v.Advice, offer) {
 		v.Advice = append(v.Advice, offer)

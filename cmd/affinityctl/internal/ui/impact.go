@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -15,6 +16,25 @@ type impactView struct {
 	audit.ImpactReport
 	pages
 	Submitted bool
+	Rows      []impactRow
+}
+
+// impactRow is a change, with the other objects that change in the same way.
+type impactRow struct {
+	*audit.ImpactChange
+	Others  string
+	Outside int // Pods that the change leaves outside their class
+}
+
+func newImpactRow(group []*audit.ImpactChange) impactRow {
+	others := output.MapSlice(group[1:], func(c *audit.ImpactChange) string { return c.Object.Kind + " " + c.Object.Name })
+	row := impactRow{ImpactChange: group[0], Others: output.JoinShort(others)}
+	for _, c := range group {
+		if c.After.Outside {
+			row.Outside++
+		}
+	}
+	return row
 }
 
 // changeManifest builds a manifest from the fields of the short form: the kind of change, the
@@ -72,6 +92,6 @@ func fillImpact(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 	v.ImpactReport = *report.ImpactReport
-	v.Changes, v.pages = paginate(req, v.Changes)
+	v.Rows, v.pages = paginate(req, output.MapSlice(impact.GroupChanges(v.Changes), newImpactRow))
 	return v, nil
 }

@@ -137,10 +137,10 @@ func fillNodes(req *viewRequest, q query) (any, error) {
 // nodeView is the data of the page for one node.
 type nodeView struct {
 	links
-	Node     nodes.Node
-	Detail   nodes.Detail
-	Releases []releases.Release
-	Notes    []string // why Releases may be incomplete
+	Node   nodes.Node
+	Detail nodes.Detail
+	Rows   []workloadRow
+	Notes  []string // why Rows may be incomplete
 }
 
 func queryNode(r *http.Request) (query, error) {
@@ -161,8 +161,8 @@ func fillNode(req *viewRequest, q query) (any, error) {
 	if at := slices.IndexFunc(all.Nodes, func(n nodes.Node) bool { return n.Name == name }); at >= 0 {
 		v.Node = all.Nodes[at]
 	}
-	on, err := read[releases.Report](req, releasesQuery("", releases.Filter{Node: name}))
-	if v.Releases, v.Notes = on.Releases, on.Notes; err != nil {
+	on, err := read[releases.Report](req, releasesQuery(""))
+	if v.Rows, v.Notes = workloadRows(&on, releases.Filter{Node: name}), on.Notes; err != nil {
 		v.Notes = []string{"Could not read the Pods on this node: " + err.Error()}
 	}
 	return &v, nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
@@ -129,7 +128,7 @@ func (v *overviewView) setFindings() {
 				incomplete = true
 			}
 			if f.Message == c.Summary { // a summary relies on the name of its check
-				f.Message = c.Name + ": " + f.Message
+				f.Problem = c.Name + ": " + f.Problem
 			}
 			if f.Object == nil || !blocked[key{*f.Object, f.Reason}] {
 				byResult[f.Result] = append(byResult[f.Result], f)
@@ -182,17 +181,4 @@ func newNodeTile(n nodes.Node) nodeTile {
 func resultChip(result status.Result) chip {
 	kinds := map[status.Result]string{status.OK: "kept", status.Warning: "warned", status.Unknown: "denied", status.Problem: "denied"}
 	return chip{kinds[result], string(result)}
-}
-
-// blockedPath returns the path of the page that shows a blocked workload.
-func blockedPath(b *status.Blocked) string {
-	if namespace, name, ok := strings.Cut(b.Release, "/"); ok {
-		return applicationPath(namespace, name)
-	}
-	return workloadPath(b.Object)
-}
-
-// isCommand reports whether the fix of a finding is a command to run.
-func isCommand(fix string) bool {
-	return strings.HasPrefix(fix, "kubectl ") || strings.HasPrefix(fix, "affinityctl ")
 }

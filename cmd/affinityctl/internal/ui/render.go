@@ -28,10 +28,10 @@ var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
 		"bars": nodeBars, "timestamp": timestamp, "fixes": previewFixes, "plural": output.Plural, "age": output.Age,
-		"splitNotes": splitNotes, "explainForbidden": explainForbidden, "isCommand": isCommand, "classUses": classUses, "splitClasses": splitClasses,
-		"applicationPath": applicationPath, "workloadPath": workloadPath, "blockedPath": blockedPath,
+		"splitNotes": splitNotes, "explainForbidden": explainForbidden, "splitClasses": splitClasses,
+		"applicationPath": applicationPath, "workloadPath": workloadPath, "stateChip": stateChip, "workloadChips": workloadChips, "findingChip": findingChip,
 		"resultChip": resultChip, "denialChip": denialChip, "shortSource": shortSource,
-		"releaseChip": releaseChip, "partChip": partChip, "standChip": standChip, "placeChip": placeChip, "previewChip": previewChip,
+		"releaseChips": releaseChips, "partChip": partChip, "standChip": standChip, "placeChip": placeChip, "previewChip": previewChip,
 	}).ParseFS(assets, "assets/*.html"))
 })
 

@@ -310,7 +310,7 @@ func TestViews_AllowedViolationIsNotGreen(t *testing.T) {
 	for reason, kept := range map[string]bool{`"ContractKept"`: true, `"ContractBroken","message":"it is only recorded"`: false, `"Exempt"`: false} {
 		stand := `"verdict":"Allowed","reason":` + reason
 		handler := newTestHandler(t, &fakeBackend{says: map[string]string{"denials": "{}",
-			"releases": fmt.Sprintf(`{"releases":[{"name":"web","verdict":"Allowed","spared":%d,"parts":[{%s}]}]}`, map[bool]int{false: 1}[kept], stand),
+			"releases": fmt.Sprintf(`{"releases":[{"name":"web","parts":[{%s}]}],"workloads":[{"release":"/web","verdict":"Allowed","spared":%t}]}`, stand, !kept),
 			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
 		}})
 		for _, target := range []string{"/applications", "/applications/shop/web", "/impact?manifest=a"} {

@@ -15,7 +15,7 @@ import (
 func (r Report) Text(width int) string {
 	var b strings.Builder
 	heading := ""
-	for _, group := range groupChanges(r.Changes) {
+	for _, group := range GroupChanges(r.Changes) {
 		c, next := group[0], "Namespace "+group[0].Object.Namespace
 		if c.Release != "" {
 			next = "HelmRelease " + c.Release
@@ -52,9 +52,9 @@ func (r Report) Text(width int) string {
 	return b.String()
 }
 
-// groupChanges groups the objects of a workload that change in the same way, whatever their nodes.
+// GroupChanges groups the objects of a workload that change in the same way, whatever their nodes.
 // Workloads without a problem share a group. A template comes before its Pods.
-func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange) {
+func GroupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange) {
 	type groupKey struct {
 		release, namespace, change string
 		workload                   audit.Object

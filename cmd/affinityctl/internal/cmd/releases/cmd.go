@@ -1,5 +1,5 @@
-// Package releases implements "affinityctl releases", which lists HelmReleases with their class and
-// verdicts.
+// Package releases implements "affinityctl releases", which lists workloads and HelmReleases with their
+// class and verdicts.
 package releases
 
 import (
@@ -20,13 +20,13 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "releases [NAME]",
-		Short: "Show HelmReleases with their class and the verdict on their Pods",
-		Long: `Show each HelmRelease with its AffinityClass, the source of that class, and the worst
-verdict on its Pods and Pod templates. These are evaluated as if they were created now,
-in the mode of their namespace. Those that belong to no release are listed under "-".
-Lines below a release show the classes that annotations add, and the problems that
-"affinityctl audit" reports. With a NAME, which may be "-", also list each Pod and
-template with its lineage. Nothing is changed.
+		Short: "Show workloads and HelmReleases with their class, state and verdict",
+		Long: `Show each workload with its AffinityClass, the state of its Pods, and the worst verdict
+that they and its Pod templates would get if they were created now. The workloads of a
+Flux HelmRelease share one row, and -o name prints only those releases. Other workloads
+show the Helm release or Argo CD application that their metadata names. Lines below a
+row give the cause and the fix of each problem. With the NAME of a HelmRelease, or "-" for
+the other workloads, also list each Pod and template. Nothing is changed.
 
 The command reads all namespaces with your credentials, or only the one from -n. With
 --snapshot, it reads files such as the output of "kubectl get -A -o yaml" for
@@ -36,10 +36,10 @@ workloads, pvc and pv. Kinds that were not read are reported in notes.
 Exit codes: 0 on success; 1 if some data could not be read or a verdict could not be
 determined; 2 if the usage or input is invalid or the release does not exist; 4 if the
 cluster could not be read.`,
-		Example: `  # List all releases
+		Example: `  # List all workloads and releases
   affinityctl releases
 
-  # List the releases with a Pod or template that would be denied
+  # List those with a Pod or template that would be denied
   affinityctl releases --verdict Denied
 
   # Describe one release
@@ -48,9 +48,9 @@ cluster could not be read.`,
 		RunE: o.run,
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Filter.Class, "class", "", "only releases of this AffinityClass")
-	f.StringVar(&o.Filter.Verdict, "verdict", "", "only releases with this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
-	f.StringVar(&o.Filter.Node, "node", "", "only releases with Pods on this node; also lists those Pods")
+	f.StringVar(&o.Filter.Class, "class", "", "only workloads and releases of this AffinityClass")
+	f.StringVar(&o.Filter.Verdict, "verdict", "", "only workloads and releases with this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
+	f.StringVar(&o.Filter.Node, "node", "", "only workloads and releases with Pods on this node; also lists those Pods")
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces, or \"default\" with a NAME)")

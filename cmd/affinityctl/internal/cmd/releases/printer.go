@@ -3,59 +3,99 @@ package releases
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
-	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Text formats the releases as a table.
+// Text formats the releases and workloads as a table.
 func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
-// Listing implements output.List.
+// Listing has a row for each HelmRelease, and for each workload that has none.
 func (r *Report) Listing() output.Listing {
 	listing := output.Listing{
-		Header: []string{"NAMESPACE", "RELEASE", "APPLICATION", "CLASS", "SOURCE", "VERDICT", "PODS", "DENIED", "OUTSIDE", "PROBLEMS"},
-		Wide:   3, Empty: "No releases found.", Notes: r.Notes,
+		Header: []string{"NAMESPACE", "NAME", "APPLICATION", "CLASS", "VERDICT", "PODS", "STATE", "DENIED", "OUTSIDE", "PROBLEMS", "SOURCE"},
+		Wide:   4, Empty: "No workloads found.", Notes: r.Notes,
 	}
+	groups, parts := r.workloadsByGroup(), map[audit.Object][]string{}
 	for i := range r.Releases {
 		one := &r.Releases[i]
-		row := output.Row{Note: one.note(), Cells: []string{
-			one.Namespace, cmp.Or(one.Name, NoRelease), cmp.Or(one.Application, "-"), cmp.Or(one.Class, "-"), cmp.Or(string(one.Source), "-"),
-			cmp.Or(string(one.Verdict), "-"), strconv.Itoa(one.Pods), strconv.Itoa(one.Denied), strconv.Itoa(one.Outside), strconv.Itoa(len(one.Problems)),
-		}}
 		if one.Name != "" {
-			row.Names = output.Names(lineage.HelmRelease.Group, lineage.HelmRelease.Kind, one.Name)
+			listing.Rows = append(listing.Rows, one.row(groups[groupKey{one.Namespace, one.Name}]))
+			continue
 		}
-		listing.Rows = append(listing.Rows, row)
+		for _, p := range one.Parts {
+			parts[p.Workload] = append(parts[p.Workload], p.line())
+		}
 	}
+	for i := range r.Workloads {
+		if w := &r.Workloads[i]; w.Release == "" {
+			listing.Rows = append(listing.Rows, w.row(parts[w.Object]))
+		}
+	}
+	slices.SortStableFunc(listing.Rows, func(a, b output.Row) int { return cmp.Compare(a.Cells[0], b.Cells[0]) })
 	return listing
 }
 
-// note returns the lines shown below a release's row: its problems, and its parts if listed.
-func (r *Release) note() string {
-	var lines []string
+// row has no Names, because scripts expect only HelmReleases from -o name.
+func (w *Workload) row(parts []string) output.Row {
+	var counts Release
+	for _, s := range w.standings {
+		counts.add(s)
+	}
+	return output.Row{More: output.MapSlice(w.Findings, Finding.note), Note: strings.Join(slices.Concat(parts, counts.countLines()), "\n  "), Cells: []string{
+		w.Object.Namespace, strings.ToLower(w.Object.Kind) + "/" + w.Object.Name, cmp.Or(w.DeployedBy.String(), "-"), output.JoinOrDash(w.Classes), string(w.Verdict),
+		strconv.Itoa(w.Pods), string(w.State), strconv.Itoa(counts.Denied), strconv.Itoa(w.Outside), strconv.Itoa(len(w.Findings)), cmp.Or(w.ClassSource, "-"),
+	}}
+}
+
+func (r *Release) row(workloads []Workload) output.Row {
+	var lines, states []string
 	if r.Underived != "" {
 		lines = append(lines, "class not received: "+r.Underived)
 	}
 	for _, other := range r.OtherClasses {
 		lines = append(lines, fmt.Sprintf("class %s from %s: %s", other.Class, other.Source, output.Plural(other.Pods, "Pod")))
 	}
-	for i := range r.Problems {
-		lines = append(lines, fmt.Sprintf("%s: %s (%s)", r.Problems[i].Reason, r.Problems[i].Message, auditcmd.ObjectNames(&r.Problems[i])))
-	}
+	findings := r.Findings(workloads)
+	causes := output.MapSlice(findings, func(f ObjectFinding) output.Row {
+		f.Problem = f.Object.Kind + " " + f.Object.Name + ": " + f.Problem
+		return f.note()
+	})
 	for i := range r.Parts {
 		lines = append(lines, r.Parts[i].line())
 	}
-	if wrong := r.Denied + r.Warned + r.Unknown + r.Outside; wrong > 0 && len(r.Parts) == 0 {
-		lines = append(lines, fmt.Sprintf("%d denied, %d warned, %d unknown; %d on a node outside its class", r.Denied, r.Warned, r.Unknown, r.Outside))
+	for i := range workloads {
+		if state := string(workloads[i].State); !slices.Contains(states, state) {
+			states = append(states, state)
+		}
+	}
+	return output.Row{
+		Names: output.Names(lineage.HelmRelease.Group, lineage.HelmRelease.Kind, r.Name), Note: strings.Join(append(lines, r.countLines()...), "\n  "),
+		More: causes, Cells: []string{
+			r.Namespace, r.Name, cmp.Or(r.Application, "-"), cmp.Or(r.Class, "-"), cmp.Or(string(r.Verdict), "-"), strconv.Itoa(r.Pods), output.JoinOrDash(states),
+			strconv.Itoa(r.Denied), strconv.Itoa(r.Outside), strconv.Itoa(len(findings)), cmp.Or(string(r.Source), "-"),
+		},
+	}
+}
+
+// countLines describes the violations that a verdict does not show.
+func (r *Release) countLines() (lines []string) {
+	if r.Outside > 0 {
+		lines = append(lines, "on a node outside the class: "+output.Plural(r.Outside, "Pod"))
 	}
 	if r.Spared > 0 {
 		lines = append(lines, fmt.Sprintf("%d violate their class or tenant but are admitted", r.Spared))
 	}
-	return strings.Join(lines, "\n  ")
+	return lines
+}
+
+func (f Finding) note() output.Row {
+	return output.Row{Note: string(f.Reason) + ": " + f.Problem, Fixes: f.Fixes}
 }
 
 func (p *Part) line() string {
@@ -69,8 +109,8 @@ func (p *Part) line() string {
 	if p.Outdated {
 		line += ", created before its class applied"
 	}
-	if p.Message != "" {
-		line += ": " + p.Message
+	if p.Message != "" && p.Reason != "" {
+		line += " (" + string(p.Reason) + ")"
 	}
 	return line
 }

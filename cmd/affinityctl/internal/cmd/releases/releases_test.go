@@ -1,11 +1,15 @@
 package releases_test
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
 // A snapshot usually lacks operator resources, so the lineage of their Pods is unknown.
@@ -25,7 +29,7 @@ func TestReleases_UnknownVerdict(t *testing.T) {
  metadata: {name: db-1, namespace: bank, ownerReferences: [{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: db, uid: u, controller: true}]}}
 `
 	code, out, errs := clitest.Invoke(t, string(world)+operated, "releases", "-n", "bank", "--snapshot", "-")
-	if code != 1 || errs != "" || !strings.Contains(out, "1 unknown") || strings.Contains(out, "NotGoverned") {
+	if code != 1 || errs != "" || !strings.Contains(out, "Unknown") || strings.Contains(out, "NotGoverned") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
@@ -35,5 +39,44 @@ func TestReleases_AdmittedViolations(t *testing.T) {
 	code, out, errs := clitest.Invoke(t, strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1), "releases", "--snapshot", "-")
 	if code != 0 || !strings.Contains(out, "2 violate their class") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestReleases_PlainWorkloads(t *testing.T) {
+	t.Parallel()
+	const (
+		helmLabels = "labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: chart}"
+		deployment = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s, namespace: shop, %s}, spec: {replicas: %d, template: {spec: {containers: [{name: c}]}}}}\n---\n"
+		pod        = "{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: shop}, spec: {containers: [{name: c}], %s}}\n---\n"
+	)
+	snapshot := `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+` + fmt.Sprintf(deployment, "argo", helmLabels+", annotations: {argocd.argoproj.io/tracking-id: 'app:apps/Deployment:shop/argo'}", 0) +
+		fmt.Sprintf(deployment, "denied", "annotations: {affinity.cozystack.io/class: dc1, meta.helm.sh/release-name: store}", 2) +
+		fmt.Sprintf(deployment, "helm", helmLabels, 1) + fmt.Sprintf(deployment, "instance", "labels: {app.kubernetes.io/instance: other}", 0) +
+		fmt.Sprintf(pod, "on-node", "nodeName: n1") + fmt.Sprintf(pod, "queued", "schedulingGates: [{name: queue}]") + fmt.Sprintf(pod, "waiting", "")
+	for filter, want := range map[string][]string{
+		"--class=": {"argo NoPods 0 Argo CD application app", "denied Blocked 0 Helm release store", "helm MissingPods 0 Helm release chart",
+			"instance NoPods 0 ", "on-node Scheduled 1 ", "queued Gated 1 ", "waiting Pending 1 "},
+		"--class=dc1":      {"denied Blocked 0 Helm release store"},
+		"--verdict=Denied": {"denied Blocked 0 Helm release store"},
+		"--node=n1":        {"on-node Scheduled 1 "},
+	} {
+		var report releases.Report
+		clitest.InvokeJSON(t, snapshot, &report, "releases", "--snapshot", "-", filter)
+		var got []string
+		for _, w := range report.Workloads {
+			got = append(got, fmt.Sprintf("%s %s %d %s", w.Object.Name, w.State, w.Pods, w.DeployedBy))
+			if w.State == releases.Blocked && (len(w.Findings) != 1 || w.Findings[0].Reason != "ContractBroken" || len(w.Findings[0].Fixes) == 0) {
+				t.Errorf("findings of %s: %+v", w.Object.Name, w.Findings)
+			}
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", filter, diff)
+		}
 	}
 }

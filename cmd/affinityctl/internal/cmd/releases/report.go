@@ -14,11 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report lists HelmReleases with their class and the verdicts on their Pods and Pod templates.
+// Report lists HelmReleases and workloads with their class and the verdicts on their Pods and Pod templates.
 type Report struct {
 	Namespace string    `json:"namespace,omitempty"` // namespace that was read; empty for all
 	Releases  []Release `json:"releases"`            // sorted by namespace and name
 	Notes     []string  `json:"notes,omitempty"`     // data that could not be read
+	// Workloads lists the workloads with and without a release, sorted by namespace and name.
+	Workloads []Workload `json:"workloads,omitempty"`
 
 	incomplete bool // something was unread or had no verdict, before any filter was applied
 }
@@ -67,6 +69,8 @@ type Part struct {
 	Message string             `json:"message,omitempty"`
 	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if one release is named
 
+	// Workload is the workload that it belongs to.
+	Workload audit.Object `json:"workload,omitzero"`
 	// ClassSource says where the classes come from that are not the release's own.
 	ClassSource string `json:"classSource,omitempty"`
 	// Injected is true if injection adds the class to a new Pod.
@@ -77,9 +81,8 @@ type Part struct {
 
 // newReport groups the evaluated Pods and templates by release.
 func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
-	type key struct{ namespace, name string }
-	at, found := map[key]*Release{}, []*Release{}
-	entry := func(k key) *Release {
+	at, found := map[groupKey]*Release{}, []*Release{}
+	entry := func(k groupKey) *Release {
 		if at[k] == nil {
 			at[k] = &Release{Namespace: k.namespace, Name: k.name}
 			found = append(found, at[k])
@@ -87,20 +90,17 @@ func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
 		return at[k]
 	}
 	for _, release := range scanner.Releases() {
-		entry(key{release.Namespace, release.Name}).describe(scanner.State(), release)
+		entry(groupKey{release.Namespace, release.Name}).describe(scanner.State(), release)
 	}
 	for _, one := range scan.Standings {
-		k := key{namespace: one.Object.Namespace}
+		k := groupKey{namespace: one.Object.Namespace}
 		if one.Release != nil {
-			k = key{one.Release.Namespace, one.Release.Name}
+			k = groupKey{one.Release.Namespace, one.Release.Name}
 		}
 		entry(k).add(one)
 	}
 	for _, problem := range scan.Problems {
-		k := key{namespace: problem.Objects[0].Namespace}
-		if namespace, name, ok := strings.Cut(problem.Release(), "/"); ok {
-			k = key{namespace, name}
-		}
+		k := groupOf(problem.Release(), problem.Objects[0].Namespace)
 		entry(k).Problems = append(entry(k).Problems, problem)
 	}
 	r := &Report{Releases: []Release{}}
@@ -113,7 +113,61 @@ func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
 	slices.SortFunc(r.Releases, func(a, b Release) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
+	for _, record := range scan.Workloads {
+		if len(record.Standings) > 0 {
+			r.Workloads = append(r.Workloads, newWorkload(record, scanner.PodsUnread()))
+		}
+	}
+	slices.SortStableFunc(r.Workloads, func(a, b Workload) int {
+		return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+	})
 	return r
+}
+
+// groupKey identifies a Release.
+type groupKey struct{ namespace, name string }
+
+// groupOf returns the key of a release, given as namespace/name, or else that of the namespace's
+// entry without a name.
+func groupOf(release, namespace string) groupKey {
+	if namespace, name, ok := strings.Cut(release, "/"); ok {
+		return groupKey{namespace, name}
+	}
+	return groupKey{namespace: namespace}
+}
+
+// workloadsByGroup returns the workloads of each Release.
+func (r *Report) workloadsByGroup() map[groupKey][]Workload {
+	groups := map[groupKey][]Workload{}
+	for _, w := range r.Workloads {
+		k := groupOf(w.Release, w.Object.Namespace)
+		groups[k] = append(groups[k], w)
+	}
+	return groups
+}
+
+// ObjectFinding is a Finding about a workload or a release.
+type ObjectFinding struct {
+	Finding
+	Object audit.Object
+}
+
+// Findings returns the findings about the release itself, and then those of the given workloads.
+func (r *Release) Findings(workloads []Workload) (found []ObjectFinding) {
+	own := map[review.Reason]bool{}
+	for _, p := range r.Problems {
+		if p.Workload == (audit.Object{}) {
+			found, own[p.Reason] = append(found, ObjectFinding{Finding{p.Reason, p.Severity, p.Advice}, p.Objects[0]}), true
+		}
+	}
+	for i := range workloads {
+		for _, f := range workloads[i].Findings {
+			if !own[f.Reason] {
+				found = append(found, ObjectFinding{f, workloads[i].Object})
+			}
+		}
+	}
+	return found
 }
 
 func (r *Release) describe(s *state.State, release *lineage.Object) {
@@ -129,6 +183,15 @@ func (r *Release) describe(s *state.State, release *lineage.Object) {
 
 // verdictOrder lists the verdicts from best to worst.
 var verdictOrder = []review.Kind{review.NotGoverned, review.Allowed, review.Warned, review.Denied, review.Unknown}
+
+func worse(a, b review.Kind) review.Kind {
+	return verdictOrder[max(slices.Index(verdictOrder, a), slices.Index(verdictOrder, b))]
+}
+
+// isSpared reports whether a Pod or template is admitted without a warning despite a violation.
+func isSpared(s *audit.Standing) bool {
+	return s.Verdict == review.Allowed && (s.Message != "" || s.Reason == review.Exempt)
+}
 
 func (r *Release) add(s *audit.Standing) {
 	if s.Path == "" {
@@ -150,15 +213,14 @@ func (r *Release) add(s *audit.Standing) {
 		r.Warned++
 	case review.Unknown:
 		r.Unknown++
-	case review.Allowed:
-		if s.Message != "" || s.Reason == review.Exempt {
-			r.Spared++
-		}
+	}
+	if isSpared(s) {
+		r.Spared++
 	}
 	if s.Outside {
 		r.Outside++
 	}
-	r.Verdict = verdictOrder[max(slices.Index(verdictOrder, r.Verdict), slices.Index(verdictOrder, s.Verdict))]
+	r.Verdict = worse(r.Verdict, s.Verdict)
 	r.standings = append(r.standings, s)
 }
 
@@ -169,7 +231,7 @@ func (r *Report) complete() bool {
 
 func newPart(s *audit.Standing) Part {
 	return Part{Object: s.Object, Path: s.Path, Node: s.Node, Class: s.Class, Verdict: s.Verdict, Reason: s.Reason, Outside: s.Outside, Message: s.Message,
-		ClassSource: s.Source, Injected: s.Injected, Outdated: s.Outdated}
+		Workload: s.Workload.Object, ClassSource: s.Source, Injected: s.Injected, Outdated: s.Outdated}
 }
 
 // usesClass reports whether the release, or one of its Pods or templates, has a class.
@@ -177,20 +239,29 @@ func (r *Release) usesClass(class string) bool {
 	return r.Class == class || slices.ContainsFunc(r.OtherClasses, func(c OtherClass) bool { return slices.Contains(strings.Split(c.Class, ","), class) })
 }
 
-// Filter selects releases. An empty field matches all.
+// Filter selects releases and workloads. An empty field matches all.
 type Filter struct {
 	Class   string
 	Verdict string
 	Node    string // also lists each release's Pods on this node
 }
 
-// Filter returns a report with the matching releases. It does not modify r.
+// Validate checks the verdict.
+func (f Filter) Validate() error {
+	if f.Verdict != "" && !slices.Contains(verdictOrder, review.Kind(f.Verdict)) {
+		return fmt.Errorf("--verdict %q is not one of %v", f.Verdict, verdictOrder)
+	}
+	return nil
+}
+
+// Filter returns a report with the matching releases and workloads. It does not modify r.
 func (r *Report) Filter(f Filter) (*Report, error) {
 	class, verdict, node := f.Class, review.Kind(f.Verdict), f.Node
-	if verdict != "" && !slices.Contains(verdictOrder, verdict) {
-		return nil, fmt.Errorf("--verdict %q is not one of %v", verdict, verdictOrder)
+	if err := f.Validate(); err != nil {
+		return nil, err
 	}
 	chosen := *r
+	chosen.Workloads = slices.DeleteFunc(slices.Clone(r.Workloads), func(w Workload) bool { return !w.Matches(f) })
 	chosen.Releases = make([]Release, 0, len(r.Releases))
 	for _, release := range r.Releases { // release is a copy, so appending parts does not modify r
 		if class != "" && !release.usesClass(class) || verdict != "" && release.Verdict != verdict {
@@ -222,5 +293,5 @@ func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lin
 		one.Parts = append(one.Parts, newPart(s))
 		one.Parts[len(one.Parts)-1].Lineage = trace(s)
 	}
-	return &Report{Namespace: r.Namespace, Releases: []Release{one}, Notes: r.Notes, incomplete: r.incomplete}, true
+	return &Report{Namespace: r.Namespace, Releases: []Release{one}, Workloads: r.workloadsByGroup()[groupKey{namespace, name}], Notes: r.Notes, incomplete: r.incomplete}, true
 }

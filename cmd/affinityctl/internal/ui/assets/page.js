@@ -1,4 +1,4 @@
-// Optional enhancements: live updates, filters that apply on change, and file upload.
+// Optional enhancements: live updates, filters that apply on change, copy buttons and file upload.
 // Every view also works without JavaScript.
 "use strict";
 document.documentElement.classList.add("scripted");
@@ -7,7 +7,7 @@ const view = document.getElementById("live"), state = document.getElementById("s
 // replaceView replaces the view, and keeps the keyboard focus and the open details elements.
 const replaceView = ({sum, html}) => {
   if (sum === view.dataset.sum) return;
-  const links = () => [...view.querySelectorAll("a, [tabindex]")];
+  const links = () => [...view.querySelectorAll("a, button, [tabindex]")];
   const at = links().indexOf(document.activeElement);
   const open = [...view.querySelectorAll("details")].map(each => each.open);
   view.innerHTML = html;
@@ -45,3 +45,17 @@ document.querySelectorAll(".filter select").forEach(each => each.addEventListene
 document.querySelectorAll("input[data-into]").forEach(each => each.addEventListener("change", async () => {
   if (each.files[0]) each.form.elements[each.dataset.into].value = await each.files[0].text();
 }));
+
+// The listener is on the view, because a live update replaces the buttons.
+view.addEventListener("click", async ({target}) => {
+  if (!target.matches("[data-copy]")) return;
+  const code = target.previousElementSibling;
+  try {
+    await navigator.clipboard.writeText(code.textContent);
+    target.textContent = "Copied";
+  } catch { // the clipboard needs HTTPS or loopback, and the user's permission
+    getSelection().selectAllChildren(code);
+    target.textContent = "Selected";
+  }
+  setTimeout(() => { target.textContent = "Copy"; }, 2000);
+});

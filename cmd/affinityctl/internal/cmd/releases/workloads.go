@@ -1,0 +1,177 @@
+package releases
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file summarizes each workload of a scan.
+
+// Workload summarizes a top-level owner below its HelmRelease, if any, or a Pod that has no owner.
+type Workload struct {
+	Object  audit.Object `json:"object"`
+	Release string       `json:"release,omitempty"` // namespace/name of its HelmRelease
+	// DeployedBy is the Helm release or Argo CD application that its metadata names, if it has no
+	// HelmRelease. Anyone who may edit the workload can set that, so it affects no verdict.
+	DeployedBy *Deployer `json:"deployedBy,omitempty"`
+
+	Classes []string `json:"classes,omitempty"`
+	// ClassSource says where the classes come from that are not the release's own.
+	ClassSource string `json:"classSource,omitempty"`
+
+	State   State `json:"state"`
+	Pods    int   `json:"pods"`    // unfinished Pods
+	Missing int   `json:"missing"` // Pods that its controller wants and does not have
+	Pending int   `json:"pending"` // Pods without a node, including those with scheduling gates
+	Outside int   `json:"outside"` // Pods on a node outside their class
+
+	Verdict review.Kind `json:"verdict"` // the worst verdict on its Pods and Pod templates
+	// Spared is true if a violation is admitted because of audit mode, an exemption or scheduling gates.
+	Spared bool `json:"spared,omitempty"`
+	// Outcome is runs, unknown, pending or denied: what would happen if its Pods were created again.
+	Outcome  audit.Outcome `json:"outcome"`
+	Findings []Finding     `json:"findings,omitempty"` // the most important one first
+
+	standings []*audit.Standing
+}
+
+// State is the present state of a workload's Pods: Blocked, Pending, Gated, MissingPods, Scheduled,
+// NoPods or Unknown. It does not cover the health of their containers.
+type State string
+
+// The states.
+const (
+	Blocked      State = "Blocked"     // it lacks Pods, or cannot remove their gates, because of a denial
+	Pending      State = "Pending"     // a Pod has no node
+	Gated        State = "Gated"       // a Pod waits behind a scheduling gate
+	MissingPods  State = "MissingPods" // it lacks Pods, but no denial is known
+	Scheduled    State = "Scheduled"   // every Pod has a node
+	NoPods       State = "NoPods"      // it has no Pods, and is not known to want any
+	StateUnknown State = "Unknown"     // the Pods could not be read
+)
+
+// Finding is one cause with its fixes.
+type Finding struct {
+	Reason   review.Reason  `json:"reason"`
+	Severity audit.Severity `json:"severity"`
+	audit.Advice
+}
+
+// Deployer identifies a Helm release or an Argo CD application.
+type Deployer struct {
+	Kind string `json:"kind"` // "Helm release" or "Argo CD application"
+	Name string `json:"name"`
+}
+
+// String returns the kind and name, or "" if d is nil.
+func (d *Deployer) String() string {
+	if d == nil {
+		return ""
+	}
+	return d.Kind + " " + d.Name
+}
+
+// deployerOf reads the tracking metadata of Argo CD and Helm. Argo CD comes first, because the charts
+// that it renders have Helm's labels without being Helm releases.
+func deployerOf(owner *lineage.Object) *Deployer {
+	const maxName = 253
+	application, _, _ := strings.Cut(owner.Annotations["argocd.argoproj.io/tracking-id"], ":")
+	if application = cmp.Or(application, owner.Labels["argocd.argoproj.io/instance"]); application != "" {
+		return &Deployer{"Argo CD application", bounded.Shorten(application, maxName)}
+	}
+	release := owner.Annotations["meta.helm.sh/release-name"]
+	if release == "" && owner.Labels["app.kubernetes.io/managed-by"] == "Helm" {
+		release = owner.Labels["app.kubernetes.io/instance"]
+	}
+	if release == "" {
+		return nil
+	}
+	return &Deployer{"Helm release", bounded.Shorten(release, maxName)}
+}
+
+func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
+	seen := record.Observed
+	w := Workload{Object: record.Object, Classes: record.Classes, Pods: seen.Pods, Missing: seen.Missing, Outcome: record.Outcome, standings: record.Standings}
+	if record.Release != nil {
+		w.Release = record.Release.Namespace + "/" + record.Release.Name
+	} else if record.Owner != nil {
+		w.DeployedBy = deployerOf(record.Owner)
+	}
+	for _, s := range record.Standings {
+		w.Verdict, w.ClassSource, w.Spared = worse(w.Verdict, s.Verdict), cmp.Or(w.ClassSource, s.Source), w.Spared || isSpared(s)
+		if s.Path == "" && s.Node == "" {
+			w.Pending++
+		}
+		if s.Outside {
+			w.Outside++
+		}
+	}
+	switch {
+	case record.Outcome == audit.OutcomeDenied && seen.Missing+seen.Gated > 0:
+		w.State = Blocked
+	case w.Pending > seen.Gated:
+		w.State = Pending
+	case seen.Gated > 0:
+		w.State = Gated
+	case seen.Missing > 0:
+		w.State = MissingPods
+	case podsUnread:
+		w.State = StateUnknown
+	case seen.Pods > 0:
+		w.State = Scheduled
+	default:
+		w.State = NoPods
+	}
+	w.Findings = findingsOf(record)
+	return w
+}
+
+// Matches reports whether the workload passes a filter.
+func (w *Workload) Matches(f Filter) bool {
+	return (f.Class == "" || slices.Contains(w.Classes, f.Class)) && (f.Verdict == "" || f.Verdict == string(w.Verdict)) &&
+		(f.Node == "" || len(w.PodsOn(f.Node)) > 0)
+}
+
+// PodsOn returns the workload's Pods on a node.
+func (w *Workload) PodsOn(node string) (pods []Part) {
+	for _, s := range w.standings {
+		if s.Node == node {
+			pods = append(pods, newPart(s))
+		}
+	}
+	return pods
+}
+
+// HasPart reports whether match accepts the name of one of the workload's Pods or templates.
+func (w *Workload) HasPart(match func(name string) bool) bool {
+	return slices.ContainsFunc(w.standings, func(s *audit.Standing) bool { return match(s.Object.Name) })
+}
+
+// findingsOf returns the main cause of a workload, followed by its other problems. It leaves out
+// those of its release. A cause that is neither a verdict nor a Problem is a Pod outside its class.
+func findingsOf(record *audit.WorkloadRecord) (found []Finding) {
+	main := Finding{Reason: "OutsideClass", Severity: audit.SeverityWarning, Advice: record.Advice()}
+	if at := slices.IndexFunc(record.Standings, func(s *audit.Standing) bool { return s.Message != "" && s.Advice().Problem == main.Problem }); at >= 0 {
+		main.Reason = cmp.Or(record.Standings[at].Reason, audit.Unread)
+	}
+	if record.Outcome == audit.OutcomeDenied {
+		main.Severity = audit.SeverityProblem
+	}
+	for _, p := range record.Problems {
+		if p.Problem == main.Problem {
+			main.Reason, main.Severity = p.Reason, p.Severity
+		} else if p.Workload == record.Object {
+			found = append(found, Finding{p.Reason, p.Severity, p.Advice})
+		}
+	}
+	if main.Problem == "" {
+		return found
+	}
+	return slices.Insert(found, 0, main)
+}
