@@ -46,12 +46,12 @@ func (w *classDeletionWarner) warnings(ctx context.Context, class string) []stri
 		defer w.counting.Unlock()
 		workloads, pods, err = w.config.CountClassUsers(ctx, class)
 	}
-	users := plural(workloads, "workload") + " with " + plural(pods, "Pod")
+	users := plural(pods, "Pod") + " of " + plural(workloads, "workload")
 	if err != nil {
 		w.config.Log.Info("could not count all users of a class that is being deleted", "class", class, "error", err.Error())
 		users = "at least " + users
 	}
-	problem := "it is in use by " + users + ", whose replacements will be denied in deny mode"
+	problem := "it is in use by " + users + ", and deny mode will reject their replacements"
 	switch {
 	case workloads == 0 && err == nil:
 		return nil

@@ -66,8 +66,8 @@ func TestValidateClass_DeletionWarnsAboutWorkloads(t *testing.T) {
 		warning         string
 	}{
 		{0, 0, nil, ""},
-		{2, 9, nil, "by 2 workloads with 9 Pods,"},
-		{1, 1, context.DeadlineExceeded, "by at least 1 workload with 1 Pod,"},
+		{2, 9, nil, "by 9 Pods of 2 workloads,"},
+		{1, 1, context.DeadlineExceeded, "by at least 1 Pod of 1 workload,"},
 		{0, 0, context.DeadlineExceeded, "could not determine"},
 	} {
 		s := newServer(releaseInDC1)

@@ -245,12 +245,12 @@ func fixtureText(t testing.TB) string {
 		{"analytics", "notebook", "", "gpu", "", "", `"14"`, "48Gi", []string{"fra1-d"}, "{pool: gpu}"},
 		{"analytics", "crawler", "", "", "", ams, `"1"`, "2Gi", nil, ""},
 	}
-	const reports = `Pod tenant-acme/reports-5d8f-* (Report reports): it could run outside its tenant''s AffinityClasses; AffinityClass "frankfurt" requires nodeSelector topology.kubernetes.io/region=fra (found none)`
+	const reports = `Pod tenant-acme/reports-5d8f-* (Report reports): it lacks nodeSelector topology.kubernetes.io/region=fra of class "frankfurt"`
 	data.Events = []fixtureEvent{
 		{"tenant-acme", "HelmRelease", "reports", "FenceBroken", reports, 14},
 		{"tenant-acme", "Deployment", "reports", "FenceBroken", reports, 14},
-		{"tenant-acme-shop", "Deployment", "cart", "ContractBroken", `Pod tenant-acme-shop/cart-77c4-*: AffinityClass "frankfurt" requires nodeSelector topology.kubernetes.io/region=fra (found none)`, 3},
-		{"tenant-globex", "Deployment", "wiki", "ContractBroken", `admitted with a warning: Pod tenant-globex/wiki-5d8f-*: AffinityClass "amsterdam" requires nodeSelector topology.kubernetes.io/region=ams (found none)`, 1},
+		{"tenant-acme-shop", "Deployment", "cart", "ContractBroken", `Pod tenant-acme-shop/cart-77c4-*: it lacks nodeSelector topology.kubernetes.io/region=fra of class "frankfurt"`, 3},
+		{"tenant-globex", "Deployment", "wiki", "ContractBroken", `admitted with a warning: Pod tenant-globex/wiki-5d8f-*: it lacks nodeSelector topology.kubernetes.io/region=ams of class "amsterdam"`, 1},
 	}
 	ago := func(minutes int) string {
 		return time.Now().Add(-time.Duration(minutes) * time.Minute).UTC().Format(time.RFC3339)

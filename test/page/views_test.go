@@ -16,9 +16,9 @@ var expectedViews = []struct {
 	path, screenshot string
 	shows            []string
 }{
-	{"/", "overview", []string{"17 Pods, by the verdict", "13 Allowed 1 Warned 3 Denied", "analytics/crawler Deployment 2 Pods missing", "tenant-acme/reports Deployment next Pod is Denied",
+	{"/", "overview", []string{"17 existing Pods, by the verdict", "13 Allowed 1 Warned 3 Denied", "analytics/crawler Deployment 2 Pods missing", "tenant-acme/reports Deployment next Pod is Denied",
 		"gpu reserved 1 node, 1 ready cpu 14/16", "fra1-d cpu 88%", "webhook NotChecked"}},
-	{"/?namespace=analytics", "", []string{"Overview of analytics", "1 Pod, by the verdict", "Allowed classes frankfurt gpu", "Injection yes"}},
+	{"/?namespace=analytics", "", []string{"Overview of analytics", "1 existing Pod, by the verdict", "Allowed classes frankfurt gpu", "Injection yes"}},
 	{"/namespaces", "", []string{"analytics deny frankfurt frankfurt gpu yes log-shippers 1 workload blocked", "tenant-globex warn amsterdam any no", "without class settings", "sandbox"}},
 	{"/nodes", "", []string{"11 nodes", "fra1-a ready fast-disk frankfurt", "cordoned", "dedicated=gpu:NoSchedule", "cpu 16/32", "10.1.0.1"}},
 	{"/nodes?class=amsterdam&sort=cpu", "", []string{"4 nodes", "amsterdam"}},

@@ -13,6 +13,7 @@ import (
 
 	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -86,19 +87,19 @@ func awaitText(t *testing.T, tab context.Context, fragments ...string) {
 func copyCode(t *testing.T, tab context.Context) string {
 	t.Helper()
 	do(t, tab, chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
+		if _, err := cdp.Call(ctx, target, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true}); err != nil {
+			return err
+		}
 		_, err := cdp.Call(ctx, target, cdpbrowser.SetPermission, cdpbrowser.SetPermissionParams{
 			Permission: &cdpbrowser.PermissionDescriptor{Name: "clipboard-read"}, Setting: "granted",
 		})
 		return err
 	}))
-	evaluate[bool](t, tab, `events.close(), navigator.clipboard.writeText("").then(() => true)`) // an update would replace the button
+	awaitText(t, tab, "Copy")
+	shown := evaluate[string](t, tab, `events.close(), document.querySelector(".code code").innerText`) // an update would replace the button
 	do(t, tab, chromedp.Click(chromedp.CSS("[data-copy]")))
-	var copied string
-	harness.Holds(t, "the clipboard has text", func() bool {
-		copied = evaluate[string](t, tab, "navigator.clipboard.readText()")
-		return copied != ""
-	})
-	return copied
+	harness.Holds(t, "the clipboard has the code", func() bool { return evaluate[string](t, tab, "navigator.clipboard.readText()") == shown })
+	return shown
 }
 
 // The steps share one cluster, and the later ones change it.
@@ -122,10 +123,10 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 				"shop/legacy Deployment 0 2 Pods blocked Denied dc1",
 				"shop/builder Deployment 1 1 Pod Pending Allowed PendingInClass arm"}},
 			{"/applications?search=storefront", []string{"1 workload with 7 Pods"}},
-			{"/", []string{"2 problems", "shop/legacy", "shop/builder", "Fix:", "server OK"}},
+			{"/", []string{"2 problems", "shop/legacy", "shop/builder", "Fix:", "server OK", "gpu-a gpu 25%"}},
 			{workloadPage + "Deployment/web", []string{"Deployment shop/web", "Deployed by Helm release storefront", "dc1-a"}},
 			{workloadPage + "Deployment/legacy", []string{"2 Pods blocked", "Fix:", "Last denial"}},
-			{workloadPage + "Deployment/builder", []string{"arch=arm64:NoSchedule", "Fix:"}},
+			{workloadPage + "Deployment/builder", []string{"arch=arm64:NoSchedule", "Fix:", "injected Pending"}},
 			{"/denials", []string{"Current denials", "Deployment/legacy", "Fix:"}},
 			{"/namespaces", []string{"shop deny"}},
 			{"/tenants", []string{"No Tenants found"}},
@@ -133,9 +134,9 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 			{"/classes/gpu", []string{"nvidia.com/gpu 1/4", "tolerations: - effect: NoSchedule key: gpu", "shop/train"}},
 			{"/nodes", []string{"3 nodes", "nvidia.com/gpu 1/4"}},
 			{"/nodes/dc1-a", []string{"shop/db StatefulSet dc1 db-0 db-1"}},
-			{"/preview?object=deployment/legacy&namespace=shop", []string{"Fix:"}},
+			{"/preview?object=deployment/legacy&namespace=shop", []string{"legacy-0 and 1 more", "Fix:"}},
 			{"/drain?node=gpu-a", []string{"1 Pod must be rescheduled"}},
-			{"/impact?what=label&of=gpu-a&to=pool-", []string{"shop/train", "Pending if recreated"}},
+			{"/impact?what=label&of=gpu-a&to=pool-", []string{"shop/train", "and 1 Pod", "Pending if recreated"}},
 		} {
 			do(t, tab, chromedp.Navigate(base+view.path))
 			awaitText(t, tab, view.shows...)
@@ -160,9 +161,10 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 
 	t.Run("the commands agree", func(t *testing.T) {
 		for line, want := range map[string]string{
+			"affinityctl version":                               "affinity-webhook version",
 			"affinityctl classes":                               "zone=dc1 Deny 1 4 9 0",
 			"affinityctl releases":                              "shop deployment/web Helm release storefront dc1 Allowed 7 Scheduled",
-			"kubectl delete affinityclass dc1 --dry-run=server": "2 workloads with 9 Pods",
+			"kubectl delete affinityclass dc1 --dry-run=server": "9 Pods of 2 workloads",
 		} {
 			if out := shell(t, cp, line); !strings.Contains(out, want) {
 				t.Errorf("%s lacks %q", line, want)
@@ -181,7 +183,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 
 	t.Run("a deletion warns, and its command lists the workloads", func(t *testing.T) {
 		const list = "affinityctl releases --class gpu"
-		if out := shell(t, cp, "kubectl delete affinityclass gpu"); !strings.Contains(out, "1 workload with 1 Pod") || !strings.Contains(out, list) {
+		if out := shell(t, cp, "kubectl delete affinityclass gpu"); !strings.Contains(out, "1 Pod of 1 workload") || !strings.Contains(out, list) {
 			t.Error("there is no warning")
 		}
 		if out := shell(t, cp, list); !strings.Contains(out, "deployment/train - gpu Denied") || strings.Contains(out, "deployment/web") {

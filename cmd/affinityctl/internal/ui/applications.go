@@ -25,8 +25,8 @@ func applicationPath(namespace, name string) string {
 
 // workloadPath returns the path of a workload's page. release is namespace/name, or "".
 func workloadPath(o audit.Object, release string) string {
-	namespace, name, _ := strings.Cut(release, "/")
-	return applicationPath(cmp.Or(namespace, o.Namespace), name) + "?" + url.Values{"workload": {kindAndName(o)}}.Encode()
+	_, name, _ := strings.Cut(release, "/")
+	return applicationPath(o.Namespace, name) + "?" + url.Values{"workload": {kindAndName(o)}}.Encode()
 }
 
 func kindAndName(o audit.Object) string { return o.Kind + "/" + o.Name }

@@ -26,7 +26,7 @@ type box struct {
 type line struct{ X1, Y1, X2, Y2, Middle int }
 
 const (
-	boxWidth, boxHeight = 176, 36
+	boxWidth, boxHeight = 192, 36
 	gapX, gapY          = 40, 8
 	maxGraphRows        = 60
 )
@@ -66,7 +66,9 @@ func lineageGraph(parts []releases.Part) graph {
 				at = at.child(box{Kind: h.Kind, Name: h.Name})
 			}
 		}
-		at.Mark = partChip(p).Kind
+		if at.Mark = partChip(p).Kind; p.Path == "" && p.Node == "" && at.Mark != "denied" {
+			at.Mark = "warned"
+		}
 		if p.Node != "" {
 			at.child(box{Kind: "Node", Name: p.Node, Link: path("nodes", p.Node), Mark: map[bool]string{true: "warned"}[p.Outside]})
 		}

@@ -27,13 +27,25 @@ type impactRow struct {
 }
 
 func newImpactRow(group []*audit.ImpactChange) impactRow {
-	others := output.MapSlice(group[1:], func(c *audit.ImpactChange) string { return c.Object.Kind + " " + c.Object.Name })
-	row := impactRow{ImpactChange: group[0], Others: output.JoinShort(others)}
-	for _, c := range group {
+	row := impactRow{ImpactChange: group[0]}
+	var others []string
+	pods := 0
+	for i, c := range group {
+		switch {
+		case i == 0:
+		case c.Object.Kind == "Pod":
+			pods++
+		default:
+			others = append(others, c.Object.Kind+" "+c.Object.Name)
+		}
 		if c.After.Outside {
 			row.Outside++
 		}
 	}
+	if pods > 0 {
+		others = append([]string{output.Plural(pods, "Pod")}, others...)
+	}
+	row.Others = output.JoinShort(others)
 	return row
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
@@ -44,7 +45,7 @@ type classCard struct {
 	More  int // nodes without a tile
 }
 
-// nodeTile is a node on the map. Its bar is that of CPU or memory, whichever is fuller.
+// nodeTile is a node on the map. Its bar is that of its fullest resource.
 type nodeTile struct {
 	Node, State string // State is empty if the node is ready and not cordoned
 	Bar         bar
@@ -124,7 +125,7 @@ func (v *overviewView) setFindings() {
 				v.Problems++
 			case status.Warning:
 				v.Warnings++
-			default:
+			case status.NotChecked, status.Unknown:
 				incomplete = true
 			}
 			if f.Message == c.Summary { // a summary relies on the name of its check
@@ -166,7 +167,8 @@ func (v *overviewView) setMap(all []nodes.Node) {
 func newNodeTile(n nodes.Node) nodeTile {
 	t := nodeTile{Node: n.Name}
 	if bars := nodeBars(&n); len(bars) > 0 {
-		t.Bar = slices.MaxFunc(bars[:2], func(a, b bar) int { return cmp.Compare(a.Percent, b.Percent) })
+		t.Bar = slices.MaxFunc(bars, func(a, b bar) int { return cmp.Compare(a.Percent, b.Percent) })
+		t.Bar.Name = t.Bar.Name[strings.LastIndex(t.Bar.Name, "/")+1:] // a tile has no room for a domain
 	}
 	switch {
 	case n.Ready != "True":

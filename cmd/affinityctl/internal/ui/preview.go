@@ -84,6 +84,30 @@ type previewView struct {
 	Submitted bool
 }
 
+// previewCard is the result for a Pod, and for the following ones that are denied for the same cause.
+type previewCard struct {
+	*preview.Item
+	Others int
+}
+
+// Cards returns the results to show above the table.
+func (v *previewView) Cards() (cards []previewCard) {
+	for i := range v.Items {
+		item, last := &v.Items[i], len(cards)-1
+		if last >= 0 && item.Rejected != "" && item.Problem != "" && item.Problem == cards[last].Problem && slices.Equal(item.Fixes, cards[last].Fixes) {
+			cards[last].Others++
+		} else {
+			cards = append(cards, previewCard{Item: item})
+		}
+	}
+	return cards
+}
+
+// AnyAdmitted reports whether some Pod would be created, so that its results differ by node.
+func (v *previewView) AnyAdmitted() bool {
+	return slices.ContainsFunc(v.Items, func(item preview.Item) bool { return item.Rejected == "" })
+}
+
 // maxPreviewEvaluations limits Pods times nodes in one preview. It is far below the command's default,
 // because the UI caches results and anyone who can send its user a link can trigger a preview.
 const maxPreviewEvaluations = 100_000

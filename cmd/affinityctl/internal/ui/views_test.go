@@ -42,7 +42,9 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 	}{
 		{"a policy that was not read gives no counts", "/", "status", unreadPolicy,
 			[]string{"Some checks failed", "do not allow reading nodes"}, []string{"No problems", "Allowed", "Blocked now", "forbidden"}},
-		{"nor a list of namespaces", "/namespaces", "status", unreadPolicy, []string{"do not allow reading nodes"}, []string{"is governed", "sandbox"}},
+		{"a note leaves its check complete", "/", "status", `{"result":"OK","checks":[{"name":"workloads","result":"OK","findings":[{"result":"Note"}]}]}`,
+			[]string{"No problems found"}, []string{"Not fully checked"}},
+		{"a policy that was not read gives no list of namespaces", "/namespaces", "status", unreadPolicy, []string{"do not allow reading nodes"}, []string{"is governed", "sandbox"}},
 		{"a blocked workload is listed once", "/", "status", `{"result":"Problem","blocked":[{"object":{"name":"web"},"missing":2,"reason":"FenceBroken","message":"first"}],
 			"checks":[{"name":"workloads","result":"Problem","findings":[{"result":"Warning","message":"third"},{"result":"Problem","object":{"name":"web"},"reason":"FenceBroken","message":"again"},
 			{"result":"Problem","object":{"name":"web"},"reason":"VolumeOutsideClass","message":"second","fixes":[{"text":"look","command":"kubectl get pvc"},{"text":"again"}]}]}]}`,

@@ -80,3 +80,21 @@ func TestReleases_PlainWorkloads(t *testing.T) {
 		}
 	}
 }
+
+// The web UI reads a workload in its own namespace, wherever its release is.
+func TestReleases_FromTargetNamespace(t *testing.T) {
+	t.Parallel()
+	const objects = `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: flux-system}, spec: {targetNamespace: shop}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web, helm.toolkit.fluxcd.io/namespace: flux-system}}}
+`
+	var report releases.Report
+	clitest.InvokeJSON(t, "", &report, "releases", "web", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.WriteFile(t, objects)).Kubeconfig(t, ""))
+	if len(report.Workloads) != 1 || report.Workloads[0].Release != "flux-system/web" {
+		t.Errorf("got %+v", report)
+	}
+}

@@ -285,6 +285,9 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 // returns false if the release does not exist.
 func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lineagecmd.Report) (*Report, bool) {
 	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
+	if at < 0 && name != "" { // it may deploy into this namespace from another one
+		at = slices.IndexFunc(r.Releases, func(one Release) bool { return one.Name == name })
+	}
 	if at < 0 {
 		return nil, false
 	}
@@ -293,5 +296,5 @@ func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lin
 		one.Parts = append(one.Parts, newPart(s))
 		one.Parts[len(one.Parts)-1].Lineage = trace(s)
 	}
-	return &Report{Namespace: r.Namespace, Releases: []Release{one}, Workloads: r.workloadsByGroup()[groupKey{namespace, name}], Notes: r.Notes, incomplete: r.incomplete}, true
+	return &Report{Namespace: r.Namespace, Releases: []Release{one}, Workloads: r.workloadsByGroup()[groupKey{one.Namespace, name}], Notes: r.Notes, incomplete: r.incomplete}, true
 }
