@@ -3,6 +3,7 @@ package main
 import (
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // intendedFile lists the exported names that no release has yet, and that are meant as API.
@@ -27,10 +28,30 @@ func exportedNames(goAPI []string) (names []string) {
 	return slices.Compact(names)
 }
 
+var typeAlias = regexp.MustCompile(`^type (\w+) = (\w+)$`)
+
+// releasedNames returns the sorted released names. If a released type is now an alias, its methods
+// count as released on the aliased type too, because they cannot be removed from it.
+func releasedNames(released, current []string) []string {
+	aliases, names := map[string]string{}, exportedNames(released)
+	for _, line := range current {
+		if match := typeAlias.FindStringSubmatch(line); match != nil {
+			aliases[match[1]] = match[2]
+		}
+	}
+	for _, name := range names {
+		if receiver, method, ok := strings.Cut(name, "."); ok && aliases[receiver] != "" {
+			names = append(names, aliases[receiver]+"."+method)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // findUnintendedNames returns the current names that are neither released nor intended, and the
 // intended ones that need no entry. An entry left in place would let the name come back unnoticed.
 func findUnintendedNames(released, current, intended []string) (problems []string) {
-	old := exportedNames(released)
+	old := releasedNames(released, current)
 	added := slices.DeleteFunc(exportedNames(current), func(name string) bool {
 		_, found := slices.BinarySearch(old, name)
 		return found
