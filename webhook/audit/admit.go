@@ -62,6 +62,22 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	return found
 }
 
+// evaluatorFor returns the Evaluator for a subject. No exemption covers a Pod that is created with
+// scheduling gates. An existing Pod may have lost those, so its template decides.
+func (s *scan) evaluatorFor(of *subject) *Evaluator {
+	if !of.request.Stored || len(s.scanner.state.Policy().Exemptions()) == 0 {
+		return s.evaluator
+	}
+	for _, t := range s.scanner.controllersOf(of) {
+		if len(t.requests) == 1 && len(t.requests[0].Pod.Spec.SchedulingGates) > 0 {
+			e := s.evaluator.withCreator(anyUser)
+			e.otherCreator = ""
+			return e
+		}
+	}
+	return s.evaluator
+}
+
 // isCreatorOpen reports whether the creator of the request's Pods cannot be inferred.
 func (e *Evaluator) isCreatorOpen(request *review.Request) bool {
 	controller := controllerKind(request)

@@ -190,3 +190,14 @@ func TestScan_StatefulSetPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestScan_GatedTemplateIsNotExempt(t *testing.T) {
+	t.Parallel()
+	const exemption = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: sets}, spec: {reason: r, usernames: ['system:serviceaccount:kube-system:replicaset-controller'], podSelector: {matchLabels: {app: web}}}}"
+	for template, pending := range map[string]bool{"": false, "schedulingGates: [{name: queue}]": true} {
+		_, found := statusFindings(t, poolWorld("", exemption, sizedNode("p1", "pool: p", tainted), replicated(template, "", "a")))
+		if slices.Contains(found, "Problem PendingInClass") != pending {
+			t.Errorf("template {%s}: got %v", template, found)
+		}
+	}
+}
