@@ -52,7 +52,7 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 		}
 	}
 	found.verdict = e.Verdict(ctx, request)
-	if isGated(request) {
+	if isGated(request) && !isScheduledAsIs(request) {
 		found.next = new(e.verdictOnCreation(ctx, new(*request)))
 	}
 	if t := s.templates; t != nil && t.Owner.Object.GroupKind == daemonSetKind && (found.verdict.Wrong() || t.missing > 0) {
@@ -60,6 +60,11 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	}
 	found.top, found.topOwner = topOf(request.Subject(), e.Lineage(ctx, request.Subject()))
 	return found
+}
+
+// isScheduledAsIs reports whether a Pod is yet to reach the scheduler, and has no controller to replace it.
+func isScheduledAsIs(request *review.Request) bool {
+	return isGated(request) && controllerKind(request) == nil
 }
 
 // evaluatorFor returns the Evaluator for a subject. No exemption covers a Pod that is created with

@@ -269,6 +269,8 @@ func (s *scan) newPod(from *Standing, with variant) *corev1.Pod {
 	pod := corePod(request, from.subject.needs).DeepCopy()
 	mutated := from.Reason != "" // the namespace is governed
 	switch {
+	case with == withPolicy && isScheduledAsIs(request):
+		return pod
 	case request.Stored:
 		affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 	case isDaemonTemplate(request):

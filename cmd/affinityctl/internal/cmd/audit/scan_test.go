@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
@@ -199,5 +201,15 @@ func TestScan_GatedTemplateIsNotExempt(t *testing.T) {
 		if slices.Contains(found, "Problem PendingInClass") != pending {
 			t.Errorf("template {%s}: got %v", template, found)
 		}
+	}
+}
+
+func TestScan_GatedPodKeepsItsInjection(t *testing.T) {
+	t.Parallel()
+	injection := affinityclass.Injection{Classes: []string{"pool"}, NodeSelector: map[string]string{"pool": "p"}, Tolerations: []corev1.Toleration{{Key: "arch", Value: "arm", Effect: corev1.TaintEffectNoSchedule}}}
+	pod := clitest.Object("v1", "Pod", "queued", fmt.Sprintf("annotations: {%s: '%s'}", affinityclass.InjectedAnnotation, injection.Record(1<<10)),
+		"spec: {schedulingGates: [{name: queue}], "+inPool+", "+tolerating+"}")
+	if code, found := statusFindings(t, poolWorld("", sizedNode("p1", "pool: p", tainted), pod)); code != 0 {
+		t.Errorf("the class has lost its toleration, but the Pod has not: exit code %d, %v", code, found)
 	}
 }
