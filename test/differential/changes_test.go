@@ -73,7 +73,7 @@ func (g generator) laterChange(n *namespace, number int) change {
 		other := pick(g, n.classes[1:]...).Name
 		c := change{name: "name another default class", edits: []edit{annotate(n.object, policy.DefaultClassAnnotation, other)}}
 		if allowed := n.object.Annotations[policy.AllowedClassesAnnotation]; allowed != "" {
-			c.edits = append(c.edits, annotate(n.object, policy.AllowedClassesAnnotation, allowed+","+other))
+			c.edits = slices.Insert(c.edits, 0, annotate(n.object, policy.AllowedClassesAnnotation, allowed+","+other)) // a default must be allowed first
 		}
 		return c
 	case 4:
