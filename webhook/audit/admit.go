@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/fix"
@@ -42,6 +43,9 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	if request.Stored {
 		request.Pod.Metadata.Name, request.Pod.Metadata.UID = s.object.Name, s.uid
 		request.Devices = func() []string { return fix.DevicesOf(&corePod(request, s.needs).Spec) }
+		if len(e.nodes()) == 0 && slices.Equal(affinityclass.PinnedNodes(new(request.Pod.Spec.PodSpec())), []string{s.node}) {
+			request.Pod.Spec.NodeName = s.node // a pinned Pod that runs can be evaluated without reading its node
+		}
 	} else if s.needs != nil {
 		request.Pod.Spec.Tolerations = e.admittedTolerations(request, s.needs)
 	}

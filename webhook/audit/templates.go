@@ -136,7 +136,8 @@ type workloadStatus struct {
 	Status struct {
 		Replicas, UpdatedReplicas                      int
 		DesiredNumberScheduled, CurrentNumberScheduled int
-		Active, Succeeded                              int
+		Succeeded                                      int
+		Active                                         any // a number in a Job, and a list in a CronJob
 		Conditions                                     []condition
 
 		CurrentRevision, UpdateRevision string // of a StatefulSet
@@ -181,7 +182,8 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 		if spec.Completions != nil {
 			wanted = min(wanted, *spec.Completions-status.Succeeded)
 		}
-		t.wanted, t.missing = wanted, wanted-status.Active
+		active, _ := status.Active.(float64)
+		t.wanted, t.missing = wanted, wanted-int(active)
 	case spec.Replicas != nil || !t.controlled:
 		t.wanted, t.missing = replicas, replicas-status.Replicas
 	}

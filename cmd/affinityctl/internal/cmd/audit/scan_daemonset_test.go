@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -57,5 +58,17 @@ func TestImpact_DaemonSetLosesItsNodes(t *testing.T) {
 		if code := clitest.InvokeJSON(t, world, &report, "impact", "-f", named, "--snapshot", "-"); code != worse || report.Summary.Worse != worse {
 			t.Errorf("class {%s}: exit code %d: %+v", class, code, report)
 		}
+	}
+}
+
+func TestScan_DaemonPodWithoutNodeAccess(t *testing.T) {
+	t.Parallel()
+	const pinned = "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [p1]}]}]}}}"
+	cluster := apiserver.New(t, poolWorld("", daemonSet("", "", inPool),
+		clitest.Object("v1", "Pod", "agent-1", clitest.OwnedBy("apps/v1", "DaemonSet", "agent"), "spec: {nodeName: p1, "+inPool+", "+pinned+"}")))
+	cluster.Forbid("nodes")
+	var report audit.Report
+	if code := clitest.InvokeJSON(t, "", &report, "audit", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 0 || report.Summary.Allowed != 1 {
+		t.Errorf("exit code %d: %+v", code, report)
 	}
 }

@@ -213,3 +213,11 @@ func TestScan_GatedPodKeepsItsInjection(t *testing.T) {
 		t.Errorf("the class has lost its toleration, but the Pod has not: exit code %d, %v", code, found)
 	}
 }
+
+func TestScan_CronJobWithActiveJob(t *testing.T) {
+	t.Parallel()
+	cron := clitest.Object("batch/v1", "CronJob", "nightly", "", "spec: {jobTemplate: {spec: {template: {spec: {}}}}}, status: {active: [{kind: Job, name: nightly-1}]}")
+	if _, found := statusFindings(t, poolWorld("", sizedNode("p1", "pool: p", tainted), cron, replicated(tolerating, tolerating, "p1"))); !slices.Equal(found, []string{"Problem PendingInClass"}) {
+		t.Errorf("got %v", found)
+	}
+}
