@@ -36,18 +36,28 @@ results:
   code: 403
   fixes:
   - actor: user
-    kind: Correct
-    text: set it in spec.jobTemplate.spec.template.spec.nodeSelector
-  message: 'CronJob shop/backup (Web web): AffinityClass "dc1" requires nodeSelector
-    topology.kubernetes.io/zone=dc1 (found "dc2"); set it in spec.jobTemplate.spec.template.spec.nodeSelector'
+    field: spec.jobTemplate.spec.template.spec.nodeSelector
+    kind: AddConstraints
+    object:
+      group: batch
+      kind: CronJob
+      name: backup
+      namespace: shop
+    patch: '{"spec":{"jobTemplate":{"spec":{"template":{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}}}}'
+    text: set the class's selector in spec.jobTemplate.spec.template.spec.nodeSelector,
+      through its Helm chart
+  message: 'CronJob shop/backup (Web web): its nodeSelector topology.kubernetes.io/zone=dc2
+    conflicts with class "dc1" (topology.kubernetes.io/zone=dc1); set the class''s
+    selector in spec.jobTemplate.spec.template.spec.nodeSelector, through its Helm
+    chart'
   object:
     apiVersion: batch/v1
     kind: CronJob
     name: backup
     namespace: shop
   path: spec.jobTemplate.spec.template
-  problem: AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1
-    (found "dc2")
+  problem: its nodeSelector topology.kubernetes.io/zone=dc2 conflicts with class "dc1"
+    (topology.kubernetes.io/zone=dc1)
   reason: ContractBroken
   release: shop/web
   source:
