@@ -12,15 +12,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// checkResponse returns an error unless the Pod was denied with the code and a message that
-// contains text. Code 0 expects an admitted Pod, with text as the reason audit annotation.
+// checkResponse returns an error unless the Pod was denied with the code, and text is its reason and
+// class or a part of its message.
+// Code 0 expects an admitted Pod, with text as the reason audit annotation.
 func checkResponse(got reply, code int32, text string) error {
 	switch {
 	case got.AdmissionResponse == nil:
 		return fmt.Errorf("no answer: %d %s", got.status, got.body)
 	case code == 0 && got.Allowed && got.AuditAnnotations["reason"] == text:
 		return nil
-	case code != 0 && !got.Allowed && got.Result.Code == code && got.AuditAnnotations["reason"]+" "+got.AuditAnnotations["class"] == text:
+	case code != 0 && !got.Allowed && got.Result.Code == code && strings.TrimSpace(got.AuditAnnotations["reason"]+" "+got.AuditAnnotations["class"]) == text:
 		return nil
 	case code != 0 && !got.Allowed && got.Result.Code == code && strings.Contains(got.Result.Message, text):
 		return nil

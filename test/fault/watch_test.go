@@ -92,7 +92,7 @@ func testWithoutTenants(t *testing.T, name string, hide func(*apiProxy)) {
 	}
 	f.intercept(nil)
 	harness.Eventually(t, func() error {
-		return checkResponse(reviewPod(t, s.URL, stray), http.StatusForbidden, "outside its tenant's AffinityClasses")
+		return checkResponse(reviewPod(t, s.URL, stray), http.StatusForbidden, "FenceBroken")
 	})
 }
 

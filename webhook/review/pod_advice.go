@@ -141,10 +141,14 @@ func (a *adviser) explainUnusable(name string) (string, []Fix) {
 		return fmt.Sprintf("its %s is reserved for the namespaces whose allow-list names it", a.className(name)), []Fix{grant}
 	}
 	problem := fmt.Sprintf("it names class %q, but %s", quoted(name), a.allowedText())
-	if class, fits := a.chooseClass(name); fits {
-		return problem, append(a.moveFixes(class, name), grant)
+	class, fits := a.chooseClass(name)
+	switch {
+	case !fits:
+		return problem, []Fix{grant}
+	case !a.isLarge() && nearestClass(name, a.tenancy, a.policies) == nil && avoidsAny(a.unpinned.Spec.Constraints, []*affinityclass.Class{class}):
+		return problem, append([]Fix{grant}, a.moveFixes(class, name)...) // its own constraints show that it means that class
 	}
-	return problem, []Fix{grant}
+	return problem, append(a.moveFixes(class, name), grant)
 }
 
 // explainContradiction explains classes that have no node in common.

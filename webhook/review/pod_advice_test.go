@@ -106,6 +106,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"against its release":      {injects: true, labels: flux, class: "dc2", reason: review.ClassesConflict, kind: fix.NameClass},
 		"reserved, without a list": {injects: true, class: "gpu", reason: review.ClassReserved, kind: fix.SeparateNamespace},
 		"reserved, with a list":    {injects: true, allowed: "dc1", class: "gpu", pod: gpu, reason: review.FenceBroken, kind: fix.AllowClass, command: "kubectl annotate --overwrite namespace shop affinity.cozystack.io/allowed-classes=dc1,gpu"},
+		"unlisted, and selected":   {allowed: "dc1", class: "europe", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.AllowClass, command: "kubectl annotate --overwrite namespace shop affinity.cozystack.io/allowed-classes=dc1,europe"},
 		"toleration":               {pod: "tolerations: [{key: gpu, operator: Exists}, {key: spot}]", reason: review.ClassReserved, kind: fix.RemoveToleration, spec: `{"tolerations":[{"key":"spot"}]}`},
 		"toleration that it needs": {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.SeparateNamespace},
 		"wildcard toleration":      {daemonSet: true, pod: "tolerations: [{operator: Exists}]", reason: review.ClassReserved, kind: fix.AddConstraints},

@@ -84,7 +84,8 @@ func (a *adviser) describeEdit(e *podEdit, selector string, path func(string) st
 	if len(e.removedTaints) > 0 {
 		step(fix.RemoveToleration, "remove "+quoted(strings.Join(e.removedTaints, ", "))+" from", affinityclass.TolerationsField)
 	}
-	if e.added.NodeAffinity != nil {
+	// Some operators' resources have only a node affinity.
+	if e.added.NodeAffinity != nil || len(e.added.NodeSelector) > 0 && strings.HasSuffix(path(affinityclass.NodeSelectorField), requiredInPods) {
 		step(fix.AddConstraints, "require "+selector+" in", affinityclass.NodeAffinityField)
 	} else if len(e.added.NodeSelector) > 0 {
 		step(fix.AddConstraints, "set "+selector+" in", affinityclass.NodeSelectorField)

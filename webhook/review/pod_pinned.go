@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -207,7 +208,7 @@ func (p *podReview) checkPinnedNode(policies *policy.Snapshot, proven bool) *mis
 		which = "a node that"
 	}
 	m.violation = affinityclass.Violation{Fence: p.tenancy.Restricted, Field: nodeNameField,
-		Message: fmt.Sprintf("it is pinned to %s is not one of %s", which, p.usableNodes(policies))}
+		Message: fmt.Sprintf("it is pinned to %s is %s", which, p.closedNodes(policies))}
 	if spec.NodeName == "" || p.request.Stored {
 		m.violation.Field = affinityclass.NodeAffinityField
 	}
@@ -224,22 +225,22 @@ func pinsItsPods(class *affinityclass.Class) bool {
 	return affinityclass.PinnedNodes(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: required}}}) != nil
 }
 
-// usableNodes describes the nodes that the Pod may use.
-func (p *podReview) usableNodes(policies *policy.Snapshot) string {
-	text := "the nodes"
-	switch {
-	case len(p.compiled) > 0:
-		text += fmt.Sprintf(" of AffinityClass %q", p.compiled[0].Name())
-		for _, class := range p.compiled[1:] {
-			text += fmt.Sprintf(" and %q", class.Name())
-		}
-	case p.tenancy.Restricted:
-		text += " of the allowed classes"
+// closedNodes describes the nodes that the Pod may not use.
+func (p *podReview) closedNodes(policies *policy.Snapshot) string {
+	var ways []string
+	for _, class := range p.compiled {
+		ways = append(ways, fmt.Sprintf("outside class %q", class.Name()))
+	}
+	if len(ways) == 0 && p.tenancy.Restricted {
+		ways = append(ways, "outside the allowed classes")
+	}
+	if len(ways) == 0 {
+		ways = append(ways, "unknown")
 	}
 	if len(p.reservedClasses(policies)) > 0 {
-		text += " that are not reserved for other namespaces"
+		ways = append(ways, "reserved for other namespaces")
 	}
-	return text
+	return strings.Join(ways, " or ")
 }
 
 // pinnedVerdict is the verdict for a misplaced Pod. Its reason and text depend only on the Pod and the

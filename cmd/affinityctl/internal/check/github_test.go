@@ -13,7 +13,7 @@ import (
 func TestGitHub_WritesAnnotations(t *testing.T) {
 	pod := audit.Object{Kind: "Pod", Namespace: "shop", Name: "web"}
 	result := func(verdict review.Kind, source check.Source, violations ...affinityclass.Violation) check.Result {
-		return check.Result{Object: pod, Verdict: verdict, Reason: review.ContractBroken, Message: "50%\nof it", Source: source, Violations: violations}
+		return check.Result{Object: pod, Verdict: verdict, Reason: review.ContractBroken, Problem: "50%\nof it", Source: source, Violations: violations}
 	}
 	report := &check.Report{
 		Results: []check.Result{
@@ -23,8 +23,8 @@ func TestGitHub_WritesAnnotations(t *testing.T) {
 		},
 		Warnings: []string{"a.yaml: misspelt"},
 	}
-	const want = "::error file=a%2Cb%3Ac.yaml,line=1,title=ContractBroken::50%25%0Aof it\n" +
-		"::warning file=a.yaml,line=3,endLine=9,title=ContractBroken/nodeSelector::50%25%0Aof it\n" +
+	const want = "::error file=a%2Cb%3Ac.yaml,line=1,title=ContractBroken::Pod shop/web: 50%25%0Aof it\n" +
+		"::warning file=a.yaml,line=3,endLine=9,title=ContractBroken/nodeSelector::Pod shop/web: 50%25%0Aof it\n" +
 		"::warning::a.yaml: misspelt\n"
 	var out bytes.Buffer
 	if err := check.GitHub(&out, report); err != nil || out.String() != want {

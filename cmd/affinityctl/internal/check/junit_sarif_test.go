@@ -23,7 +23,7 @@ import (
 
 // hostile is a message that quotes input with the syntax of SARIF links and placeholders, XML and
 // workflow commands.
-const hostile = `Pod shop/bad: it names "\[click](https://example.com)" {0} <b> & 50%; name another class`
+const hostile = `it names "\[click](https://example.com)" {0} <b> & 50%; name another class`
 
 // sampleReport has every kind of verdict, and names that need escaping.
 func sampleReport() *check.Report {
@@ -34,16 +34,16 @@ func sampleReport() *check.Report {
 		return check.Source{File: file, Document: 1, Line: line, End: end}
 	}
 	broken := func(key string) affinityclass.Violation {
-		return affinityclass.Violation{Field: "spec.nodeSelector", Key: key, Want: "b", Message: "nodeSelector " + key + "=b is required, found <none> & \"nothing\""}
+		return affinityclass.Violation{Field: "spec.nodeSelector", Key: key, Want: "b", Problem: "nodeSelector " + key + "=b is required, found <none> & \"nothing\""}
 	}
 	return &check.Report{Results: []check.Result{
 		{Object: object("good"), Verdict: review.Allowed, Reason: review.ContractKept, Source: at("a b.yaml", 1, 4)},
 		{Object: object("bad"), Class: "dc1", Verdict: review.Denied, Reason: review.ContractBroken, Code: 403, Source: at("a b.yaml", 6, 0),
-			Violations: []affinityclass.Violation{broken("x"), broken("y")}, Message: hostile, FixHint: "include it"},
+			Violations: []affinityclass.Violation{broken("x"), broken("y")}, Problem: hostile, Fixes: []review.Fix{{Text: "include it"}}},
 		{Object: object("free"), Verdict: review.NotGoverned, Reason: review.NoRelease, Source: at("c.yaml", 1, 1)},
-		{Object: object("warned"), Verdict: review.Warned, Reason: review.ContractBroken, Message: "Pod shop/warned: it lacks x=b", Source: at("c.yaml", 9, 12), Violations: []affinityclass.Violation{broken("x")}},
-		{Object: object("odd"), Path: "spec.pods", Verdict: review.Unknown, Reason: check.NotChecked, Message: "not checked", Source: at("c.yaml", 14, 20)},
-		{Object: object("lost"), Verdict: review.Denied, Reason: review.ClassNotFound, Message: "no class", Source: at("c.yaml", 22, 0)},
+		{Object: object("warned"), Verdict: review.Warned, Reason: review.ContractBroken, Problem: "it lacks x=b", Source: at("c.yaml", 9, 12), Violations: []affinityclass.Violation{broken("x")}},
+		{Object: object("odd"), Path: "spec.pods", Verdict: review.Unknown, Reason: check.NotChecked, Problem: "not checked", Source: at("c.yaml", 14, 20)},
+		{Object: object("lost"), Verdict: review.Denied, Reason: review.ClassNotFound, Problem: "no class", Source: at("c.yaml", 22, 0)},
 	}}
 }
 
@@ -208,7 +208,7 @@ func TestSARIF_OneResultPerWorkload(t *testing.T) {
 
 func TestCIFormats_ShowTheMessage(t *testing.T) {
 	report := &check.Report{Results: sampleReport().Results[1:2]}
-	const want = hostile + "\nchart: include it"
+	const want = "Pod shop/bad: " + hostile + "\nfix: include it"
 	var sarif, junit, github bytes.Buffer
 	if err := errors.Join(check.SARIF(&sarif, report), check.JUnit(&junit, report, time.Now()), check.GitHub(&github, report)); err != nil {
 		t.Fatal(err)
@@ -226,7 +226,7 @@ func TestCIFormats_ShowTheMessage(t *testing.T) {
 	if err := errors.Join(json.Unmarshal(sarif.Bytes(), &log), xml.Unmarshal(junit.Bytes(), &suites)); err != nil {
 		t.Fatal(err)
 	}
-	const escaped = `Pod shop/bad: it names "\\\[click\](https://example.com)" {{0}} <b> & 50%; name another class` + "\nchart: include it"
+	const escaped = `Pod shop/bad: it names "\\\[click\](https://example.com)" {{0}} <b> & 50%; name another class` + "\nfix: include it"
 	if got := log.Runs[0].Results; len(got) != 1 || got[0].Message.Text != escaped {
 		t.Errorf("SARIF has %q, want %q", got, escaped)
 	}

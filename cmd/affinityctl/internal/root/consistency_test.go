@@ -191,7 +191,7 @@ func TestCheck_OwnersMissingFromFilesAreUnknown(t *testing.T) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 	const others = `{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: other}, spec: {template: {spec: {containers: []}}}}`
-	if code, out, errs := clitest.Invoke(t, pods+others, "check", "-f", "-"); code != 1 || !strings.Contains(out, "Pod default/b: an owner reference leads to no such object") {
+	if code, out, errs := clitest.Invoke(t, pods+others, "check", "-f", "-"); code != 1 || !strings.Contains(out, "Warned       409   Pod default/b") {
 		t.Errorf("with others of the kind: exit code %d: %s%s", code, out, errs)
 	}
 }
@@ -223,7 +223,7 @@ func TestCheck_ClassFlagOverridesTenants(t *testing.T) {
 	const dc2 = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}"
 	for _, source := range []string{"tenants", "helmreleases"} {
 		args := []string{"check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--classes", clitest.WriteFile(t, dc2), "--tenant-source", source}
-		if code, out, errs := clitest.Invoke(t, release, args...); code != 1 || !strings.Contains(out, map[string]string{"tenants": "its tenant may deny it", "helmreleases": "is not allowed by its tenant"}[source]) {
+		if code, out, errs := clitest.Invoke(t, release, args...); code != 1 || !strings.Contains(out, map[string]string{"tenants": "its tenant may deny it", "helmreleases": "Denied   403"}[source]) {
 			t.Errorf("%s: exit code %d: %s%s", source, code, out, errs)
 		}
 		// With --class, a release passes only together with its workloads.

@@ -85,7 +85,7 @@ func TestNamespaceAffinity_KeepsFence(t *testing.T) {
 		pods, says string
 	}{
 		{"a child does not replace its parent", map[string]string{"tenant-a": dc1, "tenant-a-b": dc1},
-			clitest.PodInZone("tenant-a", "dc1") + clitest.PodInZone("tenant-a-b", "dc1") + clitest.PodInZone("tenant-a", "dc2"), "could run outside its tenant's"},
+			clitest.PodInZone("tenant-a", "dc1") + clitest.PodInZone("tenant-a-b", "dc1") + clitest.PodInZone("tenant-a", "dc2"), "FenceBroken"},
 		{"a missing Tenant", map[string]string{"tenant-a-b": `"closed":true`}, clitest.PodInZone("tenant-a-b", "dc1"), "does not exist"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -113,7 +113,7 @@ func TestServerRules_StricterServerIsReported(t *testing.T) {
 		{"affinity.cozystack.io/enforce", "", []string{"why pod/disk", "audit"}, 4, "--tenant-source"},
 		{"example.org/governed", "", ofAll, 1, "--platform-label"},
 		{"affinity.cozystack.io/enforce", "", append(ofAll, "tenants", "classes dc1"), 1, "--tenant-source"},
-		{"example.org/governed", "tenants", []string{"why pod/disk"}, 1, "could run outside its tenant's"},
+		{"example.org/governed", "tenants", []string{"why pod/disk"}, 1, "FenceBroken"},
 	} {
 		cluster := clitest.Serve(t, clitest.WebManifest)
 		for _, object := range append(strings.Split(strings.Replace(acme, "affinity.cozystack.io/enforce", tt.label, 1), "---\n"), tenants, acmeNamespaceAffinity) {

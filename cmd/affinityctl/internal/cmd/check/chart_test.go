@@ -107,7 +107,7 @@ func tracedResults(t *testing.T, dir, out string) []tracedResult {
 
 const include = `make cozy-lib a dependency of the chart; then, in spec.template.spec, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`
 
-const inject = "set affinity.cozystack.io/delivery: pod on the HelmRelease (check it with --delivery pod)"
+const inject = "label namespace shop affinity.cozystack.io/inject=true (check it with --inject)"
 
 func TestChart_ResultsPointToTemplates(t *testing.T) {
 	t.Parallel()

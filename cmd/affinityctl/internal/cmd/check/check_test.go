@@ -98,7 +98,7 @@ func TestCheck_KeepsInputOrder(t *testing.T) {
 func TestCheck_TextFitsWidth(t *testing.T) {
 	t.Parallel()
 	report := &check.Report{Notes: []string{"a note of more words than there is room for on a line of so few columns"},
-		Results: []check.Result{{Verdict: "Denied", Code: 403, Message: "a message of more words than there is room for on a line of so few columns"}}}
+		Results: []check.Result{{Verdict: "Denied", Code: 403, Problem: "a message of more words than there is room for on a line of so few columns"}}}
 	const width = 50
 	text := report.Text(width)
 	for line := range strings.Lines(text) {
@@ -106,7 +106,7 @@ func TestCheck_TextFitsWidth(t *testing.T) {
 			t.Errorf("%q is longer than %d columns", line, width)
 		}
 	}
-	if said := strings.Join(strings.Fields(text), " "); !strings.Contains(said, "note: "+report.Notes[0]) || !strings.Contains(said, report.Results[0].Message) {
+	if said := strings.Join(strings.Fields(text), " "); !strings.Contains(said, "note: "+report.Notes[0]) || !strings.Contains(said, report.Results[0].Problem) {
 		t.Errorf("something is lost:\n%s", text)
 	}
 }

@@ -61,8 +61,8 @@ func TestCheck_OperatorResources(t *testing.T) {
 			for _, r := range found.Results {
 				for _, v := range r.Violations {
 					fields = append(fields, v.Field)
-					if !strings.Contains(r.Message, v.Field) {
-						t.Errorf("%q does not name %s", r.Message, v.Field)
+					if len(r.Fixes) == 0 || r.Fixes[0].Field != v.Field {
+						t.Errorf("%+v does not change %s", r.Fixes, v.Field)
 					}
 				}
 			}
