@@ -205,7 +205,7 @@ func (n namespace) awaitDenial(kind string) {
 	harness.Holds(n.t, "a Pod of a "+kind+" is denied", func() bool {
 		var events corev1.EventList
 		return world.Client.List(n.t.Context(), &events, client.InNamespace(n.name)) == nil && slices.ContainsFunc(events.Items, func(e corev1.Event) bool {
-			return e.Reason == "FailedCreate" && e.InvolvedObject.Kind == kind && strings.Contains(e.Message, "AffinityClass")
+			return e.Reason == "FailedCreate" && e.InvolvedObject.Kind == kind && strings.Contains(e.Message, "validate-pod.affinity.cozystack.io")
 		})
 	})
 }

@@ -75,7 +75,7 @@ func TestOverload_HangingReadsDoNotBlockOtherNamespaces(t *testing.T) {
 		if err := checkResponse(reviewPod(t, s.URL, fresh.pod(good)), 0, "ContractKept"); err != nil {
 			t.Error(err)
 		}
-		if err := checkResponse(reviewPod(t, s.URL, fresh.pod(bad)), 403, "requires"); err != nil {
+		if err := checkResponse(reviewPod(t, s.URL, fresh.pod(bad)), 403, "ContractBroken dc1"); err != nil {
 			t.Error(err)
 		}
 	}

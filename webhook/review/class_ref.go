@@ -207,11 +207,11 @@ func checkAllowedByParents(r *classRef, left *policy.Tenancy) *denial {
 	if left.Allows(r.class) {
 		return nil
 	}
-	allow := "allow it in the parent Tenant"
+	who, allow := "the parent tenants", "allow it in the parent Tenant"
 	if above := left.RestrictedByAncestor; above != "" {
-		allow = "allow it" + inAnnotationOf(above)
+		who, allow = who+" and the annotation of namespace "+above, "allow it"+inAnnotationOf(above)
 	}
-	return notAllowed(r, left, "the parent tenants allow", append(byUser("remove it"), byAdmin(allow)...))
+	return notAllowed(r, left, who+" allow", append(byUser("remove it"), byAdmin(allow)...))
 }
 
 // inAnnotationOf names the places that must allow a class if an ancestor's annotation restricts a tenant.

@@ -17,7 +17,7 @@ type results struct {
 	Results []struct {
 		Verdict, Reason, Message, Path string
 		Object                         struct{ Kind, Name string }
-		Violations                     []struct{ Field string }
+		Violations, Fixes              []struct{ Field string }
 	}
 	Summary struct{ Allowed, Denied, Unknown int }
 }
