@@ -93,7 +93,7 @@ func checkVerdict(t *testing.T, s server, a app, q podKind, ifGood, ifBad int32)
 	if q == good {
 		return checkResponse(reviewPod(t, s.URL, a.pod(q)), ifGood, "ContractKept")
 	}
-	return checkResponse(reviewPod(t, s.URL, a.pod(q)), ifBad, "requires")
+	return checkResponse(reviewPod(t, s.URL, a.pod(q)), ifBad, "ContractBroken "+a.class)
 }
 
 // waitForReadyz waits until /readyz?verbose returns the code and contains all texts.

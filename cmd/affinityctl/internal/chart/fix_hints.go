@@ -35,12 +35,20 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 		if len(r.Violations) > 0 {
 			found.values = c.sourceSchedulingFields(t, r.Source.Line, found)
 			found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
-			if r.FixHint = c.fixHint(t, r, found); r.FixHint != "" {
+			if r.FixHint = c.fixHint(t, r, found); r.FixHint != "" && c.prefersHint(t, r) {
 				r.PreferFix(r.FixHint)
 			}
 		}
 		r.Source.File = stripInstallNumber(t.File)
 	}
+}
+
+// prefersHint reports whether the hint is a better fix than the verdict's. It is not if the chart's
+// constraints are not the cause, or if the hint needs a HelmRelease that may not exist.
+func (c *Chart) prefersHint(t *Template, r *check.Result) bool {
+	needsPostRenderer := r.Pinned && (c.values[delivery.SchedulingKey] == nil || t.Sub)
+	return len(r.Fixes) > 0 && r.Fixes[0].Kind != "NameClass" && r.Reason != review.BinaryMalformed && r.Reason != review.ClassesConflict &&
+		(!c.plainHelm || !needsPostRenderer)
 }
 
 // includePath returns the path of the object in which the chart should include a helper.
@@ -74,8 +82,7 @@ func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
 	}
 	postRender := "set " + delivery.FormAnnotation + ": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
 	switch usesScheduling := c.values[delivery.SchedulingKey] != nil; {
-	case r.Reason == review.ClassReserved || r.Reason == review.BinaryMalformed || r.Reason == review.ClassesConflict || r.Class == "",
-		len(r.Fixes) == 0 || r.Fixes[0].Kind == "NameClass":
+	case r.Reason == review.ClassReserved || r.Class == "":
 		return "" // the chart does not lack a class, and the message has the fix
 	case first.Key != "" && first.Got != "" && first.Got != affinityclass.NotImplied:
 		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", where, first.Key, first.Got)
@@ -83,8 +90,6 @@ func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
 		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", where)
 	case r.Pinned && c.delivery == delivery.PostRenderer:
 		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where)
-	case r.Pinned && c.plainHelm && (!usesScheduling || t.Sub):
-		return ""
 	case r.Pinned && (!usesScheduling || t.Sub):
 		return "DaemonSet Pods and Pods with nodeName are not injected: " + postRender
 	case c.delivery == delivery.PostRenderer:

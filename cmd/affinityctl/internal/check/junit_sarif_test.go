@@ -34,7 +34,7 @@ func sampleReport() *check.Report {
 		return check.Source{File: file, Document: 1, Line: line, End: end}
 	}
 	broken := func(key string) affinityclass.Violation {
-		return affinityclass.Violation{Field: "spec.nodeSelector", Key: key, Want: "b", Problem: "nodeSelector " + key + "=b is required, found <none> & \"nothing\""}
+		return affinityclass.Violation{Field: "spec.nodeSelector", Key: key, Want: "b", Message: "nodeSelector " + key + "=b is required, found <none> & \"nothing\""}
 	}
 	return &check.Report{Results: []check.Result{
 		{Object: object("good"), Verdict: review.Allowed, Reason: review.ContractKept, Source: at("a b.yaml", 1, 4)},

@@ -88,7 +88,7 @@ func (r *Result) row() output.Row {
 		lines = append(lines, "cause: "+r.Problem)
 	}
 	row.Note, row.Fixes = strings.Join(append(lines, r.details...), "\n  "), r.Fixes
-	if r.FixHint != "" {
+	if len(r.Fixes) > 0 && r.Fixes[0].Text == r.FixHint {
 		row.Fixes = []review.Fix{{Text: fmt.Sprintf("%s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)}}
 	}
 	return row

@@ -156,6 +156,7 @@ spec:
 
 func TestChart_FixHintForOwnSelector(t *testing.T) {
 	t.Parallel()
+	const deliver = "set affinity.cozystack.io/delivery: pod on the HelmRelease (check it with --delivery pod)" // --delivery implies Flux
 	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, "")})
 	deliver := "affinityctl deliver --chart " + dir
 	for _, tt := range []struct{ name, delivery, has, hasNot string }{
