@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strconv"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"go.yaml.in/yaml/v3"
 )
 
@@ -111,6 +112,10 @@ func checkTrailingContent(text []byte) error {
 }
 
 func parseJSONValues(text []byte, line int) (found []rawValue, at int, err error) {
+	if text[0] == '{' && text[len(text)-1] == '}' && jsontext.Value(text).IsValid() { // as an item of a List usually is
+		lines := func() map[int]int { return jsonItemLines(text, line) }
+		return []rawValue{{json: text, origin: origin{text, line}, line: line, end: line + lastLine(text), lines: lines}}, 0, nil
+	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	counted := 0 // line is the line of this offset
 	for {

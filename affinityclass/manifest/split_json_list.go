@@ -5,13 +5,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
+
+	"github.com/go-json-experiment/json/jsontext"
 )
 
 // jsonItems streams the items of a JSON List.
 type jsonItems struct {
-	decoder *json.Decoder
+	decoder *jsontext.Decoder
 	lines   *lineCounter
 	rest    map[string]json.RawMessage // the other fields of the List
 	inside  bool                       // items may follow
@@ -66,37 +67,39 @@ func (s *splitter) startJSONList(text []byte, line int) bool {
 
 func newJSONItems(in io.Reader) *jsonItems {
 	lines := &lineCounter{in: in, limit: MaxObjectBytes}
-	return &jsonItems{decoder: json.NewDecoder(lines), lines: lines, rest: map[string]json.RawMessage{}}
+	decoder := jsontext.NewDecoder(lines, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	return &jsonItems{decoder: decoder, lines: lines, rest: map[string]json.RawMessage{}}
 }
 
 // open reads up to the first item. It returns false if the value has no items array.
 func (j *jsonItems) open() bool {
-	if token, err := j.decoder.Token(); err != nil || token != json.Delim('{') {
+	if token, err := j.decoder.ReadToken(); err != nil || token.Kind() != '{' {
 		return false
 	}
 	if found, err := j.readFields(); err != nil || !found {
 		return false
 	}
-	token, err := j.decoder.Token()
-	j.inside = err == nil && token == json.Delim('[')
+	token, err := j.decoder.ReadToken()
+	j.inside = err == nil && token.Kind() == '['
 	return j.inside
 }
 
 // readFields reads fields until it reaches "items", and reports whether it did.
 func (j *jsonItems) readFields() (bool, error) {
-	for j.decoder.More() {
-		name, err := j.decoder.Token()
+	for j.decoder.PeekKind() != '}' {
+		token, err := j.decoder.ReadToken()
 		if err != nil {
 			return false, err
 		}
+		name := token.String()
 		if name == "items" {
 			return true, nil
 		}
-		var value json.RawMessage
-		if err := j.decoder.Decode(&value); err != nil {
+		value, err := j.decoder.ReadValue()
+		if err != nil {
 			return false, err
 		}
-		j.rest[fmt.Sprint(name)] = value
+		j.rest[name] = bytes.Clone(value)
 	}
 	return false, nil
 }
@@ -110,13 +113,14 @@ func (j *jsonItems) stringField(field string) (text string) {
 // next returns the next item and the number of lines before it, or io.EOF after the last item.
 func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
 	j.lines.limit = j.decoder.InputOffset() + MaxObjectBytes
-	if !j.inside || !j.decoder.More() {
+	if !j.inside || j.decoder.PeekKind() == ']' {
 		return nil, 0, io.EOF
 	}
-	if err := j.decoder.Decode(&item); err != nil {
+	value, err := j.decoder.ReadValue()
+	if err != nil {
 		return nil, 0, err
 	}
-	return item, j.lines.before(j.decoder.InputOffset() - int64(len(item))), nil
+	return bytes.Clone(value), j.lines.before(j.decoder.InputOffset() - int64(len(value))), nil
 }
 
 // nextJSON returns the next item or, after the last one, the List's envelope.
@@ -138,22 +142,27 @@ var errDuplicateItems = errors.New("the List has a duplicate items field")
 
 // close reads from the end of the items to the end of the List.
 func (j *jsonItems) close() error {
-	if _, err := j.decoder.Token(); err != nil {
+	if _, err := j.decoder.ReadToken(); err != nil {
 		return err
 	}
 	if again, err := j.readFields(); err != nil || again {
 		return cmp.Or(err, errDuplicateItems)
 	}
-	_, err := j.decoder.Token()
+	_, err := j.decoder.ReadToken()
 	return err
 }
 
 // failJSON returns an error with its line. Inside a List, the end of the stream is unexpected.
 func (s *splitter) failJSON(err error) (chunk, error) {
-	if errors.Is(err, io.EOF) {
+	offset := s.list.json.decoder.InputOffset()
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = io.ErrUnexpectedEOF
+	} else if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		offset, err = syntax.ByteOffset, syntax.Err
+	} else if errors.Is(err, ErrTooLarge) {
+		offset, err = offset+int64(skipSeparators(s.list.json.decoder.UnreadBuffer(), 0)), ErrTooLarge
 	}
-	return chunk{line: s.list.line + s.list.json.lines.before(s.list.json.decoder.InputOffset())}, err
+	return chunk{line: s.list.line + s.list.json.lines.before(offset)}, err
 }
 
 // closeJSON returns the List's envelope and resumes normal splitting after the List.
@@ -166,8 +175,7 @@ func (s *splitter) closeJSON() (chunk, error) {
 		return s.failJSON(err)
 	}
 	s.line = l.line + j.lines.before(j.decoder.InputOffset()) - 1 // the rest of its last line is read as a new line
-	buffered, _ := io.ReadAll(j.decoder.Buffered())               // cannot fail
-	s.unread(buffered)
+	s.unread(j.decoder.UnreadBuffer())
 	s.list, s.afterJSONList = nil, true
 	return chunk{text: text, line: l.line, list: l, envelope: true}, nil
 }

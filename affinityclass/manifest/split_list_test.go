@@ -107,7 +107,7 @@ func TestRead_SplitListErrors(t *testing.T) {
 		{"an item that does not parse", "apiVersion: v1\nitems:\n" + podB + "- a: b\n   c: d\n  e: f\nkind: List\n", "f.yaml: document 2, line 7: "},
 		{"something else with items", "apiVersion: v1\nitems:\n" + podB + "kind: Basket\n", "f.yaml: document 2, line 1: the object has an items field"},
 		{"JSON that ends too soon", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n", "f.yaml: document 2, line 3: read: unexpected EOF"},
-		{"JSON that does not parse", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n{]}", "f.yaml: document 2, line 3: read: invalid character"},
+		{"JSON that does not parse", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n{]}", "f.yaml: document 2, line 4: read: invalid character"},
 		{"something else with items in JSON", "{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + "],\n\"kind\":\"Basket\"}", "f.yaml: document 2, line 1: the object has an items field"},
 		{"no kind", "apiVersion: v1\nitems:\n" + podB, "f.yaml: document 2, line 1: the object has no kind"},
 	}
