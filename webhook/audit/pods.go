@@ -79,6 +79,13 @@ func (n *podNeeds) addTo(spec *corev1.PodSpec) {
 	}
 }
 
+// clamp applies state.ClampQuantities in place. It does nothing if n is nil.
+func (n *podNeeds) clamp() {
+	var pod corev1.Pod
+	n.addTo(&pod.Spec)
+	state.ClampQuantities(&pod)
+}
+
 type podCondition struct {
 	Type    corev1.PodConditionType `json:"type"`
 	Reason  string                  `json:"reason"`

@@ -219,9 +219,7 @@ func (sc *Scanner) addPod(pod Pod) error {
 		return nil
 	}
 	like := &subject{podDetails: pod.podDetails}
-	if like.needs != nil {
-		state.ClampQuantities(like.needs)
-	}
+	like.needs.clamp()
 	var err error
 	switch like.request, err = pod.request(); {
 	case pod.unread != nil:

@@ -1,11 +1,13 @@
 package audit
 
 import (
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
@@ -23,5 +25,24 @@ func TestAddHeld_OnlyAdjacentPodsShareARequest(t *testing.T) {
 	}
 	if s := impact.subjects; s[1].request != s[0].request || s[3].request == s[0].request {
 		t.Errorf("the requests are %p, %p, %p and %p", s[0].request, s[1].request, s[2].request, s[3].request)
+	}
+}
+
+// Arithmetic on such a quantity is very slow, and a tenant can write one.
+func TestAdd_CapsHugeQuantities(t *testing.T) {
+	const spec = `spec: {containers: [{resources: {requests: {cpu: "1e99"}}}]}`
+	documents, err := manifest.Read("", strings.NewReader(
+		"{apiVersion: v1, kind: Pod, metadata: {name: a}, "+spec+"}\n---\n{apiVersion: batch/v1, kind: Job, metadata: {name: b}, spec: {template: {"+spec+"}}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	scanner := NewScanner(state.New(state.Options{}), KnownKinds())
+	for i := range documents {
+		if err := scanner.Add(&documents[i]); err != nil {
+			t.Fatal(err)
+		}
+		if s := scanner.subjects[i]; corePod(s.request, s.needs).Spec.Containers[0].Resources.Requests.Cpu().AsApproximateFloat64() > 2e30 {
+			t.Errorf("the request of the %s is not capped", s.object.Kind)
+		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -190,7 +189,7 @@ func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
 	if t.needs = new(spec.Template.Spec.podNeeds); t.Owner.Object.Kind == "CronJob" {
 		t.needs = new(spec.JobTemplate.Spec.Template.Spec.podNeeds)
 	}
-	state.ClampQuantities(t.needs)
+	t.needs.clamp()
 	if t.Owner.Object.GroupKind == statefulSetKind {
 		t.revision, t.ordered, t.firstOrdinal = status.UpdateRevision, spec.PodManagementPolicy != "Parallel", spec.Ordinals.Start
 		if t.revision == "" || t.revision != status.CurrentRevision {
