@@ -43,14 +43,14 @@ func (s *Snapshot) FitReplicas(replicas []Replica, options ReplicaOptions) bool 
 	for i := range replicas {
 		waiting[i] = &replicas[i]
 	}
-	next := 0 // the search goes on after the node that was chosen last
+	fitter := replicaFitter{overlay: o, vacant: options.Vacant}
 	for {
 		var failed []*Replica
 		for i, r := range waiting {
 			if last := len(failed) - 1; last >= 0 && failed[last] == waiting[i-1] && failed[last].Request == r.Request {
 				r.Node, r.Reason = "", failed[last].Reason
 			} else {
-				next = fitReplica(o, r, next, options.Vacant)
+				fitter.fit(r)
 			}
 			if o.Exhausted() {
 				return false
@@ -70,15 +70,54 @@ func (s *Snapshot) FitReplicas(replicas []Replica, options ReplicaOptions) bool 
 // a Replica describes those nodes.
 var firstStages = []string{StageNodeName, StageNodeSelector, StageVolumeBinding, StageVolumeZone}
 
-// fitReplica places one replica. It searches from the index start, and returns the next start.
-func fitReplica(o *cluster.Overlay, r *Replica, start int, vacant bool) int {
-	c := o.NewCycle(r.Request, "")
-	if vacant {
-		c = c.Vacant()
+// replicaFitter places replicas one after another.
+type replicaFitter struct {
+	overlay *cluster.Overlay
+	vacant  bool
+	next    int // the search goes on after the node that was chosen last
+
+	// cycle and rows serve consecutive replicas of one Request, because a PreFilter may visit every node.
+	cycle *cluster.Cycle
+	rows  []filter.Row
+}
+
+// prepare runs the PreFilters for a request, unless their state is still valid.
+func (f *replicaFitter) prepare(r *Request) {
+	if f.cycle != nil && f.cycle.Pod == r {
+		return
 	}
-	rows := filter.RunPreFilters(c, filter.Plugins(c), o.Order)
+	if f.cycle = f.overlay.NewCycle(r, ""); f.vacant {
+		f.cycle = f.cycle.Vacant()
+	}
+	f.rows = filter.RunPreFilters(f.cycle, filter.Plugins(f.cycle), f.overlay.Order)
 	rank := func(row filter.Row) uint { return uint(slices.Index(firstStages, row.Name)) } //nolint:gosec // -1 sorts last
-	slices.SortStableFunc(rows, func(a, b filter.Row) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(f.rows, func(a, b filter.Row) int { return cmp.Compare(rank(a), rank(b)) })
+}
+
+// place puts the prepared request on a node, and updates the state of the filters. It discards that
+// state if the Pod replaces another, or has volumes, devices or binary affinity.
+func (f *replicaFitter) place(n *cluster.NodeInfo) {
+	c, r := f.cycle, f.cycle.Pod
+	placed := f.overlay.Place(r, n.Name)
+	if c.Exhausted() || c.Self != nil || r.Daemon.Set != "" || len(r.Volumes)+len(r.Claims) > 0 || r.Binary.Requires() {
+		f.cycle = nil
+		return
+	}
+	for _, term := range r.PlacedTerms {
+		c.Spend(term.Steps)
+	}
+	for _, row := range f.rows {
+		if plugin, ok := row.Plugin.(filter.PreFilterExtensions); ok && plugin.Concerns(placed) {
+			plugin.AddPod(placed)
+		}
+	}
+	c.NodeSteps += len(r.RequiredAffinity) + len(r.RequiredAntiAffinity) // each term visits the added Pods
+}
+
+// fit places one replica.
+func (f *replicaFitter) fit(r *Replica) {
+	f.prepare(r.Request)
+	o, c, rows := f.overlay, f.cycle, f.rows
 	furthest, reason := -1, &Reason{Stage: StageNodeSelector, Rule: "there are no nodes"}
 	fits := func(n *cluster.NodeInfo) bool {
 		o.Spend(len(rows) + c.NodeSteps + r.Request.FilterSteps())
@@ -92,18 +131,18 @@ func fitReplica(o *cluster.Overlay, r *Replica, start int, vacant bool) int {
 			}
 			return false
 		}
-		o.Place(r.Request, n.Name)
+		f.place(n)
 		r.Node, r.Reason = n.Name, nil
 		return true
 	}
 	if n := o.NodeOf(r.Node); n != nil && n.Node != nil && fits(n) {
-		return start
+		return
 	}
 	for i := 0; i < len(o.Order) && !o.Exhausted(); i++ {
-		if at := (start + i) % len(o.Order); fits(o.Order[at]) {
-			return at + 1
+		if at := (f.next + i) % len(o.Order); fits(o.Order[at]) {
+			f.next = at + 1
+			return
 		}
 	}
 	r.Node, r.Reason = "", reason
-	return start
 }

@@ -89,12 +89,13 @@ func (o *Overlay) NamespaceOf(name string) *namespace {
 }
 
 // Place adds a Pod to a node so that later requests see it. If the Pod is already scheduled, it
-// moves.
-func (o *Overlay) Place(r *podinfo.PodInfo, on string) {
+// moves. It returns the new entry.
+func (o *Overlay) Place(r *podinfo.PodInfo, on string) *Placed {
 	o.evict(o.findExisting(r))
 	p := o.Assumed(r)
 	o.AddPod(p, o.NodeOf(on))
 	o.added = append(o.added, p)
+	return p
 }
 
 // Assumed converts a request to a Placed that has no node yet.
