@@ -81,6 +81,9 @@ func (s *watchStore) IsWatchListSemanticsUnSupported() bool { return s.mustRelis
 // list reads one page and strips it immediately, because the reflector holds all pages in memory
 // when the API server does not stream lists.
 func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+	if s.kind.GroupKind() == state.Pod {
+		return s.listPackedPods(ctx)
+	}
 	list, asked, err := s.buildListRequest(options)
 	if err == nil {
 		err = s.retryWhileNotServed(ctx, func() error { return s.client.List(ctx, list, asked) })
@@ -220,6 +223,10 @@ func (s *watchStore) Replace(objects []any, version string) error {
 	s.resourceVersion.Store("") // the list may be older than the current content
 	listed := make(map[types.NamespacedName]bool, len(objects))
 	for _, object := range objects {
+		if packed, ok := object.(*packedPod); ok {
+			listed[packed.key] = true
+			continue
+		}
 		typed, err := s.checkType(object)
 		if err != nil {
 			return err
@@ -232,6 +239,13 @@ func (s *watchStore) Replace(objects []any, version string) error {
 		}
 	}
 	for _, object := range objects {
+		if packed, ok := object.(*packedPod); ok {
+			pod := &corev1.Pod{}
+			if err := pod.Unmarshal(packed.encoded); err != nil {
+				return fmt.Errorf("decode Pod %s: %w", packed.key, err)
+			}
+			object = pod
+		}
 		if err := s.Add(object); err != nil {
 			return err
 		}
@@ -246,9 +260,12 @@ func (s *watchStore) Replace(objects []any, version string) error {
 // Resync does nothing, because the State has no event handlers.
 func (s *watchStore) Resync() error { return nil }
 
-// Transformer strips the objects that the reflector buffers during a streamed list.
+// Transformer strips the objects that the reflector buffers during a streamed list, and packs Pods.
 func (s *watchStore) Transformer() cache.TransformFunc {
 	return func(object any) (any, error) {
+		if pod, ok := object.(*corev1.Pod); ok {
+			return s.packPod(pod)
+		}
 		if typed, ok := object.(client.Object); ok {
 			s.kind.Cut(s.options, typed)
 		}
