@@ -180,16 +180,14 @@ run_certmanager = go -C test/certmanager test -count=1 -timeout 20m -v ./...
 e2e-certmanager: control-plane programs bin/certmanager
 	@$(step) "issue, inject and renew certificates: up to 5 minutes the first time" $(run_certmanager)
 
-## bench: run the benchmarks; BEFORE=PATH also measures a server built from another commit
+## bench: run the benchmarks of docs/performance.md
 .PHONY: bench
-bench: control-plane programs bin/chromium
-	go build -o $(bin)/bench ./test/bench
-	$(bin)/bench -before "$(BEFORE)"
-	go -C test/conformance test -run '^$$' -bench . -cpu 1 -timeout 30m
+bench: control-plane programs
+	go run ./test/bench
+	go test -p 1 -run '^$$' -bench . ./webhook ./webhook/review ./affinityclass/placement/maintenance
+	go -C test/conformance test -run '^$$' -bench . -cpu 1
 	go -C test/tools/kubeconform build -buildvcs=false -o $(bin)/kubeconform github.com/yannh/kubeconform/cmd/kubeconform
 	go -C test/tools/kubeconform run -buildvcs=false . $(bin)/affinityctl $(bin)/kubeconform
-	go test -run '^$$' -bench . -benchtime 1x -timeout 60m ./test/page
-	go test -run '^$$' -bench . -benchmem -timeout 60m $(unit_packages)
 
 ## lint: run golangci-lint, including the import rules
 .PHONY: lint

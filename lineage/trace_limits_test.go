@@ -181,19 +181,3 @@ func TestTrace_UnknownWrapsGetterError(t *testing.T) {
 		t.Errorf("got %v", unknown.Err)
 	}
 }
-
-func BenchmarkTraceWarm(b *testing.B) {
-	world := chains.Draw("Pod shop/p < ReplicaSet r < Deployment d @ shop/web")
-	objects := map[lineage.Ref]*lineage.Object{}
-	trace(world)
-	for _, ref := range world.Reads() {
-		objects[ref] = world.Find(ref.Kind, ref.Name)
-	}
-	get := getter(func(_ context.Context, ref lineage.Ref) (*lineage.Object, error) { return objects[ref], nil })
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, ok := lineage.Trace(context.Background(), world.Start, get).(lineage.Resolved); !ok {
-			b.Fatal("not resolved")
-		}
-	}
-}

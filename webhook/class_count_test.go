@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"testing"
-	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
@@ -68,7 +66,7 @@ func podsByVerdict() map[string]string {
 	return map[string]string{"allowed": compliantPod(), "denied": violatingPod()}
 }
 
-// This test counts allocations, which are deterministic. BenchmarkReviewAmongClasses measures time.
+// This test counts allocations, which are deterministic.
 func TestValidatePod_AllocationsIndependentOfClassCount(t *testing.T) {
 	if testing.Short() {
 		t.Skip("counts allocations, which the race detector distorts")
@@ -84,47 +82,5 @@ func TestValidatePod_AllocationsIndependentOfClassCount(t *testing.T) {
 		if b > a*maxAllocationRatio {
 			t.Errorf("%s: %.0f allocations among %d classes, %.0f among %d", name, a, fewClasses, b, manyClasses)
 		}
-	}
-}
-
-// timeRatio compares the medians of interleaved runs.
-func timeRatio(a, b http.Handler, body string) float64 {
-	var times [2][]time.Duration
-	for range timingRuns {
-		for i, h := range []http.Handler{a, b} {
-			start := time.Now()
-			for range 20 {
-				reviewOnce(h, body)
-			}
-			times[i] = append(times[i], time.Since(start))
-		}
-	}
-	slices.Sort(times[0])
-	slices.Sort(times[1])
-	return float64(times[1][timingRuns/2]) / float64(times[0][timingRuns/2])
-}
-
-func BenchmarkReviewAmongClasses(b *testing.B) {
-	for _, name := range []string{"allowed", "denied"} {
-		body := podsByVerdict()[name]
-		for _, classes := range []int{fewClasses, manyClasses} {
-			b.Run(fmt.Sprintf("%s/%d", name, classes), func(b *testing.B) {
-				h := handlerWithClasses(classes)
-				b.ReportAllocs()
-				for b.Loop() {
-					reviewOnce(h, body)
-				}
-			})
-		}
-		b.Run(name+"/ratio", func(b *testing.B) {
-			small, large := handlerWithClasses(fewClasses), handlerWithClasses(manyClasses)
-			var ratios []float64
-			for b.Loop() {
-				ratios = append(ratios, timeRatio(small, large, body))
-			}
-			slices.Sort(ratios)
-			b.ReportMetric(0, "ns/op") // only the ratio matters
-			b.ReportMetric(ratios[len(ratios)/2], "ratio")
-		})
 	}
 }

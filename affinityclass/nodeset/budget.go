@@ -8,8 +8,7 @@ import "math"
 // Unproven.
 //
 // Typical checks take fewer than 500 steps. The budget also limits input size: a Pod whose
-// constraints contain more than about 5,000 keys and values is unproven. BenchmarkSubsetWorstCase
-// measures how long the full budget takes.
+// constraints contain more than about 5,000 keys and values is unproven.
 const Budget = 40_000
 
 // Step costs of the basic operations. Comparing a key's state with one side of a box costs one or a

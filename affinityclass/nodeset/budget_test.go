@@ -71,18 +71,6 @@ func TestSubset_WorstCasesStopAtBudget(t *testing.T) {
 	}
 }
 
-// BenchmarkSubsetWorstCase measures how long Budget lasts. A case that is far slower than the
-// others points to work that is not counted in steps.
-func BenchmarkSubsetWorstCase(b *testing.B) {
-	for _, tt := range worstCases() {
-		b.Run(tt.name, func(b *testing.B) {
-			for b.Loop() {
-				Subset(tt.inner.set(), tt.outer)
-			}
-		})
-	}
-}
-
 // One Pod can be checked against nine classes with 17 subset checks each, so the total needs a
 // limit.
 func TestAllowance_LimitsTotalSteps(t *testing.T) {

@@ -191,6 +191,7 @@ func TestSubset_ShrinksWitnessWhenBudgetRunsOut(t *testing.T) {
 }
 
 func TestSubset_LiteralCaseDoesNotAllocate(t *testing.T) {
+	const zone = "topology.kubernetes.io/zone"
 	inner := Of(map[string]string{"disk": "ssd", zone: "dc1", "pool": "p7"}, parse("a exists").Selector)
 	for name, outer := range map[string]Set{"class": parse(zone + "=dc1; disk=ssd").set().Compile(), "fence": tenants(200)} {
 		allocs := testing.AllocsPerRun(100, func() {
@@ -202,4 +203,13 @@ func TestSubset_LiteralCaseDoesNotAllocate(t *testing.T) {
 			t.Errorf("%s: got %v allocations, want none", name, allocs)
 		}
 	}
+}
+
+// tenants returns a typical fence of n classes with one label each.
+func tenants(n int) Set {
+	var sets []Set
+	for i := range n {
+		sets = append(sets, Of(map[string]string{"pool": "p" + value(i)[1:]}, nil))
+	}
+	return Union(sets...)
 }

@@ -2,7 +2,6 @@ package state
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -134,21 +133,5 @@ func TestReleases_Deploying(t *testing.T) {
 	s.SetUnread(HelmRelease, "shop", ErrNotInFiles)
 	if _, err := (Fixed{s}).Deploying(t.Context(), "shop"); !errors.Is(err, ErrNotInFiles) {
 		t.Errorf("with unread HelmReleases: got error %v, want %v", err, ErrNotInFiles)
-	}
-}
-
-// The cost of an update should not depend on the number of siblings.
-func BenchmarkReleases_SetChild(b *testing.B) {
-	for _, siblings := range []int{10, 10_000} {
-		b.Run(fmt.Sprint(siblings, " siblings"), func(b *testing.B) {
-			c := newReleases()
-			for i := range siblings {
-				c.set(toLineage(childOf(fmt.Sprint("web-", i), "", "web")))
-			}
-			one := toLineage(childOf("web-5", "", "web"))
-			for b.Loop() {
-				c.set(one)
-			}
-		})
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -81,60 +80,4 @@ func TestShares_RateLimitIsPerNamespace(t *testing.T) {
 	if server.Reads() != 6 {
 		t.Errorf("%d reads, wanted 6", server.Reads())
 	}
-}
-
-// BenchmarkNoisyNeighbor reports the median latency of uncached reads while another namespace
-// requests missing objects in a loop, as a ratio to the latency without that load. The target is
-// below 2. The server delays each response so that queueing, not CPU time, dominates.
-func BenchmarkNoisyNeighbor(b *testing.B) {
-	server := serve(b)
-	server.Before(func(*http.Request) { time.Sleep(10 * time.Millisecond) })
-	reader := newReader(b, server, cluster.Options{})
-	next := 0
-	measure := func() time.Duration {
-		next += 31
-		return medianRead(b, reader, next)
-	}
-	measure() // warm up connections and discovery
-	var alone, underLoad time.Duration
-	for round := 0; b.Loop(); round++ {
-		alone += measure()
-		stop := makeNoise(b, reader, round)
-		underLoad += measure()
-		stop()
-	}
-	b.ReportMetric(float64(underLoad)/float64(alone), "latency-ratio")
-}
-
-func medianRead(t testing.TB, reader *cluster.Reader, from int) time.Duration {
-	t.Helper()
-	var took []time.Duration
-	for i := range 31 {
-		began := time.Now()
-		if _, err := reader.Begin("quiet").Get(t.Context(), configMap("quiet", from+i)); isTemporary(err) {
-			t.Fatal(err)
-		}
-		took = append(took, time.Since(began))
-	}
-	slices.Sort(took)
-	return took[len(took)/2]
-}
-
-func makeNoise(t testing.TB, reader *cluster.Reader, round int) (stop func()) {
-	noise, cancel := context.WithCancel(t.Context())
-	var loud sync.WaitGroup
-	for i := range 32 {
-		loud.Go(func() {
-			for j := 0; noise.Err() == nil; j++ {
-				number := (round*32+i)*1_000_000 + j
-				short, done := context.WithTimeout(noise, 100*time.Millisecond)
-				_, _ = reader.Begin("loud").Get(short, configMap("loud", number))
-				_, _ = reader.Begin("loud").Get(short, unknownKindRef(number))
-				done()
-				time.Sleep(10 * time.Millisecond)
-			}
-		})
-	}
-	time.Sleep(100 * time.Millisecond)
-	return func() { cancel(); loud.Wait() }
 }

@@ -435,21 +435,3 @@ func TestNew_RequiresConfig(t *testing.T) {
 		t.Error("New succeeded without a Config")
 	}
 }
-
-func BenchmarkGetWarm(b *testing.B) {
-	world := chains.Draw("Pod shop/web-x < ReplicaSet web-7c < Deployment web @ shop/web")
-	server := serve(b, world)
-	reader := newReader(b, server, cluster.Options{Releases: staticReleases{world}})
-	warm := func() {
-		if !isResolved(lineage.Trace(context.Background(), world.Start, reader.Begin("shop"))) {
-			b.Fatal("not resolved")
-		}
-	}
-	warm()
-	before := server.Reads()
-	b.ReportAllocs()
-	for b.Loop() {
-		warm()
-	}
-	b.ReportMetric(float64(server.Reads()-before), "reads")
-}

@@ -10,59 +10,47 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/go-logr/logr"
-	ctrl "sigs.k8s.io/controller-runtime"
-	ctrlwebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// This file implements the minimal webhook servers that the benchmark compares the real server
-// with.
+// This file implements the empty webhooks that the benchmark compares the real server with.
 
 const (
-	stock      = "stock"
-	bare       = "bare"
 	reviewPath = "/validate-pod"
-	// patchPath is followed by the name of a file in the certificate directory. The bare server
+	// patchPath is followed by the name of a file in the certificate directory. The empty webhook
 	// responds with the JSON patch in that file.
 	patchPath   = "/patch/"
 	patchSuffix = ".patch"
 )
 
-// serve runs the server that -serve names until ctx is cancelled.
-func serve(ctx context.Context, o options) error {
-	ctrl.SetLogger(logr.Discard())
-	switch o.baseline {
-	case stock:
-		return serveStock(ctx, o)
-	case bare:
-		return serveBare(ctx, o)
-	case inMemory:
-		return serveMemory(ctx, o)
+// startEmptyWebhooks runs the empty webhooks in a child process, and returns their URL.
+func startEmptyWebhooks(ctx context.Context, cp *controlplane.ControlPlane) (string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
 	}
-	return fmt.Errorf("unknown server %q: use stock, bare or memory", o.baseline)
+	port, err := controlplane.FreePort()
+	if err != nil {
+		return "", err
+	}
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	return "https://" + address, cp.Run(ctx, controlplane.Process{
+		Name: "empty-webhooks", Path: self, Args: []string{"-serve", address, "-certs", filepath.Join(cp.Dir(), "serving")},
+		Ready: func(context.Context) error {
+			conn, err := net.Dial("tcp", address)
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		},
+	})
 }
 
-func serveStock(ctx context.Context, o options) error {
-	host, port, err := net.SplitHostPort(o.address)
-	if err != nil {
-		return err
-	}
-	number, err := strconv.Atoi(port)
-	if err != nil {
-		return err
-	}
-	server := ctrlwebhook.NewServer(ctrlwebhook.Options{Host: host, Port: number, CertDir: o.certs})
-	server.Register(reviewPath, &admission.Webhook{Handler: admission.HandlerFunc(
-		func(context.Context, admission.Request) admission.Response { return admission.Allowed("") })})
-	return server.Start(ctx)
-}
-
-func serveBare(ctx context.Context, o options) error {
+func serveEmptyWebhooks(ctx context.Context, o options) error {
 	mux := http.NewServeMux()
 	mux.HandleFunc(reviewPath, allowWith(""))
 	patches, err := filepath.Glob(filepath.Join(o.certs, "*"+patchSuffix))
@@ -77,7 +65,7 @@ func serveBare(ctx context.Context, o options) error {
 		mux.HandleFunc(patchPath+filepath.Base(file), allowWith(`,"patchType":"JSONPatch","patch":"`+base64.StdEncoding.EncodeToString(patch)+`"`))
 	}
 	server := &http.Server{
-		Addr: o.address, Handler: mux, ReadHeaderTimeout: 10 * time.Second,
+		Addr: o.serve, Handler: mux, ReadHeaderTimeout: 10 * time.Second,
 		TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}},
 	}
 	context.AfterFunc(ctx, func() { server.Close() })

@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/controlplane"
@@ -73,7 +74,9 @@ func (c *creationCluster) installServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.server = newTarget("", p.URL, p.ControlPlane.CA().CertPEM(), clientSetup{1, 1, http1}).clients[0]
+	if c.server, err = rest.HTTPClientFor(&rest.Config{TLSClientConfig: rest.TLSClientConfig{CAData: p.ControlPlane.CA().CertPEM()}}); err != nil {
+		return err
+	}
 	configurations, err := platform.Rendered(ctx, nil, "webhook/validating.yaml")
 	if err != nil {
 		return err
@@ -174,7 +177,7 @@ func (c *creationCluster) installBaselines(ctx context.Context) error {
 			return err
 		}
 	}
-	baselines, err := startBaselines(ctx, c.platform)
+	url, err := startEmptyWebhooks(ctx, c.platform.ControlPlane)
 	if err != nil {
 		return err
 	}
@@ -182,7 +185,7 @@ func (c *creationCluster) installBaselines(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.platform.Point(ctx, baselines.bare, configurations...)
+	return c.platform.Point(ctx, url, configurations...)
 }
 
 // awaitSetups waits until every setup admits a Pod as it should, so that none is measured while it

@@ -1,14 +1,7 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
-	"fmt"
-	"net"
-	"os"
-	"path/filepath"
-	"strings"
-	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -18,37 +11,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/wait"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/test/controlplane"
-	"github.com/cozystack/affinityclass/test/platform"
 )
+
+// This file defines the objects with which Pod creation is measured.
 
 const namespace = "bench"
 
-// createWorkload creates a class, a release and its Deployment. It returns an AdmissionReview for a
-// Pod of the Deployment's ReplicaSet, so the owner chain has three hops.
-func createWorkload(ctx context.Context, p *platform.Platform) ([]byte, error) {
-	if err := p.ControlPlane.CreateNamespace(ctx, namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
-		return nil, err
-	}
-	for _, object := range []client.Object{classOfZone("dc1"), release(), deployment()} {
-		if err := p.Client.Create(ctx, object); err != nil {
-			return nil, fmt.Errorf("create %s: %w", object.GetName(), err)
-		}
-	}
-	var sets appsv1.ReplicaSetList
-	err := wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		err := p.Client.List(ctx, &sets, client.InNamespace(namespace))
-		return len(sets.Items) == 1, err
-	})
-	if err != nil {
-		return nil, err
-	}
-	return reviewOf(pod(&sets.Items[0]))
-}
+// chartEnv is the environment that the chart sets for the server.
+var chartEnv = []string{"MEMORY_LIMIT=536870912"}
 
 func classOfZone(zone string) *v1alpha1.AffinityClass {
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: zone}}
@@ -127,51 +99,4 @@ func reviewOf(pod *corev1.Pod) ([]byte, error) {
 			Object: runtime.RawExtension{Raw: raw},
 		},
 	})
-}
-
-// servers holds the addresses of the servers to compare.
-type servers struct {
-	ours, stock, bare string
-	variants          map[string]string // URLs of variants of our server, by name
-	ca                []byte
-	pids              map[string]int // process IDs by URL, where known
-}
-
-// startBaselines runs the two baselines as child processes of this program.
-func startBaselines(ctx context.Context, p *platform.Platform) (servers, error) {
-	s := servers{ours: p.URL, ca: p.ControlPlane.CA().CertPEM()}
-	self, err := os.Executable()
-	if err != nil {
-		return s, err
-	}
-	for name, url := range map[string]*string{stock: &s.stock, bare: &s.bare} {
-		port, err := controlplane.FreePort()
-		if err != nil {
-			return s, err
-		}
-		address := fmt.Sprintf("127.0.0.1:%d", port)
-		*url = "https://" + address
-		err = p.ControlPlane.Run(ctx, controlplane.Process{Name: name, Path: self,
-			Args: []string{"-serve", name, "-address", address, "-certs", filepath.Join(p.ControlPlane.Dir(), "serving")}})
-		if err != nil {
-			return s, err
-		}
-	}
-	return s, awaitListeners(ctx, s.stock, s.bare)
-}
-
-func awaitListeners(ctx context.Context, urls ...string) error {
-	for _, url := range urls {
-		err := wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, 10*time.Second, true, func(context.Context) (bool, error) {
-			conn, err := net.Dial("tcp", strings.TrimPrefix(url, "https://"))
-			if err != nil {
-				return false, nil
-			}
-			return true, conn.Close()
-		})
-		if err != nil {
-			return fmt.Errorf("wait for %s: %w", url, err)
-		}
-	}
-	return nil
 }

@@ -17,7 +17,7 @@ import (
 // kube-scheduler's PreFilter and Filter plugins on all nodes. The two run in alternation. The target
 // is a ratio below 1.
 func BenchmarkAgainstKubeScheduler(b *testing.B) {
-	for _, nodes := range []int{500, 1_000, 5_000, 15_000} {
+	for _, nodes := range []int{500, 5_000} {
 		compare(b, nodes)
 	}
 }

@@ -13,6 +13,9 @@ import (
 // URL returns the API server's URL.
 func (cp *ControlPlane) URL() string { return "https://" + cp.address(APIServer) }
 
+// EtcdURL returns the URL of etcd's client API.
+func (cp *ControlPlane) EtcdURL() string { return "http://" + cp.address(Etcd) }
+
 // Dir returns the directory that holds the logs (NAME.log), certificates and kubeconfigs.
 func (cp *ControlPlane) Dir() string { return cp.dir }
 

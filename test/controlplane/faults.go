@@ -67,6 +67,15 @@ func (cp *ControlPlane) Resume(name string) error {
 	return err
 }
 
+// PID returns the process ID of a component or program.
+func (cp *ControlPlane) PID(name string) (int, error) {
+	process, err := cp.find(name)
+	if err != nil {
+		return 0, fmt.Errorf("find %s: %w", name, err)
+	}
+	return process.command.Process.Pid, nil
+}
+
 func (cp *ControlPlane) signal(name string, signal syscall.Signal) (*runningProcess, error) {
 	process, err := cp.find(name)
 	if err != nil {

@@ -3,13 +3,11 @@ package e2e_test
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	admissionv1 "k8s.io/api/admission/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -83,7 +81,7 @@ func TestNoisyNamespace_ReadsAreLimited(t *testing.T) {
 	log := openAuditLog(t)
 	start := time.Now()
 	stop := startNoise(t, noise)
-	reviews.measure(t)
+	reviews.send(t)
 	made := stop()
 	took := time.Since(start).Seconds()
 
@@ -96,27 +94,6 @@ func TestNoisyNamespace_ReadsAreLimited(t *testing.T) {
 	if most := 4 + int(took/10) + 1; discoveries > most {
 		t.Errorf("%d discoveries, want at most %d", discoveries, most)
 	}
-}
-
-// BenchmarkReview_BesideNoisyNamespace reports how much longer reviews take while another namespace
-// sends Pods with thousands of owners.
-func BenchmarkReview_BesideNoisyNamespace(b *testing.B) {
-	reviews := newQuietTraffic(b, governed(b, "bench-quiet"))
-	noise := noisyReviews(b, governedWithClass(b, "bench-loud"))
-	alone := reviews.measure(b)
-	stop := startNoise(b, noise)
-	beside := reviews.measure(b)
-	stop()
-	for kind := range alone {
-		for _, point := range []int{50, 99} {
-			b.ReportMetric(float64(percentile(beside[kind], point))/float64(percentile(alone[kind], point)), fmt.Sprintf("ratio-%s-p%d", kind, point))
-		}
-	}
-}
-
-func percentile(sample []time.Duration, point int) time.Duration {
-	slices.Sort(sample)
-	return sample[(len(sample)-1)*point/100]
 }
 
 // startNoise sends the requests from four goroutines in a loop. stop ends them and returns the
@@ -163,31 +140,20 @@ func newQuietTraffic(t testing.TB, ns string) quietTraffic {
 	return r
 }
 
-// measure sends the reviews sequentially, checks each response, and returns the latencies.
-func (r quietTraffic) measure(t testing.TB) map[string][]time.Duration {
+// send sends the reviews sequentially, and checks each response.
+func (r quietTraffic) send(t testing.TB) {
 	t.Helper()
 	const rounds = 25 // each round has 8 allowed and 8 denied reviews
-	times := map[string][]time.Duration{}
 	for range rounds {
 		for i := range r.allowed {
-			answer, took := timeReview(t, r.allowed[i])
+			answer := post(t, env.URL+"/validate-pod", r.allowed[i])
 			if !answer.Allowed || answer.AuditAnnotations["reason"] != "ContractKept" {
 				t.Errorf("a valid Pod: %+v", answer)
 			}
-			times["allowed"] = append(times["allowed"], took)
-			answer, took = timeReview(t, r.denied[i])
+			answer = post(t, env.URL+"/validate-pod", r.denied[i])
 			if err := checkViolationDenial(answer, nil); err != nil {
 				t.Error(err)
 			}
-			times["denied"] = append(times["denied"], took)
 		}
 	}
-	return times
-}
-
-func timeReview(t testing.TB, body []byte) (*admissionv1.AdmissionResponse, time.Duration) {
-	t.Helper()
-	start := time.Now()
-	answer := post(t, env.URL+"/validate-pod", body)
-	return answer, time.Since(start)
 }

@@ -154,16 +154,3 @@ func TestPreview_LimitsWork(t *testing.T) {
 		}
 	}
 }
-
-// BenchmarkPreview_Expensive measures how long the most expensive previews lock the snapshot.
-func BenchmarkPreview_Expensive(b *testing.B) {
-	w, _ := shop()
-	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: crowded()}})
-	for name, object := range map[string]string{"replicas": expensiveDeployment(10, 100), "terms": expensiveDeployment(1000, 1)} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				r.Preview(draft(b, "shop", object, true))
-			}
-		})
-	}
-}

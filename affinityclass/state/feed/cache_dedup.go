@@ -14,7 +14,6 @@ import (
 
 // dedupPod saves memory by making a Pod share its equal fields with the preceding Pod, and returns
 // the Pod's Kin. Pods of one template are adjacent in a list and make up most of a cluster.
-// BenchmarkLargeCluster in test/page measures the effect.
 func dedupPod(pod *corev1.Pod, before []*CachedObject) *Kin {
 	if len(before) > 0 {
 		last := before[len(before)-1]

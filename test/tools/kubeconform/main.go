@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	streamBytes   = 200e6
+	streamBytes   = 40e6
 	manifestBytes = 8 << 10
 	class         = "apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata:\n  name: dc1\nspec:\n  nodeSelector:\n    topology.kubernetes.io/zone: dc1\n"
 )

@@ -60,18 +60,3 @@ func TestRemovePod_ClearsTagIndex(t *testing.T) {
 		t.Errorf("%d namespaces are left, and %d groups in team-0", len(s.namespaces), len(s.namespaces["team-0"].tagged))
 	}
 }
-
-func BenchmarkSetTaggedPod(b *testing.B) {
-	for _, many := range []int{1_000, 100_000} {
-		s, pods := snapshotOfTaggedPods(many), make([]*v1.Pod, 100)
-		for i := range pods {
-			pods[i] = taggedPod(i)
-		}
-		b.Run(fmt.Sprint(many), func(b *testing.B) {
-			b.ReportAllocs()
-			for i := 0; b.Loop(); i++ {
-				s.SetPod(pods[i%len(pods)])
-			}
-		})
-	}
-}

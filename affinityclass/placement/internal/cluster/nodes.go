@@ -14,7 +14,7 @@ import (
 // NodeInfo holds the node fields that plugins read and the total load on the node.
 //
 // Every plugin visits all nodes, and most read only a flag or the slot. Less used fields are behind
-// pointers so that the rest stays in the CPU cache. BenchmarkGrowth measures the effect.
+// pointers so that the rest stays in the CPU cache.
 type NodeInfo struct {
 	Name string
 	// Node has only the name, labels and declared features. It is nil if the node does not exist
@@ -177,7 +177,7 @@ func (s *nodeIndex) ensureNode(name string) *NodeInfo {
 }
 
 // grow adds free slots. It allocates their entries contiguously so that a pass over all nodes reads
-// memory in order. BenchmarkGrowth measures the effect.
+// memory in order.
 func (s *nodeIndex) grow() {
 	many := min(len(s.Slots)+1, 256)
 	infos, resources := make([]NodeInfo, many), make([]nodeResources, many)

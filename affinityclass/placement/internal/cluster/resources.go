@@ -7,7 +7,7 @@ import (
 )
 
 // Resources holds amounts by resource. The resources that every node has are stored inline to avoid
-// a map lookup. BenchmarkGrowth measures the effect.
+// a map lookup.
 type Resources struct {
 	fixed [podinfo.FixedResources]int64
 	more  map[string]int64 // all other resources, by name; may be nil

@@ -49,8 +49,7 @@ func NonZeroRequests(pod *v1.Pod, options helper.PodResourcesOptions) NonZero {
 }
 
 // InUseOf returns a scheduled Pod's requests for filtering and for scoring. If every container
-// requests cpu and memory, the second follows from the first, which halves the cost of SetPod (see
-// BenchmarkSetPod).
+// requests cpu and memory, the second follows from the first, which halves the cost of SetPod.
 func InUseOf(pod *v1.Pod) ([]ResourceAmount, NonZero) {
 	needs := PodRequests(pod, InUse())
 	silent := func(c v1.Container) bool {

@@ -49,7 +49,7 @@ const maxPlugins = 9
 type scoreRow [2 + maxPlugins]int64
 
 // scoreTable stores each distinct scoreRow once. Most nodes have the same scores, so this saves
-// both normalization work and memory in the preview. BenchmarkPreview measures the effect.
+// both normalization work and memory in the preview.
 type scoreTable struct {
 	*cluster.Cycle
 	plugins []Row

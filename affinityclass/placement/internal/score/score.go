@@ -100,7 +100,7 @@ func Rank(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) ([]Candid
 	if profile == KubeScheduler && !c.Elsewhere {
 		setOdds(found, ranks, many, numNodesToScore(c, len(left)))
 	}
-	next := make([]int32, len(many)) // counting sort; BenchmarkGrowth measures the effect
+	next := make([]int32, len(many)) // counting sort
 	for i := range many[1:] {
 		next[i+1] = next[i] + many[i]
 	}

@@ -13,7 +13,7 @@ const memoryLimitEnv = "MEMORY_LIMIT"
 
 // gcPercent is the GOGC value used when a memory limit is set. Reviews allocate mostly short-lived
 // memory, so at the default of 100 a busy server spends about a seventh of its time collecting
-// garbage (make bench). Near the limit, the collector runs as often as it needs to.
+// garbage. Near the limit, the collector runs as often as it needs to.
 const gcPercent = 300
 
 // setMemoryLimit sets the Go runtime's soft memory limit to 90% of the container's limit. The rest

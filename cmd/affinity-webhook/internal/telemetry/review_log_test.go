@@ -8,10 +8,8 @@ import (
 	"testing"
 
 	"github.com/go-logr/logr"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -72,21 +70,5 @@ func TestReviewLog_QueueIsLimitedBySize(t *testing.T) {
 	var last review.Line
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &last); err != nil || last.Review.Namespace != "after" || last.Lost != all-queued {
 		t.Errorf("%v, %d reported as lost, want %d", err, last.Lost, all-queued)
-	}
-}
-
-// BenchmarkRecord measures the time that recording adds to a review.
-func BenchmarkRecord(b *testing.B) {
-	current := policy.New()
-	r := NewReviewLog(filepath.Join(b.TempDir(), "reviews.jsonl"), func() *policy.Snapshot { return current }, review.Basis{}, logr.Discard())
-	meta := review.Metadata{Name: "web-7c9-x2x4z", Labels: map[string]string{"app": "web", "pod-template-hash": "7c9"},
-		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web-7c9", UID: "u", Controller: new(true)}}}
-	hop := review.Heard{Ref: lineage.Ref{Name: "web-7c9", UID: "u"}, Object: &lineage.Object{Name: "web-7c9", Owners: meta.OwnerReferences}}
-	recording := &review.Recording{Namespace: "shop", Pod: review.Pod{Metadata: meta}, Hops: []review.Heard{hop, hop, hop}}
-	b.ReportAllocs()
-	for b.Loop() {
-		r.Record(recording)
-		<-r.queue
-		r.queuedBytes.Store(0)
 	}
 }

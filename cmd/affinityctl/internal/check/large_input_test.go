@@ -10,9 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
@@ -81,31 +79,6 @@ func checkFiles(tb testing.TB, paths []string) *check.Report {
 	return report
 }
 
-// BenchmarkCheck checks 5,000 manifests of 8 KiB, from the file to the report.
-func BenchmarkCheck(b *testing.B) {
-	text := largeInput(manifests)
-	file := filepath.Join(b.TempDir(), "large.yaml")
-	if err := os.WriteFile(file, text, 0o600); err != nil {
-		b.Fatal(err)
-	}
-	b.SetBytes(int64(len(text)))
-	for b.Loop() {
-		checkFiles(b, []string{file})
-	}
-	b.ReportMetric(float64(len(text))/b.Elapsed().Seconds()*float64(b.N)/1e6/float64(runtime.GOMAXPROCS(0)), "MB/s/core")
-}
-
-// BenchmarkYAML measures parsing alone, on the same kind of input.
-func BenchmarkYAML(b *testing.B) {
-	text := largeInput(200)
-	b.SetBytes(int64(len(text)))
-	for b.Loop() {
-		if _, err := manifest.Read("large.yaml", bytes.NewReader(text)); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
 // Items must not retain the text of their documents.
 func TestItem_DropsDocumentText(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "large.yaml")
@@ -165,34 +138,5 @@ func TestParallel_ErrorPosition(t *testing.T) {
 	_, err := files.Parallel(files.Source{}, []string{file}, files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
 	if want := fmt.Sprintf("%s: document 42, line %d: ", file, line); err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
-	}
-}
-
-// BenchmarkGrowth reports how much longer a check takes for four times as many objects. The ratio
-// is about 4 if time is linear in the size of the input.
-func BenchmarkGrowth(b *testing.B) {
-	for name, object := range map[string]string{
-		"concatenated JSON": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"p%[1]d","annotations":{"a":"` + strings.Repeat("x", 1000) + `"}}}` + "\n",
-		"releases with valuesFrom": "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: r%[1]d}, spec: {valuesFrom: [{kind: ConfigMap, name: c%[1]d}]}}\n---\n" +
-			"{apiVersion: v1, kind: ConfigMap, metadata: {name: c%[1]d}, data: {values.yaml: 'affinityClass: dc1'}}\n---\n",
-	} {
-		b.Run(name, func(b *testing.B) {
-			measure := func(objects int) time.Duration {
-				var text strings.Builder
-				for i := range objects {
-					fmt.Fprintf(&text, object, i)
-				}
-				text.WriteString("---\n" + class)
-				start := time.Now()
-				checkText(b, text.String())
-				return time.Since(start)
-			}
-			var small, large time.Duration
-			for b.Loop() {
-				small += measure(2000)
-				large += measure(8000)
-			}
-			b.ReportMetric(float64(large)/float64(small), "ratio")
-		})
 	}
 }

@@ -2,17 +2,11 @@ package audit_test
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
@@ -103,53 +97,5 @@ func TestAudit_GetsEachUnlistableOwnerOnce(t *testing.T) {
 	// Concurrent workers can each read the release before the first result is cached.
 	if got := cluster.Asked("/apis/helm.toolkit.fluxcd.io/v2/namespaces/ns-000/helmreleases/app-0000"); got == 0 || got > 16 {
 		t.Errorf("the release was read %d times", got)
-	}
-}
-
-// BenchmarkAudit measures the peak memory and throughput of an affinityctl process. The stand-in API
-// server runs in the benchmark's process.
-func BenchmarkAudit(b *testing.B) {
-	binary := filepath.Join(b.TempDir(), "affinityctl")
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, ".").CombinedOutput(); err != nil {
-		b.Fatalf("build affinityctl: %v\n%s", err, out)
-	}
-	for _, pods := range []int{2000, 20000} {
-		b.Run(fmt.Sprintf("pods=%d", pods), func(b *testing.B) {
-			cluster := serveLargeCluster(b, pods)
-			kubeconfig := cluster.Kubeconfig(b, "")
-			b.ResetTimer()
-			for range b.N {
-				command := exec.Command(binary, "audit", "-A", "-o", "json", "--kubeconfig", kubeconfig)
-				b.ReportMetric(float64(peakMemory(b, command))/1024, "MB")
-			}
-			b.ReportMetric(float64(pods*b.N)/b.Elapsed().Seconds(), "pods/s")
-		})
-	}
-}
-
-// peakMemory runs a command and returns its peak resident size in kB, polled from /proc. It does not
-// use rusage, which includes the parent's memory from before exec.
-func peakMemory(b *testing.B, command *exec.Cmd) (most int) {
-	b.Helper()
-	if err := command.Start(); err != nil {
-		b.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- command.Wait() }()
-	for {
-		select {
-		case err := <-ended:
-			if end := (*exec.ExitError)(nil); err != nil && (!errors.As(err, &end) || end.ExitCode() != exit.CodeNegative) {
-				b.Fatal(err)
-			}
-			return most
-		case <-time.After(5 * time.Millisecond):
-			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", command.Process.Pid))
-			_, after, _ := strings.Cut(string(status), "VmHWM:")
-			if now := 0; after != "" {
-				_, _ = fmt.Sscan(after, &now)
-				most = max(most, now)
-			}
-		}
 	}
 }

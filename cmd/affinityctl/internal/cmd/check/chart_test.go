@@ -390,20 +390,3 @@ func TestChart_PostRendererChangesNamespace(t *testing.T) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
-
-// BenchmarkCheck_ExampleCharts measures how long each example chart takes to render and check.
-func BenchmarkCheck_ExampleCharts(b *testing.B) {
-	charts, err := filepath.Glob("../../charts/examples/*")
-	if err != nil || len(charts) == 0 {
-		b.Fatal(charts, err)
-	}
-	for _, dir := range charts {
-		b.Run(filepath.Base(dir), func(b *testing.B) {
-			for b.Loop() {
-				if code, _, errs := checkChart(b, dir, "--class", "dc1"); code > 1 {
-					b.Fatal(errs)
-				}
-			}
-		})
-	}
-}
