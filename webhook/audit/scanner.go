@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -43,6 +44,7 @@ type Scanner struct {
 	workloads map[ownerKey]*Templates
 	storage   []*Templates // workloads of which only the volumes are checked
 	owners    *Owners
+	needs     map[string]*podNeeds     // by their JSON
 	denials   map[Object]*corev1.Event // the latest of each object, which has no APIVersion here
 	last      Pod                      // the Pod added last; a field so that comparing Pods does not allocate
 	kin       *feed.Kin                // group of the last subject, if similar Pods may share its request
@@ -83,7 +85,7 @@ type unreadInput struct {
 func NewScanner(s *state.State, kinds *Kinds) *Scanner {
 	return &Scanner{
 		state: s, kinds: kinds, workloads: map[ownerKey]*Templates{}, denials: map[Object]*corev1.Event{},
-		owners: &Owners{known: map[ownerKey]*lineage.Object{}},
+		owners: &Owners{known: map[ownerKey]*lineage.Object{}}, needs: map[string]*podNeeds{},
 	}
 }
 
@@ -138,7 +140,9 @@ func (sc *Scanner) Add(d *manifest.Document) error {
 		}
 		return sc.addPod(pod)
 	case workload.Path(kind) != "" || sc.kinds.Custom.Has(kind):
-		return sc.addTemplates(sc.kinds.Templates(d))
+		t := sc.kinds.Templates(d)
+		t.needs = sc.internNeeds(t.needs)
+		return sc.addTemplates(t)
 	}
 	return nil
 }
@@ -220,6 +224,7 @@ func (sc *Scanner) addPod(pod Pod) error {
 	}
 	like := &subject{podDetails: pod.podDetails}
 	like.needs.clamp()
+	like.needs = sc.internNeeds(like.needs)
 	var err error
 	switch like.request, err = pod.request(); {
 	case pod.unread != nil:
@@ -229,6 +234,17 @@ func (sc *Scanner) addPod(pod Pod) error {
 	}
 	sc.addSubject(&sc.last, like)
 	return nil
+}
+
+// internNeeds returns an equal value that was seen before, or else needs. Resource lists are large, and
+// a Deployment, its ReplicaSets and its Pods usually have the same.
+func (sc *Scanner) internNeeds(needs *podNeeds) *podNeeds {
+	key, err := json.Marshal(needs)
+	if known := sc.needs[string(key)]; err == nil && reflect.DeepEqual(known, needs) {
+		return known
+	}
+	sc.needs[string(key)] = needs
+	return needs
 }
 
 // addSubject adds a Pod that has the request and needs of like, and puts it on its node.

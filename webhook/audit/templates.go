@@ -82,7 +82,11 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 			t.storage = requests[0]
 		}
 	}
-	t.Owner.JSON = nil
+	// Clearing JSON would not be enough: a Document also refers to the text that it was parsed from.
+	t.Owner = manifest.Document{
+		File: d.File, Index: d.Index, Line: d.Line, End: d.End, Twice: d.Twice,
+		APIVersion: d.APIVersion, Object: &owner, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
+	}
 	return t
 }
 

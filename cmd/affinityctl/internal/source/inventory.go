@@ -43,8 +43,9 @@ type InventoryOptions struct {
 	Hypothetical bool
 	// Placement makes the State of a snapshot keep all that a preview needs.
 	Placement bool
-	// KeepPod selects the Pods of a snapshot whose documents are kept. By default none is.
-	KeepPod func(*lineage.Object) bool
+	// Keep selects the Pods and built-in workloads of a snapshot whose documents are kept. By
+	// default none is.
+	Keep func(*lineage.Object) bool
 }
 
 // LoadInventory reads the selected namespace, or all namespaces. A kind of workload that the user may

@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -30,8 +31,8 @@ import (
 // Snapshot holds the files of a source, for evaluating the Pods and workloads in them.
 type Snapshot struct {
 	State *state.State
-	// Objects holds the documents, in an Inventory without most Pods. If the files were already cached, as in the web UI, it holds only
-	// claims and volumes, and Cached holds everything.
+	// Objects holds the documents, in an Inventory without most Pods and workloads. If the files were
+	// already cached, as in the web UI, it holds only claims and volumes, and Cached holds everything.
 	Objects audit.FileObjects
 	Cached  []*feed.CachedObject
 	// Kinds lists the kinds that verdicts depend on. The State marks those that the files lack as
@@ -45,7 +46,7 @@ type Snapshot struct {
 
 // LoadSnapshot reads the source's files. It fails if they have Namespaces, but not the selected one.
 func (s *Source) LoadSnapshot() (*Snapshot, error) {
-	return s.loadSnapshot(InventoryOptions{KeepPod: func(*lineage.Object) bool { return true }}, false)
+	return s.loadSnapshot(InventoryOptions{Keep: func(*lineage.Object) bool { return true }}, false)
 }
 
 // loadSnapshot implements LoadSnapshot. With scan, it passes the objects to a Scanner as it reads them.
@@ -70,7 +71,7 @@ func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) 
 		if err := loader.Add(d); err != nil {
 			return err
 		}
-		if d.Object.GroupKind != state.Pod || o.KeepPod != nil && o.KeepPod(d.Object) {
+		if kind := d.Object.GroupKind; kind != state.Pod && workload.Path(kind) == "" || o.Keep != nil && o.Keep(d.Object) {
 			snapshot.Objects.Add(d)
 		} else if last := len(known) - 1; last >= 0 {
 			shareMetadata(d.Object, known[last].Object)
@@ -112,8 +113,26 @@ func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) 
 	loader.Lacking(state.Storage(st.Options())...)
 	loader.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...) // few templates need a RuntimeClass, and their verdicts report it
 	serverRules.Compare(st)
+	if scan && !o.Hypothetical { // a change could add an object that a Pod owns
+		known = dropChildlessPods(known)
+	}
 	snapshot.owners = cmp.Or(s.Cache.Owners, manifest.NewIndex(known...))
 	return snapshot, PrintWarnings(s.Stderr, loader.Findings)
+}
+
+// dropChildlessPods removes the Pods that no object names as its owner, which are most of a snapshot.
+// It keeps the first Pod, so that an Index can tell a missing Pod from files without Pods.
+func dropChildlessPods(documents []manifest.Document) []manifest.Document {
+	keep := map[string]bool{}
+	if first := slices.IndexFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod }); first >= 0 {
+		keep[documents[first].Object.Name] = true
+	}
+	for i := range documents {
+		for _, owner := range documents[i].Object.Owners {
+			keep[owner.Name] = true
+		}
+	}
+	return slices.DeleteFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod && !keep[d.Object.Name] })
 }
 
 // shareMetadata saves memory by giving an object the equal fields of another, as the Pods of one

@@ -56,7 +56,7 @@ func Evaluate(ctx context.Context, src *source.Source, o Options) (*audit.Report
 // load reads the snapshot or the cluster. A snapshot has no current namespace, so it is audited as a
 // whole unless -n is set. With keepPods, the documents of a snapshot's Pods are kept.
 func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (*source.Inventory, error) {
-	options := source.InventoryOptions{Mode: o.Mode, Hypothetical: o.Adopting || o.Inject != nil, KeepPod: func(*lineage.Object) bool { return keepPods }}
+	options := source.InventoryOptions{Mode: o.Mode, Hypothetical: o.Adopting || o.Inject != nil, Keep: func(*lineage.Object) bool { return keepPods }}
 	if o.RequireNodes {
 		options.Needed = append(options.Needed, state.Node)
 	}
