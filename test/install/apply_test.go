@@ -11,8 +11,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/openapi"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -43,6 +45,9 @@ func newSyncer(t *testing.T) *syncer {
 	s.user.install(currentChart, "--set=certificates.provider=helm")
 	_, err := s.user.try("", "helm", "uninstall", platform.Server)
 	must(t, err)
+
+	// These tests turn failStatic off and on again, so they follow the production checklist.
+	s.user.kubectl("apply", "--filename="+currentChart+"/examples/keep-configmap-watch.yaml")
 
 	ca := createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc")
 	s.certificate = "certificates.provider=existing,certificates.secretName=own-tls,certificates.caBundle=" + base64.StdEncoding.EncodeToString(ca)
@@ -101,14 +106,27 @@ func stored(t *testing.T, rendered *unstructured.Unstructured) *unstructured.Uns
 	return live
 }
 
+// replayIfSupported returns the value that turns replay on, unless the cluster is too old for it,
+// as in make test-oldest.
+func replayIfSupported(t *testing.T) string {
+	t.Helper()
+	_, err := cluster.Client.RESTMapper().RESTMapping(schema.GroupKind{Group: "admissionregistration.k8s.io", Kind: "MutatingAdmissionPolicy"}, "v1")
+	if meta.IsNoMatchError(err) {
+		t.Log("the cluster has no MutatingAdmissionPolicy, so failStatic runs without replay")
+		return "failStaticReplay=false"
+	}
+	must(t, err)
+	return "failStaticReplay=true"
+}
+
 func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
-	const optionalObjects = "failStatic=true,failStaticReplay=true,podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
+	const optionalObjects = "failStatic=true,podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
 		"dashboard.enabled=true,platformNamespaces.labelKey=platform.example.org/tenant,ui.enabled=true,ui.from[0].ipBlock.cidr=192.0.2.0/24," +
 		"networkPolicy.enabled=true,networkPolicy.apiServer[0].ipBlock.cidr=192.0.2.0/24"
 	for way, flags := range map[string][]string{clientSide: nil, serverSide: {"--server-side", "--field-manager=platform"}} {
 		t.Run(way, func(t *testing.T) {
 			s := newSyncer(t)
-			s.sync(t, way, optionalObjects)
+			s.sync(t, way, optionalObjects, replayIfSupported(t))
 			if _, err := s.user.try(asList(t, s.applied), "kubectl", append([]string{"diff", "--filename=-"}, flags...)...); err != nil {
 				t.Errorf("a dry run finds a difference: %v", err)
 			}
@@ -176,7 +194,7 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 	}{
 		{values: "failStatic=true"},
 		{values: "podLabels=false"},
-		{values: "podLabels=false,platformNamespaces.inject=true,failStatic=true,failStaticReplay=true"},
+		{values: "podLabels=false,platformNamespaces.inject=true,failStatic=true," + replayIfSupported(t)},
 		{values: "platformNamespaces.mode=audit", platformIsOff: true},
 		{values: "platformNamespaces.labelKey=,excludedNamespaces={by-platform}", platformIsOff: true},
 		{values: "previews.enabled=false,server.tenantSource=helmreleases,protectParentTenants=false,gkeAutopilot=true"},

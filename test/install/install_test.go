@@ -38,7 +38,7 @@ func TestInstall_CertManagerProvider(t *testing.T) {
 
 func TestInstall_ExistingProvider(t *testing.T) {
 	u := newInstaller(t)
-	u.createEventually("{apiVersion: v1, kind: Namespace, metadata: {name: " + platform.Namespace + "}}")
+	u.createEventually("---\n{apiVersion: v1, kind: Namespace, metadata: {name: " + platform.Namespace + "}}")
 	ca := filepath.Join(t.TempDir(), "ca.crt")
 	must(t, os.WriteFile(ca, createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc"), 0o600))
 	u.install(currentChart, "--set=certificates.provider=existing,certificates.secretName=own-tls", "--set-file=certificates.caBundle="+ca)

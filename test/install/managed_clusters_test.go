@@ -58,7 +58,7 @@ func TestAKS_ItsNamespacesDoNotDependOnTheServer(t *testing.T) {
 		err := cluster.Client.Create(t.Context(), podInZone("by-label", "dc1", nil), client.DryRunAll)
 		return err != nil && strings.Contains(err.Error(), "failed calling webhook")
 	})
-	u.createEventually("{apiVersion: v1, kind: Namespace, metadata: {name: gatekeeper-system}}")
+	u.createEventually("---\n{apiVersion: v1, kind: Namespace, metadata: {name: gatekeeper-system}}")
 	for _, namespace := range []string{"gatekeeper-system", "kube-node-lease", "kube-system"} {
 		u.kubectl("label", "namespace", namespace, "--overwrite", "kubernetes.azure.com/managedby=aks", "control-plane=true")
 		for _, manifest := range []string{badPod, goodDeployment} {
