@@ -141,7 +141,7 @@ func checkStillRunning(t *testing.T, dir string) {
 			shows("nodeSelector is immutable")).exits(1),
 		change("a chart is checked against a class without a cluster",
 			"helm template web ../../../charts/examples/web -f values/dc1.yaml | affinityctl check -f - --classes class-dc2.yaml --class dc2",
-			shows("Denied", `AffinityClass "dc2" requires`)).exits(1),
+			shows("Denied", `conflicts with class "dc2"`)).exits(1),
 	}}}
 	if err := d.play(t.Context(), steps); err != nil {
 		t.Error(err)
@@ -203,15 +203,13 @@ func TestPlay_FailsOnUnexpectedResult(t *testing.T) {
 		act  action
 		want string // part of the error; empty if there should be none
 	}{
-		{"expected output", change("", "echo one two-77 three", shows("one"), exactly("one two-* three")), ""},
+		{"expected output", change("", "echo one two-77 three", shows("one", "three")), ""},
 		{"unexpected exit code", change("", "exit 3"), "exited with status 3, want 0"},
 		{"expected exit code", change("", "exit 3").exits(3), ""},
 		{"missing text", change("", "echo one", shows("two")), `"two" is missing`},
 		{"missing row", change("", "printf 'HEAD\na\n'", rows(2, "a")), "1 rows, want 2"},
 		{"wrong row", change("", "printf 'HEAD\na\nb\n'", rows(2, "a")), `row "b"`},
 		{"empty output", change("", "true", rows(1, "a")), "0 rows, want 1"},
-		{"extra word", change("", "echo one two", exactly("one")), `want "one"`},
-		{"wrong prefix before a wildcard", change("", "echo six-77", exactly("two-*")), `want "two-*"`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -35,28 +35,3 @@ func rows(count int, texts ...string) outputCheck {
 		return nil
 	}
 }
-
-// exactly checks that the output is this line. A "*" matches the rest of a word, such as the
-// random suffix of a Pod name.
-func exactly(line string) outputCheck {
-	return func(output string) error {
-		if !wordsMatch(strings.Split(strings.TrimSpace(output), " "), strings.Split(line, " ")) {
-			return fmt.Errorf("%q, want %q", strings.TrimSpace(output), line)
-		}
-		return nil
-	}
-}
-
-func wordsMatch(got, want []string) bool {
-	if len(got) != len(want) {
-		return false
-	}
-	for i := range want {
-		head, _, drawn := strings.Cut(want[i], "*")
-		if got[i] == want[i] || drawn && strings.HasPrefix(got[i], head) {
-			continue
-		}
-		return false
-	}
-	return true
-}

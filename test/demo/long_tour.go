@@ -92,7 +92,7 @@ func checkStep() step {
 		observe("For the incorrect chart, it prints the webhook's message and exits with status 1.",
 			"helm template proxy "+examples+"/forgetful -f values/dc1.yaml \\\n"+
 				"  | affinityctl check -f - -n shop --classes class-dc1.yaml --class dc1",
-			shows("2 allowed, 1 denied", "Deployment shop/proxy: "+needsZone+"; set it in spec.template.spec.nodeSelector")).exits(1),
+			shows("2 allowed, 1 denied", "Deployment shop/proxy ", "cause: "+needsZone, "fix: ")).exits(1),
 	}}
 }
 

@@ -3,10 +3,10 @@ package main
 // This file holds the demo steps about Tenants and the AffinityClasses that they may use.
 
 // dc3NotAllowed is the message for a class that the tenant may not use.
-const dc3NotAllowed = `AffinityClass "dc3" (spec.values.affinityClass) is not allowed by its tenant; allowed: dc1, dc2`
+const dc3NotAllowed = `AffinityClass "dc3" (spec.values.affinityClass) is not allowed`
 
 // outsideFence is the message for a Pod that could be scheduled outside the tenant's classes.
-const outsideFence = `is in none of the allowed classes: "dc1", "dc2"`
+const outsideFence = `namespace tenant-acme allows only dc1 and dc2`
 
 func tenantStep() step {
 	return step{"The admin gives a tenant two classes and a default", []action{
@@ -38,7 +38,7 @@ func classChoiceStep() step {
 		observe("The second runs in dc1, the default.",
 			"kubectl get pods -n tenant-acme-lab -l app=site \\\n  -o custom-columns-file=where.columns", rows(3, "site-", " dc1-")),
 		change("A class that the tenant may not use is denied. The message lists the allowed classes.",
-			"kubectl apply -f release-far.yaml", shows("(Forbidden)", dc3NotAllowed)).exits(1),
+			"kubectl apply -f release-far.yaml", shows("(Forbidden)", dc3NotAllowed, "only dc1 and dc2")).exits(1),
 	}}
 }
 

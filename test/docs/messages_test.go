@@ -15,14 +15,14 @@ import (
 const messagesPage = "docs/reference/messages.md"
 
 func TestMessageReference_ListsExactlyTheReasonsInTheCode(t *testing.T) {
-	declared := findInSource(t, regexp.MustCompile(`\w\s+(?:review\.)?Reason += "(\w+)"`))
+	declared := findInSource(t, regexp.MustCompile(`\w\s+(?:review\.|decisions\.)?Reason += "(\w+)"`))
 	_, tables, _ := strings.Cut(read(t, messagesPage), "\n## ") // skip the table of verdicts
 	var listed []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllStringSubmatch(tables, -1) {
+	reasonRow := regexp.MustCompile("(?m)^\\| `(\\w+)` \\|")
+	for _, row := range reasonRow.FindAllStringSubmatch(tables, -1) {
 		listed = append(listed, row[1])
 	}
-	problems := regexp.MustCompile("(?m)^\\| `([A-Z]\\w+)` \\|.*\\| (`\\w+`|never fails) \\|$")
-	for _, row := range problems.FindAllStringSubmatch(read(t, "docs/reference/findings.md"), -1) {
+	for _, row := range reasonRow.FindAllStringSubmatch(read(t, "docs/reference/findings.md"), -1) {
 		if !slices.Contains(listed, row[1]) {
 			listed = append(listed, row[1])
 		}
