@@ -44,7 +44,7 @@ packages = $(addprefix ./,$(1:/=))
 unit_dirs := $(filter-out test/%,$(test_dirs)) $(call dirs,test/harness)
 quick_dirs := $(call dirs,test/smoke test/parity test/docs test/compat)
 # The slowest packages come first, so that both cores stay busy until the end.
-integration_dirs := $(call dirs,$(addprefix test/,fault e2e differential charts fence surge inject cozystack adoption cli preview failopen install demo page \
+integration_dirs := $(call dirs,$(addprefix test/,fault e2e differential advice charts fence outage surge inject cozystack adoption cli preview failopen install demo page \
 	placement sequences envtest rights controlplane lineage operators))
 integration_modules := test/conformance test/cluster/pgop test/cluster/fluxlike
 # These modules are tested by e2e-certmanager (part of test-long) and by verify.

@@ -1,0 +1,209 @@
+package advice_test
+
+import (
+	"fmt"
+	"strings"
+)
+
+// problemCase produces one problem with the workload "app" in a namespace of its own.
+type problemCase struct {
+	name string // also that of the namespace
+	// settings are the keys of the namespace without their prefix. The mode is deny unless it is set.
+	settings string
+	before   string // objects that run before the settings apply
+	apply    string // objects that are applied afterwards
+	then     string // a command of the admin, once the workload has its Pods
+	pod      string // a Pod whose creation is denied
+	adopt    bool   // follow the exemption that adopt offers instead of the finding of status
+
+	reason, kind string // of the finding and of its first fix
+	denied       bool   // the server's Event must name the same fix
+	restart      bool   // the fix is for future Pods, so delete the present ones afterwards
+	nodes        string // of the workload's Pods afterwards, sorted
+	opens        string // the node that the fix says it opens to the namespace
+}
+
+const (
+	prefix     = "affinity.cozystack.io/"
+	containers = "containers: [{name: main, image: app}]"
+	wantsGPU   = "containers: [{name: main, image: app, resources: {limits: {nvidia.com/gpu: 1}}}]"
+	wantsHSM   = "containers: [{name: main, image: app, resources: {limits: {example.com/hsm: 1}}}]"
+	inDC1      = "nodeSelector: {pool: dc1}"
+	inDC2      = "nodeSelector: {pool: dc2}"
+	onSSD      = "nodeSelector: {disk: ssd}"
+	mountsData = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]"
+	ofRelease  = "labels: {helm.toolkit.fluxcd.io/name: app, helm.toolkit.fluxcd.io/namespace: $NS}"
+
+	volumeInDC2 = `
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: $NS}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteMany], local: {path: /data},
+  claimRef: {namespace: $NS, name: data}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [dc2]}]}]}}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {volumeName: $NS, storageClassName: "", accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}}
+---
+`
+	releaseInDC2 = `
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: app},
+  spec: {interval: 1h, chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}, values: {affinityClass: dc2}}}
+---
+`
+)
+
+func names(class string, more ...string) string {
+	return "annotations: {" + strings.Join(append(more, prefix+"class: "+class), ", ") + "}"
+}
+
+func podSpec(fields []string) string {
+	spec := strings.Join(append(fields, "terminationGracePeriodSeconds: 0"), ", ")
+	if !strings.Contains(spec, "containers:") {
+		spec += ", " + containers
+	}
+	return spec
+}
+
+func workload(kind, name, metadata, spec string, podFields ...string) string {
+	return fmt.Sprintf("{apiVersion: apps/v1, kind: %s, metadata: {name: %s, %s}, spec: {selector: {matchLabels: {app: %[2]s}}, template: {metadata: {labels: {app: %[2]s}}, spec: {%[5]s}}, %[4]s}}",
+		kind, name, metadata, spec, podSpec(podFields))
+}
+
+func deployment(metadata string, podFields ...string) string {
+	return workload("Deployment", "app", metadata, "replicas: 2", podFields...)
+}
+
+func statefulSet(metadata string, podFields ...string) string {
+	return workload("StatefulSet", "app", metadata, "replicas: 2", podFields...)
+}
+
+func daemonSet(metadata string, podFields ...string) string {
+	return workload("DaemonSet", "app", metadata, "", podFields...)
+}
+
+func job(metadata, podLabels string, podFields ...string) string {
+	return fmt.Sprintf("{apiVersion: batch/v1, kind: Job, metadata: {name: app, %s}, spec: {template: {metadata: {labels: {app: app, %s}}, spec: {restartPolicy: Never, %s}}}}",
+		metadata, podLabels, podSpec(podFields))
+}
+
+func pod(metadata string, fields ...string) string {
+	return fmt.Sprintf("{apiVersion: v1, kind: Pod, metadata: {name: app, labels: {app: app}, %s}, spec: {%s}}", metadata, podSpec(fields))
+}
+
+func requires(key, value string) string {
+	return fmt.Sprintf("affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: %s, operator: In, values: [%s]}]}]}}}", key, value)
+}
+
+var cases = []problemCase{
+	// Denied workloads.
+	{name: "no-inject-label", settings: "allowed-classes=dc1,dc2", apply: deployment(names("dc2")),
+		denied: true, reason: "FenceBroken", kind: "EnableInjection", nodes: "dc2 dc2"},
+	{name: "helm-without-flux", apply: deployment(names("gpu", "meta.helm.sh/release-name: app")),
+		denied: true, reason: "ContractBroken", kind: "EnableInjection", nodes: "gpu gpu"},
+	{name: "argo-without-class", settings: "inject=true allowed-classes=dc1,dc2", apply: deployment("annotations: {argocd.argoproj.io/tracking-id: app}", onSSD),
+		denied: true, reason: "FenceBroken", kind: "NameClass", nodes: "dc2 dc2"},
+	{name: "chart-ignores-class", apply: releaseInDC2 + deployment(ofRelease),
+		denied: true, reason: "ContractBroken", kind: "DeliverToPods", nodes: "dc2 dc2"},
+	{name: "gpu-without-class", settings: "inject=true allowed-classes=dc1,gpu", apply: deployment("", wantsGPU),
+		denied: true, reason: "FenceBroken", kind: "NameClass", nodes: "gpu gpu"},
+	{name: "gpu-without-injection", settings: "allowed-classes=dc1,gpu", apply: deployment("", wantsGPU),
+		denied: true, reason: "FenceBroken", kind: "AddConstraints", nodes: "gpu gpu"},
+	{name: "volume-without-class", settings: "inject=true allowed-classes=dc1,dc2", apply: volumeInDC2 + statefulSet("", mountsData),
+		denied: true, reason: "FenceBroken", kind: "NameClass", nodes: "dc2 dc2"},
+	{name: "misspelled-class", settings: "inject=true", apply: deployment(names("gpus")),
+		denied: true, reason: "ClassNotFound", kind: "NameClass", nodes: "gpu gpu"},
+	{name: "class-not-allowed", settings: "inject=true allowed-classes=dc1", apply: statefulSet(names("dc2")),
+		denied: true, reason: "FenceBroken", kind: "NameClass", nodes: "dc1 dc1"},
+	{name: "conflicting-selector", settings: "inject=true", apply: deployment(names("dc1"), inDC2),
+		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
+	{name: "conflicting-affinity", settings: "inject=true", apply: statefulSet(names("dc1"), requires("pool", "dc2")),
+		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
+	{name: "conflict-without-injection", apply: deployment(names("gpu"), inDC2),
+		denied: true, reason: "ContractBroken", kind: "AddConstraints", nodes: "gpu gpu"},
+	{name: "conflicting-job", settings: "inject=true", apply: job(names("dc1"), "", inDC2),
+		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1"},
+	{name: "selector-from-kueue", apply: job(names("dc1")+", labels: {kueue.x-k8s.io/queue-name: q}", "kueue.x-k8s.io/podset: main", inDC2),
+		denied: true, reason: "ContractBroken", kind: "ChangeQueue"},
+
+	// Exclusive classes.
+	{name: "reserved-without-list", settings: "inject=true", apply: deployment(names("vault")),
+		denied: true, reason: "ClassReserved", kind: "SeparateNamespace"},
+	{name: "reserved-with-list", settings: "inject=true allowed-classes=dc1", apply: deployment(names("vault"), wantsHSM),
+		denied: true, reason: "FenceBroken", kind: "AllowClass", nodes: "vault vault", opens: "vault"},
+	{name: "reserved-toleration", apply: deployment("", onSSD, "tolerations: [{key: vault, operator: Exists}]"),
+		denied: true, reason: "ClassReserved", kind: "RemoveToleration", nodes: "dc2 dc2"},
+	{name: "reserved-wildcard", apply: daemonSet("", "tolerations: [{operator: Exists}]"),
+		reason: "ClassReserved", kind: "AddConstraints", nodes: "arm cordoned dc1 dc2 gpu late"},
+	{name: "reserved-untainted", settings: "inject=true allowed-classes=dc1,unreserved", apply: deployment(names("unreserved")),
+		reason: "NodesUntainted", kind: "TaintNodes", restart: true, nodes: "unreserved unreserved"},
+
+	// DaemonSets.
+	{name: "daemons-tainted-class", apply: daemonSet(names("gpu")),
+		denied: true, reason: "ContractBroken", kind: "AddConstraints", nodes: "gpu"},
+	{name: "daemons-default-class", settings: "inject=true default-class=dc1", apply: daemonSet(""),
+		denied: true, reason: "ContractBroken", kind: "NameClass", nodes: "dc1"},
+	{name: "daemons-fence", settings: "allowed-classes=dc1,gpu", apply: daemonSet("", "tolerations: [{key: gpu, operator: Exists}]"),
+		denied: true, reason: "FenceBroken", kind: "AddConstraints", nodes: "dc1 gpu"},
+	{name: "daemons-before-injection", settings: "inject=true", before: daemonSet(names("gpu")),
+		reason: "ContractBroken", kind: "Recreate", nodes: "gpu"},
+	{name: "daemons-without-nodes", apply: daemonSet(names("gpu"), "nodeSelector: {pool: gpu}"),
+		reason: "MayStayPending", kind: "AddToleration", nodes: "gpu"},
+
+	// Exemptions.
+	{name: "exempt-deployment", settings: "allowed-classes=dc1", before: deployment("", inDC2),
+		adopt: true, reason: "FenceBroken", kind: "Exempt", restart: true, nodes: "dc2 dc2"},
+	{name: "exempt-daemons", settings: "allowed-classes=dc1", before: daemonSet(""),
+		adopt: true, reason: "FenceBroken", kind: "Exempt", restart: true, nodes: "dc1 dc2"},
+
+	// Pods that are pinned to a node, or that carry an earlier injection.
+	{name: "pinned-outside-class", settings: "inject=true", pod: pod(names("dc1"), "nodeName: dc2"),
+		reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1"},
+	{name: "pinned-outside-fence", settings: "allowed-classes=dc1", pod: pod("", "nodeName: dc2"),
+		reason: "FenceBroken", kind: "RemoveConstraint", nodes: "dc1"},
+	{name: "pinned-template", settings: "inject=true default-class=dc1 allowed-classes=dc1", apply: deployment("", "nodeName: dc2"),
+		denied: true, reason: "FenceBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
+	{name: "selector-from-injection", settings: "inject=true", apply: deployment(names("dc1")), then: "kubectl annotate --overwrite -n $NS deployment app " + prefix + "class=dc2",
+		reason: "OutsideClass", kind: "Recreate", nodes: "dc2 dc2"},
+
+	// Pending Pods.
+	{name: "class-lacks-toleration", settings: "inject=true", apply: deployment(names("arm")),
+		reason: "PendingInClass", kind: "TolerateInClass", nodes: "arm arm"},
+	{name: "class-got-toleration", settings: "inject=true", apply: deployment(names("late")),
+		then:   `kubectl patch affinityclass late --type=merge -p '{"spec":{"tolerations":[{"key":"late","operator":"Exists"}]}}'`,
+		reason: "PendingInClass", kind: "Recreate", nodes: "late late"},
+	{name: "workload-lacks-toleration", apply: statefulSet(names("gpu"), "nodeSelector: {pool: gpu}"),
+		reason: "PendingInClass", kind: "AddToleration", nodes: "gpu gpu"},
+	{name: "spread-of-class", settings: "inject=true", apply: deployment(names("spread")),
+		reason: "PendingInClass", kind: "RelaxSpread", nodes: "dc1 dc1"},
+	{name: "spread-of-workload", settings: "inject=true", apply: statefulSet(names("dc1"),
+		"topologySpreadConstraints: [{topologyKey: pool, maxSkew: 1, minDomains: 2, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: app}}}]"),
+		reason: "PendingInClass", kind: "RelaxSpread", nodes: "dc1 dc1"},
+	{name: "selector-excludes-class", settings: "inject=true", apply: deployment(names("dc1"), onSSD),
+		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1 dc1"},
+	{name: "affinity-excludes-class", settings: "inject=true", apply: job(names("dc1"), "", requires("disk", "ssd")),
+		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1"},
+	{name: "selector-excludes-default", settings: "inject=true default-class=dc1", apply: deployment("", onSSD),
+		reason: "PendingInClass", kind: "NameClass", nodes: "dc2 dc2"},
+	{name: "gpu-in-default-class", settings: "inject=true default-class=dc1 allowed-classes=dc1,dc2,gpu", apply: deployment("", wantsGPU),
+		reason: "PendingAnyway", kind: "NameClass", nodes: "gpu gpu"},
+	{name: "gpu-in-named-class", apply: deployment(names("dc1"), inDC1, wantsGPU, "tolerations: [{key: gpu, operator: Exists}]"),
+		reason: "PendingInClass", kind: "NameClass", nodes: "gpu gpu"},
+	{name: "volume-in-other-class", settings: "inject=true", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData),
+		reason: "VolumeOutsideClass", kind: "NameClass", nodes: "dc2 dc2"},
+	{name: "volume-of-denied-pods", settings: "default-class=dc1", before: volumeInDC2 + statefulSet("", mountsData),
+		reason: "ContractBroken", kind: "NameClass", restart: true, nodes: "dc2 dc2"},
+	{name: "volume-outside-fence", settings: "inject=true allowed-classes=dc1", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData),
+		reason: "VolumeOutsideClass", kind: "MoveData"},
+	{name: "cordoned-class", settings: "inject=true", apply: deployment(names("cordoned")),
+		reason: "PendingInClass", kind: "Uncordon", nodes: "cordoned cordoned"},
+	{name: "empty-class", settings: "inject=true", apply: deployment(names("empty")),
+		reason: "PendingInClass", kind: "AddNodes"},
+
+	// Settings that have no effect.
+	{name: "misspelled-namespace-key", settings: "inject=true default-class=dc1 allowed-class=dc1", apply: deployment(""),
+		reason: "KeyUnknown", kind: "CorrectKey", restart: true, nodes: "dc1 dc1"},
+	{name: "misspelled-workload-key", settings: "inject=true", apply: deployment("annotations: {" + prefix + "classname: gpu}"),
+		reason: "ClassIgnored", kind: "CorrectKey", restart: true, nodes: "gpu gpu"},
+	{name: "label-for-annotation", settings: "inject=true", apply: deployment("labels: {" + prefix + "class: gpu}"),
+		reason: "ClassIgnored", kind: "CorrectKey", restart: true, nodes: "gpu gpu"},
+	{name: "not-governed", settings: "enforce=", apply: deployment(names("gpu")),
+		reason: "ClassIgnored", kind: "Govern", restart: true, nodes: "gpu gpu"},
+	{name: "fence-not-enforced", settings: "enforce=warn allowed-classes=dc1", apply: deployment("", inDC1),
+		reason: "NotEnforced", kind: "Govern", restart: true, nodes: "dc1 dc1"},
+}
