@@ -184,8 +184,8 @@ func TestAudit_ReleaseWithoutPods(t *testing.T) {
 	pods := n.awaitPods("web-", "dc2")
 	problem := n.problem(audit.NoPodInRelease, "helmrelease/app")
 	for _, want := range []string{pods[0], "affinity.cozystack.io/default-class=dc1", "affinity.cozystack.io/inject=true"} {
-		if !strings.Contains(problem.Message, want) {
-			t.Errorf("no %s in %s", want, problem.Message)
+		if !strings.Contains(fmt.Sprint(problem.Problem, problem.Fixes), want) {
+			t.Errorf("no %s in %+v", want, problem.Advice)
 		}
 	}
 
@@ -217,7 +217,7 @@ func TestAudit_DeniedJobOfOperator(t *testing.T) {
 	problem := n.problem(audit.JobBlocked, "cluster/pg")
 
 	n.apply(fmt.Sprintf(cluster, "affinity: {"+inDC1+"}"))
-	_, command, _ := strings.Cut(problem.Message, "kubectl ")
+	command := strings.TrimPrefix(problem.Fixes[0].Command, "kubectl ")
 	n.kubectl("", append(strings.Fields(command), "--ignore-not-found")...) // the stand-in operator may replace the Job first
 	n.kubectl("", "wait", "pod/pg-1", "--for=create", "--timeout=3m")
 	n.assertAuditPasses()

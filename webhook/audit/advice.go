@@ -83,6 +83,9 @@ func (s *Standing) outsideAdvice() Advice {
 	case !s.Outdated:
 		problem = "its constraints satisfy the class, but its node is outside the class"
 	}
+	if t := record.template(); t != nil && t != s && t.Message != "" && t.Reason != review.Gated {
+		return Advice{problem + "; do not delete it yet, because its template must be fixed first", t.Advice().Fixes}
+	}
 	if p := record.problem(VolumeOutsideClass, PendingInClass, NoNodeInClass, MayStayPending); p != nil {
 		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", p.Fixes}
 	}

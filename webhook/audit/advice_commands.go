@@ -28,7 +28,7 @@ func (o Object) fixObject() fix.Object {
 
 // target returns the workload as the object of a fix.
 func (r *WorkloadRecord) target() fix.Workload {
-	w := fix.Workload{Object: r.Object.fixObject()}
+	w := fix.Workload{Object: r.Object.fixObject(), Unsaved: r.unsaved}
 	if t := r.template(); t != nil {
 		w.Template = t.Path
 	}
@@ -40,6 +40,10 @@ func (r *WorkloadRecord) target() fix.Workload {
 
 // withCommand adds the command that applies a fix's patch, if the workload can be changed in place.
 func (r *WorkloadRecord) withCommand(f fix.Fix) fix.Fix {
+	if r.unsaved && f.Object == r.Object.fixObject() && f.Patch != "" {
+		f.Command = ""
+		return f
+	}
 	if f.Command != "" || f.Patch == "" || f.Object != r.Object.fixObject() || r.template() == nil || r.Object.key().GroupKind == jobKind || r.target().Deployer != "" {
 		return f
 	}
@@ -56,6 +60,9 @@ func (r *WorkloadRecord) thenReplacePending(f fix.Fix) fix.Fix {
 	case r.Observed.Pending == 0:
 	case r.Object.Kind == state.Pod.Kind:
 		f.Text += ", and create the Pod again"
+	case f.Kind == fix.NameClass && f.Field == "metadata.annotations": // the server caches an owner's class for five seconds
+		f.Text += ", wait until the server sees it, and delete the Pending Pods"
+		f.Command = fix.Sequence(f.Command, "sleep 6", r.deleteCommand((*Standing).isUnschedulable))
 	default:
 		f.Text += ", and delete the Pending Pods"
 		f.Command = fix.Sequence(f.Command, r.deleteCommand((*Standing).isUnschedulable))
@@ -79,7 +86,7 @@ func (r *WorkloadRecord) deleteCommand(selects func(*Standing) bool) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fix.Object{Kind: state.Pod.Kind, Namespace: r.Object.Namespace, Name: names[0]}.Kubectl("delete", names[1:]...)
+	return fix.Object{Kind: state.Pod.Kind, Namespace: r.Object.Namespace, Name: names[0]}.Kubectl("delete --ignore-not-found", names[1:]...)
 }
 
 // recreate returns the fix that replaces running Pods. It has a command only if that keeps the other

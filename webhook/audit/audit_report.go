@@ -135,8 +135,11 @@ func (a *Audit) buildReport(found *Scan, namespace string) *Report {
 
 // Lacks describes how many Pods the workload is missing.
 func (w *Workload) Lacks() string {
-	if w.Missing == 0 {
+	switch w.Missing {
+	case 0:
 		return "cannot create Pods"
+	case 1:
+		return "is missing 1 Pod"
 	}
 	return fmt.Sprintf("is missing %d Pods", w.Missing)
 }

@@ -168,11 +168,13 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 	if observed {
 		effect = "Pending"
 	} else if u.noDaemonNodes {
-		effect = "the DaemonSet runs on no node"
+		effect = "it runs on no node"
 	}
 	switch pools := d.poolsFor(u.pod); {
 	case len(pools) > 0 && c.Kind != CauseVolume:
 		d.add(groupOf(st.Object.Namespace, v), AwaitingNodePool, advise(describePools(pools)), st.Object)
+	case u.blame == blameOther && observed && c.Kind == CauseResource: // another class may tolerate the nodes that have it
+		d.addCause(v, PendingAnyway, effect, c, limit, st.Object)
 	case u.blame == blameOther:
 		if observed {
 			d.add(groupOf(st.Object.Namespace, v), PendingAnyway, advise("Pending, but not because of its class: "+bounded.Shorten(u.reason.Summary(), 256)), st.Object)

@@ -153,6 +153,8 @@ func (d *Diagnosis) addUnreached(ctx context.Context, group groupKey, release *l
 		fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if the chart has no Pods, remove the class"})
 	if len(strays.classless) > 0 {
 		advice.Fixes[0].Text = fmt.Sprintf("if its operator creates these Pods without owner references, have it annotate them with %s=%s", policy.ClassAnnotation, group.class)
+		advice.Fixes = append(advice.Fixes, fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: fmt.Sprintf(
+			"put all Pods of the namespace that name no class into it, with the annotation %s=%s and the label %s=true", policy.DefaultClassAnnotation, group.class, policy.InjectLabel)})
 		var names []string
 		for _, pod := range strays.classless[:min(len(strays.classless), Shown)] {
 			names = append(names, pod.Name)

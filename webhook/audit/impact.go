@@ -99,6 +99,7 @@ func (sc *Scanner) scanFor(ctx context.Context, evaluator *Evaluator, accounts [
 // addStands adds the result of every Pod and template.
 func (s *scan) addStands(ctx context.Context, found *results) {
 	for _, record := range s.Workloads {
+		record.unsaved = slices.ContainsFunc(s.scanner.applied, func(a appliedObject) bool { return keyOf(a.applied.Object) == record.Object.key() })
 		var pending *Advice // of the first Pod that has one, for the templates
 		waiting, fixes := "", map[CauseKind][]review.Fix{}
 		workload := record.Object // a copy, so that the result does not keep the scan in memory

@@ -217,6 +217,9 @@ func (s *scan) groupByWorkload() {
 			object = st.Object
 		}
 		key := object.key()
+		if t := st.subject.request.Template; t != nil && object == st.Object && st.isPod() { // an applied template replaces the Pod
+			key = keyOf(t.Owner)
+		}
 		if t := s.scanner.workloads[key]; t != nil {
 			object, owner = ObjectOf(&t.Owner), t.Owner.Object
 		}

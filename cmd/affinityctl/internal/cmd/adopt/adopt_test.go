@@ -83,7 +83,7 @@ func TestAdopt_RunningReleases(t *testing.T) {
 	}{
 		{"a class that stands in a ConfigMap", nil, 0, []string{
 			"HelmRelease shop/web (class dc1, mode none): 2 of 2 Pods", "Class not received: its namespace is not governed", "Next: kubectl label namespace shop",
-			"system:serviceaccount:kube-system:daemon-set-controller (DaemonSet.apps): agent-x", "the account of its operator (Cluster.postgresql.cnpg.io): ledger-1", "namespaces: [shop]",
+			"exempt DaemonSet agent", "exempt Cluster ledger", "namespaces: [shop]",
 		}},
 		{"what its operator would make now", []string{fixed}, 0, []string{
 			"shop/web (class dc1, mode none): 1 of 2 Pods", "1 Pods were created from an older template; their replacements will satisfy their class",

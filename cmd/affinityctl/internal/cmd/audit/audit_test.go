@@ -207,7 +207,7 @@ func TestAudit_StandaloneWorkloadsWithMissingPods(t *testing.T) {
 	t.Parallel()
 	const of = `"metadata":{"name":"alone","namespace":"shop","uid":"u","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"replicas":1,"template":{"spec":{"containers":[{"name":"c","image":"c"}]}}}}`
 	for _, kind := range []string{`"apiVersion":"apps/v1","kind":"ReplicaSet"`, `"apiVersion":"v1","kind":"ReplicationController"`} {
-		if _, out := clitest.InvokeOnRunningShop(t, "audit", "{"+kind+","+of); !strings.Contains(out, "alone is missing 1 Pods") || strings.Contains(out, "shrinking") {
+		if _, out := clitest.InvokeOnRunningShop(t, "audit", "{"+kind+","+of); !strings.Contains(out, "alone is missing 1 Pod:") || strings.Contains(out, "shrinking") {
 			t.Errorf("%s:\n%s", kind, out)
 		}
 	}

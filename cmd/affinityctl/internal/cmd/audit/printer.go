@@ -110,7 +110,9 @@ func printRelease(b *strings.Builder, r *audit.Release, width int) {
 		if first.Workload.Kind != "Pod" || first.Outside {
 			b.WriteString(output.Wrap("    Pods: "+podNames(group), width, 6))
 		}
-		b.WriteString(output.Fix(advice.Fixes, "    ", width))
+		if !slices.ContainsFunc(r.Problems, func(p audit.Problem) bool { return p.Workload == first.Workload && slices.Equal(p.Fixes, advice.Fixes) }) {
+			b.WriteString(output.Fix(advice.Fixes, "    ", width)) // otherwise it follows below, with its cause
+		}
 	}
 	if r.Underived != "" {
 		b.WriteString(output.Wrap("  Class not received: "+r.Underived, width, 4))
@@ -126,6 +128,9 @@ func printRelease(b *strings.Builder, r *audit.Release, width int) {
 func adviceOn(f *audit.Finding) audit.Advice {
 	if f.Problem == "" {
 		return audit.Advice{Problem: f.Sentence()}
+	}
+	if f.Verdict == review.Unknown {
+		return audit.Advice{Problem: "verdict unknown: " + f.Problem, Fixes: f.Fixes}
 	}
 	return f.Advice
 }

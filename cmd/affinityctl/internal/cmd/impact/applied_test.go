@@ -86,7 +86,9 @@ func TestImpact_Predictions(t *testing.T) {
 				code, got := clitest.InvokeJSON(t, tt.change, &report, append([]string{"impact", "-f", "-"}, from...)...), ""
 				for i := range report.Changes {
 					if c := &report.Changes[i]; c.Object.Name == tt.object {
-						got = outcome(c)
+						if got = outcome(c); c.Object.Name == "db-0" && c.Workload.Name != "db" {
+							t.Errorf("%s: the Pod belongs to %+v, want its StatefulSet", from[0], c.Workload)
+						}
 					}
 				}
 				if got != tt.want || code != tt.code || len(report.Rejected) != tt.rejected || len(report.Notes) > 0 {

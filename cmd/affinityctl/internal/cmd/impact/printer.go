@@ -34,6 +34,8 @@ func (r Report) Text(width int) string {
 			name := strings.TrimSuffix(c.Object.Kind+" "+c.Object.Name+" "+c.Path, " ")
 			if c.After.Outside && !group[0].After.Outside {
 				name += " (outside its class)"
+			} else if !c.After.Outside && group[0].After.Outside {
+				name += " (not outside)"
 			}
 			return name
 		})

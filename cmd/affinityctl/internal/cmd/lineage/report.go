@@ -123,3 +123,6 @@ func unreadHop(hop lineage.Hop) Hop {
 func NameOf(o *lineage.Object) ObjectName {
 	return ObjectName{o.Group, o.Kind, o.Namespace, o.Name}
 }
+
+// IsPlain reports whether the chain ends at a workload that refers to no release, which needs no comment.
+func (r *Report) IsPlain() bool { return r.top != "" }

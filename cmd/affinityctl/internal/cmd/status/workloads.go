@@ -55,6 +55,9 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.S
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
 	addWarnings(&workloads, "WouldBeDenied", "would be denied if created again or scaled up", deniedLater)
 	addWarnings(&workloads, "Tolerated", "is admitted despite a violation", warned)
+	outside = slices.DeleteFunc(outside, func(s *audit.Standing) bool { // their workloads have a finding with the same fix
+		return blocked[s.Workload] || s.Message != "" && s.Verdict != review.Unknown
+	})
 	addWarnings(&workloads, "OutsideClass", "runs on a node outside its class", outside)
 	r.addUnread(&workloads, unknown, scan.Unread, auditCommand)
 	workloads.Summary = r.Pods.text()

@@ -27,6 +27,9 @@ func (r *Report) Text(width int) string {
 	}
 	for i := range r.Problems {
 		b.WriteString(auditcmd.FormatProblem(&r.Problems[i], "", width))
+		for _, other := range r.Problems[i].Fixes[min(1, len(r.Problems[i].Fixes)):] {
+			b.WriteString(output.Wrap("  other fix: "+other.Instruction(), width, 4))
+		}
 		for _, detail := range r.Problems[i].Details {
 			b.WriteString(output.Wrap("  detail: "+detail, width, 4))
 		}
@@ -72,7 +75,7 @@ func (i *Item) text(b *strings.Builder, width int) {
 	}
 	line("  lineage", 4)
 	i.Lineage.Tree(b, "    ", width)
-	if i.Lineage.Why != "" && i.Lineage.Outcome != "Unmanaged" {
+	if i.Lineage.Why != "" && !i.Lineage.IsPlain() {
 		line(fmt.Sprintf("    %s: %s", i.Lineage.Outcome, i.Lineage.Why), 6)
 	}
 }
