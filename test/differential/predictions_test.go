@@ -86,7 +86,9 @@ type impactReport struct {
 
 func (p *prediction) addImpact(report *impactReport) {
 	for _, change := range report.Changes {
-		p.add(change.Object, ofVerdict(change.After.Verdict), change.After.Message)
+		if change.Before.Verdict != "Denied" || change.After.Verdict != "Denied" { // a gated Pod stays denied until it is deleted
+			p.add(change.Object, ofVerdict(change.After.Verdict), change.After.Message)
+		}
 		if change.After.Pending != "" && change.Before.Pending == "" {
 			p.add(change.Object, pending, change.After.Pending)
 		}

@@ -124,6 +124,7 @@ type Diagnosis struct {
 	claimed       map[types.NamespacedName]bool // claims that were checked through a Pod
 	stranded      map[Object]string             // the first volume problem of each object
 	unreadVolumes map[Object]error
+	pendingAnyway map[Object]bool            // Pods whose replacement fits only because of its class
 	reached       map[string]bool            // releases to which a Pod or built-in workload leads
 	strays        map[string]*strayPods      // by namespace
 	withPods      map[ownerKey]bool          // top-level owners that have a Pod
@@ -153,7 +154,7 @@ type strayPods struct {
 func (e *Evaluator) NewDiagnosis() *Diagnosis {
 	return &Diagnosis{
 		evaluator: e, state: e.state, byMessage: map[problemKey]*Problem{}, listed: map[problemObject]bool{}, claimed: map[types.NamespacedName]bool{},
-		reached: map[string]bool{}, strays: map[string]*strayPods{}, unchanged: map[string][]Object{},
+		reached: map[string]bool{}, strays: map[string]*strayPods{}, unchanged: map[string][]Object{}, pendingAnyway: map[Object]bool{},
 		withPods: map[ownerKey]bool{}, changing: map[string]changingRelease{}, stranded: map[Object]string{}, unreadVolumes: map[Object]error{},
 	}
 }

@@ -247,6 +247,8 @@ func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
 	recreate := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod and create it again"}
 	hasOthers := slices.ContainsFunc(d.evaluator.nodes(), func(node *corev1.Node) bool { return !limit.has(node) })
 	switch pools := d.poolsFor(corePod(&review.Request{Pod: pod.Pod}, pod.needs)); {
+	case d.pendingAnyway[pod.object()] && hasOlderInjection(pod, v):
+		d.add(groupOf(pod.Namespace, v), PendingAnyway, advise(fmt.Sprintf("Pending, as it would be without a class, but its replacement fits in %s", limit), recreate), pod.object())
 	case v.Facts.Injection != nil && len(v.Facts.Injection.Tolerations) > 0 && affinityclass.RecordedInjection(pod.Metadata.Annotations) == nil:
 		d.add(groupOf(pod.Namespace, v), PendingAnyway, advise(fmt.Sprintf("Pending: it lacks the tolerations of %s, which its replacement gets", limit), recreate), pod.object())
 	case d.evaluator.PredatesInjection(&pod.Pod, v):
@@ -262,6 +264,13 @@ func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
 	case hasOthers && strings.Contains(reasons, "node affinity"):
 		d.addCause(v, PendingInClass, "Pending", c, limit, pod.object())
 	}
+}
+
+// hasOlderInjection reports whether a Pod was injected with other classes or tolerations than its
+// replacement would be.
+func hasOlderInjection(pod *Pod, v *review.Verdict) bool {
+	past, next := affinityclass.RecordedInjection(pod.Metadata.Annotations), v.Facts.Injection
+	return past != nil && next != nil && (!slices.Equal(past.Classes, next.Classes) || slices.ContainsFunc(next.Tolerations, pod.lacksToleration))
 }
 
 func (p *Pod) lacksToleration(wanted corev1.Toleration) bool {

@@ -80,6 +80,11 @@ func (s *scan) schedule(ctx context.Context, record *WorkloadRecord) {
 		found = s.fit(ctx, record, replicas, withPolicy)
 	}
 	if !slices.ContainsFunc(found, func(f fitted) bool { return f.reason != nil }) {
+		if record.Observed.Pending > 0 && countFailures(s.fit(ctx, record, replicas, withoutPolicy), false) >= record.Observed.Pending {
+			for _, r := range replicas {
+				s.diagnosis.pendingAnyway[r.of.Object] = true
+			}
+		}
 		return
 	}
 	unconstrained, unclassed := s.fit(ctx, record, replicas, withoutPolicy), s.fit(ctx, record, replicas, withoutClass)

@@ -221,3 +221,15 @@ func TestScan_CronJobWithActiveJob(t *testing.T) {
 		t.Errorf("got %v", found)
 	}
 }
+
+func TestScan_PendingUnderAnEarlierClass(t *testing.T) {
+	t.Parallel()
+	injection := affinityclass.Injection{Classes: []string{"earlier"}, NodeSelector: map[string]string{"zone": "z"}}
+	for selector, problem := range map[string]bool{"zone: z": true, "zone: z, pool: p": false} { // pool=p needs the class's toleration
+		pod := clitest.Object("v1", "Pod", "waits", fmt.Sprintf("annotations: {affinity.cozystack.io/class: pool, %s: '%s'}", affinityclass.InjectedAnnotation, injection.Record(1<<10)),
+			"spec: {nodeSelector: {"+selector+"}}, status: {conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: 'untolerated taint, node affinity'}]}")
+		if _, found := statusFindings(t, poolWorld(tolerating, sizedNode("p1", "pool: p", tainted), pod)); slices.Contains(found, "Problem PendingInClass") != problem {
+			t.Errorf("nodeSelector {%s}: got %v", selector, found)
+		}
+	}
+}
