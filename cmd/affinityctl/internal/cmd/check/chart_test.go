@@ -156,7 +156,7 @@ spec:
 
 func TestChart_FixHintForOwnSelector(t *testing.T) {
 	t.Parallel()
-	const deliver = "set affinity.cozystack.io/delivery: pod on the HelmRelease (check it with --delivery pod)" // --delivery implies Flux
+	const toPods = "set affinity.cozystack.io/delivery: pod on the HelmRelease (check it with --delivery pod)" // --delivery implies Flux
 	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, "")})
 	deliver := "affinityctl deliver --chart " + dir
 	for _, tt := range []struct{ name, delivery, has, hasNot string }{
@@ -166,7 +166,7 @@ func TestChart_FixHintForOwnSelector(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := checkChart(t, dir, "--class", "dc1", "--delivery", tt.delivery, "-o", "json")
 			hint := tracedResults(t, dir, out)[0].FixHint
-			if code != 1 || !strings.Contains(hint, tt.has) || !strings.Contains(hint, inject) || strings.Contains(hint, tt.hasNot) {
+			if code != 1 || !strings.Contains(hint, tt.has) || !strings.Contains(hint, toPods) || strings.Contains(hint, tt.hasNot) {
 				t.Errorf("exit code %d, %s: %s", code, errs, hint)
 			}
 		})
