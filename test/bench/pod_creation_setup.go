@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -18,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
@@ -52,7 +50,7 @@ func newCreationCluster(ctx context.Context, cp *controlplane.ControlPlane) (*cr
 	if c.clients, err = kubernetes.NewForConfig(config); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context) error{c.installServer, c.createApplications, c.installBaselines, c.awaitSetups} {
+	for _, step := range []func(context.Context) error{c.installServer, c.createApplications, c.installBaselines, c.installReplay, c.awaitSetups} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -86,13 +84,10 @@ func (c *creationCluster) installServer(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for _, hook := range mutating[0].Object["webhooks"].([]any) {
-			selector := hook.(map[string]any)["namespaceSelector"].(map[string]any)
-			selector["matchExpressions"] = append(selector["matchExpressions"].([]any),
-				map[string]any{"key": corev1.LabelMetadataName, "operator": operator, "values": []any{oursWithoutLabel}})
-		}
+		selectNamespaces(mutating, operator, oursWithoutLabel)
 		configurations = append(configurations, mutating...)
 	}
+	selectNamespaces(configurations, "NotIn", oursReplay10, oursReplay100)
 	if err := p.Point(ctx, p.URL, configurations...); err != nil {
 		return err
 	}
@@ -109,7 +104,8 @@ func (c *creationCluster) createApplications(ctx context.Context) error {
 		if setup.baseline != "" {
 			labels[policy.EnforceLabel] = string(policy.Deny)
 		}
-		if setup.name == oursInjecting {
+		injects := setup.name == oursInjecting || replayControllers[setup.name] > 0
+		if injects {
 			labels[policy.InjectLabel] = "true"
 		}
 		if err := c.createNamespace(ctx, setup.name, labels); err != nil {
@@ -119,7 +115,7 @@ func (c *creationCluster) createApplications(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if setup.name == oursInjecting || setup.name == emptyInjectPair || setup.name == celPolicies {
+		if injects || setup.name == emptyInjectPair || setup.name == celPolicies {
 			made.Spec.NodeSelector = nil
 		}
 		c.pods[setup.name] = made
@@ -191,12 +187,7 @@ func (c *creationCluster) installBaselines(ctx context.Context) error {
 // awaitSetups waits until every setup admits a Pod as it should, so that none is measured while it
 // does less work than its name says.
 func (c *creationCluster) awaitSetups(ctx context.Context) error {
-	var last error
-	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		last = c.checkSetups(ctx)
-		return last == nil, nil
-	})
-	return errors.Join(err, last)
+	return retry(ctx, func() error { return c.checkSetups(ctx) })
 }
 
 func (c *creationCluster) checkSetups(ctx context.Context) error {
@@ -216,7 +207,7 @@ func (c *creationCluster) checkSetups(ctx context.Context) error {
 			return fmt.Errorf("%s and %s store different Pods", name, same)
 		}
 	}
-	for _, name := range []string{celValidation, celPolicies, oursDefault, oursInjecting, oursWithoutLabel} {
+	for _, name := range []string{celValidation, celPolicies, oursDefault, oursInjecting, oursWithoutLabel, oursReplay10, oursReplay100} {
 		outside := c.pods[name].DeepCopy()
 		outside.Spec.NodeSelector = map[string]string{corev1.LabelTopologyZone: "dc2"}
 		if _, err := createPod(ctx, c.clients, outside); err == nil {
