@@ -128,6 +128,7 @@ func createRandomWorkloads(t *testing.T, rng *rand.Rand) (sent, admitted []*core
 					changeTemplate(rng, &set.Spec.Template.ObjectMeta, &set.Spec.Template.Spec)
 				}
 			})
+			covered[namespace][name] = "NoPods"
 			if stored, err := dryRun(t, pod); err == nil {
 				sent, admitted, covered[namespace][name] = append(sent, pod), append(admitted, stored), ""
 			}

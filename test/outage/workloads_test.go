@@ -51,10 +51,10 @@ func TestOutage_RunningWorkloadsReplaceAndScaleTheirPods(t *testing.T) {
 	kubectl(t, "apply -n shop -f testdata/shop.yaml")
 	want := map[string]int{
 		"web on z1": 1, "web on z2": 1, "web on z3": 1, "store on z2": 2, "db on gpu": 2,
-		"driver on gpu": 1, "logs on z1": 1, "logs on z2": 1, "logs on z3": 1,
+		"train on gpu": 1, "driver on gpu": 1, "logs on z1": 1, "logs on z2": 1, "logs on z3": 1,
 	}
 	awaitRunning(t, "shop", nil, want)
-	covered := map[string]string{"web": "", "store": "", "db": "", "driver": "", "logs": ""}
+	covered := map[string]string{"web": "", "store": "", "db": "", "driver": "", "logs": "", "train": "", "yearly": "NewJobs"}
 	awaitCoverage(t, "shop", covered)
 
 	duringOutage(t, func() {
@@ -142,4 +142,13 @@ func TestPublisher_RestoresAndRemovesItsObjects(t *testing.T) {
 	kubectl(t, "delete affinityreplay decisions -n deleted --cascade=foreground --timeout=2m")
 	kubectl(t, "label --overwrite namespace relaxed "+policy.EnforceLabel+"=warn")
 	harness.Holds(t, "only the namespace in deny mode has an object", func() bool { return published("deleted") && !published("relaxed") })
+}
+
+func TestStatus_ReportsABindingThatDoesNotDeny(t *testing.T) {
+	const patch = `patch validatingadmissionpolicybinding affinity-webhook-fail-static -p {"spec":{"validationActions":[%q]}}`
+	kubectl(t, fmt.Sprintf(patch, "Audit"))
+	defer kubectl(t, fmt.Sprintf(patch, "Deny"))
+	if out, err := run(t.Context(), "", "affinityctl", "status", "-n", "default", "-o", "json"); err == nil || !strings.Contains(string(out), `"PolicyMissing"`) {
+		t.Errorf("status returned %v:\n%s", err, out)
+	}
 }

@@ -50,3 +50,34 @@ spec:
     metadata: {labels: {app: logs}}
     spec:
       containers: [{name: main, image: app}]
+---
+# The API server drops this toleration from a Pod that gets the class's wider one.
+apiVersion: node.k8s.io/v1
+kind: RuntimeClass
+metadata: {name: gpu}
+handler: gpu
+scheduling:
+  tolerations: [{key: gpu, value: x, effect: NoSchedule}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: train, annotations: {affinity.cozystack.io/class: gpu}}
+spec:
+  selector: {matchLabels: {app: train}}
+  template:
+    metadata: {labels: {app: train}}
+    spec:
+      runtimeClassName: gpu
+      containers: [{name: main, image: app}]
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: yearly}
+spec:
+  schedule: "0 0 29 2 *"
+  jobTemplate:
+    spec:
+      template:
+        spec:
+          restartPolicy: Never
+          containers: [{name: main, image: app}]

@@ -29,6 +29,8 @@ A Pod on which a decision was replayed is validated by the policy in replay.yaml
 {{- end }}
 {{- $_ := set $spec "matchConditions" (append $spec.matchConditions $asked) }}
 {{- $_ = set $spec "validations" (concat $spec.validations (include "affinity-webhook.namespaceUnchanged" . | fromYamlArray)) }}
+{{- range $spec.validations }}{{ $_ = set . "message" (print "the affinity webhook did not answer; " .message) }}{{ end }}
+{{- $_ = set (first $spec.validations) "message" "the affinity webhook did not answer, and failStatic does not cover this Pod; run: affinityctl status" }}
 {{- /* The validating webhook receives every update that matters, and fails closed. */}}
 {{- $_ = set (first $spec.matchConstraints.resourceRules) "operations" (list "CREATE") }}
 {{- range list "namespaceSelector" "objectSelector" }}{{ $_ = set $spec.matchConstraints . dict }}{{ end }}

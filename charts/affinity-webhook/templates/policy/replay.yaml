@@ -35,7 +35,12 @@ spec:
         variables.candidates.filter(d,
         variables.sides.exists(side, variables.nodeAffinity == d[side].?nodeAffinity.orValue({}))
         && variables.sides.exists(side, variables.nodeSelector == d[side].?nodeSelector.orValue({}))
-        && variables.sides.exists(side, sets.equivalent(variables.tolerations, d[side].?tolerations.orValue([])))
+        && variables.sides.exists(side, sets.contains(variables.tolerations, d[side].?tolerations.orValue([]))
+        && variables.tolerations.all(t, t in d[side].?tolerations.orValue([])
+        {{- /* After injection, the RuntimeClass plugin drops a toleration that a wider one covers. */}}
+        || (has(object.spec.runtimeClassName) && d.after.?tolerations.orValue([]).exists(wider,
+        (!has(wider.key) || wider.?key == t.?key) && (!has(wider.effect) || wider.?effect == t.?effect)
+        && (wider.?operator.orValue('') == 'Exists' || wider.?value == t.?value)))))
         && variables.spreadKeys == d.?spreadKeys.orValue([])
         && variables.labels[?'affinity.cozystack.io/workload'] == d.?labels[?'affinity.cozystack.io/workload'])
     - name: decision
@@ -90,7 +95,7 @@ spec:
         && variables.tolerations == d.after.?tolerations.orValue([])
         && {{ include "affinity-webhook.applicationLabels" . }}.all(k, k in variables.labels || !d.?addLabels[?k].hasValue()))
       reason: Forbidden
-      message: "only the affinity webhook can validate this Pod: it differs from the Pods that its owner had when the webhook last ran"
+      message: the affinity webhook did not answer, and none of its earlier decisions covers this Pod
 {{- range $suffix, $selector := include "affinity-webhook.denyScopes" . | fromJson }}
 {{- range $kind, $notFound := dict "Mutating" "Allow" "Validating" "Deny" }}
 ---

@@ -78,8 +78,8 @@ func TestSampleSet_SampleOutlivesItsPods(t *testing.T) {
 
 func TestWorker_JobChurnWaitsForTheNextList(t *testing.T) {
 	var w worker
-	if w.addNewPod(podJSON("Job", "once", "a")); len(w.inbox.created.byID) != 0 || !w.wantsList.Load() {
-		t.Error("a Job's Pod must only request a list")
+	if w.addNewPod(podJSON("Job", "once", "a")); len(w.inbox.created.byID) != 0 || len(w.batch.byID) != 1 || !w.wantsList.Load() {
+		t.Error("a Job's Pod must be kept for the next list")
 	}
 	if w.addNewPod(podJSON("ReplicaSet", "web", "a")); len(w.inbox.created.byID) != 1 {
 		t.Error("a ReplicaSet's Pod must be published at the next sync")

@@ -47,6 +47,7 @@ type worker struct {
 
 	inboxMu sync.Mutex
 	inbox   inbox
+	batch   sampleSet // the batch Pods that were created since the last list
 
 	// Only sync uses these.
 	set      sampleSet
@@ -88,16 +89,18 @@ func (w *worker) logFailure(ctx context.Context, err error) {
 	}
 }
 
-// addNewPod takes the JSON of a new Pod. A batch Pod waits for the next list, so that Job churn causes
-// few writes.
+// addNewPod takes the JSON of a new Pod. A batch Pod counts as part of the next list, even if it has
+// finished by then. Job churn then causes few writes.
 func (w *worker) addNewPod(text []byte) {
-	switch e := newEntry(text, time.Now()); {
+	e := newEntry(text, time.Now())
+	w.inboxMu.Lock()
+	defer w.inboxMu.Unlock()
+	switch {
 	case e == nil:
 	case e.priority == batchPriority:
+		w.batch.add(e)
 		w.wantsList.Store(true)
 	default:
-		w.inboxMu.Lock()
-		defer w.inboxMu.Unlock()
 		w.inbox.created.add(e)
 	}
 }
@@ -125,7 +128,8 @@ func (w *worker) list(ctx context.Context) error {
 	}
 	w.inboxMu.Lock()
 	defer w.inboxMu.Unlock()
-	w.inbox.listed, w.inbox.listBegan = listed, began
+	listed.merge(&w.batch)
+	w.inbox.listed, w.inbox.listBegan, w.batch = listed, began, sampleSet{}
 	return nil
 }
 

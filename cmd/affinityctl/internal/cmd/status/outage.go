@@ -10,11 +10,12 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -34,7 +35,12 @@ type Coverage struct {
 	Reason  decisions.Reason `json:"reason,omitempty"` // why it is not covered
 }
 
-const replayOff decisions.Reason = "ReplayOff"
+// The reasons that only status reports.
+const (
+	replayOff decisions.Reason = "ReplayOff"
+	noPods    decisions.Reason = "NoPods"
+	newJobs   decisions.Reason = "NewJobs"
+)
 
 // waitCauses explains each reason. Only those that an admin can remove have a fix.
 var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
@@ -50,6 +56,8 @@ var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
 		fmt.Sprintf("the decisions exceed %d KiB for a namespace, %d KiB for a Pod, or %d for an owner", decisions.MaxBytes>>10, decisions.MaxDecisionBytes>>10, decisions.MaxPerOwner),
 		"if the namespace is full, move some workloads to another one",
 	},
+	noPods:    {cause: "no running Pod shows which decision to replay"},
+	newJobs:   {cause: "each run of a CronJob is a new Job"},
 	replayOff: {"decisions are not replayed", "on Kubernetes 1.36 or later, set the chart value failStaticReplay to true"},
 }
 
@@ -60,11 +68,11 @@ type fallback struct {
 	selectors map[string]string          // by namespace, in the format of review.StaticParameter
 }
 
-// checkOutage compares the running workloads in deny mode with what the leader has published.
+// checkOutage compares the active workloads in deny mode with what the leader has published.
 func (r *Report) checkOutage(ctx context.Context, reader client.Reader, server *settings.Settings, policies *policy.Snapshot, scan *audit.Scan) Check {
 	const name = "outage"
 	if missing := findMissingPolicy(ctx, reader, server); missing != "" {
-		return failedCheck(name, Problem, "PolicyMissing", missing+" does not exist, so Pods are not admitted safely while the server is down", reinstallAdvice)
+		return failedCheck(name, Problem, "PolicyMissing", missing+" is missing or disabled, so Pods are not admitted safely while the server is down", reinstallAdvice)
 	}
 	f, configMap := fallback{policies: policies}, &corev1.ConfigMap{}
 	err := reader.Get(ctx, client.ObjectKey{Namespace: server.Namespace, Name: server.Name + "-fail-static"}, configMap)
@@ -82,7 +90,7 @@ func (r *Report) checkOutage(ctx context.Context, reader client.Reader, server *
 
 	covered, waiting := 0, map[decisions.Reason][]audit.Object{}
 	for _, workload := range scan.Workloads {
-		if namespace, _ := policies.Namespace(workload.Object.Namespace); namespace.Mode != policy.Deny || workload.Observed.Pods == 0 {
+		if namespace, _ := policies.Namespace(workload.Object.Namespace); namespace.Mode != policy.Deny || workload.Observed.Idle {
 			continue
 		}
 		reason := f.whyWorkloadWaits(workload)
@@ -92,7 +100,7 @@ func (r *Report) checkOutage(ctx context.Context, reader client.Reader, server *
 			waiting[reason] = append(waiting[reason], workload.Object)
 		}
 	}
-	c := newCheck(name, OK, "%d of %s in deny mode could replace their Pods without the server", covered, output.Plural(len(r.Outage), "running workload"))
+	c := newCheck(name, OK, "%d of %s in deny mode could replace their Pods without the server", covered, output.Plural(len(r.Outage), "active workload"))
 	if selectorsForbidden && len(waiting) > 0 {
 		c.add(Finding{Result: NotChecked, Reason: "Unread", Message: "no permission to read the fail-static selectors, which may cover more workloads"})
 	}
@@ -120,17 +128,29 @@ func waitingFinding(reason decisions.Reason, objects []audit.Object) Finding {
 	return f
 }
 
-// findMissingPolicy names a replay policy or binding that is known not to exist, or returns "".
+// findMissingPolicy names a policy or binding that is known not to exist or not to deny, or returns "".
 func findMissingPolicy(ctx context.Context, reader client.Reader, server *settings.Settings) string {
-	if !server.FailStaticReplay {
-		return ""
+	type admissionPolicy struct {
+		kind, suffix string
+		scoped       bool // it has a second binding for the platform's namespaces
 	}
-	for _, each := range []struct{ kind, suffix string }{{"Validating", ""}, {"Validating", "-writer"}, {"Mutating", ""}} {
-		for _, kind := range []string{each.kind + "AdmissionPolicy", each.kind + "AdmissionPolicyBinding"} {
-			object, name := &metav1.PartialObjectMetadata{}, server.Name+"-fail-static-replay"+each.suffix
-			object.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(kind))
-			if apierrors.IsNotFound(reader.Get(ctx, client.ObjectKey{Name: name}, object)) {
-				return kind + " " + name
+	policies := []admissionPolicy{{"Validating", "", true}}
+	if server.FailStaticReplay {
+		policies = append(policies, []admissionPolicy{{"Validating", "-replay", true}, {"Mutating", "-replay", true}, {"Validating", "-replay-writer", false}}...)
+	}
+	for _, each := range policies {
+		kind, name := each.kind+"AdmissionPolicy", server.Name+"-fail-static"+each.suffix
+		wanted := []audit.Object{{Kind: kind, Name: name}, {Kind: kind + "Binding", Name: name}}
+		if each.scoped && server.Platform.LabelKey != "" && server.Platform.Mode == policy.Deny {
+			wanted = append(wanted, audit.Object{Kind: kind + "Binding", Name: name + "-platform"})
+		}
+		for _, want := range wanted {
+			object := &unstructured.Unstructured{}
+			object.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(want.Kind))
+			err := reader.Get(ctx, client.ObjectKey{Name: want.Name}, object)
+			actions, validates, _ := unstructured.NestedStringSlice(object.Object, "spec", "validationActions")
+			if apierrors.IsNotFound(err) || validates && !slices.Contains(actions, string(admissionv1.Deny)) {
+				return want.Kind + " " + want.Name
 			}
 		}
 	}
@@ -152,6 +172,11 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord) decisions.Re
 			last = request
 		case request.Pod.Spec.NodeName != "":
 			return decisions.NodeName
+		case f.selectorsAdmit(request.Namespace, &request.Pod):
+		case standing.Object.Kind == "CronJob":
+			return newJobs
+		case workload.Observed.Pods == 0:
+			return noPods
 		}
 	}
 	return ""
@@ -163,7 +188,7 @@ func (f *fallback) whyPodWaits(namespace string, pod *review.Pod) decisions.Reas
 	switch spec := f.replays[namespace]; {
 	case sample == nil:
 		return reason
-	case !current.Inject && f.selectorsAdmit(namespace, pod):
+	case f.selectorsAdmit(namespace, pod):
 		return ""
 	case f.replays == nil:
 		return replayOff
@@ -179,7 +204,8 @@ func (f *fallback) selectorsAdmit(namespace string, stored *review.Pod) bool {
 	entry, found := f.selectors[namespace]
 	selectors, _, _ := strings.Cut(entry, ";")
 	releaseNamespace, namesOne := stored.Metadata.Labels[lineage.LabelFluxNamespace]
-	if !found || entry != review.StaticParameter(f.policies, namespace, selectors) ||
+	_, binary := stored.Metadata.Annotations[binaryaffinity.Annotation]
+	if current, _ := f.policies.Namespace(namespace); !found || binary || current.Inject || entry != review.StaticParameter(f.policies, namespace, selectors) ||
 		stored.Metadata.Annotations[policy.ClassAnnotation] != "" || namesOne && releaseNamespace != namespace {
 		return false
 	}

@@ -26,7 +26,7 @@ type Report struct {
 	// selected.
 	Namespaces []tenants.Namespace `json:"namespaces"`
 	Classes    []classes.Class     `json:"classes"`
-	// Outage lists the running workloads in deny mode, if failStatic is on.
+	// Outage lists the active workloads in deny mode, if failStatic is on.
 	Outage []Coverage `json:"outage,omitempty"`
 }
 
