@@ -92,6 +92,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"selector of Kueue":        {class: "dc1", podMeta: kueue, pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChangeQueue},
 		"toleration of Kueue":      {podMeta: kueue, pod: "tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.ChangeQueue},
 		"no class":                 {injects: true, allowed: "arm,bare,dc1,gpu", reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "dc1"},
+		"no class, empty pool":     {injects: true, allowed: "bare,gpu", reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "bare"},
 		"no class, GPU":            {injects: true, allowed: "arm,dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "gpu"},
 		"no class, selector":       {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "dc2"},
 		"no class, conflict":       {injects: true, allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.NameClass},

@@ -70,6 +70,9 @@ func (a *adviser) chooseClass(named string) (best *affinityclass.Class, fits boo
 		return best, true
 	}
 	for _, class := range candidates[:min(len(candidates), maxComparedClasses)] {
+		if class != best && len(class.ExclusiveTaints()) > 0 && len(a.devices()) == 0 {
+			continue // dedicated nodes are no substitute for a pool that has scaled to zero
+		}
 		pod := a.unpinned
 		if !ranks[best][compatible] {
 			pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
