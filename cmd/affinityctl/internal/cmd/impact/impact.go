@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file runs "affinityctl impact", which reports the verdicts that a policy change would alter.
@@ -49,7 +50,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	src.Rules.Whole, src.AssumeGoverned = kinds, namespaceNames(change)
-	in, err := src.LoadInventory(ctx, source.InventoryOptions{Needed: kinds, Hypothetical: true})
+	isApplied := func(stored *lineage.Object) bool {
+		return slices.ContainsFunc(applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
+	}
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Needed: kinds, Hypothetical: true, Keep: isApplied})
 	if err != nil {
 		return nil, err
 	}
