@@ -131,7 +131,11 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 			return nil, err
 		}
 		if hasDenials(&without.Summary) {
-			report.Blocking = without
+			// Only denials block here. findStranded reports the Pods that the change would leave Pending.
+			for i := range without.Releases {
+				without.Releases[i].Problems = nil
+			}
+			report.Blocking, without.Summary.Problems = without, nil
 		}
 	}
 	var value *string

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -231,5 +232,14 @@ func TestScan_PendingUnderAnEarlierClass(t *testing.T) {
 		if _, found := statusFindings(t, poolWorld(tolerating, sizedNode("p1", "pool: p", tainted), pod)); slices.Contains(found, "Problem PendingInClass") != problem {
 			t.Errorf("nodeSelector {%s}: got %v", selector, found)
 		}
+	}
+}
+
+func TestUndoInjection_OmitsPodsThatArePendingAlready(t *testing.T) {
+	t.Parallel()
+	cluster := apiserver.New(t, poolWorld("", sizedNode("p1", "pool: p", tainted), replicated(inPool, inPool, ""), clitest.Object("v1", "Pod", "plain", "", "spec: {nodeName: a}")))
+	code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--undo", "--inject", "-o", "json", "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != 1 || !strings.Contains(out, `"blocking"`) || strings.Contains(out, "PendingInClass") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
