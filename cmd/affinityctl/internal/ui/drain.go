@@ -88,10 +88,10 @@ func fillDrain(req *viewRequest, q query) (_ any, err error) {
 	}
 	if v.Plan != nil {
 		v.addPlanProblems()
-		v.addNotes(v.Plan.Notes)
+		v.addNotes(v.Plan.Notes, v.Plan.Suggests)
 	} else {
 		v.addDrainProblems()
-		v.addNotes(v.Notes)
+		v.addNotes(v.Notes, v.Suggests)
 	}
 	all, err := read[nodes.Report](req, nodesQuery())
 	v.setNodes(all.Nodes)
@@ -171,15 +171,15 @@ func (v *drainView) addProblem(stop maintain.Stop) {
 	}
 }
 
-// addNotes offers the option that a note recommends. The commands name it by its flag.
-func (v *drainView) addNotes(notes []string) {
+// addNotes offers the option that a note recommends.
+func (v *drainView) addNotes(notes []string, suggests drain.Suggestions) {
 	for _, note := range notes {
 		switch {
-		case strings.Contains(note, " --rolling"):
+		case slices.Contains(suggests.Rolling, note):
 			v.Advice = append(v.Advice, advice{note, "Plan a rolling maintenance", v.With("rolling", "yes")})
-		case strings.Contains(note, " --whole-node"):
+		case slices.Contains(suggests.WholeNode, note):
 			v.Advice = append(v.Advice, advice{note, "Reserve a whole node", v.With("whole-node", "yes")})
-		case strings.Contains(note, " --priority-class"):
+		case slices.Contains(suggests.PriorityClass, note):
 			v.Advice = append(v.Advice, advice{note, "Choose a PriorityClass", "#priority-class"})
 		default:
 			v.Remarks = append(v.Remarks, note)

@@ -54,7 +54,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, fmt.Errorf("node %q not found", node)
 	}
 	mode, classes, notes := o.ChooseMode(loaded.State, candidate.Node)
-	inputNotes = append(inputNotes, notes...)
+	inputNotes, modeNotes := append(inputNotes, notes...), notes
 	complete := loaded.complete()
 	if budget == nil {
 		complete = complete && (candidate.Node.Labels[surge.PoolLabel] == "" || loaded.Unread("", state.NodePool) == nil)
@@ -76,6 +76,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	report := newReport(audit, reportContext{Notes: append(inputNotes, predictor.Notes()...), Classes: classes, Unreplaced: predictor.Unreplaced})
+	report.Suggests = Suggestions{WholeNode: modeNotes, PriorityClass: preemptionNotes(audit)}
 	report.Certain = report.Covered() && complete
 	return report, nil
 }

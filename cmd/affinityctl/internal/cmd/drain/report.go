@@ -37,6 +37,7 @@ type Report struct {
 	Unmodelled []Unmodelled `json:"unmodelled"`
 	Unmanaged  []string     `json:"unmanaged"` // Pods that no controller will recreate
 	Notes      []string     `json:"notes"`     // missing input and assumptions
+	Suggests   Suggestions  `json:"-"`
 
 	// Certain is true if every Pod fits and everything that could block the drain was read.
 	Certain bool `json:"-"`
@@ -398,6 +399,15 @@ func (r *Report) nothingToMove() bool { return len(r.Reschedulable)+len(r.Machin
 // OnlyMachines reports whether only Machines must move. A placeholder reserves nothing for them.
 func (r *Report) OnlyMachines() bool { return len(r.Reschedulable) == 0 && len(r.Machines) > 0 }
 
+// preemptionNotes returns a note if some evicted Pods cannot preempt the placeholder.
+func preemptionNotes(a *surge.Report) []string {
+	equals := a.Equals()
+	if len(equals) == 0 {
+		return nil
+	}
+	return []string{"delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: " + output.JoinShort(keyStrings(equals))}
+}
+
 // assumptions returns notes about what the simulation assumed and what limits the placeholder.
 func assumptions(a *surge.Report) (notes []string) {
 	if a.Standing != "" {
@@ -415,9 +425,7 @@ func assumptions(a *surge.Report) (notes []string) {
 	if len(a.Marks) > 0 {
 		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(a.Marks))
 	}
-	if equals := a.Equals(); len(equals) > 0 {
-		notes = append(notes, "delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: "+output.JoinShort(keyStrings(equals)))
-	}
+	notes = append(notes, preemptionNotes(a)...)
 	for _, resource := range a.Size().Unlimited() {
 		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))
 	}

@@ -82,10 +82,13 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	notes = slices.Concat(notes, predictor.Notes(), limits, objects.pendingNotes(plan.Competing), emptiedClassNotes(read, nodes.names))
+	var rolling []string
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
-		notes = append(notes, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
+		rolling = append(rolling, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
 	}
-	return newReport(plan, predictor.Unreplaced, o.Parallel, nodes.done, unread, notes), nil
+	report := newReport(plan, predictor.Unreplaced, o.Parallel, nodes.done, unread, append(notes, rolling...))
+	report.Suggests = drain.Suggestions{Rolling: rolling, PriorityClass: preemptionNotes(plan)}
+	return report, nil
 }
 
 // poolLimitNotes returns a note for each placeholder that needs a new node which its NodePool may

@@ -13,14 +13,15 @@ import (
 
 // Report is a maintenance plan for several nodes.
 type Report struct {
-	Works    bool     `json:"works"`    // true if everything is certain to fit, nothing blocks the plan, and all input was read
-	Stops    []Stop   `json:"stops"`    // what currently blocks the plan
-	Done     []string `json:"done"`     // nodes that --resume treats as done
-	Parallel int      `json:"parallel"` // number of nodes maintained at a time
-	Steps    []Step   `json:"steps"`
-	Cost     Cost     `json:"cost"`
-	Given    Cost     `json:"given"` // cost in the order given, cordoning each node just before its drain
-	Notes    []string `json:"notes"` // missing input and assumptions
+	Works    bool              `json:"works"`    // true if everything is certain to fit, nothing blocks the plan, and all input was read
+	Stops    []Stop            `json:"stops"`    // what currently blocks the plan
+	Done     []string          `json:"done"`     // nodes that --resume treats as done
+	Parallel int               `json:"parallel"` // number of nodes maintained at a time
+	Steps    []Step            `json:"steps"`
+	Cost     Cost              `json:"cost"`
+	Given    Cost              `json:"given"` // cost in the order given, cordoning each node just before its drain
+	Notes    []string          `json:"notes"` // missing input and assumptions
+	Suggests drain.Suggestions `json:"-"`
 
 	plan *maintenance.Plan
 }
