@@ -30,6 +30,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file turns off enforcement in a namespace, reversing "affinityctl adopt".
@@ -131,11 +132,7 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 			return nil, err
 		}
 		if hasDenials(&without.Summary) {
-			// Only denials block here. findStranded reports the Pods that the change would leave Pending.
-			for i := range without.Releases {
-				without.Releases[i].Problems = nil
-			}
-			report.Blocking, without.Summary.Problems = without, nil
+			report.Blocking = onlyDenials(without)
 		}
 	}
 	var value *string
@@ -325,4 +322,24 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 		undone.Fields, undone.Upgrades = append(undone.Fields, "the class in spec."+key), true
 	}
 	return undone, nil
+}
+
+// onlyDenials reduces the audit of a namespace without injection to its denials. findStranded reports the
+// Pods that the change would leave Pending. Injection is still on, so turning it on is no fix.
+func onlyDenials(report *audit.Report) *audit.Report {
+	dropInjection := func(advice *audit.Advice) {
+		advice.Fixes = slices.DeleteFunc(slices.Clone(advice.Fixes), func(fix review.Fix) bool { return fix.Kind == "EnableInjection" })
+	}
+	report.Summary.Problems, report.ProblemCounts = nil, nil
+	for i := range report.Releases {
+		release := &report.Releases[i]
+		release.Problems = nil
+		for j := range release.Findings {
+			dropInjection(&release.Findings[j].Advice)
+		}
+		for j := range release.Workloads {
+			dropInjection(&release.Workloads[j].Advice)
+		}
+	}
+	return report
 }

@@ -239,7 +239,7 @@ func TestUndoInjection_OmitsPodsThatArePendingAlready(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, poolWorld("", sizedNode("p1", "pool: p", tainted), replicated(inPool, inPool, ""), clitest.Object("v1", "Pod", "plain", "", "spec: {nodeName: a}")))
 	code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--undo", "--inject", "-o", "json", "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != 1 || !strings.Contains(out, `"blocking"`) || strings.Contains(out, "PendingInClass") {
+	if code != 1 || !strings.Contains(out, `"blocking"`) || strings.Contains(out, "PendingInClass") || strings.Contains(out, "EnableInjection") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
