@@ -238,17 +238,18 @@ type Basis struct {
 	OwnerKindsRole string        `json:"ownerKindsRole"`
 	policy.Binary
 	ExternalApplicationLabels bool             `json:"externalApplicationLabels,omitempty"`
+	NoPodDelivery             bool             `json:"noPodDelivery,omitempty"`
 	Deliveries                *delivery.Config `json:"delivery,omitempty"` // a pointer keeps Basis comparable
 }
 
 // Basis returns the options that a review log records, without a policy.
 func (o *Options) Basis() Basis {
-	return Basis{OwnerKindsRole: o.OwnerKindsRole, Binary: o.Binary, ExternalApplicationLabels: o.ExternalApplicationLabels, Deliveries: new(o.Deliveries)}
+	return Basis{OwnerKindsRole: o.OwnerKindsRole, Binary: o.Binary, ExternalApplicationLabels: o.ExternalApplicationLabels, NoPodDelivery: o.NoPodDelivery, Deliveries: new(o.Deliveries)}
 }
 
 // Options returns the Reviewer options of the basis.
 func (b *Basis) Options() Options {
-	options := Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary, ExternalApplicationLabels: b.ExternalApplicationLabels}
+	options := Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary, ExternalApplicationLabels: b.ExternalApplicationLabels, NoPodDelivery: b.NoPodDelivery}
 	if b.Deliveries != nil {
 		options.Deliveries = *b.Deliveries
 	}
