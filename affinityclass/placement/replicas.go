@@ -98,7 +98,7 @@ func (f *replicaFitter) prepare(r *Request) {
 // state if the Pod replaces another, or has volumes, devices or binary affinity.
 func (f *replicaFitter) place(n *cluster.NodeInfo) {
 	c, r := f.cycle, f.cycle.Pod
-	placed := f.overlay.Place(r, n.Name)
+	placed := cluster.PlaceIn(f.overlay, r, n.Name)
 	if c.Exhausted() || c.Self != nil || r.Daemon.Set != "" || len(r.Volumes)+len(r.Claims) > 0 || r.Binary.Requires() {
 		f.cycle = nil
 		return

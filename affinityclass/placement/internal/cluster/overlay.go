@@ -89,8 +89,12 @@ func (o *Overlay) NamespaceOf(name string) *namespace {
 }
 
 // Place adds a Pod to a node so that later requests see it. If the Pod is already scheduled, it
-// moves. It returns the new entry.
-func (o *Overlay) Place(r *podinfo.PodInfo, on string) *Placed {
+// moves.
+func (o *Overlay) Place(r *podinfo.PodInfo, on string) { PlaceIn(o, r, on) }
+
+// PlaceIn is like Place, and returns the new entry. It is a function because the methods of Overlay are
+// reachable from the public API.
+func PlaceIn(o *Overlay, r *podinfo.PodInfo, on string) *Placed {
 	o.evict(o.findExisting(r))
 	p := o.Assumed(r)
 	o.AddPod(p, o.NodeOf(on))

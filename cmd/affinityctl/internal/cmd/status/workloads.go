@@ -53,8 +53,8 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.S
 	r.addBlocked(&workloads)
 	addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
-	addWarnings(&workloads, "WouldBeDenied", "would be denied if created again or scaled up", deniedLater)
-	addWarnings(&workloads, "Tolerated", "is admitted despite a violation", warned)
+	addWarnings(&workloads, reasonWouldBeDenied, "would be denied if created again or scaled up", deniedLater)
+	addWarnings(&workloads, reasonTolerated, "is admitted despite a violation", warned)
 	outside = slices.DeleteFunc(outside, func(s *audit.Standing) bool { // their workloads have a finding with the same fix
 		return blocked[s.Workload] || s.Message != "" && s.Verdict != review.Unknown
 	})
@@ -100,6 +100,12 @@ func (r *Report) addBlocked(c *Check) {
 		c.add(f)
 	}
 }
+
+// The reasons of the warnings about workloads that are not blocked now.
+const (
+	reasonWouldBeDenied = "WouldBeDenied"
+	reasonTolerated     = "Tolerated"
+)
 
 // addWarnings adds one warning for each workload of the given Pods and templates.
 func addWarnings(c *Check, reason, effect string, standings []*audit.Standing) {
