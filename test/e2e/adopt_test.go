@@ -129,15 +129,18 @@ func (s *adoptionFixture) checkPrediction(t *testing.T) {
 		}
 	}
 	denied := []string{}
-	for _, notes := range log.podCreations(t, s.ns) {
-		if release := strings.TrimPrefix(notes["release"], s.ns+"/"); notes["verdict"] == "Denied" && !slices.Contains(denied, release) {
-			denied = append(denied, release)
+	harness.Eventually(t, func() error { // a controller may not have tried to replace its Pod yet
+		for _, notes := range log.podCreations(t, s.ns) {
+			if release := strings.TrimPrefix(notes["release"], s.ns+"/"); notes["verdict"] == "Denied" && !slices.Contains(denied, release) {
+				denied = append(denied, release)
+			}
 		}
-	}
-	slices.Sort(denied)
-	if diff := cmp.Diff(s.denied, denied); diff != "" {
-		t.Errorf("releases whose Pods were denied (-predicted +denied):\n%s", diff)
-	}
+		slices.Sort(denied)
+		if diff := cmp.Diff(s.denied, denied); diff != "" {
+			return fmt.Errorf("releases whose Pods were denied (-predicted +denied):\n%s", diff)
+		}
+		return nil
+	})
 }
 
 // A class that is named only in a valuesFrom ConfigMap appears in the plan, and is derived before

@@ -133,6 +133,10 @@ func (s server) logPath() string { return filepath.Join(s.ControlPlane.Dir(), s.
 // requireNoRestart checks at the end of the test that the same process is still running.
 func (s server) requireNoRestart(t *testing.T) {
 	t.Helper()
+	harness.Eventually(t, func() error { // the metrics port may open after the probe port
+		_, err := s.series()
+		return err
+	})
 	before := s.startTime(t)
 	t.Cleanup(func() {
 		now, err := s.series()

@@ -71,7 +71,7 @@ var commandCases = []commandCase{
 	{"tenants", 4, `cannot list resource "tenants"`, ""},
 	{"status", 1, "only namespace tenant-shop was read", ""},
 	{"maintain n1", 4, noNode, ""},
-	{"export vap", 4, `cannot list resource "helmreleases"`, ""},
+	{"export vap", 4, `cannot list resource "tenants"`, ""},
 	{"ui --snapshot none.yaml", 2, "none.yaml", ""}, // test/envtest tests the UI itself
 	{"check -f " + files + "deployment.yaml --classes " + files + "classes --class dc1", 0, "1 allowed", ""},
 	{"deliver --chart ../../charts/examples/web", 0, "annotations", ""},
