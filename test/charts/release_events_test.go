@@ -23,8 +23,6 @@ import (
 // Each test here waits for the Event that predicts a failure, makes the failure happen, and then
 // follows the Event's advice.
 
-const podAdvice = delivery.FormAnnotation + ": pod"
-
 func (r release) deliverByPod(t *testing.T) {
 	t.Helper()
 	r.patch(t, fmt.Sprintf(`{"metadata":{"annotations":{%q:"pod"}}}`, delivery.FormAnnotation))
@@ -38,7 +36,7 @@ func TestEvent_RunningChartIgnoresNewClass(t *testing.T) {
 	create(t, r.naming(""))
 	r.awaitReady(t, "True", "succeeded")
 	r.moveTo(t, "dc1", "")
-	r.awaitMatchingEvent(t, reconcile.TemplatesViolateClass, "HelmRelease", "StatefulSet ignores-class/app.*"+podAdvice)
+	r.awaitMatchingEvent(t, reconcile.TemplatesViolateClass, "HelmRelease", "StatefulSet ignores-class/app.*"+delivery.FormAnnotation+"=pod")
 
 	r.deleteScheduledWorkers(t)
 	r.awaitMatchingEvent(t, "FailedCreate", "StatefulSet", `class "dc1"`)
@@ -58,7 +56,7 @@ func TestEvent_OperatorResourceIgnoresNewClass(t *testing.T) {
 		return nil
 	})
 	r.moveTo(t, "dc1", "")
-	r.awaitMatchingEvent(t, reconcile.TemplatesViolateClass, "HelmRelease", "Cluster operator-ignores-class/app.*"+podAdvice)
+	r.awaitMatchingEvent(t, reconcile.TemplatesViolateClass, "HelmRelease", "Cluster operator-ignores-class/app.*"+delivery.FormAnnotation+"=pod")
 }
 
 func TestEvent_ReleaseInUngovernedNamespace(t *testing.T) {
@@ -71,7 +69,7 @@ func TestEvent_ReleaseInUngovernedNamespace(t *testing.T) {
 		}
 	}
 	create(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace}}, governedNamespace(target.namespace), object)
-	r.awaitMatchingEvent(t, reconcile.ClassNotDelivered, "HelmRelease", podAdvice)
+	r.awaitMatchingEvent(t, reconcile.ClassNotDelivered, "HelmRelease", delivery.FormAnnotation+": pod")
 	target.awaitMatchingEvent(t, "FailedCreate", "ReplicaSet", `class "dc2"`)
 	r.deliverByPod(t)
 	target.awaitRunningIn(t, "dc2")
