@@ -9,7 +9,6 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/controlplane"
@@ -138,7 +137,7 @@ func (u *installer) checkEnforcement(namespace string) {
 	u.createEventually(application, in)
 	harness.Eventually(t, func() error {
 		_, err := u.try(fmt.Sprintf(badPod, namespace), "kubectl", "create", "--filename=-", in)
-		if err == nil || !strings.Contains(err.Error(), "denied the request") || !apierrors.HasStatusCause(err, review.CauseViolation) {
+		if err == nil || !strings.Contains(err.Error(), "denied the request") || !strings.Contains(err.Error(), `class "dc1"`) {
 			return fmt.Errorf("want a denial that names the class, got: %w", err)
 		}
 		return nil
