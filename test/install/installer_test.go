@@ -14,7 +14,6 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
 	"github.com/cozystack/affinityclass/test/platform"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // installer runs helm and kubectl as a user who belongs to no privileged group.
