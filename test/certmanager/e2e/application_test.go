@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/harness"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // createApplication creates a governed namespace with a HelmRelease of class dc1, and waits until
@@ -66,7 +66,7 @@ func checkDenied(err error) error {
 	switch {
 	case err == nil:
 		return errors.New("a Pod that violates its class was admitted")
-	case apierrors.IsForbidden(err) && apierrors.HasStatusCause(err, review.CauseViolation):
+	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), `class "dc1"`):
 		return nil
 	}
 	return err
