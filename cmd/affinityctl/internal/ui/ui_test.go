@@ -82,7 +82,11 @@ func decodeReport(options any, text string) output.Report {
 	case preview.Options:
 		into = &preview.Report{}
 	case drain.Options:
-		into = &drain.Report{}
+		var hidden struct{ Suggests drain.Suggestions } // not part of a report's JSON
+		if err := json.Unmarshal([]byte(text), &hidden); err != nil {
+			panic(err)
+		}
+		into = &drain.Report{Suggests: hidden.Suggests}
 	case maintain.Options:
 		into = &maintain.Report{}
 	case impact.Options:
