@@ -28,7 +28,7 @@ import (
 
 // This file reports which workloads failStatic would cover if the server stopped now.
 
-// Coverage says whether a workload could replace all of its Pods while the server is down.
+// Coverage reports whether a workload could replace all of its Pods while the server is down.
 type Coverage struct {
 	Object  audit.Object     `json:"object"`
 	Covered bool             `json:"covered"`
