@@ -51,7 +51,8 @@ func (cp *ControlPlane) arguments(name string) ([]string, error) {
 	case Etcd:
 		return cp.etcdArguments(), nil
 	case APIServer:
-		return cp.apiServerArguments(), nil
+		forEtcd, err := flagsForEtcd()
+		return append(cp.apiServerArguments(), forEtcd...), err
 	case ControllerManager:
 		return cp.controllerManagerArguments(), nil
 	case Scheduler:
