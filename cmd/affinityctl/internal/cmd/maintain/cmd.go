@@ -102,6 +102,9 @@ func (o *command) printAndExit(cmd *cobra.Command, plan *Report) error {
 	case o.requireAbsorb && !plan.Works:
 		return exit.Error{Code: exit.CodeNegative, Err: errors.New("no script is printed: --require-absorb is set and the plan is blocked or uncertain; use -o text for details")}
 	default:
+		if !plan.Works {
+			cmd.PrintErrln("warning: the plan is blocked or uncertain, so the script may take Pods down; use -o text for details")
+		}
 		err = plan.WriteScript(cmd.OutOrStdout(), kubectlFlags(o.Source))
 	}
 	if err == nil && o.requireAbsorb && !plan.Works {

@@ -178,3 +178,12 @@ func TestMaintain_RequireAbsorbSuppressesScript(t *testing.T) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
+
+// A script is usually redirected to a file, where nobody sees its comments.
+func TestMaintain_ScriptOfBlockedPlanWarns(t *testing.T) {
+	t.Parallel()
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "-o", "script", "--image", "pause")
+	if code != 0 || !strings.Contains(out, "# BLOCKED") || !strings.Contains(errs, "warning: the plan is blocked or uncertain") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
