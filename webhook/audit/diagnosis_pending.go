@@ -280,7 +280,7 @@ func (p *Pod) lacksToleration(wanted corev1.Toleration) bool {
 // addObservedDenial reports a workload whose Pods the server denies although its template passes.
 func (d *Diagnosis) addObservedDenial(record *WorkloadRecord) {
 	seen := &record.Observed
-	effect := fmt.Sprintf("it is missing %d Pods", seen.Missing)
+	effect := "it " + (&Workload{Missing: seen.Missing}).Lacks()
 	if seen.Gated > 0 {
 		effect = fmt.Sprintf("%d of its Pods stay gated", seen.Gated)
 	}

@@ -57,7 +57,7 @@ type WorkloadRecord struct {
 	Problems  []*Problem  // the findings that name it or one of its Pods, including notes
 
 	members map[Object]bool // only those that a finding names
-	unsaved bool            // it comes from the files of a proposed change, so no command can fix it
+	unsaved bool            // it comes from a manifest, so no command can fix it
 }
 
 // Includes reports whether an object that one of the Problems names is the workload, one of its

@@ -30,6 +30,7 @@ type scan struct {
 	hints     map[*affinityclass.Class]classHints // a cache
 	mounted   map[types.NamespacedName]bool       // the claims that are in the placement snapshot
 	replaced  []types.NamespacedName              // scheduled Pods that make way for the subjects
+	unsaved   bool                                // the subjects come from a manifest, not from the cluster
 	// daemonPods holds the Pods that the template of a DaemonSet lacks.
 	daemonPods map[*Standing][]*Standing
 }
@@ -87,6 +88,7 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 	alone := *sc
 	alone.storage, alone.listed, alone.unread = nil, nil, nil
 	s := alone.newScan(evaluator)
+	s.unsaved = d.Object.UID == ""
 	for _, each := range sc.subjects {
 		if each.node != "" && each.object.Namespace == d.Object.Namespace && (each.object == like.object || slices.Contains(sc.controllersOf(each), sc.workloads[keyOf(d.Object)])) {
 			s.replaced = append(s.replaced, types.NamespacedName{Namespace: each.object.Namespace, Name: each.object.Name})
@@ -224,7 +226,7 @@ func (s *scan) groupByWorkload() {
 			object, owner = ObjectOf(&t.Owner), t.Owner.Object
 		}
 		if records[key] == nil {
-			records[key] = &WorkloadRecord{Object: object, Owner: owner, Observed: Observed{Idle: true}}
+			records[key] = &WorkloadRecord{Object: object, Owner: owner, Observed: Observed{Idle: true}, unsaved: s.unsaved}
 			s.Workloads = append(s.Workloads, records[key])
 		}
 		record := records[key]

@@ -32,7 +32,7 @@ func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate
 
 // applyWebhooks injects the Pod, and returns the result of built-in admission with the verdict added.
 func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, evaluate func(*Request) Verdict) podmodel.Result {
-	req := &Request{Namespace: pod.Namespace, Template: template, BeforeMutation: true}
+	req := &Request{Namespace: pod.Namespace, Template: template, BeforeMutation: true, defaulted: true}
 	req.Pod.Metadata = Metadata{Name: pod.Name, GenerateName: pod.GenerateName, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences}
 	req.Pod.Spec = Spec{
 		Constraints: affinityclass.ConstraintsOf(&pod.Spec), NodeName: pod.Spec.NodeName, Tolerations: pod.Spec.Tolerations,

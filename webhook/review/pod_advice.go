@@ -37,11 +37,11 @@ func (p *podReview) newAdviser(policies *policy.Snapshot) *adviser {
 	if p.injects {
 		a.written.edit(p.record.Revert)
 	}
-	if p.request.Template == nil {
+	if p.request.Template == nil || p.request.defaulted {
 		a.written.Spec.Tolerations = slices.DeleteFunc(slices.Clone(a.written.Spec.Tolerations), a.isAutomatic)
-		if a.isDaemonSet() {
-			a.written.setRequiredTerms(nil) // the controller has replaced them with the name of a node
-		}
+	}
+	if p.request.Template == nil && a.isDaemonSet() {
+		a.written.setRequiredTerms(nil) // the controller has replaced them with the name of a node
 	}
 	a.unpinned = a.written
 	return a
@@ -118,6 +118,12 @@ func (a *adviser) explainPinned(pinned affinityclass.Violation) (string, []Fix) 
 		return problem, fixes
 	}
 	return pinned.Message, fixes
+}
+
+// explainUntainted explains the Pod of a DaemonSet on a reserved node that lacks its taints.
+func explainUntainted(class *affinityclass.Class) (string, []Fix) {
+	return "it selects an untainted node of " + reservedNodes(class.Name()),
+		[]Fix{{Kind: fix.TaintNodes, Actor: fix.Admin, Text: fmt.Sprintf("give the nodes of class %q the taint %s", class.Name(), class.ExclusiveTaints()[0])}}
 }
 
 func (a *adviser) isPinned() bool {

@@ -9,6 +9,7 @@ import (
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -41,8 +42,11 @@ func (n namedOnly) Live(_ context.Context, namespace string, names []string) (*p
 	return live, nil
 }
 
+var adviceDaemonSet = object(schema.GroupKind{Group: "apps", Kind: "DaemonSet"}, "agent")
+
 func adviceReviewer(t *testing.T, namespace policy.Namespace, options review.Options) *review.Reviewer {
 	w, _ := shop()
+	w.live["DaemonSet/agent"] = adviceDaemonSet
 	namespace.Mode, namespace.Restricted = policy.Deny, namespace.AllowedClasses != ""
 	w.classes = policy.New(fromYAML[[]*v1alpha1.AffinityClass](t, `
 - {metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
@@ -146,6 +150,37 @@ func TestAdvice_FirstFix(t *testing.T) {
 				if after := evaluate(jsonpatch.MergePatch(object, []byte(first.Patch))); after.Wrong() || len(after.Warnings) > 0 {
 					t.Errorf("after the patch %s: %s %q", first.Patch, after.Message, after.Warnings)
 				}
+			}
+		})
+	}
+}
+
+// Only a reserved node without its taint may get a message of its own. As in the server, the live read of
+// a node returns no taints.
+func TestAdvice_DaemonSetOnReservedNode(t *testing.T) {
+	for name, tt := range map[string]struct {
+		taints, tolerations, allowed string
+		blamesTaint                  bool
+	}{
+		"untainted":         {blamesTaint: true},
+		"tainted":           {taints: "{key: gpu, effect: NoSchedule}"},
+		"would tolerate it": {tolerations: "{operator: Exists}"},
+		"outside the fence": {allowed: "dc1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			node := fromYAML[*corev1.Node](t, "{metadata: {name: n4, labels: {pool: gpu}}, spec: {taints: ["+tt.taints+"]}}")
+			reviewer := adviceReviewer(t, policy.Namespace{AllowedClasses: tt.allowed}, review.Options{
+				Node: func(string) *corev1.Node { return node },
+				ReadNode: func(context.Context, string, string) (*corev1.Node, error) {
+					return &corev1.Node{ObjectMeta: node.ObjectMeta}, nil
+				},
+			})
+			req := podOwnedBy(adviceDaemonSet)
+			req.Pod.Metadata.OwnerReferences[0].Controller = new(true)
+			req.Pod.Spec = fromYAML[review.Spec](t, "{nodeName: n4, tolerations: ["+tt.tolerations+"]}")
+			v := reviewer.Pod(t.Context(), req)
+			if v.Kind != review.Denied || len(v.Violations) == 0 || (firstFix(v).Kind == fix.TaintNodes) != tt.blamesTaint {
+				t.Errorf("got %s: %s", v.Kind, v.Message)
 			}
 		})
 	}

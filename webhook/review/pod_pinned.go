@@ -55,7 +55,7 @@ func (r *Reviewer) useNodes(ctx context.Context, p *podReview, live bool) {
 			return node, err
 		}
 		last = name
-		if node, err = r.cachedNode(name); r.options.ReadNode != nil && (live || node == nil) {
+		if node, err = r.options.cachedNode(name); r.options.ReadNode != nil && (live || node == nil) {
 			node, err = r.options.ReadNode(ctx, p.request.Namespace, name)
 		}
 		if err != nil {
@@ -70,13 +70,13 @@ func (r *Reviewer) useNodes(ctx context.Context, p *podReview, live bool) {
 	}
 }
 
-func (r *Reviewer) cachedNode(name string) (*corev1.Node, error) {
-	if r.options.Node != nil {
-		return r.options.Node(name), nil
+func (o *Options) cachedNode(name string) (*corev1.Node, error) {
+	if o.Node != nil {
+		return o.Node(name), nil
 	}
 	var known []*corev1.Node
-	if r.options.Nodes != nil {
-		known = r.options.Nodes()
+	if o.Nodes != nil {
+		known = o.Nodes()
 	}
 	if len(known) == 0 {
 		return nil, errNoNodes
@@ -174,6 +174,7 @@ type misplacement struct {
 	violation affinityclass.Violation
 	classes   []*affinityclass.Class // the classes that lack the node
 	fenced    bool                   // the node may be outside the fence, or reserved
+	untainted *affinityclass.Class   // set if a DaemonSet chose the node only because it lacks this class's taints
 	err       error                  // why the node could not be read
 }
 
@@ -205,7 +206,7 @@ func (p *podReview) checkPinnedNode(policies *policy.Snapshot, proven bool) *mis
 	m := &misplacement{classes: fit.outside, fenced: !fit.permitted, err: err}
 	which := "node " + quoted(name) + ", which"
 	if p.request.ofDaemonSet() { // one message for all nodes, so that their Events are aggregated
-		which = "a node that"
+		which, m.untainted = "a node that", p.untaintedReservation(name, fit, policies)
 	}
 	m.violation = affinityclass.Violation{Fence: p.tenancy.Restricted, Field: nodeNameField,
 		Message: fmt.Sprintf("it is pinned to %s is %s", which, p.closedNodes(policies))}
@@ -213,6 +214,27 @@ func (p *podReview) checkPinnedNode(policies *policy.Snapshot, proven bool) *mis
 		m.violation.Field = affinityclass.NodeAffinityField
 	}
 	return m
+}
+
+// untaintedReservation returns the exclusive class that alone closes a node to the Pod, if the node has
+// none of its taints and the Pod would not tolerate them. Such a node is no secret, because the
+// namespace's other Pods can be scheduled on it.
+func (p *podReview) untaintedReservation(name string, fit nodeFit, policies *policy.Snapshot) (untainted *affinityclass.Class) {
+	node, _ := p.options.cachedNode(name) // a live read has no taints; this chooses only the message
+	if node == nil || len(fit.outside) > 0 || p.tenancy.Restricted && fit.allowed == nil {
+		return nil
+	}
+	onNode := func(taint v1alpha1.ExclusiveTaint) bool { return slices.ContainsFunc(node.Spec.Taints, taint.Matches) }
+	for _, class := range p.reservedClasses(policies) {
+		if !class.Has(node) {
+			continue
+		}
+		if _, tolerates := p.constraints.Intrudes(class, p.request.Pod.Spec.Tolerations); tolerates || slices.ContainsFunc(class.ExclusiveTaints(), onNode) {
+			return nil
+		}
+		untainted = class
+	}
+	return untainted
 }
 
 func (r *Request) ofDaemonSet() bool {
@@ -243,8 +265,8 @@ func (p *podReview) closedNodes(policies *policy.Snapshot) string {
 	return strings.Join(ways, " or ")
 }
 
-// pinnedVerdict is the verdict for a misplaced Pod. Its reason and text depend only on the Pod and the
-// policy, so they do not reveal whether the node exists.
+// pinnedVerdict is the verdict for a misplaced Pod. Unless m.untainted is set, its reason and text
+// depend only on the Pod and the policy, so they do not reveal whether the node exists.
 func (p *podReview) pinnedVerdict(m *misplacement, policies *policy.Snapshot) Verdict {
 	if m.err != nil {
 		v := p.policyUnread(m.err)
@@ -263,5 +285,9 @@ func (p *podReview) pinnedVerdict(m *misplacement, policies *policy.Snapshot) Ve
 	} else if len(p.compiled) > 0 {
 		reason = ContractBroken
 	}
-	return p.violated(reason, []affinityclass.Violation{m.violation}, policies, (*adviser).explainPinned)
+	explain := (*adviser).explainPinned
+	if m.untainted != nil {
+		explain = func(*adviser, affinityclass.Violation) (string, []Fix) { return explainUntainted(m.untainted) }
+	}
+	return p.violated(reason, []affinityclass.Violation{m.violation}, policies, explain)
 }

@@ -49,6 +49,8 @@ type Request struct {
 	Devices func() []string
 	// runtimeClass is the RuntimeClass whose scheduling fields were merged into the Pod.
 	runtimeClass string
+	// defaulted is set if a template has the tolerations that built-in admission adds to its Pods.
+	defaulted bool
 	// ready is set when an update removes the last scheduling gate. Checks that were final at
 	// creation are not repeated.
 	ready *gateRemoval

@@ -14,6 +14,7 @@ const (
 	RemoveToleration Kind = "RemoveToleration" // remove the tolerations that reach reserved nodes
 	AllowClass       Kind = "AllowClass"       // add a class to an existing allow-list
 	Recreate         Kind = "Recreate"         // delete a Pod or restart a workload, so that it is injected again
+	TaintNodes       Kind = "TaintNodes"       // give the nodes of an exclusive class its taints
 	CorrectKey       Kind = "CorrectKey"       // replace or remove a label or annotation that has no effect
 )
 

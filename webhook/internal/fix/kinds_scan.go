@@ -6,7 +6,6 @@ const (
 	TolerateInClass Kind = "TolerateInClass" // add tolerations to a class that is injected
 	RelaxSpread     Kind = "RelaxSpread"     // make a topology spread of the workload a preference
 	Uncordon        Kind = "Uncordon"        // uncordon a node of the class
-	TaintNodes      Kind = "TaintNodes"      // give the nodes of an exclusive class its taints
 	Govern          Kind = "Govern"          // have the policy enforced in a namespace
 )
 

@@ -268,9 +268,10 @@ func (c *Class) addNodes(class *affinityclass.Class, nodes []*corev1.Node) {
 // describeForNamespace sets the NamespaceView of each class.
 func describeForNamespace(read *state.State, namespace *tenants.Namespace, found []Class) {
 	tenancy := read.Policy().Tenancy(namespace.Name)
+	reserved := source.ReservedForOthers(read.Policy(), namespace.Name, state.Objects[*corev1.Node](read, state.Node))
 	for i := range found {
 		c := &found[i]
-		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c.Nodes)}
+		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c.Nodes, reserved)}
 		c.Releases = slices.DeleteFunc(c.Releases, func(name string) bool { return !strings.HasPrefix(name, namespace.Name+"/") })
 		switch {
 		case namespace.PolicyUnknown():
@@ -281,16 +282,16 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 	}
 }
 
-// freeCapacity returns the unrequested CPU and memory of the named nodes that are not cordoned. It
-// returns nil if nodes or Pods were not read.
-func freeCapacity(read *state.State, nodes []string) map[string]string {
+// freeCapacity returns the unrequested CPU and memory of the named nodes that are neither cordoned nor
+// reserved. It returns nil if nodes or Pods were not read.
+func freeCapacity(read *state.State, nodes []string, reserved map[string]bool) map[string]string {
 	if read.Unread("", state.Node, state.Pod) != nil {
 		return nil
 	}
 	left := placement.Amounts{corev1.ResourceCPU: 0, corev1.ResourceMemory: 0}
 	on := map[string]bool{}
 	for _, name := range nodes {
-		on[name] = true
+		on[name] = !reserved[name]
 	}
 	add := func(amounts placement.Amounts, sign int64) {
 		for name := range left {

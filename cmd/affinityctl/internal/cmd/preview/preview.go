@@ -73,6 +73,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			report.Items[i].NodePools = source.MatchingNodePools(loaded.State, r.Pod)
 		}
 		item := &report.Items[i]
+		if pod := requests[p.Index].Pod; o.Explain && pod != nil {
+			item.omitFixes(source.ReservedForOthers(loaded.Policy(), pod.Namespace, loaded.Placement().NodeObjects()))
+		}
 		if item.Rejected = requests[p.Index].Admission.Rejected; item.Rejected != "" {
 			item.Advice = loaded.model.Rejection(requests[p.Index])
 		} else if len(p.Candidates) == 0 && !p.Running {
@@ -105,6 +108,15 @@ func (o *Options) rank(ctx context.Context, src *source.Source, w *previewState,
 	left := w.existing.removeFrom(w.Placement())
 	left.Scheduler = options.Scheduler
 	return wanted, left.Rank(overrides.applyAll(wanted), options), overrides.checkAllUsed()
+}
+
+// omitFixes removes the fixes for reserved nodes, because the webhook would deny a Pod that follows one.
+func (i *Item) omitFixes(reserved map[string]bool) {
+	for n := range i.Matrix {
+		if reserved[i.Matrix[n].Node] {
+			i.Matrix[n].Fix = ""
+		}
+	}
 }
 
 // isOverQuota reports whether a quota dropped nodes. A new node would not help then.

@@ -121,11 +121,11 @@ func (i *Item) rows() [][2]string {
 	}
 	add("class", class)
 	add("named by", i.ClassSource)
-	name := "patch"
+	name := "injection"
 	for _, op := range i.Patch {
 		if strings.HasPrefix(op.Path, "/spec/") { // the rest only records these operations in an annotation
 			value, _ := json.Marshal(op.Value) // plain data
-			add(name, fmt.Sprintf("%s %s %s", op.Op, op.Path, value))
+			add(name, strings.TrimSuffix(fmt.Sprintf("%s %s %s", op.Op, op.Path, value), " null"))
 			name = ""
 		}
 	}

@@ -1,0 +1,3 @@
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: app, namespace: shop},
+  spec: {selector: {matchLabels: {app: app}}, template: {metadata: {labels: {app: app}}, spec: {containers: [{name: main, image: app}]}}}}
