@@ -58,7 +58,7 @@ var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
 	},
 	noPods:    {cause: "no running Pod shows which decision to replay"},
 	newJobs:   {cause: "each run of a CronJob is a new Job"},
-	replayOff: {"decisions are not replayed", "on Kubernetes 1.36 or later, set the chart value failStaticReplay to true"},
+	replayOff: {"decisions are not replayed", "set the chart value failStaticReplay to true, which needs Kubernetes 1.36 or later"},
 }
 
 // fallback holds what the admission policies would read during an outage.

@@ -25,7 +25,7 @@ import (
 
 // This file checks that the settings of namespaces and classes have their intended effect.
 
-func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator) Check {
+func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, scan *audit.Scan) Check {
 	if missing := st.Unread(r.Namespace, state.Namespace); missing != nil {
 		return failedCheck("namespaces", Unknown, "Unread", missing.Error(), "add the Namespaces to the snapshot")
 	}
@@ -33,7 +33,7 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator) Ch
 	for i := range r.Namespaces {
 		n := &r.Namespaces[i]
 		byMode[n.Mode]++
-		for _, f := range namespaceFindings(st, n, evaluator.Never(n.Name)) {
+		for _, f := range namespaceFindings(st, n, evaluator.Never(n.Name), scan) {
 			f.Object = &audit.Object{APIVersion: "v1", Kind: "Namespace", Name: n.Name}
 			c.add(f)
 		}
@@ -57,7 +57,7 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator) Ch
 		c.Summary = r.Namespace + " is not governed, so nothing is enforced there"
 	}
 	if rank(c.Result) < rank(Warning) {
-		c.add(advisedFinding(Warning, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: governFix(cmp.Or(r.Namespace, "NAMESPACE"))}))
+		c.add(advisedFinding(Warning, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: governFix(cmp.Or(r.Namespace, "NAMESPACE"), scan)}))
 	}
 	return c
 }
@@ -79,9 +79,18 @@ func (c *Check) leadWithFindings() {
 	}
 }
 
-// governFix returns the fix for a namespace that is not in deny mode. It leaves injection as it is.
-func governFix(namespace string) []review.Fix {
-	return []review.Fix{{Kind: "Govern", Actor: "admin", Text: "adopt the namespace", Command: "affinityctl adopt " + namespace + " --apply"}}
+// governFix returns the fix for a namespace that is not in deny mode. If the scan has another command
+// for that, a workload needs injection, and that command is used.
+func governFix(namespace string, scan *audit.Scan) []review.Fix {
+	plain := review.Fix{Kind: "Govern", Actor: "admin", Text: "adopt the namespace", Command: "affinityctl adopt " + namespace + " --apply"}
+	for i := range scan.Problems {
+		for _, f := range scan.Problems[i].Fixes {
+			if f.Kind == plain.Kind && f.Object.Name == namespace && f.Command != plain.Command {
+				return []review.Fix{f}
+			}
+		}
+	}
+	return []review.Fix{plain}
 }
 
 // missingClassFix says what to do about the name of a class that does not exist.
@@ -94,12 +103,12 @@ func missingClassFix(st *state.State, name string) string {
 
 // namespaceFindings reports the settings of a namespace that have no effect or block all its Pods.
 // excluded is true if no label can make it governed.
-func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool) (found []Finding) {
+func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, scan *audit.Scan) (found []Finding) {
 	add := func(result Result, reason, fix, format string, values ...any) {
 		found = append(found, Finding{Result: result, Reason: reason, Fix: fix, Message: "namespace " + n.Name + " " + fmt.Sprintf(format, values...)})
 	}
 	own, _ := st.Policy().Namespace(n.Name)
-	tenancy, govern := st.Policy().Tenancy(n.Name), governFix(n.Name)
+	tenancy, govern := st.Policy().Tenancy(n.Name), governFix(n.Name, scan)
 	if excluded {
 		govern = []review.Fix{{Kind: "Correct", Actor: "admin", Text: "remove its settings, or take it out of the chart value excludedNamespaces"}}
 	}

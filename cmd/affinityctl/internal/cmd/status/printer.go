@@ -96,6 +96,8 @@ func (r *Report) conclusion(counts map[Result]int) string {
 	text := "No problems found"
 	if counts[Problem] > 0 {
 		text = output.Plural(counts[Problem], "problem")
+	} else if r.Result == Unknown {
+		text = "Some checks failed"
 	}
 	if counts[Warning] > 0 {
 		text += ", " + output.Plural(counts[Warning], "warning")

@@ -136,7 +136,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 		}
 	}
 	owners, workloads := r.checkWorkloads(scan, loaded.PodsUnread(), src)
-	checks := []Check{r.checkNamespaces(st, loaded.Evaluator), r.checkClasses(st, scan.Standings), owners, workloads}
+	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, scan.Standings), owners, workloads}
 	switch {
 	case loaded.Cluster == nil || src.Settings == nil || !src.Settings.FailStatic:
 	case loaded.PodsUnread():

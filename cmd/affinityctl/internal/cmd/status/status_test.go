@@ -209,6 +209,14 @@ func TestStatus_Text(t *testing.T) {
 	clitest.Golden(t, "status.golden", clitest.WithoutColor(out))
 }
 
+func TestStatus_UnknownIsNotCalledFreeOfProblems(t *testing.T) {
+	t.Parallel()
+	s := scenario{forbid: []string{"affinityclasses"}}
+	if code, out, _ := clitest.Invoke(t, "", "status", "--kubeconfig", s.serve(t)); code != 1 || strings.Contains(out, "No problems found") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}
+
 func TestStatus_TenantSeesOwnNamespace(t *testing.T) {
 	t.Parallel()
 	s := scenario{
