@@ -28,7 +28,7 @@ var expectedViews = []struct {
 	{"/applications?verdict=Denied", "", []string{"2 workloads", "reports", "crawler"}},
 	{"/applications/tenant-acme/reports", "", []string{"HelmRelease tenant-acme/reports", "tenant-acme/reports Deployment 3", "Fix:"}},
 	{"/applications/tenant-acme/reports?workload=Deployment/reports", "application", []string{"reports-5d8f-0", "outside its class", "frankfurt from the default class", "Fix:", "14 times"}},
-	{"/applications/analytics/-?workload=Deployment/notebook", "", []string{"Deployment analytics/notebook State Scheduled", "gpu from", "notebook-5d8f-0", "injected"}},
+	{"/applications/analytics/-?workload=deployment/notebook", "", []string{"Deployment analytics/notebook State Scheduled", "gpu from", "notebook-5d8f-0", "injected"}},
 	{"/classes", "", []string{"Either datacenter in Frankfurt", "topology.kubernetes.io/region is fra", "disk is nvme and topology.kubernetes.io/zone is not ams1", "(weight 50) Warn",
 		"Reserved by taint dedicated=gpu:NoSchedule", "Spreads over topology.kubernetes.io/zone (maxSkew 1, ScheduleAnyway)"}},
 	{"/classes/frankfurt", "", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},

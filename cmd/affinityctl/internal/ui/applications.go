@@ -215,10 +215,10 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 // selectWorkload limits the page to the workload that is, or controls, the object KIND/NAME. It
 // reports whether there is one.
 func (v *applicationView) selectWorkload(all []releases.Workload, selected string) bool {
-	if at := slices.IndexFunc(v.Parts, func(p releases.Part) bool { return kindAndName(p.Object) == selected }); at >= 0 {
+	if at := slices.IndexFunc(v.Parts, func(p releases.Part) bool { return strings.EqualFold(kindAndName(p.Object), selected) }); at >= 0 {
 		selected = kindAndName(v.Parts[at].Workload)
 	}
-	at := slices.IndexFunc(all, func(w releases.Workload) bool { return kindAndName(w.Object) == selected })
+	at := slices.IndexFunc(all, func(w releases.Workload) bool { return strings.EqualFold(kindAndName(w.Object), selected) })
 	if at < 0 {
 		return false
 	}
