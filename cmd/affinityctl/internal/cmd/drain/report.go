@@ -14,29 +14,29 @@ import (
 
 // Report is the result of a simulated drain. Quantities are in canonical form.
 type Report struct {
-	Candidate     string            `json:"candidate"`
-	WholeNode     bool              `json:"wholeNode"`
+	Candidate     string            `json:"candidate"`     // the node to drain
+	WholeNode     bool              `json:"wholeNode"`     // true if the placeholder has the size of the whole node
 	Reschedulable []string          `json:"reschedulable"` // Pods that must move, as namespace/name
 	Unreplaced    []Unreplaced      `json:"unreplaced"`    // evicted Pods that need no place
 	Placeholder   *Placeholder      `json:"placeholder"`   // null when nothing is reserved
 	Clamped       map[string]string `json:"clamped"`       // requests that exceed the node's capacity and are not reserved
-	Refused       []Refused         `json:"refused"`
-	Blockers      []Blocker         `json:"blockers"` // Pods that would be denied, return to the node, or fail their Job
-	// nodes that fit the placeholder
+	Refused       []Refused         `json:"refused"`       // resources that cannot be reserved
+	Blockers      []Blocker         `json:"blockers"`      // Pods that would be denied, return to the node, or fail their Job
+	// nodes that fit the placeholder, with a verdict for each Pod
 	Absorb []Host `json:"absorb"`
-	// nodes that do not
+	// nodes that do not fit the placeholder
 	Excluded   []Excluded   `json:"excluded"`
-	Elsewhere  []Elsewhere  `json:"elsewhere"` // placement of each Pod on the existing nodes
-	Machines   []Elsewhere  `json:"machines"`  // placement of each Machine; the placeholder reserves nothing for Machines
-	Stranded   []Pod        `json:"stranded"`  // Pods and Machines that fit on neither an existing nor a new node
-	NewNode    NewNode      `json:"newNode"`   // placement on a new node like the drained one
-	Residuals  []Residual   `json:"residuals"`
-	Narrowing  []Narrowing  `json:"narrowing"`
-	Compare    Compare      `json:"compare"`
-	Budgets    []Budget     `json:"budgets"` // PodDisruptionBudgets that block or slow the drain
-	Unmodelled []Unmodelled `json:"unmodelled"`
-	Unmanaged  []string     `json:"unmanaged"` // Pods that no controller will recreate
-	Notes      []string     `json:"notes"`     // missing input and assumptions
+	Elsewhere  []Elsewhere  `json:"elsewhere"`  // placement of each Pod on the existing nodes
+	Machines   []Elsewhere  `json:"machines"`   // placement of each Machine; the placeholder reserves nothing for Machines
+	Stranded   []Pod        `json:"stranded"`   // Pods and Machines that fit on neither an existing nor a new node
+	NewNode    NewNode      `json:"newNode"`    // placement on a new node like the drained one
+	Residuals  []Residual   `json:"residuals"`  // occupied nodes that still fit the placeholder
+	Narrowing  []Narrowing  `json:"narrowing"`  // the cost of each required label
+	Compare    Compare      `json:"compare"`    // both sizes of the placeholder side by side
+	Budgets    []Budget     `json:"budgets"`    // PodDisruptionBudgets that block or slow the drain
+	Unmodelled []Unmodelled `json:"unmodelled"` // what was not evaluated
+	Unmanaged  []string     `json:"unmanaged"`  // Pods that no controller will recreate
+	Notes      []string     `json:"notes"`      // missing input and assumptions
 	Suggests   Suggestions  `json:"-"`
 
 	// Certain is true if every Pod fits and everything that could block the drain was read.

@@ -17,10 +17,10 @@ type Report struct {
 	Stops    []Stop            `json:"stops"`    // what currently blocks the plan
 	Done     []string          `json:"done"`     // nodes that --resume treats as done
 	Parallel int               `json:"parallel"` // number of nodes maintained at a time
-	Steps    []Step            `json:"steps"`
-	Cost     Cost              `json:"cost"`
-	Given    Cost              `json:"given"` // cost in the order given, cordoning each node just before its drain
-	Notes    []string          `json:"notes"` // missing input and assumptions
+	Steps    []Step            `json:"steps"`    // groups of nodes, in the order of their maintenance
+	Cost     Cost              `json:"cost"`     // moves, rounds of evictions and peak reservation of the plan
+	Given    Cost              `json:"given"`    // cost in the order given, cordoning each node just before its drain
+	Notes    []string          `json:"notes"`    // missing input and assumptions
 	Suggests drain.Suggestions `json:"-"`
 
 	plan *maintenance.Plan
