@@ -54,6 +54,9 @@ func (s *Standing) Advice() Advice {
 	}
 	advice.Fixes = slices.Clone(advice.Fixes)
 	for i, f := range advice.Fixes {
+		if s.subject.request.Stored && !s.Gated && f.Patch != "" && f.Object == s.Object.fixObject() {
+			f.Text += ", and create the Pod again" // its constraints are immutable
+		}
 		advice.Fixes[i] = record.withCommand(f)
 	}
 	return advice

@@ -59,22 +59,11 @@ func (a *adviser) editFixes(e *podEdit, selector string) []Fix {
 		fields = nil // the patch would replace terms of the template that its Pods do not show
 	}
 	f := w.Edit(a.describeEdit(e, selector, w.Path), fields)
-	if a.needsNewPod(e) {
+	// The API server accepts only additions to a gated Pod.
+	if removes := e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned(); removes && a.request.ready != nil && w.Kind == podKind.Kind {
 		f.Text += ", and create the Pod again"
 	}
 	return []Fix{f}
-}
-
-// needsNewPod reports whether the API server would reject the edit of an existing Pod. It accepts only
-// additions, and only while the Pod has a scheduling gate.
-func (a *adviser) needsNewPod(e *podEdit) bool {
-	if a.workload.Kind != podKind.Kind {
-		return false
-	}
-	if a.request.ready != nil {
-		return e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned()
-	}
-	return a.request.Stored
 }
 
 // describeEdit returns a fix with one phrase for each step of the edit. The first step gives its Kind and
