@@ -240,7 +240,7 @@ func changeQueue(flavors string) Fix {
 func grantClass(namespace, class string, policies *policy.Snapshot) Fix {
 	tenancy := policies.Tenancy(namespace)
 	if !tenancy.Restricted || tenancy.SelfRestricted && tenancy.Allows(class) {
-		return Fix{Kind: fix.SeparateNamespace, Actor: fix.Admin, Text: fmt.Sprintf("give it a separate namespace with the annotation %s=%s", policy.AllowedClassesAnnotation, quoted(class))}
+		return Fix{Kind: fix.SeparateNamespace, Actor: fix.Admin, Text: fmt.Sprintf("give it a new namespace annotated %s=%s, which restricts all Pods there", policy.AllowedClassesAnnotation, quoted(class))}
 	}
 	if settings, _ := policies.Namespace(namespace); settings.Restricted && !tenancy.Tenant {
 		return annotateNamespace(fix.AllowClass, namespace, "allow the class", policy.AllowedClassesAnnotation, strings.Join(append(settings.Allowed(), class), ","))
