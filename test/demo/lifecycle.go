@@ -102,6 +102,10 @@ func install(ctx context.Context, cp *controlplane.ControlPlane, t tour) error {
 	if err := installed.Client.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "enforced-probe"}}); err != nil {
 		return fmt.Errorf("delete the namespace of the installation's probe: %w", err)
 	}
+	// Top-level Tenants are created in this namespace, by the long tour or by the user.
+	if err := installed.Client.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tenant-root"}}); err != nil {
+		return fmt.Errorf("create the namespace of the root tenant: %w", err)
+	}
 	if t.needsFlux {
 		if err := charts.Run(ctx, cp, charts.Examples); err != nil {
 			return fmt.Errorf("start the release controller and database operator: %w", err)

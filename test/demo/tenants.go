@@ -10,9 +10,7 @@ const outsideFence = `namespace tenant-acme allows only dc1 and dc2`
 
 func tenantStep() step {
 	return step{"The admin gives a tenant two classes and a default", []action{
-		change("A Tenant object lives in its parent's namespace. Create the namespace of the root tenant.",
-			"kubectl create namespace tenant-root", shows("created")),
-		change("The tenant chart creates the tenant's namespace. Here it also creates the Tenant object, which a platform would normally do. The tenant may use dc1 and dc2, and its default is dc1.",
+		change("The tenant chart creates the tenant's namespace. Here it also creates the Tenant object in the parent's namespace, which a platform would normally do. The tenant may use dc1 and dc2, and its default is dc1.",
 			"helm install acme "+tenantChart+" -n tenant-root \\\n  -f values/acme.yaml", shows("STATUS: deployed")),
 		change("This child tenant lists no classes.",
 			"helm install lab "+tenantChart+" -n tenant-acme \\\n  --set tenant.create=true", shows("STATUS: deployed")),
