@@ -79,6 +79,7 @@ func (e *Evaluator) admitDaemonPods(ctx context.Context, template *evaluation, o
 		}
 	}
 	if worst != nil && worst.Reason != review.Gated && rankOf(worst) != rankOf(&template.verdict) {
+		worst.Facts.InjectionPatch = template.verdict.Facts.InjectionPatch // the Pod's patch is only for its node
 		template.verdict = *worst
 	}
 }

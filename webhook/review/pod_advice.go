@@ -171,7 +171,7 @@ func (a *adviser) explainContradiction() (string, []Fix) {
 func (a *adviser) explainIntrusion(intrusion affinityclass.Violation) (string, []Fix) {
 	grant := grantClass(a.request.Namespace, intrusion.Class, a.policies)
 	nodes := reservedNodes(intrusion.Class)
-	e := a.planEdit(a.compiled, a.injects && !a.isDaemonSet())
+	e := a.planEdit(a.compiled, a.injectsClasses())
 	switch runtimeClass := a.runtimeClassBehind(e); {
 	case a.admittedByKueue():
 		return "Kueue admitted it with a toleration for " + nodes, []Fix{changeQueue("avoid those nodes"), grant}
@@ -208,7 +208,7 @@ func (a *adviser) explainClasses() (string, []Fix) {
 	if byHand.err != nil {
 		return byHand.err.Error(), a.editFixes(byHand, selector)
 	}
-	injects := a.injects && (!a.isDaemonSet() || a.namesOwnClass())
+	injects := a.injectsClasses()
 	fixes, needsEdit := a.editFixes(byHand, selector), len(injected.fields()) > 0
 	if injects && needsEdit {
 		fixes = a.editFixes(injected, selector)
@@ -218,7 +218,9 @@ func (a *adviser) explainClasses() (string, []Fix) {
 	}
 
 	problem := a.describeMissing()
-	switch {
+	switch intrusions := a.checkExclusive(a.policies, a.written.Spec.Tolerations); {
+	case needsEdit && injects && len(intrusions) > 0: // injection adds the constraints that it lacks
+		return "it tolerates the taint of " + reservedNodes(intrusions[0].Class), fixes
 	case needsEdit:
 		return problem, fixes
 	case a.injects && a.request.ready != nil, injects && a.isDaemonSet():
@@ -306,6 +308,11 @@ func describeClasses(classes []*affinityclass.Class) string {
 		texts = append(texts, class.String())
 	}
 	return strings.Join(texts, ", ")
+}
+
+// injectsClasses reports whether injection gives the workload its classes. A DaemonSet must name one.
+func (a *adviser) injectsClasses() bool {
+	return a.injects && (!a.isDaemonSet() || a.namesOwnClass())
 }
 
 // namesOwnClass reports whether the workload has a class annotation.

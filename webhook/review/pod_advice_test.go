@@ -115,6 +115,7 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"toleration":               {pod: "tolerations: [{key: gpu, operator: Exists}, {key: spot}]", reason: review.ClassReserved, kind: fix.RemoveToleration, spec: `{"tolerations":[{"key":"spot"}]}`},
 		"toleration that it needs": {pod: gpu + ", tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.SeparateNamespace},
 		"wildcard toleration":      {daemonSet: true, pod: "tolerations: [{operator: Exists}]", reason: review.ClassReserved, kind: fix.AddConstraints},
+		"wildcard, injected class": {daemonSet: true, injects: true, class: "dc1", pod: "nodeSelector: {zone: dc1}, tolerations: [{operator: Exists}]", podMeta: `annotations: {affinity.cozystack.io/injected: '{"classes":["dc1"],"nodeSelector":{"zone":"dc1"}}'}`, reason: review.ClassReserved, kind: fix.AddConstraints, spec: `{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"NotIn","values":["gpu"]}]}]}}}}`},
 		"pinned":                   {injects: true, class: "dc1", pod: "nodeName: n2", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null}`},
 		"pinned, by hand":          {allowed: "dc1", pod: "nodeName: n2", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeName":null,"nodeSelector":{"zone":"dc1"}}`},
 		"DaemonSet, tainted class": {daemonSet: true, class: "arm", reason: review.ContractBroken, kind: fix.AddConstraints, spec: `{"nodeSelector":{"arch":"arm"},"tolerations":[{"key":"arch","value":"arm","effect":"NoSchedule"}]}`},
@@ -183,6 +184,17 @@ func TestAdvice_DaemonSetOnReservedNode(t *testing.T) {
 				t.Errorf("got %s: %s", v.Kind, v.Message)
 			}
 		})
+	}
+}
+
+// Mutation removes the injected class from a Pod on the wrong node, but its template does not lack it.
+func TestAdvice_InjectedDaemonSetToleratesReservedNode(t *testing.T) {
+	req := podOwnedBy(adviceDaemonSet)
+	req.Pod.Metadata.OwnerReferences[0].Controller, req.Pod.Metadata.Annotations = new(true), classAnnotation("dc1")
+	req.Pod.Spec = fromYAML[review.Spec](t, "{nodeName: n4, tolerations: [{operator: Exists}]}")
+	v := adviceReviewer(t, policy.Namespace{Inject: true}, review.Options{}).Pod(t.Context(), req)
+	if !strings.Contains(v.Problem, `tolerates the taint of class "gpu"`) {
+		t.Errorf("got %s: %s", v.Kind, v.Message)
 	}
 }
 

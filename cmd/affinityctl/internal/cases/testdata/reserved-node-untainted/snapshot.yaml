@@ -14,5 +14,7 @@
   status: {allocatable: {cpu: "4", memory: 4Gi, pods: "10"}, conditions: [{type: Ready, status: "True"}]}}
 ---
 {apiVersion: apps/v1, kind: DaemonSet, metadata: {name: app, namespace: shop, uid: daemons, annotations: {affinity.cozystack.io/class: dc1}},
-  spec: {selector: {matchLabels: {app: app}}, template: {metadata: {labels: {app: app}}, spec: {nodeSelector: {zone: dc1}, containers: [{name: main, image: app}]}}},
+  spec: {selector: {matchLabels: {app: app}}, template: {
+    metadata: {labels: {app: app}, annotations: {affinity.cozystack.io/injected: '{"classes":["dc1"],"nodeSelector":{"zone":"dc1"}}'}},
+    spec: {nodeSelector: {zone: dc1}, containers: [{name: main, image: app}]}}},
   status: {desiredNumberScheduled: 2}}
