@@ -132,7 +132,11 @@ func (u *installer) checkEnforcement(namespace string) {
 	t.Helper()
 	in := "--namespace=" + namespace
 	u.kubectl("create", "namespace", namespace)
-	u.kubectl("label", "namespace", namespace, "affinity.cozystack.io/enforce=deny")
+	// After an upgrade, the API server applies the old chart's admission policies until it reloads them.
+	harness.Eventually(t, func() error {
+		_, err := u.try("", "kubectl", "label", "namespace", namespace, "affinity.cozystack.io/enforce=deny")
+		return err
+	})
 	u.createEventually(application, in)
 	harness.Eventually(t, func() error {
 		_, err := u.try(fmt.Sprintf(badPod, namespace), "kubectl", "create", "--filename=-", in)
