@@ -9,8 +9,3 @@ func Legible(all map[string]string) map[string]string { return RelevantAnnotatio
 //
 // Deprecated: Use RecordReads.
 func Overheard(begin Begin) Begin { return RecordReads(begin) }
-
-// Told returns the message for an Event.
-//
-// Deprecated: Use EventMessage.
-func (v *Verdict) Told() string { return v.EventMessage() }

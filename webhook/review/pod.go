@@ -2,12 +2,10 @@ package review
 
 import (
 	"context"
-	"fmt"
-	"slices"
 
-	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
-	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
 )
 
 // Pod evaluates a new Pod, or a Pod template from a file.
@@ -15,33 +13,51 @@ import (
 // It first uses cached data. Before it denies, it reads the owners, releases and classes again live.
 // The binary-affinity annotation is validated for every Pod, whether or not a class applies.
 func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
-	if req.needsRuntimeClass() {
-		return r.withRuntimeClass(req, func(merged *Request) Verdict { return r.Pod(ctx, merged) })
+	kind := req.kind()
+	if kind == gather.UnmutatedPod && !req.BeforeMutation {
+		kind = gather.MutatedPod
 	}
-	if req.isMirrorPod() {
-		return r.newPodReview(req).verdict(NotGoverned, MirrorPod)
+	o := decideRequest(ctx, &r.pods, req, req.as(kind), decidePod)
+	return withDecision(advise.OnPod(o, nil), o)
+}
+
+// decidePod is the whole decision on a Pod. evaluate applies the placement rules to a description.
+func decidePod(reads *gather.Reads, req *gather.Request, evaluate evaluator) *advise.Outcome {
+	// 1. A node's mirror of a static Pod is not governed.
+	if req.IsMirrorPod() {
+		return &advise.Outcome{Pod: &gather.Description{Request: req}, Decision: decide.Mirror()}
 	}
-	if !req.Stored && !req.BeforeMutation && req.ready == nil && req.Template == nil {
-		created := *req
-		created.mutated, req = true, &created
+
+	// 2. Walk the owners, from caches where possible, and validate the binary-affinity annotation.
+	owned := reads.Owners(req)
+	if decision, denied := decide.BinaryValue(owned); denied {
+		return &advise.Outcome{Pod: owned, Decision: decision}
 	}
-	reads := r.begin(req.Namespace)
-	found := r.findClasses(ctx, req, reads)
-	if verdict, denied := found.denyBinary(); denied {
-		return verdict
+
+	// 3. Apply the rules under the cached policy.
+	cached := reads.Cached(owned)
+	o := evaluate(cached)
+
+	// 4. A denial never rests on a cache: read everything from the API server, and apply the rules again.
+	if o.Decision.NeedsLiveRead() {
+		o = evaluate(reads.Live(cached))
 	}
-	found.unconfirmed = true
-	verdict := r.evaluateCached(ctx, found)
-	var live lineage.Getter
-	if verdict.Kind == Denied || found.unresolved() {
-		live = reads.Live()
+
+	// 5. Admit a Pod whose owner is missing or unreadable, if no owner could change the verdict.
+	o.Decision = decideUnresolved(reads, o, evaluate, confirmLive)
+
+	// 6. Deny an admitted Pod if its required binary affinity leaves it no node.
+	if o.Decision.Admits() {
+		neighbours, err := reads.Neighbours(o.Pod)
+		o.Decision = decide.Requirement(o.Pod, o.Decision, neighbours, err)
 	}
-	if verdict.Kind == Denied {
-		found = r.findClasses(ctx, req, live)
-		verdict = r.evaluateLive(ctx, found)
-	}
-	verdict = found.addNotices(r.tolerate(ctx, found, verdict, reads, live))
-	return r.checkNeighbours(ctx, found, verdict)
+	return o
+}
+
+// withDecision completes the result of package advise. It is the only source of a Pod verdict's Kind and Reason.
+func withDecision(advice Verdict, o *advise.Outcome) Verdict {
+	advice.Kind, advice.Reason = o.Decision.Kind, o.Decision.Reason
+	return advice
 }
 
 // Template evaluates a workload's Pod template from cached data. The caller only warns with the
@@ -49,126 +65,64 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 	template := *req
 	template.BeforeMutation = true
-	if template.needsRuntimeClass() {
-		return r.withRuntimeClass(&template, func(merged *Request) Verdict { return r.Template(ctx, merged) })
-	}
-	reads := r.begin(req.Namespace)
-	found := r.findClasses(ctx, &template, reads)
-	v, denied := found.denyBinary()
-	if !denied {
-		v = r.tolerate(ctx, found, r.evaluateCached(ctx, found), reads, nil)
-	}
-	if v.Kind == Denied && len(v.Warnings) == 0 {
-		found.setWarnings(&v)
-	}
-	if policies, err := r.policies.Current(ctx, req.Namespace); err == nil && req.Template != nil {
-		if text := found.classChangeWarning(policies); text != "" {
-			v = v.prependWarning(text)
-		}
-	}
-	if text := r.firstPodWarning(ctx, found); text != "" {
-		v = v.prependWarning(text)
-	}
-	return found.addNotices(v)
+	o := decideRequest(ctx, &r.pods, &template, req.as(req.kind()), decideTemplate)
+	reads := r.pods.Begin(ctx, req.Namespace)
+	return withDecision(advise.OnTemplate(o, reads.FirstOfGroup(o.Pod), reads.InjectionIsOff(o.Pod)), o)
 }
 
-func (r *Reviewer) evaluateLive(ctx context.Context, found *podReview) Verdict {
-	if found.unresolved() {
-		return r.evaluateCached(ctx, found) // the denial is about the owner, which was read live
+// decideTemplate is steps 2, 3 and 5 of decidePod, without live reads.
+func decideTemplate(reads *gather.Reads, req *gather.Request, evaluate evaluator) *advise.Outcome {
+	owned := reads.Owners(req)
+	if decision, denied := decide.BinaryValue(owned); denied {
+		return &advise.Outcome{Pod: owned, Decision: decision}
 	}
-	policies, err := r.policies.Live(ctx, found.request.Namespace, found.neededClasses())
-	if err != nil {
-		return found.policyUnread(err)
-	}
-	r.useNodes(ctx, found, true)
-	found.cachedPolicies, _ = r.policies.Current(ctx, found.request.Namespace) // only for suggestions
-	return found.evaluate(policies)
-}
-
-func (r *Reviewer) evaluateCached(ctx context.Context, found *podReview) Verdict {
-	policies, err := r.policies.Current(ctx, found.request.Namespace)
-	if err != nil {
-		return found.policyUnread(err)
-	}
-	return found.evaluate(policies)
-}
-
-// findClasses walks the Pod's owners and collects the classes that apply to it.
-func (r *Reviewer) findClasses(ctx context.Context, req *Request, get lineage.Getter) *podReview {
-	found := r.newPodReview(req)
-	if r.options.Class == "" {
-		found.outcome = lineage.Trace(ctx, req.Subject(), get)
-	}
-	found.readRequestedClasses()
-	r.useNodes(ctx, found, false)
-	found.boundVolumes = r.volumeReader(ctx, req)
-	if found.unresolved() && r.options.Deployers != nil {
-		found.deployers = func() ([]*lineage.Object, error) { return r.options.Deployers.Deploying(ctx, req.Namespace) }
-	}
-	return found
-}
-
-func (r *Reviewer) newPodReview(req *Request) *podReview {
-	found := &podReview{request: req, options: &r.options, record: affinityclass.RecordedInjection(req.Pod.Metadata.Annotations)}
-	found.readBinary()
-	return found
+	o := evaluate(reads.Cached(owned))
+	o.Decision = decideUnresolved(reads, o, evaluate, cachedOnly)
+	return o
 }
 
 // Update evaluates an update of a Pod. Only three changes matter: a new binary-affinity value, added
 // tolerations, and the removal of the last scheduling gate.
 func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
-	verdict, notes := Verdict{Kind: NotGoverned, Reason: Unchanged}, []string(nil)
+	v := Verdict{Kind: NotGoverned, Reason: Unchanged}
 	if changesBinaryValue(&req.Pod, old) {
-		verdict = r.evaluateBinaryChange(ctx, req, old)
-		notes = verdict.Warnings
+		v = reviewBinaryChange(r.pods.Begin(ctx, req.Namespace), req, old)
 	}
-	if !verdict.Admits() {
-		return verdict
+	if !v.Admits() {
+		return v
 	}
-	if !removesLastGate(&req.Pod, old) {
-		if added := addedTolerations(&req.Pod, old); len(added) > 0 {
-			if v := r.evaluateAddedTolerations(ctx, req, added); v.Wrong() {
-				v.Warnings = slices.Concat(notes, v.Warnings)
-				return v
-			}
-		}
-		return verdict
+	if removesLastGate(&req.Pod, old) {
+		return reviewGateRemoval(ctx, &r.pods, req, old, &v)
 	}
-	gate := *req
-	gate.Pod.Metadata = old.Metadata // ignore owners that are removed in the same update
-	gate.ready = &gateRemoval{notes}
-	weighted := verdict.Facts.Weighted
-	verdict = r.Pod(ctx, &gate)
-	if verdict.Admits() {
-		verdict.Facts.Weighted = weighted
+	if added := addedTolerations(&req.Pod, old); len(added) > 0 {
+		return reviewAddedTolerations(r.pods.Begin(ctx, req.Namespace), req, added, &v)
 	}
-	return verdict
-}
-
-// evaluateBinaryChange validates a changed binary-affinity value. The value has no effect on the
-// existing Pod, which keeps the affinity terms that it was created with.
-func (r *Reviewer) evaluateBinaryChange(ctx context.Context, req *Request, old *Pod) Verdict {
-	changed := *req
-	changed.changesBinary = true
-	changed.Pod.Metadata = old.Metadata // use the owners from before the update
-	changed.Pod.Metadata.Annotations = req.Pod.Metadata.Annotations
-	found := r.findClasses(ctx, &changed, r.begin(req.Namespace))
-	if len(found.invalid) > 0 {
-		return found.binaryMalformed()
-	}
-	v := found.addNotices(found.verdict(Allowed, BinaryChanged))
-	v.Warnings = append(v.Warnings, clip(fmt.Sprintf("%s: %s applies only to new Pods; this Pod keeps the affinity terms that it was created with", found.title(), binaryField())))
 	return v
 }
 
-func changesBinaryValue(pod, old *Pod) bool {
-	value, found := pod.Metadata.Annotations[binaryaffinity.Annotation]
-	before, had := old.Metadata.Annotations[binaryaffinity.Annotation]
-	return found != had || value != before
+// Judge calls Pod for a create, for which old is nil, and Update otherwise.
+func (r *Reviewer) Judge(ctx context.Context, req *Request, old *Pod) Verdict {
+	if old == nil {
+		return r.Pod(ctx, req)
+	}
+	return r.Update(ctx, req, old)
 }
 
-// removesLastGate reports whether the update makes the Pod schedulable. After that, its node
-// constraints cannot change.
-func removesLastGate(pod, old *Pod) bool {
-	return len(old.Spec.SchedulingGates) > 0 && len(pod.Spec.SchedulingGates) == 0
+// Record is like Judge, and also returns a recording. The Reviewer's Begin must be wrapped with
+// RecordReads. The recording is nil if a read failed, because that verdict does not depend on the
+// policy.
+func (r *Reviewer) Record(ctx context.Context, req *Request, old *Pod) (Verdict, *Recording) {
+	rec := &Recording{Namespace: req.Namespace, Pod: req.Pod, Old: old, Creator: req.Creator, DryRun: req.DryRun, Mode: req.Mode, Now: req.Now, Size: req.Size}
+	v := r.Judge(gather.WithRecorder(ctx, recorder{rec}), req, old)
+	if v.Facts.Err != nil {
+		return v, nil
+	}
+	rec.Pod.Metadata.Annotations = RelevantAnnotations(rec.Pod.Metadata.Annotations)
+	if old != nil {
+		before := *old
+		before.Metadata.Annotations = RelevantAnnotations(old.Metadata.Annotations)
+		rec.Old = &before
+	}
+	rec.Answer = v.Answer()
+	return v, rec
 }

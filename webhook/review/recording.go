@@ -2,6 +2,7 @@ package review
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -9,8 +10,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
 // Recording is a serializable Pod review, with the owners and neighbours that it read, so that it
@@ -38,55 +42,16 @@ type Recording struct {
 }
 
 // Answer is the recorded form of a verdict.
-type Answer struct {
-	Verdict  Kind     `json:"verdict"`
-	Reason   Reason   `json:"reason"`
-	Code     int32    `json:"code,omitempty"`
-	Message  string   `json:"message,omitempty"`
-	Warnings []string `json:"warnings,omitempty"`
-	Class    string   `json:"class,omitempty"`
-	Exempt   string   `json:"exempt,omitempty"`
-}
+type Answer = verdict.Answer
 
-// Answer returns the verdict in its recorded form.
-func (v *Verdict) Answer() Answer {
-	return Answer{v.Kind, v.Reason, v.Code, v.Message, v.Warnings, v.Facts.Class(), v.Facts.Exempt}
-}
+// Neighbours is the result of checking a Pod's required tags against the scheduled Pods.
+type Neighbours = gather.Neighbours
 
 // Heard is one recorded read of an owner or release.
 type Heard struct {
 	Live   bool            `json:"live,omitempty"`
 	Ref    lineage.Ref     `json:"ref"`
 	Object *lineage.Object `json:"object,omitempty"` // nil if it was not found
-}
-
-// Judge calls Pod for a create, for which old is nil, and Update otherwise.
-func (r *Reviewer) Judge(ctx context.Context, req *Request, old *Pod) Verdict {
-	if old == nil {
-		return r.Pod(ctx, req)
-	}
-	return r.Update(ctx, req, old)
-}
-
-type recordingKey struct{}
-
-// Record is like Judge, and also returns a recording. The Reviewer's Begin must be wrapped with
-// RecordReads. The recording is nil if a read failed, because that verdict does not depend on the
-// policy.
-func (r *Reviewer) Record(ctx context.Context, req *Request, old *Pod) (Verdict, *Recording) {
-	rec := &Recording{Namespace: req.Namespace, Pod: req.Pod, Old: old, Creator: req.Creator, DryRun: req.DryRun, Mode: req.Mode, Now: req.Now, Size: req.Size}
-	v := r.Judge(context.WithValue(ctx, recordingKey{}, rec), req, old)
-	if v.Facts.Err != nil {
-		return v, nil
-	}
-	rec.Pod.Metadata.Annotations = RelevantAnnotations(rec.Pod.Metadata.Annotations)
-	if old != nil {
-		before := *old
-		before.Metadata.Annotations = RelevantAnnotations(old.Metadata.Annotations)
-		rec.Old = &before
-	}
-	rec.Answer = v.Answer()
-	return v, rec
 }
 
 // RelevantAnnotations returns the annotations that can affect a verdict, or nil if there are none.
@@ -124,7 +89,7 @@ func (o recordingLiveReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.
 
 func recordRead(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (*lineage.Object, error) {
 	object, err := get.Get(ctx, ref)
-	if rec, on := ctx.Value(recordingKey{}).(*Recording); on {
+	if rec, on := gather.RecorderOf(ctx).(recorder); on {
 		heard := Heard{Live: live, Ref: ref}
 		if object != nil {
 			kept := *object
@@ -137,12 +102,19 @@ func recordRead(ctx context.Context, get lineage.Getter, ref lineage.Ref, live b
 	return object, err
 }
 
-// recordDeployers adds the releases that deploy into a namespace to the recording, if there is one.
-func recordDeployers(ctx context.Context, namespace string, releases []*lineage.Object) {
-	rec, on := ctx.Value(recordingKey{}).(*Recording)
-	if !on {
-		return
+// recorder adds the other reads of a review to its recording.
+type recorder struct{ *Recording }
+
+func (rec recorder) Node(node *corev1.Node) {
+	rec.Recording.Node = &metav1.ObjectMeta{}
+	if node != nil {
+		rec.Recording.Node.Name, rec.Recording.Node.Labels = node.Name, node.Labels
 	}
+}
+
+func (rec recorder) Neighbours(found *Neighbours) { rec.Recording.Neighbours = found }
+
+func (rec recorder) Deployers(namespace string, releases []*lineage.Object) {
 	kept := make([]*lineage.Object, 0, len(releases))
 	for _, release := range releases {
 		stripped := *release
@@ -150,10 +122,10 @@ func recordDeployers(ctx context.Context, namespace string, releases []*lineage.
 		kept = append(kept, &stripped)
 		rec.Size += int64(stripped.Size())
 	}
-	if rec.Deployers == nil {
-		rec.Deployers = map[string][]*lineage.Object{}
+	if rec.Recording.Deployers == nil {
+		rec.Recording.Deployers = map[string][]*lineage.Object{}
 	}
-	rec.Deployers[namespace] = kept
+	rec.Recording.Deployers[namespace] = kept
 }
 
 // recordedDeployers serves the lists of a recording.
@@ -169,7 +141,7 @@ func (r recordedDeployers) Deploying(_ context.Context, namespace string) ([]*li
 
 // Replay evaluates the recorded review again under the given policy and server options.
 func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options Options) Verdict {
-	options.State, options.Deployers = recordedState{rec.Neighbours}, nil
+	options.State, options.Deployers = unrecordedState{}, nil
 	if rec.Deployers != nil {
 		options.Deployers = recordedDeployers(rec.Deployers)
 	}
@@ -186,6 +158,7 @@ func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options O
 		options.Nodes = func() []*corev1.Node { return []*corev1.Node{{ObjectMeta: *rec.Node}} }
 	}
 	r := New(func(string) Reads { return recordedReads{rec.Hops, false} }, fixedPolicies{by}, options)
+	r.pods.RecordedNeighbours = rec.Neighbours
 	return r.Judge(ctx, &Request{Namespace: rec.Namespace, Pod: rec.Pod, Creator: rec.Creator, DryRun: rec.DryRun, Mode: rec.Mode, Now: rec.Now}, rec.Old)
 }
 
@@ -254,4 +227,17 @@ func (b *Basis) Options() Options {
 		options.Deliveries = *b.Deliveries
 	}
 	return options
+}
+
+// unrecordedState is the State of a replayed review.
+type unrecordedState struct{}
+
+var errNotRecorded = errors.New("not in the recording, because the original review did not read it")
+
+// Read returns false, because a recording has no snapshot.
+func (unrecordedState) Read(func(*placement.Snapshot)) bool { return false }
+
+// Live fails for the same reason.
+func (unrecordedState) Live(context.Context, string) (*placement.Snapshot, error) {
+	return nil, errNotRecorded
 }

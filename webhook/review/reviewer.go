@@ -2,8 +2,6 @@ package review
 
 import (
 	"context"
-	"errors"
-	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -12,15 +10,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/class"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/helmrelease"
+	"github.com/cozystack/affinityclass/webhook/internal/preview"
+	"github.com/cozystack/affinityclass/webhook/internal/tenant"
 )
 
 // Reviewer evaluates admission requests. It is safe for concurrent use.
 type Reviewer struct {
-	begin     Begin
-	policies  Policies
-	options   Options
-	previews  chan struct{} // one slot per running preview
-	previewed sync.Map      // the tenants that hold a slot
+	pods     gather.Gatherer
+	releases helmrelease.Reviewer
+	tenants  tenant.Reviewer
+	classes  class.Reviewer
+	previews *preview.Previewer
 }
 
 // Options configures a Reviewer. A data source that is left nil is replaced by Unread.
@@ -73,74 +76,29 @@ type Options struct {
 // New returns a Reviewer that reads from the given sources.
 func New(begin Begin, policies Policies, options Options) *Reviewer {
 	options.setDefaults()
-	return &Reviewer{begin: begin, policies: policies, options: options, previews: make(chan struct{}, maxConcurrentPreviews)}
-}
-
-// Reads fetches owners and releases for one review. Get may use a cache. The Getter from Live reads
-// each object from the API server, once per review.
-type Reads interface {
-	lineage.Getter
-	Live() lineage.Getter
-}
-
-// Begin returns the Reads for one review in a namespace.
-type Begin func(namespace string) Reads
-
-// Policies provides classes, exemptions and tenants. Its errors wrap those of the API server.
-type Policies interface {
-	// Current returns the cached policy. A namespace that is not cached is read first, because it
-	// may be a new tenant namespace.
-	Current(ctx context.Context, namespace string) (*policy.Snapshot, error)
-	// Live returns the named classes, the namespace's tenants and the classes that they allow, read
-	// after the call began.
-	Live(ctx context.Context, namespace string, classes []string) (*policy.Snapshot, error)
-}
-
-// Files returns a Begin that serves both cached and live reads from one Getter.
-func Files(get lineage.Getter) Begin {
-	return func(string) Reads { return fileReads{get} }
-}
-
-type fileReads struct{ lineage.Getter }
-
-func (s fileReads) Live() lineage.Getter { return s.Getter }
-
-// Unread is a data source that has no data. Verdicts that depend on it are Unknown.
-type Unread struct{}
-
-var errUnread = errors.New("it was not read")
-
-// Read returns false.
-func (Unread) Read(func(*placement.Snapshot)) bool { return false }
-
-// Live fails.
-func (Unread) Live(context.Context, string) (*placement.Snapshot, error) {
-	return nil, errUnread
-}
-
-// Referrers fails.
-func (Unread) Referrers(context.Context, string, int) ([]string, int, error) {
-	return nil, 0, errUnread
-}
-
-// Subtenants fails.
-func (Unread) Subtenants(context.Context, string, int) ([]string, int, error) {
-	return nil, 0, errUnread
-}
-
-// Releases returns nothing. Callers must report that no releases were read.
-func (Unread) Releases([]string) []*lineage.Object { return nil }
-
-// Values fails.
-func (Unread) Values(context.Context, string, ValuesReference) ([]byte, error) { return nil, errUnread }
-
-// NotAsked is a State that turns off the check of required binary affinity, and previews. It is for
-// manifests without a cluster, and for Pods that were already admitted.
-type NotAsked struct{ Unread }
-
-func (r *Reviewer) usesState() bool {
-	_, not := r.options.State.(NotAsked)
-	return !not
+	r := &Reviewer{
+		pods: gather.Gatherer{
+			Settings: gather.Settings{
+				Class: options.Class, Inject: options.Inject, NoPodDelivery: options.NoPodDelivery, OwnerKindsRole: options.OwnerKindsRole,
+				ExternalApplicationLabels: options.ExternalApplicationLabels, Deliveries: options.Deliveries, Binary: options.Binary,
+			},
+			Owners: begin, Policies: policies, Deployers: options.Deployers, Admission: options.Admission,
+			Nodes: options.Nodes, Node: options.Node, ReadNode: options.ReadNode, BoundVolumes: options.BoundVolumes,
+		},
+		releases: helmrelease.Reviewer{Begin: begin, Policies: policies, Values: options.Values, Deliveries: options.Deliveries, Inject: options.Inject},
+		tenants:  tenant.Reviewer{Policies: policies, Subtenants: options.Subtenants},
+		classes:  class.Reviewer{Referrers: options.Referrers, Nodes: options.Nodes},
+	}
+	if _, off := options.State.(NotAsked); !off {
+		r.pods.State = options.State
+	}
+	if _, unread := options.Releases.(Unread); !unread {
+		r.tenants.Releases = options.Releases
+	}
+	r.previews = preview.New(r.pods.State, options.Scheduler, func(draft *Draft, template *Template, pod *corev1.Pod) podmodel.Result {
+		return predictDraft(r.pods, draft, template, pod)
+	})
+	return r
 }
 
 func (o *Options) setDefaults() {
@@ -165,4 +123,64 @@ func (o *Options) setDefaults() {
 	if o.State == nil {
 		o.State = Unread{}
 	}
+}
+
+// CompleteRelease returns the patch that sets a release's derived fields: the class label, our
+// annotations, and the delivered values. It never denies. If no class can be derived it returns no
+// patch, and Release reports why.
+func (r *Reviewer) CompleteRelease(ctx context.Context, req *ReleaseRequest) []PatchOp {
+	return r.releases.CompleteRelease(ctx, req)
+}
+
+// Release validates a release after CompleteRelease. It checks that the class is usable and that the
+// derived fields are set. An update that does not change the class's inputs is never denied because
+// of them. A denial is confirmed with live reads.
+func (r *Reviewer) Release(ctx context.Context, req *ReleaseRequest) Verdict {
+	return r.releases.Release(ctx, req)
+}
+
+// Taken returns the class that a release names in valuesFrom. It is empty if none is named there, or
+// if the release names a class itself.
+func (r *Reviewer) Taken(ctx context.Context, req *ReleaseRequest) (string, error) {
+	return r.releases.Taken(ctx, req)
+}
+
+// Application validates the class that an application names. It applies the rules that the
+// application's HelmRelease will meet later, so that the author sees the error at once. An update
+// that keeps the class is not validated. A denial is confirmed with live reads.
+func (r *Reviewer) Application(ctx context.Context, req *ApplicationRequest) Verdict {
+	return r.releases.Application(ctx, req)
+}
+
+// Tenant validates a change to a Tenant: its name must map to a namespace, and its classes must
+// exist and be allowed by its parents. If a parent and a child conflict, the child is denied. A
+// parent may shorten its list, and gets a warning that names who is affected.
+func (r *Reviewer) Tenant(ctx context.Context, req *TenantRequest) Verdict {
+	return r.tenants.Tenant(ctx, req)
+}
+
+// NamespaceWarnings returns warnings about the class settings of a Namespace that is being written.
+func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, namespace *Namespace) []string {
+	return r.tenants.NamespaceWarnings(ctx, scope, namespace)
+}
+
+// Class validates a change to an AffinityClass. The API server has already checked the object
+// against its CRD. Deleting a class that is in use is denied. That check only gives an early error:
+// the finalizer is what protects against races.
+func (r *Reviewer) Class(ctx context.Context, req *ClassRequest) Verdict {
+	return r.classes.Class(ctx, req)
+}
+
+// Preview returns warnings that describe where the draft's Pods could be scheduled now. It uses
+// cached data and never affects the verdict.
+func (r *Reviewer) Preview(draft *Draft) []string {
+	return r.previews.Preview(draft)
+}
+
+// Static computes the selectors of governed namespaces from cached data, by evaluating a Pod with
+// each candidate selector. A Pod that has one of the selectors and no binary affinity satisfies the
+// fence and the class of every release that deploys into the namespace, except other tenants'
+// releases.
+func (r *Reviewer) Static(ctx context.Context, namespaces []string, releases []*lineage.Object) Static {
+	return computeStatic(ctx, &r.pods, namespaces, releases)
 }

@@ -10,6 +10,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/internal/walk"
 )
 
 // This file finds bound volumes that a class cannot reach. They cause a warning and never a denial,
@@ -32,16 +37,13 @@ type VolumeCheck struct {
 	Volumes  Volumes
 }
 
-// maxCheckedClaims limits the reads for one request.
-const maxCheckedClaims = 128
-
 // Claims returns the conflicts between the classes and the volumes of the claims. On error it also
 // returns the conflicts found so far.
 func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []string, classes []*affinityclass.Class) (conflicts []volume.Conflict, _ error) {
 	var nodes []*corev1.Node
 	for i, claim := range slices.Compact(slices.Sorted(slices.Values(claims))) {
-		if i == maxCheckedClaims {
-			return conflicts, fmt.Errorf("there are more than %d claims", maxCheckedClaims)
+		if i == decoded.MaxClaims {
+			return conflicts, fmt.Errorf("there are more than %d claims", decoded.MaxClaims)
 		}
 		bound, err := c.Volumes.Bound(ctx, namespace, claim)
 		if err != nil {
@@ -50,8 +52,8 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 		if bound == nil {
 			continue
 		}
-		if nodes == nil && c.Reviewer.options.Nodes != nil {
-			nodes = c.Reviewer.options.Nodes()
+		if nodes == nil && c.Reviewer.pods.Nodes != nil {
+			nodes = c.Reviewer.pods.Nodes()
 		}
 		if conflict, found := volume.Check(claim, bound, nodes, classes...); found {
 			conflicts = append(conflicts, conflict)
@@ -63,12 +65,12 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 // Owner is like Claims for the claims that the existing Pods of a release or workload mount. The
 // Pods are those in the namespace whose lineage includes the owner.
 func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.Ref, classNames []string) ([]volume.Conflict, error) {
-	policies, err := c.Reviewer.policies.Current(ctx, owner.Namespace)
+	policies, err := c.Reviewer.pods.Policies.Current(ctx, owner.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	if ofAnotherTenant(&lineage.Object{Namespace: owner.Namespace}, namespace, policies) {
-		return nil, fmt.Errorf("namespace %s is not part of this tenant", quoted(namespace))
+	if lookup.OfAnotherTenant(&lineage.Object{Namespace: owner.Namespace}, namespace, policies) {
+		return nil, fmt.Errorf("namespace %s is not part of this tenant", message.Quoted(namespace))
 	}
 	var classes []*affinityclass.Class
 	for _, name := range classNames {
@@ -85,12 +87,12 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	var claims []string
 	var unread error
 	for _, pod := range pods {
-		outcome := lineage.Trace(ctx, lineage.FromMeta(podKind, pod), c.Reviewer.begin(owner.Namespace)) // charged to the sender's quota
+		outcome := lineage.Trace(ctx, lineage.FromMeta(decoded.PodKind, pod), c.Reviewer.pods.Owners(owner.Namespace)) // charged to the sender's quota
 		if unknown, ok := outcome.(lineage.Unknown); ok && !unknown.Lasting {
 			unread = fmt.Errorf("the owners of Pod %s could not be read", pod.Name)
 		}
 		if leadsTo(outcome, owner) {
-			claims = append(claims, claimNames(pod.Spec.Volumes)...)
+			claims = append(claims, decoded.ClaimNames(pod.Spec.Volumes)...)
 		}
 	}
 	conflicts, err := c.Claims(ctx, namespace, claims, classes)
@@ -100,21 +102,10 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	return conflicts, err
 }
 
-// claimNames returns the existing claims that a Pod's volumes refer to. An ephemeral volume has no
-// data yet, so it is left out.
-func claimNames(volumes []corev1.Volume) (names []string) {
-	for i := range volumes {
-		if claim := volumes[i].PersistentVolumeClaim; claim != nil {
-			names = append(names, claim.ClaimName)
-		}
-	}
-	return names
-}
-
 // leadsTo reports whether an owner walk passed through the object.
 func leadsTo(outcome lineage.Outcome, owner lineage.Ref) bool {
-	hops := (&podReview{outcome: outcome}).chain()
-	for _, branch := range branches(outcome) {
+	hops := walk.Chain(outcome)
+	for _, branch := range walk.Branches(outcome) {
 		hops = slices.Concat(hops, branch.Chain)
 	}
 	return slices.ContainsFunc(hops, func(hop lineage.Hop) bool {
@@ -130,21 +121,22 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		effect    = "a Pod that mounts it stays Pending"
 		advice    = "choose a class that includes the volume, or move the data to a new claim"
 	)
-	v, title := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}, facts.Subject.title()
+	v, title := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}, verdict.Title(facts.Subject)
 	for _, conflict := range conflicts[:min(len(conflicts), maxListed)] {
-		v.Warnings = append(v.Warnings, clip(printable(conflict.String())))
+		v.Warnings = append(v.Warnings, message.Clip(message.Printable(conflict.String())))
 	}
 	if len(conflicts) > 0 {
 		more := ""
 		if len(conflicts) > 1 {
 			more = fmt.Sprintf(" (%d claims are affected)", len(conflicts))
 		}
-		v.Problem, v.Fixes = fmt.Sprintf("%s%s; %s", conflicts[0], more, effect), byUser(advice)
+		v.Problem, v.Fixes = fmt.Sprintf("%s%s; %s", conflicts[0], more, effect), verdict.ByUser(advice)
 		v.Message = fmt.Sprintf("%s: %s; %s", title, v.Problem, advice)
 		v.Warnings = append(v.Warnings, effect+"; "+advice+more)
 	}
-	if v.Facts.Err = err; err != nil { // the error is only for the log
-		v.Warnings = append(v.Warnings, clip(title+": could not determine whether its class can reach all of its volumes; check with affinityctl audit"))
+	v.Facts.Err = err
+	if err != nil { // the error is only for the log
+		v.Warnings = append(v.Warnings, message.Clip(title+": could not determine whether its class can reach all of its volumes; check with affinityctl audit"))
 	}
 	return v
 }

@@ -1,0 +1,95 @@
+// Package class reviews writes and deletions of AffinityClasses.
+package class
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// Reviewer validates AffinityClasses.
+type Reviewer struct {
+	Referrers Referrers
+	Nodes     func() []*corev1.Node // nil if no nodes are known
+}
+
+// AffinityClass is the object of a Request.
+type AffinityClass = v1alpha1.AffinityClass
+
+// Request is a change to an AffinityClass. Old is nil for a create, and Object is nil for a
+// delete.
+type Request struct {
+	Object, Old *AffinityClass
+	DryRun      bool
+}
+
+// Referrers lists the objects that use a class, with live reads. It returns up to limit sorted
+// names, such as "HelmRelease shop/web", and the total count.
+type Referrers interface {
+	Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error)
+}
+
+// Class validates a change to an AffinityClass. The API server has already checked the object
+// against its CRD. Deleting a class that is in use is denied. That check only gives an early error:
+// the finalizer is what protects against races.
+func (r *Reviewer) Class(ctx context.Context, req *Request) verdict.Verdict {
+	if req.Object != nil {
+		v := req.verdict(verdict.Allowed, verdict.ClassWellFormed)
+		v.Warnings = r.warnIfNoNodes(req.Object)
+		return v
+	}
+	return r.classDeletion(ctx, req)
+}
+
+func (req *Request) verdict(kind verdict.Kind, reason verdict.Reason) verdict.Verdict {
+	class := req.Object
+	if class == nil {
+		class = req.Old
+	}
+	return verdict.Verdict{Kind: kind, Reason: reason, Facts: verdict.Facts{
+		Subject: verdict.Subject{Kind: "AffinityClass", Name: class.Name}, DryRun: req.DryRun,
+	}}
+}
+
+func (r *Reviewer) classDeletion(ctx context.Context, req *Request) verdict.Verdict {
+	v := req.verdict(verdict.Allowed, verdict.ClassUnused)
+	names, total, err := r.Referrers.Referrers(ctx, req.Old.Name, message.MaxNamed)
+	switch {
+	case err != nil:
+		return verdict.Deny(v, &verdict.Denial{Kind: verdict.Unknown, Reason: verdict.ClassUnreadable, Code: http.StatusServiceUnavailable, Err: err,
+			Problem: "could not list the objects that use it", Fixes: verdict.Retry()})
+	case total == 0:
+		return v
+	}
+	d := &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassInUse, Code: http.StatusConflict,
+		Problem: "it is in use by " + bounded.JoinTruncated(names, message.MaxNamed, total), Fixes: verdict.ByUser("change them to another class first")}
+	for _, name := range names {
+		d.Causes = append(d.Causes, metav1.StatusCause{Type: verdict.CauseReferrer, Message: name})
+	}
+	return verdict.Deny(v, d)
+}
+
+// warnIfNoNodes warns about a class that matches no node, because its Pods would stay Pending. It
+// returns nothing if no nodes are known.
+func (r *Reviewer) warnIfNoNodes(object *AffinityClass) []string {
+	class, err := affinityclass.Compile(object)
+	if err != nil || r.Nodes == nil {
+		return nil
+	}
+	nodes := r.Nodes()
+	if len(nodes) == 0 || slices.ContainsFunc(nodes, class.Has) {
+		return nil
+	}
+	return []string{message.Clip(fmt.Sprintf("AffinityClass %s: it matches none of the %d nodes, so its Pods will stay Pending; check its selector: %s",
+		object.Name, len(nodes), object.Spec.Text()))}
+}

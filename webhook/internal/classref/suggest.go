@@ -1,0 +1,103 @@
+package classref
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/sources"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// Usable returns the classes that a workload with this tenancy can start to use.
+func Usable(tenancy *policy.Tenancy, policies *policy.Snapshot) []*affinityclass.Class {
+	names := tenancy.Allowed
+	if !tenancy.Restricted {
+		names = policies.Names()
+	}
+	return slices.DeleteFunc(lookup.ExistingClasses(policies, names), func(class *affinityclass.Class) bool {
+		return class.Terminating() || len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(class.Name())
+	})
+}
+
+// Nearest returns the usable class that a misspelled name probably stands for, or nil. A name in
+// the allow-list is not misspelled: its class is missing.
+func Nearest(name string, tenancy *policy.Tenancy, policies *policy.Snapshot) *affinityclass.Class {
+	if name == "" || tenancy.Restricted && tenancy.Allows(name) {
+		return nil
+	}
+	var names []string
+	for _, class := range Usable(tenancy, policies) {
+		names = append(names, class.Name())
+	}
+	class, _ := policies.Class(NearestName(message.Quoted(name), names)) // nil if no name is near
+	return class
+}
+
+// NearestName returns the candidate that a misspelled name probably stands for, or "". It allows
+// two edits, which covers swapped letters, or more in a long name.
+func NearestName(name string, candidates []string) string {
+	others := slices.DeleteFunc(slices.Clone(candidates), func(candidate string) bool { return candidate == name })
+	return suggest.Closest(name, others, min(len(name)-1, max(2, len(name)/3)))
+}
+
+// useClass returns the fix for a misspelled class in the field that the problem names.
+func useClass(class *affinityclass.Class) fix.Fix {
+	return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fmt.Sprintf("use class %q", class.Name())}
+}
+
+// Suggest puts the nearest usable class first among the fixes of a denial for a missing class. It
+// uses the cached policy, because a live one has only the named classes. d may be nil.
+func Suggest(ctx context.Context, from sources.Policies, namespace string, d *verdict.Denial) *verdict.Denial {
+	if d == nil || d.Missing == "" {
+		return d
+	}
+	if policies, err := from.Current(ctx, namespace); err == nil {
+		if nearest := Nearest(d.Missing, policies.Tenancy(namespace), policies); nearest != nil {
+			d.Fixes = []fix.Fix{useClass(nearest), d.Fixes[0]}
+		}
+	}
+	return d
+}
+
+// Grant returns the fix that lets a namespace use a class. It never starts an allow-list, which
+// would deny the namespace's other Pods.
+func Grant(namespace, class string, policies *policy.Snapshot) fix.Fix {
+	tenancy := policies.Tenancy(namespace)
+	if !tenancy.Restricted || tenancy.SelfRestricted && tenancy.Allows(class) {
+		return fix.Fix{Kind: fix.SeparateNamespace, Actor: fix.Admin, Text: fmt.Sprintf("give it a new namespace annotated %s=%s, which restricts all Pods there", policy.AllowedClassesAnnotation, message.Quoted(class))}
+	}
+	if settings, _ := policies.Namespace(namespace); settings.Restricted && !tenancy.Tenant {
+		return AnnotateNamespace(fix.AllowClass, namespace, "allow the class", policy.AllowedClassesAnnotation, strings.Join(append(settings.Allowed(), class), ","))
+	}
+	return fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: fmt.Sprintf("add %s to %s", message.Quoted(class), AllowListOf(namespace, tenancy))}
+}
+
+// AllowListOf names the lists that restrict a namespace.
+func AllowListOf(namespace string, tenancy *policy.Tenancy) string {
+	var lists []string
+	if tenancy.Tenant {
+		lists = append(lists, AllowedField+" of its Tenants")
+	}
+	if !tenancy.RestrictedByNamespace {
+		namespace = tenancy.RestrictedByAncestor
+	}
+	if namespace != "" {
+		lists = append(lists, "annotation "+policy.AllowedClassesAnnotation+" of namespace "+namespace)
+	}
+	return strings.Join(lists, " and ")
+}
+
+// AnnotateNamespace returns a fix that sets an annotation of a Namespace.
+func AnnotateNamespace(kind fix.Kind, name, text, key, value string) fix.Fix {
+	namespace := fix.Object{Kind: decoded.NamespaceKind.Kind, Name: name}
+	return fix.Fix{Kind: kind, Actor: fix.Admin, Text: text, Object: namespace, Field: "metadata.annotations", Command: namespace.Kubectl("annotate --overwrite", key+"="+value)}
+}

@@ -1,0 +1,87 @@
+package decide
+
+import (
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// Rule identifies the way in which a Pod violates the policy.
+type Rule string
+
+// The rules, with the file that has each.
+const (
+	OutsideClass     Rule = "outside class"     // class.go: it could run outside one of its classes
+	OutsideFence     Rule = "outside fence"     // fence.go: it could run outside the allowed classes
+	UnlistedClass    Rule = "unlisted class"    // fence.go: it names a class that the allow-list lacks
+	MirrorAnnotation Rule = "mirror annotation" // fence.go: it claims to be a mirror Pod
+	ReservedClass    Rule = "reserved class"    // reserved.go: it names an exclusive class that it is not granted
+	ReservedTaint    Rule = "reserved taint"    // reserved.go: its tolerations could take it to reserved nodes
+	WrongNode        Rule = "wrong node"        // pinned.go: it is pinned to a node that it may not use
+)
+
+// Violation is one violation of a rule.
+type Violation struct {
+	Rule Rule
+	// Class is the class that the violation concerns, if there is one.
+	Class string
+	// Proof is the failed proof of OutsideClass, OutsideFence or ReservedTaint.
+	Proof affinityclass.Violation
+}
+
+// Finding is what the rules say about a Pod, before an exemption or the mode is applied.
+type Finding struct {
+	Kind   verdict.Kind // never Warned
+	Reason verdict.Reason
+	// Action is the action that the classes or the fence ask for. It is empty if none applies.
+	Action v1alpha1.EnforcementAction
+	// Violations are those of the fence, of reserved nodes and of classes, in that order.
+	Violations []Violation
+	// Err is the failed read behind the Kind Unknown.
+	Err error
+}
+
+// Waiver says why a Pod is admitted although its Finding is Denied or Unknown.
+type Waiver string
+
+// The waivers.
+const (
+	NoWaiver         Waiver = ""
+	Exempted         Waiver = "exempted"           // an AffinityExemption covers the Pod
+	AuditAction      Waiver = "audit action"       // its classes or its namespace only record violations
+	WarnAction       Waiver = "warn action"        // its classes or its namespace only warn of violations
+	StillGated       Waiver = "still gated"        // it is evaluated again when its last scheduling gate is removed
+	ModeNotEnforced  Waiver = "mode not enforced"  // it could not be evaluated, and the mode is warn or audit
+	ClassNotEnforced Waiver = "class not enforced" // its node could not be read, and only such a class is at stake
+	AnyOwner         Waiver = "any owner"          // its owner is unresolved, and no owner could change the verdict
+)
+
+// Decision is the verdict on a Pod, and what led to it.
+type Decision struct {
+	Kind   verdict.Kind
+	Reason verdict.Reason
+	// Action is the milder of Finding.Action and the namespace's mode.
+	Action  v1alpha1.EnforcementAction
+	Finding Finding
+	Waiver  Waiver
+	// Exemption covers the Pod. It has no effect on a Pod with scheduling gates.
+	Exemption *affinityclass.Exemption
+	// Unmet is set if the Pod's required binary affinity leaves it no node, or could not be checked.
+	Unmet *UnmetRequirement
+	// RuntimeClass says how a RuntimeClass that could not be applied affects the verdict.
+	RuntimeClass RuntimeClassEffect
+}
+
+// Admits reports whether the Pod is admitted.
+func (d *Decision) Admits() bool { return admits(d.Kind) }
+
+// NeedsLiveRead reports whether the decision must be made again if it was made from cached data. That is
+// so for a denial, and for a missing owner or an unusable class that only the mode excuses.
+func (d *Decision) NeedsLiveRead() bool {
+	return d.Kind == verdict.Denied || d.Finding.Kind == verdict.Denied && d.Waiver == ModeNotEnforced
+}
+
+func admits(kind verdict.Kind) bool { return kind != verdict.Denied && kind != verdict.Unknown }
+
+// unrelaxed returns the decision that takes a finding as it is.
+func unrelaxed(f Finding) Decision { return Decision{Kind: f.Kind, Reason: f.Reason, Finding: f} }

@@ -1,0 +1,121 @@
+// Package decoded holds the fields that reviews read of Pods and Pod templates.
+//
+// Package review exports these types as aliases, so their fields and methods are public API. Helpers for
+// them are therefore functions.
+package decoded
+
+import (
+	"maps"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+)
+
+// Pod holds the Pod fields that are evaluated. It decodes from the JSON of a Pod.
+type Pod struct {
+	Metadata Metadata `json:"metadata"`
+	Spec     Spec     `json:"spec"`
+
+	Status bounded.Unread `json:"status,omitzero"`
+}
+
+// Spec holds the PodSpec fields that are evaluated.
+type Spec struct {
+	affinityclass.Constraints
+	NodeName        string                     `json:"nodeName"`
+	Tolerations     []corev1.Toleration        `json:"tolerations"`
+	SchedulingGates []corev1.PodSchedulingGate `json:"schedulingGates"`
+
+	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
+	RuntimeClassName          string                            `json:"runtimeClassName,omitempty"`
+	// Claims holds the volumes that name a claim. It takes the place of Bulk.Volumes.
+	Claims claimVolumes `json:"volumes,omitzero"`
+	Bulk
+}
+
+// Bulk names the largest PodSpec fields, so that the decoder skips them.
+type Bulk struct {
+	Containers     bounded.Unread `json:"containers,omitzero"`
+	InitContainers bounded.Unread `json:"initContainers,omitzero"`
+	Volumes        bounded.Unread `json:"volumes,omitzero"`
+}
+
+// Metadata holds the metadata fields that are evaluated.
+type Metadata struct {
+	Name              string                  `json:"name"`
+	GenerateName      string                  `json:"generateName"`
+	UID               types.UID               `json:"uid"`
+	Labels            map[string]string       `json:"labels"`
+	Annotations       map[string]string       `json:"annotations"`
+	OwnerReferences   []metav1.OwnerReference `json:"ownerReferences"`
+	CreationTimestamp string                  `json:"creationTimestamp,omitempty"`
+	ManagedFields     bounded.Unread          `json:"managedFields,omitzero"`
+}
+
+// NotBefore returns now, or the creation timestamp if that is later. The API server sets the
+// timestamp, so a slow local clock cannot extend an exemption.
+func (m *Metadata) NotBefore(now time.Time) time.Time {
+	if m.CreationTimestamp == "" {
+		return now
+	}
+	if created, err := time.Parse(time.RFC3339, m.CreationTimestamp); err == nil && created.After(now) {
+		return created
+	}
+	return now
+}
+
+// Creator is the authenticated user who sent the request. For an update, that is not the Pod's
+// creator.
+type Creator struct {
+	Username string   `json:"username"`
+	Groups   []string `json:"groups"`
+}
+
+// Controls reports whether a reference names the controller.
+func Controls(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller }
+
+// Core returns the fields that injection reads as a core Pod, which shares memory with p.
+func Core(p *Pod) *corev1.Pod {
+	pod := &corev1.Pod{Spec: p.Spec.PodSpec()}
+	pod.Labels, pod.OwnerReferences = p.Metadata.Labels, p.Metadata.OwnerReferences
+	pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = p.Spec.Tolerations, p.Spec.TopologySpreadConstraints
+	return pod
+}
+
+// Edit applies a change of a core Pod to the fields that injection writes.
+func Edit(p *Pod, change func(*corev1.Pod)) {
+	pod := Core(p)
+	change(pod)
+	p.Metadata.Labels, p.Spec.Constraints = pod.Labels, affinityclass.ConstraintsOf(&pod.Spec)
+	p.Spec.Tolerations, p.Spec.TopologySpreadConstraints = pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints
+}
+
+// Required returns the Pod's required node affinity, or nil.
+func Required(p *Pod) *corev1.NodeSelector {
+	return NodeAffinityIn(Core(p)).RequiredDuringSchedulingIgnoredDuringExecution
+}
+
+// NodeAffinityIn returns a copy of the Pod's node affinity, which is empty if it has none.
+func NodeAffinityIn(pod *corev1.Pod) corev1.NodeAffinity {
+	if pod.Spec.Affinity == nil || pod.Spec.Affinity.NodeAffinity == nil {
+		return corev1.NodeAffinity{}
+	}
+	return *pod.Spec.Affinity.NodeAffinity
+}
+
+// SameTerms reports whether two node selectors are equal.
+func SameTerms(a, b *corev1.NodeSelector) bool { return a == b || equality.Semantic.DeepEqual(a, b) }
+
+// WithEntry returns a copy of a map with one entry set.
+func WithEntry[V any](all map[string]V, key string, value V) map[string]V {
+	result := make(map[string]V, len(all)+1)
+	maps.Copy(result, all)
+	result[key] = value
+	return result
+}

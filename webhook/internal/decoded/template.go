@@ -1,0 +1,115 @@
+package decoded
+
+import (
+	"errors"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
+)
+
+// Template locates a Pod template: the object that holds it, and its path in that object.
+type Template struct {
+	Owner *lineage.Object
+	Path  string // such as spec.template
+	// Generation is the owner's metadata.generation.
+	Generation int64
+	// Fields maps Pod fields to their paths in the owner, where those are not below Path. Operators'
+	// custom resources need this.
+	Fields map[string]string
+	// OldAnnotations are the annotations of the owner before an update. It is nil for a create.
+	OldAnnotations map[string]string
+	// JobClass is the class annotation in a CronJob's jobTemplate, where it has no effect.
+	JobClass string
+}
+
+// Field returns the path in the owner at which a Pod field is set.
+func (t *Template) Field(field string) string {
+	if place, ok := t.Fields[field]; ok {
+		return place
+	}
+	return t.Path + "." + field
+}
+
+// ErrNoTemplate is returned for a kind that has no Pod template.
+var ErrNoTemplate = errors.New("this endpoint validates only objects with a Pod template")
+
+// Workload is the Pod template of a workload.
+type Workload struct {
+	Pod      Pod
+	Template *Template
+	Devices  []string // the extended resources that its Pods request
+}
+
+// ReadWorkload returns the Pod template of a workload, given as JSON. The error is
+// ErrNoTemplate, a *bounded.TooMany, or a decoding error.
+func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
+	var head struct {
+		templateOwner
+		Spec bounded.Unread `json:"spec"`
+	}
+	if err := bounded.Unmarshal(object, &head, 0); err != nil {
+		return nil, fmt.Errorf("read the object: %w", err)
+	}
+	template, ok, err := workload.Find(schema.GroupKind{Group: group, Kind: head.Kind}, object)
+	if err != nil {
+		return nil, err
+	}
+	if !ok {
+		return nil, ErrNoTemplate
+	}
+	meta := &head.Metadata
+	owner := &lineage.Object{
+		GroupKind: schema.GroupKind{Group: group, Kind: head.Kind}, Namespace: namespace, Name: meta.Name, UID: meta.UID,
+		Labels: meta.Labels, Annotations: meta.Annotations, Owners: meta.OwnerReferences,
+	}
+	w := &Workload{Template: &Template{Owner: owner, Path: template.Path, Generation: meta.Generation}}
+	if err := bounded.Unmarshal(template.JSON, &w.Pod, 0); err != nil {
+		return nil, templateError(template.Path, err)
+	}
+	w.addClaimTemplates(object)
+	w.Devices = fix.Devices(template.JSON) // read now, so that the request does not keep the JSON
+	if owner.GroupKind == (schema.GroupKind{Group: "batch", Kind: "CronJob"}) {
+		w.Template.JobClass, err = jobTemplateClass(object)
+	}
+	return w, err
+}
+
+// jobTemplateClass returns the class annotation that a CronJob gives its Jobs.
+func jobTemplateClass(cronJob []byte) (string, error) {
+	var head struct {
+		Spec struct {
+			JobTemplate struct {
+				Metadata Metadata       `json:"metadata"`
+				Spec     bounded.Unread `json:"spec"`
+			} `json:"jobTemplate"`
+		} `json:"spec"`
+	}
+	if err := bounded.Unmarshal(cronJob, &head, 0); err != nil {
+		return "", fmt.Errorf("read spec.jobTemplate.metadata: %w", err)
+	}
+	return head.Spec.JobTemplate.Metadata.Annotations[policy.ClassAnnotation], nil
+}
+
+// templateOwner holds the fields of a workload that are needed besides its template.
+type templateOwner struct {
+	Kind     string `json:"kind"`
+	Metadata struct {
+		Metadata
+		Generation int64 `json:"generation"`
+	} `json:"metadata"`
+}
+
+// templateError adds the template's path to a decoding error.
+func templateError(path string, err error) error {
+	var many *bounded.TooMany
+	if errors.As(err, &many) {
+		return &bounded.TooMany{Place: path + "." + many.Place, Names: many.Names}
+	}
+	return fmt.Errorf("read %s: %w", path, err)
+}

@@ -1,0 +1,152 @@
+package gather
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	nodev1 "k8s.io/api/node/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+)
+
+// Description is what is known about a Pod at one moment. It is never modified: a changed Pod gets a new
+// Description from WithPod.
+type Description struct {
+	*Request
+	Settings *Settings
+	// Record is the Pod's record of an injection, or nil. The Pod's author may have written it, so it is
+	// trusted no more than a class annotation. It can add to Classes, and never changes Tenancy or Reserved.
+	Record *affinityclass.Injection
+	// Binary is the parsed binary-affinity annotation, and BinaryErrors are its errors. Both are empty
+	// for a GateRemoval, because the value was validated when it was written.
+	Binary       binaryaffinity.Parsed
+	BinaryErrors field.ErrorList
+	Owners       Owners
+	Classes      Classes
+	// PinnedNode is the one node to which the Pod's author limited it, or "".
+	PinnedNode string
+
+	// Policy is nil before WithPolicy, and if the read failed with PolicyErr. Resolution is then empty.
+	Policy    *policy.Snapshot
+	PolicyErr error
+	Resolution
+
+	Lookups Lookups
+	Caches  Caches
+}
+
+// Settings are the server's options that affect Pods. review.Options documents them.
+type Settings struct {
+	Class                     string
+	Inject                    bool
+	NoPodDelivery             bool
+	ExternalApplicationLabels bool
+	OwnerKindsRole            string
+	Deliveries                delivery.Config
+	policy.Binary
+}
+
+// Lookups are the reads that most reviews do not need. They are made on first use, and not repeated.
+type Lookups struct {
+	// Node returns the node of a pinned Pod, or nil if it does not exist.
+	Node func(name string) (*corev1.Node, error)
+	// Volumes returns the bound volumes of the Pod's claims. It is nil if the Pod has no claim.
+	Volumes func() ([]*corev1.PersistentVolume, error)
+	// Deployers returns the releases that deploy into the namespace. It is nil unless an owner is unresolved.
+	Deployers func() ([]*lineage.Object, error)
+}
+
+// Caches hold data that may be outdated. They shape advice and topology spread, and never a verdict.
+type Caches struct {
+	// Policy has all classes. A live policy has only those that the verdict needs.
+	Policy *policy.Snapshot
+	// Nodes returns the known nodes. It may be nil.
+	Nodes func() []*corev1.Node
+	// Node returns a known node, or nil.
+	Node func(name string) *corev1.Node
+	// RuntimeClass returns a known RuntimeClass, or nil.
+	RuntimeClass func(name string) *nodev1.RuntimeClass
+}
+
+// Describe returns the description of a Pod whose owner walk had the given outcome. It reads nothing, and
+// leaves Lookups and Caches empty. outcome is nil if no walk was made.
+func Describe(req *Request, settings *Settings, outcome lineage.Outcome) *Description {
+	d := &Description{Request: req, Settings: settings, Record: affinityclass.RecordedInjection(req.Pod.Metadata.Annotations)}
+	if req.Kind != GateRemoval {
+		d.Binary, d.BinaryErrors = parseBinary(&req.Pod, settings)
+	}
+	d.Owners = describeOwners(outcome, req.Template)
+	d.Classes = requestedClasses(d)
+	d.PinnedNode = pinnedNode(d)
+	return d
+}
+
+// WithPolicy returns the description with the default class added, and with its classes looked up in the
+// policy. d must not have a policy yet.
+func (d *Description) WithPolicy(policies *policy.Snapshot) *Description {
+	resolved := *d
+	resolved.Policy, resolved.Caches.Policy = policies, policies
+	resolveClasses(&resolved)
+	return &resolved
+}
+
+// WithPod returns the description of the Pod after an injection was added or removed. Its owners and
+// classes stay the same.
+func (d *Description) WithPod(pod decoded.Pod, record *affinityclass.Injection) *Description {
+	req, changed := *d.Request, *d
+	req.Pod = pod
+	changed.Request, changed.Record = &req, record
+	changed.PinnedNode = pinnedNode(&changed)
+	return &changed
+}
+
+// MayUse reports whether the Pod's namespace may use a class. An exclusive class must be granted to it by name.
+func (d *Description) MayUse(class *affinityclass.Class) bool {
+	if d.Settings.Class != "" {
+		return true
+	}
+	exclusive := len(class.ExclusiveTaints()) > 0
+	return d.Tenancy.Allows(class.Name()) && (!exclusive || d.Tenancy.Entitles(class.Name()))
+}
+
+// RequiredTags returns the required part of the Pod's binary-affinity value. For an existing Pod it uses the
+// terms from its creation, because the annotation may have changed since.
+func (d *Description) RequiredTags() binaryaffinity.Value {
+	if d.Kind != GateRemoval {
+		return binaryaffinity.Value{RequireWith: d.Binary.Value.RequireWith, RequireWithout: d.Binary.Value.RequireWithout}
+	}
+	// The translation record distinguishes our terms from the Pod's own. Changing the record only
+	// skips this check: kube-scheduler still enforces the terms.
+	translated, _ := binaryaffinity.Parse(d.Pod.Metadata.Annotations[binaryaffinity.TranslatedAnnotation], nil)
+	return binaryaffinity.Bound(translated.Value, d.Pod.Spec.Affinity.ToPods())
+}
+
+func parseBinary(pod *decoded.Pod, settings *Settings) (binaryaffinity.Parsed, field.ErrorList) {
+	parsed, errs := binaryaffinity.Of(pod.Metadata.Annotations, decoded.BinaryField())
+	if settings.RefuseWeights && parsed.Weighted {
+		errs = field.ErrorList{field.Forbidden(decoded.BinaryField(), "weights are not allowed in this cluster; write "+parsed.Value.String())}
+	}
+	return parsed, errs
+}
+
+// pinnedNode returns the node that the Pod names in spec.nodeName or in its required node affinity. On a
+// stored Pod, spec.nodeName counts only if the record says that the scheduler did not set it.
+func pinnedNode(d *Description) string {
+	spec := &d.Pod.Spec
+	recorded := d.Record != nil && d.Record.Node == spec.NodeName
+	if spec.NodeName != "" && (d.Kind != StoredPod || recorded) {
+		return spec.NodeName
+	}
+	hasNodeAffinity := spec.Affinity != nil && spec.Affinity.NodeAffinity != nil
+	if !hasNodeAffinity || d.IsDaemonSetTemplate() {
+		return ""
+	}
+	if names := affinityclass.PinnedNodes(new(spec.PodSpec())); len(names) == 1 {
+		return names[0]
+	}
+	return ""
+}

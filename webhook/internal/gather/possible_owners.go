@@ -1,0 +1,164 @@
+package gather
+
+import (
+	"errors"
+	"iter"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/walk"
+)
+
+// This file lists the lineages that a Pod could have if its real owner is unreadable or missing.
+
+// OwnerSearch describes such a Pod under each owner that it could have.
+type OwnerSearch struct {
+	// Policy is the cached policy.
+	Policy *policy.Snapshot
+
+	reads *Reads
+	pod   *Description
+	// namespaces are those whose releases could be above the Pod. A release whose own owner is unresolved
+	// may inherit the class of any release that deploys into its namespace, so the list can grow.
+	namespaces []string
+}
+
+// PossibleOwner is a release that could be above a Pod. The zero value stands for no release.
+type PossibleOwner struct {
+	namespace string          // into which it deploys
+	release   *lineage.Object // only its name is reliable
+}
+
+// SearchOwners starts a search for a Pod that has Lookups.Deployers.
+func (r *Reads) SearchOwners(d *Description) (*OwnerSearch, error) {
+	policies, err := r.from.Policies.Current(r.ctx, r.namespace)
+	if err != nil {
+		return nil, err
+	}
+	return &OwnerSearch{Policy: policies, reads: r, pod: d, namespaces: chainNamespaces([]string{r.namespace}, d.Owners.Chain)}, nil
+}
+
+// All yields no release first, and then each release that could give the Pod a class. It ends after an
+// error. The caller must describe each owner before it asks for the next, because that can reveal more.
+func (s *OwnerSearch) All() iter.Seq2[PossibleOwner, error] {
+	return func(yield func(PossibleOwner, error) bool) {
+		if !yield(PossibleOwner{}, nil) {
+			return
+		}
+		for i := 0; i < len(s.namespaces); i++ {
+			releases, err := s.releasesFor(s.namespaces[i])
+			if err != nil {
+				yield(PossibleOwner{}, err)
+				return
+			}
+			for _, release := range releases {
+				if !yield(PossibleOwner{s.namespaces[i], release}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Cached describes the Pod in deny mode under a possible owner, from cached owners and without the policy.
+func (s *OwnerSearch) Cached(owner PossibleOwner) (*Description, error) {
+	return s.assume(owner, s.reads.cachedOwners())
+}
+
+// Live is like Cached, with live reads and with the policy.
+func (s *OwnerSearch) Live(owner PossibleOwner) (*Description, error) {
+	d, err := s.assume(owner, s.reads.liveOwners())
+	if err != nil {
+		return nil, err
+	}
+	d = s.reads.withLivePolicy(d)
+	return d, d.PolicyErr
+}
+
+func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Description, error) {
+	var outcome lineage.Outcome = lineage.Unmanaged{}
+	if owner.release != nil {
+		outcome = lineage.Trace(s.reads.ctx, PodOfRelease(owner.namespace, owner.release).Subject(), get)
+	}
+	if walk.Unresolved(outcome) {
+		s.namespaces = chainNamespaces(s.namespaces, walk.Chain(outcome))
+		reached, err := lastRelease(outcome)
+		if err != nil {
+			return nil, err
+		}
+		outcome = reached
+	}
+	req := *s.pod.Request
+	req.Mode = policy.Deny
+	d := &Description{
+		Request: &req, Settings: s.pod.Settings, Record: s.pod.Record, PinnedNode: s.pod.PinnedNode,
+		Owners: describeOwners(outcome, nil), Lookups: Lookups{Node: s.pod.Lookups.Node},
+	}
+	d.Owners.Assumed = true
+	d.Classes = requestedClasses(d)
+	return d, nil
+}
+
+// lastRelease returns an unresolved walk up to the last release that it reached.
+func lastRelease(outcome lineage.Outcome) (lineage.Resolved, error) {
+	reached := lineage.Resolved{Chain: walk.Chain(outcome)}
+	if releases := reached.Releases(); len(releases) > 0 {
+		reached.Release = releases[len(releases)-1]
+		return reached, nil
+	}
+	reason := errors.New("the release could not be read")
+	if unknown, ok := outcome.(lineage.Unknown); ok {
+		reason = unknown.Err
+	}
+	return reached, &policy.Unread{What: "the HelmReleases", Reason: reason}
+}
+
+// releasesFor returns the releases that deploy into a namespace and may have a class. Releases that the
+// Pod's chain passes or names by a Flux label are included, because they may be too new for the cache.
+func (s *OwnerSearch) releasesFor(namespace string) ([]*lineage.Object, error) {
+	releases, err := s.reads.from.Deployers.Deploying(s.reads.ctx, namespace)
+	if err != nil {
+		return nil, &policy.Unread{What: "the HelmReleases", Reason: err}
+	}
+	releases = slices.DeleteFunc(slices.Clone(releases), func(release *lineage.Object) bool { return !mayHaveClass(release) })
+	if recorder := RecorderOf(s.reads.ctx); recorder != nil {
+		recorder.Deployers(namespace, releases)
+	}
+	releases = slices.DeleteFunc(releases, func(release *lineage.Object) bool { return lookup.OfAnotherTenant(release, namespace, s.Policy) })
+	for _, hop := range s.pod.Owners.Chain {
+		if hop.Object == nil || hop.Object.Namespace != namespace {
+			continue
+		}
+		if hop.Object.Release != nil {
+			releases = append(releases, hop.Object)
+		}
+		if name, ok := lineage.FluxRelease(hop.Object); ok {
+			releases = append(releases, &lineage.Object{Namespace: name.Namespace, Name: name.Name})
+		}
+	}
+	return releases, nil
+}
+
+// mayHaveClass reports whether a release names a class or could inherit one.
+func mayHaveClass(release *lineage.Object) bool {
+	if release == nil || release.Release == nil {
+		return false // only a damaged recording has such an entry
+	}
+	derived := policy.OfRelease(release)
+	_, labelled := lineage.FluxRelease(release)
+	mayName := derived.Class != "" || derived.Awaited() || len(release.Release.TakesFrom) > 0
+	mayInherit := labelled || len(release.Owners) > 0
+	return mayName || mayInherit
+}
+
+// chainNamespaces appends the namespaces of the objects on a chain that are not listed yet.
+func chainNamespaces(namespaces []string, chain []lineage.Hop) []string {
+	for _, hop := range chain {
+		if hop.Object != nil && hop.Object.Namespace != "" && !slices.Contains(namespaces, hop.Object.Namespace) {
+			namespaces = append(namespaces, hop.Object.Namespace)
+		}
+	}
+	return namespaces
+}

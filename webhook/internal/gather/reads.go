@@ -1,0 +1,147 @@
+package gather
+
+import (
+	"context"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/sources"
+)
+
+// Gatherer holds the data sources of Pod reviews. review.Options documents them.
+type Gatherer struct {
+	Settings     Settings
+	Owners       sources.Begin
+	Policies     sources.Policies
+	Deployers    sources.Deployers // may be nil
+	State        sources.State     // nil turns off the check of required binary affinity
+	Admission    podmodel.Source
+	Nodes        func() []*corev1.Node
+	Node         func(name string) *corev1.Node
+	ReadNode     func(ctx context.Context, namespace, name string) (*corev1.Node, error)
+	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
+	// RecordedNeighbours, if set, is used in place of State when a review is replayed.
+	RecordedNeighbours *Neighbours
+}
+
+// Reads makes the reads of one review. It is not safe for concurrent use.
+type Reads struct {
+	from      *Gatherer
+	ctx       context.Context
+	namespace string
+	owners    sources.Reads  // nil until the first walk
+	live      lineage.Getter // nil until the first live walk
+}
+
+// Begin starts a review in a namespace.
+func (g *Gatherer) Begin(ctx context.Context, namespace string) *Reads {
+	return &Reads{from: g, ctx: ctx, namespace: namespace}
+}
+
+// Owners describes a Pod from its cached owners, without the policy. An owner that is not cached is read
+// from the API server.
+func (r *Reads) Owners(req *Request) *Description {
+	return r.describe(req, r.cachedOwners())
+}
+
+// Cached adds the cached policy to a description from Owners.
+func (r *Reads) Cached(d *Description) *Description {
+	policies, err := r.from.Policies.Current(r.ctx, r.namespace)
+	if err != nil {
+		return withPolicyErr(d, err)
+	}
+	return d.WithPolicy(policies)
+}
+
+// Live describes the Pod of a cached description again, with its owners, releases, classes, Tenants and
+// pinned node read from the API server.
+func (r *Reads) Live(cached *Description) *Description {
+	d := r.describe(cached.Request, r.liveOwners())
+	if d.Owners.Unresolved {
+		return d.WithPolicy(cached.Policy) // the verdict is about the owner, which was read live
+	}
+	d = r.withLivePolicy(d)
+	d.Caches.Policy = cached.Policy
+	return d
+}
+
+// InjectionIsOff reports whether it is known that injection is off for the Pod.
+func (r *Reads) InjectionIsOff(d *Description) bool {
+	if d.Policy != nil {
+		return !d.Injects
+	}
+	policies, err := r.from.Policies.Current(r.ctx, r.namespace)
+	return err == nil && !injectionIsOn(d, policies)
+}
+
+// describe walks the Pod's owners with get.
+func (r *Reads) describe(req *Request, get lineage.Getter) *Description {
+	if req.Kind == TolerationChange { // only reserved nodes matter, which no owner or class changes
+		return &Description{Request: req, Settings: &r.from.Settings, Caches: r.from.caches()}
+	}
+	var outcome lineage.Outcome
+	if r.from.Settings.Class == "" {
+		outcome = lineage.Trace(r.ctx, req.Subject(), get)
+	}
+	d := Describe(req, &r.from.Settings, outcome)
+	d.Caches = r.from.caches()
+	d.Lookups = Lookups{Node: r.nodeLookup(fromCache), Volumes: r.volumeLookup(&req.Pod)}
+	if d.Owners.Unresolved && r.from.Deployers != nil {
+		d.Lookups.Deployers = sync.OnceValues(func() ([]*lineage.Object, error) { return r.from.Deployers.Deploying(r.ctx, r.namespace) })
+	}
+	return d
+}
+
+func (r *Reads) withLivePolicy(d *Description) *Description {
+	policies, err := r.from.Policies.Live(r.ctx, r.namespace, neededClasses(d))
+	if err != nil {
+		return withPolicyErr(d, err)
+	}
+	d = d.WithPolicy(policies)
+	d.Lookups.Node = r.nodeLookup(fromAPIServer)
+	return d
+}
+
+func withPolicyErr(d *Description, err error) *Description {
+	failed := *d
+	failed.PolicyErr = err
+	return &failed
+}
+
+func (r *Reads) cachedOwners() sources.Reads {
+	if r.owners == nil {
+		r.owners = r.from.Owners(r.namespace)
+	}
+	return r.owners
+}
+
+func (r *Reads) liveOwners() lineage.Getter {
+	if r.live == nil {
+		r.live = r.cachedOwners().Live()
+	}
+	return r.live
+}
+
+// Recorder receives what a review has read besides owners and the policy, so that it can be replayed.
+type Recorder interface {
+	// Node receives nil for a node that does not exist.
+	Node(node *corev1.Node)
+	Deployers(namespace string, releases []*lineage.Object)
+	Neighbours(found *Neighbours)
+}
+
+type recorderKey struct{}
+
+// WithRecorder returns a context whose reviews report their reads to the recorder.
+func WithRecorder(ctx context.Context, recorder Recorder) context.Context {
+	return context.WithValue(ctx, recorderKey{}, recorder)
+}
+
+// RecorderOf returns the recorder of a context, or nil.
+func RecorderOf(ctx context.Context) Recorder {
+	recorder, _ := ctx.Value(recorderKey{}).(Recorder)
+	return recorder
+}

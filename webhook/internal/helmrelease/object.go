@@ -1,0 +1,157 @@
+package helmrelease
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+)
+
+// HelmRelease holds the HelmRelease fields that are evaluated. It decodes from the JSON of a
+// HelmRelease.
+type HelmRelease struct {
+	Metadata struct {
+		decoded.Metadata
+		Generation        int64      `json:"generation"`
+		DeletionTimestamp *time.Time `json:"deletionTimestamp"`
+	} `json:"metadata"`
+	Spec struct {
+		Values          jsontext.Value `json:"values"`     // the CRD allows any JSON here
+		KubeConfig      jsontext.Value `json:"kubeConfig"` // set if the release deploys to another cluster
+		TargetNamespace string         `json:"targetNamespace"`
+		ValuesFrom      jsontext.Value `json:"valuesFrom"`
+		PostRenderers   jsontext.Value `json:"postRenderers"`
+		Chart           struct {
+			Spec struct {
+				Chart string `json:"chart"`
+			} `json:"spec"`
+		} `json:"chart"`
+		ChartRef struct {
+			Name string `json:"name"`
+		} `json:"chartRef"`
+	} `json:"spec"`
+	Status struct {
+		ObservedGeneration int64 `json:"observedGeneration"`
+		Conditions         []struct {
+			Type    string `json:"type"`
+			Status  string `json:"status"`
+			Message string `json:"message"`
+		} `json:"conditions"`
+	} `json:"status"`
+
+	read *decodedValues // decoded on first use, because values can be large
+}
+
+// decodedValues caches the class-related values. The object field is true if spec.values is an
+// object or absent.
+type decodedValues struct {
+	values values
+	object bool
+}
+
+// object converts the release for the owner walk.
+func (h *HelmRelease) object(namespace string) *lineage.Object {
+	meta := &h.Metadata
+	release := &lineage.Release{
+		TargetNamespace: h.Spec.TargetNamespace, Remote: h.remote(), Terminating: meta.DeletionTimestamp != nil,
+		Generation: meta.Generation, ObservedGeneration: h.Status.ObservedGeneration,
+	}
+	for _, condition := range h.Status.Conditions {
+		if condition.Type == "Ready" {
+			release.Ready = condition.Status == "True"
+			release.Closed = !release.Ready && lineage.IsClosedSchemaMessage(condition.Message)
+		}
+	}
+	return &lineage.Object{
+		GroupKind: lineage.HelmRelease, Namespace: namespace, Name: meta.Name, UID: meta.UID,
+		Labels: meta.Labels, Annotations: meta.Annotations, Owners: meta.OwnerReferences, Release: release,
+	}
+}
+
+// failed reports whether the Ready condition is False.
+func (h *HelmRelease) failed() bool {
+	for _, condition := range h.Status.Conditions {
+		if condition.Type == "Ready" {
+			return condition.Status == "False"
+		}
+	}
+	return false
+}
+
+func (h *HelmRelease) remote() bool { return !patch.IsEmpty(h.Spec.KubeConfig) }
+
+func (h *HelmRelease) derived() policy.Derived {
+	return policy.ReadDerived(h.Metadata.Labels, h.Metadata.Annotations)
+}
+
+// values holds the two keys of spec.values that concern the class.
+type values struct {
+	AffinityClass jsontext.Value `json:"affinityClass"`
+	Scheduling    jsontext.Value `json:"_scheduling"`
+}
+
+// classRef returns the class that a release names in its values or, for charts whose schema forbids
+// that, in its annotation.
+func (h *HelmRelease) classRef(v *values) classref.Ref {
+	r := classref.Read(classref.ValuesField, v.AffinityClass)
+	if r.Class != "" || r.Malformed() {
+		return r
+	}
+	name := h.Metadata.Annotations[policy.ClassAnnotation]
+	return classref.New("metadata.annotations["+policy.ClassAnnotation+"]", name)
+}
+
+// readValues decodes the class-related values once. It returns false if spec.values is not an
+// object.
+func (h *HelmRelease) readValues() (v values, object bool) {
+	if h.read == nil {
+		h.read = &decodedValues{object: true}
+		if !patch.IsEmpty(h.Spec.Values) {
+			h.read.object = h.Spec.Values.Kind() == '{' && json.Unmarshal(h.Spec.Values, &h.read.values) == nil
+		}
+	}
+	return h.read.values, h.read.object
+}
+
+// chart returns the name by which the release's spec refers to its chart.
+func (h *HelmRelease) chart() string { return cmp.Or(h.Spec.Chart.Spec.Chart, h.Spec.ChartRef.Name) }
+
+// deliveryForm returns how the class is delivered to the release's chart. A release that deploys to
+// another cluster gets nothing.
+func (h *HelmRelease) deliveryForm(config delivery.Config, target delivery.Target) (delivery.Delivery, error) {
+	if h.remote() {
+		return delivery.Delivery{Form: delivery.None}, nil
+	}
+	return config.Select(target)
+}
+
+// deliveredByEarlierConfig reports whether the release got _scheduling under an earlier deliveries
+// configuration.
+func (h *HelmRelease) deliveredByEarlierConfig(scheduling jsontext.Value) bool {
+	notes := h.Metadata.Annotations
+	var given struct {
+		AffinityClass string `json:"affinityClass"`
+	}
+	return notes[delivery.FormAnnotation] == "" && notes[delivery.InjectAnnotation] == "" && !patch.IsEmpty(scheduling) &&
+		json.Unmarshal(scheduling, &given) == nil && given.AffinityClass != "" && given.AffinityClass == h.derived().Class
+}
+
+// storedClass returns the derived class of a stored release. A release that names a class but has no
+// label was stored without admission. Deriving its class then does not count as a class change,
+// which would admit Pods without a class in the meantime.
+func (h *HelmRelease) storedClass() policy.Derived {
+	d := h.derived()
+	values, _ := h.readValues()
+	if ref := h.classRef(&values); d.Class == "" && !ref.Malformed() && !h.remote() {
+		d.Class = ref.Class
+	}
+	return d
+}

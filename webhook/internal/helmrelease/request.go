@@ -1,0 +1,153 @@
+package helmrelease
+
+import (
+	"maps"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// Request is a create or update of a HelmRelease. Old is nil for a create.
+type Request struct {
+	Namespace   string
+	Object, Old *HelmRelease
+	DryRun      bool
+	// Mode is the mode of the namespace; empty means deny. In warn and audit mode, a release that
+	// names no class is never denied.
+	Mode policy.Mode
+	// ClassOnly checks only that the release may use its class. It skips delivery and the check that
+	// the derived fields are set.
+	ClassOnly bool
+	// ClassOrigin, if set, says in messages where the class in the values of Object really comes from.
+	ClassOrigin string
+	// InstalledChart is the chart name in the status.history of Old, if it has one.
+	InstalledChart string
+
+	taken   *classref.Ref // the class from valuesFrom; nil until it is read
+	skipped string        // a valuesFrom entry that is not read but might name a class
+}
+
+// classRef returns the class that the release names, directly or through valuesFrom.
+func (req *Request) classRef() classref.Ref {
+	values, _ := req.Object.readValues()
+	if ref := req.Object.classRef(&values); req.taken == nil || ref.Class != "" || ref.Malformed() {
+		if req.ClassOrigin != "" {
+			ref.Field = req.ClassOrigin
+		}
+		return ref
+	}
+	return *req.taken
+}
+
+// choice returns the inputs from which the class is derived.
+func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Choice {
+	own, _ := req.Object.readValues()
+	ref := req.classRef()
+	c := policy.Choice{Named: ref.Class, Taken: req.Object.classRef(&own).Class == "", Unread: ref.Unread != "", Remote: req.Object.remote(), Child: parent.child, Parent: parent.class, Default: tenancy.Default}
+	if req.Old != nil {
+		before := req.Old.storedClass()
+		c.Before, c.Settled = &before, req.Old.object(req.Namespace).Release.Settled()
+		c.Anew = req.asksDefault()
+	}
+	return c
+}
+
+// asksDefault reports whether an update asks for the namespace's default class, by removing the
+// class name or by adding affinityClass: null.
+func (req *Request) asksDefault() bool {
+	if req.Old == nil {
+		return false
+	}
+	old, _ := req.Old.readValues()
+	now, _ := req.Object.readValues()
+	was, ref := req.Old.classRef(&old), req.classRef()
+	return ref.Class == "" && !ref.Malformed() && (was.Class != "" || len(old.AffinityClass) == 0 && len(now.AffinityClass) > 0)
+}
+
+func (req *Request) deleted() bool { return req.Object.Metadata.DeletionTimestamp != nil }
+
+// sameInputs reports whether an update keeps the named class and the release's parent.
+func (req *Request) sameInputs() bool {
+	before, after := req.Old, req.Object
+	old, _ := before.readValues()
+	updated, _ := after.readValues()
+	return patch.SameJSON(old.AffinityClass, updated.AffinityClass) && !req.asksDefault() &&
+		before.Metadata.Annotations[policy.ClassAnnotation] == after.Metadata.Annotations[policy.ClassAnnotation] &&
+		patch.SameJSON(before.Spec.ValuesFrom, after.Spec.ValuesFrom) &&
+		before.remote() == after.remote() && sameParents(&before.Metadata.Metadata, &after.Metadata.Metadata)
+}
+
+func sameParents(before, after *decoded.Metadata) bool {
+	labels := append(decoded.ApplicationLabels(), lineage.LabelFluxName, lineage.LabelFluxNamespace)
+	return !slices.ContainsFunc(labels, func(key string) bool { return before.Labels[key] != after.Labels[key] }) &&
+		slices.EqualFunc(before.OwnerReferences, after.OwnerReferences, func(a, b metav1.OwnerReference) bool {
+			return a.UID == b.UID && a.Name == b.Name && a.Kind == b.Kind && a.APIVersion == b.APIVersion && decoded.Controls(a) == decoded.Controls(b)
+		})
+}
+
+// unchanged reports whether an update also keeps the derived fields. There is then nothing to
+// validate, which makes controllers' updates cheap.
+func (req *Request) unchanged() bool {
+	if req.Old == nil || !req.sameInputs() {
+		return false
+	}
+	before, after := req.Old, req.Object
+	old, _ := before.readValues()
+	updated, _ := after.readValues()
+	return before.Metadata.Labels[policy.ClassLabel] == after.Metadata.Labels[policy.ClassLabel] &&
+		maps.Equal(classAnnotations(before.Metadata.Annotations), classAnnotations(after.Metadata.Annotations)) &&
+		patch.SameJSON(old.Scheduling, updated.Scheduling) && (req.deliveryRecord() == "" || sameSpec(before, after))
+}
+
+// sameSpec reports whether an update keeps the fields in which a class can be delivered.
+func sameSpec(before, after *HelmRelease) bool {
+	return string(before.Spec.Values) == string(after.Spec.Values) && string(before.Spec.PostRenderers) == string(after.Spec.PostRenderers)
+}
+
+// classAnnotations returns the annotations that select or record a class.
+func classAnnotations(annotations map[string]string) map[string]string {
+	found := map[string]string{}
+	for _, key := range []string{
+		policy.SourceAnnotation, policy.PreviousAnnotation, policy.ResolveAnnotation,
+		delivery.InjectAnnotation, delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.RecordAnnotation,
+	} {
+		if value, ok := annotations[key]; ok {
+			found[key] = value
+		}
+	}
+	return found
+}
+
+func (req *Request) verdict(kind verdict.Kind, reason verdict.Reason) verdict.Verdict {
+	return verdict.Verdict{Kind: kind, Reason: reason, Facts: verdict.Facts{
+		Subject: verdict.Subject{Kind: lineage.HelmRelease.Kind, Namespace: req.Namespace, Name: req.Object.Metadata.Name}, DryRun: req.DryRun,
+	}}
+}
+
+// hasOurAnnotations reports whether the old or new release has one of our annotations.
+func (req *Request) hasOurAnnotations() bool {
+	ours := []string{
+		policy.ClassAnnotation, policy.SourceAnnotation, policy.PreviousAnnotation, delivery.InjectAnnotation,
+		delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.RecordAnnotation,
+	}
+	for _, release := range []*HelmRelease{req.Object, req.Old} {
+		if release == nil {
+			continue
+		}
+		for key := range maps.Keys(release.Metadata.Annotations) {
+			if slices.Contains(ours, key) {
+				return true
+			}
+		}
+	}
+	// A release that deployed to another cluster kept its delivered values but has no annotation.
+	return req.Old != nil && req.Old.remote() && !req.Object.remote()
+}

@@ -1,0 +1,68 @@
+package inject
+
+import (
+	"errors"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/internal/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
+)
+
+var errWrongNode = errors.New("the Pod may not use its node")
+
+// pinnedAdditions returns the constraints that prove that a pinned Pod may run on its node: those of its
+// classes, of an allowed class, and against the exclusive classes whose taints it tolerates. Preferences
+// and spread have no use here. Tolerations are added only where injection is on.
+func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*affinityclass.Injection, error) {
+	if !decide.NodeMatters(d) {
+		return nil, nil
+	}
+	node, err := d.Lookups.Node(d.PinnedNode)
+	if err != nil {
+		return nil, err
+	}
+	fit := decide.FitNode(d, node, classes)
+	if !fit.Usable() || len(d.Forbidden) > 0 {
+		return nil, errWrongNode
+	}
+
+	// Find out what the Pod's own classes leave unproven.
+	proof := usableOnly(d, fit.Inside)
+	own, err := d.Additions(proof)
+	if err != nil {
+		return nil, err
+	}
+	added := &affinityclass.Injection{}
+	if own != nil && d.Injects {
+		added.Tolerations, added.ReplacedTolerations = own.Tolerations, own.ReplacedTolerations
+	}
+	after := d.Pod
+	decoded.Edit(&after, own.Apply)
+	constraints := affinityclass.Ask(after.Spec.Constraints)
+	if fit.Allowed != nil {
+		if _, leaves := constraints.Leaves(&d.Tenancy.Fence); leaves {
+			proof = append(proof, fit.Allowed)
+		}
+	}
+	for _, class := range proof {
+		added.Classes = append(added.Classes, class.Name())
+	}
+	for _, class := range d.Reserved {
+		if _, intrudes := constraints.Intrudes(class, after.Spec.Tolerations); intrudes {
+			proof = append(proof, class.Complement(node))
+		}
+	}
+
+	all, err := d.Additions(proof)
+	if err != nil {
+		return nil, err
+	}
+	if all != nil {
+		added.NodeSelector, added.NodeAffinity = all.NodeSelector, all.NodeAffinity
+	}
+	if added.NodeAffinity == nil && len(added.NodeSelector)+len(added.Tolerations) == 0 {
+		return nil, nil
+	}
+	return added, nil
+}

@@ -1,0 +1,73 @@
+// Package lookup derives facts about modes, classes, releases and controllers that several reviews need.
+package lookup
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// Enforces reports whether a mode denies anything. The empty mode is deny.
+func Enforces(mode policy.Mode) bool { return mode != policy.Warn && mode != policy.Audit }
+
+// ExistingClasses returns the named classes that exist.
+func ExistingClasses(policies *policy.Snapshot, names []string) (found []*affinityclass.Class) {
+	for _, name := range names {
+		if class, err := policies.Class(name); err == nil {
+			found = append(found, class)
+		}
+	}
+	return found
+}
+
+// TopmostClass returns the topmost release of the chain that names a class, and that class. Child
+// releases inherit it. The name is empty if the release's class is not known yet.
+func TopmostClass(resolved lineage.Resolved) (*lineage.Object, string) {
+	for _, release := range slices.Backward(resolved.Releases()) {
+		if derived := policy.OfRelease(release); derived.Class != "" || derived.Awaited() {
+			return release, derived.Class
+		}
+	}
+	return nil, ""
+}
+
+// OfAnotherTenant reports whether a release belongs to a tenant that is neither the namespace's nor
+// one of its ancestors. Such a release must not block a namespace by naming it as its target.
+// Ignoring it is safe: objects belong to it only by a label that their author could omit, and the
+// fence and the namespace's own classes still apply.
+func OfAnotherTenant(release *lineage.Object, namespace string, policies *policy.Snapshot) bool {
+	return release.Namespace != namespace && policies.Tenancy(release.Namespace).Tenant &&
+		!slices.Contains(tenantv1.Path(namespace), release.Namespace)
+}
+
+// DeliversToPods reports whether a release's class is delivered by injection.
+func DeliversToPods(config delivery.Config, release *lineage.Object) bool {
+	how, err := config.Select(delivery.Target{Chart: release.Release.Chart, InstalledChart: release.Release.InstalledChart, Annotations: release.Annotations})
+	return err == nil && how.Form == delivery.Pod
+}
+
+// ControllerManagerUser creates the Pods of all built-in workloads if kube-controller-manager runs
+// without --use-service-account-credentials.
+const ControllerManagerUser = "system:kube-controller-manager"
+
+// Creators returns the users that may create the Pods of a built-in controller kind. It returns nil
+// for other kinds.
+func Creators(controller schema.GroupKind) []string {
+	name := map[schema.GroupKind]string{
+		{Group: "apps", Kind: "ReplicaSet"}:  "replicaset-controller",
+		{Group: "apps", Kind: "StatefulSet"}: "statefulset-controller",
+		{Group: "apps", Kind: "DaemonSet"}:   "daemon-set-controller",
+		{Group: "batch", Kind: "Job"}:        "job-controller",
+		{Kind: "ReplicationController"}:      "replication-controller",
+	}[controller]
+	if name == "" {
+		return nil
+	}
+	return []string{"system:serviceaccount:kube-system:" + name, ControllerManagerUser}
+}

@@ -1,0 +1,269 @@
+package mistakes
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/validate/content"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// This file finds labels and annotations under affinity.cozystack.io/ that have no effect.
+
+const keyPrefix = "affinity.cozystack.io/"
+
+// keyType says which map of an object's metadata holds a key.
+type keyType string
+
+const (
+	labelKey      keyType = "label"
+	annotationKey keyType = "annotation"
+)
+
+// keyHolder is a set of the kinds of object on which a key is read.
+type keyHolder uint8
+
+const (
+	onNamespace keyHolder = 1 << iota
+	onRelease
+	onPod      // or a Pod template
+	onWorkload // a built-in one
+	onOther    // any other kind, which may be the top-level owner of Pods
+	onAnyKind  = onNamespace | onRelease | onPod | onWorkload | onOther
+)
+
+func holderOf(kind schema.GroupKind) keyHolder {
+	switch {
+	case kind == decoded.NamespaceKind:
+		return onNamespace
+	case kind == lineage.HelmRelease:
+		return onRelease
+	case kind == decoded.PodKind:
+		return onPod
+	case workload.Path(kind) != "":
+		return onWorkload
+	}
+	return onOther
+}
+
+// ownKey is a label or annotation that this project reads.
+type ownKey struct {
+	name   string
+	typ    keyType
+	on     keyHolder
+	hidden bool // never suggested: the server sets it, or few users need it
+}
+
+// ownKeys lists every key under keyPrefix.
+var ownKeys = []ownKey{
+	{name: policy.EnforceLabel, typ: labelKey, on: onNamespace},
+	{name: policy.TenantLabel, typ: labelKey, on: onNamespace},
+	{name: policy.InjectLabel, typ: labelKey, on: onNamespace},
+	{name: policy.DefaultClassAnnotation, typ: annotationKey, on: onNamespace},
+	{name: policy.AllowedClassesAnnotation, typ: annotationKey, on: onNamespace},
+	{name: policy.ClassAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace},
+	{name: delivery.FormAnnotation, typ: annotationKey, on: onRelease},
+	{name: delivery.ValuesAnnotation, typ: annotationKey, on: onRelease},
+	{name: policy.ResolveAnnotation, typ: annotationKey, on: onRelease},
+	{name: binaryaffinity.Annotation, typ: annotationKey, on: onPod},
+	{name: affinityclass.WorkloadLabel, typ: labelKey, on: onPod},
+	{name: keyPrefix + "owner-kinds", typ: labelKey, on: onOther, hidden: true},
+	{name: delivery.InjectAnnotation, typ: annotationKey, on: onRelease, hidden: true},
+	// Controllers copy metadata between objects, so the keys that the server sets may be anywhere.
+	{name: policy.SourceAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
+	{name: policy.PreviousAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
+	{name: delivery.RecordAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
+	{name: binaryaffinity.TranslatedAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
+	{name: affinityclass.InjectedAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace, hidden: true},
+	{name: decoded.StaticMark, typ: annotationKey, on: onAnyKind, hidden: true},
+	{name: decoded.ReplayedLabel, typ: labelKey, on: onPod, hidden: true},
+	{name: placement.RecordsLabel, typ: labelKey, on: onOther, hidden: true},
+	{name: placement.RecordsAnnotation, typ: annotationKey, on: onOther, hidden: true},
+	{name: placement.LostAnnotation, typ: annotationKey, on: onOther, hidden: true},
+}
+
+// MaxPerObject limits the mistakes of one object, and the work that its author can cause.
+const MaxPerObject = 4
+
+// Keys returns the labels and annotations under affinity.cozystack.io/ that have no effect on
+// an object, each with the nearest valid key. It does not look into Pod templates: their mistakes are
+// in the Facts of their verdict.
+func Keys(object *lineage.Object) []verdict.Mistake {
+	return (&keyedMetadata{object: object, holder: holderOf(object.GroupKind), labels: object.Labels, annotations: object.Annotations}).mistakes()
+}
+
+// keyedMetadata is the metadata of an object, or of a Pod template in it.
+type keyedMetadata struct {
+	object              *lineage.Object
+	template            string // the path of the Pod template, or ""
+	holder              keyHolder
+	labels, annotations map[string]string
+}
+
+func (m *keyedMetadata) entries(typ keyType) map[string]string {
+	if typ == labelKey {
+		return m.labels
+	}
+	return m.annotations
+}
+
+func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
+	for _, typ := range []keyType{labelKey, annotationKey} {
+		var ignored []string
+		for name := range m.entries(typ) {
+			if m.ignores(typ, name) {
+				ignored = append(ignored, name)
+			}
+		}
+		slices.Sort(ignored)
+		for _, name := range ignored[:min(len(ignored), MaxPerObject-len(found))] {
+			found = append(found, m.mistake(typ, name))
+		}
+	}
+	return found
+}
+
+// ignores reports whether a key is ours and has no effect where it is.
+func (m *keyedMetadata) ignores(typ keyType, name string) bool {
+	if strings.HasPrefix(name, binaryaffinity.TagPrefix) {
+		return typ == annotationKey && m.holder == onPod
+	}
+	return strings.HasPrefix(name, keyPrefix) && !slices.ContainsFunc(ownKeys, func(key ownKey) bool {
+		// Charts give all their objects the same labels, and operators pass their resource's metadata on to Pods.
+		passedOn := key.on == onPod && (typ == labelKey || m.holder == onOther)
+		return key.name == name && key.typ == typ && (key.on&m.holder != 0 || passedOn)
+	})
+}
+
+// mistake describes an ignored key.
+func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
+	o := m.object
+	found := verdict.Mistake{
+		Reason: verdict.KeyMisplaced, Object: verdict.Subject{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name},
+		Field:   fmt.Sprintf("%s[%s]", strings.TrimPrefix(m.template+".metadata."+string(typ)+"s", "."), message.Quoted(name)),
+		Problem: fmt.Sprintf("%s %s", typ, message.Quoted(name)),
+		Fix:     fix.Fix{Kind: fix.CorrectKey, Actor: fix.User},
+	}
+	if m.holder == onNamespace {
+		found.Fix.Actor = fix.Admin
+	}
+	if m.template != "" {
+		found.Problem += " in " + m.template
+	}
+
+	// Find the key that the author meant.
+	known := slices.IndexFunc(ownKeys, func(key ownKey) bool { return key.name == name })
+	var meant ownKey
+	switch {
+	case strings.HasPrefix(name, binaryaffinity.TagPrefix):
+		meant = ownKey{name: name, typ: labelKey}
+	case known >= 0 && ownKeys[known].on&m.holder != 0:
+		meant = ownKeys[known]
+	case known >= 0 && !ownKeys[known].hidden && name != policy.ClassAnnotation:
+		place := map[keyHolder]string{onNamespace: "the Namespace", onRelease: "the HelmRelease", onPod: "the Pod template"}[ownKeys[known].on]
+		found.Problem += " has no effect here"
+		found.Fix.Text = fmt.Sprintf("set it as %s of %s", ownKeys[known].typ.withArticle(), place)
+		return found
+	default:
+		var isClose bool
+		meant, isClose = m.nearestKey(name)
+		if known < 0 {
+			found.Reason, found.Problem = verdict.KeyUnknown, found.Problem+" is unknown and"
+		}
+		if !isClose {
+			found.Problem += " has no effect"
+			found.Fix.Text, found.Fix.Command = "remove it; the nearest valid key is "+meant.name, m.command(typ, name, "-")
+			return found
+		}
+	}
+
+	found.Problem += " has no effect"
+	remove := m.command(typ, name, "-")
+	if _, isSet := m.entries(meant.typ)[meant.name]; isSet {
+		found.Fix.Text, found.Fix.Command = fmt.Sprintf("remove it, because %s %s is set", meant.typ, message.Quoted(meant.name)), remove
+		return found
+	}
+	found.Fix.Text = fmt.Sprintf("replace it with the %s %s", meant.typ, meant.name)
+	if meant.name == name {
+		found.Fix.Text = "set it as " + meant.typ.withArticle()
+	}
+	value := m.entries(typ)[name]
+	set := m.command(meant.typ, meant.name, "="+value)
+	switch {
+	case set == "" || remove == "" || meant.typ == labelKey && len(content.IsLabelValue(value)) > 0:
+	case meant.typ == typ:
+		found.Fix.Command = set + " " + name + "-"
+	default:
+		found.Fix.Command = set + " && " + remove
+	}
+	return found
+}
+
+func (t keyType) withArticle() string {
+	if t == labelKey {
+		return "a label"
+	}
+	return "an annotation"
+}
+
+// nearestKey returns the valid key for the object that is most like name, and reports whether the two
+// are close enough to assume that the author meant it.
+func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
+	typed := strings.ToLower(strings.TrimPrefix(message.Quoted(name), keyPrefix))
+	keys, words := map[string]ownKey{}, []string(nil)
+	for _, key := range ownKeys {
+		if word := strings.TrimPrefix(key.name, keyPrefix); key.on&m.holder != 0 && !key.hidden {
+			keys[word], words = key, append(words, word)
+		}
+	}
+	if word := suggest.Closest(typed, words, max(2, len(typed)/3)); word != "" {
+		return keys[word], true
+	}
+	const minPart = 4 // a shorter text is part of a key by chance
+	for _, word := range words {
+		if strings.Contains(typed, word) || len(typed) >= minPart && strings.Contains(word, typed) {
+			return keys[word], true
+		}
+	}
+	return keys[suggest.Closest(typed, words, math.MaxInt32)], false
+}
+
+// command returns the kubectl command that sets or removes a key of the object. It returns "" for a
+// Pod or a template, because a key there is read only when a Pod is created, and for text that would
+// need quoting.
+func (m *keyedMetadata) command(typ keyType, name, change string) string {
+	if m.holder == onPod {
+		return ""
+	}
+	return verdict.FixObject(m.object).Kubectl(map[keyType]string{labelKey: "label", annotationKey: "annotate"}[typ], name+change)
+}
+
+// PodKeys returns the ignored keys of a Pod or template, and of its top-level owners. Owners in between
+// only have copies of those keys. object is the Pod, or the workload that has the template at the path.
+func PodKeys(object *lineage.Object, path string, meta *decoded.Metadata, topLevel []*lineage.Object) []verdict.Mistake {
+	pod := keyedMetadata{object: object, template: path, holder: onPod, labels: meta.Labels, annotations: meta.Annotations}
+	found := pod.mistakes()
+	for _, owner := range topLevel {
+		found = append(found, slices.DeleteFunc(Keys(owner), func(m verdict.Mistake) bool {
+			// Kustomize's commonAnnotations sets a key on both a workload and its template.
+			_, inTemplate := meta.Annotations[binaryaffinity.Annotation]
+			return inTemplate && m.Field == "metadata.annotations["+binaryaffinity.Annotation+"]"
+		})...)
+	}
+	return found[:min(len(found), MaxPerObject)]
+}

@@ -1,0 +1,76 @@
+// Package patch builds the JSON patches with which the mutating webhooks respond.
+package patch
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+)
+
+// Op is one operation of a JSON patch (RFC 6902).
+type Op struct {
+	Op    string `json:"op"`
+	Path  string `json:"path"`
+	Value any    `json:"value,omitzero"` // an empty but non-nil value is kept
+	// Key is the label or annotation that the operation changes. It is empty for other operations.
+	Key string `json:"-"`
+}
+
+// Map returns the operations that bring the keys in keep to their wanted values in a metadata
+// map.
+func Map(field string, have, want map[string]string, keep []string) []Op {
+	path := "/metadata/" + field
+	var ops []Op
+	set := map[string]string{}
+	for _, key := range keep {
+		value, wanted := want[key]
+		old, present := have[key]
+		switch {
+		case wanted && (!present || old != value):
+			set[key] = value
+		case !wanted && present:
+			ops = append(ops, Op{Op: "remove", Path: Pointer(path, key), Key: key})
+		}
+	}
+	if len(set) > 0 && have == nil {
+		return []Op{{Op: "add", Path: path, Value: set}}
+	}
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		ops = append(ops, Op{Op: "add", Path: Pointer(path, key), Value: set[key], Key: key})
+	}
+	return ops
+}
+
+// Pointer returns the JSON pointer of a key below parent.
+func Pointer(parent, key string) string {
+	return parent + "/" + pointerEscaper.Replace(key)
+}
+
+// pointerEscaper escapes a key for a JSON pointer (RFC 6901).
+var pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1")
+
+// Append returns the operations that append to a list, or create it if it is empty.
+func Append[T any](ops []Op, path string, have, more []T) []Op {
+	if len(more) > 0 && len(have) == 0 {
+		return append(ops, Op{Op: "add", Path: path, Value: more})
+	}
+	for _, term := range more {
+		ops = append(ops, Op{Op: "add", Path: path + "/-", Value: term})
+	}
+	return ops
+}
+
+// List appends the operations that turn one list into another. It appends to the list where that is
+// enough, because replacing it would drop the fields that this version of the API types does not know.
+func List[T any](ops []Op, path string, before, after []T) []Op {
+	keepsAll := len(before) == 0 || len(before) <= len(after) && equality.Semantic.DeepEqual(before, after[:len(before)])
+	switch {
+	case keepsAll:
+		return Append(ops, path, before, after[len(before):])
+	case len(after) == 0:
+		return append(ops, Op{Op: "remove", Path: path})
+	}
+	return append(ops, Op{Op: "add", Path: path, Value: after})
+}

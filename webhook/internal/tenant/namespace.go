@@ -1,0 +1,104 @@
+package tenant
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/mistakes"
+)
+
+// This file warns about Namespace settings that will not work as written. It never denies: a
+// Namespace is often applied before its classes, and must be writable while the server is down.
+// The chart's admission policies reject malformed values.
+
+// Namespace holds the fields that are evaluated of a Namespace.
+type Namespace struct {
+	Metadata decoded.Metadata `json:"metadata"`
+}
+
+// maxNamespaceClasses is the number of classes that are checked. The chart allows no more.
+const maxNamespaceClasses = 256
+
+// NamespaceWarnings returns warnings about the class settings of a Namespace that is being written.
+func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, namespace *Namespace) []string {
+	meta := &namespace.Metadata
+	settings, governed := scope.ReadMetadata(meta.Name, meta.Labels, meta.Annotations)
+	var warnings []string
+	for _, m := range mistakes.Keys(&lineage.Object{GroupKind: decoded.NamespaceKind, Name: meta.Name, Labels: meta.Labels, Annotations: meta.Annotations}) {
+		warnings = append(warnings, mistakes.Warning(m))
+	}
+	if !governed && (settings.Inject || settings.Restricted || settings.DefaultClass != "") {
+		why := fmt.Sprintf("until it is governed; label it %s=deny, warn or audit", policy.EnforceLabel)
+		if _, couldBe := scope.ModeOf(meta.Name, decoded.WithEntry(meta.Labels, policy.EnforceLabel, string(policy.Deny))); !couldBe {
+			why = "because it is a system namespace or in the chart value excludedNamespaces"
+		}
+		warnings = append(warnings, "its class settings have no effect "+why)
+	}
+	warnings = append(warnings, r.namespaceClassWarnings(ctx, meta.Name, settings)...)
+	warnings = warnings[:min(len(warnings), message.MaxWarnings)]
+	for i, warning := range warnings {
+		warnings[i] = message.Clip(message.Printable("Namespace " + meta.Name + ": " + warning))
+	}
+	return warnings
+}
+
+// namespaceClassWarnings describes the named classes that the namespace cannot use. It reads them
+// live, because they are often created a moment before the Namespace.
+func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, settings policy.Namespace) (warnings []string) {
+	classes := slices.DeleteFunc(settings.Classes(), func(class string) bool { return policy.MalformedName(class) != "" })
+	if len(classes) == 0 {
+		return nil
+	}
+	classes = classes[:min(len(classes), maxNamespaceClasses)]
+	policies, err := r.Policies.Live(ctx, name, classes)
+	if err != nil {
+		return []string{"could not check that its AffinityClasses exist; run kubectl get affinityclasses"}
+	}
+	byTenants := policies.WithNamespace(name, policy.Namespace{Mode: settings.Mode, Tenant: settings.Tenant}).Tenancy(name)
+	var missing, terminating, notAllowed []string
+	for _, className := range classes {
+		class, err := policies.Class(className)
+		switch {
+		case errors.Is(err, policy.ErrClassNotFound):
+			missing = append(missing, className)
+		case err == nil && class.Terminating():
+			terminating = append(terminating, className)
+		case !byTenants.Allows(className):
+			notAllowed = append(notAllowed, className)
+		}
+	}
+	warn := func(classes []string, problem string) {
+		if len(classes) > 0 {
+			warnings = append(warnings, fmt.Sprintf(problem, bounded.JoinTruncated(classes, message.MaxNamed, len(classes))))
+		}
+	}
+	var candidates []string
+	if len(missing) > 0 {
+		if cached, err := r.Policies.Current(ctx, name); err == nil { // the live policy has only the named classes
+			candidates = slices.DeleteFunc(slices.Clone(cached.Names()), func(class string) bool { return !byTenants.Allows(class) })
+		}
+	}
+	missing = slices.DeleteFunc(missing, func(class string) bool {
+		nearest := classref.NearestName(class, candidates)
+		if nearest != "" {
+			warnings = append(warnings, fmt.Sprintf("AffinityClass %s does not exist; did you mean %s?", class, nearest))
+		}
+		return nearest != ""
+	})
+	warn(missing, "AffinityClass %s does not exist, so no Pod can use it; create it, or correct the annotation")
+	warn(terminating, "AffinityClass %s is being deleted; name another class, so that the deletion can finish")
+	fix := "add it to the Tenant's spec.allowedAffinityClasses"
+	if above := byTenants.RestrictedByAncestor; above != "" {
+		fix = "allow it" + inAnnotationOf(above)
+	}
+	warn(notAllowed, "its Tenant does not allow AffinityClass %s, so the annotations cannot grant it; "+fix)
+	return warnings
+}

@@ -1,0 +1,141 @@
+package review
+
+import (
+	"context"
+	"time"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/internal/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/inject"
+)
+
+// Mutation is what the mutating webhook changes in a new Pod, apart from binary affinity.
+type Mutation struct {
+	Patch    []PatchOp
+	Warnings []string
+	// Pod is the Pod after injection. Patches that follow Patch must be computed from it.
+	Pod Pod
+	// Injection is nil if no class was injected.
+	Injection *affinityclass.Injection
+	// Classes are the classes that injection applies to the Pod, even if it already satisfies them.
+	Classes []*affinityclass.Class
+	// Facts identify the Pod, its top-level owner and its release. They are set with Classes.
+	Facts Facts
+}
+
+// Mutate returns the changes to a new Pod: its classes, where injection is on or the Pod is pinned to
+// a node, and the derived labels in keep (see DeriveLabels). It never denies. A class that cannot be
+// injected is left out, and validation reports why.
+func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Mutation {
+	pod := req.as(req.kind())
+	if pod.IsMirrorPod() {
+		return Mutation{Pod: req.Pod}
+	}
+	d, plan := planInjection(r.pods.Begin(ctx, req.Namespace), pod)
+	labelOps, wrongLabels := inject.Labels(d, plan.Pod.Metadata.Labels, keep)
+	m := Mutation{
+		Pod: plan.Pod, Patch: append(plan.Patch, labelOps...), Injection: plan.Added, Classes: plan.Classes,
+		Warnings: advise.LabelWarnings(wrongLabels),
+	}
+	if len(plan.Classes) > 0 {
+		m.Facts = advise.MutationFacts(d)
+	}
+	return m
+}
+
+// planInjection plans from cached data. Validation reads live data before it denies, so a plan that would
+// end in a denial is made again from live data.
+func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Description, inject.Plan) {
+	cached := reads.Cached(reads.Owners(req))
+	plan := inject.Classes(cached)
+	// A DaemonSet is written rarely, and a class missed through a stale cache would stay missing.
+	alwaysLive := req.Kind == gather.TemplateWrite && req.IsDaemonSetTemplate()
+	if cached.Policy == nil || !alwaysLive && !inject.WouldBeDenied(cached, &plan) {
+		return cached, plan
+	}
+	live := reads.Live(cached)
+	if live.Policy == nil || live.Owners.Unresolved {
+		return cached, plan
+	}
+	return live, inject.Classes(live)
+}
+
+// MutateTemplate returns the changes to a workload, given as JSON. old is nil for a create. Only the
+// Patch and Warnings of the result are set, and the patch applies to the workload.
+func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, object, old []byte, now time.Time) (m Mutation, err error) {
+	submitted, err := NewTemplate(namespace, group, object)
+	if err != nil || !inject.WritesTemplate(submitted.Template.Owner) {
+		return m, err
+	}
+	submitted.Now = now
+	req := submitted.as(gather.TemplateWrite)
+	var before *gather.Request
+	if old != nil {
+		stored, err := NewTemplate(namespace, group, old)
+		if err != nil {
+			return m, err
+		}
+		before = stored.as(gather.PodTemplate)
+	}
+
+	change := inject.TemplateChange{Undetermined: true}
+	if before == nil || inject.TemplateCanChange(req, before, old) {
+		d, plan := planInjection(r.pods.Begin(ctx, namespace), req)
+		change = inject.TemplatePatch(d, &plan)
+		if change.Removed {
+			m.Warnings = []string{advise.InjectionRemoved(d)}
+		}
+	}
+	m.Patch = change.Patch
+	if change.Undetermined && before != nil {
+		m.Patch = inject.Restore(&req.Pod, &before.Pod)
+	}
+	for i := range m.Patch {
+		m.Patch[i].Path = "/spec/template" + m.Patch[i].Path
+	}
+	return m, nil
+}
+
+// Restore returns the patch for an update that drops what was injected into the stored Pod or template.
+// Applying an unchanged manifest does that, because it replaces whole lists and maps, and the API
+// server would reject the change. Restore only copies from the stored object, and needs no policy.
+func Restore(pod, old *Pod) []PatchOp { return inject.Restore(pod, old) }
+
+// Terms returns the patch that translates a new Pod's binary-affinity value into native affinity
+// terms and records the translation. Terms are appended, so the Pod's own terms keep their
+// positions. An invalid value adds nothing and is left for validation to reject.
+func Terms(req *Request) []PatchOp { return inject.BinaryTerms(req.as(req.kind())) }
+
+// LabelSet lists the derived labels that the server manages.
+type LabelSet = decoded.LabelSet
+
+// ApplicationLabels returns the labels that are copied from the release. The server leaves them
+// alone if another lineage webhook sets them.
+func ApplicationLabels() LabelSet { return decoded.ApplicationLabels() }
+
+// ClassLabels returns the label that holds the class name.
+func ClassLabels() LabelSet { return decoded.ClassLabels() }
+
+// Labels returns the patch of DeriveLabels without its warnings.
+func (r *Reviewer) Labels(ctx context.Context, req *Request, keep LabelSet) []PatchOp {
+	ops, _ := r.DeriveLabels(ctx, req, keep)
+	return ops
+}
+
+// DeriveLabels returns the patch that gives a Pod the labels of its release and class, for the
+// keys in keep. It never denies.
+//
+// On a Pod without a controller, wrong values are replaced or removed. A Pod with a controller
+// keeps the labels that it arrived with: they may be part of the controller's selector, and a
+// controller that does not see its Pods creates more without end. A mismatch is a warning there.
+func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet) (ops []PatchOp, warnings []string) {
+	pod := req.as(req.kind())
+	if pod.IsMirrorPod() {
+		return nil, nil
+	}
+	reads := r.pods.Begin(ctx, req.Namespace)
+	ops, wrong := inject.Labels(reads.Cached(reads.Owners(pod)), pod.Pod.Metadata.Labels, keep)
+	return ops, advise.LabelWarnings(wrong)
+}

@@ -1,0 +1,133 @@
+package review
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+)
+
+// Mode is the enforcement mode of a namespace.
+type Mode = policy.Mode
+
+// Request is a Pod or Pod template to evaluate.
+type Request struct {
+	// Namespace comes from the admission request, because a controller's Pod may not have one yet.
+	Namespace string
+	Pod       Pod
+	Creator   Creator
+	DryRun    bool
+	// Stored is set for a Pod that already exists. Its spec.nodeName may come from the scheduler.
+	Stored bool
+	// Mode is the mode of the namespace. Empty means deny.
+	Mode Mode
+	// Now is the time of the request, for exemptions that expire.
+	Now time.Time
+	// Size is the memory reserved for the request in bytes, if known.
+	Size int64
+	// Template is set if Pod is the template of another object. The owner walk starts at that
+	// object.
+	Template *Template
+	// Maker is set if Creator is the user that creates the template's Pods. It is the kind of their
+	// controller.
+	Maker *schema.GroupKind
+	// BeforeMutation is set if the Pod has not passed the mutating webhook. It is then evaluated as
+	// it would be after injection.
+	BeforeMutation bool
+	// Devices, if set, returns the extended resources that the Pod requests. It is called only to choose
+	// a fix, so the containers of a valid Pod are never decoded.
+	Devices func() []string
+	// defaulted is set if a template has the tolerations that built-in admission adds to its Pods.
+	defaulted bool
+}
+
+// Subject returns the object at which the owner walk starts.
+func (r *Request) Subject() *lineage.Object { return r.as(r.kind()).Subject() }
+
+// kind returns the kind of a request that is not an update.
+func (r *Request) kind() gather.Kind {
+	switch {
+	case r.Template != nil:
+		return gather.PodTemplate
+	case r.Stored:
+		return gather.StoredPod
+	}
+	return gather.UnmutatedPod
+}
+
+// as returns a copy of the request for the stages.
+func (r *Request) as(kind gather.Kind) *gather.Request {
+	return &gather.Request{
+		Kind: kind, Namespace: r.Namespace, Pod: r.Pod, Template: r.Template, Creator: r.Creator, Maker: r.Maker,
+		Mode: r.Mode, Now: r.Now, DryRun: r.DryRun, Devices: r.Devices, Defaulted: r.defaulted,
+	}
+}
+
+// ErrNoTemplate is returned for a kind that has no Pod template.
+var ErrNoTemplate = decoded.ErrNoTemplate
+
+// NewTemplate returns the Request for the Pod template of a workload, given as JSON. The error is
+// ErrNoTemplate, a *bounded.TooMany, or a decoding error.
+func NewTemplate(namespace, group string, object []byte) (*Request, error) {
+	w, err := decoded.ReadWorkload(namespace, group, object)
+	if err != nil {
+		return nil, err
+	}
+	req := &Request{Namespace: namespace, Pod: w.Pod, Template: w.Template}
+	if devices := w.Devices; len(devices) > 0 {
+		req.Devices = func() []string { return devices }
+	}
+	return req, nil
+}
+
+// Template locates a Pod template: the object that holds it, and its path in that object.
+type Template = decoded.Template
+
+// Creator is the authenticated user who sent the request. For an update, that is not the Pod's
+// creator.
+type Creator = decoded.Creator
+
+// Pod holds the Pod fields that are evaluated. It decodes from the JSON of a Pod.
+type Pod = decoded.Pod
+
+// Metadata holds the metadata fields that are evaluated.
+type Metadata = decoded.Metadata
+
+// Spec holds the PodSpec fields that are evaluated.
+type Spec = decoded.Spec
+
+// Bulk names the largest PodSpec fields, so that the decoder skips them.
+type Bulk = decoded.Bulk
+
+// Unfinished holds the Pod fields that labels and binary affinity are derived from. It decodes from the JSON of a
+// Pod.
+type Unfinished struct {
+	Metadata Metadata `json:"metadata"`
+	Spec     struct {
+		Affinity *struct {
+			PodAffinity     *corev1.PodAffinity     `json:"podAffinity"`
+			PodAntiAffinity *corev1.PodAntiAffinity `json:"podAntiAffinity"`
+		} `json:"affinity"`
+		Bulk
+	} `json:"spec"`
+}
+
+// Pod converts the fields to a Pod.
+func (u *Unfinished) Pod() Pod {
+	pod := Pod{Metadata: u.Metadata}
+	if a := u.Spec.Affinity; a != nil {
+		pod.Spec.Affinity = &affinityclass.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
+	}
+	return pod
+}
+
+// Creators returns the users that may create the Pods of a built-in controller kind. It returns nil
+// for other kinds.
+func Creators(controller schema.GroupKind) []string { return lookup.Creators(controller) }
