@@ -164,15 +164,18 @@ func (c Config) Outdated(t Target) bool {
 		return true
 	}
 	recorded := text != "" && (have.Chart == "" || !isNull(have.Class))
+	hasSchedulingValue := t.Given
+	viaValues := len(have.Places) > 0
+	viaPostRenderer := recorded && !viaValues
 	switch want.Form {
 	case Scheduling:
-		return !t.Given || recorded
+		return !hasSchedulingValue || recorded
 	case None, Pod:
-		return t.Given || recorded
+		return hasSchedulingValue || recorded
 	case PostRenderer:
-		return t.Given || !recorded || len(have.Places) > 0
+		return hasSchedulingValue || !viaPostRenderer
 	}
-	return t.Given || len(have.Places) == 0 || !have.hasExactly(want.Values)
+	return hasSchedulingValue || !viaValues || !have.hasExactly(want.Values)
 }
 
 // hasExactly reports whether the record lists these paths and no others.

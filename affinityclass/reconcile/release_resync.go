@@ -100,11 +100,13 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 	if err := errors.Join(failures...); err != nil {
 		return ctrlreconcile.Result{}, err
 	}
-	next := r.backoff.When(req)
-	if adopted := r.adopt.recheckDelay(parent, next); adopted > 0 && (adopted < next || len(stale) == 1) {
-		next = adopted
+	backoff := r.backoff.When(req)
+	recheck := r.adopt.recheckDelay(parent, backoff)
+	onlyParentIsStale := len(stale) == 1
+	if recheck > 0 && (recheck < backoff || onlyParentIsStale) {
+		return ctrlreconcile.Result{RequeueAfter: recheck}, nil
 	}
-	return ctrlreconcile.Result{RequeueAfter: next}, nil
+	return ctrlreconcile.Result{RequeueAfter: backoff}, nil
 }
 
 // touch patches ResolveAnnotation on a release and returns the resulting metadata, which has no UID

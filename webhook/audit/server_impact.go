@@ -63,14 +63,18 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled {
 			return nil
 		}
-		before, size := bytesByNamespace[pod.Namespace], estimateSize(&pod.Pod, &pod.podDetails)
-		if bytesByNamespace[pod.Namespace] += size; before+size > maxPodBytes/2 { // leave memory for the other namespaces
-			if before <= maxPodBytes/2 {
+		const maxNamespaceBytes = maxPodBytes / 2 // leave memory for the other namespaces
+		size := estimateSize(&pod.Pod, &pod.podDetails)
+		wasWithinLimit := bytesByNamespace[pod.Namespace] <= maxNamespaceBytes
+		bytesByNamespace[pod.Namespace] += size
+		if bytesByNamespace[pod.Namespace] > maxNamespaceBytes {
+			if wasWithinLimit {
 				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, errMemoryLimit))
 			}
 			return nil
 		}
-		if totalBytes += size; totalBytes > maxPodBytes {
+		totalBytes += size
+		if totalBytes > maxPodBytes {
 			return errMemoryLimit
 		}
 		return impact.addPod(pod)

@@ -69,7 +69,11 @@ func (r ServerRules) Compare(st *state.State) {
 	for _, published := range r {
 		_, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: published.namespace})
 		ungoverned, unfenced := unrestricted(st, published.namespace)
-		if ungoverned && known || unfenced && published.restricted && (known || !published.closed) { // a closed fence may come from labels that were not read
+		missesMode := ungoverned && known
+		// Without the Namespace, a closed fence may come from labels that were not read.
+		canCompareFence := known || !published.closed
+		missesFence := unfenced && published.restricted && canCompareFence
+		if missesMode || missesFence {
 			differing = append(differing, published.namespace)
 		}
 	}

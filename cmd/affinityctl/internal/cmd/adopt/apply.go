@@ -69,22 +69,24 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, names
 	}
 	line := output.NewProgress(src.Stderr)
 	defer line.End()
-	progressing, least, since := true, -1, time.Now()
+	progressing, firstPoll := true, true
+	var fewestSteps int
+	var lastProgress time.Time
 	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
 		read, err := src.LoadPolicies(ctx, cluster, namespace)
 		if err != nil {
 			return false, err
 		}
 		names, steps := pendingReleases(read, namespace)
-		switch {
-		case least < 0 && steps > 0:
+		if firstPoll && steps > 0 {
 			fmt.Fprintf(src.Stderr, "waiting until %d releases have their class and are upgraded with it\n", len(names))
-			fallthrough
-		case steps < least:
-			least, since = steps, time.Now()
 		}
+		if firstPoll || steps < fewestSteps {
+			fewestSteps, lastProgress = steps, time.Now()
+		}
+		firstPoll = false
 		line.Say("waiting for %d releases: %s", len(names), output.Some(names, 3))
-		progressing = time.Since(since) < o.Timeout
+		progressing = time.Since(lastProgress) < o.Timeout
 		return steps == 0 || !progressing, nil
 	})
 	return progressing, err

@@ -32,7 +32,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
-	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, at: map[[3]string]int{}, named: map[[4]string]bool{}}
+	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, indexes: map[denialKey]int{}, listed: map[listedObject]bool{}}
 	var stdin bytes.Buffer // the evaluation reads the files again
 	src.Stdin = io.TeeReader(src.Stdin, &stdin)
 	var err error

@@ -20,8 +20,17 @@ type Report struct {
 	// StateError says why the objects could not be evaluated again, which leaves all states unknown.
 	StateError string `json:"stateError,omitempty"`
 
-	at    map[[3]string]int  // index in Denials by namespace, reason and message
-	named map[[4]string]bool // objects already listed, by the same key and the object
+	indexes map[denialKey]int // in Denials
+	listed  map[listedObject]bool
+}
+
+// denialKey identifies the Events that one Denial combines.
+type denialKey struct{ namespace, reason, message string }
+
+// listedObject is an entry in the Objects of a Denial.
+type listedObject struct {
+	denial denialKey
+	name   string
 }
 
 // Denial is one message, with the objects that have an Event for it.
@@ -54,9 +63,11 @@ const (
 func (r *Report) add(e *corev1.Event) {
 	short := func(text string) string { return strings.ReplaceAll(bounded.Shorten(text, maxTextLength), "\n", " ") }
 	reason, message, name := short(e.Reason), short(e.Message), short(e.InvolvedObject.Kind+"/"+e.InvolvedObject.Name)
-	at, known := r.at[[3]string{e.Namespace, reason, message}]
+	key := denialKey{e.Namespace, reason, message}
+	at, known := r.indexes[key]
 	if !known {
-		at, r.at[[3]string{e.Namespace, reason, message}] = len(r.Denials), len(r.Denials)
+		at = len(r.Denials)
+		r.indexes[key] = at
 		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message, Verdict: source.EventVerdict(e), State: StateUnknown})
 	}
 	d := &r.Denials[at]
@@ -69,8 +80,10 @@ func (r *Report) add(e *corev1.Event) {
 		d.Release = short(e.InvolvedObject.Name)
 		return
 	}
-	if key := [4]string{e.Namespace, reason, message, name}; !r.named[key] {
-		r.named[key], d.Objects = true, append(d.Objects, name)
+	object := listedObject{key, name}
+	if !r.listed[object] {
+		r.listed[object] = true
+		d.Objects = append(d.Objects, name)
 	}
 }
 
