@@ -27,7 +27,9 @@ func IsApplication(release *Object) bool {
 // OwnerLabels returns the labels that are read on an owner other than a HelmRelease, or nil if it
 // has none of them. A few keys under affinity.cozystack.io/ are kept to report that they have no effect.
 func OwnerLabels(labels map[string]string) map[string]string {
-	return filterKeys(labels, append(ownKeys(labels), LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, classKey)...)
+	return filterKeys(labels, append(ownKeys(labels),
+		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, classKey,
+		argoInstanceLabel, managedByLabel, instanceLabel)...)
 }
 
 // classKey is the annotation that names an AffinityClass.

@@ -67,9 +67,9 @@ func capLength[T ~string](text T) T {
 
 // OwnerAnnotations returns the annotations that are read on an owner other than a HelmRelease, or
 // nil if it has none of them. A few other keys under affinity.cozystack.io/ are kept to report that
-// they have no effect. Those of Helm and Argo CD tell a fix where the owner must be changed.
+// they have no effect. Those of Helm and Argo CD are for DeployerOf.
 func OwnerAnnotations(annotations map[string]string) map[string]string {
-	kept := filterKeys(annotations, append(ownKeys(annotations), classKey, "meta.helm.sh/release-name", "argocd.argoproj.io/tracking-id")...)
+	kept := filterKeys(annotations, append(ownKeys(annotations), classKey, helmReleaseAnnotation, argoTrackingAnnotation)...)
 	for key, value := range kept {
 		kept[key] = ClassName(value)
 	}

@@ -45,8 +45,18 @@ type Result struct {
 	Rejected string
 	// Unread names what could not be read and could change the Pod, such as "RuntimeClass kata".
 	Unread []string
+	// UnreadKinds maps the kind of each API object in Unread, such as RuntimeClass, to its entry there.
+	UnreadKinds map[string]string
 	// Notes describe changes to the Pod, and possible changes that were not applied.
 	Notes []string
+}
+
+func (r *Result) addUnread(kind, entry string) {
+	if r.UnreadKinds == nil {
+		r.UnreadKinds = map[string]string{}
+	}
+	r.UnreadKinds[kind] = entry
+	r.Unread = append(r.Unread, entry)
 }
 
 // errUnread is returned by a step that needs an object that could not be read.
@@ -58,32 +68,32 @@ var errUnread = errors.New("not read")
 // it got from objects that cannot be read now.
 func Admit(pod *corev1.Pod, from Source) Result {
 	var result Result
-	record := func(what string, err error) {
+	record := func(kind, entry string, err error) {
 		switch {
 		case errors.Is(err, errUnread):
 			if pod.UID == "" {
-				result.Unread = append(result.Unread, what)
+				result.addUnread(kind, entry)
 			}
 		case err != nil && result.Rejected == "":
 			result.Rejected = err.Error()
 		}
 	}
 	DefaultRequests(&pod.Spec)
-	record("", checkRequests(&pod.Spec))
+	record("", "", checkRequests(&pod.Spec))
 	ranges, err := from.LimitRanges(pod.Namespace)
 	if err != nil || isTooLarge(&pod.Spec, ranges) {
 		ranges = nil
-		record(LimitRangeKind, errUnread)
+		record(LimitRangeKind, LimitRangeKind, errUnread)
 	}
 	result.Notes = applyLimitRanges(&pod.Spec, ranges)
 	result.Notes = append(result.Notes, annotationNotes(from, pod.Namespace)...)
-	record("PriorityClass "+pod.Spec.PriorityClassName, applyPriorityClass(pod, from))
+	record("PriorityClass", "PriorityClass "+pod.Spec.PriorityClassName, applyPriorityClass(pod, from))
 	DefaultTolerations(&pod.Spec)
 	applyResourceTolerations(&pod.Spec, pluginsOf(from))
 	if name := pod.Spec.RuntimeClassName; name != nil {
-		record("RuntimeClass "+*name, applyRuntimeClass(pod, from))
+		record("RuntimeClass", "RuntimeClass "+*name, applyRuntimeClass(pod, from))
 	}
-	record("", checkLimitRanges(pod, ranges))
+	record("", "", checkLimitRanges(pod, ranges))
 	return result
 }
 

@@ -24,10 +24,10 @@ var needsPerson = map[string]string{
 	"SeparateNamespace":  "someone must create a namespace, and move the workload with its data",
 }
 
-// declaredKinds returns the values of all constants of the type fix.Kind. That package is internal.
+// declaredKinds returns the values of all constants of the type fix.Kind.
 func declaredKinds(t *testing.T) (kinds []string) {
 	t.Helper()
-	paths, err := filepath.Glob("../../webhook/internal/fix/*.go")
+	paths, err := filepath.Glob("../../webhook/fix/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -93,12 +94,11 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 // keptAnnotations returns the annotations that affect a verdict or name the tool that deployed a workload.
 func keptAnnotations(all map[string]string) map[string]string {
 	kept := review.RelevantAnnotations(all)
-	for _, key := range []string{"meta.helm.sh/release-name", "argocd.argoproj.io/tracking-id"} {
-		if value, ok := all[key]; ok {
-			kept = labels.Merge(kept, labels.Set{key: value})
-		}
+	ofOwner := lineage.OwnerAnnotations(all)
+	if len(ofOwner) == 0 {
+		return kept
 	}
-	return kept
+	return labels.Merge(ofOwner, kept)
 }
 
 // Requests returns a copy of the admission request for each Pod template.

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -47,7 +48,7 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 // constraints are not the cause, or if the hint needs a HelmRelease that may not exist.
 func (c *Chart) prefersHint(t *Template, r *check.Result) bool {
 	needsPostRenderer := r.Pinned && (c.values[delivery.SchedulingKey] == nil || t.Sub)
-	return len(r.Fixes) > 0 && r.Fixes[0].Kind != "NameClass" && r.Reason != review.BinaryMalformed && r.Reason != review.ClassesConflict &&
+	return len(r.Fixes) > 0 && r.Fixes[0].Kind != fix.NameClass && r.Reason != review.BinaryMalformed && r.Reason != review.ClassesConflict &&
 		(!c.plainHelm || !needsPostRenderer)
 }
 

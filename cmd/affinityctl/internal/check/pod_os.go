@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -57,9 +58,9 @@ func (c *checker) checkOS(item *Item, request *review.Request, v *review.Verdict
 	}
 	problem := fmt.Sprintf("%s.os.name is %s, but in class %q it can run only on nodes with another OS, whose kubelet rejects it", path, name, v.Facts.Class())
 	if excludesOS(&pod.Spec, name) {
-		fix, subject := review.Fix{Kind: "Correct", Actor: "user", Text: "name a class that has " + name + " nodes"}, v.Facts.Subject
-		v.Kind, v.Reason, v.Code, v.Problem, v.Fixes = review.Denied, OSMismatch, http.StatusConflict, problem, []review.Fix{fix}
-		v.Message = fmt.Sprintf("%s %s/%s: %s; %s", subject.Kind, subject.Namespace, subject.Name, problem, fix.Text)
+		change, subject := review.Fix{Kind: fix.Correct, Actor: fix.User, Text: "name a class that has " + name + " nodes"}, v.Facts.Subject
+		v.Kind, v.Reason, v.Code, v.Problem, v.Fixes = review.Denied, OSMismatch, http.StatusConflict, problem, []review.Fix{change}
+		v.Message = fmt.Sprintf("%s %s/%s: %s; %s", subject.Kind, subject.Namespace, subject.Name, problem, change.Text)
 		return
 	}
 	required := nodeaffinity.GetRequiredNodeAffinity(pod)

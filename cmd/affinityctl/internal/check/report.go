@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -97,7 +98,7 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 
 // PreferFix makes a change that only the command knows of the first fix, and rewrites Message.
 func (r *Result) PreferFix(text string) {
-	r.Fixes = append([]review.Fix{{Kind: "Correct", Actor: "user", Text: text}}, r.Fixes...)
+	r.Fixes = append([]review.Fix{{Kind: fix.Correct, Actor: fix.User, Text: text}}, r.Fixes...)
 	r.Message = objectTitle(r) + ": " + r.Problem + "; " + text
 }
 

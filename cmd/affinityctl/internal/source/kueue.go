@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -65,7 +66,7 @@ func ExplainKueue(ctx context.Context, cluster *Cluster, scan *audit.Scan) {
 				objects = append(objects, s.Object)
 			}
 		}
-		change := review.Fix{Kind: "ChangeQueue", Actor: "user", Text: "use a queue whose flavors are inside its class, or add the class's nodeSelector to each Pod template that lacks it and recreate the workload"}
+		change := review.Fix{Kind: fix.ChangeQueue, Actor: fix.User, Text: "use a queue whose flavors are inside its class, or add the class's nodeSelector to each Pod template that lacks it and recreate the workload"}
 		scan.Problems = append(scan.Problems, audit.Problem{
 			Reason: KueueFlavor, Severity: audit.SeverityProblem, Objects: objects,
 			Workload: record.Object, Message: cause + "; " + change.Text, Advice: audit.Advice{Problem: cause, Fixes: []review.Fix{change}},

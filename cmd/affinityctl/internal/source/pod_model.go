@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -143,8 +142,10 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) podmodel.Re
 		m.note("the snapshot has no LimitRanges: containers get no default requests")
 	}
 	for _, kind := range state.Admission() {
-		switch unread := m.state.Unread(pod.Namespace, kind); {
-		case unread == nil || !slices.ContainsFunc(result.Unread, func(what string) bool { return strings.HasPrefix(what, kind.Kind) }):
+		unread := m.state.Unread(pod.Namespace, kind)
+		_, needed := result.UnreadKinds[kind.Kind]
+		switch {
+		case unread == nil || !needed:
 		case m.cluster == nil:
 			m.note(fmt.Sprintf("the snapshot has no %ses: add %s to it", kind.Kind, state.Resource(kind)))
 		default:

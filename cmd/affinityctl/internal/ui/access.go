@@ -113,15 +113,23 @@ func namespacesOf(user *authenticationv1.UserInfo) (found []string) {
 }
 
 // forbiddenPattern finds the resource in the API server's message about missing RBAC permissions.
+// The notes of a report are plain strings that quote it. The pattern only decides which notes are
+// collapsed; a failed command reports the resource in Result.Forbidden.
 var forbiddenPattern = regexp.MustCompile(`is forbidden: .*? cannot \w+ resource "([^"]+)"`)
 
 // explainForbidden names the resources in the API server's messages about missing RBAC permissions.
 // It returns "" if text has no such message.
 func explainForbidden(text string) string {
 	resources := output.MapSlice(forbiddenPattern.FindAllStringSubmatch(text, -1), func(match []string) string { return match[1] })
-	if slices.Sort(resources); len(resources) == 0 {
+	if len(resources) == 0 {
 		return ""
 	}
+	return explainResources(resources...)
+}
+
+// explainResources says that the user may not read the resources.
+func explainResources(resources ...string) string {
+	slices.Sort(resources)
 	return "Your permissions do not allow reading " + output.JoinShort(slices.Compact(resources)) + "."
 }
 

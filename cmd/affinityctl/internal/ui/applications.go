@@ -124,7 +124,7 @@ func releaseFilter(r *http.Request) releases.Filter {
 func queryApplications(r *http.Request) (query, error) {
 	filter := releaseFilter(r)
 	if err := filter.Validate(); err != nil {
-		return query{}, &httpError{http.StatusBadRequest, err.Error()}
+		return query{}, &httpError{status: http.StatusBadRequest, why: err.Error()}
 	}
 	return withFilter(releasesQuery(selectedNamespace(r)), (*releases.Report).Filter, filter), nil
 }
@@ -190,7 +190,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 	}
 	if selected := req.FormValue("workload"); selected != "" {
 		if !v.selectWorkload(found.Workloads, selected) {
-			return nil, &httpError{http.StatusNotFound, fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace)}
+			return nil, &httpError{status: http.StatusNotFound, why: fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace)}
 		}
 		found.Workloads = []releases.Workload{*v.Workload}
 	}

@@ -66,6 +66,9 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 		messages.WriteString(output.Visible(err.Error()))
 	}
 	result := Result{Report: report, Error: strings.TrimSpace(messages.String()), Code: exit.CodeOf(err)}
+	if apierrors.IsForbidden(err) {
+		result.Forbidden = source.UnavailableResource(err)
+	}
 	switch result.Code {
 	case exit.CodeUnavailable:
 		b.logError(result.Error)

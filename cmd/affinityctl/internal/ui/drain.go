@@ -52,7 +52,7 @@ func queryDrain(r *http.Request) (query, error) {
 	plan := maintain.Options{Class: r.FormValue("class"), Rolling: r.FormValue("rolling") != ""}
 	var err error
 	if plan.Parallel, err = strconv.Atoi(cmp.Or(r.FormValue("parallel"), "1")); err != nil {
-		return query{}, &httpError{http.StatusBadRequest, fmt.Sprintf("parallel %q is not an integer", r.FormValue("parallel"))}
+		return query{}, &httpError{status: http.StatusBadRequest, why: fmt.Sprintf("parallel %q is not an integer", r.FormValue("parallel"))}
 	}
 	plan.PriorityClass = strings.TrimSpace(r.FormValue("priority-class"))
 	if r.FormValue("whole-node") != "" {

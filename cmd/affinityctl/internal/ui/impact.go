@@ -71,7 +71,7 @@ func changeManifest(what, of, to string) (string, error) {
 	case "label":
 		object["metadata"] = map[string]any{"name": of, "labels": pairs}
 	default:
-		return "", &httpError{http.StatusBadRequest, "The change must be mode, class or label, or a manifest."}
+		return "", &httpError{status: http.StatusBadRequest, why: "The change must be mode, class or label, or a manifest."}
 	}
 	text, err := json.MarshalIndent(object, "", "  ")
 	return string(text), err

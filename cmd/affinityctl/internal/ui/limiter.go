@@ -40,7 +40,7 @@ func (l *limiter) enter(user User) (*queue, error) {
 		l.own[user.QuotaKey] = own
 	}
 	if own.open == maxPendingPerUser {
-		return nil, &httpError{http.StatusTooManyRequests, fmt.Sprintf("You have %d requests in progress. Wait for one to finish.", maxPendingPerUser)}
+		return nil, &httpError{status: http.StatusTooManyRequests, why: fmt.Sprintf("You have %d requests in progress. Wait for one to finish.", maxPendingPerUser)}
 	}
 	own.open++
 	return own, nil

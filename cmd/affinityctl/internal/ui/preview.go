@@ -120,7 +120,7 @@ func queryPreview(r *http.Request) (query, error) {
 	case object != "":
 		ref, err := source.ParseObjectRef(object)
 		if err != nil {
-			return query{}, &httpError{http.StatusBadRequest, err.Error()}
+			return query{}, &httpError{status: http.StatusBadRequest, why: err.Error()}
 		}
 		options.Object = &ref
 	case strings.TrimSpace(manifest) != "":
@@ -131,7 +131,7 @@ func queryPreview(r *http.Request) (query, error) {
 	if text := r.FormValue("replicas"); text != "" {
 		replicas, err := strconv.Atoi(text)
 		if err != nil {
-			return query{}, &httpError{http.StatusBadRequest, fmt.Sprintf("replicas %q is not an integer", text)}
+			return query{}, &httpError{status: http.StatusBadRequest, why: fmt.Sprintf("replicas %q is not an integer", text)}
 		}
 		options.Replicas = &replicas
 	}

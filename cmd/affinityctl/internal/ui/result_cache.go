@@ -105,6 +105,8 @@ func (c *resultCache) run(key digest, result *cachedResult, own *queue, user Use
 type httpError struct {
 	status int
 	why    string
+	// forbidden is the resource that the user may not read, if that is the cause.
+	forbidden string
 }
 
 func (f *httpError) Error() string { return f.why }
@@ -184,20 +186,22 @@ type cachedResult struct {
 func (r *cachedResult) filteredReport(q query) (output.Report, error) {
 	if r.Report == nil {
 		status := http.StatusBadRequest
-		switch r.Code {
-		case exit.CodeNegative:
+		switch {
+		case r.Forbidden != "":
+			status = http.StatusForbidden
+		case r.Code == exit.CodeNegative:
 			status = http.StatusNotFound
-		case exit.CodeUnavailable:
+		case r.Code == exit.CodeUnavailable:
 			status = http.StatusBadGateway
 		}
-		return nil, &httpError{status, r.Error}
+		return nil, &httpError{status: status, why: r.Error, forbidden: r.Forbidden}
 	}
 	if q.filter == nil {
 		return r.Report, nil
 	}
 	report, err := q.filter(r.Report)
 	if err != nil {
-		return nil, &httpError{http.StatusBadRequest, err.Error()}
+		return nil, &httpError{status: http.StatusBadRequest, why: err.Error()}
 	}
 	return report, nil
 }

@@ -102,7 +102,7 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (User, bool
 func (g *guard) authenticateBearer(r *http.Request) (User, error) {
 	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !ok || token == "" {
-		return User{}, &httpError{http.StatusUnauthorized, "The request has no bearer token. The proxy must forward the user's token."}
+		return User{}, &httpError{status: http.StatusUnauthorized, why: "The request has no bearer token. The proxy must forward the user's token."}
 	}
 	sum := sha256.Sum256([]byte(token))
 	if quotaKey, known := g.quotaKeys.Get(sum); known {
@@ -110,9 +110,9 @@ func (g *guard) authenticateBearer(r *http.Request) (User, error) {
 	}
 	switch quotaKey, err := g.Backend.QuotaKey(r.Context(), token); {
 	case err != nil:
-		return User{}, &httpError{http.StatusBadGateway, err.Error()}
+		return User{}, &httpError{status: http.StatusBadGateway, why: err.Error()}
 	case quotaKey == "":
-		return User{}, &httpError{http.StatusUnauthorized, "The API server rejected your token. Log in again."}
+		return User{}, &httpError{status: http.StatusUnauthorized, why: "The API server rejected your token. Log in again."}
 	default:
 		g.quotaKeys.Add(sum, quotaKey)
 		return User{token, quotaKey}, nil

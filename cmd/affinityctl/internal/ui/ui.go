@@ -37,6 +37,8 @@ type Result struct {
 	Report output.Report // nil if the command failed
 	Error  string        // the error, or the command's warnings if there is a report
 	Code   int           // the command's exit status
+	// Forbidden is the resource that the user may not read, if the command failed for that reason.
+	Forbidden string
 }
 
 // Config configures the web UI.

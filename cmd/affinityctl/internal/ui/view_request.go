@@ -69,7 +69,7 @@ var errEmptyForm = errors.New("the request is empty: fill in the form")
 
 func (req *viewRequest) report(q query) (output.Report, error) {
 	if q.empty() {
-		return nil, &httpError{http.StatusBadRequest, errEmptyForm.Error()}
+		return nil, &httpError{status: http.StatusBadRequest, why: errEmptyForm.Error()}
 	}
 	result, err := req.results.get(req.Context(), req.user, q, req.since)
 	if err != nil {
@@ -192,17 +192,14 @@ func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
 	form, formErr := render(req.view.template+"-form", submittedForm{
 		links: l, Classes: chosen("class"), Taints: chosen("taint"), Sorts: chosen("sort"), Verdicts: chosen("verdict"),
 	})
-	body, err := render("form-error", failure.Error())
+	body, err := render("form-error", newFault(failure))
 	if form == "" || formErr != nil || err != nil || len(req.Form) == 0 || !strings.Contains(req.Header.Get("Accept"), "text/html") {
-		req.writeError(w, req.Request, statusOf(failure), failure.Error())
+		req.writeFault(w, req.Request, statusOf(failure), newFault(failure))
 		return
 	}
-	status, page := statusOf(failure), req.frame(form, body)
-	if explainForbidden(failure.Error()) != "" {
-		status = http.StatusForbidden
-	}
+	page := req.frame(form, body)
 	page.Live = false
-	req.write(w, status, page)
+	req.write(w, statusOf(failure), page)
 }
 
 // chooseNamespace sends a user who may not read all namespaces to their own, or asks for its name.
@@ -263,18 +260,34 @@ func menuItems(at, namespace string) []menuItem {
 	return items
 }
 
-// writeError responds with an error page, or with plain text if the client does not accept HTML.
+// fault is the data of an error message.
+type fault struct {
+	Message     string
+	Explanation string // of the missing RBAC permission, if that is the cause
+}
+
+func newFault(err error) fault {
+	f := fault{Message: err.Error()}
+	failure, ok := errors.AsType[*httpError](err)
+	if ok && failure.forbidden != "" {
+		f.Explanation = explainResources(failure.forbidden)
+	}
+	return f
+}
+
 func (s *server) writeError(w http.ResponseWriter, r *http.Request, status int, why string) {
-	if accepts := r.Header.Get("Accept"); !strings.Contains(accepts, "text/html") {
-		http.Error(w, why, status)
+	s.writeFault(w, r, status, fault{Message: why})
+}
+
+// writeFault responds with an error page, or with plain text if the client does not accept HTML.
+func (s *server) writeFault(w http.ResponseWriter, r *http.Request, status int, f fault) {
+	if !strings.Contains(r.Header.Get("Accept"), "text/html") {
+		http.Error(w, f.Message, status)
 		return
 	}
-	if explainForbidden(why) != "" {
-		status = http.StatusForbidden
-	}
-	body, err := render("fault", why)
+	body, err := render("fault", f)
 	if err != nil {
-		http.Error(w, why, status)
+		http.Error(w, f.Message, status)
 		return
 	}
 	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menuItems(r.URL.Path, ""), Content: body})

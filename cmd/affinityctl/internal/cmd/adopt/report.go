@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -146,9 +147,9 @@ func exemptionCandidates(report *audit.Report) (found []ExemptionCandidate) {
 				}
 			}
 			found[at].Pods = append(found[at].Pods, f.Pod)
-			for _, fix := range f.Fixes {
-				if fix.Kind == "Exempt" && !slices.Contains(found[at].Fixes, fix) {
-					found[at].Fixes = append(found[at].Fixes, fix)
+			for _, change := range f.Fixes {
+				if change.Kind == fix.Exempt && !slices.Contains(found[at].Fixes, change) {
+					found[at].Fixes = append(found[at].Fixes, change)
 				}
 			}
 		}

@@ -30,6 +30,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -328,7 +329,7 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 // Pods that the change would leave Pending. Injection is still on, so turning it on is no fix.
 func onlyDenials(report *audit.Report) *audit.Report {
 	dropInjection := func(advice *audit.Advice) {
-		advice.Fixes = slices.DeleteFunc(slices.Clone(advice.Fixes), func(fix review.Fix) bool { return fix.Kind == "EnableInjection" })
+		advice.Fixes = slices.DeleteFunc(slices.Clone(advice.Fixes), func(f fix.Fix) bool { return f.Kind == fix.EnableInjection })
 	}
 	report.Summary.Problems, report.ProblemCounts = nil, nil
 	for i := range report.Releases {

@@ -91,8 +91,9 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 	}
 	request = request.Anew()
 	request.NodeName, request.Admission.Unread = pod.Spec.NodeName, slices.Clone(request.Admission.Unread)
-	if name := pod.Spec.PriorityClassName; name == evicted.Spec.PriorityClassName { // it affects only the order of the Pods
-		request.Admission.Unread = slices.DeleteFunc(request.Admission.Unread, func(what string) bool { return what == "PriorityClass "+name })
+	priorityClass, priorityUnread := request.Admission.UnreadKinds[state.PriorityClass.Kind]
+	if priorityUnread && pod.Spec.PriorityClassName == evicted.Spec.PriorityClassName { // it affects only the order of the Pods
+		request.Admission.Unread = slices.DeleteFunc(request.Admission.Unread, func(entry string) bool { return entry == priorityClass })
 	}
 	if unread != "" {
 		request.Admission.Unread = append(request.Admission.Unread, unread)

@@ -3,9 +3,7 @@ package releases
 import (
 	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -19,7 +17,7 @@ type Workload struct {
 	Release string       `json:"release,omitempty"` // namespace/name of its HelmRelease
 	// DeployedBy is the Helm release or Argo CD application that its metadata names, if it has no
 	// HelmRelease. Anyone who may edit the workload can set that, so it affects no verdict.
-	DeployedBy *Deployer `json:"deployedBy,omitempty"`
+	DeployedBy *lineage.Deployer `json:"deployedBy,omitempty"`
 
 	Classes []string `json:"classes,omitempty"`
 	// ClassSource says where the classes come from that are not the release's own.
@@ -63,45 +61,13 @@ type Finding struct {
 	audit.Advice
 }
 
-// Deployer identifies a Helm release or an Argo CD application.
-type Deployer struct {
-	Kind string `json:"kind"` // "Helm release" or "Argo CD application"
-	Name string `json:"name"`
-}
-
-// String returns the kind and name, or "" if d is nil.
-func (d *Deployer) String() string {
-	if d == nil {
-		return ""
-	}
-	return d.Kind + " " + d.Name
-}
-
-// deployerOf reads the tracking metadata of Argo CD and Helm. Argo CD comes first, because the charts
-// that it renders have Helm's labels without being Helm releases.
-func deployerOf(owner *lineage.Object) *Deployer {
-	const maxName = 253
-	application, _, _ := strings.Cut(owner.Annotations["argocd.argoproj.io/tracking-id"], ":")
-	if application = cmp.Or(application, owner.Labels["argocd.argoproj.io/instance"]); application != "" {
-		return &Deployer{"Argo CD application", bounded.Shorten(application, maxName)}
-	}
-	release := owner.Annotations["meta.helm.sh/release-name"]
-	if release == "" && owner.Labels["app.kubernetes.io/managed-by"] == "Helm" {
-		release = owner.Labels["app.kubernetes.io/instance"]
-	}
-	if release == "" {
-		return nil
-	}
-	return &Deployer{"Helm release", bounded.Shorten(release, maxName)}
-}
-
 func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 	seen := record.Observed
 	w := Workload{Object: record.Object, Classes: record.Classes, Pods: seen.Pods, Missing: seen.Missing, Outcome: record.Outcome, standings: record.Standings}
 	if record.Release != nil {
 		w.Release = record.Release.Namespace + "/" + record.Release.Name
 	} else if record.Owner != nil {
-		w.DeployedBy = deployerOf(record.Owner)
+		w.DeployedBy = lineage.DeployerOf(record.Owner.Labels, record.Owner.Annotations)
 	}
 	for _, s := range record.Standings {
 		w.Verdict, w.ClassSource, w.Spared = worse(w.Verdict, s.Verdict), cmp.Or(w.ClassSource, s.Source), w.Spared || isSpared(s)

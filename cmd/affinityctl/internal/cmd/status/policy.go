@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -82,7 +83,7 @@ func (c *Check) leadWithFindings() {
 // governFix returns the fix for a namespace that is not in deny mode. If the scan has another command
 // for that, a workload needs injection, and that command is used.
 func governFix(namespace string, scan *audit.Scan) []review.Fix {
-	plain := review.Fix{Kind: "Govern", Actor: "admin", Text: "adopt the namespace", Command: "affinityctl adopt " + namespace + " --apply"}
+	plain := review.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "adopt the namespace", Command: "affinityctl adopt " + namespace + " --apply"}
 	for i := range scan.Problems {
 		for _, f := range scan.Problems[i].Fixes {
 			if f.Kind == plain.Kind && f.Object.Name == namespace && f.Command != plain.Command {
@@ -104,13 +105,13 @@ func missingClassFix(st *state.State, name string) string {
 // namespaceFindings reports the settings of a namespace that have no effect or block all its Pods.
 // excluded is true if no label can make it governed.
 func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, scan *audit.Scan) (found []Finding) {
-	add := func(result Result, reason, fix, format string, values ...any) {
-		found = append(found, Finding{Result: result, Reason: reason, Fix: fix, Message: "namespace " + n.Name + " " + fmt.Sprintf(format, values...)})
+	add := func(result Result, reason, advice, format string, values ...any) {
+		found = append(found, Finding{Result: result, Reason: reason, Fix: advice, Message: "namespace " + n.Name + " " + fmt.Sprintf(format, values...)})
 	}
 	own, _ := st.Policy().Namespace(n.Name)
 	tenancy, govern := st.Policy().Tenancy(n.Name), governFix(n.Name, scan)
 	if excluded {
-		govern = []review.Fix{{Kind: "Correct", Actor: "admin", Text: "remove its settings, or take it out of the chart value excludedNamespaces"}}
+		govern = []review.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "remove its settings, or take it out of the chart value excludedNamespaces"}}
 	}
 	notEnforced := func(result Result, format string, values ...any) {
 		found = append(found, advisedFinding(result, "NotEnforced", "namespace "+n.Name+" ", audit.Advice{Problem: fmt.Sprintf(format, values...), Fixes: govern}))
@@ -129,7 +130,10 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 		notEnforced(Warning, "is restricted (allowed: %s), but %s mode admits Pods outside these classes", n.AllowedText(), n.Mode)
 	}
 	if own.Unknown {
-		add(Warning, "UnknownMode", fmt.Sprintf("kubectl label namespace %s %s=deny --overwrite", n.Name, policy.EnforceLabel), "has an invalid mode, which counts as deny")
+		found = append(found, Finding{
+			Result: Warning, Reason: "UnknownMode", Message: "namespace " + n.Name + " has an invalid mode, which counts as deny",
+			command: fmt.Sprintf("kubectl label namespace %s %s=deny --overwrite", n.Name, policy.EnforceLabel),
+		})
 	}
 	if own.DefaultClass != "" && !tenancy.DefaultByNamespace && !tenancy.Missing && !n.TenantsUnread {
 		add(Problem, "DefaultNotAllowed", "allow the class, or change the annotation "+policy.DefaultClassAnnotation, "has the default class %s, which it may not use", own.DefaultClass)
@@ -211,8 +215,8 @@ func poolsOf(st *state.State, name string) []string {
 // classFindings reports why a class cannot run Pods or does not reserve its nodes. A class without
 // nodes is a problem only if it is in use, because a node pool may be scaled to zero.
 func classFindings(st *state.State, class *classes.Class, used bool, pools []string) (found []Finding) {
-	add := func(result Result, reason, message, fix string) {
-		found = append(found, Finding{Result: result, Reason: reason, Message: "class " + class.Name + " " + message, Fix: fix})
+	add := func(result Result, reason, message, advice string) {
+		found = append(found, Finding{Result: result, Reason: reason, Message: "class " + class.Name + " " + message, Fix: advice})
 	}
 	severity := Warning
 	if used {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -79,6 +79,8 @@ type Finding struct {
 	// Workload is the top-level owner of the objects, for a finding about Pods.
 	Workload audit.Object `json:"workload,omitzero"`
 	audit.Advice
+
+	command string // the Fix, if it is a shell command
 }
 
 // advisedFinding returns a finding whose cause starts with the given subject.
@@ -91,25 +93,26 @@ func advisedFinding(result Result, reason, subject string, advice audit.Advice) 
 	return f
 }
 
-// completeAdvice fills in the advice of a finding that has only a Message and a Fix. Such a fix needs a
-// person, and its kind follows from the check.
+// completeAdvice fills in the advice of a finding that has only a Message, and a Fix or a command. Such
+// a fix needs a person, and its kind follows from the check.
 func (f *Finding) completeAdvice(check string) {
-	if f.Problem = cmp.Or(f.Problem, f.Message); f.Fix == "" || f.Fixes != nil {
+	f.Problem = cmp.Or(f.Problem, f.Message)
+	f.Fix = cmp.Or(f.command, f.Fix)
+	if f.Fix == "" || f.Fixes != nil {
 		return
 	}
-	fix := review.Fix{Kind: "RepairInstallation", Actor: "admin", Text: "check and repair the installation"}
+	change := fix.Fix{Kind: fix.RepairInstallation, Actor: fix.Admin, Text: "check and repair the installation"}
 	switch {
 	case f.Result == Unknown || f.Result == NotChecked:
-		fix = review.Fix{Kind: "Inspect", Actor: "user", Text: "look at the details"}
+		change = fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "look at the details"}
 	case check == "namespaces" || check == "classes":
-		fix.Kind, fix.Text = "Correct", "change that setting"
+		change.Kind, change.Text = fix.Correct, "change that setting"
 	}
-	if strings.HasPrefix(f.Fix, "kubectl ") || strings.HasPrefix(f.Fix, "affinityctl ") {
-		fix.Command = f.Fix
-	} else {
-		fix.Text = f.Fix
+	change.Command = f.command
+	if f.command == "" {
+		change.Text = f.Fix
 	}
-	f.Fixes = []review.Fix{fix}
+	f.Fixes = []fix.Fix{change}
 }
 
 // add records a finding, which may make the check's result worse.
@@ -122,8 +125,8 @@ func newCheck(name string, result Result, format string, values ...any) Check {
 }
 
 // failedCheck returns a check with a single finding.
-func failedCheck(name string, result Result, reason, message, fix string) Check {
-	return Check{Name: name, Result: result, Summary: message, Findings: []Finding{{Result: result, Reason: reason, Message: message, Fix: fix}}}
+func failedCheck(name string, result Result, reason, message, advice string) Check {
+	return Check{Name: name, Result: result, Summary: message, Findings: []Finding{{Result: result, Reason: reason, Message: message, Fix: advice}}}
 }
 
 // Server identifies the admission server.

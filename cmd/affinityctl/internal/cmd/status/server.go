@@ -163,11 +163,11 @@ func (in *installation) checkReplicas() Check {
 	switch {
 	case wanted == 0:
 		c.add(Finding{Result: Problem, Reason: "ServerDown", Message: "the server is scaled to zero",
-			Fix: fmt.Sprintf("kubectl -n %s scale deployment/%s --replicas=2", in.namespace, in.deployment.Name)})
+			command: fmt.Sprintf("kubectl -n %s scale deployment/%s --replicas=2", in.namespace, in.deployment.Name)})
 	case ready == 0:
-		c.add(Finding{Result: Problem, Reason: "ServerDown", Message: "no replica of the server is available", Fix: describe})
+		c.add(Finding{Result: Problem, Reason: "ServerDown", Message: "no replica of the server is available", command: describe})
 	case ready < wanted:
-		c.add(Finding{Result: Warning, Reason: "ServerDegraded", Message: "some replicas of the server are not available", Fix: describe})
+		c.add(Finding{Result: Warning, Reason: "ServerDegraded", Message: "some replicas of the server are not available", command: describe})
 	}
 	return c
 }

@@ -156,7 +156,7 @@ func (r *Report) addUnread(c *Check, unknown []*audit.Standing, unread []error, 
 	}
 	for _, err := range unread {
 		if !isUnavailable(err) {
-			c.add(Finding{Result: Unknown, Reason: "Unread", Message: err.Error(), Fix: auditCommand})
+			c.add(Finding{Result: Unknown, Reason: "Unread", Message: err.Error(), command: auditCommand})
 		}
 	}
 	unknown = slices.DeleteFunc(unknown, func(s *audit.Standing) bool {
@@ -164,13 +164,13 @@ func (r *Report) addUnread(c *Check, unknown []*audit.Standing, unread []error, 
 		return isUnavailable(v.Facts.Err)
 	})
 	if len(unknown) > 0 {
-		c.add(Finding{Result: Unknown, Reason: "VerdictUnknown", Object: &unknown[0].Object, Fix: auditCommand,
+		c.add(Finding{Result: Unknown, Reason: "VerdictUnknown", Object: &unknown[0].Object, command: auditCommand,
 			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), unknown[0].Message)})
 	}
 	if slices.Sort(unavailable); len(unavailable) > 0 {
 		f := Finding{Result: NotChecked, Reason: "Unread", Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
 		if slices.Contains(unavailable, "deployments") || r.Pods.Unknown > 0 { // the server's Events still show what it denied
-			f.Fix = "affinityctl denials " + r.namespaceFlag()
+			f.command = "affinityctl denials " + r.namespaceFlag()
 		}
 		c.add(f)
 	}

@@ -1,20 +1,29 @@
 package fix
 
 import (
-	"slices"
 	"strings"
 )
 
-// This file builds commands that contain JSON, or that have several steps.
+// This file builds commands that contain JSON.
 
 // PatchCommand returns the command that applies a JSON merge patch to the object, or "" if that would
 // not be safe to paste.
 func (o Object) PatchCommand(patch string) string {
+	return o.patchCommand("--type=merge -p", patch)
+}
+
+// StrategicPatchCommand is like PatchCommand for a strategic merge patch, which can change one element
+// of a list. Only built-in kinds support it.
+func (o Object) StrategicPatchCommand(patch string) string {
+	return o.patchCommand("-p", patch)
+}
+
+func (o Object) patchCommand(flags, patch string) string {
 	command := o.Kubectl("patch")
 	if command == "" || !isQuotable(patch) {
 		return ""
 	}
-	return command + " --type=merge -p '" + patch + "'"
+	return command + " " + flags + " '" + patch + "'"
 }
 
 // CreateCommand returns the command that creates an object from its JSON, or "" if that would not be
@@ -32,13 +41,4 @@ const maxQuotedLength = 3000
 // isQuotable reports whether every shell takes the text literally between single quotes.
 func isQuotable(text string) bool {
 	return text != "" && len(text) <= maxQuotedLength && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' || r == '\'' || r == '\\' })
-}
-
-// Sequence joins commands so that each runs after the previous one has succeeded. It returns "" if one
-// of them is empty, because a part of a fix may do harm.
-func Sequence(commands ...string) string {
-	if slices.Contains(commands, "") {
-		return ""
-	}
-	return strings.Join(commands, " && ")
 }

@@ -1,4 +1,4 @@
-package fix
+package fixbuilder
 
 import (
 	"regexp"

@@ -1,4 +1,5 @@
-package fix
+// Package fixbuilder builds the fixes that both a verdict and a scan offer for a workload.
+package fixbuilder
 
 import (
 	"fmt"
@@ -6,11 +7,12 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // Workload is the object that a user edits to change a Pod: its top-level owner, or the Pod itself.
 type Workload struct {
-	Object
+	fix.Object
 	// Template is the path of the Pod template. It is empty for a Pod, and if the path is not known.
 	Template string
 	// Deployer is the result of DeployerOf.
@@ -21,13 +23,14 @@ type Workload struct {
 
 // DeployerOf names the source from which a tool would overwrite a direct edit of an object, or returns "".
 func DeployerOf(labels, annotations map[string]string) string {
+	deployer := lineage.DeployerOf(labels, annotations)
 	switch {
-	case annotations["argocd.argoproj.io/tracking-id"] != "":
+	case deployer == nil:
+		return ""
+	case deployer.Kind == lineage.DeployerArgoCD:
 		return "Argo CD source"
-	case annotations["meta.helm.sh/release-name"] != "" || labels[lineage.LabelFluxName] != "":
-		return "Helm chart"
 	}
-	return ""
+	return "Helm chart"
 }
 
 func (w Workload) isPod() bool { return w.Group == "" && w.Kind == "Pod" }
@@ -37,9 +40,9 @@ func (w Workload) Path(podField string) string {
 	return strings.TrimPrefix(w.Template+"."+podField, ".")
 }
 
-// Edit completes a fix that sets the given Pod fields, as in MergePatch. It sets Object and Patch, and
+// Edit completes a fix that sets the given Pod fields, as in fix.MergePatch. It sets Object and Patch, and
 // adds to Text where the change must be made.
-func (w Workload) Edit(f Fix, podFields map[string]any) Fix {
+func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 	f.Object = w.Object
 	if w.Template == "" && !w.isPod() {
 		f.Text, f.Field = fmt.Sprintf("%s for the Pods of %s %s", f.Text, w.Kind, w.Name), ""
@@ -48,7 +51,7 @@ func (w Workload) Edit(f Fix, podFields map[string]any) Fix {
 		for field, value := range podFields {
 			fields[w.Path(field)] = value
 		}
-		f.Patch = MergePatch(fields)
+		f.Patch = fix.MergePatch(fields)
 	}
 	if w.Deployer != "" {
 		f.Text += ", through its " + w.Deployer
@@ -61,17 +64,17 @@ func (w Workload) Edit(f Fix, podFields map[string]any) Fix {
 // NameClass returns the fix that sets the class annotation of the workload, or of its Pod template.
 // overwrite says that the annotation exists. Helm and Argo CD would restore its value, but they keep an
 // annotation that kubectl adds.
-func (w Workload) NameClass(class string, inTemplate, overwrite bool) Fix {
+func (w Workload) NameClass(class string, inTemplate, overwrite bool) fix.Fix {
 	const field = "metadata.annotations"
 	pair, fields := policy.ClassAnnotation+"="+class, map[string]any{field: map[string]string{policy.ClassAnnotation: class}}
-	f := Fix{Kind: NameClass, Actor: User, Text: "set the annotation " + pair, Object: w.Object, Field: field}
+	f := fix.Fix{Kind: fix.NameClass, Actor: fix.User, Text: "set the annotation " + pair, Object: w.Object, Field: field}
 	if inTemplate || w.isPod() {
 		if f.Field = w.Path(field); w.Template != "" {
 			f.Text += " in " + w.Template
 		}
 		return w.Edit(f, fields)
 	}
-	f.Text, f.Patch = fmt.Sprintf("%s on %s %s", f.Text, w.Kind, w.Name), MergePatch(fields)
+	f.Text, f.Patch = fmt.Sprintf("%s on %s %s", f.Text, w.Kind, w.Name), fix.MergePatch(fields)
 	switch {
 	case overwrite && w.Deployer != "":
 		f.Text += ", through its " + w.Deployer

@@ -1,5 +1,5 @@
-// Package fix describes the changes that resolve a problem. Verdicts and the findings of a scan carry
-// the same type, so every message and report offers the same advice.
+// Package fix describes the changes that resolve a problem. Verdicts, the findings of a scan and the
+// CLI's own findings carry the same type, so every message and report offers the same advice.
 package fix
 
 // Fix is one change that resolves a problem. It has a Command or a Field, unless it needs a person's
