@@ -41,6 +41,7 @@ const (
 	oursWithoutLabel = "ours-without-labels"
 	oursReplay10     = "ours-replay-10"
 	oursReplay100    = "ours-replay-100"
+	oursReplay1000   = "ours-replay-1000"
 )
 
 var creationSetups = []creationSetup{
@@ -55,6 +56,7 @@ var creationSetups = []creationSetup{
 	{oursWithoutLabel, "affinity-webhook, podLabels=false", celPolicies},
 	{oursReplay10, "injecting with replay, 10 controllers", oursDefault},
 	{oursReplay100, "injecting with replay, 100 controllers", oursDefault},
+	{oursReplay1000, "injecting with replay, 1,000 controllers", oursDefault},
 }
 
 // backgroundSize is the number of objects that the server caches besides those of the setups.

@@ -18,7 +18,7 @@ import (
 // This file adds the setups with failStatic and replay. They are measured while the server is up.
 
 // replayControllers is the number of controllers in the namespace of each such setup.
-var replayControllers = map[string]int{oursReplay10: 10, oursReplay100: 100}
+var replayControllers = map[string]int{oursReplay10: 10, oursReplay100: 100, oursReplay1000: 1000}
 
 // installReplay installs the chart's policies and webhooks a second time, for the namespaces of these
 // setups. A leader publishes the decisions. A replica that is not the leader then takes its place, as in
@@ -34,7 +34,7 @@ func (c *creationCluster) installReplay(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	selectNamespaces(append(policies, webhooks...), "In", oursReplay10, oursReplay100)
+	selectNamespaces(append(policies, webhooks...), "In", oursReplay10, oursReplay100, oursReplay1000)
 	if err := p.Apply(ctx, policies...); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (c *creationCluster) publishControllers(ctx context.Context, namespace stri
 	return retry(ctx, func() error {
 		published := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityReplay"}}
 		err := c.platform.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: "decisions"}, published)
-		if owners, _, _ := unstructured.NestedMap(published.Object, "spec", "owners"); err == nil && len(owners) != count {
+		if owners, _, _ := unstructured.NestedMap(published.Object, "spec", "compact", "owners"); err == nil && len(owners) != count {
 			err = fmt.Errorf("%s has decisions for %d of %d controllers", namespace, len(owners), count)
 		}
 		return err

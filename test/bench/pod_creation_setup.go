@@ -87,7 +87,7 @@ func (c *creationCluster) installServer(ctx context.Context) error {
 		selectNamespaces(mutating, operator, oursWithoutLabel)
 		configurations = append(configurations, mutating...)
 	}
-	selectNamespaces(configurations, "NotIn", oursReplay10, oursReplay100)
+	selectNamespaces(configurations, "NotIn", oursReplay10, oursReplay100, oursReplay1000)
 	if err := p.Point(ctx, p.URL, configurations...); err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (c *creationCluster) checkSetups(ctx context.Context) error {
 			return fmt.Errorf("%s and %s store different Pods", name, same)
 		}
 	}
-	for _, name := range []string{celValidation, celPolicies, oursDefault, oursInjecting, oursWithoutLabel, oursReplay10, oursReplay100} {
+	for _, name := range []string{celValidation, celPolicies, oursDefault, oursInjecting, oursWithoutLabel, oursReplay10, oursReplay100, oursReplay1000} {
 		outside := c.pods[name].DeepCopy()
 		outside.Spec.NodeSelector = map[string]string{corev1.LabelTopologyZone: "dc2"}
 		if _, err := createPod(ctx, c.clients, outside); err == nil {

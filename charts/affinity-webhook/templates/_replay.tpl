@@ -24,6 +24,9 @@ namespaceObject.metadata.?labels[?'affinity.cozystack.io/inject'].optMap(value, 
 The variables of both replay policies. The last one lists the published decisions that are for this
 Pod's owners and class. It is empty if the Namespace has changed since they were made, or if the Pod
 has a field that only the server can evaluate.
+
+Each item has the three parts of the compact format: decision, labels and owner. A decision in the inline
+format serves as all three.
 */}}
 {{- define "affinity-webhook.replayVariables" -}}
 - name: labels
@@ -46,17 +49,31 @@ has a field that only the server can evaluate.
     && variables.published.settings.defaultClass == namespaceObject.metadata.?annotations[?'affinity.cozystack.io/default-class'].orValue('')
     && variables.published.settings.restricted == namespaceObject.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].hasValue()
     && variables.published.settings.allowedClasses == namespaceObject.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].orValue('')
+- name: owners
+  expression: dyn(object.metadata).?ownerReferences.orValue([])
+- name: inlineCandidates
+  expression: >-
+    variables.published.owners[?variables.owners[0].uid].orValue([]).filter(d, variables.owners == d.ownerReferences)
+    .map(d, {'decision': dyn(d), 'labels': dyn(d), 'owner': dyn(d)})
+{{- /* The leader writes the compact format only if both policies have a variable of this name. */}}
+- name: compactCandidates
+  expression: >-
+    variables.published.?compact.?owners[?variables.owners[0].uid].orValue([]).filter(e, e.name == variables.owners[0].name)
+    .map(e, {'decision': dyn(variables.published.compact.decisions[e.decision]), 'labels': dyn(variables.published.compact.labels[e.labels]), 'owner': dyn(e)})
+    .filter(c, variables.owners.size() == c.decision.ownerReferences.size()
+    && c.decision.ownerReferences.all(i, ref, i > 0 ? variables.owners[i] == ref :
+    variables.owners[0].apiVersion == ref.apiVersion && variables.owners[0].kind == ref.kind
+    && variables.owners[0].?controller == ref.?controller && variables.owners[0].?blockOwnerDeletion == ref.?blockOwnerDeletion))
 - name: candidates
   expression: >-
-    !variables.current || !has(object.metadata.ownerReferences) || has(object.spec.nodeName)
+    !variables.current || variables.owners.size() == 0 || has(object.spec.nodeName)
     || 'affinity.cozystack.io/binary' in variables.annotations || 'kubernetes.io/config.mirror' in variables.annotations
     ? []
-    : variables.published.owners[?object.metadata.ownerReferences[0].uid].orValue([]).filter(d,
-    dyn(object.metadata.ownerReferences) == d.ownerReferences
-    && variables.annotations[?'affinity.cozystack.io/class'].orValue('') == d.?class.orValue('')
-    && ['helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'].all(k, variables.labels[?k] == d.?labels[?k])
+    : (variables.inlineCandidates + variables.compactCandidates).filter(c,
+    variables.annotations[?'affinity.cozystack.io/class'].orValue('') == c.decision.?class.orValue('')
+    && ['helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace'].all(k, variables.labels[?k] == c.labels.?labels[?k])
     && {{ include "affinity-webhook.applicationLabels" . }}.all(k,
-    variables.labels[?k].or(d.?addLabels[?k]) == d.?addLabels[?k].or(d.?labels[?k])))
+    variables.labels[?k].or(c.labels.?addLabels[?k]) == c.labels.?addLabels[?k].or(c.labels.?labels[?k])))
 {{- end }}
 
 {{- define "affinity-webhook.applicationLabels" -}}

@@ -2,7 +2,7 @@
 // server is down. The leader publishes them in one AffinityReplay for each namespace in deny mode, and
 // the chart's admission policies and affinityctl status read them.
 //
-// The policies in the chart's templates/policy/replay.yaml depend on the JSON keys in this file.
+// The policies in the chart's templates/policy/replay.yaml depend on the JSON keys in this package.
 package decisions
 
 import (
@@ -28,7 +28,7 @@ const Name = "decisions"
 
 // Limits on what is published.
 const (
-	MaxBytes         = 512 << 10 // of the decisions of one namespace
+	MaxBytes         = 768 << 10 // of the decisions of one namespace
 	MaxDecisionBytes = 16 << 10
 	MaxPerOwner      = 100 // a DaemonSet needs one decision for each node
 )
@@ -38,8 +38,11 @@ type Spec struct {
 	// Settings are those under which the decisions were made. The policies ignore all decisions if the
 	// Namespace has changed since.
 	Settings Settings `json:"settings"`
-	// Owners holds the decisions by the UID in a Pod's first owner reference.
+	// Owners holds the decisions by the UID in a Pod's first owner reference. This is the inline format,
+	// the only one that release f84eb808 reads and writes.
 	Owners map[types.UID][]*Decision `json:"owners"`
+	// Compact holds the decisions in the compact format. Owners is then stored empty, and Decode fills it.
+	Compact *Compact `json:"compact,omitempty"`
 	// Skipped says why a sample has no decision, by its ID.
 	Skipped map[string]Reason `json:"skipped,omitempty"`
 	// Full is set if some Pods were not considered because of a limit.
@@ -62,7 +65,7 @@ func SettingsOf(n policy.Namespace) Settings {
 
 // Decision says how the server would change and admit the Pods that match its Input.
 type Decision struct {
-	ID string `json:"id"`
+	ID string `json:"id,omitempty"`
 	Input
 	After Placement `json:"after"`
 	// AddSpread is appended to the Pod's topology spread constraints.
@@ -110,7 +113,7 @@ const (
 // Lookup returns "" if the sample has a decision, or else the reason why it has none.
 func (s *Spec) Lookup(sample *Sample) Reason {
 	for _, decision := range s.Owners[sample.Owner] {
-		if decision != nil && decision.ID == sample.ID {
+		if decision.ID == sample.ID {
 			return ""
 		}
 	}
@@ -132,16 +135,45 @@ func List(ctx context.Context, reader client.Reader, namespace string) (map[stri
 		return nil, fmt.Errorf("list AffinityReplays: %w", err)
 	}
 	specs := map[string]*Spec{}
-	for _, item := range list.Items {
-		var object struct {
-			Spec Spec `json:"spec"`
+	for i := range list.Items {
+		item := &list.Items[i]
+		if item.GetDeletionTimestamp() != nil {
+			continue
 		}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &object); err != nil {
-			return nil, fmt.Errorf("read the AffinityReplay of namespace %s: %w", item.GetNamespace(), err)
+		spec, err := Decode(item)
+		if err != nil {
+			return nil, err
 		}
-		if item.GetDeletionTimestamp() == nil {
-			specs[item.GetNamespace()] = &object.Spec
-		}
+		specs[item.GetNamespace()] = spec
 	}
 	return specs, nil
+}
+
+// Decode returns the spec of an AffinityReplay of either format, with all decisions in Owners.
+func Decode(object *unstructured.Unstructured) (*Spec, error) {
+	var decoded struct {
+		Spec Spec `json:"spec"`
+	}
+	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &decoded)
+	if err == nil && decoded.Spec.Compact != nil {
+		decoded.Spec.Owners, err = decoded.Spec.Compact.expand()
+	}
+	if err == nil {
+		err = decoded.Spec.validate()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the AffinityReplay of namespace %s: %w", object.GetNamespace(), err)
+	}
+	return &decoded.Spec, nil
+}
+
+func (s *Spec) validate() error {
+	for owner, decisions := range s.Owners {
+		for i, decision := range decisions {
+			if decision == nil || len(decision.OwnerReferences) == 0 {
+				return fmt.Errorf("spec.owners[%s][%d] has no ownerReferences", owner, i)
+			}
+		}
+	}
+	return nil
 }

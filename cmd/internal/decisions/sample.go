@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -16,11 +17,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// inputLabels are the labels that can lead to a release, or change what is injected.
-var inputLabels = []string{
-	lineage.LabelFluxName, lineage.LabelFluxNamespace, affinityclass.WorkloadLabel,
-	lineage.LabelApplicationGroup, lineage.LabelApplicationKind, lineage.LabelApplicationName,
-}
+// The labels that can lead to a release, or change what is injected. The server adds the application
+// labels to a Pod that lacks them.
+var (
+	ownLabels         = []string{lineage.LabelFluxName, lineage.LabelFluxNamespace, affinityclass.WorkloadLabel}
+	applicationLabels = []string{lineage.LabelApplicationGroup, lineage.LabelApplicationKind, lineage.LabelApplicationName}
+	inputLabels       = slices.Concat(ownLabels, applicationLabels)
+)
 
 // kueueManagedLabel marks a Pod that Kueue gated when it was created.
 const kueueManagedLabel = "kueue.x-k8s.io/managed"
@@ -75,13 +78,43 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 	for _, constraint := range pod.Spec.TopologySpreadConstraints {
 		s.input.SpreadKeys = append(s.input.SpreadKeys, constraint.TopologyKey)
 	}
-	input, _ := json.Marshal(&s.input)  // plain data
-	labels, _ := json.Marshal(s.labels) // plain data
-	digest := sha256.Sum256(input)
-	if s.ID, s.Size = hex.EncodeToString(digest[:8]), len(input)+len(labels); s.Size > MaxDecisionBytes {
+	s.identify()
+	if s.Size > MaxDecisionBytes {
 		return nil, OverLimit
 	}
 	return s, ""
+}
+
+// Sample returns a sample from which the decision can be made again when its Pods are gone. It has only
+// the labels that the decision names. It is assumed to mount a claim unless the decision shows otherwise.
+func (d *Decision) Sample() *Sample {
+	s := &Sample{Owner: d.OwnerReferences[0].UID, HasClaims: true, input: d.Input, labels: map[string]string{}, injected: d.Record != ""}
+	for _, constraint := range d.AddSpread {
+		if constraint.WhenUnsatisfiable == corev1.DoNotSchedule {
+			s.HasClaims = false
+		}
+		if constraint.LabelSelector != nil {
+			maps.Copy(s.labels, constraint.LabelSelector.MatchLabels) // for the label of the revision
+		}
+	}
+	delete(s.labels, affinityclass.WorkloadLabel)
+	maps.Copy(s.labels, d.Labels)
+	s.identify()
+	return s
+}
+
+// identify sets ID and Size.
+func (s *Sample) identify() {
+	labels, _ := json.Marshal(s.labels) // plain data
+	s.ID, s.Size = s.input.digest()
+	s.Size += len(labels)
+}
+
+// digest returns the ID of the input, and the size of its JSON.
+func (in *Input) digest() (id string, size int) {
+	text, _ := json.Marshal(in) // plain data
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8]), len(text)
 }
 
 func placementOf(spec *corev1.PodSpec) Placement {

@@ -89,6 +89,11 @@ rules:
   - apiGroups: [cozystack.io]
     resources: [affinityreplays]
     verbs: [create, delete, get, list, update]
+  {{- /* The leader writes the format that these policies read. */}}
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingadmissionpolicies, validatingadmissionpolicies]
+    resourceNames: [{{ include "affinity-webhook.fullname" . }}-fail-static-replay]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -83,6 +83,7 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 	return &failstatic.Publisher{
 		Policy: s.state.Policy, Synced: s.auditor.Synced, Decider: decisions.Decider{Options: options, Labels: s.options.derivedLabels()},
 		Owners: owners, Config: s.config, Pods: core.Pods(""), Reader: s.live, Client: s.manager.GetClient(),
+		PolicyName: s.options.failStatic.name.Name + "-replay",
 	}, nil
 }
 

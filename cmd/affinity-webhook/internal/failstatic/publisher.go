@@ -11,8 +11,11 @@ import (
 
 	"github.com/go-logr/logr"
 	"golang.org/x/time/rate"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -26,7 +29,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// This file runs one worker for each namespace in deny mode, and passes new Pods to it.
+// This file runs one worker for each namespace in deny mode, and passes new and changed Pods to it.
 
 const (
 	// writesPerSecond limits the writes of all namespaces. Each namespace has at most one write waiting,
@@ -48,6 +51,8 @@ type Publisher struct {
 	Pods   corev1client.PodInterface // of all namespaces
 	Reader client.Reader             // reads from the API server, not from a cache
 	Client client.Writer
+	// PolicyName is the name of the mutating and the validating policy that replay the decisions.
+	PolicyName string
 }
 
 // term is the state of a Publisher during one term of leadership.
@@ -57,6 +62,7 @@ type term struct {
 	writes  *rate.Limiter
 	lists   chan struct{} // one slot for each running list
 	samples atomic.Int64  // in all namespaces
+	compact atomic.Bool   // the installed policies read the compact format
 
 	mu      sync.Mutex
 	workers map[string]*worker
@@ -71,16 +77,40 @@ func (p *Publisher) Run(ctx context.Context, log logr.Logger) {
 	if !cache.WaitForCacheSync(ctx.Done(), p.Synced) {
 		return
 	}
-	repeat := func(interval time.Duration, task func(context.Context) error) {
-		wait.UntilWithContext(ctx, func(ctx context.Context) {
-			if err := task(ctx); err != nil && ctx.Err() == nil {
-				log.Info("the published decisions may be out of date; will retry", "error", err.Error())
-			}
-		}, interval)
+	run := func(task func(context.Context) error) {
+		if err := task(ctx); err != nil && ctx.Err() == nil {
+			log.Info("the published decisions may be out of date; will retry", "error", err.Error())
+		}
 	}
-	go repeat(syncInterval, t.watchNewPods)
+	repeat := func(interval time.Duration, task func(context.Context) error) {
+		wait.Until(func() { run(task) }, interval, ctx.Done())
+	}
+	run(t.chooseFormat) // before the first write
+	go repeat(syncInterval, t.chooseFormat)
+	go repeat(syncInterval, t.watchPods)
 	go repeat(checkInterval, t.checkStored)
 	wait.UntilWithContext(ctx, t.updateWorkers, time.Second)
+}
+
+// chooseFormat selects the compact format if both installed policies read it. A rollback to the chart
+// of release f84eb808 brings back policies that do not, and takes away the permission to read them.
+func (t *term) chooseFormat(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, syncInterval)
+	defer cancel()
+	compact := true
+	for _, kind := range []string{"MutatingAdmissionPolicy", "ValidatingAdmissionPolicy"} {
+		object := &unstructured.Unstructured{}
+		object.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(kind))
+		err := t.Reader.Get(ctx, client.ObjectKey{Name: t.PolicyName}, object)
+		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+			return fmt.Errorf("read %s %s: %w", kind, t.PolicyName, err)
+		}
+		compact = compact && decisions.ReadsCompact(object)
+	}
+	if t.compact.Swap(compact) != compact {
+		t.log.Info("selected the format of AffinityReplays that the installed policies read", "compact", compact)
+	}
+	return nil
 }
 
 // updateWorkers starts and stops workers as namespaces enter and leave deny mode.
@@ -105,16 +135,16 @@ func (t *term) enforces(namespace string) bool {
 	return settings.Mode == policy.Deny
 }
 
-// watchNewPods passes each new Pod to its worker, until the watch cannot be resumed. It watches only
-// Pods without a node, so it receives no status updates of running Pods.
-func (t *term) watchNewPods(ctx context.Context) error {
+// watchPods passes each new or changed Pod that has an owner to its worker, until the watch cannot be
+// resumed.
+func (t *term) watchPods(ctx context.Context) error {
 	list, err := t.Pods.List(ctx, metav1.ListOptions{Limit: 1})
 	if err != nil {
 		return fmt.Errorf("list Pods: %w", err)
 	}
 	watcher, err := watchtools.NewRetryWatcherWithContext(ctx, list.ResourceVersion, &cache.ListWatch{
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-			options.FieldSelector = "spec.nodeName="
+			options.FieldSelector = "status.phase!=Succeeded,status.phase!=Failed"
 			return t.Pods.Watch(ctx, options)
 		},
 	})
@@ -129,7 +159,7 @@ func (t *term) watchNewPods(ctx context.Context) error {
 	t.mu.Unlock()
 	for event := range watcher.ResultChan() {
 		pod, isPod := event.Object.(*corev1.Pod)
-		if !isPod || event.Type != watch.Added {
+		if !isPod || event.Type == watch.Deleted || pod.DeletionTimestamp != nil || len(pod.OwnerReferences) == 0 {
 			continue
 		}
 		t.mu.Lock()
@@ -138,12 +168,17 @@ func (t *term) watchNewPods(ctx context.Context) error {
 		if w == nil {
 			continue
 		}
-		pod.ManagedFields, pod.Spec.Containers, pod.Spec.InitContainers = nil, nil, nil
-		if text, err := json.Marshal(pod); err == nil {
+		pod.ManagedFields, pod.Spec.Containers, pod.Spec.InitContainers, pod.Status = nil, nil, nil, corev1.PodStatus{}
+		text, err := json.Marshal(pod)
+		switch {
+		case err != nil:
+		case event.Type == watch.Added:
 			w.addNewPod(text)
+		default:
+			w.addUpdatedPod(text)
 		}
 	}
-	return errors.New("the watch of new Pods ended")
+	return errors.New("the watch of Pods ended")
 }
 
 // checkStored deletes the objects of namespaces that are not in deny mode, and makes a worker write its
@@ -158,7 +193,8 @@ func (t *term) checkStored(ctx context.Context) error {
 	versions := map[string]string{}
 	for i := range list.Items {
 		item := &list.Items[i]
-		if versions[item.Namespace] = item.ResourceVersion; !t.enforces(item.Namespace) {
+		versions[item.Namespace] = item.ResourceVersion
+		if !t.enforces(item.Namespace) {
 			errs = append(errs, t.remove(ctx, item.Namespace))
 		}
 	}

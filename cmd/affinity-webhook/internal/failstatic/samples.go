@@ -2,7 +2,6 @@ package failstatic
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
 	"time"
@@ -33,11 +32,15 @@ const (
 // before it takes the server.
 const retention = 10 * time.Minute
 
+// maxSampleBytes limits the samples of one namespace. It leaves room for more than 1,000 controllers.
+const maxSampleBytes = 2 << 20
+
 // entry is a sample with its latest decision.
 type entry struct {
 	*decisions.Sample
 	priority            priority
 	firstSeen, lastSeen time.Time
+	inherited           bool // it comes from a decision of an earlier leader, not from a Pod
 
 	ownersAsOf  cluster.Ticket // an owner that was read before this is read again
 	ownersReset time.Time      // when ownersAsOf was set
@@ -74,6 +77,17 @@ func newEntry(text []byte, now time.Time) *entry {
 	return e
 }
 
+// inheritedSamples returns the samples of the decisions that an earlier leader has published.
+func inheritedSamples(spec *decisions.Spec, now time.Time) *sampleSet {
+	set := &sampleSet{}
+	for _, published := range spec.Owners {
+		for _, decision := range published {
+			set.add(&entry{Sample: decision.Sample(), priority: formerPriority, firstSeen: now, lastSeen: now, inherited: true})
+		}
+	}
+	return set
+}
+
 // sampleSet is a bounded set of entries. The zero value is empty.
 type sampleSet struct {
 	byID  map[string]*entry
@@ -87,12 +101,13 @@ func (s *sampleSet) add(e *entry) {
 		s.byID = map[string]*entry{}
 	}
 	if known := s.byID[e.ID]; known != nil {
-		e.HasClaims = e.HasClaims || known.HasClaims
+		e.HasClaims = e.HasClaims || known.HasClaims && !known.inherited
 		e.firstSeen, e.decision, e.reason, e.decidedUnder = known.firstSeen, known.decision, known.reason, known.decidedUnder
 		s.bytes -= known.Size
 	}
 	s.byID[e.ID] = e
-	if s.bytes += e.Size; s.bytes > 2*decisions.MaxBytes { // the slack makes trimming rare
+	s.bytes += e.Size
+	if s.bytes > maxSampleBytes*3/2 { // the slack makes trimming rare
 		s.trim()
 	}
 }
@@ -103,6 +118,15 @@ func (s *sampleSet) merge(other *sampleSet) {
 		s.add(e)
 	}
 	s.full = s.full || other.full
+}
+
+// mergeMissing adds the entries of another set for which this set has seen no existing Pod.
+func (s *sampleSet) mergeMissing(other *sampleSet) {
+	for id, e := range other.byID {
+		if known := s.byID[id]; known == nil || known.priority == formerPriority {
+			s.add(e)
+		}
+	}
 }
 
 // mergeList merges the result of a complete list that began at the given time, and expires the entries
@@ -132,7 +156,7 @@ func (s *sampleSet) trim() (kept []*entry) {
 	for _, e := range slices.SortedFunc(maps.Values(s.byID), func(a, b *entry) int {
 		return cmp.Or(cmp.Compare(a.priority, b.priority), a.firstSeen.Compare(b.firstSeen), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.ID, b.ID))
 	}) {
-		if bytes+e.Size > decisions.MaxBytes || perOwner[e.Owner] == decisions.MaxPerOwner {
+		if bytes+e.Size > maxSampleBytes || perOwner[e.Owner] == decisions.MaxPerOwner {
 			s.full = s.full || e.priority != formerPriority
 			s.remove(e)
 			continue
@@ -144,24 +168,19 @@ func (s *sampleSet) trim() (kept []*entry) {
 }
 
 // spec returns as many decisions as fit into an AffinityReplay.
-func (s *sampleSet) spec(settings policy.Namespace) *decisions.Spec {
-	entries, bytes := s.trim(), 0
-	spec := &decisions.Spec{
-		Settings: decisions.SettingsOf(settings), Owners: map[types.UID][]*decisions.Decision{}, Skipped: map[string]decisions.Reason{}, Full: s.full,
-	}
+func (s *sampleSet) spec(settings policy.Namespace, compact bool) *decisions.Spec {
+	entries, builder := s.trim(), decisions.NewBuilder(decisions.SettingsOf(settings), compact)
+	builder.Spec.Full = s.full
 	for _, e := range entries {
-		text, _ := json.Marshal(e.decision) // plain data
-		size := len(e.Owner) + len(text)
-		switch {
-		case e.decision == nil:
-			spec.Skipped[e.ID] = e.reason
-		case size > decisions.MaxDecisionBytes:
-			spec.Skipped[e.ID] = decisions.OverLimit
-		case bytes+size > decisions.MaxBytes:
-			spec.Full = spec.Full || e.priority != formerPriority
-		default:
-			spec.Owners[e.Owner], bytes = append(spec.Owners[e.Owner], e.decision), bytes+size
+		var fits bool
+		if e.decision == nil {
+			fits = builder.Skip(e.ID, e.reason)
+		} else {
+			fits = builder.Add(e.decision)
+		}
+		if !fits && e.priority != formerPriority {
+			builder.Spec.Full = true
 		}
 	}
-	return spec
+	return builder.Spec
 }

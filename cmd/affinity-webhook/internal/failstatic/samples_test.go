@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/internal/decisions"
 )
@@ -24,6 +27,7 @@ func podJSON(kind, owner, rack string) []byte {
 func decidedEntry(kind, owner, rack string, seen time.Time) *entry {
 	e := newEntry(podJSON(kind, owner, rack), seen)
 	e.decision = &decisions.Decision{ID: e.ID, Record: strings.Repeat("x", 2<<10)}
+	e.decision.OwnerReferences = []metav1.OwnerReference{{Kind: kind, Name: owner, UID: e.Owner}}
 	return e
 }
 
@@ -33,13 +37,13 @@ func TestSampleSet_JobsDoNotDisplaceServices(t *testing.T) {
 	now := time.Now()
 	for i := range 20_000 {
 		job = decidedEntry("Job", fmt.Sprint("job-", i), "a", now.Add(time.Duration(i)))
-		if set.add(job); set.bytes > 2*decisions.MaxBytes {
+		if set.add(job); set.bytes > 2*maxSampleBytes {
 			t.Fatalf("the set holds %d bytes", set.bytes)
 		}
 	}
 	service := decidedEntry("ReplicaSet", "web", "a", now.Add(time.Hour))
 	set.add(service)
-	spec := set.spec(policy.Namespace{})
+	spec := set.spec(policy.Namespace{}, false)
 	if text, _ := json.Marshal(spec); len(text) > decisions.MaxBytes*101/100 {
 		t.Errorf("the spec has %d bytes", len(text))
 	}
@@ -56,7 +60,7 @@ func TestSampleSet_LimitsTheDecisionsOfOneOwner(t *testing.T) {
 	for i := range decisions.MaxPerOwner + 1 {
 		set.add(decidedEntry("DaemonSet", "logs", fmt.Sprint(i), time.Now()))
 	}
-	if spec := set.spec(policy.Namespace{}); len(spec.Owners["logs"]) != decisions.MaxPerOwner || !spec.Full {
+	if spec := set.spec(policy.Namespace{}, false); len(spec.Owners["logs"]) != decisions.MaxPerOwner || !spec.Full {
 		t.Errorf("got %d decisions and Full=%t", len(spec.Owners["logs"]), spec.Full)
 	}
 }
@@ -83,5 +87,42 @@ func TestWorker_JobChurnWaitsForTheNextList(t *testing.T) {
 	}
 	if w.addNewPod(podJSON("ReplicaSet", "web", "a")); len(w.inbox.created.byID) != 1 {
 		t.Error("a ReplicaSet's Pod must be published at the next sync")
+	}
+}
+
+// Running Pods get many status updates. None of them may cause reads of the owners.
+func TestSampleSet_UpdateOfAKnownPodKeepsItsDecision(t *testing.T) {
+	var set, updated sampleSet
+	now := time.Now()
+	known := decidedEntry("ReplicaSet", "web", "a", now)
+	set.add(known)
+	adopted := newEntry(podJSON("ReplicaSet", "adopter", "a"), now)
+	updated.add(newEntry(podJSON("ReplicaSet", "web", "a"), now))
+	updated.add(adopted)
+	set.mergeMissing(&updated)
+	if set.byID[known.ID] != known || set.byID[adopted.ID] != adopted {
+		t.Errorf("got %v, want the known entry unchanged and the adopted one added", set.byID)
+	}
+}
+
+func TestSampleSet_InheritedSampleExpiresAndYieldsToAPod(t *testing.T) {
+	now := time.Now()
+	spec := &decisions.Spec{Owners: map[types.UID][]*decisions.Decision{}}
+	for _, owner := range []string{"idle", "returning"} {
+		input := decisions.Input{OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: owner, UID: types.UID(owner)}}}
+		input.Before.NodeSelector = map[string]string{"rack": "a"}
+		spec.Owners[types.UID(owner)] = []*decisions.Decision{{Input: input}}
+	}
+	var set, listed sampleSet
+	set.mergeMissing(inheritedSamples(spec, now))
+	returning := newEntry(podJSON("ReplicaSet", "returning", "a"), now)
+	listed.add(returning)
+	set.mergeList(&listed, now.Add(retention))
+	if len(set.byID) != 2 || returning.HasClaims {
+		t.Errorf("got %d samples and HasClaims=%t, want 2 and the claims of the real Pod", len(set.byID), returning.HasClaims)
+	}
+	set.mergeList(&listed, now.Add(retention+time.Second))
+	if len(set.byID) != 1 || set.byID[returning.ID] == nil {
+		t.Errorf("got %v, want only the sample that has a Pod", set.byID)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/decisions"
 )
 
-// This file writes and deletes AffinityReplays.
+// This file reads, writes and deletes AffinityReplays.
 
 const writeTimeout = 10 * time.Second
 
@@ -25,6 +25,7 @@ const writeTimeout = 10 * time.Second
 type storedObject struct {
 	digest          [sha256.Size]byte
 	resourceVersion string // empty if there is no object
+	compact         bool
 }
 
 func newObject(namespace string) *unstructured.Unstructured {
@@ -35,18 +36,36 @@ func newObject(namespace string) *unstructured.Unstructured {
 	return object
 }
 
+// load returns the samples of the stored decisions.
+func (w *worker) load(ctx context.Context) (*sampleSet, error) {
+	object := newObject(w.namespace)
+	err := w.Reader.Get(ctx, client.ObjectKeyFromObject(object), object)
+	if apierrors.IsNotFound(err) {
+		return &sampleSet{}, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the AffinityReplay: %w", err)
+	}
+	spec, err := decisions.Decode(object)
+	if err != nil {
+		w.log.Info("the stored decisions are invalid; replacing them", "namespace", w.namespace, "error", err.Error())
+		return &sampleSet{}, nil
+	}
+	return inheritedSamples(spec, time.Now()), nil
+}
+
 // store writes the spec unless it is stored already. A namespace without samples has no object.
 func (w *worker) store(ctx context.Context, spec *decisions.Spec) error {
 	text, err := json.Marshal(spec)
 	if err != nil {
 		return err
 	}
-	next := &storedObject{digest: sha256.Sum256(text)}
+	next := &storedObject{digest: sha256.Sum256(text), compact: spec.Compact != nil}
 	if last := w.stored.Load(); last != nil && last.digest == next.digest {
 		return nil
 	}
 	w.stored.Store(nil)
-	if len(spec.Owners)+len(spec.Skipped) == 0 {
+	if spec.IsEmpty() {
 		err = w.remove(ctx, w.namespace)
 	} else {
 		next.resourceVersion, err = w.replace(ctx, text)

@@ -1,6 +1,7 @@
 package failstatic
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -49,6 +50,8 @@ type worker struct {
 	inbox   inbox
 	batch   sampleSet // the batch Pods that were created since the last list
 
+	loaded bool // the stored decisions have been read; only list uses it
+
 	// Only sync uses these.
 	set      sampleSet
 	counted  int // this namespace's share of term.samples
@@ -59,6 +62,8 @@ type worker struct {
 // inbox holds the samples that have arrived since the last sync.
 type inbox struct {
 	created   sampleSet
+	updated   sampleSet
+	inherited *sampleSet
 	listed    *sampleSet
 	listBegan time.Time
 }
@@ -105,7 +110,19 @@ func (w *worker) addNewPod(text []byte) {
 	}
 }
 
-// list reads the namespace's unfinished Pods.
+// addUpdatedPod takes the JSON of a Pod that has changed. Its sample is new if a controller has just
+// adopted the Pod, as after a restore from a backup.
+func (w *worker) addUpdatedPod(text []byte) {
+	e := newEntry(text, time.Now())
+	w.inboxMu.Lock()
+	defer w.inboxMu.Unlock()
+	if e != nil && w.batch.byID[e.ID] == nil {
+		w.inbox.updated.add(e)
+	}
+}
+
+// list reads the namespace's unfinished Pods. The first list also reads the stored decisions, so that
+// a workload that has no Pods now keeps its decision through a change of leader.
 func (w *worker) list(ctx context.Context) error {
 	select {
 	case w.lists <- struct{}{}:
@@ -126,8 +143,16 @@ func (w *worker) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var inherited *sampleSet
+	if !w.loaded {
+		if inherited, err = w.load(ctx); err != nil {
+			return err
+		}
+		w.loaded = true
+	}
 	w.inboxMu.Lock()
 	defer w.inboxMu.Unlock()
+	w.inbox.inherited = cmp.Or(inherited, w.inbox.inherited)
 	listed.merge(&w.batch)
 	w.inbox.listed, w.inbox.listBegan, w.batch = listed, began, sampleSet{}
 	return nil
@@ -143,7 +168,11 @@ func (w *worker) sync(ctx context.Context) error {
 		w.set.mergeList(in.listed, in.listBegan)
 		w.listed = true
 	}
+	if in.inherited != nil {
+		w.set.mergeMissing(in.inherited)
+	}
 	w.set.merge(&in.created)
+	w.set.mergeMissing(&in.updated)
 	entries := w.set.trim()
 	w.samples.Add(int64(len(entries) - w.counted))
 	w.counted = len(entries)
@@ -151,11 +180,13 @@ func (w *worker) sync(ctx context.Context) error {
 	policies := w.Policy()
 	decided, complete := w.decide(ctx, entries, policies)
 	w.tookOver = w.tookOver || w.listed && complete || time.Since(w.started) > takeoverTimeout
-	if !w.tookOver || !decided && in.listed == nil && w.stored.Load() != nil {
+	stored, compact := w.stored.Load(), w.compact.Load()
+	unchanged := !decided && in.listed == nil && stored != nil && stored.compact == compact
+	if !w.tookOver || unchanged {
 		return nil
 	}
 	settings, _ := policies.Namespace(w.namespace)
-	spec := w.set.spec(settings)
+	spec := w.set.spec(settings, compact)
 	if spec.Full {
 		w.wantsList.Store(true)
 	}

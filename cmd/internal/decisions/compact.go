@@ -1,0 +1,159 @@
+package decisions
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+)
+
+// This file defines the compact format. The API server encodes and parses a policy's whole parameter
+// for each Pod, so the format stores each distinct decision once.
+
+// Compact holds decisions in three parts: what many owners share, what the owners of one release share,
+// and what belongs to one owner.
+type Compact struct {
+	Decisions []SharedDecision `json:"decisions,omitempty"`
+	Labels    []LabelSet       `json:"labels,omitempty"`
+	// Owners holds the entries by the UID in a Pod's first owner reference.
+	Owners map[types.UID][]OwnerEntry `json:"owners"`
+}
+
+// SharedDecision is a Decision without its ID, its labels, and the name and UID of its first owner.
+type SharedDecision struct {
+	Decision
+	// RevisionLabel is the key under which AddSpread selects OwnerEntry.Revision.
+	RevisionLabel string `json:"revisionLabel,omitempty"`
+}
+
+// LabelSet holds the Labels and AddLabels of a Decision.
+type LabelSet struct {
+	Labels    map[string]string `json:"labels,omitempty"`
+	AddLabels map[string]string `json:"addLabels,omitempty"`
+}
+
+// OwnerEntry completes a SharedDecision for one owner.
+type OwnerEntry struct {
+	Name     string `json:"name"`
+	Decision int    `json:"decision"` // an index into Compact.Decisions
+	Labels   int    `json:"labels"`   // an index into Compact.Labels
+	// Workload, if set, is the value of the workload label. The constraints in AddSpread then lack their
+	// selectors, which select Workload and Revision, and Record has placeholders for both values.
+	Workload string `json:"workload,omitempty"`
+	Revision string `json:"revision,omitempty"`
+}
+
+const (
+	workloadPlaceholder = "$(workload)"
+	revisionPlaceholder = "$(revision)"
+)
+
+// compactVariable is the variable with which a replay policy reads the compact format.
+const compactVariable = "compactCandidates"
+
+// ReadsCompact reports whether a replay policy reads the compact format.
+func ReadsCompact(policy *unstructured.Unstructured) bool {
+	variables, _, _ := unstructured.NestedSlice(policy.Object, "spec", "variables")
+	return slices.ContainsFunc(variables, func(variable any) bool {
+		fields, _ := variable.(map[string]any)
+		return fields["name"] == compactVariable
+	})
+}
+
+// parts is one decision in the compact format. The indexes in its entry are not used.
+type parts struct {
+	shared SharedDecision
+	labels LabelSet
+	entry  OwnerEntry
+}
+
+// split returns the parts of a decision. If its spread does not have the usual selectors, they stay in
+// the shared part.
+func split(d *Decision) parts {
+	owner := d.OwnerReferences[0]
+	p := parts{SharedDecision{Decision: *d}, LabelSet{d.Labels, d.AddLabels}, OwnerEntry{Name: owner.Name}}
+	p.shared.ID, p.shared.Labels, p.shared.AddLabels = "", nil, nil
+	p.shared.OwnerReferences = withFirstOwner(d.OwnerReferences, "", "")
+	if len(d.AddSpread) == 0 || d.AddSpread[0].LabelSelector == nil {
+		return p
+	}
+	if smaller := p.withoutSelectors(); equality.Semantic.DeepEqual(smaller.join(owner.UID), p.join(owner.UID)) {
+		return smaller
+	}
+	return p
+}
+
+// withoutSelectors moves the values that the spread selects into the owner's entry.
+func (p parts) withoutSelectors() parts {
+	for key, value := range p.shared.AddSpread[0].LabelSelector.MatchLabels {
+		if key == affinityclass.WorkloadLabel {
+			p.entry.Workload = value
+		} else {
+			p.shared.RevisionLabel, p.entry.Revision = key, value
+		}
+	}
+	p.shared.AddSpread = slices.Clone(p.shared.AddSpread)
+	for i := range p.shared.AddSpread {
+		p.shared.AddSpread[i].LabelSelector = nil
+	}
+	p.labels.AddLabels = maps.Clone(p.labels.AddLabels)
+	delete(p.labels.AddLabels, affinityclass.WorkloadLabel)
+	p.shared.Record = strings.NewReplacer(
+		`"`+p.entry.Workload+`"`, `"`+workloadPlaceholder+`"`,
+		`"`+p.entry.Revision+`"`, `"`+revisionPlaceholder+`"`,
+	).Replace(p.shared.Record)
+	return p
+}
+
+// join returns the whole decision, as the policies assemble it.
+func (p parts) join(owner types.UID) *Decision {
+	d := p.shared.Decision
+	d.OwnerReferences = withFirstOwner(d.OwnerReferences, p.entry.Name, owner)
+	d.Labels, d.AddLabels = p.labels.Labels, p.labels.AddLabels
+	d.ID, _ = d.digest()
+	if p.entry.Workload == "" {
+		return &d
+	}
+	peers := map[string]string{affinityclass.WorkloadLabel: p.entry.Workload}
+	d.AddLabels = labels.Merge(d.AddLabels, peers)
+	if p.shared.RevisionLabel != "" {
+		peers[p.shared.RevisionLabel] = p.entry.Revision
+	}
+	d.AddSpread = slices.Clone(d.AddSpread)
+	for i := range d.AddSpread {
+		d.AddSpread[i].LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
+	}
+	d.Record = strings.ReplaceAll(d.Record, workloadPlaceholder, p.entry.Workload)
+	d.Record = strings.ReplaceAll(d.Record, revisionPlaceholder, p.entry.Revision)
+	return &d
+}
+
+func withFirstOwner(owners []metav1.OwnerReference, name string, uid types.UID) []metav1.OwnerReference {
+	owners = slices.Clone(owners)
+	owners[0].Name, owners[0].UID = name, uid
+	return owners
+}
+
+// expand returns the whole decisions by owner.
+func (c *Compact) expand() (map[types.UID][]*Decision, error) {
+	owners := map[types.UID][]*Decision{}
+	for owner, entries := range c.Owners {
+		for i, entry := range entries {
+			hasDecision := entry.Decision >= 0 && entry.Decision < len(c.Decisions) && len(c.Decisions[entry.Decision].OwnerReferences) > 0
+			hasLabels := entry.Labels >= 0 && entry.Labels < len(c.Labels)
+			if !hasDecision || !hasLabels {
+				return nil, fmt.Errorf("spec.compact.owners[%s][%d] refers to a decision or labels that do not exist", owner, i)
+			}
+			owners[owner] = append(owners[owner], parts{c.Decisions[entry.Decision], c.Labels[entry.Labels], entry}.join(owner))
+		}
+	}
+	return owners, nil
+}

@@ -1,0 +1,94 @@
+package decisions
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+)
+
+// This file repeats the comparison that the mutating replay policy makes in CEL. test/outage checks
+// that the two agree.
+
+// Replays reports whether the policies would find a decision for a new Pod, as built-in admission and
+// other webhooks leave it. The Pod must have an owner, and no nodeName or binary affinity.
+func (s *Spec) Replays(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(s.Owners[pod.OwnerReferences[0].UID], func(d *Decision) bool {
+		return d.matchesMetadata(pod) && d.matchesSpec(pod)
+	})
+}
+
+func (d *Decision) matchesMetadata(pod *corev1.Pod) bool {
+	for _, key := range ownLabels {
+		if firstValue(key, pod.Labels) != firstValue(key, d.Labels) {
+			return false
+		}
+	}
+	for _, key := range applicationLabels {
+		if firstValue(key, pod.Labels, d.AddLabels) != firstValue(key, d.AddLabels, d.Labels) {
+			return false
+		}
+	}
+	return pod.Annotations[policy.ClassAnnotation] == d.Class && equality.Semantic.DeepEqual(pod.OwnerReferences, d.OwnerReferences)
+}
+
+type labelValue struct {
+	value string
+	found bool
+}
+
+// firstValue returns the value of a key in the first set of labels that has it.
+func firstValue(key string, sets ...map[string]string) labelValue {
+	for _, set := range sets {
+		if value, found := set[key]; found {
+			return labelValue{value, true}
+		}
+	}
+	return labelValue{}
+}
+
+func (d *Decision) matchesSpec(pod *corev1.Pod) bool {
+	sides := []Placement{d.Before}
+	if _, injected := pod.Annotations[affinityclass.InjectedAnnotation]; injected {
+		sides = append(sides, d.After) // a class that was injected into the template is already in some fields
+	}
+	placement := placementOf(&pod.Spec)
+	var sameSelector, sameAffinity, sameTolerations bool
+	for _, side := range sides {
+		sameSelector = sameSelector || equality.Semantic.DeepEqual(placement.NodeSelector, side.NodeSelector)
+		sameAffinity = sameAffinity || equality.Semantic.DeepEqual(placement.NodeAffinity, side.NodeAffinity)
+		sameTolerations = sameTolerations || d.matchesTolerations(&pod.Spec, side.Tolerations)
+	}
+	sameSpread := slices.EqualFunc(pod.Spec.TopologySpreadConstraints, d.SpreadKeys, func(c corev1.TopologySpreadConstraint, key string) bool {
+		return c.TopologyKey == key
+	})
+	return sameSelector && sameAffinity && sameTolerations && sameSpread
+}
+
+func (d *Decision) matchesTolerations(spec *corev1.PodSpec, wanted []corev1.Toleration) bool {
+	for _, toleration := range wanted {
+		if !containsToleration(spec.Tolerations, toleration) {
+			return false
+		}
+	}
+	for _, toleration := range spec.Tolerations {
+		// After injection, the RuntimeClass plugin drops a toleration that a wider one covers.
+		dropped := spec.RuntimeClassName != nil && slices.ContainsFunc(d.After.Tolerations, func(wider corev1.Toleration) bool {
+			coversKey := wider.Key == "" || wider.Key == toleration.Key
+			coversEffect := wider.Effect == "" || wider.Effect == toleration.Effect
+			coversValue := wider.Operator == corev1.TolerationOpExists || wider.Value == toleration.Value
+			return coversKey && coversEffect && coversValue
+		})
+		if !dropped && !containsToleration(wanted, toleration) {
+			return false
+		}
+	}
+	return true
+}
+
+func containsToleration(all []corev1.Toleration, wanted corev1.Toleration) bool {
+	return slices.ContainsFunc(all, func(t corev1.Toleration) bool { return equality.Semantic.DeepEqual(t, wanted) })
+}
