@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,15 +11,17 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/decisions"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/lineage"
@@ -40,6 +43,8 @@ const (
 	replayOff decisions.Reason = "ReplayOff"
 	noPods    decisions.Reason = "NoPods"
 	newJobs   decisions.Reason = "NewJobs"
+	// nextPodDiffers: the running Pods have a decision, but it would not match their replacements.
+	nextPodDiffers decisions.Reason = "NextPodDiffers"
 )
 
 // waitCauses explains each reason. Only those that an admin can remove have a fix.
@@ -56,9 +61,10 @@ var waitCauses = map[decisions.Reason]struct{ cause, fix string }{
 		fmt.Sprintf("the decisions exceed %d KiB for a namespace, %d KiB for a Pod, or %d for an owner", decisions.MaxBytes>>10, decisions.MaxDecisionBytes>>10, decisions.MaxPerOwner),
 		"if the namespace is full, move some workloads to another one",
 	},
-	noPods:    {cause: "no running Pod shows which decision to replay"},
-	newJobs:   {cause: "each run of a CronJob is a new Job"},
-	replayOff: {"decisions are not replayed", "set the chart value failStaticReplay to true, which needs Kubernetes 1.36 or later"},
+	nextPodDiffers: {cause: "the next Pod may not match the decision for the running ones, because their template has changed or they were changed after injection"},
+	noPods:         {cause: "no running Pod shows which decision to replay"},
+	newJobs:        {cause: "each run of a CronJob is a new Job"},
+	replayOff:      {"decisions are not replayed", "set the chart value failStaticReplay to true, which needs Kubernetes 1.36 or later"},
 }
 
 // fallback holds what the admission policies would read during an outage.
@@ -68,41 +74,60 @@ type fallback struct {
 	selectors map[string]string          // by namespace, in the format of review.StaticParameter
 }
 
-// checkOutage compares the active workloads in deny mode with what the leader has published.
-func (r *Report) checkOutage(ctx context.Context, reader client.Reader, server *settings.Settings, policies *policy.Snapshot, scan *audit.Scan) Check {
+// checkOutage compares the next Pods of the active workloads in deny mode with what the leader has published.
+func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, server *settings.Settings, st *state.State, scan *audit.Scan) Check {
 	const name = "outage"
-	if missing := findMissingPolicy(ctx, reader, server); missing != "" {
-		return failedCheck(name, Problem, "PolicyMissing", missing+" is missing or disabled, so Pods are not admitted safely while the server is down", reinstallAdvice)
+	installed := readPolicies(ctx, cluster.Reader, server)
+	if installed.missing != "" {
+		return failedCheck(name, Problem, "PolicyMissing", installed.missing+" is missing or disabled, so Pods are not admitted safely while the server is down", reinstallAdvice)
 	}
-	f, configMap := fallback{policies: policies}, &corev1.ConfigMap{}
-	err := reader.Get(ctx, client.ObjectKey{Namespace: server.Namespace, Name: server.Name + "-fail-static"}, configMap)
+	unread := func(what string, err error) Check {
+		if apierrors.IsForbidden(err) {
+			return newCheck(name, NotChecked, "no permission to read %s", what)
+		}
+		return failedCheck(name, Unknown, "Unread", err.Error(), "try again")
+	}
+	f, configMap := fallback{policies: st.Policy()}, &corev1.ConfigMap{}
+	err := cluster.Reader.Get(ctx, client.ObjectKey{Namespace: server.Namespace, Name: server.Name + "-fail-static"}, configMap)
 	f.selectors = configMap.Data
 	selectorsForbidden := apierrors.IsForbidden(err)
 	if server.FailStaticReplay && (err == nil || selectorsForbidden) {
-		f.replays, err = decisions.List(ctx, reader, r.Namespace)
+		f.replays, err = decisions.List(ctx, cluster.Reader, r.Namespace)
 	}
-	switch {
-	case apierrors.IsForbidden(err):
-		return newCheck(name, NotChecked, "no permission to read what the leader publishes for failStatic")
-	case err != nil:
-		return failedCheck(name, Unknown, "Unread", err.Error(), "try again")
+	if err != nil {
+		return unread("what the leader publishes for failStatic", err)
 	}
+	maps.DeleteFunc(f.replays, func(_ string, spec *decisions.Spec) bool { return spec.Compact != nil && installed.inlineOnly })
 
+	active := slices.DeleteFunc(slices.Clone(scan.Workloads), func(workload *audit.WorkloadRecord) bool {
+		namespace, _ := f.policies.Namespace(workload.Object.Namespace)
+		return namespace.Mode != policy.Deny || workload.Observed.Idle
+	})
+	if len(active) == 0 {
+		return newCheck(name, NotChecked, "there is no active workload in deny mode")
+	}
+	predictor := newReplacementPredictor(cluster.Config, r.Namespace, st, active)
 	covered, waiting := 0, map[decisions.Reason][]audit.Object{}
-	for _, workload := range scan.Workloads {
-		if namespace, _ := policies.Namespace(workload.Object.Namespace); namespace.Mode != policy.Deny || workload.Observed.Idle {
-			continue
+	for _, workload := range active {
+		replacements, err := predictor.predict(ctx, workload)
+		if err != nil {
+			r.Outage = nil
+			return unread("the controllers of the Pods", err)
 		}
-		reason := f.whyWorkloadWaits(workload)
-		if r.Outage = append(r.Outage, Coverage{Object: workload.Object, Covered: reason == "", Reason: reason}); reason == "" {
+		reason := f.whyWorkloadWaits(workload, replacements)
+		r.Outage = append(r.Outage, Coverage{Object: workload.Object, Covered: reason == "", Reason: reason})
+		if reason == "" {
 			covered++
 		} else {
 			waiting[reason] = append(waiting[reason], workload.Object)
 		}
 	}
-	c := newCheck(name, OK, "%d of %s in deny mode could replace their Pods without the server", covered, output.Plural(len(r.Outage), "active workload"))
-	if selectorsForbidden && len(waiting) > 0 {
+	c := newCheck(name, OK, "%d of %s in deny mode could replace their Pods without the server", covered, output.Plural(len(active), "active workload"))
+	switch {
+	case selectorsForbidden && len(waiting) > 0:
 		c.add(Finding{Result: NotChecked, Reason: "Unread", Message: "no permission to read the fail-static selectors, which may cover more workloads"})
+	case covered == 0:
+		c.add(Finding{Result: Warning, Reason: "NothingCovered", Message: "failStatic covers no workload, so an outage of the server would block all their new Pods"})
 	}
 	for _, reason := range slices.Sorted(maps.Keys(waiting)) {
 		c.add(waitingFinding(reason, waiting[reason]))
@@ -128,8 +153,13 @@ func waitingFinding(reason decisions.Reason, objects []audit.Object) Finding {
 	return f
 }
 
-// findMissingPolicy names a policy or binding that is known not to exist or not to deny, or returns "".
-func findMissingPolicy(ctx context.Context, reader client.Reader, server *settings.Settings) string {
+// installedPolicies holds what is known about the admission policies of failStatic.
+type installedPolicies struct {
+	missing    string // a policy or binding that does not exist or does not deny
+	inlineOnly bool   // a replay policy cannot read the compact format
+}
+
+func readPolicies(ctx context.Context, reader client.Reader, server *settings.Settings) (installed installedPolicies) {
 	type admissionPolicy struct {
 		kind, suffix string
 		scoped       bool // it has a second binding for the platform's namespaces
@@ -150,68 +180,84 @@ func findMissingPolicy(ctx context.Context, reader client.Reader, server *settin
 			err := reader.Get(ctx, client.ObjectKey{Name: want.Name}, object)
 			actions, validates, _ := unstructured.NestedStringSlice(object.Object, "spec", "validationActions")
 			if apierrors.IsNotFound(err) || validates && !slices.Contains(actions, string(admissionv1.Deny)) {
-				return want.Kind + " " + want.Name
+				return installedPolicies{missing: want.Kind + " " + want.Name}
+			}
+			isReplayPolicy := each.suffix == "-replay" && want.Kind == kind
+			if err == nil && isReplayPolicy && !decisions.ReadsCompact(object) {
+				installed.inlineOnly = true
 			}
 		}
 	}
-	return ""
+	return installed
 }
 
 // whyWorkloadWaits returns why some Pod of a workload could not be replaced, or "".
-func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord) decisions.Reason {
-	var last *review.Request
+func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements []replacement) decisions.Reason {
 	for _, standing := range workload.Standings {
-		switch request, _ := standing.Review(); {
-		case request == last: // similar Pods share a request
+		request, _ := standing.Review()
+		switch {
 		case len(request.Pod.Spec.SchedulingGates) > 0:
 			return decisions.Gated
 		case request.Template == nil:
-			if reason := f.whyPodWaits(request.Namespace, &request.Pod); reason != "" {
-				return reason
-			}
-			last = request
 		case request.Pod.Spec.NodeName != "":
 			return decisions.NodeName
-		case f.selectorsAdmit(request.Namespace, &request.Pod):
+		case f.selectorsAdmit(corePod(request.Namespace, &request.Pod)):
 		case standing.Object.Kind == "CronJob":
 			return newJobs
 		case workload.Observed.Pods == 0:
 			return noPods
 		}
 	}
+	for _, r := range replacements {
+		if reason := f.whyPodWaits(workload.Object.Namespace, r); reason != "" {
+			return reason
+		}
+	}
 	return ""
 }
 
-func (f *fallback) whyPodWaits(namespace string, pod *review.Pod) decisions.Reason {
-	sample, reason := decisions.NewSample(pod)
-	current, _ := f.policies.Namespace(namespace)
-	switch spec := f.replays[namespace]; {
-	case sample == nil:
+func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason {
+	sample, reason := decisions.NewSample(r.running)
+	if sample == nil {
 		return reason
-	case f.selectorsAdmit(namespace, pod):
+	}
+	current, _ := f.policies.Namespace(namespace)
+	spec := f.replays[namespace]
+	switch {
+	case r.next == nil:
+		return nextPodDiffers
+	case r.next.Spec.NodeName != "":
+		return decisions.NodeName
+	case len(r.next.Spec.SchedulingGates) > 0:
+		return decisions.Gated
+	case metav1.HasAnnotation(r.next.ObjectMeta, binaryaffinity.Annotation):
+		return decisions.BinaryAffinity
+	case f.selectorsAdmit(r.next):
 		return ""
 	case f.replays == nil:
 		return replayOff
 	case spec == nil || spec.Settings != decisions.SettingsOf(current):
 		return decisions.NotPublished
-	default:
-		return spec.Lookup(sample)
+	case spec.Replays(r.next):
+		return ""
 	}
+	return cmp.Or(spec.Lookup(sample), nextPodDiffers)
 }
 
-// selectorsAdmit reports whether the fail-static policy would admit the Pod without its injection.
-func (f *fallback) selectorsAdmit(namespace string, stored *review.Pod) bool {
-	entry, found := f.selectors[namespace]
+// selectorsAdmit reports whether the fail-static policy would admit a new Pod.
+func (f *fallback) selectorsAdmit(pod *corev1.Pod) bool {
+	entry, found := f.selectors[pod.Namespace]
 	selectors, _, _ := strings.Cut(entry, ";")
-	releaseNamespace, namesOne := stored.Metadata.Labels[lineage.LabelFluxNamespace]
-	_, binary := stored.Metadata.Annotations[binaryaffinity.Annotation]
-	if current, _ := f.policies.Namespace(namespace); !found || binary || current.Inject || entry != review.StaticParameter(f.policies, namespace, selectors) ||
-		stored.Metadata.Annotations[policy.ClassAnnotation] != "" || namesOne && releaseNamespace != namespace {
+	current, _ := f.policies.Namespace(pod.Namespace)
+	if !found || current.Inject || entry != review.StaticParameter(f.policies, pod.Namespace, selectors) {
 		return false
 	}
-	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeSelector: stored.Spec.NodeSelector, Tolerations: stored.Spec.Tolerations}}
-	affinityclass.RecordedInjection(stored.Metadata.Annotations).Revert(pod)
-	for _, key := range review.ReservedTaintKeys(f.policies, namespace) {
+	releaseNamespace, namesOne := pod.Labels[lineage.LabelFluxNamespace]
+	namesOtherNamespace := namesOne && releaseNamespace != pod.Namespace
+	if namesOtherNamespace || pod.Annotations[policy.ClassAnnotation] != "" || metav1.HasAnnotation(pod.ObjectMeta, binaryaffinity.Annotation) {
+		return false
+	}
+	for _, key := range review.ReservedTaintKeys(f.policies, pod.Namespace) {
 		if slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.Key == "" || t.Key == key }) {
 			return false
 		}

@@ -142,7 +142,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 	case loaded.PodsUnread():
 		checks = append(checks, newCheck("outage", NotChecked, "the Pods were not read"))
 	default:
-		checks = append(checks, r.checkOutage(ctx, loaded.Cluster.Reader, src.Settings, st.Policy(), scan))
+		checks = append(checks, r.checkOutage(ctx, loaded.Cluster, src.Settings, st, scan))
 	}
 	return checks, nil
 }

@@ -1,0 +1,164 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file reads what the outage check needs and a scan does not keep: the templates of the Pods' direct
+// controllers, and which Pods were edited.
+
+// controllerResources lists the built-in kinds that create Pods from spec.template.
+var controllerResources = map[schema.GroupVersionKind]string{
+	appsv1.SchemeGroupVersion.WithKind("DaemonSet"):             "daemonsets",
+	appsv1.SchemeGroupVersion.WithKind("ReplicaSet"):            "replicasets",
+	appsv1.SchemeGroupVersion.WithKind("StatefulSet"):           "statefulsets",
+	batchv1.SchemeGroupVersion.WithKind("Job"):                  "jobs",
+	corev1.SchemeGroupVersion.WithKind("ReplicationController"): "replicationcontrollers",
+}
+
+// controller holds the fields that say which Pod a built-in controller creates next.
+type controller struct {
+	kind        string
+	template    *review.Pod // nil if it is too large to decode
+	hostNetwork bool
+	generation  int64
+	controlled  bool
+	// revision is the value of the revision label on the Pods of the current template.
+	revision string
+	// A StatefulSet creates the Pods with an ordinal below partition from keptRevision.
+	partition    int
+	keptRevision string
+}
+
+// controllerFields holds the JSON of a controller, apart from its template.
+type controllerFields struct {
+	Metadata metav1.ObjectMeta
+	Spec     struct {
+		Template       struct{ Spec struct{ HostNetwork bool } }
+		Ordinals       struct{ Start int }
+		UpdateStrategy struct{ RollingUpdate struct{ Partition int } }
+	}
+	Status struct {
+		ObservedGeneration              int64
+		CurrentRevision, UpdateRevision string
+	}
+}
+
+func newController(kind string, fields *controllerFields, text []byte) *controller {
+	meta, spec, status := &fields.Metadata, &fields.Spec, &fields.Status
+	c := &controller{
+		kind: kind, hostNetwork: spec.Template.Spec.HostNetwork, generation: meta.Generation,
+		controlled: metav1.GetControllerOfNoCopy(meta) != nil, revision: meta.Annotations[appsv1.DeprecatedTemplateGeneration],
+	}
+	if kind == "StatefulSet" && status.ObservedGeneration == meta.Generation {
+		c.revision, c.keptRevision = status.UpdateRevision, status.CurrentRevision
+		c.partition = spec.Ordinals.Start + spec.UpdateStrategy.RollingUpdate.Partition
+	}
+	var object struct {
+		Spec struct {
+			Template review.Pod `json:"template"`
+		} `json:"spec"`
+	}
+	if bounded.Unmarshal(text, &object, 0) == nil {
+		c.template = &object.Spec.Template
+	}
+	return c
+}
+
+// isTemplateOf reports whether the Pod with these labels is known to come from the current template.
+func (c *controller) isTemplateOf(labels map[string]string) bool {
+	switch c.kind {
+	case "StatefulSet":
+		return c.revision != "" && c.revision == labels[appsv1.ControllerRevisionHashLabelKey]
+	case "DaemonSet":
+		return c.revision != "" && c.revision == labels["pod-template-generation"]
+	case "Job":
+		return true // its template cannot change while it has Pods
+	}
+	return c.controlled || c.generation == 1 // a Deployment makes a new ReplicaSet for each template
+}
+
+// keepsRevision reports whether a partition makes a StatefulSet create the Pod again from the Pod's own
+// revision, which is not that of its template.
+func (c *controller) keepsRevision(pod string, labels map[string]string) bool {
+	ordinal, err := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:])
+	belowPartition := err == nil && ordinal < c.partition
+	return belowPartition && c.keptRevision != c.revision && c.keptRevision == labels[appsv1.ControllerRevisionHashLabelKey]
+}
+
+// controllerReader lists each kind once, when it is first needed.
+type controllerReader struct {
+	config    *rest.Config
+	namespace string             // empty for all
+	wanted    map[types.UID]bool // the controllers that have Pods
+
+	controllers map[schema.GroupVersionKind]map[types.UID]*controller
+	edited      map[types.NamespacedName]bool
+}
+
+// get returns the controller, or nil if there is none or it is not built in.
+func (r *controllerReader) get(ctx context.Context, ref *metav1.OwnerReference) (*controller, error) {
+	if ref == nil {
+		return nil, nil
+	}
+	kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)
+	resource, builtIn := controllerResources[kind]
+	if !builtIn || r.controllers[kind] != nil {
+		return r.controllers[kind][ref.UID], nil
+	}
+	found := map[types.UID]*controller{}
+	_, err := feed.Items(ctx, r.config, feed.Resource{GroupVersionKind: kind, Resource: resource}, r.namespace, func(text []byte) error {
+		var fields controllerFields
+		err := json.Unmarshal(text, &fields)
+		if err == nil && r.wanted[fields.Metadata.UID] {
+			found[fields.Metadata.UID] = newController(kind.Kind, &fields, text)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.controllers[kind] = found
+	return found[ref.UID], nil
+}
+
+// wasEdited reports whether a Pod's spec has changed since the Pod was created.
+func (r *controllerReader) wasEdited(ctx context.Context, namespace, name string) (bool, error) {
+	if r.edited == nil {
+		edited := map[types.NamespacedName]bool{}
+		pods := feed.Resource{GroupVersionKind: corev1.SchemeGroupVersion.WithKind("Pod"), Resource: "pods"}
+		_, err := feed.Items(ctx, r.config, pods, r.namespace, func(text []byte) error {
+			var pod struct {
+				Metadata struct {
+					Namespace, Name string
+					Generation      int64
+				}
+			}
+			err := json.Unmarshal(text, &pod)
+			if pod.Metadata.Generation > 1 {
+				edited[types.NamespacedName{Namespace: pod.Metadata.Namespace, Name: pod.Metadata.Name}] = true
+			}
+			return err
+		})
+		if err != nil {
+			return false, err
+		}
+		r.edited = edited
+	}
+	return r.edited[types.NamespacedName{Namespace: namespace, Name: name}], nil
+}

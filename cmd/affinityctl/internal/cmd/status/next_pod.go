@@ -1,0 +1,246 @@
+package status
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file predicts the Pods that would replace the running ones while the server is down: the
+// controller's template, after built-in admission and other webhooks.
+
+// replacement is a running Pod and the Pod that would be created in its place.
+type replacement struct {
+	running *review.Pod
+	next    *corev1.Pod // nil if it is only known to differ from the running Pod
+	// confirmed is set if the running Pod shows what other webhooks add to next.
+	confirmed bool
+	source    replacementSource
+}
+
+// replacementSource is equal for the running Pods that have the same replacement.
+type replacementSource struct {
+	controller types.UID
+	node       string // for a DaemonSet
+}
+
+// replacementPredictor predicts the replacements of running Pods.
+type replacementPredictor struct {
+	admission   podmodel.Source
+	controllers *controllerReader
+}
+
+func newReplacementPredictor(config *rest.Config, namespace string, admission podmodel.Source, workloads []*audit.WorkloadRecord) *replacementPredictor {
+	reader := &controllerReader{
+		config: config, namespace: namespace,
+		wanted: map[types.UID]bool{}, controllers: map[schema.GroupVersionKind]map[types.UID]*controller{},
+	}
+	for _, workload := range workloads {
+		for _, standing := range workload.Standings {
+			request, _ := standing.Review()
+			for _, ref := range request.Pod.Metadata.OwnerReferences {
+				reader.wanted[ref.UID] = true
+			}
+		}
+	}
+	return &replacementPredictor{admission: admission, controllers: reader}
+}
+
+// predict returns the replacements for the Pods of a workload.
+func (p *replacementPredictor) predict(ctx context.Context, workload *audit.WorkloadRecord) ([]replacement, error) {
+	var all []replacement
+	var last *review.Request
+	confirmed := map[replacementSource]bool{}
+	for _, standing := range workload.Standings {
+		request, _ := standing.Review()
+		if request.Template != nil || request == last { // similar Pods share a request
+			continue
+		}
+		last = request
+		r, err := p.predictPod(ctx, standing)
+		if err != nil {
+			return nil, err
+		}
+		all, confirmed[r.source] = append(all, r), confirmed[r.source] || r.confirmed
+	}
+	return slices.DeleteFunc(all, func(r replacement) bool { return !r.confirmed && confirmed[r.source] }), nil
+}
+
+func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.Standing) (replacement, error) {
+	request, _ := standing.Review()
+	running := corePod(request.Namespace, &request.Pod)
+	running.Spec.NodeName = "" // the scheduler has set it, unless the template says otherwise
+	original, r := withoutInjection(running), replacement{running: &request.Pod}
+	ref := metav1.GetControllerOfNoCopy(running)
+	owner, err := p.controllers.get(ctx, ref)
+	if err != nil {
+		return r, err
+	}
+	if owner == nil || owner.keepsRevision(standing.Object.Name, running.Labels) {
+		// Without a template, the running Pod stands for the next one.
+		outdated := owner == nil && !followsOperator(standing.Workload, ref, original)
+		if !outdated && !hidesInjection(standing, running, original) {
+			r.next = original
+		}
+		return r, nil
+	}
+	if owner.template == nil {
+		return r, nil
+	}
+
+	sent := corePod(request.Namespace, owner.template)
+	sent.OwnerReferences, r.source.controller = []metav1.OwnerReference{*ref}, ref.UID
+	if pinned := affinityclass.PinnedNodes(&running.Spec); ref.Kind == "DaemonSet" && len(pinned) > 0 {
+		r.source.node = pinned[0]
+		pinDaemonPod(sent, pinned[0], owner.hostNetwork)
+	}
+	r.next = sent.DeepCopy()
+	podmodel.Admit(r.next, p.admission)
+	if sameScheduling(withoutInjection(r.next), original) {
+		r.confirmed = true
+		return r, nil
+	}
+
+	// The difference is the work of other webhooks only if nothing else explains it.
+	if !owner.isTemplateOf(running.Labels) || hidesInjection(standing, running, original) {
+		return r, nil
+	}
+	edited, err := p.controllers.wasEdited(ctx, request.Namespace, standing.Object.Name)
+	if err != nil || edited {
+		return r, err
+	}
+	r.confirmed = true
+	copyScheduling(r.next, original, sent)
+	return r, nil
+}
+
+// corePod returns a Pod with the fields that replay compares. It shares memory with its argument.
+func corePod(namespace string, from *review.Pod) *corev1.Pod {
+	meta, spec := &from.Metadata, &from.Spec
+	pod := &corev1.Pod{Spec: spec.PodSpec()}
+	pod.Namespace, pod.Labels, pod.Annotations, pod.OwnerReferences = namespace, meta.Labels, meta.Annotations, meta.OwnerReferences
+	pod.Spec.NodeName, pod.Spec.SchedulingGates = spec.NodeName, spec.SchedulingGates
+	pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = spec.Tolerations, spec.TopologySpreadConstraints
+	if spec.RuntimeClassName != "" {
+		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
+	}
+	return pod
+}
+
+func withoutInjection(pod *corev1.Pod) *corev1.Pod {
+	original := pod.DeepCopy()
+	affinityclass.RecordedInjection(pod.Annotations).Revert(original)
+	delete(original.Annotations, affinityclass.InjectedAnnotation)
+	return original
+}
+
+func nodeAffinityOf(pod *corev1.Pod) corev1.NodeAffinity {
+	if pod.Spec.Affinity == nil || pod.Spec.Affinity.NodeAffinity == nil {
+		return corev1.NodeAffinity{}
+	}
+	return *pod.Spec.Affinity.NodeAffinity
+}
+
+func requiredTerms(pod *corev1.Pod) *corev1.NodeSelector {
+	return nodeAffinityOf(pod).RequiredDuringSchedulingIgnoredDuringExecution
+}
+
+// missingTolerations returns the tolerations of one Pod that another lacks.
+func missingTolerations(of, in *corev1.Pod) []corev1.Toleration {
+	return slices.DeleteFunc(slices.Clone(of.Spec.Tolerations), func(wanted corev1.Toleration) bool {
+		return slices.ContainsFunc(in.Spec.Tolerations, func(t corev1.Toleration) bool { return equality.Semantic.DeepEqual(t, wanted) })
+	})
+}
+
+func sameScheduling(a, b *corev1.Pod) bool {
+	sameKey := func(a, b corev1.TopologySpreadConstraint) bool { return a.TopologyKey == b.TopologyKey }
+	return labels.Equals(a.Spec.NodeSelector, b.Spec.NodeSelector) &&
+		equality.Semantic.DeepEqual(nodeAffinityOf(a), nodeAffinityOf(b)) &&
+		len(missingTolerations(a, b))+len(missingTolerations(b, a)) == 0 &&
+		slices.EqualFunc(a.Spec.TopologySpreadConstraints, b.Spec.TopologySpreadConstraints, sameKey)
+}
+
+// copyScheduling gives next the scheduling fields of a running Pod without its injection. It keeps a class
+// that was injected into the template, because the controller sends that.
+func copyScheduling(next, original, sent *corev1.Pod) {
+	next.Spec.NodeSelector, next.Spec.Tolerations = original.Spec.NodeSelector, original.Spec.Tolerations
+	next.Spec.TopologySpreadConstraints = original.Spec.TopologySpreadConstraints
+	if !equality.Semantic.DeepEqual(nodeAffinityOf(withoutInjection(sent)), nodeAffinityOf(original)) {
+		next.Spec.Affinity = original.Spec.Affinity
+	}
+	if affinityclass.RecordedInjection(sent.Annotations) != nil {
+		next.Spec.NodeSelector = labels.Merge(original.Spec.NodeSelector, sent.Spec.NodeSelector)
+		next.Spec.Tolerations = slices.Concat(original.Spec.Tolerations, missingTolerations(sent, original))
+	}
+}
+
+// hidesInjection reports whether a running Pod seems to have an injection that cannot be removed, because
+// a later webhook has dropped the record or changed the injected terms.
+func hidesInjection(standing *audit.Standing, running, original *corev1.Pod) bool {
+	if record := affinityclass.RecordedInjection(running.Annotations); record != nil {
+		return record.NodeAffinity != nil && equality.Semantic.DeepEqual(requiredTerms(running), requiredTerms(original))
+	}
+	return !standing.Outdated && slices.ContainsFunc(standing.Workload.Standings, func(other *audit.Standing) bool {
+		return other.Path != "" && other.Injected
+	})
+}
+
+// followsOperator reports whether a Pod has the scheduling fields of some role in its operator's resource.
+// It returns true if that resource has no known roles.
+func followsOperator(workload *audit.WorkloadRecord, controller *metav1.OwnerReference, pod *corev1.Pod) bool {
+	hasRoles := false
+	for _, standing := range workload.Standings {
+		request, _ := standing.Review()
+		if controller == nil || request.Template == nil || request.Template.Owner.UID != controller.UID {
+			continue
+		}
+		role := corePod(request.Namespace, &request.Pod)
+		hasSelector := labels.SelectorFromValidatedSet(role.Spec.NodeSelector).Matches(labels.Set(pod.Spec.NodeSelector))
+		hasTerms := requiredTerms(role) == nil || equality.Semantic.DeepEqual(requiredTerms(role), requiredTerms(pod))
+		if hasSelector && hasTerms && len(missingTolerations(role, pod)) == 0 {
+			return true
+		}
+		hasRoles = true
+	}
+	return !hasRoles
+}
+
+// pinDaemonPod changes a Pod as the DaemonSet controller does for a node.
+func pinDaemonPod(pod *corev1.Pod, node string, hostNetwork bool) {
+	affinity := nodeAffinityOf(pod)
+	affinity.RequiredDuringSchedulingIgnoredDuringExecution = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+		MatchFields: []corev1.NodeSelectorRequirement{{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}},
+	}}}
+	pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &affinity}
+
+	taints := []corev1.Taint{
+		{Key: corev1.TaintNodeNotReady, Effect: corev1.TaintEffectNoExecute},
+		{Key: corev1.TaintNodeUnreachable, Effect: corev1.TaintEffectNoExecute},
+		{Key: corev1.TaintNodeDiskPressure, Effect: corev1.TaintEffectNoSchedule},
+		{Key: corev1.TaintNodeMemoryPressure, Effect: corev1.TaintEffectNoSchedule},
+		{Key: corev1.TaintNodePIDPressure, Effect: corev1.TaintEffectNoSchedule},
+		{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule},
+	}
+	if hostNetwork {
+		taints = append(taints, corev1.Taint{Key: corev1.TaintNodeNetworkUnavailable, Effect: corev1.TaintEffectNoSchedule})
+	}
+	tolerations := slices.Clone(pod.Spec.Tolerations)
+	for _, taint := range taints {
+		added := corev1.Toleration{Key: taint.Key, Operator: corev1.TolerationOpExists, Effect: taint.Effect}
+		tolerations = slices.DeleteFunc(tolerations, func(own corev1.Toleration) bool { return added.MatchToleration(&own) })
+		tolerations = append(tolerations, added)
+	}
+	pod.Spec.Tolerations = tolerations
+}
