@@ -16,20 +16,25 @@ import (
 // This file supports fail-static mode, in which an admission policy checks node selectors while the
 // server is unavailable.
 
-// StaticMark is the annotation that the mutating webhook sets on a new Pod when failStatic is on. An
+// StaticMark is the annotation that the mutating webhook sets on a new Pod. With failStatic, an
 // admission policy validates the Pods that lack it. Forging it gains nothing, because a Pod that has
 // it must pass the validating webhook.
 const StaticMark = "affinity.cozystack.io/asked"
 
+// markLabel repeats StaticMark for the policy's objectSelector, which the API server checks before it
+// needs the policy's parameters. It has its own prefix, because older servers warn about unknown keys
+// under ours.
+const markLabel = "webhook.affinity.cozystack.io/asked"
+
 // replayedLabel is set by the admission policy that replays decisions while the server is down.
 const replayedLabel = "affinity.cozystack.io/replayed"
 
-// Mark returns the patch that sets StaticMark. It also removes the label that hands a Pod to the replay
-// policies, because the server decides on this Pod itself.
+// Mark returns the patch that sets StaticMark and its label. It also removes the label that hands a Pod
+// to the replay policies, because the server decides on this Pod itself.
 func Mark(req *Request) []PatchOp {
 	meta := &req.Pod.Metadata
 	return append(patchMap("annotations", meta.Annotations, map[string]string{StaticMark: "true"}, LabelSet{StaticMark}),
-		patchMap("labels", meta.Labels, nil, LabelSet{replayedLabel})...)
+		patchMap("labels", meta.Labels, map[string]string{markLabel: "true"}, LabelSet{markLabel, replayedLabel})...)
 }
 
 // Static is the part of the policy that can be enforced with a Pod's nodeSelector alone, for example
