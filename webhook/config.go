@@ -28,8 +28,8 @@ type Config struct {
 	// Record, if set, receives a replayable recording of each Pod review. The Reviewer's reads
 	// must then be wrapped with review.RecordReads. Record must not block.
 	Record func(*review.Recording)
-	// Mark adds an annotation to each new Pod to show that the server has seen it. The fail-static
-	// admission policy validates the Pods that lack the annotation.
+	// Mark adds an annotation and a label to each new Pod to show that the server has seen it. The
+	// fail-static admission policy validates the Pods that lack them.
 	Mark bool
 	// Load is shared by all handlers of a server. If it is nil, each handler has its own.
 	Load *Load

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -88,9 +89,15 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 			return response{}, errNotPod
 		}
 		reviewRequest := &review.Request{Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: req.Object.Metadata.NotBefore(time.Now())}
+		var ops []review.PatchOp
+		if config.Mark && req.Object.Metadata.Labels == nil {
+			// The derived labels and the mark would each create the map, and the second would replace the first.
+			reviewRequest.Pod.Metadata.Labels = map[string]string{}
+			ops = append(ops, review.PatchOp{Op: "add", Path: "/metadata/labels", Value: map[string]string{}})
+		}
 		mutation := config.Reviewer.Mutate(ctx, reviewRequest, config.Labels)
 		reviewRequest.Pod = mutation.Pod
-		ops := append(mutation.Patch, review.Terms(reviewRequest)...)
+		ops = slices.Concat(ops, mutation.Patch, review.Terms(reviewRequest))
 		if config.Mark {
 			ops = append(ops, review.Mark(reviewRequest)...)
 		}

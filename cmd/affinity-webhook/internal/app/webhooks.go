@@ -38,7 +38,6 @@ func (s *server) setUpWebhooks() error {
 		Metrics:  webhook.NewMetrics(metrics.Registry),
 		Limits:   o.limits,
 		Load:     webhook.NewLoad(o.limits),
-		Mark:     o.failStatic.isSet(),
 		Log:      s.manager.GetLogger().WithName("webhook"),
 	}
 	if o.previews {
@@ -68,7 +67,11 @@ func (s *server) setUpWebhooks() error {
 
 	register := s.manager.GetWebhookServer().Register
 	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {
-		register("/mutate-pod"+suffix, webhook.MutatePodInMode(config, mode))
+		// In deny mode every replica marks Pods, because failStatic can be turned on before the replica is
+		// replaced. In the other modes the mark covers the moment in which a namespace changes its mode.
+		marking := config
+		marking.Mark = mode == policy.Deny || o.failStatic.isSet()
+		register("/mutate-pod"+suffix, webhook.MutatePodInMode(marking, mode))
 		register("/validate-pod"+suffix, webhook.ValidatePod(config, mode))
 		register("/validate-workload"+suffix, webhook.ValidateWorkload(config, mode))
 		register("/mutate-helmrelease"+suffix, webhook.MutateReleaseInMode(config, mode))
