@@ -41,9 +41,10 @@ resources:
     memory: 128Mi
   limits:
     memory: 512Mi
-# Node selector of the server Pods.
+# Node selector of the server Pods, in addition to kubernetes.io/os: linux.
 nodeSelector: {}
-# Tolerations of the server Pods.
+# Tolerations of the server Pods. They leave a failed node after 30 seconds unless one of these
+# tolerates its taint.
 tolerations: []
 # Affinity of the server Pods.
 affinity: {}

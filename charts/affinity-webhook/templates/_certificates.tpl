@@ -18,27 +18,45 @@
 {{- end }}
 {{- end }}
 
-{{/*
-The data of the helm provider's Secret, as JSON. An upgrade reads it from the installed Secret.
-A new certificate is cached in the root context, so that all templates see the same one.
-Nothing renews it, so the serving certificate is valid for as long as its CA.
-*/}}
-{{- define "affinity-webhook.helmCertificate" -}}
-{{- if not (hasKey . "helmCertificate") }}
-{{- $data := (lookup "v1" "Secret" .Release.Namespace (include "affinity-webhook.certificateSecret" .)).data | default dict }}
-{{- if not (and (get $data "ca.crt") (get $data "tls.crt") (get $data "tls.key")) }}
+{{/* A new CA and serving certificate, as the JSON of a Secret's data. Nothing renews them, so both last ten years. */}}
+{{- define "affinity-webhook.newCertificate" -}}
 {{- $name := include "affinity-webhook.fullname" . }}
 {{- $host := printf "%s.%s.svc" $name .Release.Namespace }}
 {{- $ca := genCA (print $name "-ca") 3650 }}
 {{- $leaf := genSignedCert $name nil (list $host (print $host ".cluster.local")) 3650 $ca }}
-{{- $data = dict "ca.crt" (b64enc $ca.Cert) "tls.crt" (b64enc $leaf.Cert) "tls.key" (b64enc $leaf.Key) }}
-{{- end }}
-{{- $_ := set . "helmCertificate" (pick $data "ca.crt" "tls.crt" "tls.key") }}
-{{- end }}
-{{- toJson .helmCertificate }}
+{{- dict "ca.crt" (b64enc $ca.Cert) "tls.crt" (b64enc $leaf.Cert) "tls.key" (b64enc $leaf.Key) | toJson }}
 {{- end }}
 
-{{/* The base64-encoded caBundle of every webhook. It is empty when cert-manager injects it. */}}
+{{/*
+The data of the helm provider's two Secrets, as a JSON list: the serving certificate and the next one.
+An upgrade reads them from the cluster. If the first was deleted, the next one takes its place. The
+API server trusts that one already, and so does the previous revision after a rollback.
+The result is cached in the root context, so that all templates see the same one.
+*/}}
+{{- define "affinity-webhook.helmCertificates" -}}
+{{- if not (hasKey . "helmCertificates") }}
+{{- $name := include "affinity-webhook.certificateSecret" . }}
+{{- $certificates := list }}
+{{- range list $name (print $name "-next") }}
+{{- $data := pick ((lookup "v1" "Secret" $.Release.Namespace .).data | default dict) "ca.crt" "tls.crt" "tls.key" }}
+{{- if eq (values $data | compact | len) 3 }}{{ $certificates = append $certificates $data }}{{ end }}
+{{- end }}
+{{- /* An upgrade that failed between the two Secrets leaves them equal. */}}
+{{- $certificates = uniq $certificates }}
+{{- range until (sub 2 (len $certificates) | int) }}
+{{- $certificates = append $certificates (include "affinity-webhook.newCertificate" $ | fromJson) }}
+{{- end }}
+{{- $_ := set . "helmCertificates" $certificates }}
+{{- end }}
+{{- toJson .helmCertificates }}
+{{- end }}
+
+{{/* The data of the Secret that the server mounts with the helm provider, as JSON. */}}
+{{- define "affinity-webhook.helmCertificate" -}}
+{{- include "affinity-webhook.helmCertificates" . | fromJsonArray | first | toJson }}
+{{- end }}
+
+{{/* The base64-encoded CA of the serving certificate. It is empty when cert-manager injects it. */}}
 {{- define "affinity-webhook.caBundle" -}}
 {{- $provider := include "affinity-webhook.certificateProvider" . }}
 {{- if eq $provider "helm" }}
@@ -56,6 +74,57 @@ Nothing renews it, so the serving certificate is valid for as long as its CA.
 {{- end }}
 {{- b64enc $bundle }}
 {{- end }}
+{{- end }}
+
+{{/* Identifies the CA in the server's Pod template, so that a new CA replaces the replicas. Empty with cert-manager. */}}
+{{- define "affinity-webhook.certificateChecksum" -}}
+{{- with include "affinity-webhook.caBundle" . }}{{ sha256sum . }}{{ end }}
+{{- end }}
+
+{{/* Returns "true" if a replica was started with another Secret or CA than the ones being rendered. */}}
+{{- define "affinity-webhook.oldCertificateInUse" -}}
+{{- $secret := include "affinity-webhook.certificateSecret" . }}
+{{- $checksum := include "affinity-webhook.certificateChecksum" . }}
+{{- $inUse := false }}
+{{- range include "affinity-webhook.installedReplicas" . | fromJsonArray }}
+{{- if or (ne .certificateSecret $secret) (ne .certificateChecksum $checksum) }}{{ $inUse = true }}{{ end }}
+{{- end }}
+{{- if $inUse }}true{{ end }}
+{{- end }}
+
+{{/*
+The base64-encoded caBundle of every webhook, cached in the root context. It keeps the installed CAs
+until an upgrade finds no replica that needs them. They are read from the release-touch configuration,
+which stays when an admin deletes the other two.
+
+cert-manager adds its CA to the bundle that it finds. A bundle with several CAs is then rendered again
+as it is, because Helm 3 would remove the whole field if the chart stopped rendering it.
+*/}}
+{{- define "affinity-webhook.trustedCAs" -}}
+{{- if not (hasKey . "trustedCAs") }}
+{{- $provider := include "affinity-webhook.certificateProvider" . }}
+{{- $bundle := include "affinity-webhook.caBundle" . | b64dec }}
+{{- if eq $provider "helm" }}
+{{- $next := include "affinity-webhook.helmCertificates" . | fromJsonArray | last }}
+{{- $bundle = print $bundle (get $next "ca.crt" | b64dec) }}
+{{- end }}
+{{- $name := printf "0-%s-release-touch" (include "affinity-webhook.fullname" .) }}
+{{- $installed := "" }}
+{{- range (lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" $name).webhooks }}
+{{- $installed = .clientConfig.caBundle | default "" | b64dec }}
+{{- end }}
+{{- $installedCAs := regexFindAll "(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----" $installed -1 }}
+{{- $inUse := include "affinity-webhook.oldCertificateInUse" . }}
+{{- if eq $provider "cert-manager" }}
+{{- if or $inUse (gt (len $installedCAs) 1) }}{{ $bundle = $installed }}{{ end }}
+{{- else if $inUse }}
+{{- range $installedCAs }}
+{{- if not (contains . $bundle) }}{{ $bundle = printf "%s\n%s\n" (trim $bundle) . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $_ := set . "trustedCAs" (b64enc $bundle) }}
+{{- end }}
+{{- .trustedCAs }}
 {{- end }}
 
 {{/*

@@ -16,6 +16,25 @@ tests:
       - equal: {path: "spec.template.spec.topologySpreadConstraints[0].topologyKey", value: kubernetes.io/hostname}
       - equal: {path: "spec.template.spec.topologySpreadConstraints[1].topologyKey", value: topology.kubernetes.io/zone}
 
+  - it: selects Linux and leaves a failed node early, after the user's settings
+    template: server/deployment.yaml
+    set:
+      nodeSelector: {pool: system}
+      tolerations: [{operator: Exists}]
+    asserts:
+      - equal: {path: spec.template.spec.nodeSelector, value: {kubernetes.io/os: linux, pool: system}}
+      - equal:
+          path: spec.template.spec.tolerations
+          value:
+            - {operator: Exists}
+            - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+            - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+
+  - it: has no matchLabelKeys, which make a restored Pod invalid
+    template: server/deployment.yaml
+    asserts:
+      - notExists: {path: "spec.template.spec.topologySpreadConstraints[*].matchLabelKeys"}
+
   - it: starts a new replica before it stops an old one
     template: server/deployment.yaml
     asserts:

@@ -16,6 +16,7 @@ tests:
     asserts:
       - equal: {path: spec.template.spec.automountServiceAccountToken, value: false}
       - notExists: {path: spec.template.spec.serviceAccountName}
+      - equal: {path: spec.template.spec.nodeSelector, value: {kubernetes.io/os: linux}}
       - contains: {path: "spec.template.spec.containers[0].args", content: --behind-proxy}
       - notMatchRegex: {path: "spec.template.spec.containers[0].args[6]", pattern: token}
       - equal: {path: "spec.template.spec.containers[0].securityContext.readOnlyRootFilesystem", value: true}

@@ -12,6 +12,19 @@ groups:
           summary: No replica of the affinity webhook is running
           description: >-
             Pods cannot be created in namespaces in deny mode. See docs/operations/outages.md.
+      - alert: AffinityWebhookUnreachable
+        # These are metrics of the API server. It counts a failed call in one of them, by failurePolicy.
+        expr: >-
+          sum(rate(apiserver_admission_webhook_rejection_count{name=~".*-pod.*.affinity.cozystack.io",error_type="calling_webhook_error"}[5m])) > 0
+          or sum(rate(apiserver_admission_webhook_fail_open_count{name=~".*-pod.*.affinity.cozystack.io"}[5m])) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The API server cannot call the affinity webhook
+          description: >-
+            Pods in deny mode are rejected, or left to failStatic, although replicas may be running. Run
+            affinityctl status, and check the certificate, the Service and the network policy.
       - alert: AffinityWebhookCannotTell
         expr: sum(rate(affinity_review_total{verdict="Unknown"}[5m])) > 0
         for: 10m
@@ -31,11 +44,8 @@ groups:
           description: >-
             Add the kind to the chart value extraOwnerKinds. The denial and the server's log name it.
       - alert: AffinityWebhookPanic
-        # "p.*" matches why="panic" and why="preview". The second clause catches the first panic,
-        # which creates the series and so is invisible to increase().
-        expr: >-
-          increase(affinity_review_failed_total{why=~"p.*"}[15m]) > 0
-          or affinity_review_failed_total{why="panic"} unless affinity_review_failed_total{why="panic"} offset 15m
+        # "p.*" matches why="panic" and why="preview".
+        expr: increase(affinity_review_failed_total{why=~"p.*"}[15m]) > 0
         labels:
           severity: warning
         annotations:

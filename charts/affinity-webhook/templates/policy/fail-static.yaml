@@ -14,6 +14,28 @@ The last field of an entry holds the annotations from that time.
     only the affinity webhook can validate this Pod: the class settings of its namespace
     have changed since the webhook last ran
 {{- end }}
+{{- /*
+A variable: the chart no longer puts the Pod's namespace in deny mode. When a value takes a namespace
+out, the webhooks stop marking its Pods about a second before the API server reloads the bindings. Helm
+updates the ConfigMap before both, so the policy reads the new scope from its annotations.
+*/}}
+{{- define "affinity-webhook.namespaceLeftScope" -}}
+- name: leftScope
+  expression: >-
+    request.namespace in params.metadata.?annotations[?'affinity-webhook/excluded-namespaces'].orValue('').split(',')
+    || (!('affinity.cozystack.io/enforce' in namespaceObject.metadata.labels)
+    && params.metadata.?annotations[?'affinity-webhook/platform-deny-labels'].optMap(selected,
+    !namespaceObject.metadata.labels.exists(k, k in selected.split(',') || k + '=' + namespaceObject.metadata.labels[k] in selected.split(','))).orValue(false))
+{{- end }}
+{{- /* The labels that put a namespace in deny mode through platformNamespaces: "key" or "key=a,key=b". */}}
+{{- define "affinity-webhook.platformDenyLabels" -}}
+{{- $platform := .Values.platformNamespaces }}
+{{- if and $platform.labelKey (eq $platform.mode "deny") }}
+{{- $pairs := list }}
+{{- range $platform.labelValues }}{{ $pairs = append $pairs (printf "%s=%s" $platform.labelKey .) }}{{ end }}
+{{- join "," $pairs | default $platform.labelKey }}
+{{- end }}
+{{- end }}
 {{- if .Values.failStatic }}
 {{- /*
 Validates Pods in deny mode that the mutating webhook did not mark, because the server was down
@@ -29,11 +51,18 @@ A Pod on which a decision was replayed is validated by the policy in replay.yaml
 {{- end }}
 {{- $_ := set $spec "matchConditions" (append $spec.matchConditions $asked) }}
 {{- $_ = set $spec "validations" (concat $spec.validations (include "affinity-webhook.namespaceUnchanged" . | fromYamlArray)) }}
-{{- range $spec.validations }}{{ $_ = set . "message" (print "the affinity webhook did not answer; " .message) }}{{ end }}
+{{- $_ = set $spec "variables" (concat $spec.variables (include "affinity-webhook.namespaceLeftScope" . | fromYamlArray)) }}
+{{- range $spec.validations }}
+{{- $_ = set . "expression" (printf "variables.leftScope || (%s)" .expression) }}
+{{- $_ = set . "message" (print "the affinity webhook did not answer; " .message) }}
+{{- end }}
 {{- $_ = set (first $spec.validations) "message" "the affinity webhook did not answer, and failStatic does not cover this Pod; run: affinityctl status" }}
 {{- /* The validating webhook receives every update that matters, and fails closed. */}}
 {{- $_ = set (first $spec.matchConstraints.resourceRules) "operations" (list "CREATE") }}
-{{- range list "namespaceSelector" "objectSelector" }}{{ $_ = set $spec.matchConstraints . dict }}{{ end }}
+{{- $_ = set $spec.matchConstraints "namespaceSelector" dict }}
+{{- /* The API server needs the parameter before it evaluates a match condition, but not for a selector. */}}
+{{- $unmarked := dict "key" "webhook.affinity.cozystack.io/asked" "operator" "DoesNotExist" }}
+{{- $_ = set $spec.matchConstraints "objectSelector" (dict "matchExpressions" (list $unmarked)) }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -70,6 +99,9 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
+  annotations:
+    affinity-webhook/excluded-namespaces: {{ join "," .Values.excludedNamespaces | quote }}
+    affinity-webhook/platform-deny-labels: {{ include "affinity-webhook.platformDenyLabels" . | quote }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,12 +1,16 @@
 {{- if eq (include "affinity-webhook.certificateProvider" .) "helm" }}
+{{- $certificates := include "affinity-webhook.helmCertificates" . | fromJsonArray }}
+{{- range $i, $suffix := list "" "-next" }}
+---
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ include "affinity-webhook.certificateSecret" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "affinity-webhook.certificateSecret" $ }}{{ $suffix }}
+  namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "affinity-webhook.labels" . | nindent 4 }}
+    {{- include "affinity-webhook.labels" $ | nindent 4 }}
 type: kubernetes.io/tls
 data:
-  {{- include "affinity-webhook.helmCertificate" . | fromJson | toYaml | nindent 2 }}
+  {{- index $certificates $i | toYaml | nindent 2 }}
+{{- end }}
 {{- end }}

@@ -4,7 +4,8 @@
 {{- $probePort := .Values.server.probePort | default 8081 | int }}
 {{- if ne (list $port $metricsPort $probePort | uniq | len) 3 }}
 {{- fail (printf "server.port (%d), server.metricsPort (%d) and server.probePort (%d) must be three different ports" $port $metricsPort $probePort) }}
-{{- end -}}
+{{- end }}
+{{- include "affinity-webhook.checkFailStaticChange" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -37,9 +38,11 @@ spec:
         {{- end }}
       annotations:
         checksum/config: {{ pick .Values "deliveries" "valuesFrom" | toJson | sha256sum }}
-        {{- if eq (include "affinity-webhook.certificateProvider" .) "helm" }}
-        checksum/certificate: {{ include "affinity-webhook.caBundle" . | sha256sum }}
+        {{- with include "affinity-webhook.certificateChecksum" . }}
+        checksum/certificate: {{ . }}
         {{- end }}
+        # This replica marks Pods whatever its flags, so a later upgrade may change failStatic.
+        affinity-webhook/marks-pods: "true"
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -61,25 +64,29 @@ spec:
       securityContext:
         {{- include "affinity-webhook.podSecurityContext" . | nindent 8 }}
       # Spreading is only a preference: two replicas on one node are better than one replica.
+      # There are no matchLabelKeys, because they make a restored copy of the Pod invalid.
       topologySpreadConstraints:
         {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - topologyKey: {{ . }}
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
-          matchLabelKeys:
-            - pod-template-hash
           labelSelector:
             matchLabels:
               {{- include "affinity-webhook.selectorLabels" $ | nindent 14 }}
         {{- end }}
-      {{- with .Values.nodeSelector }}
       nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
+        {{- include "affinity-webhook.overlay" (list (dict "kubernetes.io/os" "linux") .Values.nodeSelector) | nindent 8 }}
+      # Leave a failed node after 30 seconds. Of two tolerations for a taint, the first applies.
       tolerations:
+        {{- with .Values.tolerations }}
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- end }}
+        {{- range list "not-ready" "unreachable" }}
+        - key: node.kubernetes.io/{{ . }}
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
+        {{- end }}
       {{- with .Values.affinity }}
       affinity:
         {{- toYaml . | nindent 8 }}

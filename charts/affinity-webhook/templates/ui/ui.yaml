@@ -26,6 +26,8 @@ spec:
         {{- toYaml $labels | nindent 8 }}
     spec:
       automountServiceAccountToken: false
+      nodeSelector:
+        kubernetes.io/os: linux
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}

@@ -1,0 +1,54 @@
+{{/*
+What an upgrade reads from the running installation, and the changes that it refuses. lookup finds
+nothing offline (helm template, Argo CD). docs/adr/0010-fail-static.md explains the transitions.
+*/}}
+
+{{/*
+The server's Pods that serve or may still start, as a JSON list of name, marksPods, certificateSecret
+and certificateChecksum. A terminating Pod counts, because it still answers on open connections.
+*/}}
+{{- define "affinity-webhook.installedReplicas" -}}
+{{- $selector := include "affinity-webhook.selectorLabels" . | fromYaml }}
+{{- $replicas := list }}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+{{- $labels := pick (.metadata.labels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+{{- $finished := has .status.phase (list "Succeeded" "Failed") }}
+{{- if and (deepEqual $labels $selector) (not $finished) }}
+{{- $annotations := .metadata.annotations | default dict }}
+{{- $secret := "" }}
+{{- range .spec.volumes }}{{ if eq .name "certs" }}{{ $secret = .secret.secretName }}{{ end }}{{ end }}
+{{- $replicas = append $replicas (dict "name" .metadata.name "marksPods" (hasKey $annotations "affinity-webhook/marks-pods")
+  "certificateSecret" $secret "certificateChecksum" (get $annotations "checksum/certificate")) }}
+{{- end }}
+{{- end }}
+{{- toJson $replicas }}
+{{- end }}
+
+{{/*
+Fails if this upgrade turns failStatic on or off while some Pod would not be marked. The webhooks and the
+policy never change at the same instant, and in between an unmarked Pod is either not validated or denied.
+*/}}
+{{- define "affinity-webhook.checkFailStaticChange" -}}
+{{- with lookup "apps/v1" "Deployment" .Release.Namespace (include "affinity-webhook.fullname" .) }}
+{{- $args := list }}
+{{- range .spec.template.spec.containers }}{{ $args = concat $args (.args | default list) }}{{ end }}
+{{- $wasOn := contains " --fail-static=" (join " " $args) }}
+{{- $on := not (not $.Values.failStatic) }}
+{{- if ne $on $wasOn }}
+{{- range include "affinity-webhook.installedReplicas" $ | fromJsonArray }}
+{{- if not .marksPods }}
+{{- fail (printf "failStatic cannot change while Pod %s of an older release runs. Take two steps: first upgrade with failStatic=%t and wait until the old Pods are gone, then upgrade with failStatic=%t" .name $wasOn $on) }}
+{{- end }}
+{{- end }}
+{{- if and $on (has "--pod-labels=false" $args) }}
+{{- fail "failStatic cannot be turned on while server.podLabels=false lets Pods skip the mutating webhook. Take two steps: first upgrade with failStatic=false,server.podLabels=true, then with failStatic=true,server.podLabels=false" }}
+{{- end }}
+{{- if and $wasOn (not (include "affinity-webhook.labelsPods" $)) }}
+{{- fail "failStatic cannot be turned off while server.podLabels=false lets Pods skip the mutating webhook. Take two steps: first upgrade with failStatic=false,server.podLabels=true, then with server.podLabels=false" }}
+{{- end }}
+{{- if and $on (not .status.readyReplicas) }}
+{{- fail "failStatic cannot be turned on while no replica of the server is ready: Pods would not be validated until the API server has loaded the policy. Take two steps: first repair the server with failStatic=false, then upgrade with failStatic=true" }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
