@@ -54,9 +54,7 @@ func newWatchStore(owner *Watch, watcher client.WithWatch, kind *state.Kind) *wa
 		known: map[types.NamespacedName]fingerprint{}, seed: maphash.MakeSeed()}
 }
 
-// hasSynced stays true once the kind was found absent, even while a later first list is running.
-// Otherwise installing Flux could make the server unready and block Flux's own Pods. Objects that
-// the new watch does not have yet are read live.
+// hasSynced reports whether the kind has been listed, or was absent when the API server last answered.
 func (s *watchStore) hasSynced() bool { return s.synced.Load() || s.absent.Load() }
 
 // run watches the kind until ctx ends. The reflector logs and retries failures.
@@ -335,7 +333,10 @@ const maxAbsentInterval = time.Minute
 func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool {
 	for interval, logged := retryInterval, ""; ; {
 		err := s.checkServed(ctx)
-		s.absent.Store(s.kind.Optional && meta.IsNoMatchError(err))
+		notServed := meta.IsNoMatchError(err)
+		if err == nil || notServed { // any other error leaves open whether the kind is served
+			s.absent.Store(s.kind.Optional && notServed)
+		}
 		switch {
 		case err == nil && logged != "":
 			log.Info("the kind is served now")
@@ -343,7 +344,7 @@ func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool 
 		case err == nil:
 			return true
 		case err.Error() == logged:
-		case s.absent.Load():
+		case s.absent.Load() && notServed:
 			log.Info("the cluster does not serve this optional kind; it will be watched if it is installed")
 		default:
 			log.Info("waiting for a kind to be served", "error", err.Error())

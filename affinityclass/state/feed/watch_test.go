@@ -250,6 +250,39 @@ func TestWatch_KindIsAbsentOnlyOnceAPIServerIsReady(t *testing.T) {
 	})
 }
 
+// unreachableClient is a noKindsClient whose discovery fails while down is set.
+type unreachableClient struct {
+	noKindsClient
+	down *atomic.Bool
+}
+
+func (c unreachableClient) RESTMapper() meta.RESTMapper {
+	if c.down.Load() {
+		return unreachableMapper{}
+	}
+	return c.noKindsClient.RESTMapper()
+}
+
+type unreachableMapper struct{ meta.RESTMapper }
+
+func (unreachableMapper) RESTMapping(schema.GroupKind, ...string) (*meta.RESTMapping, error) {
+	return nil, errors.New("connection refused")
+}
+
+func TestWatch_AbsentKindStaysSyncedWhileAPIServerIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var down atomic.Bool
+		w := NewWatch(unreachableClient{down: &down}, state.New(state.Options{}), logr.Discard())
+		go w.kinds[state.HelmRelease].run(t.Context(), logr.Discard())
+		synctest.Wait()
+		down.Store(true)
+		time.Sleep(2 * maxAbsentInterval)
+		if !w.HasSynced(state.HelmRelease) {
+			t.Error("a failed discovery made an absent kind unsynced")
+		}
+	})
+}
+
 // countingClient is a noKindsClient that counts the lookups of kinds.
 type countingClient struct {
 	noKindsClient

@@ -2,12 +2,9 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
@@ -38,7 +35,7 @@ func run(ctx context.Context, o *options) error {
 	if err := o.validate(); err != nil {
 		return err
 	}
-	ctrl.SetLogger(telemetry.NewLogger(&o.zap))
+	telemetry.SetGlobalLogger(telemetry.NewLogger(&o.zap))
 	limit, err := setMemoryLimit()
 	if err != nil {
 		return err
@@ -164,25 +161,15 @@ func (s *server) setUpMonitoring() error {
 		CertDir:      s.options.https.CertDir,
 	})
 	for name, check := range map[string]healthz.Checker{
-		"classes": s.syncedCheck("the watches of AffinityClasses, AffinityExemptions, Tenants and namespaces have not synced yet",
-			state.AffinityClass, state.AffinityExemption, s.state.Options().Tenants.Kind().GroupKind(), state.Namespace),
-		"inventory": s.syncedCheck("the watches of nodes, Pods and the other objects that previews use have not synced yet", feed.Placed()...),
-		"releases":  s.syncedCheck("the watch of HelmReleases has not synced yet", state.HelmRelease),
+		"classes":   syncedCheck(s.watch.HasSynced, state.AffinityClass, state.AffinityExemption, s.state.Options().Tenants.Kind().GroupKind(), state.Namespace),
+		"inventory": syncedCheck(s.watch.HasSynced, feed.Placed()...),
+		"releases":  syncedCheck(s.watch.HasSynced, state.HelmRelease),
 		"webhook":   s.manager.GetWebhookServer().StartedChecker(),
 	} {
-		if err := s.manager.AddReadyzCheck(name, check); err != nil {
+		startup := &startupCheck{check: check, log: s.manager.GetLogger().WithName("readiness").WithValues("check", name)}
+		if err := s.manager.AddReadyzCheck(name, startup.run); err != nil {
 			return err
 		}
 	}
 	return s.manager.AddHealthzCheck("alive", healthz.Ping)
-}
-
-// syncedCheck returns a readiness check that fails with message until the watches of kinds have synced.
-func (s *server) syncedCheck(message string, kinds ...schema.GroupKind) healthz.Checker {
-	return func(*http.Request) error {
-		if s.watch.HasSynced(kinds...) {
-			return nil
-		}
-		return errors.New(message)
-	}
 }

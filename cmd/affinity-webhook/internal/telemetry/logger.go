@@ -1,9 +1,13 @@
 package telemetry
 
 import (
+	"log/slog"
+
 	"github.com/go-logr/logr"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
+	"k8s.io/klog/v2"
+	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 	ctrlzap "sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
@@ -20,7 +24,32 @@ func NewLogger(flags *ctrlzap.Options) logr.Logger {
 	}
 	// controller-runtime disables sampling for a logger that is created at a level this verbose.
 	level := zap.NewAtomicLevelAt(-2)
-	log := ctrlzap.New(ctrlzap.UseFlagOptions(flags), ctrlzap.Level(&level))
+	log := ctrlzap.New(ctrlzap.UseFlagOptions(flags), ctrlzap.Level(&level), ctrlzap.RawZapOpts(zap.WrapCore(dropHealthz)))
 	level.SetLevel(wanted)
 	return log
+}
+
+// SetGlobalLogger sends the output of controller-runtime, client-go and the standard library to log,
+// so that every line has the same format.
+func SetGlobalLogger(log logr.Logger) {
+	ctrllog.SetLogger(log)
+	klog.SetLogger(log)
+	slog.SetDefault(slog.New(logr.ToSlogHandler(log))) // also redirects package log, which net/http uses
+}
+
+// withoutHealthz drops controller-runtime's line for each failed probe, which names neither the check
+// nor the cause. The server logs those itself.
+type withoutHealthz struct{ zapcore.Core }
+
+func dropHealthz(core zapcore.Core) zapcore.Core { return withoutHealthz{core} }
+
+func (c withoutHealthz) With(fields []zapcore.Field) zapcore.Core {
+	return withoutHealthz{c.Core.With(fields)}
+}
+
+func (c withoutHealthz) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+	if entry.LoggerName == "controller-runtime.healthz" {
+		return checked
+	}
+	return c.Core.Check(entry, checked)
 }

@@ -2,9 +2,17 @@ package telemetry
 
 import (
 	"bytes"
+	"encoding/json"
+	"errors"
 	"flag"
+	stdlog "log"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"k8s.io/klog/v2"
+	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	ctrlzap "sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
@@ -39,5 +47,27 @@ func TestNewLogger_DoesNotSample(t *testing.T) {
 				t.Errorf("%d lines at V(1), want %d", got, test.debug)
 			}
 		})
+	}
+}
+
+func TestSetGlobalLogger_EveryLineIsJSON(t *testing.T) {
+	var out bytes.Buffer
+	SetGlobalLogger(NewLogger(&ctrlzap.Options{DestWriter: &out}))
+	klog.Info("from klog")
+	klog.Background().Info("from a contextual logger")
+	stdlog.Print("from net/http")
+	probes := &healthz.Handler{Checks: map[string]healthz.Checker{"failing": func(*http.Request) error { return errors.New("failed") }}}
+	probes.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil))
+
+	var messages []string
+	for line := range bytes.Lines(out.Bytes()) {
+		var entry struct{ Msg string }
+		if err := json.Unmarshal(line, &entry); err != nil {
+			t.Fatalf("%s: %v", line, err)
+		}
+		messages = append(messages, entry.Msg)
+	}
+	if diff := cmp.Diff([]string{"from klog", "from a contextual logger", "from net/http"}, messages); diff != "" {
+		t.Errorf("messages (-want +got):\n%s", diff)
 	}
 }
