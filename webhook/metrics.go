@@ -48,8 +48,21 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		}, []string{"reason"}),
 	}
 	registry.MustRegister(m.reviews, m.seconds, m.hops, m.failed, m.weights, m.tolerated)
-	m.failed.WithLabelValues(failPreview) // start at zero, so that increase() sees the first failure
+	m.startAlertingSeries()
 	return m
+}
+
+// startAlertingSeries creates the series that the chart's alerts read. Prometheus sees no increase in a
+// series that first appears with the value 1.
+func (m *Metrics) startAlertingSeries() {
+	for _, why := range []string{failMalformed, failTooLarge, failOverload, failPanic, failPreview} {
+		m.failed.WithLabelValues(why)
+	}
+	for _, resource := range []string{podResource.Resource, releaseResource.Resource} {
+		for _, reason := range []review.Reason{review.OwnerForbidden, review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable} {
+			m.reviews.WithLabelValues(resource, string(review.Unknown), string(reason), "", "")
+		}
+	}
 }
 
 // The values of the "why" label of affinity_review_failed_total.

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/prometheus/client_golang/prometheus/testutil"
 	admissionv1 "k8s.io/api/admission/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -55,8 +54,8 @@ func TestValidatePod_DeniesViolatingPod(t *testing.T) {
 	if diff := cmp.Diff([]string{message}, s.recorder.messages); diff != "" {
 		t.Errorf("Events: %s", diff)
 	}
-	if n := testutil.CollectAndCount(s.registry, "affinity_review_total"); n != 1 {
-		t.Errorf("got %d series of affinity_review_total", n)
+	if n := s.counter(t, "affinity_review_total"); n != 1 {
+		t.Errorf("counted %v reviews, want 1", n)
 	}
 }
 
@@ -160,9 +159,6 @@ func TestValidatePod_RecoversFromPanicWithoutAdmitting(t *testing.T) {
 	}
 	if n := s.counter(t, "affinity_review_failed_total", "why=panic"); n != 1 {
 		t.Errorf("counted %v panics, want 1", n)
-	}
-	if n := testutil.CollectAndCount(s.registry, "affinity_review_failed_total"); n != 2 {
-		t.Errorf("got %d series, want why=panic and why=preview, which starts at zero", n)
 	}
 }
 
@@ -303,5 +299,20 @@ func TestValidatePod_ReportsPodAdmittedWithUnreadableOwner(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestMutatePod_MarkKeepsDerivedLabels(t *testing.T) {
+	s := newServer(releaseInDC1)
+	s.config.Mark, s.config.Labels = true, review.ClassLabels()
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "db-1", OwnerReferences: []metav1.OwnerReference{
+		{APIVersion: "helm.toolkit.fluxcd.io/v2", Kind: "HelmRelease", Name: "db", UID: "r1"},
+	}}}
+	got := mutate(t, s, pod)
+	if diff := cmp.Diff(map[string]string{policy.ClassLabel: "dc1", "webhook.affinity.cozystack.io/asked": "true"}, got.Labels); diff != "" {
+		t.Errorf("labels (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(map[string]string{review.StaticMark: "true"}, got.Annotations); diff != "" {
+		t.Errorf("annotations (-want +got):\n%s", diff)
 	}
 }

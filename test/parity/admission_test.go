@@ -105,16 +105,21 @@ func verdictFromMetrics(t *testing.T, registry *prometheus.Registry) (verdict, r
 	if err != nil {
 		t.Fatal(err)
 	}
+	var counted []map[string]string
 	for _, family := range families {
-		if family.GetName() != "affinity_review_total" || len(family.GetMetric()) != 1 {
-			continue
+		for _, series := range family.GetMetric() {
+			if family.GetName() != "affinity_review_total" || series.GetCounter().GetValue() == 0 {
+				continue
+			}
+			labels := map[string]string{}
+			for _, label := range series.GetLabel() {
+				labels[label.GetName()] = label.GetValue()
+			}
+			counted = append(counted, labels)
 		}
-		labels := map[string]string{}
-		for _, label := range family.GetMetric()[0].GetLabel() {
-			labels[label.GetName()] = label.GetValue()
-		}
-		return labels["verdict"], labels["reason"]
 	}
-	t.Fatal("the metrics contain no review")
-	return "", ""
+	if len(counted) != 1 {
+		t.Fatalf("the metrics count reviews in %d series, want 1: %v", len(counted), counted)
+	}
+	return counted[0]["verdict"], counted[0]["reason"]
 }

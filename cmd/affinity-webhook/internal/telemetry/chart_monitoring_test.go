@@ -35,7 +35,10 @@ func chartExpressions(t *testing.T) map[string]string {
 	t.Helper()
 	found := map[string]string{}
 	for _, rule := range chartAlerts(t) {
-		found["alert "+rule.Alert] = rule.Expr
+		// make test-nodes checks that a real API server has the series of the other alert.
+		if rule.Alert != "AffinityWebhookUnreachable" {
+			found["alert "+rule.Alert] = rule.Expr
+		}
 	}
 	for _, panel := range chartDashboard(t) {
 		for _, target := range panel.Targets {
