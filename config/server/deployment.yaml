@@ -26,6 +26,8 @@ spec:
         app.kubernetes.io/instance: affinity-webhook
       annotations:
         checksum/config: 3337cbeda3f6e32d235af0cd7109453572cb1e4f015aeedbf2a15c03c58244f8
+        # This replica marks Pods whatever its flags, so a later upgrade may change failStatic.
+        affinity-webhook/marks-pods: "true"
     spec:
       serviceAccountName: affinity-webhook
       priorityClassName: system-cluster-critical
@@ -39,12 +41,11 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       # Spreading is only a preference: two replicas on one node are better than one replica.
+      # There are no matchLabelKeys, because they make a restored copy of the Pod invalid.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
-          matchLabelKeys:
-            - pod-template-hash
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: affinity-webhook
@@ -52,12 +53,22 @@ spec:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
-          matchLabelKeys:
-            - pod-template-hash
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: affinity-webhook
               app.kubernetes.io/instance: affinity-webhook
+      nodeSelector:
+        kubernetes.io/os: linux
+      # Leave a failed node after 30 seconds. Of two tolerations for a taint, the first applies.
+      tolerations:
+        - key: node.kubernetes.io/not-ready
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
+        - key: node.kubernetes.io/unreachable
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
       containers:
         - name: affinity-webhook
           image: cozystack/affinity-webhook:0.1.0
