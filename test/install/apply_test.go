@@ -40,14 +40,12 @@ type syncer struct {
 
 func newSyncer(t *testing.T) *syncer {
 	t.Helper()
-	// The CRDs outlive each test, so only Helm may own them. They stay after the uninstall.
+	// The CRDs and the policy that keeps the ConfigMap watch outlive each test, so Helm must create
+	// them, or later tests could not install the chart. They stay after the uninstall.
 	s := &syncer{user: newInstaller(t)}
-	s.user.install(currentChart, "--set=certificates.provider=helm")
+	s.user.install(currentChart, "--set=certificates.provider=helm,failStatic=true,failStaticReplay=false")
 	_, err := s.user.try("", "helm", "uninstall", platform.Server)
 	must(t, err)
-
-	// These tests turn failStatic off and on again, so they follow the production checklist.
-	s.user.kubectl("apply", "--filename="+currentChart+"/examples/keep-configmap-watch.yaml")
 
 	ca := createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc")
 	s.certificate = "certificates.provider=existing,certificates.secretName=own-tls,certificates.caBundle=" + base64.StdEncoding.EncodeToString(ca)
@@ -80,7 +78,8 @@ func (s *syncer) prune(t *testing.T, keep []*unstructured.Unstructured) {
 	t.Helper()
 	for _, old := range s.applied {
 		same := func(o *unstructured.Unstructured) bool { return describe(o) == describe(old) }
-		if !slices.ContainsFunc(keep, same) {
+		protected := strings.Contains(old.GetAnnotations()["argocd.argoproj.io/sync-options"], "Prune=false")
+		if !protected && !slices.ContainsFunc(keep, same) {
 			must(t, cluster.Client.Delete(context.Background(), old))
 		}
 	}
@@ -287,7 +286,7 @@ func checkFence(t *testing.T, namespace string) {
 func TestStatus_NamesLeftoverCondition(t *testing.T) {
 	s := newSyncer(t)
 	s.user.createEventually(fencedNamespaces)
-	s.sync(t, serverSide)
+	s.sync(t, serverSide, "podLabels=false") // so that the Pods are not marked
 	startServer(t)
 	checkFence(t, "by-label")
 

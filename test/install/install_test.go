@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -98,6 +99,15 @@ func TestInstall_PlatformSettings(t *testing.T) {
 	u.kubectl("label", "namespace", "platform-system", "cozystack.io/system=true")
 }
 
+// changedSinceRelease ignores the parts of the Deployment in which the two charts differ on purpose.
+var changedSinceRelease = cmp.Options{
+	cmpopts.IgnoreFields(corev1.TopologySpreadConstraint{}, "MatchLabelKeys"),
+	cmpopts.IgnoreMapEntries(func(key, _ string) bool { return key == corev1.LabelOSStable || key == "affinity-webhook/marks-pods" }),
+	cmpopts.IgnoreSliceElements(func(t corev1.Toleration) bool {
+		return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
+	}),
+}
+
 // The released server is not run: the test starts the current one after the upgrade.
 func TestUpgrade_FromReleasedChart(t *testing.T) {
 	const values = "--values=testdata/existing-values.yaml"
@@ -119,7 +129,7 @@ func TestUpgrade_FromReleasedChart(t *testing.T) {
 			before := get(t, platform.Server, &appsv1.Deployment{}).Spec
 
 			u.upgrade(tt.flags...)
-			if diff := cmp.Diff(before, get(t, platform.Server, &appsv1.Deployment{}).Spec); diff != "" {
+			if diff := cmp.Diff(before, get(t, platform.Server, &appsv1.Deployment{}).Spec, changedSinceRelease); diff != "" {
 				t.Errorf("the upgrade changed the Deployment (-before +after):\n%s", diff)
 			}
 			// The values replace ownerKinds with widgets, which must not remove the built-in kinds.
