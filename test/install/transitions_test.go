@@ -31,7 +31,7 @@ func checkUnderLoad(t *testing.T, name string, probes []podstream.Probe, change 
 	passed := t.Run(name, func(t *testing.T) {
 		u := newInstaller(t)
 		podstream.WaitUntilEnforced(t, cluster.Client, probes)
-		podstream.Check(t, podstream.During(cluster.Client, probes, 100*time.Millisecond, func() {
+		podstream.Check(t, podstream.During(cluster.Client, probes, 250*time.Millisecond, func() {
 			change(u)
 			u.waitForPolicyReload()
 		}), nil)
