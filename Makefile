@@ -47,8 +47,8 @@ quick_dirs := $(call dirs,test/smoke test/parity test/docs test/compat)
 integration_dirs := $(call dirs,$(addprefix test/,fault e2e differential advice charts fence outage surge inject cozystack adoption cli preview failopen install demo page \
 	placement sequences envtest rights controlplane lineage operators))
 integration_modules := test/conformance test/cluster/pgop test/cluster/fluxlike
-# These modules are tested by e2e-certmanager (part of test-long) and by verify.
-other_modules := test/certmanager test/tools/release
+# These are tested by e2e-certmanager (part of test-long), by verify and by test-nodes.
+other_modules := test/certmanager test/tools/release test/nodes
 untiered_dirs := $(filter-out $(unit_dirs) $(quick_dirs) $(integration_dirs) \
 	$(call dirs,$(integration_modules) $(other_modules)),$(test_dirs))
 
@@ -131,6 +131,11 @@ test-oldest: oldest-kubernetes programs bin/kwok-stages bin/fluxlike bin/helm bi
 .PHONY: oldest-kubernetes
 oldest-kubernetes:
 	@test/cluster/prebuilt.sh bin/oldest $(oldest_minor) $(oldest_minor)
+
+## test-nodes: change the installation under load on real kubelets, in a cluster of its own (see CONTRIBUTING.md)
+.PHONY: test-nodes
+test-nodes: $(kubernetes) bin/helm bin/release
+	@USE_KUBECONFIG='$(USE_KUBECONFIG)' test/nodes/run.sh '$(or $(FROM),f84eb808)' '$(if $(filter file,$(origin REPOSITORY)),,$(REPOSITORY))'
 
 ## test-long: run the random and load tests at full size, then soak, cert-manager and fuzz tests (hours)
 .PHONY: test-long

@@ -43,3 +43,19 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: make test-oldest
       - run: make demo demo-down
+  real-nodes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    # The test takes its container runtime from Debian 12. containerd cannot keep its layers on the
+    # container's own overlay file system.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --tmpfs /tmp:exec
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the test builds the previous release
+      - run: git config --global --add safe.directory '*'
+      - run: apt-get update && apt-get install -y bzip2 conntrack iproute2 nftables
+      - uses: mamba-org/setup-micromamba@v2
+      - run: make test-nodes
