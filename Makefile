@@ -33,24 +33,23 @@ oldest_minor := 32
 # Only the demo and test-oldest may use another Kubernetes than the one in bin/.
 unexport AFFINITYCLASS_KUBERNETES_DIR
 
-# Test tiers. A tier is a list of patterns over the directories that hold tests, in any module.
-# check-tiers fails when such a directory matches no tier.
+# The path of a test gives its tier; see test/README.md. check-tiers fails for any other path.
 test_dirs := $(sort $(patsubst ./%,%,$(dir $(shell \
 	find . \( -path ./bin -o -path ./dist -o -name '.?*' -o -name testdata \) -prune -o -name '*_test.go' -print))))
 # dirs returns the test directories at or below those in $(1), in that order.
 dirs = $(foreach top,$(1),$(filter $(top)/%,$(test_dirs)))
 packages = $(addprefix ./,$(1:/=))
+# modules returns the other Go modules at or below the directories in $(1) that have tests at their top.
+modules = $(patsubst %/go.mod,%,$(wildcard $(addsuffix go.mod,$(call dirs,$(1)))))
+# main_dirs is like dirs, but only for the main module.
+main_dirs = $(filter-out $(call dirs,$(call modules,$(1))),$(call dirs,$(1)))
 
-unit_dirs := $(filter-out test/%,$(test_dirs)) $(call dirs,test/harness)
-quick_dirs := $(call dirs,test/smoke test/parity test/docs test/compat)
-# The slowest packages come first, so that both cores stay busy until the end.
-integration_dirs := $(call dirs,$(addprefix test/,fault e2e differential advice charts fence outage surge inject cozystack adoption cli preview failopen install demo page \
-	placement sequences envtest rights controlplane lineage operators))
-integration_modules := test/conformance test/cluster/pgop test/cluster/fluxlike
-# These are tested by e2e-certmanager (part of test-long), by verify and by test-nodes.
-other_modules := test/certmanager test/tools/release test/nodes
-untiered_dirs := $(filter-out $(unit_dirs) $(quick_dirs) $(integration_dirs) \
-	$(call dirs,$(integration_modules) $(other_modules)),$(test_dirs))
+unit_dirs := $(filter-out test/%,$(test_dirs))
+quick_dirs := $(call dirs,test/quick)
+integration_dirs := $(call main_dirs,test/integration test/framework test/tools)
+integration_modules := $(call modules,test/integration test/cluster)
+untiered_dirs := $(filter-out $(unit_dirs) \
+	$(call dirs,$(addprefix test/,quick integration framework cluster tools nodes long)),$(test_dirs))
 
 unit_packages := $(call packages,$(unit_dirs))
 # A package counts as concurrent if its code or its tests start a goroutine.
@@ -69,7 +68,7 @@ tour_needs_long := bin/kwok-stages bin/fluxlike bin/helm bin/pgop
 ## demo: start a local control plane and run a tour; TOUR=long shows Flux, tenants and binary affinity
 .PHONY: demo
 demo: demo-kubernetes programs $(tour_needs_$(TOUR))
-	@$(step) "build the demo: up to a minute the first time" go build -buildvcs=false -o bin/demo ./test/demo
+	@$(step) "build the demo: up to a minute the first time" go build -buildvcs=false -o bin/demo ./test/tools/demo
 	@bin/demo -tour $(TOUR) up
 
 # The demo uses the Kubernetes in bin/ if it is there, or else prebuilt programs. Building is the
@@ -84,7 +83,7 @@ build_kubernetes = $(MAKE) --no-print-directory $(kubernetes)
 ## demo-down: stop the demo cluster
 .PHONY: demo-down
 demo-down:
-	@go run ./test/demo down
+	@go run ./test/tools/demo down
 
 ## demo-ui: serve the web UI for the demo cluster until interrupted
 .PHONY: demo-ui
@@ -96,7 +95,7 @@ demo-ui: demo
 pictures: programs bin/chromium
 	@mkdir -p docs/pictures
 	@AFFINITYCLASS_PICTURES=$(CURDIR)/docs/pictures $(step) "take screenshots: up to 5 minutes" \
-		go test -count=1 -run TestEveryView ./test/page
+		go test -count=1 -run TestEveryView ./test/integration/cli/ui
 
 ## test: run the unit, race, smoke, parity, docs and compatibility tests
 .PHONY: test
@@ -126,7 +125,7 @@ test-integration: check-tiers control-plane programs bin/chromium
 .PHONY: test-oldest
 test-oldest: oldest-kubernetes programs bin/kwok-stages bin/fluxlike bin/helm bin/pgop
 	@AFFINITYCLASS_KUBERNETES_DIR=$(bin)/oldest $(step) "install and smoke tests on Kubernetes 1.$(oldest_minor): up to 10 minutes" \
-		go test -count=1 -p 2 -timeout 20m ./test/install ./test/smoke
+		go test -count=1 -p 2 -timeout 20m ./test/integration/installation/install ./test/quick/smoke
 
 .PHONY: oldest-kubernetes
 oldest-kubernetes:
@@ -142,7 +141,7 @@ test-nodes: $(kubernetes) bin/helm bin/release
 test-long: check-tiers control-plane programs bin/chromium bin/certmanager
 	failed=0; \
 	AFFINITYCLASS_TEST_SIZE=long go test -count=1 -p 1 -v -timeout 12h ./... || failed=1; \
-	AFFINITYCLASS_TEST_SIZE=long go -C test/conformance test -count=1 -v -timeout 2h ./... || failed=1; \
+	AFFINITYCLASS_TEST_SIZE=long go -C test/integration/prediction/conformance test -count=1 -v -timeout 2h ./... || failed=1; \
 	go test -race -short -timeout 1h $(unit_packages) || failed=1; \
 	$(run_soak) || failed=1; \
 	$(run_certmanager) || failed=1; \
@@ -154,13 +153,13 @@ test-long: check-tiers control-plane programs bin/chromium bin/certmanager
 check-tiers:
 	@if [ -n "$(strip $(untiered_dirs))" ]; then \
 		echo "No test tier runs these packages: $(strip $(untiered_dirs))" >&2; \
-		echo "Add each to quick_dirs, integration_dirs or integration_modules in the Makefile." >&2; \
+		echo "Move each into one of the directories that test/README.md lists." >&2; \
 		exit 1; \
 	fi
 
 ## soak: run two replicas under load, faults and policy changes for SOAK (default 20m)
 .PHONY: soak
-run_soak = AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/fault
+run_soak = AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/integration/availability/fault
 soak: control-plane programs
 	$(run_soak)
 
@@ -177,20 +176,20 @@ fuzz:
 ## selfscore: measure on 2,000 Pods how often the real scheduler picks the node that a preview predicts
 .PHONY: selfscore
 selfscore: control-plane programs
-	AFFINITYCLASS_TEST_PODS=2000 go test -count=1 -v -timeout 1h -run TestPreview_PredictsSchedulerChoice ./test/placement
+	AFFINITYCLASS_TEST_PODS=2000 go test -count=1 -v -timeout 1h -run TestPreview_PredictsSchedulerChoice ./test/integration/prediction/placement
 
 ## e2e-certmanager: test the chart with the real cert-manager controllers
 .PHONY: e2e-certmanager
-run_certmanager = go -C test/certmanager test -count=1 -timeout 20m -v ./...
+run_certmanager = go -C test/long/certmanager test -count=1 -timeout 20m -v ./...
 e2e-certmanager: control-plane programs bin/certmanager
 	@$(step) "issue, inject and renew certificates: up to 5 minutes the first time" $(run_certmanager)
 
 ## bench: run the benchmarks of docs/performance.md
 .PHONY: bench
 bench: control-plane programs
-	go run ./test/bench
+	go run ./test/tools/bench
 	go test -p 1 -run '^$$' -bench . ./webhook ./webhook/review ./affinityclass/placement/maintenance
-	go -C test/conformance test -run '^$$' -bench . -cpu 1
+	go -C test/integration/prediction/conformance test -run '^$$' -bench . -cpu 1
 	go -C test/tools/kubeconform build -buildvcs=false -o $(bin)/kubeconform github.com/yannh/kubeconform/cmd/kubeconform
 	go -C test/tools/kubeconform run -buildvcs=false . $(bin)/affinityctl $(bin)/kubeconform
 
@@ -212,7 +211,7 @@ verify:
 ## compat-baseline: record the public interface of a release (make compat-baseline RELEASE=v0.2.0)
 .PHONY: compat-baseline
 compat-baseline:
-	go run ./test/compat -record "$(RELEASE)"
+	go run ./test/quick/compat -record "$(RELEASE)"
 
 platforms ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
@@ -298,10 +297,10 @@ bin/pgop: test/cluster/pgop/go.mod test/cluster/pgop/go.sum $(filter-out %_test.
 	@$(step) "pgop: up to 2 minutes the first time" \
 		go -C test/cluster/pgop build -buildvcs=false -o $(bin)/pgop .
 
-bin/certmanager: test/certmanager/go.mod test/certmanager/go.sum $(wildcard test/certmanager/*.go)
+bin/certmanager: test/long/certmanager/go.mod test/long/certmanager/go.sum $(wildcard test/long/certmanager/*.go)
 	@mkdir -p bin
 	@$(step) "cert-manager's controllers: up to 5 minutes the first time" \
-		nice go -C test/certmanager build -buildvcs=false -ldflags '-s -w' -o $(bin)/certmanager .
+		nice go -C test/long/certmanager build -buildvcs=false -ldflags '-s -w' -o $(bin)/certmanager .
 
 # KWOK needs stages that describe how nodes, Pods and volumes change state. They are copied from
 # its module, which building bin/kwok downloads. The chaos stages break a node or Pod that has a

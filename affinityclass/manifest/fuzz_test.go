@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/test/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 func uid(text string) types.UID { return types.UID(text) }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cozystack/affinityclass/test/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // size returns the number of random pairs to check. It is larger under make test-long.

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/test/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // drainScenario is a small random cluster whose first node is being drained.

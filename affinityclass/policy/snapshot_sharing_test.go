@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/test/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // If each update copied the whole map, an update would cost eight times as much in a snapshot that

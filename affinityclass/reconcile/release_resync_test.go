@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // cluster is a fake client that handles a touch like the webhook: a child gets its parent's class.

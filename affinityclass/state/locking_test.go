@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // A namespace update waits for the placement lock, and must not hold the policy lock meanwhile.

@@ -164,7 +164,7 @@ func Operators() *Table {
 }
 
 // publicChartEntries lists operators that popular public charts install. Source: their CRDs, read
-// with OfDefinition (test/operators checks some of them), the Keycloak operator guide, and the NATS
+// with OfDefinition (test/integration/delivery/operators checks some of them), the Keycloak operator guide, and the NATS
 // API types.
 func publicChartEntries() []Entry {
 	entries := []Entry{

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/cluster"
-	"github.com/cozystack/affinityclass/test/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 // listedReleases is a release cache that can also list.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/cluster"
-	"github.com/cozystack/affinityclass/test/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 func configMap(namespace string, number int) lineage.Ref {

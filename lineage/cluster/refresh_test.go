@@ -6,7 +6,7 @@ import (
 
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/cluster"
-	"github.com/cozystack/affinityclass/test/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 func TestReads_ReportReadsTopLevelOwnerOnce(t *testing.T) {

@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/cozystack/affinityclass/test/controlplane"
-	"github.com/cozystack/affinityclass/test/platform"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // run.sh sets these flags. The cluster comes only from a flag, never from the environment.

@@ -15,7 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/test/harness/podstream"
+	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 )
 
 const (

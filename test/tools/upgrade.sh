@@ -20,4 +20,4 @@ git -C "$work/source" checkout --quiet --detach "$(git rev-parse "$from^{commit}
 go -C "$work/source/test/tools/release" build -buildvcs=false -o "$work/release" .
 (cd "$work/source" && "$work/release" make v0.0.0-before "$work/before" cozystack "$here")
 bin/release make v0.0.0-now "$work/now" cozystack "$here"
-AFFINITYCLASS_RELEASE_BEFORE=$work/before AFFINITYCLASS_RELEASE=$work/now go test -count=1 -v -run '^TestRollout_UpgradeAndRollback$' ./test/fault
+AFFINITYCLASS_RELEASE_BEFORE=$work/before AFFINITYCLASS_RELEASE=$work/now go test -count=1 -v -run '^TestRollout_UpgradeAndRollback$' ./test/integration/availability/fault

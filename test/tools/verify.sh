@@ -48,7 +48,7 @@ check_generated() {
 check_charts() {
 	build_helm && build_helm_unittest || return 1
 	local chart status=0
-	for chart in "$root"/charts/*/Chart.yaml "$root"/charts/examples/*/Chart.yaml "$root"/test/*/Chart.yaml; do
+	for chart in "$root"/charts/*/Chart.yaml "$root"/charts/examples/*/Chart.yaml "$root"/test/testdata/*/Chart.yaml; do
 		chart=$(dirname "$chart")
 		check_chart "$chart" || status=1
 	done
@@ -82,7 +82,7 @@ check_static_binary() {
 
 # No test tier builds these, so they could otherwise stop compiling unnoticed.
 compile_manual_tests() {
-	go -C "$root/test/certmanager" test -c -o /dev/null ./e2e &&
+	go -C "$root/test/long/certmanager" test -c -o /dev/null ./e2e &&
 		go -C "$tools/kubeconform" build -buildvcs=false -o /dev/null .
 }
 
@@ -96,7 +96,7 @@ check "Go files are formatted" check_format
 check "GitHub workflows are valid" check_workflows
 check "every go.mod is tidy" check_tidy
 check "no function is unreachable" "$tools/deadcode.sh"
-check "the public interface is compatible with earlier releases" go -C "$root" run ./test/compat
+check "the public interface is compatible with earlier releases" go -C "$root" run ./test/quick/compat
 check "generated files are up to date" check_generated
 check "charts lint, render and pass their tests" check_charts
 check "the server binary is statically linked" check_static_binary

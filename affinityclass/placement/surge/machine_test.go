@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
-	"github.com/cozystack/affinityclass/test/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 func TestAudit_NodeWithMachine(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/test/harness"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 var nodesResource = feed.Resource{GroupVersionKind: state.Node.WithVersion("v1"), Resource: "nodes"}

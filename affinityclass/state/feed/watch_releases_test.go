@@ -16,9 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/cluster"
-	"github.com/cozystack/affinityclass/test/harness"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
-	"github.com/cozystack/affinityclass/test/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 // watchedReleases is the release cache of a State that a watch keeps current.

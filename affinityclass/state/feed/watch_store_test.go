@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
-	"github.com/cozystack/affinityclass/test/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 func TestWatchStore_AppliesEvents(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // streamingClient is a fake client with streamed lists: each watch starts with the existing

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// This file repeats the comparison that the mutating replay policy makes in CEL. test/outage checks
+// This file repeats the comparison that the mutating replay policy makes in CEL. test/integration/availability/failstatic checks
 // that the two agree.
 
 // Replays reports whether the policies would find a decision for a new Pod, as built-in admission and

@@ -116,9 +116,9 @@ func TestCanGet(t *testing.T) {
 	}
 }
 
-// The fixtures are the ConfigMaps that released servers published; see test/compat/capture.
+// The fixtures are the ConfigMaps that released servers published; see test/quick/compat/capture.
 func TestParse_KeepsEverythingThatReleasesPublished(t *testing.T) {
-	paths, err := filepath.Glob("../../../test/compat/testdata/*/settings.json")
+	paths, err := filepath.Glob("../../../test/quick/compat/testdata/*/settings.json")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("found no fixtures: %v", err)
 	}

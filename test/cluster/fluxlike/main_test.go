@@ -20,7 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/test/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
 )
 
 // cluster is a control plane on which fluxlike runs.

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/test/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
 )
 
 // cluster is a control plane that runs pgop and has two nodes, a and b.

@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/cozystack/affinityclass/test/controlplane"
-	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // testServer is a Server on loopback whose only handler counts the requests that reach it.

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 

@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 func TestPreview_ClusterMatchesSnapshot(t *testing.T) {

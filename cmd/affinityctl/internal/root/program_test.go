@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
-	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // asProgram is the environment variable that makes the test binary act as affinityctl, so that

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 // An invalid document is reported with its position, and the rest of the snapshot is not used.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 // acme is a tenant namespace whose users may not read Tenants or AffinityExemptions.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 func TestRelease_DescendantsInOtherNamespaces(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 // serveLargeCluster starts a cluster with Pods of realistic size, four per ReplicaSet and twenty per

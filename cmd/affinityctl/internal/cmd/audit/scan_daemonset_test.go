@@ -12,7 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 const feature = `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"feature","namespace":"shop"}}`

@@ -303,7 +303,7 @@ func TestChart_Examples(t *testing.T) {
 	}
 }
 
-const smallCharts = "../../test/charts/testdata"
+const smallCharts = "../../test/integration/delivery/charts/testdata"
 
 // resultLines returns the verdict, reason and object of each result in a JSON report.
 func resultLines(t *testing.T, out string) []string {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 // Anyone who can edit a namespace can create any number of Events of 1.5 MiB each.

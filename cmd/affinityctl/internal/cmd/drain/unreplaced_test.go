@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Package test/advice follows the fixes on a control plane. These tests cover the advice that must not
+// Package test/integration/cli/advice follows the fixes on a control plane. These tests cover the advice that must not
 // be given, and how findings are grouped.
 
 const defaultDC1 = "affinity.cozystack.io/default-class: dc1"

@@ -16,12 +16,12 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
-	"github.com/cozystack/affinityclass/test/harness/apiserver"
-	"github.com/cozystack/affinityclass/test/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 // These tests use a stand-in API server, which answers the dry run with a fixed error. Package
-// test/cli runs the command against the real API server and webhook.
+// test/integration/cli/tasks runs the command against the real API server and webhook.
 
 // healthy is an installation without problems. Tests change it by replacing text.
 const healthy = `

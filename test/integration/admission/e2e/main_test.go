@@ -1,0 +1,65 @@
+// Package e2e_test tests the affinity webhook and affinityctl on a full control plane. Real
+// controllers create the Pods, the real scheduler binds them, and KWOK simulates the nodes.
+//
+// All tests share one control plane and run in file name order, so a test must undo any cluster-wide
+// change that it makes. unreadable_test.go must run after every test that reads AffinityClasses with
+// kubectl.
+//
+// API calls are counted in the API server's audit log or in the HTTP transport. Timings are only
+// compared with other timings from the same run.
+package e2e_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+const zone = "topology.kubernetes.io/zone"
+
+var (
+	cp  *controlplane.ControlPlane
+	env *platform.Platform
+)
+
+func TestMain(m *testing.M) {
+	harness.Main(m, &cp, controlplane.Options{Audit: true}, setUpCluster)
+}
+
+func setUpCluster(ctx context.Context) error {
+	var err error
+	if env, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+		return err
+	}
+	for _, dc := range []string{"dc1", "dc2"} {
+		if err := env.Client.Create(ctx, zoneClass(dc)); err != nil {
+			return fmt.Errorf("create AffinityClass %s: %w", dc, err)
+		}
+	}
+	return cp.AddNodes(ctx, zoneNodes())
+}
+
+// zoneClass returns a class that selects the zone of the same name.
+func zoneClass(name string) *v1alpha1.AffinityClass {
+	c := &v1alpha1.AffinityClass{}
+	c.Name, c.Spec.NodeSelector = name, map[string]string{zone: name}
+	return c
+}
+
+// zoneNodes returns three nodes in each of the zones dc1 and dc2.
+func zoneNodes() []controlplane.NodeSpec {
+	var specs []controlplane.NodeSpec
+	for _, dc := range []string{"dc1", "dc2"} {
+		for i := range 3 {
+			specs = append(specs, controlplane.NodeSpec{
+				Name: fmt.Sprintf("%s-%c", dc, 'a'+i), Labels: map[string]string{zone: dc},
+			})
+		}
+	}
+	return specs
+}

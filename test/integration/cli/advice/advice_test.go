@@ -1,0 +1,190 @@
+package advice_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+func TestAdvice_FirstFixWorks(t *testing.T) {
+	// No fix may affect a namespace that it does not name.
+	unrelated := newNamespace(t, "unrelated")
+	unrelated.configure("allowed-classes=dc1")
+	t.Run("cases", func(t *testing.T) {
+		for _, c := range cases {
+			t.Run(c.name, func(t *testing.T) {
+				t.Parallel()
+				c.run(t)
+			})
+		}
+	})
+	unrelated.restart(bystander)
+	unrelated.awaitRunning(bystander, "dc1")
+	if got := unrelated.reachableNodes(); !slices.Equal(got, []string{"dc1"}) {
+		t.Errorf("an unrelated namespace can now reach %v, want only dc1", got)
+	}
+}
+
+func (c *problemCase) run(t *testing.T) {
+	// 1. Produce the problem.
+	n := newNamespace(t, c.name)
+	if c.before != "" {
+		n.run(admin, applyCommand, c.before)
+		n.awaitPods(2)
+	}
+	n.configure(c.settings)
+	reachable := n.reachableNodes()
+	if c.apply != "" {
+		n.run(admin, applyCommand, c.apply)
+	}
+	switch {
+	case c.then != "":
+		n.awaitPods(2)
+		n.run(admin, c.then, "")
+	case c.reason == "PendingInClass" || c.reason == "PendingAnyway" || c.reason == "VolumeOutsideClass":
+		n.awaitPending()
+	}
+
+	// 2. Read the advice.
+	var found []finding
+	harness.Eventually(t, func() (err error) {
+		if found, err = c.findings(n); len(found) > 0 {
+			return nil
+		}
+		return err
+	})
+	if len(found) > 1 || len(found[0].Fixes) == 0 {
+		t.Fatalf("want one finding with a fix, got %+v", found)
+	}
+	fix := found[0].Fixes[0]
+	t.Logf("%s\n%s", found[0].Problem, fix)
+	if string(fix.Kind) != c.kind {
+		t.Fatalf("the first fix has the kind %s, want %s", fix.Kind, c.kind)
+	}
+	if message := c.denial(n); message != "" && !strings.Contains(message, fix.Text) {
+		t.Errorf("the server names another fix: %s", message)
+	}
+	if needsPerson[c.kind] != "" {
+		return
+	}
+
+	// 3. Follow it, and check the workload, its neighbour and the fence.
+	c.follow(n, fix)
+	if c.restart {
+		if c.kind == "CorrectKey" { // a changed class reaches the Pods of an existing ReplicaSet only after five seconds
+			n.run(user, "kubectl rollout restart -n $NS deployment app", "")
+		}
+		n.restart("app")
+	}
+	n.awaitRunning("app", c.nodes)
+	n.restart(bystander)
+	n.awaitRunning(bystander, "dc1")
+	opened := slices.DeleteFunc(n.reachableNodes(), func(node string) bool { return slices.Contains(reachable, node) })
+	if got := strings.Join(opened, " "); got != c.opens {
+		t.Errorf("the fix opened the nodes [%s] to other Pods, want [%s]", got, c.opens)
+	}
+	harness.Eventually(t, func() error {
+		all, err := n.status()
+		if at := slices.IndexFunc(all, func(f finding) bool { return f.Reason == c.reason || f.Result == "Problem" }); at >= 0 {
+			return fmt.Errorf("status still reports %+v", all[at])
+		}
+		return err
+	})
+}
+
+// finding holds the keys that the reports of status, why and adopt share.
+type finding struct {
+	Result, Reason, Problem string
+	Fixes                   []review.Fix
+}
+
+// report decodes the output of affinityctl, which exits with another status than 0 if it finds a problem.
+func (n *namespace) report(args, input string, into any) error {
+	out, err := shell(n.t.Context(), admin, n.name, "affinityctl "+args+" -o json", input)
+	if invalid := json.Unmarshal(out, into); invalid != nil {
+		return errors.Join(invalid, err)
+	}
+	return nil
+}
+
+// status returns the findings about the namespace, its classes and its workloads.
+func (n *namespace) status() (all []finding, _ error) {
+	var report struct {
+		Checks []struct {
+			Name     string
+			Findings []finding
+		}
+	}
+	err := n.report("status -n $NS", "", &report)
+	for _, check := range report.Checks {
+		if slices.Contains([]string{"namespaces", "classes", "workloads"}, check.Name) {
+			all = append(all, check.Findings...)
+		}
+	}
+	return all, err
+}
+
+// findings returns what affinityctl reports with the reason of the case, or an error if there is nothing.
+func (c *problemCase) findings(n *namespace) (found []finding, err error) {
+	var report struct{ Items, Exempt []finding }
+	switch {
+	case c.adopt:
+		err = n.report("adopt $NS", "", &report)
+	case c.pod != "":
+		err = n.report("why -n $NS -f -", c.pod, &report)
+	default:
+		report.Items, err = n.status()
+	}
+	found = append(report.Exempt, slices.DeleteFunc(slices.Clone(report.Items), func(f finding) bool { return f.Reason != c.reason })...)
+	if err == nil && len(found) == 0 {
+		err = fmt.Errorf("no finding has the reason %s: %+v", c.reason, report.Items)
+	}
+	return found, err
+}
+
+// denial returns the message with which the server denies the Pods, or "" if the case expects none.
+func (c *problemCase) denial(n *namespace) (message string) {
+	switch {
+	case c.pod != "":
+		_, err := shell(n.t.Context(), user, n.name, applyCommand, c.pod)
+		if err == nil {
+			n.t.Fatal("the Pod was admitted")
+		}
+		return err.Error()
+	case c.denied:
+		harness.Holds(n.t, "a controller reports the denial", func() bool {
+			var events corev1.EventList
+			n.must(installed.Client.List(n.t.Context(), &events, client.InNamespace(n.name), client.MatchingFields{"reason": "FailedCreate"}))
+			for _, event := range events.Items {
+				message += event.Message + "\n"
+			}
+			return message != ""
+		})
+	}
+	return message
+}
+
+// follow applies a fix as the actor that it names. A Pod or a Job cannot be patched, so its manifest is.
+func (c *problemCase) follow(n *namespace, fix review.Fix) {
+	actor, patch := string(fix.Actor), " --type=merge -p '"+fix.Patch+"'"
+	switch o := fix.Object; {
+	case fix.Command != "":
+		n.run(actor, fix.Command, "")
+	case fix.Patch == "":
+		n.t.Fatal("the fix has neither a command nor a patch")
+	case o.Kind == "Pod" || o.Kind == "Job":
+		n.run(actor, "kubectl delete --ignore-not-found -n $NS "+o.Kind+" "+o.Name, "")
+		n.run(actor, "kubectl patch --local -o yaml -f -"+patch+" | "+applyCommand, c.pod+c.apply)
+	default:
+		n.run(actor, "kubectl patch --namespace="+o.Namespace+" "+o.Kind+" "+o.Name+patch, "")
+	}
+}

@@ -1,0 +1,46 @@
+package charts_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+// A release is stuck because its schema rejects the derived values. It must recover, without being
+// edited, once the platform's configuration turns off delivery for its chart.
+func TestDeliveryConfig_UnblocksRelease(t *testing.T) {
+	r := release{chart: small + "closed", namespace: "freed", values: map[string]any{"nodeSelector": map[string]any{zone: "dc1"}}}
+	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
+		t.Fatal(err)
+	}
+	object := r.object()
+	object.SetAnnotations(map[string]string{"affinity.cozystack.io/class": "dc1"})
+	if err := world.Client.Create(t.Context(), object); err != nil {
+		t.Fatal(err)
+	}
+	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.ClosedSchemaAdvice)
+
+	config := filepath.Join(t.TempDir(), "config.yaml")
+	if err := os.WriteFile(config, []byte("deliveries: [{chart: closed, delivery: none}]\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	other := *world
+	process, err := other.Process("other", platform.Options{Flags: []string{"--config=" + config}})
+	must(err)
+	must(cp.Run(t.Context(), process))
+	must(world.Webhooks(t.Context(), other.URL))
+	must(cp.Kill(platform.Server))
+	r.awaitRunningIn(t, "dc1")
+	must(cp.Restart(t.Context(), platform.Server))
+	must(world.Webhooks(t.Context(), world.URL))
+	must(cp.Terminate("other"))
+}

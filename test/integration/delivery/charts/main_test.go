@@ -1,0 +1,53 @@
+package charts_test
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
+)
+
+const zone = "topology.kubernetes.io/zone"
+
+var (
+	cp    *controlplane.ControlPlane
+	world *platform.Platform
+)
+
+func TestMain(m *testing.M) {
+	harness.Main(m, &cp, controlplane.Options{}, setUp)
+}
+
+func setUp(ctx context.Context) error {
+	config, err := filepath.Abs("testdata/server-config.yaml")
+	if err != nil {
+		return err
+	}
+	if world, err = platform.Install(ctx, cp, platform.Options{Flags: []string{"--config=" + config}}); err != nil {
+		return err
+	}
+	var specs []controlplane.NodeSpec
+	for _, dc := range []string{"dc1", "dc2"} {
+		class := &v1alpha1.AffinityClass{}
+		class.Name, class.Spec.NodeSelector = dc, map[string]string{zone: dc}
+		if err := world.Client.Create(ctx, class); err != nil {
+			return fmt.Errorf("create AffinityClass %s: %w", dc, err)
+		}
+		// The tests leave their Pods running, and together they exceed a node of the default size.
+		room := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("250"), corev1.ResourceMemory: resource.MustParse("1Ti"), corev1.ResourcePods: resource.MustParse("250")}
+		specs = append(specs, controlplane.NodeSpec{Name: dc, Labels: map[string]string{zone: dc}, Capacity: room})
+	}
+	if err := cp.AddNodes(ctx, specs); err != nil {
+		return err
+	}
+	return charts.Run(ctx, cp, ".")
+}

@@ -1,0 +1,318 @@
+package install
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/openapi"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+// These tests deploy the rendered chart as a GitOps tool does. Argo CD itself is not run.
+
+const (
+	clientSide = "client-side"
+	serverSide = "server-side"
+)
+
+// syncer applies renderings of the chart, and prunes the objects that are no longer rendered.
+type syncer struct {
+	user        *installer
+	certificate string // the values that select the serving certificate
+	applied     []*unstructured.Unstructured
+}
+
+func newSyncer(t *testing.T) *syncer {
+	t.Helper()
+	// The CRDs and the policy that keeps the ConfigMap watch outlive each test, so Helm must create
+	// them, or later tests could not install the chart. They stay after the uninstall.
+	s := &syncer{user: newInstaller(t)}
+	s.user.install(currentChart, "--set=certificates.provider=helm,failStatic=true,failStaticReplay=false")
+	_, err := s.user.try("", "helm", "uninstall", platform.Server)
+	must(t, err)
+
+	ca := createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc")
+	s.certificate = "certificates.provider=existing,certificates.secretName=own-tls,certificates.caBundle=" + base64.StdEncoding.EncodeToString(ca)
+	t.Cleanup(func() { s.prune(t, nil) })
+	return s
+}
+
+func (s *syncer) sync(t *testing.T, way string, values ...string) {
+	t.Helper()
+	objects, err := platform.Rendered(t.Context(), append(values, s.certificate, "crds.install=false"))
+	must(t, err)
+	s.apply(t, way, objects)
+}
+
+func (s *syncer) apply(t *testing.T, way string, objects []*unstructured.Unstructured) {
+	t.Helper()
+	if way == clientSide {
+		_, err := s.user.try(asList(t, objects), "kubectl", "apply", "--filename=-")
+		must(t, err)
+	} else {
+		// Unlike kubectl, this leaves the fields of earlier client-side applies with their manager.
+		for _, object := range objects {
+			must(t, cluster.Apply(t.Context(), object.DeepCopy()))
+		}
+	}
+	s.prune(t, objects)
+}
+
+func (s *syncer) prune(t *testing.T, keep []*unstructured.Unstructured) {
+	t.Helper()
+	for _, old := range s.applied {
+		same := func(o *unstructured.Unstructured) bool { return describe(o) == describe(old) }
+		protected := strings.Contains(old.GetAnnotations()["argocd.argoproj.io/sync-options"], "Prune=false")
+		if !protected && !slices.ContainsFunc(keep, same) {
+			must(t, cluster.Client.Delete(context.Background(), old))
+		}
+	}
+	s.applied = keep
+}
+
+func describe(o *unstructured.Unstructured) string {
+	return o.GetKind() + " " + client.ObjectKeyFromObject(o).String()
+}
+
+func asList(t *testing.T, objects []*unstructured.Unstructured) string {
+	t.Helper()
+	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": objects})
+	must(t, err)
+	return string(text)
+}
+
+func stored(t *testing.T, rendered *unstructured.Unstructured) *unstructured.Unstructured {
+	t.Helper()
+	live := &unstructured.Unstructured{}
+	live.SetGroupVersionKind(rendered.GroupVersionKind())
+	must(t, cluster.Client.Get(t.Context(), client.ObjectKeyFromObject(rendered), live))
+	return live
+}
+
+// replayIfSupported returns the value that turns replay on, unless the cluster is too old for it,
+// as in make test-oldest.
+func replayIfSupported(t *testing.T) string {
+	t.Helper()
+	_, err := cluster.Client.RESTMapper().RESTMapping(schema.GroupKind{Group: "admissionregistration.k8s.io", Kind: "MutatingAdmissionPolicy"}, "v1")
+	if meta.IsNoMatchError(err) {
+		t.Log("the cluster has no MutatingAdmissionPolicy, so failStatic runs without replay")
+		return "failStaticReplay=false"
+	}
+	must(t, err)
+	return "failStaticReplay=true"
+}
+
+func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
+	const optionalObjects = "failStatic=true,podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
+		"dashboard.enabled=true,platformNamespaces.labelKey=platform.example.org/tenant,ui.enabled=true,ui.from[0].ipBlock.cidr=192.0.2.0/24," +
+		"networkPolicy.enabled=true,networkPolicy.apiServer[0].ipBlock.cidr=192.0.2.0/24"
+	for way, flags := range map[string][]string{clientSide: nil, serverSide: {"--server-side", "--field-manager=platform"}} {
+		t.Run(way, func(t *testing.T) {
+			s := newSyncer(t)
+			s.sync(t, way, optionalObjects, replayIfSupported(t))
+			if _, err := s.user.try(asList(t, s.applied), "kubectl", append([]string{"diff", "--filename=-"}, flags...)...); err != nil {
+				t.Errorf("a dry run finds a difference: %v", err)
+			}
+			crds, err := platform.Rendered(t.Context(), nil, "crd/crds.yaml")
+			must(t, err)
+			checkNoDefaultedDifference(t, append(crds, s.applied...))
+		})
+	}
+}
+
+// checkNoDefaultedDifference merges each object into the stored one without asking the API server,
+// as Argo CD does. A default inside an atomic field then shows as a difference.
+func checkNoDefaultedDifference(t *testing.T, objects []*unstructured.Unstructured) {
+	t.Helper()
+	config, err := cp.RESTConfig()
+	must(t, err)
+	api, err := discovery.NewDiscoveryClientForConfig(config)
+	must(t, err)
+	converter, err := openapi.NewTypeConverter(api.OpenAPIV3(), false)
+	must(t, err)
+	for _, object := range objects {
+		rendered, err := converter.ObjectToTyped(object)
+		must(t, err)
+		live, err := converter.ObjectToTyped(stored(t, object))
+		must(t, err)
+		merged, err := live.Merge(rendered)
+		must(t, err)
+		difference, err := live.Compare(merged)
+		must(t, err)
+		if !difference.IsSame() {
+			t.Errorf("%s differs from what the API server stored:\n%s", describe(object), difference)
+		}
+	}
+}
+
+const fencedNamespaces = `
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: dc1}
+spec:
+  nodeSelector: {topology.kubernetes.io/zone: dc1}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: by-label
+  labels: {affinity.cozystack.io/enforce: deny}
+  annotations: {affinity.cozystack.io/allowed-classes: dc1}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: by-platform
+  labels: {platform.example.org/tenant: a}
+  annotations: {affinity.cozystack.io/allowed-classes: dc1}
+`
+
+// A field that one way of applying set stays when the other way omits it. Every step here changes
+// a value and the way together.
+func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
+	const defaults = "platformNamespaces.labelKey=platform.example.org/tenant"
+	changes := []struct {
+		values        string
+		platformIsOff bool
+	}{
+		{values: "failStatic=true"},
+		{values: "podLabels=false"},
+		{values: "podLabels=false,platformNamespaces.inject=true,failStatic=true," + replayIfSupported(t)},
+		{values: "platformNamespaces.mode=audit", platformIsOff: true},
+		{values: "platformNamespaces.labelKey=,excludedNamespaces={by-platform}", platformIsOff: true},
+		{values: "previews.enabled=false,server.tenantSource=helmreleases,protectParentTenants=false,gkeAutopilot=true"},
+	}
+	s := newSyncer(t)
+	s.user.createEventually(fencedNamespaces)
+	released, err := platform.RenderedChart(t.Context(), releasedChart, []string{defaults, "failStatic=true"}, "webhook/validating.yaml")
+	must(t, err)
+	s.apply(t, clientSide, released)
+
+	step := func(way string, platformIsOff bool, values ...string) {
+		passed := t.Run(way+" "+strings.Join(values, ","), func(t *testing.T) {
+			s.sync(t, way, append([]string{defaults}, values...)...)
+			checkMatchConditions(t, s.applied)
+			startServer(t)
+			checkFence(t, "by-label")
+			if !platformIsOff {
+				checkFence(t, "by-platform")
+			}
+		})
+		if !passed {
+			t.FailNow()
+		}
+	}
+	for _, ways := range [][2]string{{clientSide, serverSide}, {serverSide, clientSide}} {
+		on, off := ways[0], ways[1]
+		step(off, false)
+		for _, change := range changes {
+			step(on, change.platformIsOff, change.values)
+			step(off, false)
+		}
+	}
+}
+
+// checkMatchConditions checks that each rendered webhook is stored with exactly its conditions.
+func checkMatchConditions(t *testing.T, objects []*unstructured.Unstructured) {
+	t.Helper()
+	conditions := func(configuration *unstructured.Unstructured) map[string]map[string]any {
+		all := map[string]map[string]any{}
+		webhooks, _ := configuration.Object["webhooks"].([]any)
+		for _, webhook := range webhooks {
+			byName := map[string]any{}
+			list, _ := webhook.(map[string]any)["matchConditions"].([]any)
+			for _, condition := range list {
+				byName[condition.(map[string]any)["name"].(string)] = condition
+			}
+			all[webhook.(map[string]any)["name"].(string)] = byName
+		}
+		return all
+	}
+	for _, object := range objects {
+		if !strings.HasSuffix(object.GetKind(), "WebhookConfiguration") {
+			continue
+		}
+		live := conditions(stored(t, object))
+		for name, want := range conditions(object) {
+			if diff := cmp.Diff(want, live[name]); diff != "" {
+				t.Errorf("match conditions of %s (-rendered +stored):\n%s", name, diff)
+			}
+		}
+	}
+}
+
+func podInZone(namespace, zone string, annotations map[string]string) *corev1.Pod {
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "probe", Annotations: annotations},
+		Spec:       corev1.PodSpec{NodeSelector: map[string]string{corev1.LabelTopologyZone: zone}, Containers: []corev1.Container{{Name: "app", Image: "app"}}},
+	}
+}
+
+// checkFence checks that the webhook admits a Pod in dc1 and denies one in dc2. A Pod with binary
+// affinity takes another webhook entry in some modes.
+func checkFence(t *testing.T, namespace string) {
+	t.Helper()
+	for _, annotations := range []map[string]string{nil, {binaryaffinity.Annotation: `{"prefer_with_tag":["a"]}`}} {
+		harness.Eventually(t, func() error {
+			if err := cluster.Client.Create(t.Context(), podInZone(namespace, "dc1", annotations), client.DryRunAll); err != nil {
+				return fmt.Errorf("a good Pod in %s: %w", namespace, err)
+			}
+			err := cluster.Client.Create(t.Context(), podInZone(namespace, "dc2", annotations), client.DryRunAll)
+			if err == nil || !strings.Contains(err.Error(), `.affinity.cozystack.io" denied the request`) {
+				return fmt.Errorf("a bad Pod in %s with annotations %v: want a denial, got: %w", namespace, annotations, err)
+			}
+			return nil
+		})
+	}
+}
+
+// An earlier chart could leave the condition behind. The test follows the advice of status.
+func TestStatus_NamesLeftoverCondition(t *testing.T) {
+	s := newSyncer(t)
+	s.user.createEventually(fencedNamespaces)
+	s.sync(t, serverSide, "podLabels=false") // so that the Pods are not marked
+	startServer(t)
+	checkFence(t, "by-label")
+
+	failStatic, err := platform.Rendered(t.Context(), []string{s.certificate, "failStatic=true"}, "webhook/validating.yaml")
+	must(t, err)
+	must(t, cluster.Apply(t.Context(), failStatic...))
+	harness.Eventually(t, func() error {
+		return cluster.Client.Create(t.Context(), podInZone("by-label", "dc2", nil), client.DryRunAll)
+	})
+
+	out, _ := s.user.try("", "affinityctl", "status", "--namespace=by-label", "--output=json")
+	var report struct {
+		Checks []struct {
+			Findings []struct{ Reason, Fix string }
+		}
+	}
+	must(t, json.NewDecoder(strings.NewReader(out)).Decode(&report))
+	for _, check := range report.Checks {
+		for _, finding := range check.Findings {
+			if finding.Reason == "LeftoverCondition" {
+				command := strings.Fields(strings.ReplaceAll(finding.Fix, "'", ""))
+				s.user.kubectl(command[1:]...)
+				checkFence(t, "by-label")
+				return
+			}
+		}
+	}
+	t.Errorf("status does not name the condition:\n%s", out)
+}

@@ -1,0 +1,141 @@
+package install
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+const (
+	currentChart  = "../../../../charts/affinity-webhook"
+	releasedChart = "testdata/affinity-webhook-6f4c39e.tgz"
+)
+
+func TestInstall_WithoutCertManagerNamesTheValueToSet(t *testing.T) {
+	_, err := newInstaller(t).try("", "helm", "install", platform.Server, currentChart, "--dry-run=server")
+	if err == nil || !strings.Contains(err.Error(), "certificates.provider=helm") {
+		t.Errorf("got %v, want an error that names certificates.provider", err)
+	}
+}
+
+func TestInstall_CertManagerProvider(t *testing.T) {
+	u := newInstaller(t)
+	installCertManagerCRDs(t, u)
+	u.install(currentChart)
+	issueCertificate(t)
+	startServer(t)
+	u.checkEnforcement("cert-manager-provider")
+}
+
+func TestInstall_ExistingProvider(t *testing.T) {
+	u := newInstaller(t)
+	u.createEventually("---\n{apiVersion: v1, kind: Namespace, metadata: {name: " + platform.Namespace + "}}")
+	ca := filepath.Join(t.TempDir(), "ca.crt")
+	must(t, os.WriteFile(ca, createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc"), 0o600))
+	u.install(currentChart, "--set=certificates.provider=existing,certificates.secretName=own-tls", "--set-file=certificates.caBundle="+ca)
+	startServer(t)
+	u.checkEnforcement("existing-provider")
+}
+
+func TestInstall_HelmProviderKeepsItsCertificate(t *testing.T) {
+	const secretName = platform.Server + "-helm-tls"
+	u := newInstaller(t)
+	u.install(currentChart, "--set=certificates.provider=helm")
+	startServer(t)
+	certificate := get(t, secretName, &corev1.Secret{})
+	template := get(t, platform.Server, &appsv1.Deployment{}).Spec.Template
+
+	u.upgrade("--set=certificates.provider=helm,replicas=3")
+	u.upgrade("--reuse-values")
+	if !cmp.Equal(certificate.Data, get(t, secretName, &corev1.Secret{}).Data) {
+		t.Error("an upgrade replaced the certificate")
+	}
+	if diff := cmp.Diff(template, get(t, platform.Server, &appsv1.Deployment{}).Spec.Template); diff != "" {
+		t.Errorf("an upgrade restarts the server (-before +after):\n%s", diff)
+	}
+	// The server still runs with the certificate of the first installation.
+	u.checkEnforcement("helm-provider")
+
+	u.kubectl("delete", "secret", secretName, "--namespace", platform.Namespace)
+	u.upgrade("--reuse-values")
+	if cmp.Equal(template, get(t, platform.Server, &appsv1.Deployment{}).Spec.Template) {
+		t.Error("a new certificate does not restart the server")
+	}
+}
+
+// Flux gives a chart from an OCIRepository a version with +digest, and Cozystack adds _cluster.
+func TestInstall_PlatformSettings(t *testing.T) {
+	u, dir := newInstaller(t), t.TempDir()
+	_, err := u.try("", "helm", "package", currentChart, "--version=0.1.0+1a2b3c4d5e6f", "--destination", dir)
+	must(t, err)
+	u.install(filepath.Join(dir, platform.Server+"-0.1.0+1a2b3c4d5e6f.tgz"), "--values=testdata/platform-values.yaml")
+
+	var pod corev1.PodSpec
+	harness.Holds(t, "the quota admits a server Pod", func() bool {
+		var pods corev1.PodList
+		must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(platform.Namespace), client.MatchingLabels{"test": "platform"}))
+		if len(pods.Items) > 0 {
+			pod = pods.Items[0].Spec
+		}
+		return len(pods.Items) > 0
+	})
+	if !pod.HostNetwork || pod.Containers[0].Ports[0].HostPort != 10260 {
+		t.Errorf("got hostNetwork %v and ports %v, want host port 10260", pod.HostNetwork, pod.Containers[0].Ports)
+	}
+	if c := pod.SecurityContext; c.RunAsUser != nil || c.RunAsGroup != nil || c.FSGroup != nil || !*c.RunAsNonRoot {
+		t.Errorf("got security context %v, want runAsNonRoot without IDs", c)
+	}
+	u.kubectl("create", "namespace", "platform-system")
+	u.kubectl("label", "namespace", "platform-system", "cozystack.io/system=true")
+}
+
+// changedSinceRelease ignores the parts of the Deployment in which the two charts differ on purpose.
+var changedSinceRelease = cmp.Options{
+	cmpopts.IgnoreFields(corev1.TopologySpreadConstraint{}, "MatchLabelKeys"),
+	cmpopts.IgnoreMapEntries(func(key, _ string) bool { return key == corev1.LabelOSStable || key == "affinity-webhook/marks-pods" }),
+	cmpopts.IgnoreSliceElements(func(t corev1.Toleration) bool {
+		return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
+	}),
+}
+
+// The released server is not run: the test starts the current one after the upgrade.
+func TestUpgrade_FromReleasedChart(t *testing.T) {
+	const values = "--values=testdata/existing-values.yaml"
+	for _, tt := range []struct {
+		name   string
+		flags  []string
+		owners []string
+	}{
+		{"same-values", []string{values}, nil},
+		// With --reuse-values, Helm uses the old chart's defaults, so every newer key is absent.
+		{"reuse-values", []string{"--reuse-values"}, nil},
+		{"reuse-values-and-new-key", []string{"--reuse-values", `--set-json=extraOwnerKinds=[{"group":"example.com","resources":["gadgets"]}]`}, []string{"gadgets.example.com"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			u := newInstaller(t)
+			installCertManagerCRDs(t, u)
+			u.install(releasedChart, values)
+			issueCertificate(t)
+			before := get(t, platform.Server, &appsv1.Deployment{}).Spec
+
+			u.upgrade(tt.flags...)
+			if diff := cmp.Diff(before, get(t, platform.Server, &appsv1.Deployment{}).Spec, changedSinceRelease); diff != "" {
+				t.Errorf("the upgrade changed the Deployment (-before +after):\n%s", diff)
+			}
+			// The values replace ownerKinds with widgets, which must not remove the built-in kinds.
+			checkCanGet(t, append(tt.owners, "widgets.example.com", "replicasets.apps", "services")...)
+			startServer(t)
+			u.checkEnforcement(tt.name)
+		})
+	}
+}

@@ -1,0 +1,223 @@
+package install
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+// These tests run Helm under a stream of Pods. The server process keeps the flags and the certificate
+// that it started with, as in a rollout that never finishes.
+
+const helmProvider = "--set=certificates.provider=helm"
+
+// checkUnderLoad checks that no Pod gets a wrong result while change runs and the API server loads it.
+func checkUnderLoad(t *testing.T, name string, probes []podstream.Probe, change func(u *installer)) {
+	t.Helper()
+	passed := t.Run(name, func(t *testing.T) {
+		u := newInstaller(t)
+		podstream.WaitUntilEnforced(t, cluster.Client, probes)
+		podstream.Check(t, podstream.During(cluster.Client, probes, 250*time.Millisecond, func() {
+			change(u)
+			u.waitForPolicyReload()
+		}), nil)
+	})
+	if !passed {
+		t.FailNow()
+	}
+}
+
+func upgradeWith(flags ...string) func(*installer) {
+	return func(u *installer) { u.upgrade(append(flags, "--reuse-values")...) }
+}
+
+func rollBack(u *installer) {
+	_, err := u.try("", "helm", "rollback", platform.Server)
+	must(u.t, err)
+}
+
+// sentinelPolicy denies the ConfigMap whose name is the argument.
+const sentinelPolicy = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: sentinel}
+spec:
+  matchConstraints:
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [configmaps], resourceNames: [%s]}]
+  validations: [{expression: "false"}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: sentinel}
+spec: {policyName: sentinel, validationActions: [Deny]}
+`
+
+// waitForPolicyReload waits until the API server has loaded all earlier changes of validating policies.
+// It loads them together, so a later change shows that.
+func (u *installer) waitForPolicyReload() {
+	name := fmt.Sprint("sentinel-", time.Now().UnixNano())
+	u.createEventually(fmt.Sprintf(sentinelPolicy, name))
+	harness.Holds(u.t, "the API server has reloaded its policies", func() bool {
+		err := cluster.Client.Create(u.t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}, client.DryRunAll)
+		return err != nil && strings.Contains(err.Error(), "ValidatingAdmissionPolicy 'sentinel'")
+	})
+}
+
+// finishRollout stands in for the kubelet's status updates: it reports each server Pod as ready, until
+// only those of the current template are left.
+func finishRollout(t *testing.T) {
+	t.Helper()
+	ready := client.RawPatch(types.MergePatchType, []byte(`{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}`))
+	harness.Holds(t, "the rollout is complete", func() bool {
+		var pods corev1.PodList
+		must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(platform.Namespace)))
+		for _, pod := range pods.Items {
+			must(t, client.IgnoreNotFound(cluster.Client.Status().Patch(t.Context(), &pod, ready)))
+		}
+		d := get(t, platform.Server, &appsv1.Deployment{})
+		want := *d.Spec.Replicas
+		updated := d.Status.ObservedGeneration == d.Generation && d.Status.UpdatedReplicas == want
+		return updated && d.Status.ReadyReplicas == want && d.Status.Replicas == want && len(pods.Items) == int(want)
+	})
+}
+
+const platformNamespaces = `
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: platform-a
+  labels: {stream.example.org/tenant: a, affinity.cozystack.io/inject: "true"}
+  annotations: {affinity.cozystack.io/default-class: stream}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: platform-b
+  labels: {stream.example.org/tenant: b, affinity.cozystack.io/inject: "true"}
+  annotations: {affinity.cozystack.io/default-class: stream}
+`
+
+func TestFailStatic_Transitions(t *testing.T) {
+	u := newInstaller(t)
+	u.install(currentChart, helmProvider, "--set=platformNamespaces.labelKey=stream.example.org/tenant,platformNamespaces.labelValues={a,b}")
+	u.createEventually(podstream.Manifests + "---" + platformNamespaces)
+	finishRollout(t)
+
+	t.Run("with a replica that started without failStatic", func(t *testing.T) {
+		startServer(t)
+		probes := append(podstream.All(), podstream.Injected("platform-a"))
+		checkUnderLoad(t, "on", probes, upgradeWith("--set=failStatic=true"))
+		checkUnderLoad(t, "off", probes, upgradeWith("--set=failStatic=false"))
+		checkUnderLoad(t, "rollback to on", probes, rollBack)
+		checkUnderLoad(t, "rollback to off", probes, rollBack)
+		checkUnderLoad(t, "on again", probes, upgradeWith("--set=failStatic=true"))
+
+		// The policy denies every unmarked Pod of these namespaces, because they have injection.
+		leaving := append(podstream.Violating(), podstream.Selecting("platform-b"), podstream.Selecting(podstream.Injecting))
+		checkUnderLoad(t, "two namespaces leave the scope", leaving,
+			upgradeWith("--set=platformNamespaces.labelValues={a},excludedNamespaces={"+podstream.Injecting+"}"))
+	})
+
+	t.Run("the leader publishes selectors", func(t *testing.T) {
+		startServer(t)
+		harness.Holds(t, "the ConfigMap has a selector", func() bool {
+			return get(t, platform.Server+"-fail-static", &corev1.ConfigMap{}).Data[podstream.Fenced] != ""
+		})
+	})
+
+	// The server has stopped. The API server must still be watching the ConfigMap.
+	podstream.WaitUntilEnforced(t, cluster.Client, append(podstream.Violating(), podstream.Selecting(podstream.Fenced)))
+	err := cluster.Client.Create(t.Context(), podInZone("platform-a", "dc1", nil), client.DryRunAll)
+	if err == nil || !strings.Contains(err.Error(), "failStatic does not cover this Pod") {
+		t.Errorf("a Pod of a platform namespace that stayed in the scope: got %v, want a denial by the policy", err)
+	}
+}
+
+func (u *installer) checkRefused(text string, flags ...string) {
+	u.t.Helper()
+	_, err := u.try("", "helm", append([]string{"upgrade", platform.Server, currentChart, "--reuse-values"}, flags...)...)
+	if err == nil || !strings.Contains(err.Error(), text) || !strings.Contains(err.Error(), "Take two steps") {
+		u.t.Fatalf("upgrade with %v: got %v, want a refusal with %q", flags, err, text)
+	}
+}
+
+// After each refusal, the test takes the two steps that it names.
+func TestFailStatic_RefusesUnsafeChanges(t *testing.T) {
+	const on, off = "--set=failStatic=true", "--set=failStatic=false"
+	u := newInstaller(t)
+	installCertManagerCRDs(t, u)
+	u.install(releasedChart)
+	finishRollout(t)
+
+	u.checkRefused("of an older release", on)
+	u.upgrade("--reuse-values")
+	u.checkRefused("of an older release", on) // the rollout has not finished
+	finishRollout(t)
+	u.upgrade("--reuse-values", on, "--set=server.podLabels=false")
+
+	u.checkRefused("cannot be turned off while server.podLabels=false", off)
+	u.upgrade("--reuse-values", off, "--set=server.podLabels=true")
+	u.upgrade("--reuse-values", "--set=server.podLabels=false")
+	u.checkRefused("cannot be turned on while server.podLabels=false", on)
+	u.upgrade("--reuse-values", "--set=server.podLabels=true")
+
+	u.kubectl("delete", "pods", "--all", "--namespace", platform.Namespace)
+	harness.Holds(t, "no replica is ready", func() bool { return get(t, platform.Server, &appsv1.Deployment{}).Status.ReadyReplicas == 0 })
+	u.checkRefused("no replica of the server is ready", on)
+	finishRollout(t)
+	u.upgrade("--reuse-values", on)
+}
+
+func TestCertificates_OldCAIsTrustedUntilItsReplicasAreGone(t *testing.T) {
+	const secretName = platform.Server + "-helm-tls"
+	u := newInstaller(t)
+	installCertManagerCRDs(t, u)
+	u.install(currentChart, helmProvider)
+	u.createEventually(podstream.Manifests)
+	finishRollout(t)
+	firstCA := get(t, secretName, &corev1.Secret{}).Data["ca.crt"]
+	ownCA := createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc")
+	existing := "--set=certificates.provider=existing,certificates.secretName=own-tls,certificates.caBundle=" + base64.StdEncoding.EncodeToString(ownCA)
+	trusts := func(ca []byte) bool {
+		bundle := get(t, platform.Server, &admissionv1.ValidatingWebhookConfiguration{}).Webhooks[0].ClientConfig.CABundle
+		return bytes.Contains(bundle, bytes.TrimSpace(ca))
+	}
+
+	t.Run("with a replica of the first certificate", func(t *testing.T) {
+		startServer(t)
+		checkUnderLoad(t, "renewal", podstream.All(), func(u *installer) {
+			u.kubectl("delete", "secret", secretName, "--namespace", platform.Namespace)
+			u.upgrade("--reuse-values")
+		})
+	})
+	t.Run("with a replica of the second certificate", func(t *testing.T) {
+		startServer(t)
+		checkUnderLoad(t, "rollback", podstream.All(), rollBack)
+		checkUnderLoad(t, "another provider", podstream.All(), upgradeWith(existing))
+		checkUnderLoad(t, "an unrelated upgrade", podstream.All(), upgradeWith())
+	})
+
+	finishRollout(t)
+	u.upgrade("--reuse-values")
+	if trusts(firstCA) || !trusts(ownCA) {
+		t.Errorf("after the rollout the old CA is trusted: %t, and the new one: %t", trusts(firstCA), trusts(ownCA))
+	}
+	t.Run("with a replica of the existing provider", func(t *testing.T) {
+		startServer(t)
+		checkUnderLoad(t, "cert-manager, before it injects its CA", podstream.All(), upgradeWith("--set=certificates.provider=cert-manager"))
+	})
+}

@@ -1,0 +1,157 @@
+// Package differential_test compares what affinityctl predicts with what a real API server, its
+// controllers and the scheduler do. KWOK stands in for the kubelets.
+//
+// Random workloads first run in ungoverned namespaces. Each namespace is then adopted, and later gets
+// another random change. For both, the test asks for a prediction, makes the change, asks status,
+// deletes the Pods, and asks status again. No answer may miss a workload that the change breaks (a
+// false "safe"), or report one that runs (a false alarm).
+//
+// Free capacity is not tested: a lack of it is only a warning, and would couple the namespaces.
+package differential_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+)
+
+func TestPredictions_MatchReality(t *testing.T) {
+	log.SetLogger(logr.Discard())
+	seed, counts := draws.Seed(t), map[string]int{}
+	clusters, namespaces := draws.Size(1, 5), draws.Size(12, 25)
+	for i := range clusters {
+		t.Run(fmt.Sprint("cluster", i), func(t *testing.T) {
+			g := generator{rand.New(rand.NewPCG(seed, uint64(i)))}
+			c := newCluster(t, g, namespaces, i%2 == 0)
+			c.compare(counts, func(n *namespace, _ int) change { return g.adoption(n) })
+			c.compare(counts, g.laterChange)
+			counts["workloads"] += len(c.workloads())
+		})
+	}
+	for _, what := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%5d %s", counts[what], what)
+	}
+	for _, what := range []string{"runs -> runs", "runs -> denied", "runs -> pending", "Pending, cause: not the policy"} {
+		if counts[what] == 0 {
+			t.Errorf("no workload had the outcomes %s", what)
+		}
+	}
+}
+
+// compare makes one change in every namespace, and checks the answers of affinityctl.
+func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) change) {
+	c.queueBarePods()
+	var changes []change
+	var predictions []prediction
+	before := map[*workload]outcome{}
+	for i, n := range c.namespaces {
+		changes = append(changes, generate(n, i))
+		predictions = append(predictions, c.predict(n, changes[i]))
+		for _, w := range n.workloads {
+			before[w] = w.now
+		}
+	}
+	for _, change := range changes {
+		c.apply(change)
+	}
+	c.clearServerCaches()
+	statusBefore := c.status()
+	c.recreatePods()
+	statusAfter := c.status()
+	c.attributeOutcomes()
+
+	for i, n := range c.namespaces {
+		change, mustFail, allRun := changes[i], false, true
+		adopting := change.command != nil && !slices.Contains(change.command, "--undo")
+		for _, w := range n.workloads {
+			was, now := before[w].kind, w.now.kind
+			counts[was+" -> "+now]++
+			check := func(command string, p prediction, required, forbidden bool) {
+				alarm, raised := p.alarms[w.key()]
+				fault := ""
+				switch {
+				case w.now.noNodes && (alarm.kind == denied || !raised && p.emptyClass[w.key()]):
+					// There is no Pod to deny, and an empty class is only a warning while no Pod is at risk.
+					counts["answers that report a DaemonSet without nodes as denied or as a warning"]++
+					return
+				case required && !raised:
+					fault = `false "safe"`
+				case forbidden && raised:
+					fault = "false alarm"
+				case required && alarm.kind != now:
+					fault = "wrong outcome"
+				default:
+					return
+				}
+				counts[fault+" of "+command]++
+				c.t.Errorf("%s of %s for %T %s (%s): ungoverned %s, before %s, now %v; reported %v\n%s",
+					fault, command, w.object, w.key(), change.name, w.ungoverned.kind, was, w.now, alarm, c.describe(n, w))
+			}
+			broken := was != denied && (now == denied || was != gated && w.now.waiting > before[w].waiting)
+			_, bare := w.object.(*corev1.Pod)
+			if bare && was == denied { // it may not exist
+				allRun = false
+				continue
+			}
+			if now == pending {
+				counts["Pending, cause: "+cmp.Or(w.now.cause, "not the policy")]++
+			}
+			if w.now.noNodes {
+				counts["DaemonSets without nodes"]++
+			}
+			// adopt reports what the policy causes. impact and adopt --undo report what the change causes.
+			ours, innocent := w.now.cause == byPolicy, w.now.cause == ""
+			unaffected := was == pending && now == pending && !broken && !w.hasNewPending(before[w])
+			check("the prediction", predictions[i], broken, now == runs || adopting && innocent || !adopting && unaffected)
+			// Until the restart, status also reports what the previous policy did to the Pods.
+			check("status before the restart", statusBefore, broken && ours, innocent && before[w].cause == "")
+			check("status after the restart", statusAfter, ours || !innocent && !w.now.noNodes, innocent)
+
+			// The first step of an adoption is audit mode, which denies nothing.
+			mustFail, allRun = mustFail || broken && (!adopting || now == pending), allRun && now == runs
+		}
+		// impact also fails if a running Pod is left outside its new class.
+		if failed := predictions[i].failed; mustFail && !failed || allRun && failed && change.command != nil {
+			counts["wrong exit status"]++
+			c.t.Errorf("namespace %s (%s): the command fails: %t, but all workloads run: %t", n.object.Name, change.name, failed, allRun)
+		}
+	}
+}
+
+// describe returns what a workload's outcome depends on.
+func (c *cluster) describe(n *namespace, w *workload) string {
+	var text strings.Builder
+	for _, node := range c.nodes {
+		fmt.Fprintf(&text, "%s%v ", node.Name, node.Taints)
+	}
+	fmt.Fprintf(&text, "\nnamespace: %v %v\n", n.object.Labels, n.object.Annotations)
+	write := func(name string, value any) {
+		encoded, err := json.Marshal(value)
+		must(c.t, err)
+		fmt.Fprintf(&text, "%s: %s\n", name, encoded)
+	}
+	for _, class := range n.classes {
+		write(class.Name, class.Spec)
+	}
+	for _, object := range n.storage {
+		if volume, ok := object.(*corev1.PersistentVolume); ok && workloadName.FindString(volume.Name) == w.object.GetName() {
+			fmt.Fprintf(&text, "%s: %s\n", volume.Name, volume.Spec.NodeAffinity.Required.NodeSelectorTerms[0].MatchExpressions[0].Values)
+		}
+	}
+	object := w.object.DeepCopyObject().(client.Object)
+	object.SetManagedFields(nil)
+	write("workload", object)
+	return text.String()
+}
