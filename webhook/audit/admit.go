@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -42,7 +42,7 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	}
 	if request.Stored {
 		request.Pod.Metadata.Name, request.Pod.Metadata.UID = s.object.Name, s.uid
-		request.Devices = func() []string { return fix.DevicesOf(&corePod(request, s.needs).Spec) }
+		request.Devices = func() []string { return fixbuilder.DevicesOf(&corePod(request, s.needs).Spec) }
 		if len(e.nodes()) == 0 && slices.Equal(affinityclass.PinnedNodes(new(request.Pod.Spec.PodSpec())), []string{s.node}) {
 			request.Pod.Spec.NodeName = s.node // a pinned Pod that runs can be evaluated without reading its node
 		}

@@ -16,7 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -27,13 +28,13 @@ func (o Object) fixObject() fix.Object {
 }
 
 // target returns the workload as the object of a fix.
-func (r *WorkloadRecord) target() fix.Workload {
-	w := fix.Workload{Object: r.Object.fixObject(), Unsaved: r.unsaved}
+func (r *WorkloadRecord) target() fixbuilder.Workload {
+	w := fixbuilder.Workload{Object: r.Object.fixObject(), Unsaved: r.unsaved}
 	if t := r.template(); t != nil {
 		w.Template = t.Path
 	}
 	if r.Owner != nil {
-		w.Deployer = fix.DeployerOf(r.Owner.Labels, r.Owner.Annotations)
+		w.Deployer = fixbuilder.DeployerOf(r.Owner.Labels, r.Owner.Annotations)
 	}
 	return w
 }
@@ -62,10 +63,10 @@ func (r *WorkloadRecord) thenReplacePending(f fix.Fix) fix.Fix {
 		f.Text += ", and create the Pod again"
 	case f.Kind == fix.NameClass && f.Field == "metadata.annotations": // the server caches an owner's class for five seconds
 		f.Text += ", wait until the server sees it, and delete the Pending Pods"
-		f.Command = fix.Sequence(f.Command, "sleep 6", r.deleteCommand((*Standing).isUnschedulable))
+		f.Command = fixbuilder.Sequence(f.Command, "sleep 6", r.deleteCommand((*Standing).isUnschedulable))
 	default:
 		f.Text += ", and delete the Pending Pods"
-		f.Command = fix.Sequence(f.Command, r.deleteCommand((*Standing).isUnschedulable))
+		f.Command = fixbuilder.Sequence(f.Command, r.deleteCommand((*Standing).isUnschedulable))
 	}
 	return f
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file turns the findings about Pods and templates into one finding for each workload.

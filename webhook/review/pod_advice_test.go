@@ -14,7 +14,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -216,7 +217,7 @@ func TestAdvice_NearestClassOfApplication(t *testing.T) {
 // A tenant chooses the names of some owners, and an admin may paste the command.
 func TestAdvice_NoCommandForUnsafeName(t *testing.T) {
 	for _, name := range []string{"two words", "--all", "a;b"} {
-		f := fix.Workload{Object: fix.Object{Group: "example.com", Kind: "Cache", Namespace: "shop", Name: name}}.NameClass("dc1", false, false)
+		f := fixbuilder.Workload{Object: fix.Object{Group: "example.com", Kind: "Cache", Namespace: "shop", Name: name}}.NameClass("dc1", false, false)
 		if f.Command != "" || f.Patch == "" {
 			t.Errorf("%q: %#v", name, f)
 		}

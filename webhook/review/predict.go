@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/inject"
 )
@@ -79,7 +79,7 @@ func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, 
 		SchedulingGates: pod.Spec.SchedulingGates, TopologySpreadConstraints: pod.Spec.TopologySpreadConstraints,
 	}
 	decoded.SetClaims(&req.Pod.Spec, pod.Spec.Volumes)
-	req.Devices = func() []string { return fix.DevicesOf(&pod.Spec) }
+	req.Devices = func() []string { return fixbuilder.DevicesOf(&pod.Spec) }
 	if name := pod.Spec.RuntimeClassName; name != nil {
 		req.Pod.Spec.RuntimeClassName = *name
 	}

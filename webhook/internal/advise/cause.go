@@ -12,10 +12,11 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
@@ -26,7 +27,7 @@ import (
 // adviser holds the situation of a Pod that has a problem.
 type adviser struct {
 	*gather.Description
-	workload fix.Workload
+	workload fixbuilder.Workload
 	// written is the Pod as its author wrote it, and unpinned is the same without the name of a node that
 	// it may not use.
 	written, unpinned decoded.Pod

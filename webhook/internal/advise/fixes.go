@@ -14,9 +14,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
@@ -25,14 +26,14 @@ import (
 // This file writes each fix of a Pod: its text, and its command or patch.
 
 // editedWorkload returns the object in which a user changes the Pod.
-func editedWorkload(d *gather.Description) fix.Workload {
+func editedWorkload(d *gather.Description) fixbuilder.Workload {
 	top := d.Subject()
 	if owners := d.Owners.TopLevel; len(owners) > 0 {
 		top = owners[0]
 	}
-	w := fix.Workload{Object: verdict.FixObject(top), Template: workload.Path(top.GroupKind), Unsaved: top.UID == ""}
+	w := fixbuilder.Workload{Object: verdict.FixObject(top), Template: workload.Path(top.GroupKind), Unsaved: top.UID == ""}
 	if top.GroupKind != decoded.PodKind {
-		w.Deployer = fix.DeployerOf(top.Labels, top.Annotations)
+		w.Deployer = fixbuilder.DeployerOf(top.Labels, top.Annotations)
 	}
 	if t := d.Template; t != nil && t.Fields == nil && w.Object == verdict.FixObject(t.Owner) {
 		w.Template = t.Path
@@ -185,7 +186,7 @@ func (a *adviser) nameClassOfRelease(class string) fix.Fix {
 		object.Group, object.Kind, object.Name = own[lineage.LabelApplicationGroup], own[lineage.LabelApplicationKind], own[lineage.LabelApplicationName]
 		field = classref.ApplicationField
 	case release.Release == nil || release.Release.Class == "":
-		f := fix.Workload{Object: object, Unsaved: release.UID == ""}.NameClass(class, false, true)
+		f := fixbuilder.Workload{Object: object, Unsaved: release.UID == ""}.NameClass(class, false, true)
 		f.Actor = a.editorOf(release)
 		return f
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // Template locates a Pod template: the object that holds it, and its path in that object.
@@ -73,7 +73,7 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 		return nil, templateError(template.Path, err)
 	}
 	w.addClaimTemplates(object)
-	w.Devices = fix.Devices(template.JSON) // read now, so that the request does not keep the JSON
+	w.Devices = fixbuilder.Devices(template.JSON) // read now, so that the request does not keep the JSON
 	if owner.GroupKind == (schema.GroupKind{Group: "batch", Kind: "CronJob"}) {
 		w.Template.JobClass, err = jobTemplateClass(object)
 	}

@@ -1,7 +1,7 @@
 package verdict
 
 import (
-	"github.com/cozystack/affinityclass/webhook/internal/fix"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
