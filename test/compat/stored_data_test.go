@@ -30,7 +30,8 @@ import (
 
 // The files in testdata/<release> were written by that release's server; see ./capture.
 // 9f3baeb had no NamespaceAffinities, placement records or review records. Injection, Namespace
-// annotations and published settings came with ca90d1fc. Package cmd/internal/settings tests the last.
+// annotations and published settings came with ca90d1fc, and AffinityReplays with f84eb808. Package
+// cmd/internal/settings tests the settings, and cmd/internal/decisions the AffinityReplays.
 
 // forEachFixture runs test for each release that has the named file.
 func forEachFixture(t *testing.T, name string, test func(t *testing.T, path string)) {

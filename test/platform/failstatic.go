@@ -8,7 +8,8 @@ import (
 )
 
 // InstallFailStatic is Install with the chart value failStatic, and with or without replay.
-func InstallFailStatic(ctx context.Context, cp *controlplane.ControlPlane, replay bool) (*Platform, error) {
+// The server also gets the given flags.
+func InstallFailStatic(ctx context.Context, cp *controlplane.ControlPlane, replay bool, flags ...string) (*Platform, error) {
 	p, err := Prepare(ctx, cp)
 	if err != nil {
 		return nil, err
@@ -25,7 +26,7 @@ func InstallFailStatic(ctx context.Context, cp *controlplane.ControlPlane, repla
 	if err := p.Apply(ctx, policies...); err != nil {
 		return nil, err
 	}
-	if err := p.Serve(ctx, Options{Flags: FailStaticFlags(replay)}); err != nil {
+	if err := p.Serve(ctx, Options{Flags: append(FailStaticFlags(replay), flags...)}); err != nil {
 		return nil, err
 	}
 	if err := p.Point(ctx, p.URL, webhooks...); err != nil {

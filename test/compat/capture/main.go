@@ -61,12 +61,12 @@ func capture(ctx context.Context, dir string, records bool) error {
 	}
 	defer func() { _ = cp.Stop() }()
 
-	var options platform.Options
+	var flags []string
 	reviews := filepath.Join(work, "reviews.jsonl")
 	if records {
-		options.Flags = []string{"--record-reviews=" + reviews, "--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}
+		flags = []string{"--record-reviews=" + reviews, "--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}
 	}
-	if _, err := platform.Install(ctx, cp, options); err != nil {
+	if _, err := platform.InstallFailStatic(ctx, cp, true, flags...); err != nil {
 		return err
 	}
 	if err := cp.AddNodes(ctx, []controlplane.NodeSpec{
@@ -108,6 +108,7 @@ func capture(ctx context.Context, dir string, records bool) error {
 		{"namespaces.json", "namespaces -l affinity.cozystack.io/enforce", `"shop"`},
 		{"injected.json", "deployments,pods -n shop", `"availableReplicas": 1`},
 		{"settings.json", "configmap affinity-webhook-settings -n kube-public", "readableKinds"},
+		{"replays.json", "affinityreplays -A", `"addSpread"`},
 	}
 	if records {
 		queries = append(queries,

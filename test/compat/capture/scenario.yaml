@@ -46,7 +46,7 @@ spec:
       preference:
         matchExpressions: [{key: disk, operator: Exists}]
   topologySpread:
-    - {topologyKey: zone}
+    - {topologyKey: zone, minDomains: 2}
     - {topologyKey: rack, maxSkew: 2, whenUnsatisfiable: ScheduleAnyway}
 ---
 apiVersion: v1
