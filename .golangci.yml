@@ -63,6 +63,55 @@ linters:
           deny:
             - pkg: github.com/cozystack/affinityclass/test
               desc: only tests may import test support
+        # The stages of a Pod review are gather, decide, inject and advise. Each imports only those
+        # before it, and no other package under webhook/internal imports a stage.
+        stage-order-gather:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/internal/**"
+            - "!${base-path}/webhook/internal/{gather,decide,inject,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/gather, desc: only later stages and webhook/review use a stage}
+        stage-order-decide:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/internal/**"
+            - "!${base-path}/webhook/internal/{decide,inject,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/decide, desc: only later stages and webhook/review use a stage}
+        stage-order-inject:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/internal/**"
+            - "!${base-path}/webhook/internal/{inject,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/inject, desc: only later stages and webhook/review use a stage}
+        stage-order-advise:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/internal/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/advise, desc: advice comes after the verdict}
+        stage-reads:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/internal/{decide,inject,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: context, desc: only gather reads; add the data to gather.Description}
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/sources, desc: only gather reads; add the data to gather.Description}
+        stage-text:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/internal/{decide,inject}/**"
+            - "!$test"
+          deny:
+            - {pkg: fmt, desc: return a typed value and write the text in advise}
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/message, desc: return a typed value and write the text in advise}
         # Pure packages return the same result for the same input, so the server and
         # affinityctl agree. Keep this list in step with the forbidigo exclusions below.
         pure:
@@ -71,11 +120,14 @@ linters:
             - "${base-path}/affinityclass/**"
             - "${base-path}/config/crd/**"
             - "${base-path}/lineage/**"
+            - "${base-path}/webhook/fix/**"
+            - "${base-path}/webhook/internal/**"
             - "${base-path}/webhook/review/**"
             - "!${base-path}/affinityclass/reconcile/**"
             - "!${base-path}/affinityclass/state/feed/**"
             - "!${base-path}/affinityclass/state/files/**"
             - "!${base-path}/lineage/cluster/**"
+            - "!${base-path}/webhook/internal/inflight/**"
             - "!$test"
           allow:
             - k8s.io/client-go/kubernetes/scheme$
@@ -151,10 +203,10 @@ linters:
       - std-error-handling
     rules:
       # forbidigo applies to the pure packages only.
-      - path-except: ^(affinityclass|config/crd|lineage|webhook/review)/
+      - path-except: ^(affinityclass|config/crd|lineage|webhook/(fix|internal|review))/
         linters:
           - forbidigo
-      - path: ^(affinityclass/(reconcile|state/feed|state/files)|lineage/cluster)/
+      - path: ^(affinityclass/(reconcile|state/feed|state/files)|lineage/cluster|webhook/internal/inflight)/
         linters:
           - forbidigo
       - path: _test\.go$

@@ -5,6 +5,7 @@ set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
 module=github.com/cozystack/affinityclass
+internal=$module/webhook/internal
 
 # Each line is a file, the package that it imports, and the rule that must reject the
 # import ("-" if the import is allowed).
@@ -17,6 +18,18 @@ webhook/a/a.go                        $module/cmd             cmd-layer
 cmd/a/a.go                            $module/test            test-layer
 cmd/b/a.go                            $module/webhook         -
 webhook/review/a.go                   log                     pure
+webhook/fix/a.go                      log                     pure
+webhook/internal/decide/a/a.go        os                      pure
+webhook/internal/inflight/a/a.go      log                     -
+webhook/internal/tenant/a.go          $internal/gather        stage-order-gather
+webhook/internal/gather/a/a.go        $internal/decide        stage-order-decide
+webhook/internal/decide/b/a.go        $internal/inject        stage-order-inject
+webhook/internal/inject/a/a.go        $internal/advise        stage-order-advise
+webhook/internal/decide/c/a.go        $internal/gather        -
+webhook/internal/inject/b/a.go        $internal/decide        -
+webhook/internal/advise/a/a.go        $internal/inject        -
+webhook/internal/advise/b/a.go        context                 stage-reads
+webhook/internal/decide/d/a.go        fmt                     stage-text
 affinityclass/state/feed/a.go         log                     -
 cmd/affinityctl/internal/cmd/a/run.go github.com/spf13/cobra  cobra
 cmd/affinityctl/internal/cmd/b/cmd.go github.com/spf13/cobra  -
@@ -38,11 +51,11 @@ check_rules() (
 	mkdir "$scratch/affinityclass" && cd "$scratch/affinityclass"
 	cp "$root/.golangci.yml" .
 	printf 'module %s\ngo 1.26.0\nrequire github.com/spf13/cobra v1.0.0\nreplace github.com/spf13/cobra => ./cobra\n' $module >go.mod
-	for dir in affinityclass webhook cmd test cobra; do write_package $dir/p.go ''; done
+	for dir in affinityclass webhook cmd test cobra webhook/internal/{gather,decide,inject,advise}; do write_package $dir/p.go ''; done
 	echo 'module github.com/spf13/cobra' >cobra/go.mod
 
-	want="lineage/clock/a.go forbidigo"
-	for dir in lineage/clock lineage/cluster webhook/clock; do
+	want=$'lineage/clock/a.go forbidigo\nwebhook/internal/clock/a.go forbidigo'
+	for dir in lineage/clock lineage/cluster webhook/clock webhook/internal/{clock,inflight}; do
 		write_package $dir/a.go 'import "time"; var _ = time.Now()'
 	done
 	while read -r file import rule; do

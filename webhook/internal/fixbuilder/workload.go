@@ -69,7 +69,8 @@ func (w Workload) NameClass(class string, inTemplate, overwrite bool) fix.Fix {
 	pair, fields := policy.ClassAnnotation+"="+class, map[string]any{field: map[string]string{policy.ClassAnnotation: class}}
 	f := fix.Fix{Kind: fix.NameClass, Actor: fix.User, Text: "set the annotation " + pair, Object: w.Object, Field: field}
 	if inTemplate || w.isPod() {
-		if f.Field = w.Path(field); w.Template != "" {
+		f.Field = w.Path(field)
+		if w.Template != "" {
 			f.Text += " in " + w.Template
 		}
 		return w.Edit(f, fields)

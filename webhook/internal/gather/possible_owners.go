@@ -31,15 +31,6 @@ type PossibleOwner struct {
 	release   *lineage.Object // only its name is reliable
 }
 
-// SearchOwners starts a search for a Pod that has Lookups.Deployers.
-func (r *Reads) SearchOwners(d *Description) (*OwnerSearch, error) {
-	policies, err := r.from.Policies.Current(r.ctx, r.namespace)
-	if err != nil {
-		return nil, err
-	}
-	return &OwnerSearch{Policy: policies, reads: r, pod: d, namespaces: chainNamespaces([]string{r.namespace}, d.Owners.Chain)}, nil
-}
-
 // All yields no release first, and then each release that could give the Pod a class. It ends after an
 // error. The caller must describe each owner before it asks for the next, because that can reveal more.
 func (s *OwnerSearch) All() iter.Seq2[PossibleOwner, error] {

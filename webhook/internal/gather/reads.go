@@ -68,6 +68,15 @@ func (r *Reads) Live(cached *Description) *Description {
 	return d
 }
 
+// SearchOwners starts a search for a Pod that has Lookups.Deployers.
+func (r *Reads) SearchOwners(d *Description) (*OwnerSearch, error) {
+	policies, err := r.from.Policies.Current(r.ctx, r.namespace)
+	if err != nil {
+		return nil, err
+	}
+	return &OwnerSearch{Policy: policies, reads: r, pod: d, namespaces: chainNamespaces([]string{r.namespace}, d.Owners.Chain)}, nil
+}
+
 // InjectionIsOff reports whether it is known that injection is off for the Pod.
 func (r *Reads) InjectionIsOff(d *Description) bool {
 	if d.Policy != nil {

@@ -69,7 +69,8 @@ func (r *Reviewer) checkClassUsable(ctx context.Context, namespace string, ref *
 	if classref.CheckNew(namespace, ref, policies) == nil {
 		return nil
 	}
-	if policies, err = r.Policies.Live(ctx, namespace, []string{ref.Class}); err != nil {
+	policies, err = r.Policies.Live(ctx, namespace, []string{ref.Class})
+	if err != nil {
 		return verdict.PolicyUnread(err)
 	}
 	return classref.Suggest(ctx, r.Policies, namespace, classref.CheckNew(namespace, ref, policies))

@@ -31,7 +31,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file turns off enforcement in a namespace, reversing "affinityctl adopt".
