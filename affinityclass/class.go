@@ -28,9 +28,10 @@ type Class struct {
 	terms    *nodeset.Set                        // selector, compiled for subset checks
 	nodes    nodeset.Set                         // nodes that match both pairs and terms
 
-	scheduling  Scheduling
-	exclusive   []v1alpha1.ExclusiveTaint
-	terminating bool
+	scheduling     Scheduling
+	exclusive      []v1alpha1.ExclusiveTaint
+	terminating    bool
+	scalesFromZero bool
 }
 
 // pair is one entry of the class's nodeSelector.
@@ -48,7 +49,7 @@ func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 	}
 	c := &Class{
 		name: class.Name, action: spec.EnforcementAction, selector: spec.NodeSelectorCore(),
-		terminating: class.DeletionTimestamp != nil,
+		terminating: class.DeletionTimestamp != nil, scalesFromZero: spec.ScalesFromZero,
 	}
 	for _, key := range slices.Sorted(maps.Keys(spec.NodeSelector)) {
 		value := spec.NodeSelector[key]
@@ -80,6 +81,9 @@ func (c *Class) HasTerms() bool { return c.terms != nil }
 // Terminating reports whether the class is being deleted. It still applies to its Pods, but no
 // release may start using it.
 func (c *Class) Terminating() bool { return c.terminating }
+
+// ScalesFromZero reports whether an autoscaler adds nodes to the class when Pods need them.
+func (c *Class) ScalesFromZero() bool { return c.scalesFromZero }
 
 // Action returns the enforcement action for violations. A missing or unknown action is Deny.
 func (c *Class) Action() v1alpha1.EnforcementAction {

@@ -12,6 +12,7 @@
 // affinity (see package binaryaffinity) is evaluated after the other filters and before scoring.
 //
 // The package is deterministic. It uses no client, clock or randomness and does not modify its
-// inputs. Results do not depend on the order in which the snapshot was filled. It does not simulate
-// preemption or make admission decisions. Packages surge and maintenance use it to simulate drains.
+// inputs. Results do not depend on the order in which the snapshot was filled. It makes no
+// admission decisions. Restart simulates rollouts and preemption, and packages surge and maintenance
+// simulate drains.
 package placement

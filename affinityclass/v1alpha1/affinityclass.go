@@ -92,6 +92,12 @@ type AffinityClassSpec struct {
 	// +optional
 	Exclusive *Exclusive `json:"exclusive,omitempty"`
 
+	// ScalesFromZero declares that an autoscaler adds nodes to the class when Pods need
+	// them. Reports then do not treat an empty or full class as a problem. It does not
+	// affect admission.
+	// +optional
+	ScalesFromZero bool `json:"scalesFromZero,omitempty"`
+
 	// EnforcementAction determines what happens to a Pod that violates the class. Deny,
 	// the default, rejects the Pod. Warn admits it with a warning. Audit admits it and
 	// records the violation. The action does not relax any other check.

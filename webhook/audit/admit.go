@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -59,7 +60,7 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	if isGated(request) && !isScheduledAsIs(request) {
 		found.next = new(e.verdictOnCreation(ctx, new(*request)))
 	}
-	if t := s.templates; t != nil && t.Owner.Object.GroupKind == daemonSetKind && (found.verdict.Wrong() || t.missing > 0) {
+	if t := s.templates; t != nil && t.Owner.Object.GroupKind == daemonSetKind && (found.verdict.Wrong() || t.status.Missing > 0) {
 		e.admitDaemonPods(ctx, found, s)
 	}
 	found.top, found.topOwner = topOf(request.Subject(), e.Lineage(ctx, request.Subject()))
@@ -95,7 +96,7 @@ func (e *Evaluator) isCreatorOpen(request *review.Request) bool {
 
 // admittedTolerations returns the tolerations of a template after built-in admission. It leaves out
 // those that the Reviewer accounts for itself: the RuntimeClass's, and the default ones, which expire.
-func (e *Evaluator) admittedTolerations(template *review.Request, needs *podNeeds) []corev1.Toleration {
+func (e *Evaluator) admittedTolerations(template *review.Request, needs *corev1.PodSpec) []corev1.Toleration {
 	pod, own := corePod(template, needs).DeepCopy(), template.Pod.Spec.Tolerations
 	pod.Spec.RuntimeClassName = nil
 	podmodel.Admit(pod, e.state)
@@ -141,16 +142,60 @@ func controllerRef(owners []metav1.OwnerReference) *metav1.OwnerReference {
 
 // corePod returns the Pod of a request, with the fields that affect scheduling. It shares memory with
 // its arguments. needs may be nil.
-func corePod(request *review.Request, needs *podNeeds) *corev1.Pod {
+func corePod(request *review.Request, needs *corev1.PodSpec) *corev1.Pod {
 	meta, spec := &request.Pod.Metadata, &request.Pod.Spec
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences},
-		Spec:       spec.PodSpec(),
 	}
+	if needs != nil {
+		pod.Spec = *needs
+	}
+	constraints := spec.PodSpec()
+	pod.Spec.NodeSelector, pod.Spec.Affinity = constraints.NodeSelector, constraints.Affinity
 	pod.Spec.NodeName, pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = spec.NodeName, spec.Tolerations, spec.TopologySpreadConstraints
 	if spec.RuntimeClassName != "" {
 		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
 	}
-	needs.addTo(&pod.Spec)
 	return pod
+}
+
+// admitWithMutations evaluates again each template that violates its class, if a Pod that was built from
+// it does not. Another webhook then adds the constraints, and is assumed to do the same for the next Pod.
+func (s *scan) admitWithMutations(ctx context.Context) {
+	violating := map[*Templates]*Standing{}
+	for at := range s.all {
+		if st := &s.all[at]; !st.isPod() && st.subject.needs != nil && st.evaluation.verdict.Wrong() {
+			violating[st.subject.templates] = st
+		}
+	}
+	for at := 0; at < len(s.all) && len(violating) > 0; at++ {
+		pod := &s.all[at]
+		if !pod.isPod() || !isUnchanged(pod) || pod.evaluation.verdict.Wrong() || pod.evaluation.verdict.Reason == review.Exempt {
+			continue
+		}
+		controllers := s.scanner.controllersOf(pod.subject)
+		for i, t := range controllers {
+			template := violating[t]
+			if template == nil || !isBuiltFrom(pod.subject, controllers[:i+1]) {
+				continue
+			}
+			delete(violating, t)
+			mutated := *template.subject
+			mutated.request = new(*mutated.request)
+			running := &cmp.Or(withoutPastInjection(pod.subject.request), pod.subject.request).Pod.Spec
+			mutated.request.Pod.Spec.Constraints = running.Constraints
+			if e := s.evaluator.admit(ctx, &mutated); !e.verdict.Wrong() {
+				revised := s.standingOf(template.subject, e)
+				revised.Object, revised.subject = template.Object, template.subject
+				e.request.Pod.Spec.Constraints = template.subject.request.Pod.Spec.Constraints // newPod adds the mutations itself
+				*template = revised
+			}
+		}
+	}
+}
+
+// isUnchanged reports whether an existing Pod still has the constraints that it was created with. Those
+// of a Pod with scheduling gates can be changed.
+func isUnchanged(pod *Standing) bool {
+	return pod.subject.request.Stored && pod.subject.generation <= 1 && !pod.Gated
 }

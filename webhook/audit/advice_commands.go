@@ -97,7 +97,7 @@ func (r *WorkloadRecord) recreate(selects func(*Standing) bool) fix.Fix {
 	switch t := r.template(); {
 	case r.Object.Kind == state.Pod.Kind:
 		f.Text = "delete the Pod and create it again"
-	case t != nil && t.subject.templates.rollsOut:
+	case t != nil && t.subject.templates.status.RollsOut:
 		f.Text, f.Command = "restart it", f.Object.Kubectl("rollout restart")
 	case r.Observed.Pods == 1:
 		f.Text, f.Command = "delete the Pod", r.deleteCommand(selects)

@@ -48,6 +48,8 @@ func (s *scan) pendingFixes(ctx context.Context, st *Standing, c *Cause, fallbac
 	}
 	var found []fix.Fix
 	switch c.Kind {
+	case CauseRollout:
+		found = f.allowUnavailable(ctx)
 	case CauseTaint:
 		found = f.tolerate(ctx, c.Term)
 	case CauseCordon:
@@ -106,20 +108,34 @@ func (f *fixSearch) runs(ctx context.Context, pod *corev1.Pod) bool {
 	changed.subject = new(*changed.subject)
 	changed.subject.request = &request
 	changed.evaluation, changed.replacement = &evaluation{request: &request, verdict: v, next: &v}, &changed
+	changed.older = true // the running Pods no longer show the constraints of the template
 	trial := *f.record
 	trial.Standings = nil
 	for _, st := range f.record.Standings {
 		copied := *st
-		copied.replacement = &changed
+		copied.replacement, copied.older = &changed, true
 		trial.Standings = append(trial.Standings, &copied)
 	}
-	replicas := f.replicasOf(&trial)
-	if len(replicas) == 0 { // an idle workload, or a DaemonSet, which needs at least one node
-		replicas = []replica{{of: &changed, name: changed.Object.Name, claims: changed.subject.claims}}
+	plan := f.planRestart(&trial, func(*Standing) bool { return true })
+	if len(plan.replicas) == 0 { // an idle workload, or a DaemonSet, which needs at least one node
+		plan = f.planIdle(&changed)
 	}
-	f.loadVolumes(ctx, trial.Object.Namespace, make([]fitted, len(replicas)), replicas)
-	found := f.fit(ctx, &trial, replicas, withPolicy)
-	return len(found) > 0 && countFailures(found, true) == 0
+	return f.succeeds(ctx, plan)
+}
+
+// allowUnavailable lets a Deployment delete an old Pod before its replacement runs.
+func (f *fixSearch) allowUnavailable(ctx context.Context) []fix.Fix {
+	plan := f.planRestart(f.record, func(*Standing) bool { return true })
+	if f.record.Object.key().GroupKind != deploymentKind || plan.strategy.MaxUnavailable > 0 {
+		return nil
+	}
+	if plan.strategy.MaxUnavailable = 1; !f.succeeds(ctx, plan) {
+		return nil
+	}
+	const field = "spec.strategy.rollingUpdate.maxUnavailable"
+	return []fix.Fix{f.record.withCommand(fix.Fix{
+		Kind: fix.Correct, Actor: fix.User, Text: "set " + field + " to 1", Object: f.record.Object.fixObject(), Field: field, Patch: fix.MergePatch(map[string]any{field: 1}),
+	})}
 }
 
 // edit returns the fix that changes the workload's Pods into pod, if they would then run.

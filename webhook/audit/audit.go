@@ -135,20 +135,22 @@ func (a *Audit) needsEntry(st *Standing, podsRefused bool) bool {
 		return false
 	case kind == replicaSetKind && t.controlled:
 		return worst == nil || worst == st || worst.isPod() || worst.Missing == 0 || worst.evaluation.verdict.Admits()
-	case t.missing > 0:
+	case t.status.Missing > 0:
 		return true
 	case v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread && workload.Path(kind) != "" && kind.Kind != "CronJob":
 		return false // it has all its Pods, and their verdicts are unknown for the same reason
 	}
-	return !t.idle && !podsRefused
+	return !t.status.Finished && !podsRefused
 }
 
 func (a *Audit) addWorkload(st *Standing) {
 	v := &st.evaluation.verdict
-	a.summary.Missing += max(1, st.Missing)
+	if !st.Idle || a.evaluator.options.Mode != "" { // an idle workload is only a warning, unless a change would deny it
+		a.summary.Missing += max(1, st.Missing)
+	}
 	group := a.groupFor(groupOf(st.Object.Namespace, v))
 	group.Workloads = append(group.Workloads, Workload{
-		Kind: st.Object.Kind, Name: st.Object.Name, Missing: st.Missing, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
+		Kind: st.Object.Kind, Name: st.Object.Name, Missing: st.Missing, Idle: st.Idle, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
 		Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...), Advice: a.adviceOn(st, v),
 	})
 }

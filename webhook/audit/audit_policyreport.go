@@ -80,12 +80,15 @@ func addReleaseResults(r *policyreport.Report, release *Release, result policyre
 		workload := &release.Workloads[i]
 		found := result
 		found.Rule, found.Result, found.Message = workload.Reason, resultOf(workload.Verdict), workload.Lacks()+": "+workload.Message
+		if workload.Idle && found.Result == "fail" {
+			found.Result = "warn"
+		}
 		addResult(r, release, found, "", workload.Kind, workload.Name, "")
 	}
 	for i := range release.Problems {
 		problem, found := &release.Problems[i], result
 		found.Rule, found.Result, found.Message = problem.Reason, "fail", problem.Message
-		if problem.Reason == ClassChangeRunning {
+		if problem.Reason == ClassChangeRunning || problem.Reason == PodsMissing || problem.Reason == NotSpread {
 			found.Result = "warn"
 		}
 		for _, object := range problem.Objects {

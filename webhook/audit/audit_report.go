@@ -67,7 +67,8 @@ type Release struct {
 type Workload struct {
 	Kind       string                    `json:"kind"`
 	Name       string                    `json:"name"`
-	Missing    int                       `json:"missing"` // number of missing Pods; 0 if only future Pods would be denied
+	Missing    int                       `json:"missing"`        // number of missing Pods; 0 if only future Pods would be denied
+	Idle       bool                      `json:"idle,omitempty"` // it is suspended or scaled to zero
 	Verdict    review.Kind               `json:"verdict"`
 	Reason     review.Reason             `json:"reason"`
 	Code       int32                     `json:"code"`
@@ -135,10 +136,12 @@ func (a *Audit) buildReport(found *Scan, namespace string) *Report {
 
 // Lacks describes how many Pods the workload is missing.
 func (w *Workload) Lacks() string {
-	switch w.Missing {
-	case 0:
+	switch {
+	case w.Idle:
+		return "is idle, and could not create Pods"
+	case w.Missing == 0:
 		return "cannot create Pods"
-	case 1:
+	case w.Missing == 1:
 		return "is missing 1 Pod"
 	}
 	return fmt.Sprintf("is missing %d Pods", w.Missing)

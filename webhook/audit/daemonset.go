@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -27,7 +28,7 @@ func isDaemonTemplate(request *review.Request) bool {
 // daemonTemplate returns a copy of a template as the controller matches it against nodes.
 func daemonTemplate(template *subject) *corev1.Pod {
 	pod := corePod(template.request, template.needs).DeepCopy()
-	pod.Spec.Tolerations = append(pod.Spec.Tolerations, daemonTolerations(pod.Spec.HostNetwork)...)
+	podmodel.MakeDaemonPod(&pod.Spec, "")
 	return pod
 }
 
@@ -54,7 +55,7 @@ func (e *Evaluator) admitDaemonPod(ctx context.Context, of *subject, template *c
 	pod := &found.request.Pod
 	pod.Metadata.Name, pod.Metadata.GenerateName = "", owner.Name+"-"
 	pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: owner.Kind, Name: owner.Name, UID: owner.UID, Controller: new(true)}}
-	pod.Spec.NodeSelector, pod.Spec.Affinity, pod.Spec.Tolerations = template.Spec.NodeSelector, pinnedTo(node, pod.Spec.Affinity), template.Spec.Tolerations
+	pod.Spec.NodeSelector, pod.Spec.Affinity, pod.Spec.Tolerations = template.Spec.NodeSelector, pinnedTo(node, template), template.Spec.Tolerations
 	pod.Spec.Tolerations = e.admittedTolerations(found.request, of.needs)
 	if owner.UID != "" { // no Pod can refer to a DaemonSet that is not stored, so only its template has a verdict
 		*pod, _ = Completed(*pod) // the verdict reports missing terms
@@ -108,7 +109,7 @@ func (s *scan) buildDaemonPods(ctx context.Context, record *WorkloadRecord) {
 	if template == nil || len(s.evaluator.nodes()) == 0 {
 		return
 	}
-	pod := s.newPod(template, withPolicy)
+	pod := s.newPod(replica{of: template}, withPolicy)
 	chosen, injected := daemonNodes(ctx, pod, s.evaluator.nodes()), affinityclass.RecordedInjection(pod.Annotations)
 	if len(chosen) == 0 {
 		s.daemonPods[template] = []*Standing{template} // the filters then tell why
@@ -122,7 +123,7 @@ func (s *scan) buildDaemonPods(ctx context.Context, record *WorkloadRecord) {
 			continue
 		}
 		if remaining--; remaining < 0 || ctx.Err() != nil {
-			s.noteUnscheduled(record, placement.ErrTooMuch)
+			template.doubt = placement.ErrTooMuch.Error()
 			return
 		}
 		built := new(*template)
@@ -134,7 +135,7 @@ func (s *scan) buildDaemonPods(ctx context.Context, record *WorkloadRecord) {
 		}
 	}
 	for _, st := range existing {
-		st.replacement = nil
+		st.replacement, st.deleted = nil, true
 	}
 }
 
@@ -149,32 +150,12 @@ func (s *scan) collectDaemonPods(template *Standing) {
 	}
 }
 
-// pinnedTo returns the affinity with its required node terms replaced by the name of one node.
-func pinnedTo(node string, affinity *affinityclass.Affinity) *affinityclass.Affinity {
-	pinned, nodes := affinityclass.Affinity{}, affinityclass.NodeAffinity{}
-	if affinity != nil {
-		pinned = *affinity
+// pinnedTo returns the affinity of a template with its required node terms replaced by the name of one node.
+func pinnedTo(node string, template *corev1.Pod) *affinityclass.Affinity {
+	spec := corev1.PodSpec{Affinity: template.Spec.Affinity.DeepCopy()}
+	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
+		spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
 	}
-	if pinned.NodeAffinity != nil {
-		nodes = *pinned.NodeAffinity
-	}
-	name := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}
-	nodes.Required = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: []corev1.NodeSelectorRequirement{name}}}}
-	pinned.NodeAffinity = &nodes
-	return &pinned
-}
-
-// daemonTolerations returns the tolerations that the DaemonSet controller adds.
-func daemonTolerations(hostNetwork bool) (all []corev1.Toleration) {
-	tolerate := func(effect corev1.TaintEffect, keys ...string) {
-		for _, key := range keys {
-			all = append(all, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists, Effect: effect})
-		}
-	}
-	tolerate(corev1.TaintEffectNoExecute, corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable)
-	tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeDiskPressure, corev1.TaintNodeMemoryPressure, corev1.TaintNodePIDPressure, corev1.TaintNodeUnschedulable)
-	if hostNetwork {
-		tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeNetworkUnavailable)
-	}
-	return all
+	podmodel.MakeDaemonPod(&spec, node)
+	return affinityclass.ConstraintsOf(&spec).Affinity
 }

@@ -27,7 +27,8 @@ const (
 	// PendingInClass means that a Pod is Pending because of its class, or would be if it were recreated.
 	PendingInClass review.Reason = "PendingInClass"
 	// MayStayPending means that a recreated Pod would find its class full, or would be kept Pending by
-	// the constraints with which its author satisfies the class.
+	// the constraints with which its author satisfies the class, or that the restart which moves a
+	// workload into its class would stall for another reason.
 	MayStayPending review.Reason = "MayStayPending"
 	// PendingAnyway means that a Pod is Pending, and would be without its class either.
 	PendingAnyway review.Reason = "PendingAnyway"
@@ -51,6 +52,14 @@ const (
 	HookWithoutRelease review.Reason = "HookWithoutRelease"
 	// ForeignPod means that a Pod runs on a node of an exclusive class that its namespace may not use.
 	ForeignPod review.Reason = "ForeignPod"
+	// SchedulingUnknown means that it could not be determined whether a new Pod would be scheduled.
+	SchedulingUnknown review.Reason = "SchedulingUnknown"
+	// WouldPreempt means that the scheduler would evict other Pods to make room for a new one.
+	WouldPreempt review.Reason = "WouldPreempt"
+	// PodsMissing means that a controller cannot create its Pods, for another reason than their class.
+	PodsMissing review.Reason = "PodsMissing"
+	// NotSpread means that running Pods are not spread as their class asks, and that a restart would spread them.
+	NotSpread review.Reason = "NotSpread"
 )
 
 // Severity says how much attention a finding needs.
@@ -90,6 +99,9 @@ type Problem struct {
 	Severity Severity `json:"severity,omitempty"`
 	// Cause is set for Pods that find no node.
 	Cause *Cause `json:"cause,omitempty"`
+	// Standing is set in the Findings of a workload that come from a verdict. It is the Pod or template
+	// that has the verdict.
+	Standing *Standing `json:"-"`
 
 	group   groupKey
 	topic   string // separates the findings of one workload that have the same reason
@@ -315,14 +327,14 @@ func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Ver
 	case v.Facts.Release == nil && t.hook && len(v.Facts.Classes) == 0 && v.Facts.Err == nil:
 		d.addHook(object, v)
 	}
-	if owner.GroupKind == jobKind && t.missing > 0 && violatesClass(v.Kind, v.Reason) && d.isGoverned(owner.Namespace) {
+	if owner.GroupKind == jobKind && t.status.Missing > 0 && violatesClass(v.Kind, v.Reason) && d.isGoverned(owner.Namespace) {
 		f := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "correct its manifest, delete the Job and create it again", Command: object.fixObject().Kubectl("delete")}
 		if len(owner.Owners) > 0 {
 			f.Text = fmt.Sprintf("correct %s %s first, and then delete the Job, so that it is replaced", owner.Owners[0].Kind, owner.Owners[0].Name)
 		}
 		d.add(groupOf(owner.Namespace, v), JobBlocked, advise(fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed", owner.Name), f), object)
 	}
-	if limit := d.limitOf(owner.Namespace, v); !limit.isEmpty() && d.requireClassNodes && !t.idle {
+	if limit := d.limitOf(owner.Namespace, v); !limit.isEmpty() && d.requireClassNodes && !t.status.Idle {
 		d.addNoNode(object, v, limit)
 	}
 	d.addUnmountedClaims(ctx, t, v)

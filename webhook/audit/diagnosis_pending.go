@@ -30,6 +30,8 @@ type Cause struct {
 	// Classes limit the Pod to the nodes that are in all of them or, with Fence, in any of them.
 	Classes []string `json:"classes,omitempty"`
 	Fence   bool     `json:"fence,omitempty"`
+	// Rivals are the workloads that compete for the same nodes. One of them may stay Pending instead.
+	Rivals []Object `json:"rivals,omitempty"`
 }
 
 // CauseKind names the filter that rejects the nodes of a class.
@@ -47,6 +49,8 @@ const (
 	CauseAffinity     CauseKind = "Affinity"
 	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
 	CauseResource     CauseKind = "Resource" // no node has enough of a resource, even when it is empty
+	CauseQuota        CauseKind = "Quota"
+	CauseRollout      CauseKind = "Rollout" // the new Pods would fit if the old ones were deleted first
 	CauseOther        CauseKind = "Other"
 )
 
@@ -61,10 +65,14 @@ func (l nodeLimit) cause(kind CauseKind) *Cause {
 // causeOf classifies the reason why no node fits a new Pod.
 func (e *Evaluator) causeOf(u *unfit, limit nodeLimit) *Cause {
 	c, reason := limit.cause(CauseOther), u.reason
-	c.Detail = bounded.Shorten(reason.Summary(), 256)
+	c.Detail, c.Rivals = bounded.Shorten(reason.Summary(), 256), u.rivals
 	switch stage := reason.Stage; {
 	case !slices.ContainsFunc(e.nodes(), limit.has):
 		c.Kind, c.Detail = CauseNoNode, ""
+	case stage == placement.StageQuota:
+		c.Kind = CauseQuota
+	case u.stalls:
+		c.Kind = CauseRollout
 	case u.full:
 		if c.Kind = CauseCapacity; len(reason.Short) > 0 {
 			c.Term = reason.Short[0].Resource
@@ -111,7 +119,16 @@ var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data
 // describeCause returns the cause in words, and the fix to offer if pendingFixes finds no better one.
 func describeCause(c *Cause, limit nodeLimit) Advice {
 	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
+	if len(c.Rivals) > 0 && c.Kind != CauseQuota {
+		return advise(fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail),
+			addNodes("add capacity to the class"))
+	}
 	switch c.Kind {
+	case CauseQuota:
+		return advise(fmt.Sprintf("a ResourceQuota would reject a new Pod (%s)", c.Detail), fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "raise the quota"})
+	case CauseRollout:
+		return advise(fmt.Sprintf("its rollout would stall, because a new Pod does not fit while the old ones run (%s)", c.Detail),
+			fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "replace all its Pods at once, for example by scaling it to zero and back"})
 	case CauseNoNode:
 		return advise(fmt.Sprintf("there is no node in %s", limit), addNodes("add or label a node that matches "+limit.selector()))
 	case CauseSelector:
@@ -147,20 +164,14 @@ func (d *Diagnosis) addCause(v *review.Verdict, reason review.Reason, effect str
 }
 
 // addUnfit reports a Pod or template for whose new Pod no node fits. Only what the policy causes is a
-// problem, and a predicted lack of capacity is only a warning.
+// problem. A class that is full at the moment is only a warning, except during an adoption.
 func (d *Diagnosis) addUnfit(st *Standing) {
 	u, v := st.unfit, &st.evaluation.verdict
-	if u == nil && st.volumesErr == nil || st.Stranded || d.evaluator.Never(st.Object.Namespace) {
+	if u == nil || st.Stranded || d.evaluator.Never(st.Object.Namespace) {
 		return
 	}
 	limit := d.limitOf(st.Object.Namespace, v)
-	if limit.isEmpty() || !st.isPod() && d.stranded[st.Object] != "" {
-		return
-	}
-	if st.volumesErr != nil && st.Node != "" {
-		d.noteUnread(st.volumesErr)
-	}
-	if u == nil {
+	if limit.isEmpty() && len(u.rivals) == 0 || !st.isPod() && d.stranded[st.Object] != "" {
 		return
 	}
 	c, effect := d.evaluator.causeOf(u, limit), "a new Pod would stay Pending"
@@ -170,9 +181,16 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 	} else if u.noDaemonNodes {
 		effect = "it runs on no node"
 	}
-	switch pools := d.poolsFor(u.pod); {
-	case len(pools) > 0 && c.Kind != CauseVolume:
-		d.add(groupOf(st.Object.Namespace, v), AwaitingNodePool, advise(describePools(pools)), st.Object)
+	mayStayPending := func(effect string) {
+		if problem := d.addCause(v, MayStayPending, effect, c, limit, st.Object); d.Adopting && u.blame != blameConstraint {
+			problem.Severity = SeverityProblem
+		}
+	}
+	switch scaling := d.describeScaling(u.pod, limit, c); {
+	case scaling != "":
+		d.add(groupOf(st.Object.Namespace, v), AwaitingNodePool, advise(scaling), st.Object)
+	case u.blame == blameOther && u.moves && st.Workload.Observed.Pending+st.Workload.Observed.Missing == 0:
+		mayStayPending("it cannot be restarted to move it, with or without its class")
 	case u.blame == blameOther && observed && c.Kind == CauseResource: // another class may tolerate the nodes that have it
 		d.addCause(v, PendingAnyway, effect, c, limit, st.Object)
 	case u.blame == blameOther:
@@ -188,22 +206,73 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 				problem.Severity = SeverityProblem
 			}
 		}
-	case u.full || u.blame == blameConstraint:
-		d.addCause(v, MayStayPending, effect, c, limit, st.Object)
+	case u.full && !u.exceeds || u.blame == blameConstraint:
+		mayStayPending(effect)
 	default:
 		d.addCause(v, PendingInClass, effect, c, limit, st.Object)
 	}
 }
 
-func (d *Diagnosis) poolsFor(pod *corev1.Pod) []string {
-	if d.nodePools == nil {
-		return nil
+// addUnsafe reports a Pod or template whose new Pod would preempt others, or may not fit.
+func (d *Diagnosis) addUnsafe(st *Standing) {
+	if st.victims == "" && st.doubt == "" || d.evaluator.Never(st.Object.Namespace) {
+		return
 	}
-	return d.nodePools(pod)
+	v := &st.evaluation.verdict
+	group, hasLimit := groupOf(st.Object.Namespace, v), !d.limitOf(st.Object.Namespace, v).isEmpty()
+	if st.victims != "" && (hasLimit || d.Adopting) {
+		if problem := d.add(group, WouldPreempt, preemptionAdvice(st), st.Object); d.Adopting {
+			problem.Severity = SeverityProblem
+		}
+	}
+	reported := d.state.Unread("", state.Pod) != nil && !d.Adopting // once for the whole scan
+	if st.doubt != "" && !reported && (hasLimit || d.Adopting && st.Node != "") && !st.Stranded && !st.isUnschedulable() {
+		// A workload that has no Pods need not be restarted, so outside an adoption nobody waits for the answer.
+		if problem := d.add(group, SchedulingUnknown, doubtAdvice(st), st.Object); !d.Adopting && st.Workload.Observed.Pods == 0 {
+			problem.Severity = SeverityNote
+		}
+	}
 }
 
-func describePools(pools []string) string {
-	return "no node fits now, but NodePool " + bounded.JoinTruncated(pools, Shown, len(pools)) + " may add one"
+func preemptionAdvice(st *Standing) Advice {
+	verb := "would"
+	if st.doubt != "" {
+		verb = "may"
+	}
+	return advise(fmt.Sprintf("to make room for a new Pod, the scheduler %s evict Pods of a lower priority, such as %s", verb, st.victims),
+		fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: "add capacity to the class"})
+}
+
+func doubtAdvice(st *Standing) Advice {
+	return advise("could not determine whether a new Pod would be scheduled (" + st.doubt + ")")
+}
+
+// describeObjects names the first few objects.
+func describeObjects(objects []Object) string {
+	var names []string
+	for _, o := range objects[:min(len(objects), Shown)] {
+		names = append(names, o.Kind+" "+o.Namespace+"/"+o.Name)
+	}
+	return bounded.JoinTruncated(names, Shown, len(objects))
+}
+
+// describeScaling names the autoscaler that may add a node for a Pod that finds none, or returns "". c may
+// be nil if the cause is not known.
+func (d *Diagnosis) describeScaling(pod *corev1.Pod, limit nodeLimit, c *Cause) string {
+	if c != nil && (c.Kind == CauseVolume || c.Kind == CauseQuota) {
+		return ""
+	}
+	if d.nodePools != nil {
+		if pools := d.nodePools(pod); len(pools) > 0 {
+			return "no node fits now, but NodePool " + bounded.JoinTruncated(pools, Shown, len(pools)) + " may add one"
+		}
+	}
+	// The autoscaler's next node resembles those that the class has, if any.
+	moreNodesHelp := c != nil && slices.Contains([]CauseKind{CauseCapacity, CauseAntiAffinity, CauseRollout}, c.Kind)
+	if limit.scalesFromZero() && (moreNodesHelp || d.evaluator.lacksNodes(limit)) {
+		return fmt.Sprintf("no node fits now, but %s has scalesFromZero, so an autoscaler may add one", limit)
+	}
+	return ""
 }
 
 // addNoNode reports an object whose class has no node, unless a node pool can add one.
@@ -222,7 +291,7 @@ func (d *Diagnosis) hasPool(limit nodeLimit) bool {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}}
 		injection, _ := affinityclass.Inject(pod, class)
 		injection.Apply(pod)
-		return len(d.poolsFor(pod)) > 0
+		return d.describeScaling(pod, limit, nil) != ""
 	})
 }
 
@@ -246,7 +315,7 @@ func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
 	}
 	recreate := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod and create it again"}
 	hasOthers := slices.ContainsFunc(d.evaluator.nodes(), func(node *corev1.Node) bool { return !limit.has(node) })
-	switch pools := d.poolsFor(corePod(&review.Request{Pod: pod.Pod}, pod.needs)); {
+	switch scaling := d.describeScaling(corePod(&review.Request{Pod: pod.Pod}, pod.needs), limit, c); {
 	case d.pendingAnyway[pod.object()] && hasOlderInjection(pod, v):
 		d.add(groupOf(pod.Namespace, v), PendingAnyway, advise(fmt.Sprintf("Pending, as it would be without a class, but its replacement fits in %s", limit), recreate), pod.object())
 	case v.Facts.Injection != nil && len(v.Facts.Injection.Tolerations) > 0 && affinityclass.RecordedInjection(pod.Metadata.Annotations) == nil:
@@ -257,8 +326,8 @@ func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
 		}
 	case v.Facts.Injection != nil && strings.Contains(reasons, "untolerated taint") && slices.ContainsFunc(v.Facts.Injection.Tolerations, pod.lacksToleration):
 		d.add(groupOf(pod.Namespace, v), PendingInClass, advise(fmt.Sprintf("Pending: it was created before %s got its tolerations", limit), recreate), pod.object())
-	case len(pools) > 0:
-		d.add(groupOf(pod.Namespace, v), AwaitingNodePool, advise(describePools(pools)), pod.object())
+	case scaling != "":
+		d.add(groupOf(pod.Namespace, v), AwaitingNodePool, advise(scaling), pod.object())
 	case d.evaluator.lacksNodes(limit):
 		d.addCause(v, PendingInClass, "Pending", limit.cause(CauseNoNode), limit, pod.object())
 	case hasOthers && strings.Contains(reasons, "node affinity"):

@@ -3,13 +3,16 @@ package audit
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"slices"
 
+	"github.com/go-json-experiment/json"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -31,7 +34,7 @@ func (sc *Scanner) Reject(why string) { sc.rejected = append(sc.rejected, why) }
 type results struct {
 	stands    map[*subject][]Stand
 	releases  map[Object]Stand
-	unread    map[*subject]error // why it is not known whether a new Pod can reach its volumes
+	unread    map[*subject]error // why it is not known whether its volumes are outside its class
 	delivered map[string]*affinityclass.Class
 }
 
@@ -41,7 +44,8 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 	sc.subjects = slices.DeleteFunc(sc.subjects, func(s *subject) bool { return s.templates != nil && s.templates.controlled })
 	sc.addAppliedSubjects()
 	accounts := sc.candidateCreators(changes)
-	before, err := sc.scanFor(ctx, evaluator, accounts, nil)
+	nodesChange := slices.ContainsFunc(changes, func(c Change) bool { return c.Kind == state.Node })
+	before, err := sc.scanFor(ctx, evaluator, accounts, nil, nodesChange)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +56,7 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 	if err := sc.replaceAppliedSubjects(ctx, changed); err != nil {
 		return nil, err
 	}
-	after, err := sc.scanFor(ctx, changed, accounts, before.delivered)
+	after, err := sc.scanFor(ctx, changed, accounts, before.delivered, nodesChange)
 	if err != nil {
 		return nil, err
 	}
@@ -76,14 +80,14 @@ func (sc *Scanner) candidateCreators(changes []Change) []string {
 }
 
 // scanFor scans all subjects, and once more for each further account those whose creator is not known.
-func (sc *Scanner) scanFor(ctx context.Context, evaluator *Evaluator, accounts []string, delivered map[string]*affinityclass.Class) (*results, error) {
+func (sc *Scanner) scanFor(ctx context.Context, evaluator *Evaluator, accounts []string, delivered map[string]*affinityclass.Class, nodesChange bool) (*results, error) {
 	found := &results{map[*subject][]Stand{}, map[Object]Stand{}, map[*subject]error{}, map[string]*affinityclass.Class{}}
 	subjects := sc.subjects
 	for n, account := range accounts {
 		creator := *evaluator
 		creator.otherCreator = exampleUsername(account)
 		s := sc.newScan(&creator)
-		s.delivered = delivered
+		s.delivered, s.changing, s.nodesChange, s.unlisted = delivered, true, nodesChange, true
 		if err := s.run(ctx, subjects); err != nil {
 			return nil, err
 		}
@@ -117,6 +121,7 @@ func (s *scan) addStands(ctx context.Context, found *results) {
 			} else {
 				stand.pendingAdvice, stand.waiting = cmp.Or(stand.pendingAdvice, pending), cmp.Or(stand.waiting, waiting)
 			}
+			s.addUnsafeToStand(&stand, st)
 			if stand.workload = &workload; stand.pendingAdvice != nil {
 				stand.Pending = stand.pendingAdvice.sentence()
 			}
@@ -124,7 +129,7 @@ func (s *scan) addStands(ctx context.Context, found *results) {
 				stand.advice = new(st.Advice())
 			}
 			found.stands[st.subject] = append(found.stands[st.subject], stand)
-			if err := cmp.Or(s.diagnosis.unreadVolumes[st.Object], st.volumesErr); err != nil {
+			if err := s.diagnosis.unreadVolumes[st.Object]; err != nil {
 				found.unread[st.subject] = err
 			}
 		}
@@ -134,7 +139,26 @@ func (s *scan) addStands(ctx context.Context, found *results) {
 	}
 }
 
-// whyPending explains why a new Pod would stay Pending for good, or else why it would have to wait.
+// addUnsafeToStand records that a new Pod would preempt others, or may not fit.
+func (s *scan) addUnsafeToStand(stand *Stand, st *Standing) {
+	if st.victims != "" {
+		stand.unsafeAdvice = new(preemptionAdvice(st))
+		stand.Preempts = stand.unsafeAdvice.Problem
+	}
+	if st.doubt == "" || stand.pendingAdvice != nil {
+		return
+	}
+	stand.Unknown, stand.unsafeAdvice = doubtAdvice(st).Problem, cmp.Or(stand.unsafeAdvice, new(doubtAdvice(st)))
+	if st.replacement != nil {
+		spec, _ := json.Marshal(s.newPod(replica{of: st}, withPolicy).Spec, json.Deterministic(true)) // plain data
+		stand.doubted = sha256.Sum256(spec)
+	}
+	if s.nodesChange && s.delivered != nil { // the same Pod meets other nodes after the change
+		stand.doubted[0]++
+	}
+}
+
+// whyPending explains why a new Pod would stay Pending, or else for which autoscaler it would have to wait.
 // fixes caches the fixes of the workload.
 func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodeLimit, fixes map[CauseKind][]review.Fix) (pending *Advice, waiting string) {
 	withFixes := func(why Advice, c *Cause) *Advice {
@@ -153,17 +177,14 @@ func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodeLimit, fi
 		return nil, ""
 	}
 	c, why := s.evaluator.causeOf(u, limit), advise("no node fits: "+u.reason.Summary())
-	if !limit.isEmpty() {
+	if !limit.isEmpty() || len(c.Rivals) > 0 || c.Kind == CauseQuota || c.Kind == CauseRollout {
 		why = describeCause(c, limit)
 	}
 	if u.noDaemonNodes {
 		why.Problem = "the DaemonSet would run on no node: " + why.Problem
 	}
-	if pools := s.diagnosis.poolsFor(u.pod); len(pools) > 0 && c.Kind != CauseVolume {
-		return nil, describePools(pools)
-	}
-	if u.full {
-		return nil, "a new Pod would have to wait: " + why.sentence()
+	if scaling := s.diagnosis.describeScaling(u.pod, limit, c); scaling != "" {
+		return nil, scaling
 	}
 	return withFixes(why, c), ""
 }
@@ -211,7 +232,7 @@ func (sc *Scanner) compare(accounts []string, before, after *results) *ImpactRep
 	}
 	for _, s := range sc.subjects {
 		was, is, path := before.stands[s], after.stands[s], ""
-		if is == nil {
+		if is == nil || !sc.isListed(s.object.Namespace) {
 			continue
 		}
 		if was == nil {

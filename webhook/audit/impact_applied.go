@@ -75,15 +75,19 @@ func (sc *Scanner) replaceAppliedSubjects(ctx context.Context, evaluator *Evalua
 		if err != nil {
 			return fmt.Errorf("%s: %w", a.applied.Object, err)
 		}
+		before := sc.workloads[t.key()]
 		sc.workloads[t.key()] = t
 		for _, request := range t.requests {
 			current := sc.subjectOf(t, request)
 			keepsPods := current.absent || len(t.requests) > 1 || reflect.DeepEqual(current.request.Pod, request.Pod) && reflect.DeepEqual(current.needs, t.needs)
 			if *current = *templateSubject(t, request); keepsPods {
+				t.keepRevision(before)
 				continue
 			}
+			t.applied = true
 			for _, s := range sc.subjects {
 				if s.templates == nil && s.object.Namespace == t.Owner.Object.Namespace && passesThrough(evaluator.Lineage(ctx, s.request.Subject()), t.Owner.Object) {
+					s.stored = cmp.Or(s.stored, new(*s))
 					s.request, s.needs, s.unschedulable = request, cmp.Or(t.needs, s.needs), ""
 				}
 			}
@@ -232,4 +236,11 @@ func (c changedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object
 		return c.owners[keyOf(object)], nil
 	}
 	return object, err
+}
+
+// keepRevision records that an applied workload has the same template as before, which may be nil.
+func (t *Templates) keepRevision(before *Templates) {
+	if before != nil {
+		t.status.Digest = before.status.Digest
+	}
 }

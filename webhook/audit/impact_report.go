@@ -41,7 +41,7 @@ type ImpactChange struct {
 	Before Stand    `json:"before"`
 	After  Stand    `json:"after"`
 	// Effect describes what no verdict shows: a change to what the class adds to new Pods, or a wait
-	// for capacity.
+	// for an autoscaler.
 	Effect string `json:"effect,omitempty"`
 	// Workload is the top-level owner of Object. It is zero for a release.
 	Workload Object `json:"workload,omitzero"`
@@ -61,6 +61,10 @@ type Stand struct {
 	Injected bool `json:"injected,omitempty"`
 	// Pending explains why a new Pod would not be scheduled. It is set only for a predicted change.
 	Pending string `json:"pending,omitempty"`
+	// Preempts names the Pods that the scheduler would evict for a new Pod, and Unknown says why it could
+	// not be determined whether a new Pod would be scheduled. Both are set only for a predicted change.
+	Preempts string `json:"preempts,omitempty"`
+	Unknown  string `json:"unknown,omitempty"`
 	// Reserved names the exclusive class on whose node the Pod runs without being allowed to. It is
 	// set only for a predicted change.
 	Reserved string `json:"reserved,omitempty"`
@@ -68,10 +72,12 @@ type Stand struct {
 	Release  *lineage.Object `json:"-"` // the release that the object belongs to, or nil
 	hints    classHints
 	workload *Object
-	// advice explains Message, and pendingAdvice Pending. They are pointers to keep the type comparable.
-	advice, pendingAdvice *Advice
-	waiting               string // why a new Pod would have to wait for capacity or for a node pool
-	absent                bool   // the object is new, or is a release without a class
+	// advice explains Message, pendingAdvice Pending, and unsafeAdvice Preempts or Unknown. They are
+	// pointers to keep the type comparable.
+	advice, pendingAdvice, unsafeAdvice *Advice
+	doubted                             [32]byte // identifies the new Pod, if Unknown is set
+	waiting                             string   // why a new Pod would have to wait for an autoscaler
+	absent                              bool     // the object is new, or is a release without a class
 }
 
 func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
@@ -81,7 +87,7 @@ func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) 
 func (s *Stand) equivalent(after *Stand) bool {
 	return s.rank() == after.rank() && s.Outside == after.Outside && (s.rank() == review.Clean || s.Reason == after.Reason) &&
 		s.Injected == after.Injected && s.Reserved == after.Reserved && (s.Pending == "") == (after.Pending == "") && (s.waiting == "") == (after.waiting == "") &&
-		!s.changesClass(after) && s.changedHints(after) == ""
+		(s.Preempts == "") == (after.Preempts == "") && s.doubted == after.doubted && !s.changesClass(after) && s.changedHints(after) == ""
 }
 
 // changesClass reports whether an object gets another class, other than by becoming governed.
@@ -99,11 +105,18 @@ func (s *Stand) changedHints(after *Stand) string {
 
 // isWorse reports whether the change makes the object's result worse.
 func (c *ImpactChange) isWorse() bool {
-	return c.After.rank() > c.Before.rank() || c.After.Outside && !c.Before.Outside || c.newlyPending() != "" || c.After.Reserved != "" && c.Before.Reserved == ""
+	return c.After.rank() > c.Before.rank() || c.After.Outside && !c.Before.Outside || c.newlyPending() != "" ||
+		c.After.Reserved != "" && c.Before.Reserved == "" || c.After.Preempts != "" && c.Before.Preempts == ""
 }
 
 func (c *ImpactChange) isUnknown() bool {
-	return c.Before.rank() == review.Untold || c.After.rank() == review.Untold
+	return c.Before.rank() == review.Untold || c.After.rank() == review.Untold || c.newlyUnknown() && !c.isWorse()
+}
+
+// newlyUnknown reports whether it is not known if a new Pod is scheduled after the change, and the change
+// may be what decides that.
+func (c *ImpactChange) newlyUnknown() bool {
+	return c.After.Unknown != "" && c.Before.Pending == "" && (c.Before.Unknown == "" || c.Before.doubted != c.After.doubted)
 }
 
 // changesByCreator returns the changes for one object: first the change for an arbitrary creator,
@@ -139,6 +152,8 @@ func (r *ImpactReport) add(change ImpactChange) {
 		change.Advice = *change.After.pendingAdvice
 	} else if change.After.advice != nil {
 		change.Advice = *change.After.advice
+	} else if change.After.unsafeAdvice != nil {
+		change.Advice = *change.After.unsafeAdvice
 	}
 	if change.After.workload != nil {
 		change.Workload = *change.After.workload
@@ -165,7 +180,7 @@ const Shown = 8
 // Sentence describes the change. It ends with the message of the new verdict, or of the old one if
 // the new verdict has none.
 func (c *ImpactChange) Sentence() string {
-	if why := cmp.Or(c.newlyPending(), c.After.Message, c.Before.Message, c.Effect); why != "" {
+	if why := cmp.Or(c.newlyPending(), c.After.Message, c.After.Preempts, c.After.Unknown, c.Before.Message, c.Effect); why != "" {
 		return c.Headline() + ": " + why
 	}
 	return c.Headline()
@@ -213,6 +228,12 @@ func (s *Stand) text() string {
 	}
 	if s.Pending != "" {
 		text += ", Pending if recreated"
+	}
+	if s.Preempts != "" {
+		text += ", preempts Pods if recreated"
+	}
+	if s.Unknown != "" {
+		text += ", may be Pending if recreated"
 	}
 	return text
 }

@@ -51,7 +51,7 @@ type templateVerdict struct {
 }
 
 func (r templateVerdicts) add(t *Templates, v *review.Verdict) {
-	r[t.key()] = templateVerdict{r[t.key()].refused || !v.Admits(), t.missing > 0}
+	r[t.key()] = templateVerdict{r[t.key()].refused || !v.Admits(), t.status.Missing > 0}
 }
 
 // repeatsController reports whether the verdict on a controlled workload adds nothing to that on its
@@ -86,7 +86,7 @@ func (s *scan) findReplacements(record *WorkloadRecord) {
 			st.Verdict, st.Reason, st.Code, st.Message, st.Outdated = review.Allowed, review.ContractKept, 0, "", true
 		}
 		if t.needs != nil {
-			st.replacement = templates[0]
+			st.replacement, st.older = templates[0], true
 		}
 	}
 }
@@ -95,7 +95,7 @@ func (s *scan) findReplacements(record *WorkloadRecord) {
 // the rollout is paused or stuck, or the Pod is below the partition of a StatefulSet.
 func (t *Templates) KeepsRevision(pod string) bool {
 	ordinal, _ := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:]) // only the Pods of a StatefulSet have one
-	return t.halted || t.partition > 0 && ordinal < t.firstOrdinal+t.partition
+	return t.status.Halted || t.status.Partition > 0 && ordinal < t.status.FirstOrdinal+t.status.Partition
 }
 
 // controllersOf returns the added workloads that control a Pod, from its direct controller upwards.
@@ -121,22 +121,10 @@ func (sc *Scanner) controllersAbove(namespace string, owners []metav1.OwnerRefer
 // It compares the revisions that the controllers record. Without those, the Pod is older only if it
 // lacks a constraint of the template: a webhook may have added one, but rarely removes one.
 func isOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
-	var own, current string
-	if len(controllers) > 0 {
-		switch direct, labels := controllers[0], pod.Pod.Metadata.Labels; direct.Owner.Object.GroupKind {
-		case jobKind:
-			return false // its template cannot be changed
-		case statefulSetKind:
-			own, current = labels[appsv1.ControllerRevisionHashLabelKey], direct.revision
-		case daemonSetKind:
-			own, current = labels["pod-template-generation"], direct.revision
-		case replicaSetKind:
-			if len(controllers) > 1 {
-				own, current = direct.revision, controllers[1].revision
-			}
-		}
+	if len(controllers) > 0 && controllers[0].Owner.Object.GroupKind == jobKind {
+		return false // its template cannot be changed
 	}
-	if own != "" && current != "" {
+	if own, current := revisionsOf(pod, controllers); own != "" && current != "" {
 		return own != current
 	}
 	have := &cmp.Or(withoutPastInjection(pod), pod).Pod.Spec
@@ -145,6 +133,38 @@ func isOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 		required := requiredTerms(want)
 		return labels.SelectorFromValidatedSet(want.NodeSelector).Matches(labels.Set(have.NodeSelector)) && (required == nil || reflect.DeepEqual(required, requiredTerms(have)))
 	})
+}
+
+// revisionsOf returns the revision of a Pod and the current one of its controllers, as far as they are recorded.
+func revisionsOf(pod *review.Request, controllers []*Templates) (own, current string) {
+	if len(controllers) == 0 {
+		return "", ""
+	}
+	switch direct, labels := controllers[0], pod.Pod.Metadata.Labels; direct.Owner.Object.GroupKind {
+	case statefulSetKind:
+		return labels[appsv1.ControllerRevisionHashLabelKey], direct.status.Revision
+	case daemonSetKind:
+		return labels["pod-template-generation"], direct.status.Revision
+	case replicaSetKind:
+		if len(controllers) > 1 {
+			return direct.status.Revision, controllers[1].status.Revision
+		}
+	}
+	return "", ""
+}
+
+// isBuiltFrom reports whether a Pod is known to come from the current template of the last of its
+// controllers. Unlike isOlder, it gives no benefit of the doubt.
+func isBuiltFrom(pod *subject, controllers []*Templates) bool {
+	direct, top := controllers[0], controllers[len(controllers)-1]
+	switch kind := direct.Owner.Object.GroupKind; {
+	case kind == daemonSetKind || top.applied:
+		return false // a DaemonSet's Pod shows the constraints for one node only
+	case kind == jobKind || kind == replicaSetKind && direct.controlled:
+		return direct == top || direct.status.Digest == top.status.Digest // neither template ever changes
+	}
+	own, current := revisionsOf(pod.request, controllers)
+	return direct == top && own != "" && own == current
 }
 
 func requiredTerms(spec *review.Spec) *corev1.NodeSelector {

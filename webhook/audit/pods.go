@@ -3,11 +3,13 @@ package audit
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
@@ -18,6 +20,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -28,6 +32,7 @@ type Pod struct {
 	Ends            time.Time // the deletionTimestamp; zero unless the Pod is being deleted
 	unread          error     // set if only the name, namespace and node could be decoded
 	podDetails
+	resizing *corev1.PodStatus // set while a resize makes it use other resources than it requests
 }
 
 // podDetails holds the fields of a Pod that a scan needs and a review does not.
@@ -36,99 +41,46 @@ type podDetails struct {
 	unschedulable string   // the scheduler's message, if it found no node
 	hook          bool     // it is a Helm hook
 	ends          time.Time
-	needs         *podNeeds // nil for the template of an operator's resource, which is incomplete
+	// needs is the result of controller.NeedsOf. It is nil for the template of an operator's resource,
+	// which is incomplete, and for a Pod that is too large to decode.
+	needs      *corev1.PodSpec
+	generation int64
+	autoscaled bool // the Vertical Pod Autoscaler sets its requests
 }
 
-// podNeeds holds what a Pod needs from its node. It decodes from the JSON of a PodSpec.
-type podNeeds struct {
-	Containers     []containerNeeds             `json:"containers"`
-	InitContainers []containerNeeds             `json:"initContainers"`
-	Resources      *corev1.ResourceRequirements `json:"resources"`
-	Overhead       corev1.ResourceList          `json:"overhead"`
-	HostNetwork    bool                         `json:"hostNetwork"`
-	SchedulerName  string                       `json:"schedulerName"`
-}
-
-type containerNeeds struct {
-	Resources     corev1.ResourceRequirements    `json:"resources"`
-	Ports         []corev1.ContainerPort         `json:"ports"`
-	RestartPolicy *corev1.ContainerRestartPolicy `json:"restartPolicy"`
-}
-
-func needsOf(spec *corev1.PodSpec) *podNeeds {
-	convert := func(containers []corev1.Container) (all []containerNeeds) {
-		for i := range containers {
-			all = append(all, containerNeeds{containers[i].Resources, containers[i].Ports, containers[i].RestartPolicy})
-		}
-		return all
-	}
-	return &podNeeds{convert(spec.Containers), convert(spec.InitContainers), spec.Resources, spec.Overhead, spec.HostNetwork, spec.SchedulerName}
-}
-
-// addTo sets the fields in a PodSpec, which then shares memory with n. It does nothing if n is nil.
-func (n *podNeeds) addTo(spec *corev1.PodSpec) {
-	convert := func(containers []containerNeeds) (all []corev1.Container) {
-		for _, c := range containers {
-			all = append(all, corev1.Container{Resources: c.Resources, Ports: c.Ports, RestartPolicy: c.RestartPolicy})
-		}
-		return all
-	}
-	if n != nil {
-		spec.Containers, spec.InitContainers = convert(n.Containers), convert(n.InitContainers)
-		spec.Resources, spec.Overhead, spec.HostNetwork, spec.SchedulerName = n.Resources, n.Overhead, n.HostNetwork, n.SchedulerName
-	}
-}
-
-// clamp applies state.ClampQuantities in place. It does nothing if n is nil.
-func (n *podNeeds) clamp() {
-	var pod corev1.Pod
-	n.addTo(&pod.Spec)
-	state.ClampQuantities(&pod)
-}
-
-type podCondition struct {
-	Type    corev1.PodConditionType `json:"type"`
-	Reason  string                  `json:"reason"`
-	Message string                  `json:"message"`
-}
-
-func (d *podDetails) readCondition(c podCondition) {
-	if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
-		d.unschedulable = bounded.Shorten(c.Message, 512)
-	}
-}
-
-// setClaims passes the Pod's claims to the review, because bound volumes relax an injected spread.
-func (p *Pod) setClaims() {
-	if len(p.claims) == 0 {
-		return
-	}
-	volumes := make([]podVolume, len(p.claims))
-	for i, name := range p.claims {
-		volumes[i].Claim.Name = name
-	}
-	text, _ := json.Marshal(volumes)      // plain data
-	_ = p.Spec.Claims.UnmarshalJSON(text) // it never fails
-}
+// autoscalerAnnotation marks the Pods that the Vertical Pod Autoscaler has admitted.
+const autoscalerAnnotation = "vpaObservedContainers"
 
 // readIdentity sets the fields in which the Pods of one template differ.
 func (p *Pod) readIdentity(whole *corev1.Pod) {
-	p.Metadata.Name, p.Metadata.UID, p.Node, p.unschedulable, p.ends = whole.Name, whole.UID, whole.Spec.NodeName, "", time.Time{}
+	p.Metadata.Name, p.Metadata.UID, p.Node, p.generation = whole.Name, whole.UID, whole.Spec.NodeName, whole.Generation
+	p.unschedulable, p.ends, p.resizing = "", time.Time{}, nil
 	if whole.DeletionTimestamp != nil {
 		p.ends = whole.DeletionTimestamp.Time
 	}
+	p.Ends = p.ends
 	for i := range whole.Status.Conditions {
-		c := &whole.Status.Conditions[i]
-		p.readCondition(podCondition{c.Type, c.Reason, c.Message})
+		if c := &whole.Status.Conditions[i]; c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
+			p.unschedulable = bounded.Shorten(c.Message, 512)
+		}
 	}
+	if podIsResizing(whole) {
+		p.resizing = &whole.Status
+	}
+}
+
+func podIsResizing(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodResizePending || c.Type == corev1.PodResizeInProgress
+	})
 }
 
 func (p *Pod) object() Object { return Object{"v1", state.Pod.Kind, p.Namespace, p.Metadata.Name} }
 
 // runsOnEveryNode reports whether a DaemonSet controls the Pod.
 func (p *Pod) runsOnEveryNode() bool {
-	controller := controllerKind(&review.Request{Pod: p.Pod})
-	return controller != nil && *controller == daemonSetKind
+	kind := controllerKind(&review.Request{Pod: p.Pod})
+	return kind != nil && *kind == daemonSetKind
 }
 
 // request returns the request that evaluates the Pod as if it were created again.
@@ -145,21 +97,22 @@ func ReadPod(d *manifest.Document) (pod Pod, finished bool, err error) {
 	return pod, finished, err
 }
 
-type podItem struct {
+// podItem holds the fields of a Pod that a scan decodes.
+type podItem[Spec any] struct {
 	Metadata struct {
 		review.Metadata
-		Namespace         string    `json:"namespace"`
-		DeletionTimestamp time.Time `json:"deletionTimestamp"`
+		Namespace         string       `json:"namespace"`
+		Generation        int64        `json:"generation"`
+		DeletionTimestamp *metav1.Time `json:"deletionTimestamp"`
 	} `json:"metadata"`
-	Spec struct {
-		review.Spec
-		podNeeds
-		NodeName string      `json:"nodeName"`
-		Volumes  []podVolume `json:"volumes"`
-	} `json:"spec"`
+	Spec   Spec `json:"spec"`
 	Status struct {
 		Phase      corev1.PodPhase `json:"phase"`
-		Conditions []podCondition  `json:"conditions"`
+		Conditions []struct {
+			Type    corev1.PodConditionType `json:"type"`
+			Reason  string                  `json:"reason"`
+			Message string                  `json:"message"`
+		} `json:"conditions"`
 	} `json:"status"`
 }
 
@@ -169,25 +122,42 @@ func (d *podDetails) endsSoon(now time.Time) bool {
 	return !d.ends.IsZero() && d.ends.Sub(now).Abs() <= 10*time.Minute
 }
 
-func (i *podItem) pod() Pod {
-	pod := Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ends: i.Metadata.DeletionTimestamp}
-	_, pod.hook = pod.Metadata.Annotations[helmHookAnnotation]
-	pod.ends, pod.needs = pod.Ends, new(i.Spec.podNeeds)
-	pod.Metadata.Annotations, pod.claims = review.RelevantAnnotations(pod.Metadata.Annotations), claimNames(i.Spec.Volumes)
-	pod.setClaims()
+// object returns the Pod with the given spec.
+func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
+	meta := &i.Metadata
+	pod := &corev1.Pod{Spec: *spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: meta.Namespace, Name: meta.Name, GenerateName: meta.GenerateName, UID: meta.UID, Generation: meta.Generation,
+		Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences, DeletionTimestamp: meta.DeletionTimestamp,
+	}}
 	for _, c := range i.Status.Conditions {
-		pod.readCondition(c)
+		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: c.Type, Reason: c.Reason, Message: c.Message})
 	}
 	return pod
 }
 
-// readPod decodes a Pod from JSON and reports whether it has finished. A Pod that admission could
-// not decode either is returned with its unread field set.
+// readPod decodes a Pod from JSON and reports whether it has finished. If only admission can decode
+// the Pod, it has no needs. If admission cannot either, it is returned with its unread field set.
 func readPod(text []byte) (Pod, bool, error) {
-	var item podItem
-	unread := bounded.Unmarshal(text, &item, 0)
+	var item podItem[corev1.PodSpec]
+	if bounded.Unmarshal(text, &item, 0) == nil {
+		whole := item.object(&item.Spec)
+		if podIsResizing(whole) {
+			var rest struct {
+				Status *corev1.PodStatus `json:"status"`
+			}
+			rest.Status = &whole.Status
+			_ = bounded.Unmarshal(text, &rest, 0) // without the status, the Pod counts with its requests
+		}
+		state.ClampQuantities(whole)
+		return podFromObject(whole), finished(item.Status.Phase), nil
+	}
+	var reviewed podItem[review.Spec]
+	unread := bounded.Unmarshal(text, &reviewed, 0)
 	if unread == nil {
-		return item.pod(), finished(item.Status.Phase), nil
+		pod := podFromObject(reviewed.object(&corev1.PodSpec{NodeName: reviewed.Spec.NodeName}))
+		pod.Spec, pod.needs = reviewed.Spec, nil
+		pod.Spec.NodeName = ""
+		return pod, finished(reviewed.Status.Phase), nil
 	}
 	var head struct {
 		Metadata struct{ Name, Namespace string }
@@ -203,7 +173,7 @@ func readPod(text []byte) (Pod, bool, error) {
 // takes 4 KiB.
 func estimateSize(pod *review.Pod, details *podDetails) int {
 	const each, value = 1 << 10, 96
-	text, _ := json.Marshal([]any{pod, details.needs}) // cannot fail: the Pod was decoded from JSON
+	text, _ := json.Marshal([]any{pod, details.needs}, json.OmitZeroStructFields(true)) // cannot fail: the Pod was decoded from JSON
 	size := each + len(text) + value*bounded.Values(text)
 	for _, claim := range details.claims {
 		size += value + len(claim)
@@ -224,13 +194,12 @@ func podFromObject(whole *corev1.Pod) Pod {
 	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
 	_, pod.hook = whole.Annotations[helmHookAnnotation]
 	pod.readIdentity(whole)
-	pod.Spec.Constraints, pod.needs = affinityclass.ConstraintsOf(&whole.Spec), needsOf(&whole.Spec)
-	for i := range whole.Spec.Volumes {
-		if claim := whole.Spec.Volumes[i].PersistentVolumeClaim; claim != nil {
-			pod.claims = append(pod.claims, claim.ClaimName)
-		}
+	pod.Spec.Constraints, pod.needs, pod.claims = affinityclass.ConstraintsOf(&whole.Spec), controller.NeedsOf(&whole.Spec), controller.ClaimsOf(&whole.Spec)
+	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
+	if name := whole.Spec.RuntimeClassName; name != nil {
+		pod.Spec.RuntimeClassName = *name
 	}
-	pod.setClaims()
+	decoded.SetClaims(&pod.Spec, whole.Spec.Volumes) // bound volumes relax an injected spread
 	return pod
 }
 

@@ -55,9 +55,14 @@ type WorkloadRecord struct {
 	Worst     *Standing
 	Standings []*Standing // its templates, then its Pods
 	Problems  []*Problem  // the findings that name it or one of its Pods, including notes
+	// Findings lists all that needs attention, the most severe first: what its verdicts show, and those
+	// of the Problems that are about the workload and not about its release. Reports take the reason and
+	// the severity from here.
+	Findings []*Problem
 
-	members map[Object]bool // only those that a finding names
-	unsaved bool            // it comes from a manifest, so no command can fix it
+	workloads []*Templates    // itself, and those that it controls and that lack Pods
+	members   map[Object]bool // only those that a finding names
+	unsaved   bool            // it comes from a manifest, so no command can fix it
 }
 
 // Includes reports whether an object that one of the Problems names is the workload, one of its
@@ -100,8 +105,13 @@ type Standing struct {
 	// replacement is the Pod or template from which a new Pod would be built. It is nil if that is
 	// not known well enough to schedule it.
 	replacement *Standing
-	unfit       *unfit // set if no node fits the new Pod
-	volumesErr  error  // set if the new Pod may not fit, because its volumes could not be read
+	older       bool // it is a Pod of an older revision than its replacement
+	deleted     bool // it is a Pod that its DaemonSet would delete and not replace
+
+	// The results of step 4. A workload's victims and doubt are set on each of its Pods and templates.
+	unfit   *unfit // set if no node fits the new Pod
+	victims string // names the Pods that would be preempted
+	doubt   string // why it could not be determined whether the new Pod fits
 }
 
 // Review returns the request that was evaluated, and the verdict that it gets if its namespace is

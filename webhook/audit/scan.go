@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -28,9 +29,12 @@ type scan struct {
 	// delivered holds the class that each release had before a change, by namespace/name.
 	delivered map[string]*affinityclass.Class
 	hints     map[*affinityclass.Class]classHints // a cache
-	mounted   map[types.NamespacedName]bool       // the claims that are in the placement snapshot
-	replaced  []types.NamespacedName              // scheduled Pods that make way for the subjects
-	unsaved   bool                                // the subjects come from a manifest, not from the cluster
+	replaced  []*subject                          // existing Pods that make way for the subjects
+	// changing is true if the scan is about a change of the policy, after which the user restarts whole
+	// namespaces. nodesChange is true if that change includes nodes.
+	changing, nodesChange bool
+	unlisted              bool // the subjects of all namespaces are scanned, because their Pods may move too
+	unsaved               bool // the subjects come from a manifest, not from the cluster
 	// daemonPods holds the Pods that the template of a DaemonSet lacks.
 	daemonPods map[*Standing][]*Standing
 }
@@ -70,14 +74,11 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 		if err != nil {
 			return nil, err
 		}
-		like.claims, like.needs = pod.claims, pod.needs
+		like.claims, like.needs, like.generation = pod.claims, pod.needs, pod.generation
 		requests[0].Stored = evaluator.options.Running // a UID in a file does not prove that the Pod exists
-		if like.needs != nil {
-			state.ClampQuantities(like.needs)
-		}
 	} else {
 		t := sc.kinds.Templates(d)
-		t.controlled, t.missing = false, 0
+		t.controlled, t.status.Missing = false, 0
 		like.templates, like.podDetails = t, t.podDetails
 	}
 	subjects := make([]*subject, len(requests))
@@ -85,13 +86,14 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 		subjects[i] = new(like)
 		subjects[i].request = requests[i]
 	}
+	sc.loadPlacement(ctx) // the copy must not load it again
 	alone := *sc
 	alone.storage, alone.listed, alone.unread = nil, nil, nil
 	s := alone.newScan(evaluator)
 	s.unsaved = d.Object.UID == ""
 	for _, each := range sc.subjects {
-		if each.node != "" && each.object.Namespace == d.Object.Namespace && (each.object == like.object || slices.Contains(sc.controllersOf(each), sc.workloads[keyOf(d.Object)])) {
-			s.replaced = append(s.replaced, types.NamespacedName{Namespace: each.object.Namespace, Name: each.object.Name})
+		if each.templates == nil && each.object.Namespace == d.Object.Namespace && (each.object == like.object || slices.Contains(sc.controllersOf(each), sc.workloads[keyOf(d.Object)])) {
+			s.replaced = append(s.replaced, each)
 		}
 	}
 	if err := s.run(ctx, subjects); err != nil {
@@ -107,7 +109,7 @@ func (sc *Scanner) newScan(evaluator *Evaluator) *scan {
 	d.Releases = sc.ExtraReleases
 	d.partial, d.presentOnly = sc.partial || sc.PodsUnread(), evaluator.options.Mode == ""
 	return &scan{Scan: &Scan{}, scanner: sc, evaluator: evaluator, diagnosis: d, templates: templateVerdicts{},
-		mounted: map[types.NamespacedName]bool{}, hints: map[*affinityclass.Class]classHints{}, daemonPods: map[*Standing][]*Standing{}}
+		changing: sc.Adopting, hints: map[*affinityclass.Class]classHints{}, daemonPods: map[*Standing][]*Standing{}}
 }
 
 // run takes the subjects through the pipeline.
@@ -117,15 +119,17 @@ func (s *scan) run(ctx context.Context, subjects []*subject) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	s.admitWithMutations(ctx)
 	s.groupByWorkload()
 	for _, record := range s.Workloads {
 		s.findReplacements(record)
-		if len(record.Standings) == 0 {
-			continue
+		if len(record.Standings) > 0 {
+			s.buildDaemonPods(ctx, record)
 		}
-		s.buildDaemonPods(ctx, record)
-		s.schedule(ctx, record) // step 4
-		s.collectDaemonPods(record.Standings[0])
+	}
+	s.restartWorkloads(ctx) // step 4
+	for template := range maps.Clone(s.daemonPods) {
+		s.collectDaemonPods(template)
 	}
 	s.diagnose(ctx)
 	return ctx.Err()
@@ -135,7 +139,7 @@ func (s *scan) run(ctx context.Context, subjects []*subject) error {
 // skips a Pod that is about to end, because its replacement is evaluated separately.
 func (s *scan) selectSubjects(subjects []*subject) {
 	subjects = slices.DeleteFunc(slices.Clone(subjects), func(each *subject) bool {
-		return each.absent || !s.scanner.isListed(each.object.Namespace) || each.endsSoon(s.evaluator.options.Now)
+		return each.absent || !s.unlisted && !s.scanner.isListed(each.object.Namespace) || each.endsSoon(s.evaluator.options.Now)
 	})
 	kinds, byKind := s.scanner.kinds.WorkloadKinds(), map[schema.GroupKind][]*subject{}
 	for _, each := range subjects {
@@ -184,7 +188,7 @@ func (s *scan) admitAll(ctx context.Context) {
 func (s *scan) standingOf(of *subject, e *evaluation) Standing {
 	st := Standing{Stand: standOf(&e.verdict), Source: SourceOf(&e.verdict), evaluation: e}
 	if t := of.templates; t != nil {
-		st.Path, st.Missing, st.Idle = e.request.Template.Path, t.missing, t.idle
+		st.Path, st.Missing, st.Idle = e.request.Template.Path, t.status.Missing, t.status.Idle
 	} else if e.request.Stored {
 		st.Outdated, st.Gated = s.evaluator.PredatesInjection(&e.request.Pod, &e.verdict), isGated(e.request)
 	}
@@ -233,6 +237,7 @@ func (s *scan) groupByWorkload() {
 		st.Workload, record.Release = record, cmp.Or(record.Release, st.Release)
 		if t := st.subject.templates; t != nil {
 			s.templates.add(t, v)
+			record.workloads = append(record.workloads, t)
 			if s.templates.repeatsController(t, v) {
 				record.Observed.Missing = max(record.Observed.Missing, st.Missing)
 				continue
@@ -291,6 +296,10 @@ func (s *scan) diagnose(ctx context.Context) {
 	}
 	for _, st := range s.Standings {
 		d.addUnfit(st)
+		d.addUnsafe(st)
+	}
+	for _, record := range s.Workloads {
+		s.addNotSpread(record)
 	}
 	s.mergeByWorkload(ctx)
 }
@@ -337,6 +346,9 @@ func (s *scan) conclude() {
 			attach(record, ObjectOf(&t.Owner))
 		}
 	}
+	for _, record := range s.Workloads {
+		record.classify()
+	}
 	for _, u := range s.scanner.unread {
 		if u.namespace == "" || s.scanner.isListed(u.namespace) {
 			s.unread = append(s.unread, u)
@@ -364,6 +376,9 @@ func (s *scan) setOutcome(record *WorkloadRecord) {
 			record.Outcome = OutcomeDenied
 			s.diagnosis.addObservedDenial(record)
 		}
+		if seen.Missing > 0 && record.Outcome != OutcomeDenied {
+			s.addMissingPods(record)
+		}
 	}
 }
 
@@ -375,7 +390,7 @@ func (s *scan) outcomeOf(st *Standing) Outcome {
 		return OutcomeRuns // it wants no Pods
 	case st.unfit != nil || st.Stranded || st.isUnschedulable():
 		return OutcomePending
-	case st.Verdict == review.Unknown || st.volumesErr != nil || s.scanner.state.Unread("", state.Node) != nil:
+	case st.Verdict == review.Unknown || st.doubt != "" || s.scanner.state.Unread("", state.Node) != nil:
 		return OutcomeUnknown
 	}
 	return OutcomeRuns

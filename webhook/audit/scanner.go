@@ -1,8 +1,8 @@
 package audit
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,10 +11,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -37,6 +40,10 @@ type Scanner struct {
 	NodePools func(*corev1.Pod) []string
 	// ExtraReleases are scanned too, if the State does not hold them.
 	ExtraReleases []*lineage.Object
+	// LoadPlacement, if set, is called once before the first Pod is placed. It adds to the State what a
+	// preview needs and the Scanner lacks, and returns an error if it could not read all Pods and Namespaces.
+	// Only a State with the Extent Everything can show that a Pod fits.
+	LoadPlacement func(context.Context) error
 
 	state     *state.State
 	kinds     *Kinds
@@ -44,10 +51,15 @@ type Scanner struct {
 	workloads map[ownerKey]*Templates
 	storage   []*Templates // workloads of which only the volumes are checked
 	owners    *Owners
-	needs     map[string]*podNeeds     // by their JSON
-	denials   map[Object]*corev1.Event // the latest of each object, which has no APIVersion here
-	last      Pod                      // the Pod added last; a field so that comparing Pods does not allocate
-	kin       *feed.Kin                // group of the last subject, if similar Pods may share its request
+	needs     map[string]*corev1.PodSpec // by their encoding
+	failures  map[Object]*corev1.Event   // the latest FailedCreate of each object, with the same keys as denials
+	denials   map[Object]*corev1.Event   // the latest of each object, which has no APIVersion here
+	last      Pod                        // the Pod added last; a field so that comparing Pods does not allocate
+	kin       *feed.Kin                  // group of the last subject, if similar Pods may share its request
+
+	placesPods      bool // the State lacks the added Pods, so the Scanner adds them to its placement snapshot
+	placementLoaded bool
+	placementErr    error // the result of LoadPlacement
 
 	only   string   // the namespace whose releases are reported; empty for all
 	listed []string // the namespaces to scan; empty for all
@@ -71,7 +83,8 @@ type subject struct {
 	templates *Templates      // set for a Pod template
 	failure   *review.Verdict // set if the Pod could not be decoded
 
-	absent bool // it does not exist before the change
+	stored *subject // the Pod itself, if an applied template has replaced it
+	absent bool     // it does not exist before the change
 }
 
 // unreadInput is something that could not be read. Its namespace is empty if it concerns all.
@@ -85,7 +98,7 @@ type unreadInput struct {
 func NewScanner(s *state.State, kinds *Kinds) *Scanner {
 	return &Scanner{
 		state: s, kinds: kinds, workloads: map[ownerKey]*Templates{}, denials: map[Object]*corev1.Event{},
-		owners: &Owners{known: map[ownerKey]*lineage.Object{}}, needs: map[string]*podNeeds{},
+		owners: &Owners{known: map[ownerKey]*lineage.Object{}}, needs: map[string]*corev1.PodSpec{}, failures: map[Object]*corev1.Event{},
 	}
 }
 
@@ -173,15 +186,21 @@ func (sc *Scanner) AddHeld(held *feed.CachedObject) error {
 // LacksPods reports whether some added workload is missing Pods or has gated ones. Only then does
 // AddDenial have an effect.
 func (sc *Scanner) LacksPods() bool {
-	return slices.ContainsFunc(sc.subjects, func(s *subject) bool { return s.templates != nil && s.templates.missing > 0 || isGated(s.request) })
+	return slices.ContainsFunc(sc.subjects, func(s *subject) bool {
+		return s.templates != nil && s.templates.status.Missing > 0 || isGated(s.request)
+	})
 }
 
-// AddDenial adds an Event in which the server reports that it denied a request. It shows a denial
-// that the templates do not, such as one caused by another mutating webhook.
+// AddDenial adds an Event in which the server reports that it denied a request, or a controller that it
+// failed to create a Pod. It explains missing Pods whose template passes.
 func (sc *Scanner) AddDenial(event *corev1.Event) {
+	latest := sc.denials
+	if event.Reason == "FailedCreate" {
+		latest = sc.failures
+	}
 	key := Object{Kind: event.InvolvedObject.Kind, Namespace: event.Namespace, Name: event.InvolvedObject.Name}
-	if known := sc.denials[key]; !event.LastTimestamp.IsZero() && (known == nil || known.LastTimestamp.Before(&event.LastTimestamp)) {
-		sc.denials[key] = event
+	if known := latest[key]; !event.LastTimestamp.IsZero() && (known == nil || known.LastTimestamp.Before(&event.LastTimestamp)) {
+		latest[key] = event
 	}
 }
 
@@ -223,7 +242,6 @@ func (sc *Scanner) addPod(pod Pod) error {
 		return nil
 	}
 	like := &subject{podDetails: pod.podDetails}
-	like.needs.clamp()
 	like.needs = sc.internNeeds(like.needs)
 	var err error
 	switch like.request, err = pod.request(); {
@@ -238,13 +256,18 @@ func (sc *Scanner) addPod(pod Pod) error {
 
 // internNeeds returns an equal value that was seen before, or else needs. Resource lists are large, and
 // a Deployment, its ReplicaSets and its Pods usually have the same.
-func (sc *Scanner) internNeeds(needs *podNeeds) *podNeeds {
-	key, err := json.Marshal(needs)
-	if known := sc.needs[string(key)]; err == nil && reflect.DeepEqual(known, needs) {
-		return known
+func (sc *Scanner) internNeeds(needs *corev1.PodSpec) *corev1.PodSpec {
+	if needs == nil {
+		return nil
 	}
-	sc.needs[string(key)] = needs
-	return needs
+	key, err := needs.Marshal()
+	if err != nil {
+		return needs
+	}
+	if sc.needs[string(key)] == nil {
+		sc.needs[string(key)] = needs
+	}
+	return sc.needs[string(key)]
 }
 
 // addSubject adds a Pod that has the request and needs of like, and puts it on its node.
@@ -252,15 +275,34 @@ func (sc *Scanner) addSubject(pod *Pod, like *subject) {
 	s := &subject{object: pod.object(), request: like.request, node: pod.Node, uid: pod.Metadata.UID, podDetails: pod.podDetails, failure: like.failure}
 	s.needs = like.needs
 	sc.subjects = append(sc.subjects, s)
-	if sc.state.Options().Extent == state.Everything && sc.state.Held(state.Pod) > 0 {
-		return // such a State has the whole Pod already
+	if sc.placesPods = sc.placesPods || sc.state.Options().Extent != state.Everything || sc.state.Held(state.Pod) == 0; !sc.placesPods {
+		return
 	}
-	placed := corePod(s.request, s.needs)
-	placed.Name, placed.UID, placed.Spec.NodeName = s.object.Name, s.uid, s.node
-	if tolerations, _ := podmodel.Evidence(placed); tolerations != nil && sc.state.Options().Extent != state.Everything {
+	placed := s.existingPod()
+	if pod.resizing != nil {
+		placed.Status = *pod.resizing
+	}
+	if s.needs == nil {
+		placed.Labels = labels.Merge(placed.Labels, labels.Set{placement.PartlyRead: ""})
+	}
+	if tolerations, _ := podmodel.Evidence(placed); tolerations != nil {
 		_ = sc.state.Set(state.Pod, placed) // it shows which admission plugins run; a typed Pod is always valid
 	}
 	sc.state.Placement().SetPod(placed)
+}
+
+// existingPod returns the fields of a Pod that affect scheduling. It shares memory with the subject.
+func (s *subject) existingPod() *corev1.Pod {
+	s = cmp.Or(s.stored, s)
+	pod := corePod(s.request, s.needs)
+	pod.Name, pod.UID, pod.Generation, pod.Spec.NodeName = s.object.Name, s.uid, s.generation, s.node
+	if !s.ends.IsZero() {
+		pod.DeletionTimestamp = &metav1.Time{Time: s.ends}
+	}
+	if s.autoscaled {
+		pod.Annotations = labels.Merge(pod.Annotations, labels.Set{autoscalerAnnotation: ""})
+	}
+	return pod
 }
 
 // removePods takes the added Pods out of the State, so that it can serve another Scanner.

@@ -109,7 +109,7 @@ func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
 // lines formats the report as admission warnings.
 func (r *ImpactReport) lines() []string {
 	s := r.Summary
-	lines := []string{fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change in other ways, %d could not be evaluated; workloads without Pods were not checked",
+	lines := []string{fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change in other ways, %d could not be evaluated; workloads without Pods and free capacity were not checked",
 		s.Judged, s.Worse, s.Other, s.Unknown+len(r.Notes))}
 	for _, worse := range []bool{true, false} {
 		var headlines []string

@@ -22,23 +22,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// podVolume holds the field of a Pod's volume that names a claim. Ephemeral volumes are left out,
-// because their claims are recreated with the Pod.
-type podVolume struct {
-	Claim struct {
-		Name string `json:"claimName"`
-	} `json:"persistentVolumeClaim"`
-}
-
-func claimNames(volumes []podVolume) (names []string) {
-	for _, each := range volumes {
-		if each.Claim.Name != "" {
-			names = append(names, each.Claim.Name)
-		}
-	}
-	return names
-}
-
 // nodeLimit is the set of nodes to which the policy limits a Pod: those in all of its classes or, if
 // it has none, those in any class of its fence. The zero value is no limit.
 type nodeLimit struct {
@@ -72,6 +55,23 @@ func (l nodeLimit) has(node *corev1.Node) bool {
 		return slices.ContainsFunc(l.classes, func(class *affinityclass.Class) bool { return class.Has(node) })
 	}
 	return !slices.ContainsFunc(l.classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
+}
+
+// scalesFromZero reports whether an autoscaler adds nodes to the limit.
+func (l nodeLimit) scalesFromZero() bool {
+	return slices.ContainsFunc(l.classes, (*affinityclass.Class).ScalesFromZero)
+}
+
+// spreadsOver reports whether a class asks for a spread over a topology key.
+func (l nodeLimit) spreadsOver(key string) bool {
+	for _, class := range l.classes {
+		for _, spread := range class.Scheduling().TopologySpread {
+			if spread.TopologyKey == key {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // conflict reports whether none of the nodes can mount a volume.
@@ -153,11 +153,11 @@ func (c *volumeCache) claimsIn(ctx context.Context, objects Objects, namespace s
 // that an operator resource owns, and those of a StatefulSet at any ordinal.
 func (e *Evaluator) retainedClaims(ctx context.Context, t *Templates) (claims []string, _ error) {
 	owner := t.Owner.Object
-	if len(t.claimPrefixes) == 0 && workload.Path(owner.GroupKind) != "" {
+	if len(t.status.ClaimTemplates) == 0 && workload.Path(owner.GroupKind) != "" {
 		return nil, nil
 	}
 	listed := e.volumes.claimsIn(ctx, e.Objects(), owner.Namespace)
-	for _, prefix := range t.claimPrefixes {
+	for _, prefix := range t.status.ClaimPrefixes(owner.Name) {
 		claims = append(claims, listed.byPrefix[prefix]...)
 	}
 	return append(claims, listed.byOwner[claimOwner{owner.GroupKind, owner.Name}]...), listed.err

@@ -192,11 +192,15 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 }
 
 // Lacking marks each given kind as unread if the files contained no object of it, and as read
-// otherwise.
+// otherwise. Files that contain any object of dynamic resource allocation count as complete for all its
+// kinds, because most clusters have no objects of some.
 func (l *Loader) Lacking(kinds ...schema.GroupKind) {
+	hasDevices := slices.ContainsFunc(state.Storage(l.into.Options()), func(kind schema.GroupKind) bool {
+		return kind.Group == state.ResourceSlice.Group && l.into.Held(kind) > 0
+	})
 	for _, kind := range kinds {
 		var reason error
-		if l.into.Held(kind) == 0 {
+		if l.into.Held(kind) == 0 && (kind.Group != state.ResourceSlice.Group || !hasDevices) {
 			reason = fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
 		}
 		l.into.SetUnread(kind, "", reason)

@@ -62,8 +62,10 @@ func (c *Cycle) readNeighbours() *Neighbours {
 			}
 		}
 	}
-	for _, p := range c.added {
-		found.Meet(p)
+	for _, p := range c.added.all {
+		if !c.isGone(p) {
+			found.Meet(p)
+		}
 	}
 	found.Alone = found.Look(nil)
 	for slot, pods := range found.On {

@@ -16,7 +16,7 @@ import (
 type Overlay struct {
 	*Snapshot
 	*nodeIndex // shared with the snapshot until a node is modified
-	added      []*Placed
+	added      addedPods
 	gone       map[*Placed]struct{}
 	drains     bool                           // some node is drained
 	claimed    map[objectKey]map[string]int64 // usage added to each quota
@@ -31,6 +31,33 @@ type Overlay struct {
 	Done <-chan struct{}
 
 	limit, spent int64 // step limit (0 for none) and steps used
+}
+
+// addedPods holds the Pods that were placed in an overlay, including those that were evicted again. Its
+// indexes keep the cost of placing many Pods from growing with the square of their number.
+type addedPods struct {
+	all         []*Placed
+	withTerms   []*Placed
+	byNamespace map[string][]*Placed
+}
+
+func (a *addedPods) add(p *Placed) {
+	if a.byNamespace == nil {
+		a.byNamespace = map[string][]*Placed{}
+	}
+	namespace := p.Group.In.Name
+	a.all, a.byNamespace[namespace] = append(a.all, p), append(a.byNamespace[namespace], p)
+	if len(p.Extra.Terms) > 0 {
+		a.withTerms = append(a.withTerms, p)
+	}
+}
+
+// reachedBy returns the Pods that a term may match.
+func (a *addedPods) reachedBy(t *podinfo.Term) []*Placed {
+	if t.NamespaceSelector == nil && len(t.Namespaces) == 1 {
+		return a.byNamespace[t.Namespaces[0]]
+	}
+	return a.all
 }
 
 // NewOverlay returns an overlay with no changes and the given step limit. Zero means no limit.
@@ -98,7 +125,8 @@ func PlaceIn(o *Overlay, r *podinfo.PodInfo, on string) *Placed {
 	o.evict(o.findExisting(r))
 	p := o.Assumed(r)
 	o.AddPod(p, o.NodeOf(on))
-	o.added = append(o.added, p)
+	p.priority = int32(o.Priority(r)) //nolint:gosec // only Pods are preempted, and their priority has 32 bits
+	o.added.add(p)
 	return p
 }
 
@@ -205,7 +233,11 @@ func (o *Overlay) RemoveNode(name string) {
 	if n == nil {
 		return
 	}
-	o.added = slices.DeleteFunc(o.added, func(p *Placed) bool { return p.Node == n })
+	for _, p := range o.added.all {
+		if p.Node == n {
+			o.evict(p)
+		}
+	}
 	for _, placed := range []map[types.NamespacedName]*Placed{o.pods, o.machines} {
 		for _, p := range placed {
 			if p.Node.Slot == n.Slot {

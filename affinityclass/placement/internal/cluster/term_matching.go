@@ -26,8 +26,9 @@ func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
 			c.eachMatchingIn(c.NamespaceOf(name), t, f)
 		}
 	}
-	c.Spend(len(c.added) * t.Steps)
-	for _, p := range c.added {
+	added := c.added.reachedBy(t)
+	c.Spend(len(added) * t.Steps)
+	for _, p := range added {
 		if c.isNeighbour(p) && p.MatchedBy(t) {
 			f(p)
 		}
@@ -87,9 +88,9 @@ func (c *Cycle) EachExisting(refusing bool, f func(*Placed, *podinfo.Term)) {
 			from(t)
 		}
 	}
-	for _, p := range c.added {
+	for _, p := range c.added.withTerms {
 		for _, t := range p.Extra.Terms {
-			if speaks(t) {
+			if speaks(t) && !c.isGone(p) {
 				f(p, t.Term)
 			}
 		}

@@ -25,13 +25,11 @@ func FromNewPod(pod *v1.Pod, admit AdmitFunc) (*PodInfo, error) {
 	if admit != nil {
 		admission = new(admit(pod))
 	}
-	wanted := requiredNodeFeatures(&pod.Spec)
 	stripUnusedFields(pod)
 	r, err := fromUnstoredPod(pod)
 	if err != nil {
 		return nil, err
 	}
-	r.Features = wanted
 	r.setAdmission(admission)
 	return r, nil
 }
@@ -96,22 +94,5 @@ func stripUnusedFields(pod *v1.Pod) {
 	if asks {
 		pod.Annotations = map[string]string{binaryaffinity.Annotation: value}
 	}
-	s := &pod.Spec
-	pod.Spec = v1.PodSpec{
-		NodeName: s.NodeName, NodeSelector: s.NodeSelector, Affinity: s.Affinity, Tolerations: s.Tolerations,
-		TopologySpreadConstraints: s.TopologySpreadConstraints, SchedulerName: s.SchedulerName, SchedulingGates: s.SchedulingGates,
-		Priority: s.Priority, PriorityClassName: s.PriorityClassName, PreemptionPolicy: s.PreemptionPolicy, ActiveDeadlineSeconds: s.ActiveDeadlineSeconds,
-		Containers: stripContainers(s.Containers), InitContainers: stripContainers(s.InitContainers),
-		Resources: s.Resources, Overhead: s.Overhead, RuntimeClassName: s.RuntimeClassName,
-		ResourceClaims: s.ResourceClaims, HostNetwork: s.HostNetwork, OS: s.OS,
-		Volumes: slices.DeleteFunc(s.Volumes, func(v v1.Volume) bool { return v.Image == nil && !VolumeAffectsPlacement(&v) }),
-	}
-}
-
-func stripContainers(containers []v1.Container) []v1.Container {
-	for i := range containers {
-		c := &containers[i]
-		*c = v1.Container{Name: c.Name, Image: c.Image, Resources: c.Resources, Ports: c.Ports, RestartPolicy: c.RestartPolicy}
-	}
-	return containers
+	pod.Spec = podmodel.Reduce(&pod.Spec)
 }

@@ -6,6 +6,8 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 )
 
 // This file lists the scheduling features of a Pod that placement predictions do not take into
@@ -21,7 +23,7 @@ func unmodelledFeatures(object *v1.Pod) []string {
 		runtimeOverhead:    spec.RuntimeClassName != nil && spec.Overhead == nil && object.UID == "",
 		Eviction:           slices.ContainsFunc(spec.Tolerations, Expires),
 	}
-	var names []string
+	names := podmodel.Unmodelled(spec)
 	for name, used := range uses {
 		if used {
 			names = append(names, name)

@@ -53,8 +53,7 @@ type Workload struct {
 	owner
 	strategies strategies
 	template   v1.Pod
-	revision   string // hash of the template, set by prepareTemplate
-	features   []string
+	revision   string           // hash of the template, set by prepareTemplate
 	admission  *podmodel.Result // nil unless admission is modelled
 	unadmitted *PodInfo         // see PodInfo.Unadmitted
 	// spreadOf returns the constraints of the i-th Pod after admission. It is set if Pods have claims
@@ -194,7 +193,7 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	}
 	requests := make([]*PodInfo, 0, count)
 	for i := range count {
-		if i > 0 && known && w.Kind != "StatefulSet" { // the Pods differ only in name
+		if i > 0 && known && w.Kind != "StatefulSet" && len(requests[0].Claims) == 0 { // the Pods differ only in name
 			next := *requests[0]
 			next.Object.Name = w.podName(i)
 			requests = append(requests, &next)
@@ -254,7 +253,6 @@ func (w *Workload) prepareTemplate(copies Copies) {
 		}
 		w.template.Spec.Volumes = volumes // claims are named after each Pod
 	}
-	w.features = requiredNodeFeatures(&w.template.Spec)
 	stripUnusedFields(&w.template)
 }
 
@@ -266,13 +264,16 @@ func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 		pod.Spec.TopologySpreadConstraints = w.spreadOf(i)
 	}
 	if w.Kind == "DaemonSet" {
-		makeDaemonPod(pod, node)
+		podmodel.MakeDaemonPod(&pod.Spec, node)
+	}
+	if node != AnyNode {
+		pod.Name += "-" + node
 	}
 	r, err := fromUnstoredPod(pod)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
-	r.Generated, r.Features = w.Kind != "StatefulSet", w.features
+	r.Generated = w.Kind != "StatefulSet"
 	w.setClaimTemplates(r)
 	r.setAdmission(w.admission)
 	if own := w.spreadSelector(); own != nil {
@@ -284,49 +285,18 @@ func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 	return r, nil
 }
 
-// setControllerFields turns a copy of the template into the workload's i-th Pod by setting its
-// name, owner and controller labels. A Deployment's Pod is owned by a ReplicaSet and has a
-// pod-template-hash label, which spread constraints may match.
+// setControllerFields turns a copy of the template into the workload's i-th Pod.
 func (w *Workload) setControllerFields(pod *v1.Pod, i int) {
-	if pod.Labels == nil {
-		pod.Labels = map[string]string{}
+	controller := podmodel.Controller{APIVersion: w.APIVersion, Kind: w.Kind, Name: w.Metadata.Name, Revision: w.revision, ClaimTemplates: w.Spec.VolumeClaimTemplates}
+	if w.Kind == "StatefulSet" {
+		controller.Revision = w.Metadata.Name + "-" + w.revision
 	}
-	kind, name, api := w.Kind, w.Metadata.Name, w.APIVersion
-	pod.Name = w.podName(i)
-	switch w.Kind {
-	case "Deployment":
-		kind, name = "ReplicaSet", name+"-"+w.revision
-		pod.Labels["pod-template-hash"] = w.revision
-	case "StatefulSet":
-		ordinal := strconv.Itoa(w.Spec.Ordinals.Start + i)
-		pod.Name = name + "-" + ordinal
-		pod.Labels["statefulset.kubernetes.io/pod-name"] = pod.Name
-		pod.Labels["apps.kubernetes.io/pod-index"] = ordinal
-		pod.Labels["controller-revision-hash"] = name + "-" + w.revision
-		w.addClaimVolumes(pod)
-	case "DaemonSet":
-		pod.Labels["controller-revision-hash"] = w.revision
-	case "Job", "CronJob":
-		kind, api = "Job", "batch/v1"
-		pod.Labels["batch.kubernetes.io/job-name"] = name
-		pod.Labels["job-name"] = name
-	}
-	pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: api, Kind: kind, Name: name, Controller: new(true)}}
+	controller.SetFields(pod, w.podName(i))
 }
 
-// podName returns the name of the i-th Pod of a workload other than a StatefulSet.
-func (w *Workload) podName(i int) string { return w.Metadata.Name + "-" + strconv.Itoa(i) }
-
-// addClaimVolumes adds a volume for each of a StatefulSet's claim templates, replacing any volume
-// with the same name.
-func (w *Workload) addClaimVolumes(pod *v1.Pod) {
-	for i := range w.Spec.VolumeClaimTemplates {
-		name := w.Spec.VolumeClaimTemplates[i].Name
-		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(v v1.Volume) bool { return v.Name == name })
-		pod.Spec.Volumes = append(pod.Spec.Volumes, v1.Volume{Name: name, VolumeSource: v1.VolumeSource{
-			PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + pod.Name},
-		}})
-	}
+// podName returns the name of the i-th Pod.
+func (w *Workload) podName(i int) string {
+	return w.Metadata.Name + "-" + strconv.Itoa(w.Spec.Ordinals.Start+i)
 }
 
 // setClaimTemplates links the volumes of a StatefulSet's Pod to their claim templates.
@@ -336,45 +306,6 @@ func (w *Workload) setClaimTemplates(r *PodInfo) {
 			if t := &w.Spec.VolumeClaimTemplates[j]; t.Name == r.Volumes[i].name {
 				r.Volumes[i].Template = t
 			}
-		}
-	}
-}
-
-// makeDaemonPod adds what the DaemonSet controller adds: affinity to the node, unless it is
-// AnyNode, and tolerations for node conditions.
-// Source: the Kubernetes documentation of DaemonSets, "Taints and tolerations".
-func makeDaemonPod(pod *v1.Pod, node string) {
-	if node != AnyNode {
-		pod.Name = pod.Name + "-" + node
-		requireNodeName(&pod.Spec, node)
-	}
-	tolerate := func(effect v1.TaintEffect, keys ...string) {
-		for _, key := range keys {
-			pod.Spec.Tolerations = append(pod.Spec.Tolerations, v1.Toleration{Key: key, Operator: v1.TolerationOpExists, Effect: effect})
-		}
-	}
-	tolerate(v1.TaintEffectNoSchedule, v1.TaintNodeDiskPressure, v1.TaintNodeMemoryPressure, v1.TaintNodePIDPressure, v1.TaintNodeUnschedulable)
-	if pod.Spec.HostNetwork {
-		tolerate(v1.TaintEffectNoSchedule, v1.TaintNodeNetworkUnavailable)
-	}
-	tolerate(v1.TaintEffectNoExecute, v1.TaintNodeNotReady, v1.TaintNodeUnreachable)
-}
-
-// requireNodeName restricts every term of the required node affinity to the named node.
-func requireNodeName(spec *v1.PodSpec, node string) {
-	if spec.Affinity == nil {
-		spec.Affinity = &v1.Affinity{}
-	}
-	if spec.Affinity.NodeAffinity == nil {
-		spec.Affinity.NodeAffinity = &v1.NodeAffinity{}
-	}
-	required := &spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution
-	if *required == nil || len((*required).NodeSelectorTerms) == 0 {
-		*required = &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{{}}}
-	}
-	for i := range (*required).NodeSelectorTerms {
-		(*required).NodeSelectorTerms[i].MatchFields = []v1.NodeSelectorRequirement{
-			{Key: metav1.ObjectNameField, Operator: v1.NodeSelectorOpIn, Values: []string{node}},
 		}
 	}
 }

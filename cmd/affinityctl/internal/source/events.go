@@ -38,14 +38,35 @@ func (c *Cluster) VisitEvents(ctx context.Context, namespace string, visit func(
 	}, client.InNamespace(namespace), client.MatchingFields{"source": EventSource}, client.Limit(eventPageSize))
 }
 
+// FailedCreate is the reason of the Event in which a controller reports that it could not create a Pod.
+const FailedCreate = "FailedCreate"
+
+// visitFailedCreates calls visit for each such Event in a namespace, or in all if it is "".
+func (c *Cluster) visitFailedCreates(ctx context.Context, namespace string, visit func(*corev1.Event)) error {
+	return c.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
+		if event, ok := object.(*corev1.Event); ok && event.Reason == FailedCreate {
+			visit(event)
+		}
+		return nil
+	}, client.InNamespace(namespace), client.MatchingFields{"reason": FailedCreate}, client.Limit(eventPageSize))
+}
+
 // VisitEvent calls visit if a document is a warning of the server. d may be nil.
 func VisitEvent(d *manifest.Document, visit func(*corev1.Event)) error {
+	return visitAnyEvent(d, func(e *corev1.Event) {
+		if isServerWarning(e) {
+			visit(e)
+		}
+	})
+}
+
+func visitAnyEvent(d *manifest.Document, visit func(*corev1.Event)) error {
 	if d == nil || d.Object.GroupKind != EventKind {
 		return nil
 	}
 	event := &corev1.Event{}
 	err := json.UnmarshalCaseSensitivePreserveInts(d.JSON, event)
-	if err == nil && isServerWarning(event) {
+	if err == nil {
 		visit(event)
 	}
 	return err
@@ -55,10 +76,12 @@ func isServerWarning(e *corev1.Event) bool {
 	return e.Source.Component == EventSource && e.Type == corev1.EventTypeWarning
 }
 
-// DenialsTo returns a visitor that passes the denials among the Events to a Scanner.
+// DenialsTo returns a visitor that passes to a Scanner the Events that explain missing Pods: the
+// server's denials, and the failures of controllers.
 func DenialsTo(scanner *audit.Scanner) func(*corev1.Event) {
 	return func(e *corev1.Event) {
-		if EventVerdict(e) != review.Denied {
+		isDenial := isServerWarning(e) && EventVerdict(e) == review.Denied
+		if !isDenial && e.Reason != FailedCreate {
 			return
 		}
 		short := &corev1.Event{Reason: e.Reason, Message: bounded.Shorten(e.Message, 1<<10), LastTimestamp: e.LastTimestamp}

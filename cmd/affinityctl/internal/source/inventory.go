@@ -11,10 +11,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -33,6 +35,7 @@ type Inventory struct {
 	source       *Source
 	policies     *policyLoader // nil for a snapshot
 	hypothetical bool
+	allPods      bool // the Pods of all namespaces were loaded
 }
 
 // InventoryOptions select what LoadInventory reads. The source selects the namespace.
@@ -41,8 +44,6 @@ type InventoryOptions struct {
 	Needed []schema.GroupKind // kinds that must be readable in a cluster
 	// Hypothetical leaves out the server's Events, which describe the present policy.
 	Hypothetical bool
-	// Placement makes the State of a snapshot keep all that a preview needs.
-	Placement bool
 	// Keep selects the Pods and built-in workloads of a snapshot whose documents are kept. By
 	// default none is.
 	Keep func(*lineage.Object) bool
@@ -92,7 +93,7 @@ func (in *Inventory) openCluster(ctx context.Context, options audit.Options) (er
 	if in.Cluster, err = in.source.Connect(); err != nil {
 		return err
 	}
-	if in.policies, err = in.source.newPolicyLoader(ctx, in.Cluster); err != nil {
+	if in.policies, err = in.source.newPolicyLoader(ctx, in.Cluster, state.Everything); err != nil {
 		return err
 	}
 	st := in.policies.state
@@ -101,9 +102,37 @@ func (in *Inventory) openCluster(ctx context.Context, options audit.Options) (er
 		return exit.Unavailable(err)
 	}
 	in.Scanner, options.Options = audit.NewScanner(st, audit.KnownKinds()), in.Cluster.ServerOptions()
-	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
+	options.State, in.LoadPlacement = state.Neighbours{Fixed: state.Fixed{State: st}}, in.loadPlacement
 	in.Evaluator, in.Reads, err = in.Cluster.newEvaluator(ctx, st, in.Owners(), options)
 	return err
+}
+
+// loadPlacement reads the rest of what a preview reads from a cluster. The Pods and Namespaces go only into
+// the placement snapshot, because the State's own may include a change.
+func (in *Inventory) loadPlacement(ctx context.Context) error {
+	st := in.State()
+	kinds := append(state.Storage(st.Options()), state.ResourceQuota, state.LimitRange, state.PriorityClass)
+	if err := in.Cluster.List(ctx, st, "", kinds...); err != nil {
+		return err
+	}
+	IgnoreUnserved(st, kinds...)
+	if in.allPods {
+		return nil
+	}
+	neighbours := state.New(state.Options{Extent: state.TagsOnly, Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
+		switch object := object.(type) {
+		case *corev1.Pod:
+			st.Placement().SetPod(object)
+		case *corev1.Namespace:
+			if _, known := state.Object[*corev1.Namespace](st, kind, client.ObjectKeyFromObject(object)); !known {
+				st.Placement().SetNamespace(object)
+			}
+		}
+	}}})
+	if err := in.Cluster.List(ctx, neighbours, "", state.Pod, state.Namespace); err != nil {
+		return err
+	}
+	return cmp.Or(UnreadError(neighbours, state.Pod), UnreadError(neighbours, state.Namespace))
 }
 
 // LoadPolicy reads what determines the verdicts in a namespace. If a release may name a class that was
@@ -125,8 +154,10 @@ func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error 
 		return nil
 	}
 	err := in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
+	in.allPods = in.allPods || namespace == ""
 	if err == nil && !in.hypothetical && in.LacksPods() {
-		if err := in.Cluster.VisitEvents(ctx, namespace, DenialsTo(in.Scanner)); err != nil && !apierrors.IsForbidden(err) {
+		add := DenialsTo(in.Scanner)
+		if err := cmp.Or(in.Cluster.VisitEvents(ctx, namespace, add), in.Cluster.visitFailedCreates(ctx, namespace, add)); err != nil && !apierrors.IsForbidden(err) {
 			in.Note("cannot determine whether missing Pods were denied: " + err.Error())
 		}
 	}
@@ -211,4 +242,11 @@ func UnavailableResource(err error) string {
 		return state.Resource(missing.Kind)
 	}
 	return ""
+}
+
+// MayReadAllNamespaces reports whether the user may list Namespaces and the Pods of all of them.
+func (c *Cluster) MayReadAllNamespaces(ctx context.Context) bool {
+	return !slices.ContainsFunc([]string{"Namespace", "Pod"}, func(kind string) bool {
+		return apierrors.IsForbidden(c.Reader.List(ctx, feed.Metadata(corev1.SchemeGroupVersion.WithKind(kind)), client.Limit(1)))
+	})
 }

@@ -24,6 +24,9 @@ type nodeTemplate struct {
 		Labels map[string]string `json:"labels"`
 	} `json:"metadata"`
 	Spec struct {
+		NodeClassRef struct {
+			Group string `json:"group"`
+		} `json:"nodeClassRef"`
 		Requirements []corev1.NodeSelectorRequirement `json:"requirements"`
 		Taints       []corev1.Taint                   `json:"taints"`
 	} `json:"spec"`
@@ -48,13 +51,16 @@ func (t *nodeTemplate) suits(pool string, pod *corev1.Pod) bool {
 		return false
 	}
 	offered := slices.Concat(t.Spec.Requirements, requirementsOf(t.Metadata.Labels), requirementsOf(map[string]string{surge.PoolLabel: pool}))
+	if t.isAutoMode() {
+		offered = append(offered, requirementsOf(map[string]string{autoModeGroup + "/compute-type": "auto"})...)
+	}
 	terms := []corev1.NodeSelectorTerm{{}}
 	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
 		terms = a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms
 	}
 	undefined := func(wanted corev1.NodeSelectorRequirement) bool {
 		needsLabel := wanted.Operator != corev1.NodeSelectorOpNotIn && wanted.Operator != corev1.NodeSelectorOpDoesNotExist
-		return needsLabel && !isWellKnownLabel(wanted.Key) && !slices.ContainsFunc(offered, func(r corev1.NodeSelectorRequirement) bool { return r.Key == wanted.Key })
+		return needsLabel && !t.isWellKnownLabel(wanted.Key) && !slices.ContainsFunc(offered, func(r corev1.NodeSelectorRequirement) bool { return r.Key == wanted.Key })
 	}
 	return slices.ContainsFunc(terms, func(term corev1.NodeSelectorTerm) bool {
 		wanted := slices.Concat(term.MatchExpressions, requirementsOf(pod.Spec.NodeSelector))
@@ -71,9 +77,14 @@ func requirementsOf(labels map[string]string) (all []corev1.NodeSelectorRequirem
 }
 
 // isWellKnownLabel reports whether Karpenter can choose the label's value although the pool does not
-// mention it.
-func isWellKnownLabel(key string) bool {
-	return strings.HasPrefix(key, "karpenter.") || slices.Contains([]string{
+// mention it. EKS Auto Mode has its own names for Karpenter's labels.
+func (t *nodeTemplate) isWellKnownLabel(key string) bool {
+	return strings.HasPrefix(key, "karpenter.") || t.isAutoMode() && strings.HasPrefix(key, autoModeGroup+"/instance-") || slices.Contains([]string{
 		corev1.LabelOSStable, corev1.LabelArchStable, corev1.LabelInstanceTypeStable, corev1.LabelTopologyZone, corev1.LabelTopologyRegion,
 	}, key)
 }
+
+// autoModeGroup is the API group of the NodeClasses of EKS Auto Mode, and the prefix of its node labels.
+const autoModeGroup = "eks.amazonaws.com"
+
+func (t *nodeTemplate) isAutoMode() bool { return t.Spec.NodeClassRef.Group == autoModeGroup }

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
@@ -86,15 +87,28 @@ func (m *PodModel) Apply(kind schema.GroupKind, object client.Object) error {
 	return m.state.Set(kind, object)
 }
 
+// Sample is a running Pod of a workload, which shows what other webhooks add to its Pods. Pod may be nil.
+type Sample struct {
+	Pod          *corev1.Pod
+	SameTemplate bool // the Pod was built from the workload's template as it is now
+}
+
 // Requests is like placement.FromObject for a document. A Pod that has a UID exists already, so
 // admission does not apply to it.
-func (m *PodModel) Requests(d *manifest.Document, copies placement.Copies) ([]*placement.Request, bool, error) {
+func (m *PodModel) Requests(d *manifest.Document, sample Sample, copies placement.Copies) ([]*placement.Request, bool, error) {
 	var template *review.Template
 	if path := workload.Path(d.Object.GroupKind); path != "" {
 		template = &review.Template{Owner: d.Object, Path: path}
 	}
 	if template != nil || d.Object.UID == "" {
-		copies.Admit = func(pod *corev1.Pod) podmodel.Result { return m.admit(pod, template) }
+		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
+			if sample.Pod != nil {
+				running := sample.Pod.DeepCopy()
+				affinityclass.RecordedInjection(running.Annotations).Revert(running)
+				podmodel.KeepMutations(pod, running, sample.SameTemplate, m.state)
+			}
+			return m.admit(pod, template)
+		}
 	}
 	return placement.FromObject(d.JSON, copies)
 }

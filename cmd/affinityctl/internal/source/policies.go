@@ -18,7 +18,7 @@ import (
 // partial policy would give wrong verdicts. HelmReleases that may not be listed are fetched one by
 // one later. Without Nodes, the only loss is that Pods outside their class are not found.
 func (s *Source) LoadPolicies(ctx context.Context, cluster *Cluster, namespace string, needed ...schema.GroupKind) (*state.State, error) {
-	l, err := s.newPolicyLoader(ctx, cluster)
+	l, err := s.newPolicyLoader(ctx, cluster, state.TagsOnly)
 	if err != nil {
 		return nil, err
 	}
@@ -33,10 +33,10 @@ type policyLoader struct {
 }
 
 // newPolicyLoader reads the kinds that apply to all namespaces.
-func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster) (*policyLoader, error) {
+func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster, extent state.Extent) (*policyLoader, error) {
 	l := &policyLoader{cluster: cluster, valuesFrom: &ValuesFromResolver{Cluster: cluster, AssumeGoverned: slices.Clip(s.AssumeGoverned)}}
 	rules := s.Rules
-	rules.Extent, rules.Tentative, rules.Observe.Object = state.TagsOnly, true, l.valuesFrom.Observe
+	rules.Extent, rules.Tentative, rules.Observe.Object = extent, true, l.valuesFrom.Observe
 	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
 	l.state = state.New(rules)
 	if err := cluster.List(ctx, l.state, "", state.AffinityClass, state.AffinityExemption, state.Node, state.RuntimeClass); err != nil {

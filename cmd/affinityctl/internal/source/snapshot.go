@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -52,7 +53,7 @@ func (s *Source) LoadSnapshot() (*Snapshot, error) {
 // loadSnapshot implements LoadSnapshot. With scan, it passes the objects to a Scanner as it reads them.
 func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) {
 	rules := s.Rules
-	if rules.Extent, rules.Tentative = state.TagsOnly, true; o.Placement {
+	if rules.Extent, rules.Tentative = state.TagsOnly, true; scan {
 		rules.Extent = state.Everything
 	}
 	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
@@ -65,10 +66,11 @@ func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) 
 		if o.Hypothetical {
 			return nil
 		}
-		return VisitEvent(d, DenialsTo(snapshot.scanner))
+		return visitAnyEvent(d, DenialsTo(snapshot.scanner))
 	}
 	err := s.VisitFiles(func(d *manifest.Document) error {
-		if err := loader.Add(d); err != nil {
+		object, err := loader.Load(d)
+		if err != nil {
 			return err
 		}
 		if kind := d.Object.GroupKind; kind != state.Pod && workload.Path(kind) == "" || o.Keep != nil && o.Keep(d.Object) {
@@ -80,6 +82,9 @@ func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) 
 		snapshot.refersToRelease = snapshot.refersToRelease || refersToRelease(d.Object)
 		if !scan {
 			return serverRules.Add(d)
+		}
+		if pod, ok := object.(*corev1.Pod); ok && bounded.Values(d.JSON) <= bounded.Elements { // it need not be decoded again
+			return snapshot.scanner.AddHeld(&feed.CachedObject{Kind: state.Pod, Object: pod})
 		}
 		return cmp.Or(serverRules.Add(d), snapshot.scanner.Add(d), addEvent(d))
 	}, func(cached []*feed.CachedObject) error {
@@ -110,7 +115,7 @@ func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) 
 	if slices.Contains(o.Needed, state.AffinityExemption) { // one that is missing may cover more than its new version
 		snapshot.Kinds = append(snapshot.Kinds, state.AffinityExemption)
 	}
-	loader.Lacking(state.Storage(st.Options())...)
+	loader.Lacking(slices.Concat(state.Storage(st.Options()), state.Admission(), []schema.GroupKind{state.ResourceQuota})...)
 	loader.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...) // few templates need a RuntimeClass, and their verdicts report it
 	serverRules.Compare(st)
 	if scan && !o.Hypothetical { // a change could add an object that a Pod owns

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -15,7 +16,7 @@ import (
 )
 
 // SnapshotOwners holds the objects of a snapshot that can own Pods, which a State does not keep.
-// Only built-in workloads and MachineSets keep their JSON. It is a lineage.Getter.
+// Only the kinds of KeepsJSON keep their JSON. It is a lineage.Getter.
 type SnapshotOwners struct {
 	source    *Source
 	collected bool
@@ -43,7 +44,7 @@ func (o *SnapshotOwners) add(d *manifest.Document) {
 		return
 	}
 	kept := *d
-	if workload.Path(kind) == "" && kind != state.MachineSet {
+	if !KeepsJSON(kind) {
 		kept.JSON = nil
 	}
 	o.documents = append(o.documents, kept)
@@ -97,4 +98,12 @@ func (o *SnapshotOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Obj
 		o.index = manifest.NewIndex(documents...)
 	}
 	return o.index.Get(ctx, ref)
+}
+
+// VerticalAutoscaler is the kind of the Vertical Pod Autoscaler's objects.
+var VerticalAutoscaler = schema.GroupKind{Group: "autoscaling.k8s.io", Kind: "VerticalPodAutoscaler"}
+
+// KeepsJSON reports whether drains and previews need the whole objects of a kind that a State does not keep.
+func KeepsJSON(kind schema.GroupKind) bool {
+	return workload.Path(kind) != "" || kind == state.MachineSet || kind == VerticalAutoscaler
 }

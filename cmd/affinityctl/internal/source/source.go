@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // Source is where a command reads cluster state: the files that the user named, or else the cluster.
@@ -160,8 +161,32 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 	if cache := s.Cache.Mirror; cache != nil {
 		return visitCached(cache.Files())
 	}
-	return s.FileReader(metav1.NamespaceDefault).Each(s.Files, visitDocument)
+	var dump dumpDetector
+	err := s.FileReader(metav1.NamespaceDefault).Each(s.Files, func(d *manifest.Document) error {
+		dump.observe(d.Object)
+		return visitDocument(d)
+	})
+	if err == nil && dump.isPartial() {
+		const warning = "warning: the snapshot has Pods only in kube-system and default, and no Namespaces, so its nodes may look emptier than they are. " +
+			"If it comes from kubectl cluster-info dump, add --all-namespaces, or use affinityctl export"
+		_, err = fmt.Fprint(s.Stderr, output.Wrap(warning, output.Width(s.Stderr), 2))
+	}
+	return err
 }
+
+// dumpDetector recognizes the output of kubectl cluster-info dump without --all-namespaces.
+type dumpDetector struct{ hasSystemPods, hasMore bool }
+
+func (d *dumpDetector) observe(object *lineage.Object) {
+	switch {
+	case object.GroupKind == state.Pod && object.Namespace == metav1.NamespaceSystem:
+		d.hasSystemPods = true
+	case object.GroupKind == state.Namespace, object.GroupKind == state.Pod && object.Namespace != metav1.NamespaceDefault:
+		d.hasMore = true
+	}
+}
+
+func (d *dumpDetector) isPartial() bool { return d.hasSystemPods && !d.hasMore }
 
 // VisitAll calls visit for each cached object, and stops at the first error.
 func VisitAll(all []*feed.CachedObject, visit func(*feed.CachedObject) error) error {

@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -26,14 +25,14 @@ import (
 func (b *SourceBackend) Load(ctx context.Context) (err error) {
 	kinds := audit.KnownKinds()
 	cache := &feed.ObjectCache{Reduce: func(d *manifest.Document) any {
-		if d.Object.GroupKind == source.EventKind && bytes.Contains(d.JSON, []byte(source.EventSource)) {
+		if d.Object.GroupKind == source.EventKind && (bytes.Contains(d.JSON, []byte(source.EventSource)) || bytes.Contains(d.JSON, []byte(source.FailedCreate))) {
 			return new(*d)
 		}
 		if rules := source.NamespaceRulesOf(d); rules != nil {
 			return rules
 		}
 		templates := kinds.Templates(d)
-		if kind := d.Object.GroupKind; len(b.base.Files) > 0 && (workload.Path(kind) != "" || kind == state.MachineSet) {
+		if len(b.base.Files) > 0 && source.KeepsJSON(d.Object.GroupKind) {
 			templates.Owner.JSON = d.JSON // drains and previews need complete templates; from a cluster, they read them themselves
 		}
 		return templates

@@ -133,7 +133,7 @@ func (v *drainView) addPlanProblems() {
 // addDrainProblems lists what blocks the drain of one node, with the reasons that a plan uses.
 func (v *drainView) addDrainProblems() {
 	explained := map[string]bool{}
-	for _, b := range v.Blockers {
+	for _, b := range v.PodBlockers() {
 		explained[b.Pod] = true
 		v.addProblem(maintain.Stop{Kind: "Pod", Name: b.Pod, Reason: b.Reason, Message: b.Message})
 	}
@@ -144,7 +144,7 @@ func (v *drainView) addDrainProblems() {
 		for i := range movers.all {
 			if e := &movers.all[i]; e.Node == "" && !explained[e.Pod] {
 				message := "fits on no node" + drain.DescribeAlternatives(e.Possible) + ": " + strings.Join(e.Reasons, "; ")
-				v.addProblem(maintain.Stop{Kind: movers.kind, Name: e.Pod, Reason: "NoPlace", Message: message})
+				v.addProblem(maintain.Stop{Kind: movers.kind, Name: e.Pod, Reason: drain.ReasonNoPlace, Message: message})
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func (v *drainView) addDrainProblems() {
 	}
 	for i := range v.Budgets {
 		if b := &v.Budgets[i]; b.Stops {
-			v.addProblem(maintain.Stop{Kind: "PodDisruptionBudget", Name: b.Budget, Reason: "Budget", Message: strings.TrimLeft(b.Describe(), ": ")})
+			v.addProblem(maintain.Stop{Kind: "PodDisruptionBudget", Name: b.Budget, Reason: drain.ReasonBudget, Message: strings.TrimLeft(b.Describe(), ": ")})
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
@@ -59,20 +61,29 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// newCluster starts a control plane with random nodes and ungoverned namespaces, and runs their
-// workloads.
-func newCluster(t *testing.T, g generator, namespaces int, resourceTolerations bool) *cluster {
+// startCluster starts a control plane and the server, without nodes.
+func startCluster(t *testing.T, resourceTolerations bool) *cluster {
 	t.Helper()
+	log.SetLogger(logr.Discard())
 	flags := map[string][]string{controlplane.Kwok: {"--disregard-status-with-label-selector=" + unmanagedKey}}
 	if resourceTolerations {
 		flags[controlplane.APIServer] = []string{"--enable-admission-plugins=NodeRestriction,ExtendedResourceToleration"}
 	}
-	c := &cluster{t: t, cp: controlplane.ForTest(t, controlplane.Options{Flags: flags}), nodes: g.nodes()}
+	c := &cluster{t: t, cp: controlplane.ForTest(t, controlplane.Options{Flags: flags})}
 	p, err := platform.Prepare(t.Context(), c.cp)
 	must(t, err)
 	must(t, p.Serve(t.Context(), platform.Options{}))
 	c.api, c.denials = p.Client, newDenialLog(t, p)
 	must(t, p.Webhooks(t.Context(), c.denials.url))
+	return c
+}
+
+// newCluster starts a control plane with random nodes and ungoverned namespaces, and runs their
+// workloads.
+func newCluster(t *testing.T, g generator, namespaces int, resourceTolerations bool) *cluster {
+	t.Helper()
+	c := startCluster(t, resourceTolerations)
+	c.nodes = g.nodes()
 	must(t, c.cp.AddNodes(t.Context(), c.nodes))
 	c.create(sharedPolicy()...)
 	for i := range namespaces {

@@ -1,12 +1,13 @@
 // Package differential_test compares what affinityctl predicts with what a real API server, its
 // controllers and the scheduler do. KWOK stands in for the kubelets.
 //
-// Random workloads first run in ungoverned namespaces. Each namespace is then adopted, and later gets
+// TestPredictions_MatchReality covers the policy. Random workloads first run in ungoverned namespaces. Each namespace is then adopted, and later gets
 // another random change. For both, the test asks for a prediction, makes the change, asks status,
 // deletes the Pods, and asks status again. No answer may miss a workload that the change breaks (a
 // false "safe"), or report one that runs (a false alarm).
 //
-// Free capacity is not tested: a lack of it is only a warning, and would couple the namespaces.
+// Its nodes have room for everything. TestRestarts_MatchReality covers small nodes, neighbours and
+// rollouts, and TestRestarts_WrittenCases runs cases from files in the same way.
 package differential_test
 
 import (
@@ -19,16 +20,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 func TestPredictions_MatchReality(t *testing.T) {
-	log.SetLogger(logr.Discard())
 	seed, counts := draws.Seed(t), map[string]int{}
 	clusters, namespaces := draws.Size(1, 5), draws.Size(12, 25)
 	for i := range clusters {

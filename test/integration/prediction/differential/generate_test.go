@@ -196,7 +196,9 @@ func (g generator) addWorkload(n *namespace, name string) {
 		if g.oneIn(4) {
 			template.Spec.SchedulingGates = gates
 		}
-		w.object = &appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{Replicas: replicas, Selector: selector, Template: template}}
+		w.object = &appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{
+			Replicas: replicas, Selector: selector, Template: template, Strategy: appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}, // the test deletes all Pods at once
+		}}
 	case 5, 6, 7:
 		g.addPodConstraints(&template.Spec, selector)
 		w.object = &appsv1.StatefulSet{ObjectMeta: meta, Spec: appsv1.StatefulSetSpec{

@@ -29,6 +29,8 @@ type Options struct {
 	Timeout   time.Duration // how long to wait while no release makes progress
 	// AllowEmptyClass goes on although a class has no nodes, as with a node pool that scales from zero.
 	AllowEmptyClass bool
+	// Force goes on although a restart may fail for lack of room, would preempt Pods, or could not be predicted.
+	Force bool
 }
 
 // Run reports what governing a namespace would change and which mode comes next. With Apply it
@@ -75,7 +77,7 @@ func (o *Options) assess(ctx context.Context, src *source.Source) (*Report, erro
 	if err := cluster.Reader.Get(ctx, client.ObjectKey{Name: namespace}, object); err != nil {
 		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", namespace, err))
 	}
-	a := &Report{Audit: report, Exempt: exemptionCandidates(report), allowEmptyClass: o.AllowEmptyClass}
+	a := &Report{Audit: report, Exempt: exemptionCandidates(report), allowEmptyClass: o.AllowEmptyClass, force: o.Force}
 	if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
 		a.Mode, a.Injecting = settings.Mode, settings.Inject
 		a.Awaited, _ = pendingReleases(read, namespace)

@@ -1,6 +1,7 @@
 package adopt_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -140,7 +141,14 @@ func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
 			if found := stopped.Audit.ProblemCounts[audit.NoNodeInClass] > 0; code != 1 || stopped.Next != "" || stopped.InjectNext || found != (forbidden == "") {
 				t.Errorf("labels %q, forbidden %q: exit code %d: %+v", labels, forbidden, code, stopped)
 			}
-			if code := clitest.InvokeJSON(t, "", &allowed, append(args, "--allow-empty-class")...); code != 0 || allowed.InjectNext == allowed.Injecting {
+			goOn := append(slices.Clip(args), "--allow-empty-class")
+			if forbidden != "" { // without nodes, the restart cannot be predicted
+				if code := clitest.InvokeJSON(t, "", &stopped, goOn...); code != 1 || stopped.Audit.ProblemCounts[audit.SchedulingUnknown] != 1 {
+					t.Errorf("labels %q, without nodes and --force: exit code %d: %+v", labels, code, stopped.Audit)
+				}
+				goOn = append(goOn, "--force")
+			}
+			if code := clitest.InvokeJSON(t, "", &allowed, goOn...); code != 0 || allowed.InjectNext == allowed.Injecting {
 				t.Errorf("labels %q, forbidden %q, --allow-empty-class: exit code %d: %+v", labels, forbidden, code, allowed)
 			}
 		}

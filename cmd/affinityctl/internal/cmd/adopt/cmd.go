@@ -32,9 +32,10 @@ Neither audit nor warn rejects a Pod for its placement.
 With --apply, the command sets the label affinity.cozystack.io/enforce to each mode in turn.
 After each step it waits for the releases to be upgraded and evaluates the namespace again.
 It stops if something would be denied or a Pod is Pending because of its class; fix that and
-run it again. It takes no step while a recreated Pod would stay Pending because of its
-class: for lack of nodes, or because of a taint, its own constraints, a bound volume,
-anti-affinity or spread. A lack of free capacity is only a warning.
+run it again. It simulates a restart of the workloads that would move, together and among
+the Pods of all namespaces. It takes no step if a Pod would then stay Pending or preempt
+another, or if that could not be determined. --force goes on if the class is only full at the
+moment, Pods would be preempted, or the result is unknown.
 
 With --inject, Pods are evaluated as they would be after injection, and the first step also
 sets the label affinity.cozystack.io/inject. Running Pods move only when they are recreated.
@@ -82,6 +83,7 @@ something must be fixed first; 2 for invalid usage; 4 if the cluster could not b
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
 	f.BoolVar(&o.Inject, "inject", false, "also turn on injection, which adds the class to new Pods; with --undo, turn off only injection")
 	f.BoolVar(&o.AllowEmptyClass, "allow-empty-class", false, "go on although a class has no nodes, for node pools that scale from zero")
+	f.BoolVar(&o.Force, "force", false, "go on although a restart may find its class full, would preempt Pods, or could not be predicted")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to adopt, if there is no argument")

@@ -66,6 +66,8 @@ func (a *Report) nextStep() string {
 		return "First fix the problems listed above; their Pods would stay Pending in any mode"
 	case a.hasEmptyClass():
 		return "First add nodes to the classes listed above, or name other classes; restarted Pods would stay Pending in any mode. If their node pools scale from zero, add --allow-empty-class"
+	case a.hasRiskyRestart():
+		return "A restart of the workloads listed above is not known to be safe. Fix that first, or go on anyway with --force"
 	case len(a.Ends) > 0:
 		return "Exemptions do not apply to the service accounts of a governed namespace. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact"
 	case a.Mode == "":
@@ -80,6 +82,8 @@ func (a *Report) nextStep() string {
 		return "First fix the problems listed above"
 	case summary.Outside > 0:
 		return output.Plural(summary.Outside, "Pod") + " listed above can run outside the class until recreated; restart the workloads to move them"
+	case summary.Problems[audit.NotSpread] > 0:
+		return "The Pods listed above are not spread as their class asks; restart the workloads to spread them"
 	case len(summary.Problems) > 0:
 		return "No Pod is rejected, but the problems listed above remain"
 	default:
@@ -95,6 +99,9 @@ func (r *UndoReport) Text(width int) string {
 	case r.Blocking != nil:
 		return auditcmd.Report{Report: r.Blocking}.Text(width) + output.Wrap(fmt.Sprintf(
 			"Injection stays on in namespace %s: without it, deny mode would reject the Pods listed above. Fix them, or switch to warn mode first.", r.Namespace), width, 2)
+	case r.Stranded != nil && !slices.ContainsFunc(r.Stranded.Changes, isNewlyPending):
+		return impact.Report{ImpactReport: r.Stranded}.Text(width) + output.Wrap(fmt.Sprintf(
+			"Nothing was undone in namespace %s: a restart of the workloads listed above is not known to be safe. Fix that first, or go on anyway with --force.", r.Namespace), width, 2)
 	case r.Stranded != nil:
 		return impact.Report{ImpactReport: r.Stranded}.Text(width) + output.Wrap(fmt.Sprintf(
 			"Nothing was undone in namespace %s: the Pods listed above would stay Pending once recreated. First add what they need from their class, such as a toleration, to their templates.", r.Namespace), width, 2)

@@ -33,6 +33,7 @@ type Report struct {
 
 	injectBlocked   bool // injection was asked for, but something must be fixed first
 	allowEmptyClass bool
+	force           bool
 }
 
 // nextLabels returns the labels that the next step sets on the namespace.
@@ -64,7 +65,8 @@ type UndoReport struct {
 	StopsInjection bool `json:"stopsInjection,omitempty"`
 	// Blocking is set if injection stays on, because deny mode would reject Pods without it.
 	Blocking *audit.Report `json:"blocking,omitempty"`
-	// Stranded is set if nothing is undone, because recreated Pods would then stay Pending.
+	// Stranded is set if nothing is undone, because recreated Pods would then stay Pending or preempt others,
+	// or because that could not be determined.
 	Stranded *audit.ImpactReport `json:"stranded,omitempty"`
 
 	injectionOnly bool
@@ -104,7 +106,15 @@ func (a *Report) awaitsOtherNamespace() bool {
 // fits it.
 func (a *Report) mayStrandPods() bool {
 	problems := a.Audit.Summary.Problems
-	return problems[audit.VolumeOutsideClass]+problems[audit.PendingInClass] > 0 || a.hasEmptyClass() || a.Audit.Summary.Unread()
+	return problems[audit.VolumeOutsideClass]+problems[audit.PendingInClass] > 0 || a.hasEmptyClass() || a.Audit.Summary.Unread() || a.hasRiskyRestart()
+}
+
+// hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
+func (a *Report) hasRiskyRestart() bool {
+	isRisk := func(p audit.Problem) bool {
+		return p.Reason == audit.SchedulingUnknown || p.Severity == audit.SeverityProblem && (p.Reason == audit.MayStayPending || p.Reason == audit.WouldPreempt)
+	}
+	return !a.force && slices.ContainsFunc(a.Audit.Releases, func(r audit.Release) bool { return slices.ContainsFunc(r.Problems, isRisk) })
 }
 
 func (a *Report) hasEmptyClass() bool {

@@ -89,7 +89,7 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 		return nil, exit.Unavailable(err)
 	}
 	if labelled {
-		if report.Stranded, err = findStranded(ctx, src, namespace, removed); err != nil || report.Stranded != nil {
+		if report.Stranded, err = o.findStranded(ctx, src, namespace, removed); err != nil || report.Stranded != nil {
 			return &UndoReport{Namespace: o.Namespace, Releases: []UndoneRelease{}, Stranded: report.Stranded}, err
 		}
 	}
@@ -143,7 +143,7 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 	}
 	labels := map[string]*string{policy.InjectLabel: value}
 	var err error
-	if report.Stranded, err = findStranded(ctx, src, namespace, labels); err != nil || report.Stranded != nil || report.Blocking != nil {
+	if report.Stranded, err = o.findStranded(ctx, src, namespace, labels); err != nil || report.Stranded != nil || report.Blocking != nil {
 		return report, err
 	}
 	if report.StopsInjection, report.Applied = true, o.Apply; !o.Apply {
@@ -153,9 +153,9 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 }
 
 // findStranded compares the scans of a namespace before and after its labels change. It returns the
-// Pods and templates that could no longer be scheduled, or nil if there are none. A nil value removes
-// a label.
-func findStranded(ctx context.Context, src *source.Source, namespace *corev1.Namespace, labels map[string]*string) (*audit.ImpactReport, error) {
+// Pods and templates that could no longer be scheduled, or nil if there are none. Without Force, that
+// includes those that would preempt others or could not be predicted. A nil value removes a label.
+func (o *Options) findStranded(ctx context.Context, src *source.Source, namespace *corev1.Namespace, labels map[string]*string) (*audit.ImpactReport, error) {
 	in, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
 	if err != nil {
 		if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil { // undoing must work after the CRDs are gone
@@ -178,12 +178,26 @@ func findStranded(ctx context.Context, src *source.Source, namespace *corev1.Nam
 	for _, note := range report.Notes {
 		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(note))
 	}
-	report.Changes = slices.DeleteFunc(report.Changes, func(c audit.ImpactChange) bool { return c.After.Pending == "" || c.Before.Pending != "" })
+	report.Changes = slices.DeleteFunc(report.Changes, func(c audit.ImpactChange) bool {
+		risky := c.Before.Pending == "" && c.After.Unknown != "" || c.Before.Preempts == "" && c.After.Preempts != ""
+		return !isNewlyPending(c) && (!risky || o.Force)
+	})
 	if len(report.Changes) == 0 {
 		return nil, nil
 	}
-	report.Namespace, report.Summary = namespace.Name, audit.ImpactSummary{Judged: report.Summary.Judged, Worse: len(report.Changes)}
+	report.Namespace, report.Summary = namespace.Name, audit.ImpactSummary{Judged: report.Summary.Judged}
+	for _, c := range report.Changes {
+		if isNewlyPending(c) || c.After.Preempts != "" {
+			report.Summary.Worse++
+		} else {
+			report.Summary.Unknown++
+		}
+	}
 	return report, nil
+}
+
+func isNewlyPending(c audit.ImpactChange) bool {
+	return c.After.Pending != "" && c.Before.Pending == ""
 }
 
 // checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these

@@ -18,6 +18,7 @@ var problemReasons = map[string][]review.Reason{
 	"pending":     {audit.PendingInClass, audit.VolumeOutsideClass},
 	"stuck":       {audit.ClassChangeStuck, audit.JobBlocked},
 	"missing":     {audit.PodsDenied},
+	"unknown":     {audit.SchedulingUnknown},
 	"ineffective": {audit.ClassIgnored, audit.NoPodInRelease, audit.HookWithoutRelease},
 	"foreign":     {audit.ForeignPod},
 }

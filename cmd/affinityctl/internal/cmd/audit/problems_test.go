@@ -124,6 +124,8 @@ func TestProblems_SameInAuditWhyAndReleases(t *testing.T) {
 				}
 				clitest.InvokeJSON(t, "", &explained, append([]string{"why", tt.subject}, flags...)...)
 				clitest.InvokeJSON(t, "", &listed, append([]string{"releases"}, flags...)...)
+				isNote := func(p audit.Problem) bool { return p.Severity == audit.SeverityNote } // the others list notes separately
+				explained.Problems = slices.DeleteFunc(explained.Problems, isNote)
 				found := map[string][]audit.Problem{"audit": nil, "why": explained.Problems, "releases": nil}
 				for _, release := range audited.Releases {
 					found["audit"] = append(found["audit"], release.Problems...)

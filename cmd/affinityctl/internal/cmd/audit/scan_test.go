@@ -88,7 +88,7 @@ func TestScan_PredictsScheduling(t *testing.T) {
 		"anti-affinity":                    {poolWorld("", one, same(apart, "a", "b")), audit.CauseAntiAffinity, []string{"Problem PendingInClass"}},
 		"anti-affinity with enough nodes":  {poolWorld("", one, sizedNode("p2", "pool: p", ""), same(apart, "a", "b")), "", nil},
 		"spread":                           {poolWorld("topologySpread: [{topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]", one, same("", "a")), audit.CauseSpread, []string{"Problem PendingInClass"}},
-		"capacity":                         {poolWorld("", one, same(large, "a", "b")), audit.CauseCapacity, []string{"Warning MayStayPending"}},
+		"capacity":                         {poolWorld("", one, same(large, "a", "b")), audit.CauseCapacity, []string{"Problem PendingInClass"}},
 		"Pending without its class too":    {poolWorld("", one, same(huge, "")), "", []string{"Note PendingAnyway"}},
 		"a pool that scales from zero":     {poolWorld("", nodePool, same("", "a")), "", []string{"Note AwaitingNodePool", "Note AwaitingNodePool"}},
 		"a CronJob without Pods": {poolWorld("", sizedNode("p1", "pool: p", tainted), clitest.Object("v1", "Pod", "p", "", "spec: {nodeName: p1, "+inPool+", "+tolerating+"}"),

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -271,7 +273,7 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 	reserved := source.ReservedForOthers(read.Policy(), namespace.Name, state.Objects[*corev1.Node](read, state.Node))
 	for i := range found {
 		c := &found[i]
-		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c.Nodes, reserved)}
+		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c.Name, c.Nodes, reserved)}
 		c.Releases = slices.DeleteFunc(c.Releases, func(name string) bool { return !strings.HasPrefix(name, namespace.Name+"/") })
 		switch {
 		case namespace.PolicyUnknown():
@@ -282,9 +284,9 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 	}
 }
 
-// freeCapacity returns the unrequested CPU and memory of the named nodes that are neither cordoned nor
-// reserved. It returns nil if nodes or Pods were not read.
-func freeCapacity(read *state.State, nodes []string, reserved map[string]bool) map[string]string {
+// freeCapacity returns the unrequested CPU and memory of those nodes of a class that are not cordoned
+// or reserved, and have no taint that the class does not tolerate. It returns nil if nodes or Pods were not read.
+func freeCapacity(read *state.State, className string, nodes []string, reserved map[string]bool) map[string]string {
 	if read.Unread("", state.Node, state.Pod) != nil {
 		return nil
 	}
@@ -298,8 +300,15 @@ func freeCapacity(read *state.State, nodes []string, reserved map[string]bool) m
 			left[name] += sign * amounts[name]
 		}
 	}
+	var tolerant corev1.Pod
+	if class, err := read.Policy().Class(className); err == nil {
+		injection, _ := affinityclass.Inject(&tolerant, class) // an empty Pod conflicts with no class
+		injection.Apply(&tolerant)
+	}
+	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
 	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
-		on[node.Name] = on[node.Name] && !node.Spec.Unschedulable
+		_, tainted := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, tolerant.Spec.Tolerations, blocks, false)
+		on[node.Name] = on[node.Name] && !node.Spec.Unschedulable && !tainted
 		if on[node.Name] {
 			add(placement.Allocatable(node), 1)
 		}

@@ -72,7 +72,7 @@ func (c *Class) selector() string {
 type NamespaceView struct {
 	Allowed string            `json:"allowed"` // yes, no, or unknown
 	Default bool              `json:"default"`
-	Free    map[string]string `json:"free,omitempty"` // unrequested cpu and memory on schedulable nodes that are not reserved for others; omitted if unknown
+	Free    map[string]string `json:"free,omitempty"` // unrequested cpu and memory on the nodes that a Pod of the class can use; omitted if unknown
 }
 
 // unknown is shown in place of a value that could not be determined.

@@ -1,6 +1,10 @@
 package drain
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -16,12 +20,16 @@ const (
 	ReasonNotReplaced = "NotReplaced"
 	// ReasonPlaceholderDenied means that admission would reject the placeholder.
 	ReasonPlaceholderDenied = "PlaceholderDenied"
+	// ReasonNoPlace means that the replacement fits on no existing node.
+	ReasonNoPlace = "NoPlace"
+	// ReasonBudget means that a PodDisruptionBudget does not allow the eviction.
+	ReasonBudget = "Budget"
 )
 
-// Blocker is a Pod that prevents a drain from succeeding, whatever capacity the other nodes have.
+// Blocker is a Pod that prevents a drain from succeeding.
 type Blocker struct {
 	Pod     string `json:"pod"`    // namespace/name
-	Reason  string `json:"reason"` // Denied, Returns, NotReplaced or PlaceholderDenied
+	Reason  string `json:"reason"` // Denied, Returns, NotReplaced, PlaceholderDenied, NoPlace or Budget
 	Message string `json:"message"`
 }
 
@@ -66,4 +74,29 @@ func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 		found = append(found, *PlaceholderBlocker(a.Placeholder.Namespace+"/"+a.Placeholder.Name, denial))
 	}
 	return found
+}
+
+// addCapacityBlockers adds the Pods that fit on no node or may not be evicted, unless they have a blocker
+// that explains it.
+func (r *Report) addCapacityBlockers() {
+	for i := range r.Elsewhere {
+		e := &r.Elsewhere[i]
+		if e.Verdict == VerdictNowhere && !slices.ContainsFunc(r.Blockers, func(b Blocker) bool { return b.Pod == e.Pod }) {
+			r.Blockers = append(r.Blockers, Blocker{e.Pod, ReasonNoPlace, "fits on no existing node: " + cmp.Or(strings.Join(e.Reasons, "; "), "there is no other node")})
+		}
+	}
+	for i := range r.Budgets {
+		alone := r.Budgets[i]
+		for _, pod := range r.Budgets[i].Pods {
+			if alone.Pods = []string{pod}; alone.Stops {
+				r.Blockers = append(r.Blockers, Blocker{pod, ReasonBudget, "PodDisruptionBudget " + alone.Budget + alone.Describe()})
+			}
+		}
+	}
+}
+
+// PodBlockers returns the blockers other than NoPlace and Budget. A new node or waiting may resolve those
+// two, and reports show them with their details.
+func (r *Report) PodBlockers() []Blocker {
+	return slices.DeleteFunc(slices.Clone(r.Blockers), func(b Blocker) bool { return b.Reason == ReasonNoPlace || b.Reason == ReasonBudget })
 }

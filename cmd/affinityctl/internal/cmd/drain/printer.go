@@ -392,12 +392,13 @@ func (r *Report) printNarrowing(b *strings.Builder) {
 
 // printBlockers lists the Pods, Machines and budgets that prevent the drain from finishing.
 func (r *Report) printBlockers(b *strings.Builder) {
-	if len(r.Blockers) > 0 {
+	blockers := r.PodBlockers()
+	if len(blockers) > 0 {
 		fmt.Fprintln(b, "The drain is blocked by these Pods:")
 	}
-	printFirst(b, r.Blockers, func(p Blocker) string { return p.Pod + ": " + output.Line(p.Message) })
+	printFirst(b, blockers, func(p Blocker) string { return p.Pod + ": " + output.Line(p.Message) })
 	stranded := slices.DeleteFunc(slices.Clone(r.Stranded), func(p Pod) bool {
-		return slices.ContainsFunc(r.Blockers, func(blocker Blocker) bool { return blocker.Pod == p.Pod })
+		return slices.ContainsFunc(blockers, func(blocker Blocker) bool { return blocker.Pod == p.Pod })
 	})
 	if len(stranded) > 0 {
 		fmt.Fprintf(b, "These fit on no existing node, and not on a new node like %s either:\n", r.Candidate)

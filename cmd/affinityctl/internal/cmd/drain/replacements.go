@@ -28,11 +28,12 @@ type Predictor struct {
 	// Unreplaced lists the evicted Pods that need no place, in the order of the nodes.
 	Unreplaced []Unreplaced
 
-	state  *state.State
-	model  *source.PodModel
-	owners *ownerSet
-	absent sets.Set[string] // controllers that were not found
-	errors sets.Set[string]
+	state   *state.State
+	model   *source.PodModel
+	owners  *ownerSet
+	evicted []*corev1.Pod
+	absent  sets.Set[string] // controllers that were not found
+	errors  sets.Set[string]
 	// doubts and changes hold the notes of admission, for replacements with and without unread input.
 	doubts, changes []string
 }
@@ -49,7 +50,8 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		return nil, err
 	}
 	p := &Predictor{Replacements: surge.Replacements{}, state: read, model: src.NewPodModel(ctx, read), owners: owners, absent: sets.New[string](), errors: sets.New[string]()}
-	p.model.Owners = snapshot
+	p.model.Owners, p.evicted = snapshot, evicted
+	autoscalers := readAutoscalers(ctx, src, snapshot)
 	outcomes := owners.predictOutcomes(evicted, replicas)
 	for _, pod := range evicted {
 		if outcomes[pod].unreplaced != "" {
@@ -63,8 +65,10 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		if err != nil {
 			return nil, err
 		}
-		if doubt := outcomes[pod].doubt; doubt != "" {
-			request.Unmodelled = append(slices.Clip(request.Unmodelled), doubt)
+		for _, doubt := range []string{outcomes[pod].doubt, autoscalers.doubtAbout(pod, request.Pod)} {
+			if doubt != "" {
+				request.Unmodelled = append(slices.Clip(request.Unmodelled), doubt)
+			}
 		}
 		p.Replacements[client.ObjectKeyFromObject(pod)] = request
 	}
@@ -141,20 +145,7 @@ func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string)
 func (p *Predictor) fromTemplate(workload *owner, evicted, original *corev1.Pod) *corev1.Pod {
 	pod := workload.newPod(original)
 	state.ClampQuantities(pod)
-	podmodel.Admit(pod, p.state)                                                                   // today's defaults take precedence over the evicted Pod's; the PodModel reports the result
-	if pod.Spec.Priority == nil && pod.Spec.PriorityClassName == original.Spec.PriorityClassName { // PriorityClasses were not read
-		pod.Spec.Priority = original.Spec.Priority
-	}
-
-	sameTemplate := !workload.hasNewRevision(evicted)
-	asAdmitted := sameTemplate && evicted.Generation == 1
-	autoscaled := metav1.HasAnnotation(evicted.ObjectMeta, "vpaObservedContainers") // the Vertical Pod Autoscaler sets the requests
-	keepSidecars(&pod.Spec, &original.Spec)
-	keepRequests(&pod.Spec, &original.Spec, asAdmitted || autoscaled)
-	keepTolerations(pod, original, asAdmitted)
-	if sameTemplate {
-		keepConstraints(&pod.Spec, &original.Spec)
-	}
+	podmodel.KeepMutations(pod, original, !workload.hasNewRevision(evicted), p.state)
 	return pod
 }
 

@@ -141,6 +141,9 @@ func TestReplacement(t *testing.T) {
 			if got := one.Elsewhere[0]; code != want || got.Verdict != tt.verdict || got.Node != tt.node || one.Placeholder.Requests["cpu"] != tt.reserved {
 				t.Errorf("drain: exit code %d, got %+v, %+v, %+v", code, got, one.Placeholder, one.Unmodelled)
 			}
+			if tt.blocker == "" && tt.verdict == drain.VerdictNowhere {
+				tt.blocker = drain.ReasonNoPlace
+			}
 			if len(one.Blockers) != min(len(tt.blocker), 1) || tt.blocker != "" && one.Blockers[0].Reason != tt.blocker {
 				t.Errorf("drain: got blockers %+v, want %q", one.Blockers, tt.blocker)
 			}

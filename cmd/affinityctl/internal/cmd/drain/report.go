@@ -21,7 +21,7 @@ type Report struct {
 	Placeholder   *Placeholder      `json:"placeholder"`   // null when nothing is reserved
 	Clamped       map[string]string `json:"clamped"`       // requests that exceed the node's capacity and are not reserved
 	Refused       []Refused         `json:"refused"`       // resources that cannot be reserved
-	Blockers      []Blocker         `json:"blockers"`      // Pods that would be denied, return to the node, or fail their Job
+	Blockers      []Blocker         `json:"blockers"`      // Pods that would be denied, return to the node, fail their Job, fit nowhere or may not be evicted
 	// nodes that fit the placeholder, with a verdict for each Pod
 	Absorb []Host `json:"absorb"`
 	// nodes that do not fit the placeholder
@@ -219,6 +219,7 @@ func newReport(a *surge.Report, inputs reportContext) *Report {
 		r.Placeholder = &Placeholder{a.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(a.Placeholder)}
 	}
 	r.Absorb = output.MapSlice(r.candidateHosts(), r.newHost)
+	r.addCapacityBlockers()
 	return r
 }
 
@@ -359,7 +360,7 @@ func unmodelled(a *surge.Report) []Unmodelled {
 // constraints does not count as fitting.
 func (r *Report) Covered() bool {
 	size := r.audit.Size()
-	if len(r.Blockers) > 0 {
+	if len(r.PodBlockers()) > 0 {
 		return false
 	}
 	if slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) || slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {

@@ -1,13 +1,16 @@
 package drain
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	kjson "sigs.k8s.io/json"
 )
 
@@ -48,6 +51,7 @@ func evictJobPods(key ownerKey, job *batchv1.Job, pods []*corev1.Pod, exitCode i
 		failures += int32(len(uncounted.Failed))
 	}
 	var jobFailure outcome
+	failedIndexes, evictions := countIndexes(job.Status.FailedIndexes), map[*corev1.Pod]int{}
 	for i, pod := range pods {
 		if pod.DeletionTimestamp != nil && !waitsForFailure(job) {
 			outcomes[i].unreplaced = fmt.Sprintf("it is terminating, and %s has already counted it as failed", key)
@@ -55,6 +59,8 @@ func evictJobPods(key ownerKey, job *batchv1.Job, pods []*corev1.Pod, exitCode i
 		}
 		index := fmt.Sprintf("index %s of %s", pod.Annotations[batchv1.JobCompletionIndexAnnotation], key)
 		indexFailures, _ := strconv.Atoi(pod.Annotations[batchv1.JobIndexFailureCountAnnotation]) // absent means none
+		indexFailures += evictions[pod]
+		evictions[pod]++
 		switch action, limit := evictionAction(job, pod, exitCode), job.Spec.BackoffLimitPerIndex; {
 		case action == batchv1.PodFailurePolicyActionIgnore:
 			continue
@@ -65,16 +71,64 @@ func evictJobPods(key ownerKey, job *batchv1.Job, pods []*corev1.Pod, exitCode i
 		case limit != nil && indexFailures >= int(*limit):
 			outcomes[i] = fail(index, fmt.Sprintf("the eviction exceeds its backoffLimitPerIndex of %d", *limit))
 		}
+		if outcomes[i].fails {
+			failedIndexes++
+		}
+		if limit := job.Spec.MaxFailedIndexes; limit != nil && failedIndexes > int(*limit) {
+			jobFailure = fail(key.String(), fmt.Sprintf("the eviction exceeds its maxFailedIndexes of %d", *limit))
+		}
 		if failures++; failures > backoffLimit(job) {
 			jobFailure = fail(key.String(), fmt.Sprintf("evicted Pods count as failed and would exceed its backoffLimit of %d", backoffLimit(job)))
 		}
 	}
 	for i := range outcomes {
-		if jobFailure.fails && outcomes[i].unreplaced == "" {
+		switch {
+		case jobFailure.fails && (outcomes[i].unreplaced == "" || outcomes[i].fails && job.Spec.MaxFailedIndexes != nil):
 			outcomes[i] = jobFailure
+		case outcomes[i].unreplaced == "" && job.Spec.Completions == nil && job.Status.Succeeded > 0:
+			outcomes[i].unreplaced = fmt.Sprintf("%s is a work queue, and creates no more Pods now that one has succeeded; the Pod's present work is lost", key)
 		}
 	}
 	return outcomes
+}
+
+// countIndexes returns the number of indexes in a list such as "1,3-5", which may be nil.
+func countIndexes(list *string) (count int) {
+	if list == nil || *list == "" {
+		return 0
+	}
+	for interval := range strings.SplitSeq(*list, ",") {
+		from, to, _ := strings.Cut(interval, "-")
+		first, _ := strconv.Atoi(from) // the API server validates the list
+		last, _ := strconv.Atoi(cmp.Or(to, from))
+		count += last - first + 1
+	}
+	return count
+}
+
+// FailsByRepeating returns the Pods whose Job survives their first eviction but not a later one. moves
+// lists every eviction of a plan in order, so a Pod that moves twice is in it twice.
+func (p *Predictor) FailsByRepeating(moves []Unreplaced) (failing []Unreplaced) {
+	byName, jobs := map[string]*corev1.Pod{}, map[ownerKey][]*corev1.Pod{}
+	for _, pod := range p.evicted {
+		if key, _ := controllerKey(pod); key.GroupKind == jobKind {
+			byName[client.ObjectKeyFromObject(pod).String()], jobs[key] = pod, append(jobs[key], pod)
+		}
+	}
+	moved, failed := map[string]bool{}, map[ownerKey]bool{}
+	for _, move := range moves {
+		pod, again := byName[move.Pod], moved[move.Pod]
+		if moved[move.Pod] = true; pod == nil || !again {
+			continue
+		}
+		key, _ := controllerKey(pod)
+		jobs[key] = append(jobs[key], pod)
+		if last := p.owners.jobOutcomes(key, jobs[key])[len(jobs[key])-1]; last.fails && !failed[key] {
+			failed[key], move.Fails, move.Why = true, true, "its replacement is evicted again, and "+last.unreplaced
+			failing = append(failing, move)
+		}
+	}
+	return failing
 }
 
 // isEnding reports whether a Job creates no more Pods, whatever happens to those that it has.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -53,11 +54,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	isApplied := func(stored *lineage.Object) bool {
 		return slices.ContainsFunc(applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
 	}
-	in, err := src.LoadInventory(ctx, source.InventoryOptions{Needed: kinds, Hypothetical: true, Keep: isApplied})
+	in, err := load(ctx, src, kinds, source.InventoryOptions{Needed: kinds, Hypothetical: true, Keep: isApplied})
 	if err != nil {
 		return nil, err
 	}
-	in.NoteGaps()
 	impact, evaluator := in.Scanner, in.Evaluator
 	changes, warnings, err := check.Changes(ctx, impact.State(), policies, o.Delete)
 	if err != nil {
@@ -88,6 +88,32 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	report.Namespace = *src.Namespace
 	return &Report{report}, nil
+}
+
+// load reads the input. If one namespace is selected, but the change may move the Pods of others too, it
+// reads all that the user may, and limits only the report.
+func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, options source.InventoryOptions) (*source.Inventory, error) {
+	namespace := *src.Namespace
+	if namespace != "" && len(src.Files) == 0 && len(changed) > 0 {
+		cluster, err := src.Connect()
+		if err == nil {
+			err = cluster.CheckNamespace(ctx)
+		}
+		if err != nil {
+			return nil, err
+		}
+		onlyOwn := len(changed) == 1 && slices.Equal(src.AssumeGoverned, []string{namespace})
+		if !onlyOwn && cluster.MayReadAllNamespaces(ctx) {
+			*src.Namespace = ""
+		}
+	}
+	in, err := src.LoadInventory(ctx, options)
+	if *src.Namespace = namespace; err != nil {
+		return nil, err
+	}
+	in.Only(namespace)
+	in.NoteGaps()
+	return in, nil
 }
 
 func namespaceNames(documents []manifest.Document) (names []string) {

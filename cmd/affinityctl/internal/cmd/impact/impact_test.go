@@ -40,7 +40,7 @@ func TestImpact_MergesLikeApply(t *testing.T) {
 		{"deletion", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, "(ClassNotFound)"},
 		{"an exemption applies to its users", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r}}", nil, 0,
 			"-> Allowed (Exempt), outside its class if jane creates it"},
-		{"one namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Only namespace free was read"},
+		{"one namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Only namespace free is reported"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			args := append([]string{"impact", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")}, tt.flags...)

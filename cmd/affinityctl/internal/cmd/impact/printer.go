@@ -48,7 +48,7 @@ func (r Report) Text(width int) string {
 	s := r.Summary
 	text := fmt.Sprintf("Evaluated %d Pods, templates and releases: %d get worse, %d change in other ways, %d could not be determined", s.Judged, s.Worse, s.Other, s.Unknown)
 	if r.Namespace != "" {
-		text += ". Only namespace " + r.Namespace + " was read"
+		text += ". Only namespace " + r.Namespace + " is reported"
 	}
 	b.WriteString(output.Wrap(text, width, 2))
 	return b.String()

@@ -86,7 +86,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
 		rolling = append(rolling, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
 	}
-	report := newReport(plan, predictor.Unreplaced, o.Parallel, nodes.done, unread, append(notes, rolling...))
+	report := newReport(plan, predictor, o.Parallel, nodes.done, unread, append(notes, rolling...))
 	report.Suggests = drain.Suggestions{Rolling: rolling, PriorityClass: preemptionNotes(plan)}
 	return report, nil
 }

@@ -21,6 +21,12 @@ func (m *Report) Text(width int) string {
 	if more := len(m.Stops) - output.MaxListed; more > 0 {
 		line(2, "and %d more; use -o json to list all", more)
 	}
+	for _, reason := range m.Uncertain[:min(output.MaxListed, len(m.Uncertain))] {
+		line(2, "%s", reason)
+	}
+	if more := len(m.Uncertain) - output.MaxListed; more > 0 {
+		line(2, "and %d more; use -o json to list all", more)
+	}
 	if len(m.Done) > 0 {
 		line(0, "Already done: %s.", output.JoinShort(m.Done))
 	}
@@ -47,7 +53,7 @@ func (m *Report) headline() string {
 	case len(m.Stops) > 0:
 		text += " The plan is blocked:"
 	case !m.Works:
-		text += " The plan is uncertain; see the details below."
+		text += " The plan is uncertain:"
 	}
 	return text
 }

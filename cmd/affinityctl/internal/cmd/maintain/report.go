@@ -13,15 +13,16 @@ import (
 
 // Report is a maintenance plan for several nodes.
 type Report struct {
-	Works    bool              `json:"works"`    // true if everything is certain to fit, nothing blocks the plan, and all input was read
-	Stops    []Stop            `json:"stops"`    // what currently blocks the plan
-	Done     []string          `json:"done"`     // nodes that --resume treats as done
-	Parallel int               `json:"parallel"` // number of nodes maintained at a time
-	Steps    []Step            `json:"steps"`    // groups of nodes, in the order of their maintenance
-	Cost     Cost              `json:"cost"`     // moves, rounds of evictions and peak reservation of the plan
-	Given    Cost              `json:"given"`    // cost in the order given, cordoning each node just before its drain
-	Notes    []string          `json:"notes"`    // missing input and assumptions
-	Suggests drain.Suggestions `json:"-"`
+	Works     bool              `json:"works"`               // true if everything is certain to fit, nothing blocks the plan, and all input was read
+	Stops     []Stop            `json:"stops"`               // what currently blocks the plan
+	Uncertain []string          `json:"uncertain,omitempty"` // why a plan that nothing blocks may still fail
+	Done      []string          `json:"done"`                // nodes that --resume treats as done
+	Parallel  int               `json:"parallel"`            // number of nodes maintained at a time
+	Steps     []Step            `json:"steps"`               // groups of nodes, in the order of their maintenance
+	Cost      Cost              `json:"cost"`                // moves, rounds of evictions and peak reservation of the plan
+	Given     Cost              `json:"given"`               // cost in the order given, cordoning each node just before its drain
+	Notes     []string          `json:"notes"`               // missing input and assumptions
+	Suggests  drain.Suggestions `json:"-"`
 
 	plan *maintenance.Plan
 }
@@ -78,22 +79,44 @@ type Cost struct {
 
 // newReport converts a plan to a Report. If unread has any notes, for example about
 // PodDisruptionBudgets, the plan is not certain to work.
-func newReport(plan *maintenance.Plan, unreplaced []drain.Unreplaced, parallel int, done, unread, notes []string) *Report {
+func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int, done, unread, notes []string) *Report {
 	m := &Report{
 		Done: output.NonNil(done), Parallel: parallel, Steps: output.MapSlice(plan.Steps, newStep), Stops: findStops(plan),
 		Cost: newCost(plan.Cost), Given: newCost(plan.Given), Notes: slices.Concat([]string{}, unread, notes, preemptionNotes(plan), admissionNotes(plan)), plan: plan,
 	}
-	for _, pod := range unreplaced {
+	for _, pod := range predictor.Unreplaced {
 		step := &m.Steps[slices.IndexFunc(m.Steps, func(s Step) bool { return slices.Contains(s.Nodes, pod.Node) })]
 		step.Unreplaced = append(step.Unreplaced, pod)
 		if pod.Fails {
 			m.Stops = append(m.Stops, Stop{"Pod", pod.Pod, pod.Node, drain.ReasonNotReplaced, pod.Why})
 		}
 	}
-	m.Works = len(m.Stops)+len(unread) == 0 && !slices.ContainsFunc(plan.Steps, func(s maintenance.Step) bool {
-		return slices.ContainsFunc(s.Places, func(p maintenance.Place) bool { return !p.Sure })
-	})
+	var moves []drain.Unreplaced
+	for i := range m.Steps {
+		for _, move := range m.Steps[i].Pods {
+			moves = append(moves, drain.Unreplaced{Pod: move.Name, Node: move.From})
+		}
+	}
+	for _, pod := range predictor.FailsByRepeating(moves) {
+		m.Stops = append(m.Stops, Stop{"Pod", pod.Pod, pod.Node, drain.ReasonNotReplaced, pod.Why})
+	}
+	if len(m.Stops) == 0 {
+		m.Uncertain = slices.Concat(unread, uncertainMoves(m.Steps))
+	}
+	m.Works = len(m.Stops)+len(m.Uncertain) == 0
 	return m
+}
+
+// uncertainMoves says of each move that may fail why it may.
+func uncertainMoves(steps []Step) (reasons []string) {
+	for i := range steps {
+		for _, move := range slices.Concat(steps[i].Pods, steps[i].Machines) {
+			if move.Verdict != drain.VerdictPlaced {
+				reasons = append(reasons, move.Name+": "+cmp.Or(strings.Join(move.Unknown, "; "), "other evicted or pending Pods may take its room first"))
+			}
+		}
+	}
+	return reasons
 }
 
 func newCost(c maintenance.Cost) Cost {
@@ -196,7 +219,7 @@ func findStops(plan *maintenance.Plan) []Stop {
 		}
 		for _, hold := range plan.Steps[i].Holds {
 			if budget := drain.NewBudget(hold); budget.Stops {
-				found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: "Budget", Message: strings.TrimLeft(budget.Describe(), ": ")})
+				found = append(found, Stop{Kind: "PodDisruptionBudget", Name: budget.Budget, Reason: drain.ReasonBudget, Message: strings.TrimLeft(budget.Describe(), ": ")})
 			}
 		}
 	}
@@ -210,7 +233,7 @@ func placeStops(p *maintenance.Place) (found []Stop) {
 	blocker := drain.ReplacementBlocker(p.Object.String(), p.Request, p.Returns)
 	// A denial or a spec.nodeName on a drained node already explains why no node fits.
 	if explained := blocker != nil && (blocker.Reason == drain.ReasonDenied || p.Request.NodeName != ""); p.Node == "" && !explained {
-		add("NoPlace", "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance"))
+		add(drain.ReasonNoPlace, "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance"))
 	}
 	if p.Unmanaged {
 		add("Unmanaged", "it has no controller to recreate it, so kubectl drain refuses to evict it")

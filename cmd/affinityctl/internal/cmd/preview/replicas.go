@@ -30,7 +30,7 @@ func maxPods(evaluations, nodes int, object []byte) int {
 
 // placementRequests returns the requests for an object, or false if its kind has no Pod spec. A
 // Pod that does not exist is new, even if it was exported with its UID.
-func placementRequests(model *source.PodModel, d *manifest.Document, copies placement.Copies, exists bool) ([]*placement.Request, bool, error) {
+func placementRequests(model *source.PodModel, d *manifest.Document, sample source.Sample, copies placement.Copies, exists bool) ([]*placement.Request, bool, error) {
 	names := []string{d.Object.Name}
 	if single := d.Object.GroupKind == state.Pod || d.Object.GroupKind == state.Machine; single && copies.Replicas != nil {
 		if err := copies.Bound(*copies.Replicas); err != nil {
@@ -47,7 +47,7 @@ func placementRequests(model *source.PodModel, d *manifest.Document, copies plac
 		if err != nil {
 			return nil, false, err
 		}
-		found, ok, err := model.Requests(named, copies)
+		found, ok, err := model.Requests(named, sample, copies)
 		if err != nil || !ok {
 			return nil, false, err
 		}

@@ -38,6 +38,7 @@ type previewState struct {
 	partial           bool                 // some Pods of the named object may be missing
 	pods              []*manifest.Document // the Pods of a snapshot in the namespace, if an object is named
 	existing          *existingObjects
+	samples           podSamples
 	coverage          *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 	namespace         string           // default namespace for manifests
 	skippedDaemonPods int              // Pods that the DaemonSet controller would not create
@@ -68,15 +69,16 @@ func (w *previewState) notes() []string {
 
 // loadState reads the cluster or snapshot, and determines the default namespace.
 func loadState(ctx context.Context, src *source.Source, existing *existingObjects, named bool) (w *previewState, err error) {
-	w = &previewState{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), workloads: map[workloadList][]*manifest.Document{}}
-	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace, state.ResourceQuota}, Observe: state.Observer{Object: existing.observe}}
+	w = &previewState{existing: existing, samples: podSamples{}, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), workloads: map[workloadList][]*manifest.Document{}}
+	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace, state.ResourceQuota}}
+	options.Observe.Object = func(kind schema.GroupKind, object client.Object) {
+		w.coverage.Observe(kind, object)
+		w.samples.observe(object)
+		existing.observe(kind, object)
+	}
 	if len(src.Files) > 0 {
 		w.coverage = source.NewCoverage()
 		options.Whole = append(options.Whole, source.CoverageKinds()...)
-		options.Observe.Object = func(kind schema.GroupKind, object client.Object) {
-			w.coverage.Observe(kind, object)
-			existing.observe(kind, object)
-		}
 	} else if cluster, err := src.Connect(); err == nil {
 		w.cluster, w.namespace = cluster, cluster.Namespace
 	}
@@ -134,7 +136,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 		if o.Replicas == nil {
 			copies.Replicas = w.storedReplicas(ctx, d)
 		}
-		found, ok, err := placementRequests(w.model, d, copies, w.existing.podUIDs.Has(d.Object.UID))
+		found, ok, err := placementRequests(w.model, d, w.findSample(ctx, d, copies.Update), copies, w.existing.podUIDs.Has(d.Object.UID))
 		if ok {
 			err = cmp.Or(checkNamespace(d), copies.Bound(len(all)+len(found)))
 		} else if err == nil {

@@ -94,7 +94,9 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 	default:
 		w.State = NoPods
 	}
-	w.Findings = findingsOf(record)
+	for _, f := range record.Findings {
+		w.Findings = append(w.Findings, Finding{f.Reason, f.Severity, f.Advice})
+	}
 	return w
 }
 
@@ -117,27 +119,4 @@ func (w *Workload) PodsOn(node string) (pods []Part) {
 // HasPart reports whether match accepts the name of one of the workload's Pods or templates.
 func (w *Workload) HasPart(match func(name string) bool) bool {
 	return slices.ContainsFunc(w.standings, func(s *audit.Standing) bool { return match(s.Object.Name) })
-}
-
-// findingsOf returns the main cause of a workload, followed by its other problems. It leaves out
-// those of its release. A cause that is neither a verdict nor a Problem is a Pod outside its class.
-func findingsOf(record *audit.WorkloadRecord) (found []Finding) {
-	main := Finding{Reason: "OutsideClass", Severity: audit.SeverityWarning, Advice: record.Advice()}
-	if at := slices.IndexFunc(record.Standings, func(s *audit.Standing) bool { return s.Message != "" && s.Advice().Problem == main.Problem }); at >= 0 {
-		main.Reason = cmp.Or(record.Standings[at].Reason, audit.Unread)
-	}
-	if record.Outcome == audit.OutcomeDenied {
-		main.Severity = audit.SeverityProblem
-	}
-	for _, p := range record.Problems {
-		if p.Problem == main.Problem {
-			main.Reason, main.Severity = p.Reason, p.Severity
-		} else if p.Workload == record.Object {
-			found = append(found, Finding{p.Reason, p.Severity, p.Advice})
-		}
-	}
-	if main.Problem == "" {
-		return found
-	}
-	return slices.Insert(found, 0, main)
 }

@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -87,7 +86,7 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, o Options
 		r.Checks = append([]Check{notInstalled(found, len(served) > 0)}, checkPrerequisites(ctx, cluster)...)
 		return nil
 	}
-	if *src.Namespace == "" && !o.AllNamespaces && !mayReadAllNamespaces(ctx, cluster) {
+	if *src.Namespace == "" && !o.AllNamespaces && !cluster.MayReadAllNamespaces(ctx) {
 		*src.Namespace = cluster.Namespace
 	}
 	r.Namespace, r.Server = *src.Namespace, found.server()
@@ -109,13 +108,6 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, o Options
 	found.addConfigurationFindings(&webhook)
 	r.Checks = append([]Check{found.checkServer(webhook.Result == OK), found.checkCertificate(), webhook}, policyChecks...)
 	return nil
-}
-
-// mayReadAllNamespaces reports whether the user may list Namespaces and the Pods of all of them.
-func mayReadAllNamespaces(ctx context.Context, cluster *source.Cluster) bool {
-	return !slices.ContainsFunc([]string{"Namespace", "Pod"}, func(kind string) bool {
-		return apierrors.IsForbidden(cluster.Reader.List(ctx, feed.Metadata(corev1.SchemeGroupVersion.WithKind(kind)), client.Limit(1)))
-	})
 }
 
 // checkPolicy reads the policy and the workloads, fills the lists of the report, and returns the

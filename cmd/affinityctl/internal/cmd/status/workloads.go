@@ -21,8 +21,7 @@ import (
 func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.Source) (owners, workloads Check) {
 	workloads = Check{Name: "workloads", Result: OK}
 	unreadableOwners := map[string][]string{} // namespaces by kind
-	var unknown, warned, outside, deniedLater []*audit.Standing
-	blocked := map[*audit.WorkloadRecord]bool{}
+	var unknown []*audit.Standing
 	for _, s := range scan.Standings { // templates come first
 		isPod, kind := s.Path == "" && s.Object.Kind == state.Pod.Kind, s.RefusedOwner()
 		if kind != "" && !slices.Contains(unreadableOwners[kind], s.Object.Namespace) {
@@ -33,32 +32,30 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.S
 			r.Pods.Count(s.Verdict)
 		}
 		if s.Outside && s.Reason != "" && s.Reason != review.Exempt {
-			outside = append(outside, s)
+			r.Pods.Outside++
 		}
-		denied := s.Verdict == review.Denied || s.Verdict == review.Unknown && kind != "" // the server denies what it cannot determine
-		switch {
-		case denied && blocked[s.Workload]:
-		case denied && (s.Idle || isPod && !s.Gated && (kind != "" || s.Workload.Object == s.Object)):
-			deniedLater = append(deniedLater, s)
-		case denied:
-			blocked[s.Workload] = true
-			r.Blocked = append(r.Blocked, newBlocked(s))
-		case s.Verdict == review.Unknown:
+		if s.Verdict == review.Unknown && kind == "" { // the server denies a Pod whose owner it may not read
 			unknown = append(unknown, s)
-		case s.Message != "" && s.Reason != review.Gated && kind == "":
-			warned = append(warned, s)
 		}
 	}
-	r.Pods.Outside = len(outside)
+	ofVerdicts := map[review.Reason][]*audit.Problem{}
+	for _, record := range scan.Workloads {
+		for _, f := range record.Findings {
+			switch {
+			case f.Standing == nil: // scan.Problems and scan.Notes have it
+			case f.Severity == audit.SeverityProblem:
+				r.Blocked = append(r.Blocked, newBlocked(f.Standing))
+			default:
+				ofVerdicts[f.Reason] = append(ofVerdicts[f.Reason], f)
+			}
+		}
+	}
 	r.addBlocked(&workloads)
 	addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
+	addWarnings(&workloads, "would be denied if created again or scaled up", ofVerdicts[audit.WouldBeDenied])
+	addWarnings(&workloads, "is admitted despite a violation", ofVerdicts[audit.Tolerated])
+	addWarnings(&workloads, "runs on a node outside its class", ofVerdicts[audit.OutsideClass])
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
-	addWarnings(&workloads, reasonWouldBeDenied, "would be denied if created again or scaled up", deniedLater)
-	addWarnings(&workloads, reasonTolerated, "is admitted despite a violation", warned)
-	outside = slices.DeleteFunc(outside, func(s *audit.Standing) bool { // their workloads have a finding with the same fix
-		return blocked[s.Workload] || s.Message != "" && s.Verdict != review.Unknown
-	})
-	addWarnings(&workloads, "OutsideClass", "runs on a node outside its class", outside)
 	r.addUnread(&workloads, unknown, scan.Unread, auditCommand)
 	workloads.Summary = r.Pods.text()
 	if podsUnread && r.Pods.Total == 0 {
@@ -101,22 +98,12 @@ func (r *Report) addBlocked(c *Check) {
 	}
 }
 
-// The reasons of the warnings about workloads that are not blocked now.
-const (
-	reasonWouldBeDenied = "WouldBeDenied"
-	reasonTolerated     = "Tolerated"
-)
-
-// addWarnings adds one warning for each workload of the given Pods and templates.
-func addWarnings(c *Check, reason, effect string, standings []*audit.Standing) {
-	seen := map[*audit.WorkloadRecord]bool{}
-	for _, s := range standings {
-		if !seen[s.Workload] {
-			seen[s.Workload] = true
-			f := advisedFinding(Warning, reason, describeObject(s.Workload.Object)+" "+effect+": ", s.Advice())
-			f.Object, f.Workload = new(s.Workload.Object), s.Workload.Object
-			c.add(f)
-		}
+// addWarnings adds findings about workloads that are not blocked now.
+func addWarnings(c *Check, effect string, findings []*audit.Problem) {
+	for _, p := range findings {
+		f := advisedFinding(Warning, string(p.Reason), describeObject(p.Workload)+" "+effect+": ", p.Advice)
+		f.Object, f.Workload = &p.Workload, p.Workload
+		c.add(f)
 	}
 }
 

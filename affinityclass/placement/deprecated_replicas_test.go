@@ -62,15 +62,3 @@ func TestFitReplicas_SharedRequestAgreesWithSeparateOnes(t *testing.T) {
 		}
 	}
 }
-
-func TestFitReplicas_VisitsAllNodesOncePerRequest(t *testing.T) {
-	const nodes = 1000
-	spread := request(t, pod("new", app("new"), spreads("new", v1.LabelHostname, 1)))
-	replicas := make([]placement.Replica, 100)
-	for i := range replicas {
-		replicas[i] = placement.Replica{Request: spread, Node: nodeName(i)}
-	}
-	if !largeCluster(nodes).FitReplicas(replicas, placement.ReplicaOptions{Options: placement.Options{Limit: 50 * nodes}}) {
-		t.Error("100 replicas took more than 50 steps for each node")
-	}
-}

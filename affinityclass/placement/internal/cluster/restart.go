@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
+)
+
+// This file holds the changes to an Overlay that the simulation of a restart needs. They are functions,
+// because the methods of Overlay are reachable from the public API.
+
+// Scheduled returns the Pod of the snapshot that has the request's name, or nil.
+func Scheduled(s *Snapshot, r *podinfo.PodInfo) *Placed {
+	return s.pods[types.NamespacedName{Namespace: r.Object.Namespace, Name: r.Object.Name}]
+}
+
+// Evict removes a Pod from its node. It does nothing if the Pod is nil or was evicted before.
+func Evict(o *Overlay, p *Placed) { o.evict(p) }
+
+// Restore undoes Evict.
+func Restore(o *Overlay, p *Placed) {
+	delete(o.gone, p)
+	o.mutableNode(p.Node).add(p)
+}
+
+// EmptyNodes frees the resources of all Pods but the given ones. The others must not be evicted afterwards.
+func EmptyNodes(o *Overlay, kept []*Placed) {
+	for _, n := range o.Order {
+		o.mutableNode(n).pods = Load{}
+	}
+	for _, p := range kept {
+		o.mutableNode(p.Node).pods.add(&p.Usage, 1)
+	}
+}
+
+// SetSpent sets the number of steps that count against the limit, and returns the previous number.
+func SetSpent(o *Overlay, steps int64) (previous int64) {
+	previous, o.spent = o.spent, steps
+	return previous
+}
+
+// PriorityOf returns the priority of a scheduled Pod.
+func PriorityOf(p *Placed) int64 { return int64(p.priority) }
+
+// HasLowerPriority reports whether some Pod of the snapshot has a priority below the given one.
+func HasLowerPriority(s *Snapshot, priority int64) bool {
+	for other := range s.priorities {
+		if int64(other) < priority {
+			return true
+		}
+	}
+	return false
+}
+
+// PodsByNode returns the Pods of a snapshot by the slot of their node.
+func PodsByNode(s *Snapshot) map[int32][]*Placed {
+	all := map[int32][]*Placed{}
+	for _, p := range s.pods {
+		all[p.Node.Slot] = append(all[p.Node.Slot], p)
+	}
+	return all
+}
+
+// Preemptible returns the Pods on a node that have a priority below the given one, the most important
+// first. scheduled is the node's entry in PodsByNode.
+func Preemptible(o *Overlay, n *NodeInfo, scheduled []*Placed, priority int64) (pods []*Placed) {
+	o.Spend(len(scheduled) + len(o.added.all))
+	for _, list := range [][]*Placed{scheduled, o.added.all} {
+		for _, p := range list {
+			if p.Node.Slot == n.Slot && int64(p.priority) < priority && !o.isGone(p) {
+				pods = append(pods, p)
+			}
+		}
+	}
+	slices.SortStableFunc(pods, func(a, b *Placed) int { return cmp.Or(cmp.Compare(b.priority, a.priority), ByName(a, b)) })
+	return pods
+}

@@ -1,0 +1,159 @@
+package podmodel
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
+
+// KeepMutations copies into a Pod that was built from a template what other webhooks added to a running
+// Pod of the same workload, such as a service mesh's sidecar, the requests of the Vertical Pod
+// Autoscaler or a policy engine's node selector. Those webhooks cannot be called, so they are assumed to
+// do the same again.
+//
+// sameTemplate is true if running was built from the same template. Otherwise a difference may be a
+// change of the template, and only additional containers and missing requests are copied. It applies
+// Admit first, so that today's defaults take precedence. The caller must revert injected classes in
+// running, and pod shares memory with it afterwards.
+func KeepMutations(pod, running *corev1.Pod, sameTemplate bool, from Source) {
+	spec := &pod.Spec
+	if sameTemplate {
+		spec.PriorityClassName = cmp.Or(spec.PriorityClassName, running.Spec.PriorityClassName)
+	}
+	Admit(pod, from)                                                                      // the caller admits the finished Pod, and gets the result then
+	if spec.Priority == nil && spec.PriorityClassName == running.Spec.PriorityClassName { // PriorityClasses were not read
+		spec.Priority = running.Spec.Priority
+	}
+	pod.Labels = labels.Merge(running.Labels, pod.Labels)
+
+	// The generation counts changes of the spec, such as a resize or an added toleration.
+	asAdmitted := sameTemplate && running.Generation <= 1
+	autoscaled := metav1.HasAnnotation(running.ObjectMeta, "vpaObservedContainers")
+	keepSidecars(spec, &running.Spec)
+	keepRequests(spec, &running.Spec, asAdmitted || autoscaled)
+	keepTolerations(spec, &running.Spec, asAdmitted)
+	if sameTemplate {
+		keepConstraints(spec, &running.Spec, asAdmitted)
+		keepOtherFields(spec, &running.Spec)
+	}
+}
+
+// keepSidecars adds the containers that only the running Pod has.
+func keepSidecars(pod, running *corev1.PodSpec) {
+	add := func(own, others []corev1.Container) []corev1.Container {
+		for i := range others {
+			if findContainer(pod, others[i].Name) == nil {
+				own = append(own, *others[i].DeepCopy())
+			}
+		}
+		return own
+	}
+	pod.InitContainers = add(pod.InitContainers, running.InitContainers)
+	pod.Containers = add(pod.Containers, running.Containers)
+}
+
+// keepRequests copies the requests that the template does not set. If larger is true, it also copies
+// those that are larger than the template's.
+func keepRequests(pod, running *corev1.PodSpec, larger bool) {
+	for _, old := range slices.Concat(running.InitContainers, running.Containers) {
+		resources := &findContainer(pod, old.Name).Resources
+		for name, amount := range old.Resources.Requests {
+			own, set := resources.Requests[name]
+			if !set {
+				own, set = resources.Limits[name] // the default for a request
+			}
+			if set && (!larger || own.Cmp(amount) >= 0) {
+				continue
+			}
+			resources.Requests = withResource(resources.Requests, name, old.Resources.Requests)
+			delete(resources.Limits, name) // the template's limit may be below the copied request
+			resources.Limits = withResource(resources.Limits, name, old.Resources.Limits)
+		}
+	}
+}
+
+// withResource sets a resource in list to its amount in from, if from has it.
+func withResource(list corev1.ResourceList, name corev1.ResourceName, from corev1.ResourceList) corev1.ResourceList {
+	amount, ok := from[name]
+	if !ok {
+		return list
+	}
+	if list == nil {
+		list = corev1.ResourceList{}
+	}
+	list[name] = amount
+	return list
+}
+
+func findContainer(pod *corev1.PodSpec, name string) *corev1.Container {
+	for _, containers := range [][]corev1.Container{pod.InitContainers, pod.Containers} {
+		if i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == name }); i >= 0 {
+			return &containers[i]
+		}
+	}
+	return nil
+}
+
+// keepConstraints copies the scheduling constraints that the template does not set. If extended is true,
+// it also copies those to which a webhook has added terms.
+func keepConstraints(pod, running *corev1.PodSpec, extended bool) {
+	if len(running.NodeSelector) > 0 {
+		pod.NodeSelector = labels.Merge(running.NodeSelector, pod.NodeSelector)
+	}
+	if len(pod.TopologySpreadConstraints) == 0 || extended && len(running.TopologySpreadConstraints) > len(pod.TopologySpreadConstraints) {
+		pod.TopologySpreadConstraints = running.TopologySpreadConstraints
+	}
+	if running.Affinity == nil {
+		return
+	}
+	own, old := cmp.Or(pod.Affinity, &corev1.Affinity{}), running.Affinity
+	pod.Affinity = &corev1.Affinity{
+		NodeAffinity: cmp.Or(own.NodeAffinity, old.NodeAffinity), PodAffinity: cmp.Or(own.PodAffinity, old.PodAffinity),
+		PodAntiAffinity: cmp.Or(own.PodAntiAffinity, old.PodAntiAffinity),
+	}
+	if !extended {
+		return
+	}
+	pod.Affinity.NodeAffinity = cmp.Or(old.NodeAffinity, own.NodeAffinity)
+	// Equally many terms are the template's, and the running Pod's may select its own revision.
+	if a := old.PodAffinity; a != nil && len(a.RequiredDuringSchedulingIgnoredDuringExecution) > len(pod.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) {
+		pod.Affinity.PodAffinity = a
+	}
+	if a := old.PodAntiAffinity; a != nil && len(a.RequiredDuringSchedulingIgnoredDuringExecution) > len(pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution) {
+		pod.Affinity.PodAntiAffinity = a
+	}
+}
+
+// keepOtherFields copies the remaining fields that affect scheduling and that the template does not set.
+func keepOtherFields(pod, running *corev1.PodSpec) {
+	for _, volume := range running.Volumes {
+		if !slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == volume.Name }) {
+			pod.Volumes = append(pod.Volumes, volume)
+		}
+	}
+	for _, old := range allContainers(running) {
+		fillUnset(findContainer(pod, old.Name), old)
+	}
+	if pod.SchedulerName == corev1.DefaultSchedulerName {
+		pod.SchedulerName = ""
+	}
+	added := *running
+	added.NodeName, added.SchedulingGates, added.Tolerations = "", nil, nil // these change after admission
+	fillUnset(pod, &added)
+}
+
+// keepTolerations copies the tolerations that the template does not have. Users can add tolerations
+// to a running Pod, so unless all is true it copies only those that the ExtendedResourceToleration
+// plugin adds, which are named after a requested resource.
+func keepTolerations(pod, running *corev1.PodSpec, all bool) {
+	resources := extendedResources(running)
+	for _, old := range running.Tolerations {
+		known := slices.ContainsFunc(pod.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&old) })
+		if !known && (all || slices.Contains(resources, old.Key)) {
+			pod.Tolerations = append(pod.Tolerations, old)
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package differential_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+)
+
+// This file asks affinityctl about a scenario.
+
+// answer holds the messages of one command, by workload key.
+type answer struct {
+	fails, unknown, preempts map[string]string
+	failed                   bool // the exit status is 1
+}
+
+func (s *scenario) answerOf(command string) *answer {
+	if s.answers[command] == nil {
+		s.answers[command] = &answer{fails: map[string]string{}, unknown: map[string]string{}, preempts: map[string]string{}}
+	}
+	return s.answers[command]
+}
+
+func (a *answer) describe(key string) string {
+	return cmp.Or(a.fails[key], a.unknown[key], a.preempts[key], "safe")
+}
+
+func (o objectName) key() string { return o.Namespace + "/" + o.Name }
+
+func note(messages map[string]string, workload objectName, message string) {
+	if message != "" {
+		messages[workload.key()] += message + " "
+	}
+}
+
+func (a *answer) addVerdict(workload objectName, verdict, message string) {
+	switch verdict {
+	case "Denied":
+		note(a.fails, workload, message)
+	case "Unknown":
+		note(a.unknown, workload, message)
+	}
+}
+
+func (a *answer) addProblem(workload objectName, reason, message string) {
+	switch reason {
+	case "PendingInClass", "VolumeOutsideClass", "NoNodeInClass", "MayStayPending":
+		note(a.fails, workload, message)
+	case "SchedulingUnknown":
+		note(a.unknown, workload, message)
+	case "WouldPreempt":
+		note(a.preempts, workload, message)
+	}
+}
+
+type changesReport struct {
+	Changes []struct {
+		Workload      objectName
+		Before, After struct{ Verdict, Message, Pending, Unknown, Preempts string }
+	}
+}
+
+func (a *answer) addChanges(report *changesReport) {
+	for _, change := range report.Changes {
+		a.addVerdict(change.Workload, change.After.Verdict, change.After.Message)
+		note(a.fails, change.Workload, change.After.Pending)
+		note(a.unknown, change.Workload, change.After.Unknown)
+		note(a.preempts, change.Workload, change.After.Preempts)
+	}
+}
+
+// predictScenario asks impact, and adopt if the change is one that it makes.
+func (c *cluster) predictScenario(s *scenario) {
+	c.t.Helper()
+	s.answers = map[string]*answer{}
+	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": s.change})
+	must(c.t, err)
+	args := []string{"impact", "-f", "-"}
+	if len(s.namespaces) == 1 {
+		args = append(args, "-n", s.namespaces[0])
+	}
+	var changes changesReport
+	a := s.answerOf("impact")
+	a.failed = c.affinityctl(text, &changes, args...)
+	a.addChanges(&changes)
+
+	if args = c.adoptionArgs(s); args == nil {
+		return
+	}
+	var report struct {
+		Stranded changesReport
+		Audit    struct {
+			Releases []struct {
+				Namespace string
+				Workloads []struct{ Name, Verdict, Message string }
+				Findings  []struct {
+					Workload         objectName
+					Verdict, Message string
+				}
+				Problems []struct {
+					Workload        objectName
+					Reason, Message string
+				}
+			}
+		}
+	}
+	a = s.answerOf(args[0] + " " + args[2])
+	a.failed = c.affinityctl(nil, &report, args...)
+	a.addChanges(&report.Stranded)
+	for _, release := range report.Audit.Releases {
+		for _, w := range release.Workloads {
+			a.addVerdict(objectName{release.Namespace, w.Name}, w.Verdict, w.Message)
+		}
+		for _, f := range release.Findings {
+			a.addVerdict(f.Workload, f.Verdict, f.Message)
+		}
+		for _, p := range release.Problems {
+			a.addProblem(p.Workload, p.Reason, p.Message)
+		}
+	}
+}
+
+// adoptionArgs returns the adopt command that makes the change of a scenario, or nil if there is none.
+func (c *cluster) adoptionArgs(s *scenario) []string {
+	c.t.Helper()
+	if len(s.change) != 1 || len(s.namespaces) != 1 || s.change[0].GetKind() != "Namespace" {
+		return nil
+	}
+	stored, after := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.change[0].GetName()}}, s.change[0].GetLabels()
+	c.refresh(stored)
+	switch governed := stored.Labels[policy.EnforceLabel] != ""; {
+	case !maps.Equal(stored.Annotations, s.change[0].GetAnnotations()):
+	case !governed && after[policy.EnforceLabel] == "deny" && after[policy.InjectLabel] == "true":
+		return []string{"adopt", stored.Name, "--inject"}
+	case governed && after[policy.EnforceLabel] == "":
+		return []string{"adopt", stored.Name, "--undo"}
+	}
+	return nil
+}
+
+// askStatus asks status after the change and before the restart. It reports only on a governed namespace,
+// and knows nothing of a restart in another.
+func (c *cluster) askStatus(s *scenario) {
+	c.t.Helper()
+	if len(s.namespaces) != 1 {
+		return
+	}
+	stored := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.namespaces[0]}}
+	if c.refresh(stored); stored.Labels[policy.EnforceLabel] == "" {
+		return
+	}
+	var report struct {
+		Blocked []struct {
+			Object  objectName
+			Message string
+		}
+		Checks []struct {
+			Findings []struct {
+				Workload        objectName
+				Reason, Message string
+			}
+		}
+	}
+	a := s.answerOf("status")
+	a.failed = c.affinityctl(nil, &report, "status", "-n", stored.Name)
+	for _, b := range report.Blocked {
+		note(a.fails, b.Object, b.Message)
+	}
+	for _, check := range report.Checks {
+		for _, f := range check.Findings {
+			if a.addProblem(f.Workload, f.Reason, f.Message); f.Reason == "WouldBeDenied" {
+				note(a.fails, f.Workload, f.Message)
+			}
+		}
+	}
+}

@@ -1,0 +1,333 @@
+package differential_test
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness"
+)
+
+// This file restarts the workloads of scenarios on a real control plane, and observes their Pods.
+
+// restarted is a workload that the test restarts or, if it is idle, starts for a moment.
+type restarted struct {
+	object *unstructured.Unstructured
+	idle   bool
+	// running is the workload whose Pods are observed: object, the Job of a CronJob, or nil while it is idle.
+	running *unstructured.Unstructured
+	broken  string // why it does not have all its new Pods
+}
+
+func (w *restarted) key() string { return w.object.GetNamespace() + "/" + w.object.GetName() }
+
+func isWorkload(object *unstructured.Unstructured) bool {
+	return slices.Contains([]string{"Pod", "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob"}, object.GetKind())
+}
+
+// newRestarted returns nil for an object that kubectl cannot restart and that is not idle.
+func newRestarted(object *unstructured.Unstructured) *restarted {
+	replicas, scaled, _ := unstructured.NestedInt64(object.Object, "spec", "replicas")
+	suspended, _, _ := unstructured.NestedBool(object.Object, "spec", "suspend")
+	switch kind := object.GetKind(); {
+	case kind == "CronJob", kind == "Job" && suspended, scaled && replicas == 0:
+		return &restarted{object: object, idle: true}
+	case kind == "Deployment", kind == "StatefulSet", kind == "DaemonSet":
+		return &restarted{object: object, running: object}
+	}
+	return nil
+}
+
+func (c *cluster) applyObject(object *unstructured.Unstructured) {
+	c.t.Helper()
+	must(c.t, c.api.Apply(c.t.Context(), client.ApplyConfigurationFromUnstructured(object.DeepCopy()), client.FieldOwner("test"), client.ForceOwnership))
+}
+
+func (c *cluster) patch(object *unstructured.Unstructured, patch string) {
+	c.t.Helper()
+	must(c.t, c.api.Patch(c.t.Context(), object.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(patch))))
+}
+
+// setUp creates the objects of the scenarios. The Pods without a controller come before the workloads.
+func (c *cluster) setUp(all []*scenario) {
+	c.t.Helper()
+	var nodes []controlplane.NodeSpec
+	var objects []*unstructured.Unstructured
+	for _, s := range all {
+		nodes, objects = append(nodes, s.nodeSpecs...), append(objects, s.before...)
+	}
+	must(c.t, c.cp.AddNodes(c.t.Context(), nodes))
+	c.create(probeDeployment())
+	for _, object := range objects {
+		if !isWorkload(object) {
+			c.applyObject(object)
+		}
+	}
+	c.clearServerCaches()
+	for _, object := range objects {
+		if object.GetKind() == "Namespace" {
+			harness.Eventually(c.t, func() error {
+				return c.api.Get(c.t.Context(), client.ObjectKey{Namespace: object.GetName(), Name: "default"}, &corev1.ServiceAccount{})
+			})
+		}
+	}
+	var watched []*restarted
+	for _, bare := range []bool{true, false} {
+		for _, object := range objects {
+			if isWorkload(object) && (object.GetKind() == "Pod") == bare {
+				c.applyObject(object)
+				if w := newRestarted(object); w != nil {
+					watched = append(watched, w)
+				}
+			}
+		}
+		c.awaitRest(watched)
+	}
+	for _, s := range all {
+		c.selectWorkloads(s, watched)
+	}
+	c.awaitRest(nil)
+}
+
+// selectWorkloads finds the namespaces and the workloads that the change of a scenario is about.
+func (c *cluster) selectWorkloads(s *scenario, all []*restarted) {
+	c.t.Helper()
+	for _, object := range slices.Concat(s.before, s.change) {
+		if object.GetKind() == "Namespace" && object.GetLabels()[policy.EnforceLabel] != "" && !slices.Contains(s.namespaces, object.GetName()) {
+			s.namespaces = append(s.namespaces, object.GetName())
+		}
+	}
+	for _, w := range all {
+		switch {
+		case !slices.Contains(s.namespaces, w.object.GetNamespace()):
+		case w.broken == "":
+			s.workloads = append(s.workloads, w)
+		case s.dropsBroken:
+			must(c.t, c.api.Delete(c.t.Context(), w.object.DeepCopy(), client.PropagationPolicy(metav1.DeletePropagationForeground)))
+			harness.Holds(c.t, w.key()+" is deleted", func() bool {
+				return apierrors.IsNotFound(c.api.Get(c.t.Context(), client.ObjectKeyFromObject(w.object), w.object.DeepCopy()))
+			})
+		default:
+			c.t.Fatalf("%s does not run before the change: %s", w.key(), w.broken)
+		}
+	}
+}
+
+// restartPatch is the patch of kubectl rollout restart.
+const restartPatch = `{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":%q}}}}}`
+
+// restartWorkloads restarts all running workloads at once. Then it starts one Pod of each idle workload of
+// a scenario in turn.
+func (c *cluster) restartWorkloads(all []*scenario) {
+	c.t.Helper()
+	var running []*restarted
+	var rounds [][]*restarted
+	for _, s := range all {
+		round := 0
+		for _, w := range s.workloads {
+			if !w.idle {
+				running = append(running, w)
+				c.patch(w.object, fmt.Sprintf(restartPatch, time.Now().Format(time.RFC3339)))
+				continue
+			}
+			if round == len(rounds) {
+				rounds = append(rounds, nil)
+			}
+			rounds[round] = append(rounds[round], w)
+			round++
+		}
+	}
+	c.awaitRest(running)
+	for i, round := range rounds {
+		for _, w := range round {
+			c.start(w)
+		}
+		c.awaitRest(round)
+		if i < len(rounds)-1 {
+			for _, w := range round {
+				must(c.t, c.api.Delete(c.t.Context(), w.running.DeepCopy(), client.PropagationPolicy(metav1.DeletePropagationBackground)))
+			}
+			c.awaitRest(nil)
+		}
+	}
+}
+
+// start makes an idle workload create one Pod.
+func (c *cluster) start(w *restarted) {
+	c.t.Helper()
+	switch w.running = w.object; w.object.GetKind() {
+	case "CronJob":
+		spec, _, _ := unstructured.NestedMap(w.object.Object, "spec", "jobTemplate", "spec")
+		spec["parallelism"] = int64(1)
+		owner := w.object.DeepCopy()
+		must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(owner), owner))
+		w.running = &unstructured.Unstructured{Object: map[string]any{"apiVersion": "batch/v1", "kind": "Job", "spec": spec}}
+		w.running.SetNamespace(owner.GetNamespace())
+		w.running.SetName(owner.GetName() + "-manual")
+		w.running.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(owner, owner.GroupVersionKind())})
+		c.applyObject(w.running)
+	case "Job":
+		c.patch(w.object, `{"spec":{"suspend":false,"parallelism":1}}`)
+	default:
+		c.patch(w.object, `{"spec":{"replicas":1}}`)
+	}
+}
+
+// probeDeployment returns a workload that needs nothing from a node.
+func probeDeployment() *appsv1.Deployment {
+	podLabels := map[string]string{"probe": "true"}
+	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceDefault, Name: "probe"}, Spec: appsv1.DeploymentSpec{
+		Replicas: new(int32(0)), Selector: &metav1.LabelSelector{MatchLabels: podLabels},
+		Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: podLabels}, Spec: corev1.PodSpec{
+			Containers: []corev1.Container{{Name: "main", Image: "example.com/app:1"}}, TerminationGracePeriodSeconds: new(int64(0)),
+			Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}},
+		}},
+	}}
+}
+
+// awaitControllers returns when the controllers, the scheduler and KWOK have worked off their queues.
+func (c *cluster) awaitControllers() {
+	c.t.Helper()
+	for _, replicas := range []int32{1, 0} {
+		probe := probeDeployment()
+		must(c.t, c.api.Patch(c.t.Context(), probe, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))))
+		harness.Holds(c.t, "the probe is scaled", func() bool {
+			c.refresh(probe)
+			return probe.Status.ObservedGeneration == probe.Generation && probe.Status.Replicas == replicas && probe.Status.AvailableReplicas == replicas
+		})
+	}
+}
+
+// The number of probes during which nothing may change. A workload that lacks Pods for no visible reason
+// may be in a controller's backoff.
+const restProbes, unexplainedProbes = 3, 15
+
+// awaitRest waits until no Pod changes any more, and sets broken on the workloads.
+func (c *cluster) awaitRest(workloads []*restarted) {
+	c.t.Helper()
+	last, unchanged := "", 0
+	for deadline := time.Now().Add(10 * time.Minute); ; {
+		c.awaitControllers()
+		var pods corev1.PodList
+		must(c.t, c.api.List(c.t.Context(), &pods))
+		state, busy := describePods(pods.Items)
+		if unchanged++; state != last || busy != "" {
+			last, unchanged = state, 0
+		}
+		if time.Now().After(deadline) {
+			c.t.Fatalf("the Pods do not come to rest: %s", busy)
+		}
+		if unchanged < restProbes {
+			continue
+		}
+		explained := true
+		for _, w := range workloads {
+			if w.running != nil {
+				explained = c.observeRestart(w, pods.Items) && explained
+			}
+		}
+		if explained || unchanged >= unexplainedProbes {
+			return
+		}
+	}
+}
+
+func unschedulable(pod *corev1.Pod) string {
+	for _, condition := range pod.Status.Conditions {
+		if pod.Spec.NodeName == "" && (condition.Reason == corev1.PodReasonUnschedulable || condition.Reason == corev1.PodReasonSchedulingGated) {
+			return condition.Message
+		}
+	}
+	return ""
+}
+
+// describePods returns a text that changes whenever a Pod makes progress, and a Pod that is about to.
+func describePods(pods []corev1.Pod) (state, busy string) {
+	var text strings.Builder
+	for i := range pods {
+		pod := &pods[i]
+		if pod.Labels["probe"] != "" {
+			continue
+		}
+		fmt.Fprintln(&text, pod.UID, pod.Spec.NodeName, pod.Status.Phase)
+		starting := pod.Spec.NodeName != "" && pod.Status.Phase == corev1.PodPending && pod.Labels[unmanagedKey] == ""
+		ours := cmp.Or(pod.Spec.SchedulerName, corev1.DefaultSchedulerName) == corev1.DefaultSchedulerName
+		waiting := pod.Spec.NodeName == "" && ours && (unschedulable(pod) == "" || pod.Status.NominatedNodeName != "")
+		if starting || waiting || pod.DeletionTimestamp != nil {
+			busy = "Pod " + pod.Namespace + "/" + pod.Name
+		}
+	}
+	return text.String(), busy
+}
+
+// observeRestart sets broken on a workload. It returns false if the workload lacks Pods, and has no
+// unschedulable one.
+func (c *cluster) observeRestart(w *restarted, pods []corev1.Pod) (explained bool) {
+	c.t.Helper()
+	stored := w.running.DeepCopy()
+	must(c.t, c.api.Get(c.t.Context(), client.ObjectKeyFromObject(stored), stored))
+	number := func(path ...string) int64 { n, _, _ := unstructured.NestedInt64(stored.Object, path...); return n }
+	selector, _, _ := unstructured.NestedStringMap(stored.Object, "spec", "selector", "matchLabels")
+	scheduled := int64(0)
+	for i := range pods {
+		pod := &pods[i]
+		if pod.Namespace != stored.GetNamespace() || !labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)) {
+			continue
+		}
+		if w.broken = unschedulable(pod); w.broken != "" {
+			return true
+		}
+		if pod.Spec.NodeName != "" {
+			scheduled++
+		}
+	}
+	wanted, updated := number("spec", "replicas"), number("status", "updatedReplicas")
+	switch stored.GetKind() {
+	case "Job":
+		wanted, updated, scheduled = 1, 1, min(scheduled, 1)
+	case "DaemonSet":
+		wanted, updated = max(1, number("status", "desiredNumberScheduled")), number("status", "updatedNumberScheduled")
+	}
+	current := stored.GetKind() == "Job" || number("status", "observedGeneration") == stored.GetGeneration()
+	if w.broken = ""; !current || updated != wanted || scheduled != wanted {
+		w.broken = fmt.Sprintf("of %d Pods, %d are updated and %d scheduled", wanted, updated, scheduled)
+		c.wake(stored, selector)
+	}
+	return w.broken == ""
+}
+
+// wake ends the backoff of a controller that could not create a Pod, for example until a quota was released.
+func (c *cluster) wake(workload *unstructured.Unstructured, selector map[string]string) {
+	c.t.Helper()
+	touch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"labels":{"example.com/woken":"%d"}}}`, time.Now().UnixNano()))
+	var sets appsv1.ReplicaSetList
+	must(c.t, c.api.List(c.t.Context(), &sets, client.InNamespace(workload.GetNamespace()), client.MatchingLabels(selector)))
+	for i := range sets.Items {
+		must(c.t, client.IgnoreNotFound(c.api.Patch(c.t.Context(), &sets.Items[i], touch)))
+	}
+}
+
+// preemptions returns the namespace of each Pod that the scheduler has preempted.
+func (c *cluster) preemptions() map[types.UID]string {
+	c.t.Helper()
+	var events corev1.EventList
+	must(c.t, c.api.List(c.t.Context(), &events, client.MatchingFields{"reason": "Preempted"}))
+	found := map[types.UID]string{}
+	for i := range events.Items {
+		found[events.Items[i].InvolvedObject.UID] = events.Items[i].Namespace
+	}
+	return found
+}

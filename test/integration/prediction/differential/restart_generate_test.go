@@ -1,0 +1,284 @@
+package differential_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+)
+
+// This file generates scenarios in which workloads move onto small nodes that others use too.
+
+// scenarioKey labels the nodes of a scenario. Every Pod selects it.
+const scenarioKey = "example.com/scenario"
+
+// scenarioBuilder holds a scenario while it is generated.
+type scenarioBuilder struct {
+	generator
+	*scenario
+	t *testing.T
+
+	small                              []string // the nodes of the pools a and b
+	hasDevices, hasVolumes, hasUrgency bool
+	running                            []string // the workloads that have Pods
+}
+
+func cpu(amount string) corev1.ResourceList {
+	return corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(amount)}
+}
+
+// scenario returns a namespace that is adopted, gets another class or stops being governed. Its nodes
+// are those of two small pools, and of a large one that is in no class.
+func (g generator) scenario(t *testing.T, name string) *scenario {
+	b := &scenarioBuilder{generator: g, t: t, scenario: &scenario{name: name, dropsBroken: true}}
+	b.hasDevices, b.hasVolumes, b.hasUrgency = g.oneIn(3), g.oneIn(3), g.oneIn(4)
+	tainted := g.oneIn(4)
+	b.addNodes(tainted)
+	a := b.newClass("a", tainted)
+	b.add(a, b.newClass("b", tainted))
+
+	ungoverned := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: a.Name}}}
+	governed := ungoverned.DeepCopy()
+	governed.Labels = map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "true"}
+	before, after := ungoverned, governed
+	switch g.IntN(8) {
+	case 0:
+		before, after = governed, ungoverned
+	case 1, 2:
+		before = governed.DeepCopy()
+		governed.Annotations[policy.DefaultClassAnnotation] = name + "-b"
+	}
+	b.add(before)
+	b.change = append(b.change, b.toUnstructured(after))
+	b.addNeighbours()
+	b.addNamespaceObjects()
+	for i := range 4 + g.IntN(2) {
+		b.addWorkload(fmt.Sprint("w", i))
+	}
+	return b.scenario
+}
+
+func (b *scenarioBuilder) add(objects ...client.Object) {
+	for _, object := range objects {
+		b.before = append(b.before, b.toUnstructured(object))
+	}
+}
+
+func (b *scenarioBuilder) toUnstructured(object client.Object) *unstructured.Unstructured {
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
+	must(b.t, err)
+	delete(content, "status")
+	kind, err := apiutil.GVKForObject(object, scheme.Scheme)
+	if _, isClass := object.(*v1alpha1.AffinityClass); isClass {
+		kind, err = v1alpha1.GroupVersion.WithKind("AffinityClass"), nil
+	}
+	must(b.t, err)
+	converted := &unstructured.Unstructured{Object: content}
+	converted.SetGroupVersionKind(kind)
+	return converted
+}
+
+func (b *scenarioBuilder) addNodes(tainted bool) {
+	for _, pool := range []string{"general", "a", "b"} {
+		for i := range pick(b.generator, 2, 3, 3, 4) {
+			node := controlplane.NodeSpec{
+				Name: fmt.Sprint(b.name, "-", pool, i), Capacity: cpu("32"),
+				Labels: map[string]string{scenarioKey: b.name, poolKey: pool, zoneKey: fmt.Sprint("z", i%2)},
+			}
+			if pool != "general" {
+				node.Capacity, b.small = cpu(pick(b.generator, "4", "8", "8")), append(b.small, node.Name)
+				if tainted {
+					node.Taints = taint(poolKey)
+				}
+			}
+			b.nodeSpecs = append(b.nodeSpecs, node)
+		}
+	}
+}
+
+func (b *scenarioBuilder) newClass(pool string, tainted bool) *v1alpha1.AffinityClass {
+	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: b.name + "-" + pool}}
+	class.Spec.NodeSelector = map[string]string{poolKey: pool}
+	if tainted {
+		class.Spec.Tolerations = []v1alpha1.Toleration{classToleration(poolKey)}
+	}
+	if b.oneIn(5) {
+		class.Spec.TopologySpread = []v1alpha1.TopologySpread{{TopologyKey: zoneKey}}
+	}
+	return class
+}
+
+func (b *scenarioBuilder) podSpec() corev1.PodSpec {
+	return corev1.PodSpec{
+		NodeSelector: map[string]string{scenarioKey: b.name}, TerminationGracePeriodSeconds: new(int64(0)),
+		Containers: []corev1.Container{{Name: "main", Image: "example.com/app:1"}},
+	}
+}
+
+var hostPort = []corev1.ContainerPort{{ContainerPort: 443, HostPort: 443}}
+
+// addNeighbours puts Pods of another namespace on some of the small nodes. Sometimes they fill all.
+func (b *scenarioBuilder) addNeighbours() {
+	namespace, crowded := b.name+"-other", b.oneIn(7) || b.hasUrgency && b.oneIn(2)
+	b.add(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	for _, node := range b.nodeSpecs {
+		if !slices.Contains(b.small, node.Name) || !crowded && !b.oneIn(3) {
+			continue
+		}
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: node.Name, Labels: map[string]string{"role": "neighbour"}}, Spec: b.podSpec()}
+		pod.Spec.NodeName, pod.Spec.Containers[0].Resources.Requests = node.Name, cpu(pick(b.generator, "1", "2", "3"))
+		if crowded {
+			pod.Spec.Containers[0].Resources.Requests = node.Capacity
+		}
+		if b.oneIn(3) {
+			pod.Spec.Containers[0].Ports = hostPort
+		}
+		b.add(pod)
+	}
+}
+
+// addNamespaceObjects may add a LimitRange, a quota, a PriorityClass, devices and unbound volumes. The
+// large nodes have plenty of those, and the small ones few or none.
+func (b *scenarioBuilder) addNamespaceObjects() {
+	own, clusterWide := metav1.ObjectMeta{Namespace: b.name, Name: "own"}, metav1.ObjectMeta{Name: b.name}
+	if b.oneIn(3) {
+		b.add(&corev1.LimitRange{ObjectMeta: own, Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{
+			{Type: corev1.LimitTypeContainer, DefaultRequest: cpu(pick(b.generator, "500m", "1", "9"))},
+		}}})
+	}
+	if b.oneIn(10) {
+		b.add(&corev1.ResourceQuota{ObjectMeta: own, Spec: corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: *resource.NewQuantity(5+b.Int64N(4), resource.DecimalSI)}}})
+	}
+	if b.hasUrgency {
+		b.add(&schedulingv1.PriorityClass{ObjectMeta: clusterWide, Value: 1000})
+	}
+	if b.hasDevices {
+		request := resourcev1.DeviceRequest{Name: "one", Exactly: &resourcev1.ExactDeviceRequest{DeviceClassName: b.name}}
+		b.add(&resourcev1.DeviceClass{ObjectMeta: clusterWide}, &resourcev1.ResourceClaimTemplate{ObjectMeta: own, Spec: resourcev1.ResourceClaimTemplateSpec{
+			Spec: resourcev1.ResourceClaimSpec{Devices: resourcev1.DeviceClaim{Requests: []resourcev1.DeviceRequest{request}}},
+		}})
+	}
+	if b.hasVolumes {
+		b.add(&storagev1.StorageClass{ObjectMeta: clusterWide, Provisioner: "kubernetes.io/no-provisioner", VolumeBindingMode: new(storagev1.VolumeBindingWaitForFirstConsumer)})
+	}
+	few := pick(b.generator, 0, 1, 4, 4)
+	for _, node := range b.nodeSpecs {
+		count := 4
+		if slices.Contains(b.small, node.Name) {
+			count = few
+		}
+		if b.hasDevices && count > 0 {
+			b.addDevices(node.Name, count)
+		}
+		for i := 0; b.hasVolumes && i < count; i++ {
+			b.addLocalVolume(node.Name, i)
+		}
+	}
+}
+
+func (b *scenarioBuilder) addDevices(node string, count int) {
+	slice := &resourcev1.ResourceSlice{ObjectMeta: metav1.ObjectMeta{Name: node}, Spec: resourcev1.ResourceSliceSpec{
+		Driver: "example.com", NodeName: &node, Pool: resourcev1.ResourcePool{Name: node, Generation: 1, ResourceSliceCount: 1},
+	}}
+	for i := range count {
+		slice.Spec.Devices = append(slice.Spec.Devices, resourcev1.Device{Name: fmt.Sprint("device", i)})
+	}
+	b.add(slice)
+}
+
+func (b *scenarioBuilder) addLocalVolume(node string, number int) {
+	wanted := claimSpec("")
+	term := corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}}}
+	b.add(&corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint(node, "-", number)}, Spec: corev1.PersistentVolumeSpec{
+		Capacity: wanted.Resources.Requests, AccessModes: wanted.AccessModes, StorageClassName: b.name,
+		PersistentVolumeSource: corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: "/data"}},
+		NodeAffinity:           &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term}}},
+	}})
+}
+
+func (b *scenarioBuilder) addWorkload(name string) {
+	meta, selector := metav1.ObjectMeta{Namespace: b.name, Name: name}, &metav1.LabelSelector{MatchLabels: map[string]string{workloadKey: name}}
+	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{workloadKey: name}}, Spec: b.podSpec()}
+	if amount := pick(b.generator, "", "250m", "250m", "500m", "500m", "1", "1", "2", "2", "3", "10"); amount != "" {
+		template.Spec.Containers[0].Resources.Requests = cpu(amount)
+	}
+	kind := b.IntN(10)
+	idle, replicas := kind >= 7, new(int32(1+b.IntN(3)))
+	b.addNeeds(&template.Spec, selector, idle)
+	if idle {
+		*replicas = 0
+	} else {
+		b.running = append(b.running, name)
+	}
+	switch kind {
+	case 5, 6:
+		b.add(&appsv1.StatefulSet{ObjectMeta: meta, Spec: appsv1.StatefulSetSpec{
+			Replicas: replicas, Selector: selector, Template: template, PodManagementPolicy: pick(b.generator, appsv1.ParallelPodManagement, appsv1.OrderedReadyPodManagement),
+		}})
+	case 8, 9:
+		template.Spec.RestartPolicy, template.Labels[unmanagedKey] = corev1.RestartPolicyNever, "true"
+		if kind == 8 {
+			b.add(&batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Suspend: new(true), Template: template}})
+			return
+		}
+		b.add(&batchv1.CronJob{ObjectMeta: meta, Spec: batchv1.CronJobSpec{Schedule: "@yearly", Suspend: new(true), JobTemplate: batchv1.JobTemplateSpec{Spec: batchv1.JobSpec{Template: template}}}})
+	default:
+		inPlace := &appsv1.RollingUpdateDeployment{MaxSurge: new(intstr.FromInt32(0)), MaxUnavailable: new(intstr.FromInt32(1))}
+		strategy := pick(b.generator, appsv1.DeploymentStrategy{}, appsv1.DeploymentStrategy{},
+			appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}, appsv1.DeploymentStrategy{RollingUpdate: inPlace})
+		b.add(&appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{Replicas: replicas, Selector: selector, Template: template, Strategy: strategy}})
+	}
+}
+
+// addNeeds may give a Pod one need besides CPU.
+func (b *scenarioBuilder) addNeeds(spec *corev1.PodSpec, own *metav1.LabelSelector, idle bool) {
+	term := func(key string, selector *metav1.LabelSelector, namespaces ...string) []corev1.PodAffinityTerm {
+		return []corev1.PodAffinityTerm{{TopologyKey: key, LabelSelector: selector, Namespaces: namespaces}}
+	}
+	claim := claimSpec("")
+	claim.StorageClassName = &b.name
+	switch need := b.IntN(18); {
+	case need == 0:
+		spec.Containers[0].Ports = hostPort
+	case need == 1:
+		spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: term(corev1.LabelHostname, own)}}
+	case need == 2:
+		neighbours := &metav1.LabelSelector{MatchLabels: map[string]string{"role": "neighbour"}}
+		spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: term(corev1.LabelHostname, neighbours, b.name+"-other")}}
+	case need <= 4 && len(b.running) > 0 && !idle:
+		target := &metav1.LabelSelector{MatchLabels: map[string]string{workloadKey: pick(b.generator, b.running...)}}
+		spec.Affinity = &corev1.Affinity{PodAffinity: &corev1.PodAffinity{RequiredDuringSchedulingIgnoredDuringExecution: term(pick(b.generator, corev1.LabelHostname, zoneKey), target)}}
+	case need == 5:
+		spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{{
+			TopologyKey: zoneKey, MaxSkew: 1, WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: own, MatchLabelKeys: pick(b.generator, nil, []string{appsv1.DefaultDeploymentUniqueLabelKey}),
+		}}
+	case need >= 6 && need <= 9 && b.hasDevices:
+		spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "device", ResourceClaimTemplateName: new("own")}}
+	case need >= 10 && need <= 14 && b.hasVolumes && idle:
+		name := own.MatchLabels[workloadKey]
+		b.add(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: b.name, Name: name}, Spec: claim})
+		spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name}}}}
+	case need >= 10 && need <= 12 && b.hasVolumes:
+		spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{VolumeClaimTemplate: &corev1.PersistentVolumeClaimTemplate{Spec: claim}}}}}
+	case need >= 14 && b.hasUrgency && !idle:
+		spec.PriorityClassName = b.name
+	}
+}

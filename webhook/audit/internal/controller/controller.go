@@ -1,0 +1,263 @@
+// Package controller reads from a workload which Pods its controller wants, and how it replaces them.
+package controller
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// Status is the state of a workload's controller. For an operator's resource, only Idle and Halted are set.
+type Status struct {
+	Wanted   int  // the number of Pods to run; 0 for a DaemonSet, whose nodes decide
+	Missing  int  // Pods that it wants and does not have
+	Idle     bool // it wants no Pods now: it is suspended, finished or scaled to zero
+	Finished bool // it is a Job that will create no more Pods
+	Halted   bool // a deleted Pod may be recreated from an older template
+	// CreateFailure is the controller's own message about a Pod that it could not create.
+	CreateFailure string
+
+	Revision     string // identifies its current template, if the controller records that
+	Partition    int    // the number of leading replicas that a StatefulSet keeps at an older revision
+	FirstOrdinal int
+	RollsOut     bool // kubectl rollout restart replaces all its Pods
+	Strategy     Strategy
+
+	// Needs is the result of NeedsOf for its template. It is nil if no more Pods come from that.
+	Needs          *corev1.PodSpec
+	Digest         uint64 // of the JSON of the template's PodSpec
+	ClaimTemplates []corev1.PersistentVolumeClaim
+	// Claims are those of all replicas, as far as MaxClaims allows.
+	Claims []string
+}
+
+// Strategy says how the Pods of a workload are replaced. Its fields are those of a placement.Restart.
+type Strategy struct {
+	MaxSurge, MaxUnavailable int
+	Paired, Ordered          bool
+}
+
+// OneAtATime is the strategy of a person who deletes each Pod when the previous one runs again.
+var OneAtATime = Strategy{MaxUnavailable: 1, Paired: true}
+
+// MaxClaims limits the claims that are derived for one StatefulSet, because a tenant chooses its replica
+// count.
+const MaxClaims = 256
+
+// object holds the fields of all built-in workloads.
+type object struct {
+	Spec struct {
+		Replicas, Parallelism, Completions *int
+		Suspend, Paused                    bool
+		PodManagementPolicy                string
+		Strategy, UpdateStrategy           updateStrategy
+
+		Template    template
+		JobTemplate struct {
+			Spec struct{ Template template }
+		}
+		VolumeClaimTemplates jsontext.Value
+		Ordinals             struct{ Start int }
+	}
+	Status struct {
+		Replicas, UpdatedReplicas                      int
+		DesiredNumberScheduled, CurrentNumberScheduled int
+		Succeeded                                      int
+		Active                                         any // a number in a Job, and a list in a CronJob
+		Conditions                                     []condition
+
+		CurrentRevision, UpdateRevision string // of a StatefulSet
+		StableRS, CurrentPodHash        string // the revisions of an Argo Rollout
+	}
+}
+
+type template struct{ Spec jsontext.Value }
+
+type condition struct{ Type, Status, Message string }
+
+type updateStrategy struct {
+	Type          string
+	RollingUpdate struct {
+		Partition                int
+		MaxSurge, MaxUnavailable *intstr.IntOrString
+	}
+}
+
+func (o *object) condition(kind, status string) *condition {
+	at := slices.IndexFunc(o.Status.Conditions, func(c condition) bool { return c.Type == kind && c.Status == status })
+	if at < 0 {
+		return nil
+	}
+	return &o.Status.Conditions[at]
+}
+
+func decode(text []byte, into any) error {
+	if len(text) == 0 {
+		return nil
+	}
+	return json.Unmarshal(text, into, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
+}
+
+// Read returns the Status of a workload, given its metadata and its JSON. controlled is true if another
+// workload controls it.
+func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
+	revision := cmp.Or(owner.Annotations["deployment.kubernetes.io/revision"], owner.Annotations["deprecated.daemonset.template.generation"])
+	s, builtIn := Status{Revision: bounded.Shorten(revision, 20), Strategy: OneAtATime}, workload.Path(owner.GroupKind) != ""
+	var o object
+	if err := decode(text, &o); err != nil {
+		if builtIn {
+			return s, err
+		}
+		return s, nil // an operator may use the same field names with other types
+	}
+	s.Idle = o.Spec.Suspend
+	s.Halted = o.Spec.Paused || o.condition("Progressing", "False") != nil || o.Status.StableRS != o.Status.CurrentPodHash
+	if !builtIn {
+		s.Halted = s.Halted || o.Spec.UpdateStrategy.RollingUpdate.Partition > 0
+		return s, nil
+	}
+	s.countPods(owner.Kind, &o, controlled)
+	s.readStrategy(owner, &o)
+	isOldReplicaSet := owner.Kind == "ReplicaSet" && controlled && s.Idle
+	if s.Finished || isOldReplicaSet {
+		return s, nil
+	}
+	return s, s.readTemplates(owner, &o)
+}
+
+func valueOrOne(number *int) int {
+	if number == nil {
+		return 1
+	}
+	return *number
+}
+
+func (s *Status) countPods(kind string, o *object, controlled bool) {
+	spec, status, replicas := &o.Spec, &o.Status, valueOrOne(o.Spec.Replicas)
+	s.Finished = o.condition("Complete", "True") != nil || o.condition("Failed", "True") != nil
+	s.Idle = s.Idle || s.Finished || replicas == 0
+	switch {
+	case s.Idle:
+	case kind == "CronJob":
+		s.Wanted = 1
+	case kind == "Deployment":
+		s.Wanted, s.Missing = replicas, replicas-min(status.Replicas, status.UpdatedReplicas)
+	case kind == "DaemonSet":
+		s.Missing = status.DesiredNumberScheduled - status.CurrentNumberScheduled
+	case kind == "Job":
+		s.Wanted = valueOrOne(spec.Parallelism)
+		if spec.Completions != nil {
+			s.Wanted = min(s.Wanted, *spec.Completions-status.Succeeded)
+		}
+		active, _ := status.Active.(float64)
+		s.Missing = s.Wanted - int(active)
+	case spec.Replicas != nil || !controlled:
+		s.Wanted, s.Missing = replicas, replicas-status.Replicas
+	}
+	s.Missing = max(0, s.Missing)
+	if failure := o.condition("ReplicaFailure", "True"); failure != nil {
+		s.CreateFailure = bounded.Shorten(failure.Message, 1024)
+	}
+}
+
+func (s *Status) readStrategy(owner *lineage.Object, o *object) {
+	spec, update := &o.Spec, &o.Spec.UpdateStrategy.RollingUpdate
+	s.RollsOut = !s.Halted && spec.UpdateStrategy.Type != "OnDelete" && owner.Group == "apps" && owner.Kind != "ReplicaSet"
+	switch {
+	case owner.Kind == "StatefulSet":
+		s.Revision, s.FirstOrdinal = o.Status.UpdateRevision, spec.Ordinals.Start
+		if s.Revision == "" || s.Revision != o.Status.CurrentRevision {
+			s.Partition = update.Partition
+		}
+		s.Strategy.Ordered = spec.PodManagementPolicy != "Parallel"
+		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", s.Wanted, false))
+	case !s.RollsOut:
+	case owner.Kind == "DaemonSet":
+		nodes := max(1, o.Status.DesiredNumberScheduled)
+		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", nodes, true))
+		if surge := scale(update.MaxSurge, "0%", nodes, true); surge > 0 {
+			s.Strategy.MaxSurge, s.Strategy.MaxUnavailable = surge, 0
+		}
+	case spec.Strategy.Type == "Recreate":
+		s.Strategy.MaxUnavailable = max(1, s.Wanted)
+	default:
+		update = &spec.Strategy.RollingUpdate
+		s.Strategy = Strategy{MaxSurge: scale(update.MaxSurge, "25%", s.Wanted, true), MaxUnavailable: scale(update.MaxUnavailable, "25%", s.Wanted, false)}
+		if s.Strategy.MaxSurge == 0 {
+			s.Strategy.MaxUnavailable = max(1, s.Strategy.MaxUnavailable)
+		}
+	}
+}
+
+// scale returns a number, or a percentage of total. An invalid value, which the API server rejects, is 0.
+func scale(value *intstr.IntOrString, fallback string, total int, roundUp bool) int {
+	scaled, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(value, new(intstr.FromString(fallback))), total, roundUp)
+	return max(0, scaled)
+}
+
+func (s *Status) readTemplates(owner *lineage.Object, o *object) error {
+	text := o.Spec.Template.Spec
+	if owner.Kind == "CronJob" {
+		text = o.Spec.JobTemplate.Spec.Template.Spec
+	}
+	var pod corev1.Pod
+	if err := cmp.Or(decode(text, &pod.Spec), decode(o.Spec.VolumeClaimTemplates, &s.ClaimTemplates)); err != nil {
+		return fmt.Errorf("read its templates: %w", err)
+	}
+	state.ClampQuantities(&pod)
+	digest := fnv.New64a()
+	_, _ = digest.Write(text) // it never fails
+	s.Digest = digest.Sum64()
+	s.Needs, s.Claims = NeedsOf(&pod.Spec), ClaimsOf(&pod.Spec)
+	s.ClaimTemplates = s.ClaimTemplates[:min(len(s.ClaimTemplates), MaxClaims)]
+	for i := range s.ClaimTemplates {
+		state.ClampQuantities(&s.ClaimTemplates[i])
+	}
+	for _, prefix := range s.ClaimPrefixes(owner.Name) {
+		for n := 0; n < max(1, s.Wanted) && len(s.Claims) < MaxClaims; n++ { // the claims outlive a scale to zero
+			s.Claims = append(s.Claims, fmt.Sprint(prefix, s.FirstOrdinal+n))
+		}
+	}
+	return nil
+}
+
+// ClaimPrefixes returns the names of the claims of the StatefulSet with the given name, without their
+// ordinals.
+func (s *Status) ClaimPrefixes(name string) (prefixes []string) {
+	for i := range s.ClaimTemplates {
+		prefixes = append(prefixes, fmt.Sprintf("%.253s-%s-", s.ClaimTemplates[i].Name, name))
+	}
+	return prefixes
+}
+
+// NeedsOf returns the fields of a PodSpec that affect scheduling, apart from those that an admission
+// request holds. The Pods of one template have equal needs. The result shares memory with spec.
+func NeedsOf(spec *corev1.PodSpec) *corev1.PodSpec {
+	needs := podmodel.Reduce(spec)
+	needs.NodeName, needs.NodeSelector, needs.Affinity, needs.Tolerations = "", nil, nil, nil
+	needs.TopologySpreadConstraints, needs.SchedulingGates = nil, nil
+	return &needs
+}
+
+// ClaimsOf returns the names of a Pod's PersistentVolumeClaims. Ephemeral volumes are left out, because
+// their claims are recreated with the Pod.
+func ClaimsOf(spec *corev1.PodSpec) (names []string) {
+	for i := range spec.Volumes {
+		if claim := spec.Volumes[i].PersistentVolumeClaim; claim != nil && claim.ClaimName != "" {
+			names = append(names, claim.ClaimName)
+		}
+	}
+	return names
+}
