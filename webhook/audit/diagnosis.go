@@ -132,6 +132,8 @@ type Diagnosis struct {
 	requireClassNodes bool
 	// presentOnly skips what would go wrong only if an ungoverned namespace were governed.
 	presentOnly bool
+	// namespacesUnread is true for a snapshot without Namespaces, any of which may be governed.
+	namespacesUnread bool
 
 	claimed       map[types.NamespacedName]bool // claims that were checked through a Pod
 	stranded      map[Object]string             // the first volume problem of each object
@@ -379,7 +381,7 @@ func (d *Diagnosis) AddIgnored(object Object, v *review.Verdict, annotations map
 	for _, message := range v.Facts.Ignored[min(len(v.Facts.Mistakes), len(v.Facts.Ignored)):] {
 		d.add(group, ClassIgnored, advise(message), object).topic = message
 	}
-	if len(v.Facts.Sources) == 0 && annotations[policy.ClassAnnotation] == "" || d.isGoverned(object.Namespace) {
+	if len(v.Facts.Sources) == 0 && annotations[policy.ClassAnnotation] == "" || d.isGoverned(object.Namespace) || d.namespacesUnread {
 		return
 	}
 	if d.evaluator.Never(object.Namespace) {

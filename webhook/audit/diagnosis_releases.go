@@ -34,7 +34,7 @@ func (d *Diagnosis) AddRelease(ctx context.Context, release *lineage.Object, com
 	target := targetNamespace(release)
 	switch {
 	case !d.isGoverned(release.Namespace) && !d.isGoverned(target):
-		if release.Annotations[policy.ClassAnnotation] != "" {
+		if release.Annotations[policy.ClassAnnotation] != "" && !d.namespacesUnread {
 			d.add(group, ClassIgnored, notGovernedAdvice("annotation "+policy.ClassAnnotation+" of HelmRelease "+release.Name, target, false), releaseObject(release))
 		}
 	case isChangingClass(release):

@@ -106,7 +106,7 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 func (sc *Scanner) newScan(evaluator *Evaluator) *scan {
 	d := evaluator.NewDiagnosis()
 	d.Adopting, d.requireClassNodes, d.nodePools = sc.Adopting, sc.RequireClassNodes, sc.NodePools
-	d.Releases = sc.ExtraReleases
+	d.Releases, d.namespacesUnread = sc.ExtraReleases, sc.state.Unread("", state.Namespace) != nil
 	d.partial, d.presentOnly = sc.partial || sc.PodsUnread(), evaluator.options.Mode == ""
 	return &scan{Scan: &Scan{}, scanner: sc, evaluator: evaluator, diagnosis: d, templates: templateVerdicts{},
 		changing: sc.Adopting, hints: map[*affinityclass.Class]classHints{}, daemonPods: map[*Standing][]*Standing{}}

@@ -154,6 +154,7 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 	object := subjectOf(request)
 	item := itemFromVerdict(lineagecmd.NameOf(object), request, v)
 	_, item.Governed = e.inventory.Evaluator.Mode(object.Namespace)
+	item.namespaceUnread = e.inventory.State().Unread(object.Namespace, state.Namespace) != nil
 	item.Selector, item.Lineage = e.describeSelectors(v.Facts.Classes), e.trace(object)
 	if request.Template == nil {
 		item.setLabelChanges(e.inventory.Evaluator.Labels(e.ctx, request))

@@ -54,12 +54,14 @@ func (i *Item) text(b *strings.Builder, width int) {
 		head += ", outside its class"
 	}
 	line(head, 2)
-	if i.Governed {
-		line("  "+i.summary(), 4)
-	} else {
+	switch {
+	case i.Governed:
+	case i.namespaceUnread:
+		line(fmt.Sprintf("  Namespace %s was not read, so it may or may not be governed; in %s mode the result would be:", o.Namespace, i.Mode), 4)
+	default:
 		line(fmt.Sprintf("  namespace %s is not governed, so the webhook is not called; in %s mode the result would be:", o.Namespace, i.Mode), 4)
-		line("  "+i.summary(), 4)
 	}
+	line("  "+i.summary(), 4)
 	b.WriteString(output.Fix(i.Fixes, "  ", width))
 	for _, warning := range i.Warnings[:len(i.Warnings)-i.repeated] {
 		if !slices.Contains(i.ignored, warning) {
