@@ -124,8 +124,10 @@ func (t *trial) schedule(replica *Replica, into *tally) (*cluster.NodeInfo, []*c
 		return nil, nil, s.reason
 	}
 	for _, p := range victims {
-		if t.owners[p] == nil { // a new Pod has no name to report, and waits for another node
+		if t.owners[p] == nil {
 			into.victims[p.Key()], into.preempting[t.number] = true, true
+		} else { // a new Pod has no name to report
+			into.doubts["it may preempt the new Pods of another workload that restarts"] = true
 		}
 	}
 	return n, victims, nil
@@ -198,8 +200,8 @@ func (t *trial) findVictims(failed *search) (best *cluster.NodeInfo, victims []*
 	if t.podsByNode == nil {
 		t.podsByNode = cluster.PodsByNode(t.snapshot.Snapshot)
 	}
-	compared := 0
-	for _, n := range failed.resolvable {
+	compared, first := 0, t.draw(max(1, len(failed.resolvable))) // the scheduler starts at a random node too
+	for _, n := range slices.Concat(failed.resolvable[first:], failed.resolvable[:first]) {
 		if compared == maxPreemptionNodes || t.overlay.Exhausted() {
 			break
 		}

@@ -16,12 +16,13 @@ import (
 // answer holds the messages of one command, by workload key.
 type answer struct {
 	fails, unknown, preempts map[string]string
-	failed                   bool // the exit status is 1
+	alreadyFails             map[string]bool // by workload key: it would fail without the change too
+	failed                   bool            // the exit status is 1
 }
 
 func (s *scenario) answerOf(command string) *answer {
 	if s.answers[command] == nil {
-		s.answers[command] = &answer{fails: map[string]string{}, unknown: map[string]string{}, preempts: map[string]string{}}
+		s.answers[command] = &answer{fails: map[string]string{}, unknown: map[string]string{}, preempts: map[string]string{}, alreadyFails: map[string]bool{}}
 	}
 	return s.answers[command]
 }
@@ -71,6 +72,7 @@ func (a *answer) addChanges(report *changesReport) {
 		note(a.fails, change.Workload, change.After.Pending)
 		note(a.unknown, change.Workload, change.After.Unknown)
 		note(a.preempts, change.Workload, change.After.Preempts)
+		a.alreadyFails[change.Workload.key()] = a.alreadyFails[change.Workload.key()] || change.Before.Pending != ""
 	}
 }
 

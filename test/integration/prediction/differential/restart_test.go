@@ -202,7 +202,8 @@ func (c *cluster) judge(s *scenario, victims []string, counts map[string]int) {
 			}
 		}
 		certain := slices.ContainsFunc(s.workloads, func(w *restarted) bool { return a.preempts[w.key()] != "" && a.unknown[w.key()] == "" })
-		switch quiet := len(a.fails)+len(a.unknown)+len(a.preempts) == 0; {
+		quiet := len(a.unknown)+len(a.preempts) == 0 && !slices.ContainsFunc(s.workloads, func(w *restarted) bool { return a.fails[w.key()] != "" && !a.alreadyFails[w.key()] })
+		switch {
 		case preempted && len(a.preempts)+len(a.unknown) == 0:
 			fault(`false "safe"`, command, "preemption", "a Pod was preempted")
 		case !preempted && certain:
