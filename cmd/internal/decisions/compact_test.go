@@ -38,26 +38,30 @@ func storeAndLoad(t *testing.T, spec *Spec) *Spec {
 // releasedSpec returns decisions that release f84eb808 has published.
 func releasedSpec(t *testing.T) *Spec {
 	t.Helper()
-	text, err := os.ReadFile("testdata/f84eb808.yaml")
+	text, err := os.ReadFile("../../../test/quick/compat/testdata/f84eb808/replays.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	spec, err := decodeText(t, string(text))
+	var list unstructured.UnstructuredList
+	if err := list.UnmarshalJSON(text); err != nil {
+		t.Fatal(err)
+	}
+	spec, err := Decode(&list.Items[0])
 	if err != nil {
 		t.Fatal(err)
 	}
 	return spec
 }
 
-// deploymentDecision returns the released decision for the Deployment web, which has an injected spread.
+// deploymentDecision returns the released decision for the Deployment "injected", which has a spread.
 func deploymentDecision(t *testing.T) *Decision {
 	t.Helper()
 	for _, published := range releasedSpec(t).Owners {
-		if d := published[0]; strings.HasPrefix(d.OwnerReferences[0].Name, "web-") && len(d.AddSpread) > 0 {
+		if d := published[0]; strings.HasPrefix(d.OwnerReferences[0].Name, "injected-") && len(d.AddSpread) > 0 {
 			return d
 		}
 	}
-	t.Fatal("the released spec has no decision with a spread for web")
+	t.Fatal("the released spec has no decision with a spread")
 	return nil
 }
 
@@ -80,12 +84,12 @@ func TestBuilder_KeepsReleasedDecisionsInBothFormats(t *testing.T) {
 }
 
 func TestBuilder_StoresOneDecisionForAThousandDeployments(t *testing.T) {
-	web, builder := deploymentDecision(t), NewBuilder(Settings{}, true)
-	owner := web.OwnerReferences[0]
-	hash := strings.TrimPrefix(owner.Name, "web-")
+	released, builder := deploymentDecision(t), NewBuilder(Settings{}, true)
+	owner := released.OwnerReferences[0]
+	hash := strings.TrimPrefix(owner.Name, "injected-")
 	for i := range 1000 {
-		renamed := strings.NewReplacer(string(owner.UID), fmt.Sprintf("%036d", i), hash, fmt.Sprintf("h%09d", i), "web", fmt.Sprint("application-", i))
-		spec, err := decodeText(t, `{"kind":"AffinityReplay","spec":{"owners":{"any":[`+renamed.Replace(encode(web))+`]}}}`)
+		renamed := strings.NewReplacer(string(owner.UID), fmt.Sprintf("%036d", i), hash, fmt.Sprintf("h%09d", i), "injected", fmt.Sprint("application-", i))
+		spec, err := decodeText(t, `{"kind":"AffinityReplay","spec":{"owners":{"any":[`+renamed.Replace(encode(released))+`]}}}`)
 		if err != nil {
 			t.Fatal(err)
 		}
