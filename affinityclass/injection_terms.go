@@ -1,0 +1,223 @@
+package affinityclass
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// This file records which requirements an injection added to a Pod's required node affinity, and removes
+// them again, also after someone else has edited the terms.
+
+// AffinityChange replaces a Pod's required node affinity with a narrower one.
+type AffinityChange struct {
+	Before *corev1.NodeSelector `json:"before,omitempty"` // nil if the Pod had none
+	After  *corev1.NodeSelector `json:"-"`                // not recorded, because it is in the Pod's spec
+	// Digest identifies After. Records of the first format lack it.
+	Digest string `json:"digest,omitempty"`
+}
+
+// AddedRequirements describes an injected term as one of the Pod's own terms, followed by requirements.
+type AddedRequirements struct {
+	// Term is an index into the terms of AffinityChange.Before. It is 0 if the Pod had none.
+	Term             int                              `json:"term,omitzero"`
+	MatchExpressions []corev1.NodeSelectorRequirement `json:"matchExpressions,omitempty"`
+	MatchFields      []corev1.NodeSelectorRequirement `json:"matchFields,omitempty"`
+}
+
+// addedRequirements returns an entry for each term of After. origins holds for each of them the index of the
+// term of Before that it extends.
+func (c *AffinityChange) addedRequirements(origins []int) (added []AddedRequirements) {
+	for i, term := range c.After.NodeSelectorTerms {
+		own := c.ownTerm(origins[i])
+		added = append(added, AddedRequirements{
+			Term:             origins[i],
+			MatchExpressions: term.MatchExpressions[len(own.MatchExpressions):],
+			MatchFields:      term.MatchFields[len(own.MatchFields):],
+		})
+	}
+	return added
+}
+
+func digestOf(selector *corev1.NodeSelector) string {
+	text, _ := json.Marshal(selector) // plain data
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// ownTerm returns a term of Before, or an empty one. The index may come from a forged record.
+func (c *AffinityChange) ownTerm(i int) corev1.NodeSelectorTerm {
+	if c.Before == nil || i < 0 || i >= len(c.Before.NodeSelectorTerms) {
+		return corev1.NodeSelectorTerm{}
+	}
+	return c.Before.NodeSelectorTerms[i]
+}
+
+// Limits on the work of matching edited terms with a record. Both are untrusted input.
+const (
+	maxEditedTerms          = 2 * MaxInjectedTerms
+	maxRecordedRequirements = 1024
+)
+
+// recordedTerms is the part of a record that is about the required node affinity.
+type recordedTerms struct {
+	*AffinityChange
+	added []AddedRequirements
+}
+
+// revert returns the required node affinity without the added requirements. It keeps the requirements and
+// terms that others have added since.
+//
+// One of the Pod's own terms becomes one injected term for each alternative of the class. They are merged
+// again only if they all still exist, and differ only in what was added. Otherwise someone has chosen among
+// the alternatives, and removing the class would widen that choice.
+func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector {
+	if c.Digest == "" || c.Digest == digestOf(current) {
+		return c.Before
+	}
+	if current == nil || len(current.NodeSelectorTerms) > maxEditedTerms || !c.isSmall() {
+		return current
+	}
+	terms := current.NodeSelectorTerms
+	positions := c.locate(terms)
+	alternatives := map[int][]int{} // the entries of c.added, by the own term that they extend
+	for entry, added := range c.added {
+		alternatives[added.Term] = append(alternatives[added.Term], entry)
+	}
+
+	reverted, merged := slices.Clone(terms), make([]bool, len(terms))
+	for _, entries := range alternatives {
+		own, ok := c.commonTerm(terms, positions, entries)
+		if !ok {
+			continue
+		}
+		first := positions[entries[0]]
+		if isEmptyTerm(own) && !isEmptyTerm(terms[first]) {
+			return nil // without the class, this term allows every node
+		}
+		reverted[first] = own
+		for _, entry := range entries[1:] {
+			merged[positions[entry]] = true
+		}
+	}
+	result := &corev1.NodeSelector{}
+	for i, term := range reverted {
+		if !merged[i] {
+			result.NodeSelectorTerms = append(result.NodeSelectorTerms, term)
+		}
+	}
+	return result
+}
+
+func (c recordedTerms) isSmall() bool {
+	size := 0
+	for _, added := range c.added {
+		own := c.ownTerm(added.Term)
+		size += 1 + len(own.MatchExpressions) + len(own.MatchFields) + len(added.MatchExpressions) + len(added.MatchFields)
+	}
+	return size <= maxRecordedRequirements
+}
+
+// locate returns for each entry of c.added the index of the term that it became, or -1. It prefers a term that
+// still has the Pod's own requirements too, and then one in the original position.
+func (c recordedTerms) locate(terms []corev1.NodeSelectorTerm) []int {
+	present := make([]requirementSet, len(terms))
+	for i, term := range terms {
+		present[i] = requirementsOf(term)
+	}
+	positions, taken := slices.Repeat([]int{-1}, len(c.added)), make([]bool, len(terms))
+	for _, need := range []struct{ own, position bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
+		for entry, added := range c.added {
+			if positions[entry] >= 0 {
+				continue
+			}
+			wanted := added.requirements()
+			if need.own {
+				maps.Copy(wanted, requirementsOf(c.ownTerm(added.Term)))
+			}
+			for i := range terms {
+				inPlace := i == entry || !need.position
+				if !taken[i] && inPlace && present[i].containsAll(wanted) {
+					positions[entry], taken[i] = i, true
+					break
+				}
+			}
+		}
+	}
+	return positions
+}
+
+// commonTerm returns the term that is left of each of the entries when its added requirements are removed.
+// It returns false if an entry was not found, or if they leave different terms.
+func (c recordedTerms) commonTerm(terms []corev1.NodeSelectorTerm, positions, entries []int) (corev1.NodeSelectorTerm, bool) {
+	var common corev1.NodeSelectorTerm
+	for n, entry := range entries {
+		if positions[entry] < 0 {
+			return common, false
+		}
+		term, added := terms[positions[entry]], c.added[entry]
+		rest := corev1.NodeSelectorTerm{
+			MatchExpressions: withoutFirst(term.MatchExpressions, added.MatchExpressions),
+			MatchFields:      withoutFirst(term.MatchFields, added.MatchFields),
+		}
+		if n == 0 {
+			common = rest
+		} else if !maps.Equal(requirementsOf(common), requirementsOf(rest)) {
+			return common, false
+		}
+	}
+	return common, true
+}
+
+// withoutFirst returns a copy of all without one occurrence of each removed requirement. A second one was
+// added by someone else.
+func withoutFirst(all, removed []corev1.NodeSelectorRequirement) (rest []corev1.NodeSelectorRequirement) {
+	pending := map[string]int{}
+	for _, r := range removed {
+		pending[requirementKey(r)]++
+	}
+	for _, r := range all {
+		if key := requirementKey(r); pending[key] > 0 {
+			pending[key]--
+		} else {
+			rest = append(rest, r)
+		}
+	}
+	return rest
+}
+
+// requirementSet holds the requirements of a term by requirementKey.
+type requirementSet map[string]bool
+
+func requirementKey(r corev1.NodeSelectorRequirement) string {
+	return r.Key + "\x00" + string(r.Operator) + "\x00" + strings.Join(r.Values, "\x00")
+}
+
+func requirementsOf(term corev1.NodeSelectorTerm) requirementSet {
+	set := requirementSet{}
+	for _, r := range term.MatchExpressions {
+		set["label "+requirementKey(r)] = true
+	}
+	for _, r := range term.MatchFields {
+		set["field "+requirementKey(r)] = true
+	}
+	return set
+}
+
+func (a *AddedRequirements) requirements() requirementSet {
+	return requirementsOf(corev1.NodeSelectorTerm{MatchExpressions: a.MatchExpressions, MatchFields: a.MatchFields})
+}
+
+func (s requirementSet) containsAll(other requirementSet) bool {
+	for key := range other {
+		if !s[key] {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,41 @@
+package volume
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// LimitsSpread reports whether a Pod that mounts all of the volumes may be unable to satisfy a spread
+// constraint on the given nodes. The scheduler counts every domain of the nodes, so that is the case if
+// the volumes are out of reach from one domain. It is also the case if they are within reach from fewer
+// than two domains, or than minDomains, because an autoscaler may add the others later.
+//
+// Deprecated: injection relaxes a spread constraint for any bound volume.
+func LimitsSpread(volumes []*corev1.PersistentVolume, constraint *corev1.TopologySpreadConstraint, nodes []*corev1.Node) bool {
+	var limits []func(*corev1.Node) bool
+	for _, volume := range volumes {
+		if reach := reachOf(volume); reach.isLimited() {
+			limits = append(limits, reach.matcher())
+		}
+	}
+	if len(limits) == 0 {
+		return false
+	}
+	all, reachable := map[string]bool{}, map[string]bool{}
+	for _, node := range nodes {
+		domain, labelled := node.Labels[constraint.TopologyKey]
+		if !labelled || reachable[domain] {
+			continue
+		}
+		all[domain] = true
+		if !slices.ContainsFunc(limits, func(reaches func(*corev1.Node) bool) bool { return !reaches(node) }) {
+			reachable[domain] = true
+		}
+	}
+	needed := max(2, len(all))
+	if constraint.MinDomains != nil {
+		needed = max(needed, int(*constraint.MinDomains))
+	}
+	return len(reachable) < needed
+}

@@ -1,0 +1,10 @@
+apiVersion: apps.kruise.io/v1alpha1
+kind: BroadcastJob
+metadata:
+  name: example
+  namespace: shop
+spec:
+  template:
+    metadata: {}
+    spec:
+      nodeSelector: {topology.kubernetes.io/zone: dc1}

@@ -1,0 +1,50 @@
+package decoded
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// ResourceClaim holds the field of a PodResourceClaim that is evaluated.
+type ResourceClaim struct {
+	// Name is set for an existing claim. One from a template is new, and belongs to one Pod.
+	Name string `json:"resourceClaimName,omitempty"`
+}
+
+// DomainTie returns a field that may limit the Pod to some domains of a topology, for a reason that a spread
+// constraint does not count, or "". Node constraints and taints are counted. It does not consider Claims, which
+// need a read.
+func (s *Spec) DomainTie() string {
+	var with *corev1.PodAffinity
+	var without *corev1.PodAntiAffinity
+	if s.Affinity != nil {
+		with, without = s.Affinity.PodAffinity, s.Affinity.PodAntiAffinity
+	}
+	isHard := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable != corev1.ScheduleAnyway }
+	switch {
+	case with != nil && len(with.RequiredDuringSchedulingIgnoredDuringExecution) > 0:
+		return "spec.affinity.podAffinity"
+	case without != nil && len(without.RequiredDuringSchedulingIgnoredDuringExecution) > 0:
+		return "spec.affinity.podAntiAffinity"
+	case slices.ContainsFunc(s.TopologySpreadConstraints, isHard):
+		return "spec.topologySpreadConstraints"
+	case slices.ContainsFunc(s.ResourceClaims, func(claim ResourceClaim) bool { return claim.Name != "" }):
+		return "spec.resourceClaims"
+	case s.SchedulingGroup != nil:
+		return "spec.schedulingGroup"
+	case len(s.SchedulingGates) > 0: // whoever removes a gate may add constraints first
+		return "spec.schedulingGates"
+	}
+	return ""
+}
+
+// SetTies sets the fields that DomainTie reads besides the Pod's constraints, and its claims.
+func SetTies(spec *Spec, from *corev1.PodSpec) {
+	spec.Claims, spec.ResourceClaims, spec.SchedulingGroup = claimsOf(from.Volumes), nil, from.SchedulingGroup
+	for _, claim := range from.ResourceClaims {
+		if claim.ResourceClaimName != nil {
+			spec.ResourceClaims = append(spec.ResourceClaims, ResourceClaim{*claim.ResourceClaimName})
+		}
+	}
+}
