@@ -5,10 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -52,7 +49,7 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 		})
 	}
 
-	for _, command := range documentedCommands(t, "## Disable enforcement") {
+	for _, command := range harness.OutageCommands(t, "## Disable enforcement") {
 		runKubectl(t, command)
 		waitForOutcome(t, shop, admitted)
 		restoreEnforcement(t)
@@ -107,7 +104,7 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 		return fmt.Errorf("no ReplicaSet has failed yet")
 	})
 	service.add(platform.Server, installed.URL)
-	for _, command := range documentedCommands(t, "## After an outage") {
+	for _, command := range harness.OutageCommands(t, "## After an outage") {
 		runKubectl(t, command+" --namespace="+namespace)
 	}
 	// After so short an outage the rejected ReplicaSet soon retries by itself, so its Pods prove nothing.
@@ -222,32 +219,6 @@ func namedRelease(namespace, name string, values any) *unstructured.Unstructured
 		"metadata": map[string]any{"namespace": namespace, "name": name},
 	}}
 	return release
-}
-
-// documentedCommands returns the shell commands under a heading of docs/operations/outages.md.
-func documentedCommands(t *testing.T, heading string) []string {
-	t.Helper()
-	root, err := controlplane.Root()
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(filepath.Join(root, "docs/operations/outages.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, found := strings.Cut(string(text), "\n"+heading)
-	if !found {
-		t.Fatalf("docs/operations/outages.md has no heading %s", heading)
-	}
-	section, _, _ = strings.Cut(section, "\n#")
-	var commands []string
-	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(section, -1) {
-		commands = append(commands, strings.Split(block[1], "\n")...)
-	}
-	if len(commands) == 0 {
-		t.Fatalf("docs/operations/outages.md has no command under %s", heading)
-	}
-	return commands
 }
 
 // runKubectl runs a documented command as an administrator.

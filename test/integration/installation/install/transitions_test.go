@@ -145,6 +145,23 @@ func TestFailStatic_Transitions(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "failStatic does not cover this Pod") {
 		t.Errorf("a Pod of a platform namespace that stayed in the scope: got %v, want a denial by the policy", err)
 	}
+
+	t.Run("the documented commands disable and restore enforcement", func(t *testing.T) {
+		u := newInstaller(t)
+		deleteWebhooks := harness.OutageCommands(t, "## Disable enforcement")[1]
+		for _, command := range append([]string{deleteWebhooks}, harness.OutageCommands(t, "### Disable fail-static")...) {
+			u.kubectl(strings.Fields(command)[1:]...)
+		}
+		for _, namespace := range []string{podstream.Fenced, "platform-a"} {
+			harness.Eventually(t, func() error {
+				return cluster.Client.Create(t.Context(), podInZone(namespace, "dc1", nil), client.DryRunAll)
+			})
+		}
+		restore := strings.Replace(harness.OutageCommands(t, "## Restore enforcement")[0], "charts/"+platform.Server, currentChart, 1)
+		_, err := u.try("", "helm", strings.Fields(restore)[1:]...)
+		must(t, err)
+		podstream.WaitUntilEnforced(t, cluster.Client, append(podstream.Violating(), podstream.Selecting(podstream.Fenced)))
+	})
 }
 
 func (u *installer) checkRefused(text string, flags ...string) {
