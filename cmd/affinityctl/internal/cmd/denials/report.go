@@ -5,6 +5,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -48,6 +49,8 @@ type Denial struct {
 	State   State       `json:"state,omitempty"`
 	// Advice is set if the problem is current. It reflects the cluster as it is now.
 	audit.Advice
+
+	groups map[string]string // the API group of each of the Objects, if its Event has one
 }
 
 // State reports whether the problem behind an Event still exists: Current, Resolved or Unknown.
@@ -68,7 +71,7 @@ func (r *Report) add(e *corev1.Event) {
 	if !known {
 		at = len(r.Denials)
 		r.indexes[key] = at
-		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message, Verdict: source.EventVerdict(e), State: StateUnknown})
+		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message, Verdict: source.EventVerdict(e), State: StateUnknown, groups: map[string]string{}})
 	}
 	d := &r.Denials[at]
 	first, last := e.FirstTimestamp.UTC().Format(time.RFC3339), e.LastTimestamp.UTC().Format(time.RFC3339)
@@ -85,7 +88,12 @@ func (r *Report) add(e *corev1.Event) {
 		r.listed[object] = true
 		d.Objects = append(d.Objects, name)
 	}
+	if version := e.InvolvedObject.APIVersion; version != "" {
+		d.groups[name] = groupOf(short(version))
+	}
 }
+
+func groupOf(apiVersion string) string { return schema.FromAPIVersionAndKind(apiVersion, "").Group }
 
 // mergeByWorkload keeps only the newest message of each workload and reason, because a message may name
 // one Pod or node. The denials must be sorted, newest first.

@@ -65,10 +65,15 @@ func (p *presentVerdicts) stateOf(d *Denial) State {
 // from templates that are not known, so its problem is never reported as resolved.
 func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	kind, name, _ := strings.Cut(object, "/")
+	group, hasGroup := d.groups[object]
+	isObject := func(o audit.Object) bool {
+		sameGroup := !hasGroup || o.APIVersion == "" || groupOf(o.APIVersion) == group
+		return sameGroup && o.Kind == kind && o.Name == name
+	}
 	found, lacksPods := false, false
 	for _, s := range p.byNamespace[d.Namespace] {
-		same := s.Object.Kind == kind && s.Object.Name == name
-		child := s.Workload.Object.Kind == kind && s.Workload.Object.Name == name // one of its Pods, ReplicaSets or Jobs
+		same := isObject(s.Object)
+		child := isObject(s.Workload.Object) // one of its Pods, ReplicaSets or Jobs
 		switch {
 		case (same || child) && repeats(d, s):
 			d.Advice = s.Advice()
@@ -82,7 +87,7 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 		found = found || same
 		lacksPods = lacksPods || (same || child) && s.Missing+s.Workload.Observed.Gated > 0 // the Pods that are sent may differ from the template
 	}
-	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind })
+	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind && (!hasGroup || r.Group == group) })
 	if at < 0 || lacksPods || !source.IsVerdictReason(d.Reason) || dependsOnCreation(d.Reason) {
 		return StateUnknown
 	}
