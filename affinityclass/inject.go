@@ -51,6 +51,7 @@ func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
 	in.spread(classes)
 	if in.terms != required {
 		in.added.NodeAffinity = &AffinityChange{Before: required, After: in.terms, Digest: digestOf(in.terms)}
+		in.added.Requirements = in.added.NodeAffinity.addedRequirements(in.origins)
 	}
 	if a := &in.added; a.NodeAffinity == nil && len(a.NodeSelector)+len(a.Tolerations)+len(a.Preferred)+len(a.TopologySpread) == 0 {
 		return nil, nil
@@ -67,6 +68,7 @@ type injector struct {
 	pod         *corev1.Pod
 	selector    map[string]string
 	terms       *corev1.NodeSelector
+	origins     []int // for each term, the index of the Pod's own term that it extends; nil until one changes
 	tolerations []corev1.Toleration
 	added       Injection
 	allowance   nodeset.Allowance
@@ -101,14 +103,13 @@ func (in *injector) narrow(class *Class) error {
 		in.added.NodeSelector = withPair(in.added.NodeSelector, p.key, p.value)
 	}
 	if class.terms != nil && !in.implies(in.terms, *class.terms) {
-		narrowed, err := in.narrowTerms(class)
+		possible, err := in.narrowTerms(class)
 		if err != nil {
 			return err
 		}
-		if len(narrowed.NodeSelectorTerms) == 0 {
+		if !possible {
 			return contradiction()
 		}
-		in.terms = narrowed
 	}
 	if changed := len(in.selector) != len(selector) || in.terms != terms; changed && in.terms != nil && in.matchesNothing(in.terms) {
 		return contradiction()
@@ -116,42 +117,62 @@ func (in *injector) narrow(class *Class) error {
 	return nil
 }
 
-// narrowTerms combines each of the Pod's terms with each of the class's. A Pod term that is already
-// inside the class is kept as it is, and combinations that match no node are dropped.
-func (in *injector) narrowTerms(class *Class) (*corev1.NodeSelector, error) {
+// narrowTerms combines each of the Pod's terms with each of the class's, and reports whether some result can
+// match a node. A Pod term that is already inside the class is kept as it is.
+func (in *injector) narrowTerms(class *Class) (possible bool, _ error) {
 	own := []corev1.NodeSelectorTerm{{}} // no required affinity: start from a term without requirements
 	if in.terms != nil {
 		own = in.terms.NodeSelectorTerms
 	}
-	narrowed, changed := &corev1.NodeSelector{}, false
-	for _, mine := range own {
-		if in.terms != nil && (isEmptyTerm(mine) || in.termIsInside(mine, class)) {
-			narrowed.NodeSelectorTerms = append(narrowed.NodeSelectorTerms, mine)
-			continue
+	var narrowed []corev1.NodeSelectorTerm
+	var origins []int
+	changed := false
+	for i, mine := range own {
+		results, matches := []corev1.NodeSelectorTerm{mine}, true
+		if in.terms == nil || !isEmptyTerm(mine) && !in.termIsInside(mine, class) {
+			results, matches = in.combine(mine, class)
+			changed = true
 		}
-		changed = true
-		for _, theirs := range class.selector.NodeSelectorTerms {
-			both := corev1.NodeSelectorTerm{
-				MatchExpressions: appendMissing(mine.MatchExpressions, theirs.MatchExpressions),
-				MatchFields:      appendMissing(mine.MatchFields, theirs.MatchFields),
-			}
-			if !isEmptyTerm(theirs) && !in.matchesNothing(selectorOf(both)) {
-				narrowed.NodeSelectorTerms = append(narrowed.NodeSelectorTerms, both)
-			}
+		origin := i
+		if in.origins != nil {
+			origin = in.origins[i]
 		}
-		if len(narrowed.NodeSelectorTerms) > MaxInjectedTerms {
-			break
+		narrowed, origins = append(narrowed, results...), append(origins, slices.Repeat([]int{origin}, len(results))...)
+		possible = possible || matches
+		if changed && len(narrowed) > MaxInjectedTerms {
+			return false, &InjectionError{Class: class.name, message: fmt.Sprintf(
+				"combining the Pod's %d required node affinity terms with the %d of AffinityClass %q gives more than the limit of %d",
+				len(own), len(class.selector.NodeSelectorTerms), class.name, MaxInjectedTerms)}
 		}
 	}
-	switch {
-	case !changed:
-		return in.terms, nil
-	case len(narrowed.NodeSelectorTerms) > MaxInjectedTerms:
-		return nil, &InjectionError{Class: class.name, message: fmt.Sprintf(
-			"combining the Pod's %d required node affinity terms with the %d of AffinityClass %q gives more than the limit of %d",
-			len(own), len(class.selector.NodeSelectorTerms), class.name, MaxInjectedTerms)}
+	if changed {
+		in.terms, in.origins = &corev1.NodeSelector{NodeSelectorTerms: narrowed}, origins
 	}
-	return narrowed, nil
+	return possible, nil
+}
+
+// combine returns the combinations of a Pod term with the class's terms that can match a node. If there is
+// none, it returns one that matches nothing, and false. The Pod's term then stays in the spec, where other
+// webhooks extend it, and it applies again under another class.
+func (in *injector) combine(mine corev1.NodeSelectorTerm, class *Class) ([]corev1.NodeSelectorTerm, bool) {
+	var possible, impossible []corev1.NodeSelectorTerm
+	for _, theirs := range class.selector.NodeSelectorTerms {
+		both := corev1.NodeSelectorTerm{
+			MatchExpressions: appendMissing(mine.MatchExpressions, theirs.MatchExpressions),
+			MatchFields:      appendMissing(mine.MatchFields, theirs.MatchFields),
+		}
+		switch {
+		case isEmptyTerm(theirs):
+		case in.matchesNothing(selectorOf(both)):
+			impossible = append(impossible, both)
+		default:
+			possible = append(possible, both)
+		}
+	}
+	if len(possible) == 0 {
+		return impossible[:min(1, len(impossible))], false
+	}
+	return possible, true
 }
 
 // termIsInside reports whether a Pod term implies the class's terms. It first looks for a class term

@@ -1,8 +1,6 @@
 package affinityclass
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"maps"
 	"slices"
 
@@ -31,26 +29,17 @@ type Injection struct {
 	ReplacedTolerations []corev1.Toleration `json:"replacedTolerations,omitempty"`
 	// NodeAffinity is set if the required node affinity changes.
 	NodeAffinity *AffinityChange `json:"nodeAffinity,omitempty"`
+	// Requirements has an entry for each term of NodeAffinity.After. Records of the first two formats lack it.
+	Requirements []AddedRequirements `json:"requirements,omitempty"`
 	// Preferred terms are to be appended to the preferred node affinity.
 	Preferred []corev1.PreferredSchedulingTerm `json:"preferred,omitempty"`
 	// TopologySpread constraints are to be appended to spec.topologySpreadConstraints.
 	TopologySpread []corev1.TopologySpreadConstraint `json:"topologySpread,omitempty"`
 	// Workload, if set, is the value of the WorkloadLabel that those constraints select.
 	Workload string `json:"workload,omitempty"`
-}
-
-// AffinityChange replaces a Pod's required node affinity with a narrower one.
-type AffinityChange struct {
-	Before *corev1.NodeSelector `json:"before,omitempty"` // nil if the Pod had none
-	After  *corev1.NodeSelector `json:"-"`                // not recorded, because it is in the Pod's spec
-	// Digest identifies After. Records of the first format lack it.
-	Digest string `json:"digest,omitempty"`
-}
-
-func digestOf(selector *corev1.NodeSelector) string {
-	text, _ := json.Marshal(selector) // plain data
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:8])
+	// SpreadRelaxedBy is the field that may tie the Pod to a domain, if the admission server has therefore
+	// turned a DoNotSchedule constraint into ScheduleAnyway. It is not recorded.
+	SpreadRelaxedBy string `json:"-"`
 }
 
 // Limits on a record, which is untrusted input. A class adds at most 16 items to a list.
@@ -75,11 +64,12 @@ func RecordedInjection(annotations map[string]string) *Injection {
 }
 
 // Record returns the value of the InjectedAnnotation in at most room bytes, or "" if nothing fits. A
-// record that is too long first loses the Pod's original node affinity, and then all but the classes.
+// record that is too long first loses the added requirements, then the Pod's original node affinity, and
+// then all but the classes.
 func (i *Injection) Record(room int) string {
-	short := *i
-	short.NodeAffinity = nil
-	for _, version := range []*Injection{i, &short, {Classes: i.Classes, Sources: i.Sources, Node: i.Node}} {
+	shorter, short := *i, *i
+	shorter.Requirements, short.Requirements, short.NodeAffinity = nil, nil, nil
+	for _, version := range []*Injection{i, &shorter, &short, {Classes: i.Classes, Sources: i.Sources, Node: i.Node}} {
 		if text, _ := json.Marshal(version, json.Deterministic(true)); len(text) <= min(room, maxRecordBytes) { // plain data
 			return string(text)
 		}
@@ -112,8 +102,8 @@ func (i *Injection) Apply(pod *corev1.Pod) {
 }
 
 // Revert removes the injection from a Pod. Like Apply, it is safe on a shallow copy, and a nil
-// Injection changes nothing. It keeps required node affinity that was replaced after the injection,
-// as the DaemonSet controller does.
+// Injection changes nothing. It keeps what others have added since, and required node affinity that
+// they have replaced, as the DaemonSet controller does.
 func (i *Injection) Revert(pod *corev1.Pod) {
 	if i == nil {
 		return
@@ -134,9 +124,9 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 		pod.Labels = maps.Clone(pod.Labels)
 		delete(pod.Labels, WorkloadLabel)
 	}
-	if change := i.NodeAffinity; change != nil &&
-		(change.Digest == "" || change.Digest == digestOf(nodeAffinityOf(spec).RequiredDuringSchedulingIgnoredDuringExecution)) {
-		copyNodeAffinity(spec).RequiredDuringSchedulingIgnoredDuringExecution = change.Before
+	if i.NodeAffinity != nil {
+		required := &copyNodeAffinity(spec).RequiredDuringSchedulingIgnoredDuringExecution
+		*required = recordedTerms{i.NodeAffinity, i.Requirements}.revert(*required)
 		pruneAffinity(spec)
 	}
 	if len(i.Preferred) > 0 {

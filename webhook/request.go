@@ -34,6 +34,9 @@ type request[T any] struct {
 	Object      *T             `json:"object"`
 	OldObject   *T             `json:"oldObject"`
 	DryRun      bool           `json:"dryRun"`
+	Options     struct {
+		FieldManager string `json:"fieldManager"`
+	} `json:"options"`
 
 	size int64  // the most memory that the request can take, in bytes
 	body []byte // the undecoded AdmissionReview; valid until the response is sent

@@ -8,7 +8,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"k8s.io/apimachinery/pkg/api/validate/content"
 
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -39,16 +38,7 @@ func warnAboutRollback(req *request[jsontext.Value], updated *review.Request, ve
 // mayBeRollback reports whether an update replaces the Pod template and names no field manager.
 // "kubectl rollout undo" names none, unlike kubectl apply, kubectl edit, Helm, Flux and Argo CD.
 func mayBeRollback(req *request[jsontext.Value], updated *review.Request) bool {
-	var envelope struct {
-		Request struct {
-			Options struct {
-				FieldManager string `json:"fieldManager"`
-			} `json:"options"`
-			Object    bounded.Unread `json:"object"`
-			OldObject bounded.Unread `json:"oldObject"`
-		} `json:"request"`
-	}
-	if bounded.Unmarshal(req.body, &envelope, objectDepth) != nil || envelope.Request.Options.FieldManager != "" {
+	if req.Options.FieldManager != "" {
 		return false
 	}
 	kind := updated.Template.Owner.GroupKind

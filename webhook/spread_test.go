@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// spreadingReviewer injects a class that spreads over zones. Claims that start with "zonal" are bound
-// to a volume in one zone, and the claim "unreadable" cannot be read.
+// spreadingReviewer injects a class that spreads over zones. The claim zonal-db-2 is bound
+// to a volume in one zone, and unreadable-db-2 cannot be read.
 func spreadingReviewer() *review.Reviewer {
 	class := &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "eu", map[string]string{"region": "eu"}
@@ -31,9 +31,9 @@ func spreadingReviewer() *review.Reviewer {
 		State: review.NotAsked{},
 		BoundVolumes: func(_ context.Context, _ string, claims []string) ([]*corev1.PersistentVolume, error) {
 			switch {
-			case slices.Contains(claims, "unreadable"):
+			case slices.Contains(claims, "unreadable-db-2"):
 				return nil, errors.New("timeout")
-			case slices.Contains(claims, "zonal") || slices.Contains(claims, "zonal-db-2"):
+			case slices.Contains(claims, "zonal-db-2"):
 				return []*corev1.PersistentVolume{{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{corev1.LabelTopologyZone: "a"}}}}, nil
 			}
 			return nil, nil
@@ -41,26 +41,40 @@ func spreadingReviewer() *review.Reviewer {
 	})
 }
 
-func TestMutatePod_RelaxesSpreadForBoundOrUnreadClaims(t *testing.T) {
+func TestMutatePod_SpreadIsHardOnlyWithoutOtherTies(t *testing.T) {
 	claim := func(name string) string { return fmt.Sprintf(`{"persistentVolumeClaim":{"claimName":%q}}`, name) }
+	volumes := func(list string) string { return `"volumes":[` + list + `]` }
+	const term = `{"topologyKey":"rack","labelSelector":{}}`
 	config := newServer(releaseInDC1).config
 	config.Reviewer = spreadingReviewer()
 	for name, tt := range map[string]struct {
-		volumes string
-		hard    bool
+		spec string
+		hard bool
 	}{
-		"no claim":         {`{"emptyDir":{}}`, true},
-		"unbound":          {claim("new"), true},
-		"bound":            {`{"emptyDir":{}},` + claim("new") + "," + claim("zonal"), false},
-		"unreadable":       {claim("unreadable"), false},
-		"too many claims":  {strings.Repeat(claim("new")+",", 200) + claim("new"), false},
-		"too many volumes": {strings.Repeat("{},", bounded.Elements) + claim("new"), false},
+		"volumes on any node":    {volumes(`{"emptyDir":{}},{"projected":{}},{"secret":{}}`), true},
+		"own unbound claim":      {volumes(claim("new-db-2")), true},
+		"shared unbound claim":   {volumes(claim("new")), false},
+		"bound claim":            {volumes(`{"emptyDir":{}},` + claim("new-db-2") + "," + claim("zonal-db-2")), false},
+		"unreadable claim":       {volumes(claim("unreadable-db-2")), false},
+		"too many claims":        {volumes(strings.Repeat(claim("new-db-2")+",", 200) + claim("new-db-2")), false},
+		"too many volumes":       {volumes(strings.Repeat(`{"emptyDir":{}},`, bounded.Elements) + claim("new-db-2")), false},
+		"ephemeral volume":       {volumes(`{"ephemeral":{}}`), false},
+		"unknown kind of volume": {volumes(`{"hologram":{}}`), false},
+		"required affinity":      {`"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[` + term + `]}}`, false},
+		"required anti-affinity": {`"affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[` + term + `]}}`, false},
+		"preferred affinity":     {`"affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":1,"podAffinityTerm":` + term + `}]}}`, true},
+		"own hard spread":        {`"topologySpreadConstraints":[{"topologyKey":"rack","whenUnsatisfiable":"DoNotSchedule"}]`, false},
+		"own soft spread":        {`"topologySpreadConstraints":[{"topologyKey":"rack","whenUnsatisfiable":"ScheduleAnyway"}]`, true},
+		"shared device":          {`"resourceClaims":[{"name":"gpu","resourceClaimName":"shared"}]`, false},
+		"own device":             {`"resourceClaims":[{"name":"gpu","resourceClaimTemplateName":"each"}]`, true},
+		"scheduling group":       {`"schedulingGroup":{"podGroupName":"gang"}`, false},
+		"scheduling gate":        {`"schedulingGates":[{"name":"queue"}]`, false},
 	} {
-		body := admissionReview("", "v1", "pods", `"CREATE","object":{"metadata":{"name":"a","labels":{"affinity.cozystack.io/workload":"db"}},"spec":{"volumes":[`+tt.volumes+`]}}`)
+		body := admissionReview("", "v1", "pods", `"CREATE","object":{"metadata":{"name":"db-2","labels":{"affinity.cozystack.io/workload":"db"}},"spec":{`+tt.spec+`}}`)
 		got := decodeResponse(t, post(t, webhook.MutatePod(config), body))
 		patch := string(got.Patch)
-		if !got.Allowed || !strings.Contains(patch, corev1.LabelTopologyZone) ||
-			strings.Contains(patch, "DoNotSchedule") != tt.hard || strings.Contains(patch, "minDomains") != tt.hard {
+		isHard := strings.Contains(patch, `"topologyKey":"`+corev1.LabelTopologyZone+`","whenUnsatisfiable":"DoNotSchedule"`)
+		if !got.Allowed || !strings.Contains(patch, corev1.LabelTopologyZone) || isHard != tt.hard || strings.Contains(patch, "minDomains") != tt.hard {
 			t.Errorf("%s: allowed=%t with patch %s", name, got.Allowed, patch)
 		}
 	}

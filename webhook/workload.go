@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -65,6 +66,7 @@ func MutateWorkload(config Config) http.Handler {
 		if req.Operation == opUpdate {
 			old = *req.OldObject
 		}
+		ctx = decoded.WithFieldManager(ctx, req.Options.FieldManager)
 		mutation, err := config.Reviewer.MutateTemplate(ctx, req.Namespace, req.Resource.Group, *req.Object, old, time.Now())
 		if err != nil {
 			return response{}, err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
@@ -150,4 +151,19 @@ func (r reach) String() string {
 		alternatives = append(alternatives, strings.Join(parts, ","))
 	}
 	return bounded.Shorten(strings.Join(alternatives, " or "), maxLocationBytes)
+}
+
+// isLimited reports whether some nodes may be unable to mount the volume.
+func (r reach) isLimited() bool { return r.affinity != nil || len(r.zones) > 0 }
+
+// matcher returns a function that reports whether a node can mount the volume.
+func (r reach) matcher() func(*corev1.Node) bool {
+	if r.affinity == nil {
+		return r.inZones
+	}
+	selector := nodeaffinity.NewLazyErrorNodeSelector(r.affinity)
+	return func(node *corev1.Node) bool {
+		matches, _ := selector.Match(node) // an invalid term matches no node
+		return matches && r.inZones(node)
+	}
 }

@@ -151,6 +151,7 @@ func operators() []Entry {
 	entries = append(entries, publicChartEntries()...)
 	entries = append(entries, cozystackEntries()...)
 	entries = append(entries, podlessEntries()...)
+	entries = append(entries, templateEntries(kruiseGroup, perNodeKinds...)...)
 	entries = append(entries, templateEntries("postgresql.cnpg.io", "Pooler")...)
 	entries = append(entries, templateEntries("serving.knative.dev", "Service", "Configuration")...)
 	entries = append(entries, templateEntries("kubevirt.io", "VirtualMachineInstanceReplicaSet")...)

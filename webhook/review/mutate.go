@@ -2,7 +2,6 @@ package review
 
 import (
 	"context"
-	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/advise"
@@ -46,13 +45,15 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 }
 
 // planInjection plans from cached data. Validation reads live data before it denies, so a plan that would
-// end in a denial is made again from live data.
+// end in a denial is made again from live data. So is one for a Pod whose class may have just changed.
 func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Description, inject.Plan) {
 	cached := reads.Cached(reads.Owners(req))
 	plan := inject.Classes(cached)
 	// A DaemonSet is written rarely, and a class missed through a stale cache would stay missing.
 	alwaysLive := req.Kind == gather.TemplateWrite && req.IsDaemonSetTemplate()
-	if cached.Policy == nil || !alwaysLive && !inject.WouldBeDenied(cached, &plan) {
+	mayBeOutdated := cached.Injects && cached.ClassMayBeOutdated()
+	needsLive := cached.Policy != nil && (alwaysLive || mayBeOutdated || inject.WouldBeDenied(cached, &plan))
+	if !needsLive {
 		return cached, plan
 	}
 	live := reads.Live(cached)
@@ -60,42 +61,6 @@ func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Descriptio
 		return cached, plan
 	}
 	return live, inject.Classes(live)
-}
-
-// MutateTemplate returns the changes to a workload, given as JSON. old is nil for a create. Only the
-// Patch and Warnings of the result are set, and the patch applies to the workload.
-func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, object, old []byte, now time.Time) (m Mutation, err error) {
-	submitted, err := NewTemplate(namespace, group, object)
-	if err != nil || !inject.WritesTemplate(submitted.Template.Owner) {
-		return m, err
-	}
-	submitted.Now = now
-	req := submitted.as(gather.TemplateWrite)
-	var before *gather.Request
-	if old != nil {
-		stored, err := NewTemplate(namespace, group, old)
-		if err != nil {
-			return m, err
-		}
-		before = stored.as(gather.PodTemplate)
-	}
-
-	change := inject.TemplateChange{Undetermined: true}
-	if before == nil || inject.TemplateCanChange(req, before, old) {
-		d, plan := planInjection(r.pods.Begin(ctx, namespace), req)
-		change = inject.TemplatePatch(d, &plan)
-		if change.Removed {
-			m.Warnings = []string{advise.InjectionRemoved(d)}
-		}
-	}
-	m.Patch = change.Patch
-	if change.Undetermined && before != nil {
-		m.Patch = inject.Restore(&req.Pod, &before.Pod)
-	}
-	for i := range m.Patch {
-		m.Patch[i].Path = "/spec/template" + m.Patch[i].Path
-	}
-	return m, nil
 }
 
 // Restore returns the patch for an update that drops what was injected into the stored Pod or template.

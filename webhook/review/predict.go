@@ -78,7 +78,7 @@ func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, 
 		Constraints: affinityclass.ConstraintsOf(&pod.Spec), NodeName: pod.Spec.NodeName, Tolerations: pod.Spec.Tolerations,
 		SchedulingGates: pod.Spec.SchedulingGates, TopologySpreadConstraints: pod.Spec.TopologySpreadConstraints,
 	}
-	decoded.SetClaims(&req.Pod.Spec, pod.Spec.Volumes)
+	decoded.SetTies(&req.Pod.Spec, &pod.Spec)
 	req.Devices = func() []string { return fixbuilder.DevicesOf(&pod.Spec) }
 	if name := pod.Spec.RuntimeClassName; name != nil {
 		req.Pod.Spec.RuntimeClassName = *name

@@ -57,7 +57,8 @@ type Options struct {
 	// namespace is denied for naming it. It returns nil if the node does not exist.
 	ReadNode func(ctx context.Context, namespace, name string) (*corev1.Node, error)
 	// BoundVolumes returns the volumes that claims are bound to. It is called before a DoNotSchedule
-	// spread constraint is injected into a Pod with claims. If it is nil, no claim is bound.
+	// spread constraint is injected into a Pod with claims of its own. A volume or an error makes the
+	// constraint ScheduleAnyway. If it is nil, no claim is bound.
 	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
 	policy.Binary
 	// State is used for required binary affinity and for previews. NotAsked turns both off.

@@ -2,12 +2,10 @@ package decisions
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -23,17 +21,10 @@ type Decider struct {
 	Labels  review.LabelSet // the derived labels that the server sets
 }
 
-var errUnknownClaims = errors.New("the claims of a future Pod are not known")
-
 // Decide returns what the server would do with the sample's next Pod under a policy, or the reason why
 // that cannot be replayed. The Pod has no creator, so no exemption contributes to a decision.
 func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, policies *policy.Snapshot, owners lineage.Getter) (*Decision, Reason) {
-	options := d.Options
-	// One decision serves Pods with different claims, so their spread must not strand any volume.
-	options.BoundVolumes = func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) {
-		return nil, errUnknownClaims
-	}
-	reviewer := review.New(review.Files(owners), fixedPolicy{policies}, options)
+	reviewer := review.New(review.Files(owners), fixedPolicy{policies}, d.Options)
 	request := &review.Request{Namespace: namespace, Pod: s.newPod(), Mode: policy.Deny, Now: time.Now()}
 	mutation := reviewer.Mutate(ctx, request, d.Labels)
 	labels := maps.Clone(mutation.Pod.Metadata.Labels)

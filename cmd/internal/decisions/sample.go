@@ -36,8 +36,9 @@ type Sample struct {
 	ID    string // equal for the samples with the same Input
 	Owner types.UID
 	Size  int // in bytes of JSON
-	// HasClaims is set if some Pod with this ID mounts a PersistentVolumeClaim.
-	HasClaims bool
+	// MayBeTied is set if a volume or another field may tie some Pod with this ID to a domain. The policies do not
+	// compare those fields, so the decision then has no hard spread constraint.
+	MayBeTied bool
 
 	input    Input
 	labels   map[string]string // all of them, for exemptions and revisions
@@ -66,7 +67,10 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 		return nil, NodeName
 	}
 
-	s := &Sample{Owner: meta.OwnerReferences[0].UID, HasClaims: len(stored.Spec.Claims) > 0, labels: map[string]string{}, injected: record != nil}
+	own := stored.Spec
+	own.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
+	mayBeTied := len(own.Claims) > 0 || own.DomainTie() != ""
+	s := &Sample{Owner: meta.OwnerReferences[0].UID, MayBeTied: mayBeTied, labels: map[string]string{}, injected: record != nil}
 	maps.Copy(s.labels, pod.Labels)
 	delete(s.labels, policy.ClassLabel) // it is derived again, because the class may have changed
 	s.input = Input{OwnerReferences: meta.OwnerReferences, Class: meta.Annotations[policy.ClassAnnotation], Labels: map[string]string{}, Before: placementOf(&pod.Spec)}
@@ -86,12 +90,12 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 }
 
 // Sample returns a sample from which the decision can be made again when its Pods are gone. It has only
-// the labels that the decision names. It is assumed to mount a claim unless the decision shows otherwise.
+// the labels that the decision names. It is assumed to be tied to a domain unless the decision shows otherwise.
 func (d *Decision) Sample() *Sample {
-	s := &Sample{Owner: d.OwnerReferences[0].UID, HasClaims: true, input: d.Input, labels: map[string]string{}, injected: d.Record != ""}
+	s := &Sample{Owner: d.OwnerReferences[0].UID, MayBeTied: true, input: d.Input, labels: map[string]string{}, injected: d.Record != ""}
 	for _, constraint := range d.AddSpread {
 		if constraint.WhenUnsatisfiable == corev1.DoNotSchedule {
-			s.HasClaims = false
+			s.MayBeTied = false
 		}
 		if constraint.LabelSelector != nil {
 			maps.Copy(s.labels, constraint.LabelSelector.MatchLabels) // for the label of the revision
@@ -135,10 +139,11 @@ func (s *Sample) newPod() review.Pod {
 	pod.Spec.Constraints = affinityclass.ConstraintsOf(&corev1.PodSpec{NodeSelector: in.Before.NodeSelector, Affinity: &corev1.Affinity{NodeAffinity: in.Before.NodeAffinity}})
 	pod.Spec.Tolerations = in.Before.Tolerations
 	for _, key := range in.SpreadKeys {
-		pod.Spec.TopologySpreadConstraints = append(pod.Spec.TopologySpreadConstraints, corev1.TopologySpreadConstraint{TopologyKey: key})
+		constraint := corev1.TopologySpreadConstraint{TopologyKey: key, WhenUnsatisfiable: corev1.ScheduleAnyway} // MayBeTied covers a hard one
+		pod.Spec.TopologySpreadConstraints = append(pod.Spec.TopologySpreadConstraints, constraint)
 	}
-	if s.HasClaims {
-		_ = pod.Spec.Claims.UnmarshalJSON([]byte(`[{"persistentVolumeClaim":{"claimName":"any"}}]`)) // it never fails
+	if s.MayBeTied {
+		_ = pod.Spec.Claims.UnmarshalJSON([]byte(`[{"persistentVolumeClaim":{"claimName":"shared"}}]`)) // it never fails
 	}
 	return pod
 }

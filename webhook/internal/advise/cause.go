@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decide"
@@ -43,8 +44,11 @@ func newAdviser(d *gather.Description) *adviser {
 	if d.Template == nil || d.Defaulted {
 		a.written.Spec.Tolerations = slices.DeleteFunc(slices.Clone(a.written.Spec.Tolerations), a.isAutomatic)
 	}
-	if d.Template == nil && a.isDaemonSet() {
+	if d.Template == nil && a.isPerNode() {
 		setRequiredTerms(&a.written, nil) // the controller has replaced them with the name of a node
+		if !a.isDaemonSet() {
+			a.written.Spec.NodeName = ""
+		}
 	}
 	a.unpinned = a.written
 	return a
@@ -61,11 +65,27 @@ func onceOrNothing[T any](list func() []T) func() []T {
 func (a *adviser) isAutomatic(t corev1.Toleration) bool {
 	const defaultSeconds = 300
 	hasDefaultSeconds := t.TolerationSeconds != nil && *t.TolerationSeconds == defaultSeconds
-	return strings.HasPrefix(t.Key, "node.kubernetes.io/") && (a.isDaemonSet() || hasDefaultSeconds)
+	return strings.HasPrefix(t.Key, "node.kubernetes.io/") && (a.isPerNode() || hasDefaultSeconds)
 }
 
 func (a *adviser) isDaemonSet() bool {
 	return a.IsDaemonSetTemplate() || a.IsDaemonSetPod()
+}
+
+// isPerNode reports whether the Pod's controller chooses nodes from its template, and creates a Pod for each. An
+// unknown controller counts if it pins its Pod in the way that the DaemonSet controller does.
+func (a *adviser) isPerNode() bool {
+	if a.Template != nil {
+		return a.isDaemonSet() || a.IsPerNodeTemplate()
+	}
+	controller := a.Controller()
+	if controller == nil {
+		return false
+	}
+	isCustom := strings.Contains(controller.Group, ".")
+	terms := requiredTerms(&a.Pod)
+	pinsByField := len(terms) == 1 && len(terms[0].MatchExpressions) == 0 && a.PinnedNode != "" && a.Pod.Spec.NodeName == ""
+	return a.isDaemonSet() || workload.IsPerNodeKind(*controller) || isCustom && pinsByField
 }
 
 // isLarge reports whether the Pod has too many constraints to search for an edit. Its author could
@@ -117,12 +137,12 @@ func (a *adviser) explainPinned(pinned affinityclass.Violation) (string, []fix.F
 	if class := untaintedReservation(a.Description); class != nil {
 		return explainUntainted(class)
 	}
-	if !a.isDaemonSet() {
+	if !a.isPerNode() {
 		a.unpinned.Spec.NodeName = ""
 		deleteRequirements(&a.unpinned, func(single corev1.NodeSelectorTerm) bool { return len(single.MatchFields) > 0 })
 	}
 	problem, fixes := a.explain(decide.WrongNode, pinned)
-	if a.isDaemonSet() { // the cause is its template, so its Pods on all nodes get one message
+	if a.isPerNode() { // the cause is its template, so its Pods on all nodes get one message
 		return problem, fixes
 	}
 	return pinned.Message, fixes
@@ -232,7 +252,7 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 	switch {
 	case needsEdit && injects && len(intrusions) > 0: // injection adds the constraints that it lacks
 		return "it tolerates the taint of " + reservedNodes(intrusions[0].Class), fixes
-	case needsEdit:
+	case needsEdit, a.isPerNode() && !a.isDaemonSet():
 		return problem, fixes
 	case a.Injects && a.Kind == gather.GateRemoval, injects && a.isDaemonSet():
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
@@ -299,7 +319,7 @@ func (a *adviser) explainFence() (string, []fix.Fix) {
 	if e := a.planEdit([]*affinityclass.Class{class}, true); e.conflict() != "" {
 		return a.explainConflict(e, fmt.Sprintf("its namespace, which allows %s", classref.AllowedNames(a.Tenancy)), fixes)
 	}
-	if usable := a.usableClasses(); a.isDaemonSet() && len(usable) > 1 && decoded.Required(&a.written) == nil {
+	if usable := a.usableClasses(); a.isPerNode() && len(usable) > 1 && decoded.Required(&a.written) == nil {
 		fixes = append(a.selectAllFixes(usable), fixes...) // one class would take its Pods off the others
 	}
 	return problem, fixes
@@ -321,9 +341,13 @@ func describeClasses(classes []*affinityclass.Class) string {
 	return strings.Join(texts, ", ")
 }
 
-// injectsClasses reports whether injection gives the workload its classes. A DaemonSet must name one.
+// injectsClasses reports whether injection gives the workload its classes. A DaemonSet must name one, and
+// the templates of other per-node controllers get none.
 func (a *adviser) injectsClasses() bool {
-	return a.Injects && (!a.isDaemonSet() || a.namesOwnClass())
+	if a.isDaemonSet() {
+		return a.Injects && a.namesOwnClass()
+	}
+	return a.Injects && !a.isPerNode()
 }
 
 // namesOwnClass reports whether the workload has a class annotation.

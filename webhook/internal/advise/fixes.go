@@ -32,6 +32,9 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 		top = owners[0]
 	}
 	w := fixbuilder.Workload{Object: verdict.FixObject(top), Template: workload.Path(top.GroupKind), Unsaved: top.UID == ""}
+	if workload.IsPerNodeKind(top.GroupKind) {
+		w.Template = "spec.template"
+	}
 	if top.GroupKind != decoded.PodKind {
 		w.Deployer = fixbuilder.DeployerOf(top.Labels, top.Annotations)
 	}
@@ -63,7 +66,7 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 		}
 		return []fix.Fix{f}
 	}
-	if _, changed := fields[affinityclass.NodeAffinityField]; changed && a.isDaemonSet() && a.Template == nil {
+	if _, changed := fields[affinityclass.NodeAffinityField]; changed && a.isPerNode() && a.Template == nil {
 		fields = nil // the patch would replace terms of the template that its Pods do not show
 	}
 	f := w.Edit(a.describeEdit(e, selector, w.Path), fields)
@@ -138,7 +141,8 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	if a.isLarge() {
 		return []fix.Fix{name}
 	}
-	injects := a.Injects && a.Kind != gather.GateRemoval // an existing Pod is not injected again
+	neverInjected := a.Kind == gather.GateRemoval || a.isPerNode() && !a.isDaemonSet()
+	injects := a.Injects && !neverInjected
 	e := a.planEdit([]*affinityclass.Class{class}, injects)
 	if len(e.fields()) == 0 {
 		return []fix.Fix{name}

@@ -21,7 +21,29 @@ func LabelWarnings(wrong []inject.WrongLabel) (warnings []string) {
 	return warnings
 }
 
-// InjectionRemoved returns the warning for a template that has lost its injection.
-func InjectionRemoved(d *gather.Description) string {
-	return message.Clip(title(d) + ": its class is no longer injected, and was removed from spec.template; if the manifest now sets the same constraints, apply it again")
+// TemplateWarnings returns the warnings about the injection of a template that is being written.
+func TemplateWarnings(d *gather.Description, plan *inject.Plan, result inject.TemplateResult) []string {
+	const applyAgain = "; if the manifest now sets the same constraints, apply it again"
+	var text string
+	switch result {
+	case inject.Removed:
+		text = "its class is no longer injected, and was removed from spec.template"
+		if d.Manifest == nil {
+			text += applyAgain
+		}
+	case inject.Replaced:
+		text = "the constraints of its previous class were removed from spec.template" + applyAgain
+	case inject.Refused:
+		if d.Record == nil {
+			return nil // validation warns about the violation
+		}
+		cause := "its namespace may not use it"
+		if plan.Err != nil {
+			cause = plan.Err.Error()
+		}
+		text = "spec.template keeps its previous injection, because its class cannot be injected: " + cause
+	default:
+		return nil
+	}
+	return []string{message.Clip(message.Printable(title(d) + ": " + text))}
 }

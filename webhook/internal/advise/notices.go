@@ -115,6 +115,11 @@ func (w *writer) changesClassAtOnce() bool {
 // impossibleTermWarnings warns about node affinity terms that can match no node.
 func impossibleTermWarnings(d *gather.Description) []string {
 	terms := d.Pod.Spec.Nevers()
+	if len(terms) > 0 && d.Record != nil { // a term that only lies outside the class is not a mistake
+		written := d.Pod
+		decoded.Edit(&written, d.Record.Revert)
+		terms = written.Spec.Nevers()
+	}
 	if len(terms) == 0 {
 		return nil
 	}

@@ -49,7 +49,7 @@ func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.D
 	default:
 		denied.Problem, denied.Fixes = a.explain(rule, described[0])
 	}
-	if a.isDaemonSet() {
+	if a.isPerNode() {
 		denied.Fixes = append(denied.Fixes, fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for its namespace, if it must run on every node"})
 	}
 	if d.Kind == gather.GateRemoval {

@@ -45,7 +45,7 @@ func check(d *gather.Description) Finding {
 			f.Action = strictestAction(slices.Concat(class.violated, pinned.fit.Outside))
 		}
 		return pinned.finding(d, f.Action)
-	case proven:
+	case proven, provenByNode(d):
 		return satisfied(d, class.changing)
 	case len(fence) > 0 && !namesReserved:
 		f.Reason = verdict.FenceBroken

@@ -18,7 +18,7 @@ import (
 // spec.nodeName bypasses the scheduler and NoSchedule taints, so the other rules are not enough.
 //
 // The other rules still apply. If the Pod may use its node, the mutating webhook adds the constraints that
-// satisfy them, and the kubelet checks those against the node's labels.
+// satisfy them, and the kubelet checks those against the node's labels. The exception is provenByNode.
 
 // NodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
 type NodeFit struct {
@@ -57,6 +57,19 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 // NodeMatters reports whether some node is closed to the Pod.
 func NodeMatters(d *gather.Description) bool {
 	return len(d.Compiled) > 0 || d.Tenancy.Restricted || len(d.Reserved) > 0
+}
+
+// provenByNode reports whether a pinned Pod lacks only the constraints that the mutating webhook would add in deny
+// mode. In warn and audit mode without injection it adds none, so the Pod's node decides.
+func provenByNode(d *gather.Description) bool {
+	violatesOnAnyNode := len(d.Forbidden) > 0 || d.MarkedAsMirror() && d.Tenancy.Restricted
+	if !d.KeepsSchedulingFields() || d.PinnedNode == "" || violatesOnAnyNode {
+		return false
+	}
+	node, _ := d.Lookups.Node(d.PinnedNode) // an unread node is not usable
+	fit := FitNode(d, node, d.Compiled)
+	_, contradiction := d.Additions(fit.Inside)
+	return fit.Usable() && contradiction == nil
 }
 
 // wrongNode describes a pinned node that the Pod may not use, or that could not be read.

@@ -1,9 +1,8 @@
 package decoded
 
 import (
-	"bytes"
 	"fmt"
-	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -13,8 +12,8 @@ import (
 // MaxClaims limits the reads for one request.
 const MaxClaims = 128
 
-// claimVolumes holds those of a Pod's volumes that name a claim. An entry without a name stands for
-// claims that were not decoded.
+// claimVolumes holds those of a Pod's volumes that may limit its nodes. An entry without a name stands for
+// a volume that names no claim, such as an ephemeral one or a cloud disk, or for volumes that were not decoded.
 type claimVolumes []claimVolume
 
 type claimVolume struct {
@@ -27,21 +26,62 @@ type claimSource struct {
 
 func (c *claimVolumes) add(name string) { *c = append(*c, claimVolume{&claimSource{name}}) }
 
+// volumeSource holds a volume's claim, and the sources that the scheduler allows on every node. Keep it in step
+// with claimsOf.
+type volumeSource struct {
+	Claim       *claimSource    `json:"persistentVolumeClaim"`
+	ConfigMap   *bounded.Unread `json:"configMap"`
+	CSI         *bounded.Unread `json:"csi"`
+	DownwardAPI *bounded.Unread `json:"downwardAPI"`
+	EmptyDir    *bounded.Unread `json:"emptyDir"`
+	HostPath    *bounded.Unread `json:"hostPath"`
+	Image       *bounded.Unread `json:"image"`
+	NFS         *bounded.Unread `json:"nfs"`
+	Projected   *bounded.Unread `json:"projected"`
+	Secret      *bounded.Unread `json:"secret"`
+}
+
 // UnmarshalJSON decodes spec.volumes. It never fails, because a Pod must not be denied for its volumes.
 func (c *claimVolumes) UnmarshalJSON(text []byte) error {
 	*c = nil
-	if !bytes.Contains(text, []byte(`"persistentVolumeClaim"`)) {
-		return nil
-	}
-	var all []claimVolume
+	var all []volumeSource
 	err := bounded.Unmarshal(text, &all, 0)
-	all = slices.DeleteFunc(all, func(v claimVolume) bool { return v.Claim == nil })
-	if err == nil && len(all) <= MaxClaims {
-		*c = slices.Clone(all)
-	} else {
-		c.add("")
+	for _, volume := range all {
+		if volume.Claim != nil {
+			c.add(volume.Claim.Name)
+		} else if volume == (volumeSource{}) {
+			c.add("")
+		}
+	}
+	if err != nil || len(*c) > MaxClaims {
+		*c = claimVolumes{{&claimSource{}}}
 	}
 	return nil
+}
+
+// claimsOf is like UnmarshalJSON for decoded volumes.
+func claimsOf(volumes []corev1.Volume) (claims claimVolumes) {
+	for i := range volumes {
+		v := &volumes[i]
+		fromAPI := v.ConfigMap != nil || v.Secret != nil || v.DownwardAPI != nil || v.Projected != nil
+		onAnyNode := v.EmptyDir != nil || v.HostPath != nil || v.Image != nil || v.CSI != nil || v.NFS != nil
+		if v.PersistentVolumeClaim != nil {
+			claims.add(v.PersistentVolumeClaim.ClaimName)
+		} else if !fromAPI && !onAnyNode {
+			claims.add("")
+		}
+	}
+	return claims
+}
+
+// IsOwnClaim reports whether a claim is named after the Pod, as the claims of StatefulSets and database
+// operators are. Any other claim may be shared with other Pods. template is nil unless the Pod is one.
+func IsOwnClaim(claim string, pod *Pod, template *Template) bool {
+	if template != nil && template.Owner.Kind == "StatefulSet" {
+		return strings.HasSuffix(strings.TrimRight(claim, "0123456789"), "-"+template.Owner.Name+"-")
+	}
+	name := pod.Metadata.Name
+	return name != "" && (claim == name || strings.HasSuffix(claim, "-"+name) || strings.HasPrefix(claim, name+"-"))
 }
 
 // ClaimNames returns the existing claims that a Pod's volumes refer to. An ephemeral volume has no
@@ -53,15 +93,6 @@ func ClaimNames(volumes []corev1.Volume) (names []string) {
 		}
 	}
 	return names
-}
-
-// SetClaims sets the claims of a spec to those that the volumes name.
-func SetClaims(spec *Spec, volumes []corev1.Volume) {
-	var claims claimVolumes
-	for _, name := range ClaimNames(volumes) {
-		claims.add(name)
-	}
-	spec.Claims = claims
 }
 
 // addClaimTemplates adds the claims of a StatefulSet's first Pod, for which its template stands.

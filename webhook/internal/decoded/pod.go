@@ -34,7 +34,9 @@ type Spec struct {
 
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 	RuntimeClassName          string                            `json:"runtimeClassName,omitempty"`
-	// Claims holds the volumes that name a claim. It takes the place of Bulk.Volumes.
+	ResourceClaims            []ResourceClaim                   `json:"resourceClaims,omitempty"`
+	SchedulingGroup           *corev1.PodSchedulingGroup        `json:"schedulingGroup,omitempty"`
+	// Claims holds the volumes that may limit the Pod's nodes. It takes the place of Bulk.Volumes.
 	Claims claimVolumes `json:"volumes,omitzero"`
 	Bulk
 }

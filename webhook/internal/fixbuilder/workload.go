@@ -35,6 +35,10 @@ func DeployerOf(labels, annotations map[string]string) string {
 
 func (w Workload) isPod() bool { return w.Group == "" && w.Kind == "Pod" }
 
+func (w Workload) hasImmutableTemplate() bool {
+	return w.Group == "batch" && w.Kind == "Job" || w.Group == "apps.kruise.io" && w.Kind == "BroadcastJob"
+}
+
 // Path returns the path of a Pod field in the workload.
 func (w Workload) Path(podField string) string {
 	return strings.TrimPrefix(w.Template+"."+podField, ".")
@@ -55,8 +59,8 @@ func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 	}
 	if w.Deployer != "" {
 		f.Text += ", through its " + w.Deployer
-	} else if w.Group == "batch" && w.Kind == "Job" && !w.Unsaved {
-		f.Text += ", and create the Job again"
+	} else if w.hasImmutableTemplate() && !w.Unsaved {
+		f.Text += ", and create the " + w.Kind + " again"
 	}
 	return f
 }

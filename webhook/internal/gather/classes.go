@@ -261,6 +261,21 @@ func withClassesAtMutation(d *Description, fallback string) map[string][]string 
 	return former
 }
 
+// ClassMayBeOutdated reports whether a new Pod shows that its cached owner may have another class by now. A
+// DaemonSet's Pod has the record of its template, and a ReplicaSet has a copy of its Deployment's annotations.
+func (d *Description) ClassMayBeOutdated() bool {
+	if d.Kind != UnmutatedPod || d.AnnotatedClass() != "" {
+		return false
+	}
+	if d.IsDaemonSetPod() && d.Record != nil && d.Record.Sources != nil {
+		return !maps.Equal(d.Record.Sources, d.Classes.Origins)
+	}
+	return slices.ContainsFunc(d.Owners.Workloads, func(owners []*lineage.Object) bool {
+		isDeployment := len(owners) == 2 && owners[0].Kind == "ReplicaSet" && owners[1].Kind == "Deployment"
+		return isDeployment && owners[0].Annotations[policy.ClassAnnotation] != owners[1].Annotations[policy.ClassAnnotation]
+	})
+}
+
 // neededClasses returns every class that the verdict may depend on.
 func neededClasses(d *Description) []string {
 	needed := slices.Clone(d.Classes.Names)

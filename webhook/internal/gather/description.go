@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 )
 
 // Description is what is known about a Pod at one moment. It is never modified: a changed Pod gets a new
@@ -112,6 +113,10 @@ func (d *Description) MayUse(class *affinityclass.Class) bool {
 	exclusive := len(class.ExclusiveTaints()) > 0
 	return d.Tenancy.Allows(class.Name()) && (!exclusive || d.Tenancy.Entitles(class.Name()))
 }
+
+// KeepsSchedulingFields reports whether nothing may be added to the Pod's spec, even if it is pinned. That is so
+// in warn and audit mode without injection: a kubelet evicts a Pod whose selector no longer matches its node.
+func (d *Description) KeepsSchedulingFields() bool { return !d.Injects && !lookup.Enforces(d.Mode) }
 
 // RequiredTags returns the required part of the Pod's binary-affinity value. For an existing Pod it uses the
 // terms from its creation, because the annotation may have changed since.

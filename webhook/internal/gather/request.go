@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 )
@@ -49,6 +50,8 @@ type Request struct {
 	Now       time.Time
 	DryRun    bool
 	Devices   func() []string
+	// Manifest holds the fields that the author of a TemplateWrite is known to set, or nil.
+	Manifest *decoded.Spec
 	// Defaulted is set if a template has the tolerations that built-in admission adds to its Pods.
 	Defaulted bool
 	// RuntimeClass is set by Gatherer.MergeRuntimeClass.
@@ -92,6 +95,12 @@ func (r *Request) IsDaemonSetPod() bool {
 // IsDaemonSetTemplate reports whether the request is for the template of a DaemonSet.
 func (r *Request) IsDaemonSetTemplate() bool {
 	return r.Template != nil && r.Template.Owner.GroupKind == decoded.DaemonSetKind
+}
+
+// IsPerNodeTemplate reports whether the request is for the template of a custom resource that chooses nodes from
+// it, as a DaemonSet does. Such a template is never injected.
+func (r *Request) IsPerNodeTemplate() bool {
+	return r.Template != nil && workload.IsPerNodeKind(r.Template.Owner.GroupKind)
 }
 
 // AnnotatedClass returns the class in the annotation of the Pod or template, or "".

@@ -59,10 +59,22 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 		return nil, err
 	}
 	if all != nil {
-		added.NodeSelector, added.NodeAffinity = all.NodeSelector, all.NodeAffinity
+		added.NodeSelector, added.NodeAffinity, added.Requirements = all.NodeSelector, all.NodeAffinity, all.Requirements
 	}
 	if added.NodeAffinity == nil && len(added.NodeSelector)+len(added.Tolerations) == 0 {
 		return nil, nil
 	}
 	return added, nil
+}
+
+// recordNode returns a plan that changes no scheduling field. It only records that the Pod's author set
+// spec.nodeName, which a stored Pod does not show.
+func recordNode(d *gather.Description) Plan {
+	if d.Pod.Spec.NodeName == "" {
+		return Plan{Pod: d.Pod}
+	}
+	plan := Plan{Decided: true, Pod: d.Pod}
+	setRecord(&plan.Pod, newRecord(d, &affinityclass.Injection{}))
+	plan.Patch = schedulingPatch(&d.Pod, &plan.Pod)
+	return plan
 }

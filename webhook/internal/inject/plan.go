@@ -24,6 +24,7 @@ type Plan struct {
 	// not known. Only Pod is then set.
 	Decided  bool
 	Classes  []*affinityclass.Class   // the classes that the Pod now satisfies
+	Err      error                    // why the classes could not be injected
 	Reverted *affinityclass.Injection // the earlier injection that was removed, if any
 	Added    *affinityclass.Injection // nil if nothing was added
 	Pod      decoded.Pod              // the result, with its record
@@ -31,31 +32,48 @@ type Plan struct {
 }
 
 // Classes removes an earlier injection from the Pod, and adds its classes. Where injection is off, it only
-// adds the node constraints of a pinned Pod, which cannot change where that Pod runs. A class that cannot be
-// injected is left out, and validation reports why.
+// adds the node constraints of a pinned Pod, which cannot change where that Pod is scheduled, and only in deny
+// mode. A class that cannot be injected is left out, and validation reports why.
 func Classes(d *gather.Description) Plan {
 	if leavesAlone(d) {
 		return Plan{Pod: d.Pod}
 	}
-	plan, original := Plan{Decided: true}, d
-	if d.Injects && d.Record != nil {
-		plan.Reverted = d.Record
+	if !d.Injects {
+		return replace(d, nil)
+	}
+	earlier := earlierInjection(d)
+	plan := replace(d, earlier)
+	// The manifest matters only if the injection changes. Otherwise the record would change for nothing, which
+	// starts a rollout.
+	if d.Manifest != nil && !sameRecord(&d.Pod, &plan.Pod) {
+		return replace(d, withoutManifest(earlier, &d.Pod, d.Manifest))
+	}
+	return plan
+}
+
+// replace removes an injection, which may be nil, and adds the Pod's classes.
+func replace(d *gather.Description, earlier *affinityclass.Injection) Plan {
+	plan, original := Plan{Decided: true, Reverted: earlier}, d
+	if earlier != nil {
 		pod := d.Pod
-		decoded.Edit(&pod, d.Record.Revert)
+		decoded.Edit(&pod, earlier.Revert)
 		original = d.WithPod(pod, d.Record)
 	}
 
 	// The tolerations of a class that the namespace may not use could take the Pod to reserved nodes.
 	classes := usableOnly(d, d.Compiled)
-	added, err := additions(original, classes)
+	added, err := additions(original, classes, recordedPeers(&d.Pod, earlier))
 	_, nodeUnread := errors.AsType[*policy.Unread](err)
 	if nodeUnread || !d.Injects && added == nil {
 		return Plan{Pod: d.Pod}
 	}
+	if d.KeepsSchedulingFields() {
+		return recordNode(d)
+	}
 	if err == nil {
 		plan.Classes = classes
 	}
-	plan.Added, plan.Pod = added, original.Pod
+	plan.Err, plan.Added, plan.Pod = err, added, original.Pod
 	decoded.Edit(&plan.Pod, added.Apply)
 	setRecord(&plan.Pod, newRecord(original, added))
 
@@ -72,9 +90,9 @@ func leavesAlone(d *gather.Description) bool {
 	switch {
 	case d.Policy == nil, d.Unusable != nil, d.Classes.Awaited:
 		return true // its classes are not known
-	case !d.Injects && d.PinnedNode == "":
+	case !d.Injects && (d.PinnedNode == "" || d.Kind == gather.TemplateWrite):
 		return true
-	case d.IsDaemonSetTemplate() && !injectsDaemonSet(d):
+	case d.IsDaemonSetTemplate() && !injectsDaemonSet(d), d.IsPerNodeTemplate():
 		return true
 	case decide.OwnerMayNameClass(d), releaseMayReplaceDefault(d):
 		return true // a default could place the Pod in the wrong class for good
@@ -102,16 +120,16 @@ func usableOnly(d *gather.Description, classes []*affinityclass.Class) []*affini
 	return slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !d.MayUse(class) })
 }
 
-// additions returns what the classes add to a Pod that has no earlier injection.
-func additions(d *gather.Description, classes []*affinityclass.Class) (*affinityclass.Injection, error) {
+// additions returns what the classes add to a Pod that has no earlier injection. peers may be nil.
+func additions(d *gather.Description, classes []*affinityclass.Class, peers map[string]string) (*affinityclass.Injection, error) {
 	if d.PinnedNode != "" {
 		return pinnedAdditions(d, classes)
 	}
-	added, err := d.Additions(classes)
+	added, err := additionsWithPeers(d, classes, peers)
 	if d.Kind == gather.TemplateWrite || d.IsDaemonSetTemplate() {
 		return ForTemplate(added), err
 	}
-	relaxSpread(d, added, classes)
+	relaxSpread(d, added)
 	return added, err
 }
 

@@ -27,6 +27,19 @@ func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityc
 	return &record
 }
 
+// sameRecord reports whether two Pods record the same injection, in the second or the third format.
+func sameRecord(a, b *decoded.Pod) bool {
+	inSecondFormat := func(p *decoded.Pod) string {
+		record := affinityclass.RecordedInjection(p.Metadata.Annotations)
+		if record == nil {
+			return ""
+		}
+		record.Requirements = nil
+		return record.Record(apivalidation.TotalAnnotationSizeLimitB)
+	}
+	return inSecondFormat(a) == inSecondFormat(b)
+}
+
 // annotationHeadroom is kept free for the other annotations that the server adds.
 const annotationHeadroom = 256
 

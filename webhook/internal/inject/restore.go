@@ -14,13 +14,19 @@ import (
 
 // Restore returns the patch for an update that drops what was injected into the stored Pod or template.
 // Applying an unchanged manifest does that, because it replaces whole lists and maps, and the API
-// server would reject the change. Restore only copies from the stored object, and needs no policy.
+// server would reject the change. A Pod with scheduling gates may also add requirements to its
+// terms. Restore only copies from the stored object, and needs no policy.
 func Restore(pod, old *decoded.Pod) []patch.Op {
 	restored := *pod
 	if record := affinityclass.RecordedInjection(old.Metadata.Annotations); record != nil {
 		original := *old
 		decoded.Edit(&original, record.Revert)
 		decoded.Edit(&restored, func(updated *corev1.Pod) { restoreFields(updated, decoded.Core(old), decoded.Core(&original), record) })
+		terms := extendStoredTerms(decoded.Required(&restored), decoded.Required(old), record)
+		mayChange := len(old.Spec.SchedulingGates) > 0
+		if terms != nil && (mayChange || decoded.SameTerms(terms, decoded.Required(old))) {
+			decoded.Edit(&restored, func(updated *corev1.Pod) { setRequired(updated, terms) })
+		}
 		if len(schedulingPatch(pod, &restored)) > 0 {
 			restored.Metadata.Annotations = decoded.WithEntry(pod.Metadata.Annotations, affinityclass.InjectedAnnotation, old.Metadata.Annotations[affinityclass.InjectedAnnotation])
 		}
@@ -64,6 +70,40 @@ func restoreFields(updated, stored, original *corev1.Pod, record *affinityclass.
 		}
 		spec.Affinity.NodeAffinity = &restored // decoded.Core has copied the struct
 	}
+}
+
+// extendStoredTerms handles an update that has the Pod's own terms with more requirements, and not the injected
+// ones. It returns the stored terms with those requirements appended, which is the only change that the API server
+// accepts. The result is nil for any other update.
+func extendStoredTerms(updated, stored *corev1.NodeSelector, record *affinityclass.Injection) *corev1.NodeSelector {
+	change := record.NodeAffinity
+	if change == nil || updated == nil || stored == nil || isLarge(updated) || isLarge(stored) || extends(updated, stored) {
+		return nil
+	}
+	own := []corev1.NodeSelectorTerm{{}}
+	if change.Before != nil {
+		own = change.Before.NodeSelectorTerms
+	}
+	hasOrigins := len(record.Requirements) == len(stored.NodeSelectorTerms)
+	if len(updated.NodeSelectorTerms) != len(own) || len(own) > 1 && !hasOrigins {
+		return nil
+	}
+	extended := &corev1.NodeSelector{}
+	for i, term := range stored.NodeSelectorTerms {
+		origin := 0
+		if hasOrigins {
+			origin = record.Requirements[i].Term
+		}
+		if origin < 0 || origin >= len(own) || !hasAll(updated.NodeSelectorTerms[origin], own[origin]) {
+			return nil
+		}
+		wanted := updated.NodeSelectorTerms[origin]
+		extended.NodeSelectorTerms = append(extended.NodeSelectorTerms, corev1.NodeSelectorTerm{
+			MatchExpressions: slices.Concat(term.MatchExpressions, missingRequirements(term.MatchExpressions, wanted.MatchExpressions)),
+			MatchFields:      slices.Concat(term.MatchFields, missingRequirements(term.MatchFields, wanted.MatchFields)),
+		})
+	}
+	return extended
 }
 
 // restoreTolerations returns the stored tolerations, in their order, followed by those that the update

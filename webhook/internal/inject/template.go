@@ -1,8 +1,10 @@
 package inject
 
 import (
+	"maps"
 	"slices"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -47,30 +49,87 @@ func TemplateCanChange(req, before *gather.Request, old []byte) bool {
 	return neverStarted && (getsFirstQueue || req.WorkloadClass() != before.WorkloadClass())
 }
 
-// TemplateChange is what happens to the injection of a template.
-type TemplateChange struct {
-	// Undetermined is set if the classes are not known. The template then keeps its stored injection.
-	Undetermined bool
-	// Removed is set if Patch removes an injection that no longer applies.
-	Removed bool
-	Patch   []patch.Op // relative to the template
+// IsManagedElsewhere reports whether a workload, given as JSON, is a Job that the Job controller leaves to another
+// one. MultiKueue copies such a Job to another cluster, whose classes differ.
+func IsManagedElsewhere(owner *lineage.Object, object []byte) bool {
+	var job struct {
+		Spec struct {
+			ManagedBy string         `json:"managedBy"`
+			Template  bounded.Unread `json:"template"`
+		} `json:"spec"`
+	}
+	if owner.GroupKind != decoded.JobKind || bounded.Unmarshal(object, &job, 0) != nil {
+		return false
+	}
+	return job.Spec.ManagedBy != "" && job.Spec.ManagedBy != batchv1.JobControllerName
 }
 
+// TemplateResult says what happens to the injection of a template.
+type TemplateResult int
+
+// The results of writing a template.
+const (
+	// Injected means that the template has its classes, or needs none, and has lost nothing.
+	Injected TemplateResult = iota
+	// Replaced means that constraints of an earlier class were removed, and the manifest is not known to lack them.
+	Replaced
+	// Removed means that an injection that no longer applies was removed.
+	Removed
+	// Refused means that the classes cannot be injected. The template keeps its stored injection.
+	Refused
+	// Undetermined means that the classes are not known. The template keeps its stored injection.
+	Undetermined
+)
+
 // TemplatePatch replaces the injection of a template by that of the plan, or removes one that no longer applies.
-func TemplatePatch(d *gather.Description, plan *Plan) TemplateChange {
+// stored is nil for a create. The patch is relative to the template.
+func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]patch.Op, TemplateResult) {
 	shouldInject := d.Injects && (!d.IsDaemonSetTemplate() || injectsDaemonSet(d))
 	switch {
+	case plan.Decided && len(plan.Classes) < len(d.Classes.Names):
+		return keepStored(&d.Pod, stored), Refused
 	case plan.Decided:
-		return TemplateChange{Patch: plan.Patch}
+		return injectionPatch(d, plan, stored)
 	case d.Policy == nil || d.Owners.Unresolved || shouldInject:
-		return TemplateChange{Undetermined: true}
+		return keepStored(&d.Pod, stored), Undetermined
 	case d.Record == nil:
-		return TemplateChange{}
+		return nil, Injected
 	}
-	original := d.Pod
-	decoded.Edit(&original, d.Record.Revert)
+	return removalPatch(&d.Pod, withoutManifest(earlierInjection(d), &d.Pod, d.Manifest)), Removed
+}
+
+func keepStored(submitted, stored *decoded.Pod) []patch.Op {
+	if stored == nil {
+		return nil
+	}
+	return Restore(submitted, stored)
+}
+
+func injectionPatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]patch.Op, TemplateResult) {
+	result := plan.Pod
+	if stored != nil && affinityclass.RecordedInjection(stored.Metadata.Annotations) != nil && sameRecord(stored, &result) {
+		// A new format of the same record would start a rollout.
+		text := stored.Metadata.Annotations[affinityclass.InjectedAnnotation]
+		result.Metadata.Annotations = decoded.WithEntry(result.Metadata.Annotations, affinityclass.InjectedAnnotation, text)
+	}
+	ops := schedulingPatch(&d.Pod, &result)
+	changesClass := stored != nil && d.Record != nil && !maps.Equal(d.Record.Sources, d.Classes.Origins)
+	if changesClass && d.Manifest == nil {
+		return ops, Replaced
+	}
+	return ops, Injected
+}
+
+// Remove returns the patch that removes the injection of a template, if it has one.
+func Remove(template *decoded.Pod) []patch.Op {
+	return removalPatch(template, affinityclass.RecordedInjection(template.Metadata.Annotations))
+}
+
+func removalPatch(template *decoded.Pod, injection *affinityclass.Injection) []patch.Op {
+	original := *template
+	decoded.Edit(&original, injection.Revert)
 	setRecord(&original, nil)
-	return TemplateChange{Removed: true, Patch: schedulingPatch(&d.Pod, &original)}
+	return schedulingPatch(template, &original)
 }
 
 // injectsDaemonSet reports whether the template of a DaemonSet gets its classes. A default or a release's
@@ -88,7 +147,7 @@ func ForTemplate(injection *affinityclass.Injection) *affinityclass.Injection {
 		return nil
 	}
 	return &affinityclass.Injection{
-		Classes: injection.Classes, NodeSelector: injection.NodeSelector, NodeAffinity: injection.NodeAffinity,
+		Classes: injection.Classes, NodeSelector: injection.NodeSelector, NodeAffinity: injection.NodeAffinity, Requirements: injection.Requirements,
 		Tolerations: slices.DeleteFunc(injection.Tolerations, func(t corev1.Toleration) bool {
 			return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
 		}),

@@ -2,9 +2,12 @@ package app
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -12,25 +15,68 @@ import (
 // volumeReadTimeout limits the reads of one Pod's claims and volumes.
 const volumeReadTimeout = 700 * time.Millisecond
 
-// boundVolumesFrom returns review.Options.BoundVolumes for the server. It uses at most half of the
-// request's remaining time, so slow reads relax a Pod's spread and never fail its admission.
-func boundVolumesFrom(source review.Volumes) func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) {
-	return func(ctx context.Context, namespace string, claims []string) (volumes []*corev1.PersistentVolume, _ error) {
-		timeout := volumeReadTimeout
-		if deadline, ok := ctx.Deadline(); ok {
-			timeout = min(timeout, time.Until(deadline)/2)
-		}
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		for _, claim := range claims {
-			volume, err := source.Bound(ctx, namespace, claim)
-			if err != nil {
-				return nil, err
-			}
-			if volume != nil {
-				volumes = append(volumes, volume)
-			}
-		}
-		return volumes, nil
+// selectedNodeAnnotation is set on a claim by the scheduler, when it has chosen the node for its volume.
+const selectedNodeAnnotation = "volume.kubernetes.io/selected-node"
+
+var errVolumeMayBeElsewhere = errors.New("the volume of an unbound claim may not be created where its Pod is scheduled")
+
+// claimReader reads the claims of a Pod that would get a DoNotSchedule spread constraint. The reads from the
+// API server count against the rate limit of the namespace's tenant.
+type claimReader struct {
+	volumes review.Volumes
+	reader  client.Reader // uncached, because a StatefulSet creates a claim just before its Pod
+	acquire func(ctx context.Context, namespace string) (release func(), err error)
+}
+
+// boundVolumes implements review.Options.BoundVolumes. It uses at most half of the request's remaining time, so
+// slow reads relax a Pod's spread and never fail its admission.
+func (c claimReader) boundVolumes(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
+	timeout := volumeReadTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2)
 	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var volumes []*corev1.PersistentVolume
+	for _, claim := range claims {
+		volume, err := c.volumes.Bound(ctx, namespace, claim)
+		if err != nil {
+			return nil, err
+		}
+		if volume != nil {
+			volumes = append(volumes, volume)
+		} else if err := c.checkUnbound(ctx, namespace, claim); err != nil {
+			return nil, err
+		}
+	}
+	return volumes, nil
+}
+
+// checkUnbound returns an error unless the scheduler is free to choose where the volume of a claim is created.
+// A claim that does not exist passes, because the dry run of a StatefulSet has none yet.
+func (c claimReader) checkUnbound(ctx context.Context, namespace, name string) error {
+	release, err := c.acquire(ctx, namespace)
+	if err != nil {
+		return err
+	}
+	defer release()
+	var claim corev1.PersistentVolumeClaim
+	if err := c.reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &claim); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	spec := &claim.Spec
+	isPlaced := spec.VolumeName != "" || claim.Annotations[selectedNodeAnnotation] != ""
+	hasSource := spec.DataSource != nil || spec.DataSourceRef != nil || spec.Selector != nil
+	if isPlaced || hasSource || spec.StorageClassName == nil || *spec.StorageClassName == "" {
+		return errVolumeMayBeElsewhere
+	}
+	var class storagev1.StorageClass
+	if err := c.reader.Get(ctx, client.ObjectKey{Name: *spec.StorageClassName}, &class); err != nil {
+		return err
+	}
+	waitsForPod := class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer
+	if !waitsForPod || len(class.AllowedTopologies) > 0 {
+		return errVolumeMayBeElsewhere
+	}
+	return nil
 }

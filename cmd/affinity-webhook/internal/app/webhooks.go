@@ -60,7 +60,7 @@ func (s *server) setUpWebhooks() error {
 	options.Releases, options.Values = s.state.Releases(), valuesReader{s.live, s.owners.Enter}
 	options.State, options.Scheduler, options.Admission = s.places, scheduler, s.state
 	options.Nodes = func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) }
-	options.ReadNode, options.BoundVolumes = s.policies.ReadNode, boundVolumesFrom(config.Volumes)
+	options.ReadNode, options.BoundVolumes = s.policies.ReadNode, claimReader{config.Volumes, s.live, s.owners.Enter}.boundVolumes
 	options.Node = s.cachedNode
 	s.reviewer = review.New(begin, s.policies, options)
 	config.Reviewer, config.CountClassUsers = s.reviewer, s.auditor.CountClassUsers

@@ -101,7 +101,7 @@ func (s *sampleSet) add(e *entry) {
 		s.byID = map[string]*entry{}
 	}
 	if known := s.byID[e.ID]; known != nil {
-		e.HasClaims = e.HasClaims || known.HasClaims && !known.inherited
+		e.MayBeTied = e.MayBeTied || known.MayBeTied && !known.inherited
 		e.firstSeen, e.decision, e.reason, e.decidedUnder = known.firstSeen, known.decision, known.reason, known.decidedUnder
 		s.bytes -= known.Size
 	}

@@ -118,8 +118,8 @@ func TestSampleSet_InheritedSampleExpiresAndYieldsToAPod(t *testing.T) {
 	returning := newEntry(podJSON("ReplicaSet", "returning", "a"), now)
 	listed.add(returning)
 	set.mergeList(&listed, now.Add(retention))
-	if len(set.byID) != 2 || returning.HasClaims {
-		t.Errorf("got %d samples and HasClaims=%t, want 2 and the claims of the real Pod", len(set.byID), returning.HasClaims)
+	if len(set.byID) != 2 || returning.MayBeTied {
+		t.Errorf("got %d samples and MayBeTied=%t, want 2 and the claims of the real Pod", len(set.byID), returning.MayBeTied)
 	}
 	set.mergeList(&listed, now.Add(retention+time.Second))
 	if len(set.byID) != 1 || set.byID[returning.ID] == nil {

@@ -38,18 +38,13 @@ func TestSpread_DoesNotStrandBoundVolumes(t *testing.T) {
 	t.Parallel()
 	createRegionClass(t, "stateful", spreadOverZones)
 	namespace := govern(t, "stateful", true, policy.DefaultClassAnnotation+"=stateful")
-	// The first Pod's volume can be mounted anywhere. The others are in one zone.
-	for i := range 3 {
-		key, value := zone, "z1"
-		if i == 0 {
-			key, value = corev1.LabelTopologyRegion, "eu"
-		}
+	for i := range 3 { // all volumes are in one zone
 		apply(t, namespace, fmt.Sprintf(`{apiVersion: v1, kind: PersistentVolume, metadata: {name: stateful-%[1]d}, spec: {
 			capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], local: {path: /data}, claimRef: {namespace: stateful, name: data-db-%[1]d},
 			nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: %[2]s, operator: In, values: [%[3]s]}]}]}}}}
 ---
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-%[1]d},
-			spec: {volumeName: stateful-%[1]d, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`, i, key, value))
+			spec: {volumeName: stateful-%[1]d, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`, i, zone, "z1"))
 	}
 	mustRun(t, "", "kubectl", "wait", "pvc", "--all", "-n", namespace, "--for=jsonpath={.status.phase}=Bound", "--timeout=2m")
 	const set = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {replicas: 3, selector: {matchLabels: {app: db}},
@@ -65,7 +60,7 @@ func TestSpread_DoesNotStrandBoundVolumes(t *testing.T) {
 	for _, pod := range awaitRollout(t, namespace, "statefulset/db") {
 		got = append(got, pod.Spec.TopologySpreadConstraints[0].WhenUnsatisfiable)
 	}
-	if want := []corev1.UnsatisfiableConstraintAction{corev1.DoNotSchedule, corev1.ScheduleAnyway, corev1.ScheduleAnyway}; !slices.Equal(got, want) {
+	if want := []corev1.UnsatisfiableConstraintAction{corev1.ScheduleAnyway, corev1.ScheduleAnyway, corev1.ScheduleAnyway}; !slices.Equal(got, want) {
 		t.Errorf("the Pods have %v, want %v", got, want)
 	}
 }

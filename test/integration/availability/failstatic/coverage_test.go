@@ -24,6 +24,20 @@ var laterPatches = map[string]string{
 	"annotations": `[{"op":"add","path":"/metadata/annotations","value":{"sidecar.example.com/status":"injected"}}]`,
 }
 
+// laterPatch also handles the value "affinity", which adds a requirement to the Pod's only term.
+func laterPatch(pod *corev1.Pod) string {
+	const requirement = `{"key":"retired","operator":"DoesNotExist"}`
+	switch {
+	case pod.Labels["hook"] != "affinity":
+		return laterPatches[pod.Labels["hook"]]
+	case pod.Spec.Affinity == nil:
+		return `[{"op":"add","path":"/spec/affinity","value":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[` + requirement + `]}]}}}}]`
+	case strings.Contains(pod.Spec.Affinity.String(), "retired"):
+		return "[]"
+	}
+	return `[{"op":"add","path":"/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution/nodeSelectorTerms/0/matchExpressions/-","value":` + requirement + `}]`
+}
+
 // startLaterWebhook runs a stand-in for a sidecar injector, which the API server calls after ours.
 func startLaterWebhook(t *testing.T) {
 	t.Helper()
@@ -35,7 +49,7 @@ func startLaterWebhook(t *testing.T) {
 			return
 		}
 		review.Request, review.Response = nil, &admissionv1.AdmissionResponse{
-			UID: review.Request.UID, Allowed: true, PatchType: new(admissionv1.PatchTypeJSONPatch), Patch: []byte(laterPatches[pod.Labels["hook"]]),
+			UID: review.Request.UID, Allowed: true, PatchType: new(admissionv1.PatchTypeJSONPatch), Patch: []byte(laterPatch(&pod)),
 		}
 		_ = json.NewEncoder(w).Encode(&review) // the API server reports a failure
 	}))
@@ -127,6 +141,25 @@ func TestStatus_CoverageFollowsTheNextPod(t *testing.T) {
 			return nil
 		})
 		awaitRunning(t, namespace, nil, replaced)
+	})
+}
+
+func TestOutage_ReplaysTermsThatALaterWebhookExtends(t *testing.T) {
+	const namespace = "extended"
+	govern(t, namespace, true, "eu-by-term")
+	startLaterWebhook(t)
+	defer kubectl(t, "delete mutatingwebhookconfiguration z-later")
+	probe := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main", Image: "app"}}}}
+	probe.Namespace, probe.Name, probe.Labels = namespace, "probe", map[string]string{"hook": "affinity"}
+	harness.Holds(t, "the later webhook is called", func() bool {
+		stored, err := dryRun(t, probe)
+		return err == nil && strings.Contains(stored.Spec.Affinity.String(), "retired")
+	})
+	applyWorkload(t, namespace, "Deployment", "web", "", "hook: affinity", "")
+	awaitCoverage(t, namespace, map[string]string{"web": ""})
+	duringOutage(t, func() {
+		kubectl(t, "delete pods --all --force --wait=false -n "+namespace)
+		awaitRunning(t, namespace, client.MatchingLabels{replayedLabel: "true"}, map[string]int{"web on z1": 1})
 	})
 }
 

@@ -86,14 +86,14 @@ func kubectl(t *testing.T, args string) string {
 	return string(out)
 }
 
-// govern creates a namespace in deny mode. An injected one has the default class eu.
+// govern creates a namespace in deny mode. With injection, the first allowed class is its default.
 func govern(t *testing.T, name string, inject bool, allowed string) {
 	t.Helper()
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 		Name: name, Labels: map[string]string{policy.EnforceLabel: "deny"}, Annotations: map[string]string{policy.AllowedClassesAnnotation: allowed},
 	}}
 	if inject {
-		namespace.Labels[policy.InjectLabel], namespace.Annotations[policy.DefaultClassAnnotation] = "true", "eu"
+		namespace.Labels[policy.InjectLabel], namespace.Annotations[policy.DefaultClassAnnotation] = "true", strings.Split(allowed, ",")[0]
 	}
 	must(t, installed.Client.Create(t.Context(), namespace))
 	harness.Eventually(t, func() error {

@@ -131,6 +131,9 @@ func (i *Item) rows() [][2]string {
 			name = ""
 		}
 	}
+	if i.SpreadRelaxedBy != "" {
+		add("spread", "ScheduleAnyway instead of DoNotSchedule, because "+i.SpreadRelaxedBy+" may tie the Pod to a domain")
+	}
 	switch {
 	case i.Outside:
 		add("node", i.Node+" (outside its class)")

@@ -69,6 +69,8 @@ type Item struct {
 	ClassSource string `json:"classSource,omitempty"`
 	// Patch is the JSON patch with which the server would inject the class into a new Pod.
 	Patch []review.PatchOp `json:"patch,omitempty"`
+	// SpreadRelaxedBy is the field that may tie the Pod to a domain, if its class's DoNotSchedule spread is therefore injected as ScheduleAnyway.
+	SpreadRelaxedBy string `json:"spreadRelaxedBy,omitempty"`
 	// Node is the node of an existing Pod, and Outside is true if that node is outside the Pod's class.
 	Node    string `json:"node,omitempty"`
 	Outside bool   `json:"outside,omitempty"`
@@ -87,6 +89,9 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 		Release: audit.ReleaseOf(v), Message: v.Message, Violations: audit.ViolationsOf(request.Template, v), Warnings: append([]string{}, v.Warnings...), repeated: v.Repeated, Labels: []string{}}
 	i.ClassSource, i.Patch, i.ignored = audit.SourceOf(v), v.Facts.InjectionPatch, v.Facts.Ignored
 	i.exemption, i.Advice = v.Facts.Exempt, audit.AdviceOf(v)
+	if v.Facts.Injection != nil {
+		i.SpreadRelaxedBy = v.Facts.Injection.SpreadRelaxedBy
+	}
 	if request.Template != nil {
 		i.Path = request.Template.Path
 	}

@@ -18,6 +18,12 @@ spec:
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
+metadata: {name: eu-by-term}
+spec:
+  nodeSelectorTerms: [{matchExpressions: [{key: region, operator: In, values: [eu]}]}]
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
 metadata: {name: us}
 spec:
   nodeSelector: {region: us}
