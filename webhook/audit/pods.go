@@ -199,7 +199,7 @@ func podFromObject(whole *corev1.Pod) Pod {
 	if name := whole.Spec.RuntimeClassName; name != nil {
 		pod.Spec.RuntimeClassName = *name
 	}
-	decoded.SetClaims(&pod.Spec, whole.Spec.Volumes) // bound volumes relax an injected spread
+	decoded.SetTies(&pod.Spec, &whole.Spec) // they relax an injected spread
 	return pod
 }
 
