@@ -6,6 +6,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/inject"
 )
 
 // Pod evaluates a new Pod, or a Pod template from a file.
@@ -54,6 +55,43 @@ func decidePod(reads *gather.Reads, req *gather.Request, evaluate evaluator) *ad
 	return o
 }
 
+// evaluator applies the placement rules to a description.
+type evaluator func(*gather.Description) *advise.Outcome
+
+// asSubmitted evaluates the Pod as it is.
+func asSubmitted(d *gather.Description) *advise.Outcome {
+	return &advise.Outcome{Pod: d, Decision: decide.Pod(d)}
+}
+
+// afterInjection evaluates the Pod as the mutating webhook would leave it.
+func afterInjection(d *gather.Description) *advise.Outcome {
+	injected, plan := inject.Simulate(d)
+	return &advise.Outcome{Pod: injected, Plan: plan, Decision: decide.Pod(injected)}
+}
+
+// steps is decidePod or decideTemplate.
+type steps func(*gather.Reads, *gather.Request, evaluator) *advise.Outcome
+
+// decideRequest runs the steps on pod, which was made from req. If req is BeforeMutation, it first applies
+// what the API server and the mutating webhook would.
+func decideRequest(ctx context.Context, g *gather.Gatherer, req *Request, pod *gather.Request, run steps) *advise.Outcome {
+	reads := g.Begin(ctx, pod.Namespace)
+	switch {
+	case !req.BeforeMutation:
+		return run(reads, pod, asSubmitted)
+	case req.Stored || pod.Pod.Spec.RuntimeClassName == "":
+		return run(reads, pod, afterInjection)
+	}
+	pod = g.MergeRuntimeClass(pod)
+	o := run(reads, pod, afterInjection)
+	var worstCase *decide.Decision
+	if decide.NeedsWorstCase(o.Pod, &o.Decision) {
+		worstCase = &run(g.Begin(ctx, pod.Namespace), gather.ToleratingAll(pod), afterInjection).Decision
+	}
+	o.Decision = decide.RuntimeClass(o.Pod, o.Decision, worstCase, o.Plan.Added != nil)
+	return o
+}
+
 // withDecision completes the result of package advise. It is the only source of a Pod verdict's Kind and Reason.
 func withDecision(advice Verdict, o *advise.Outcome) Verdict {
 	advice.Kind, advice.Reason = o.Decision.Kind, o.Decision.Reason
@@ -70,7 +108,7 @@ func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 	return withDecision(advise.OnTemplate(o, reads.FirstOfGroup(o.Pod), reads.InjectionIsOff(o.Pod)), o)
 }
 
-// decideTemplate is steps 2, 3 and 5 of decidePod, without live reads.
+// decideTemplate is steps 2, 3 and 5 of decidePod, without confirming a denial live.
 func decideTemplate(reads *gather.Reads, req *gather.Request, evaluate evaluator) *advise.Outcome {
 	owned := reads.Owners(req)
 	if decision, denied := decide.BinaryValue(owned); denied {

@@ -1,7 +1,6 @@
 package review
 
 import (
-	"context"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -9,53 +8,13 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/internal/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/inject"
 )
 
 // This file evaluates Pods that have not been through admission, as in manifests and templates. The API
 // server's admission plugins run first, then injection, then validation.
-
-// evaluator applies the placement rules to a description.
-type evaluator func(*gather.Description) *advise.Outcome
-
-// asSubmitted evaluates the Pod as it is.
-func asSubmitted(d *gather.Description) *advise.Outcome {
-	return &advise.Outcome{Pod: d, Decision: decide.Pod(d)}
-}
-
-// afterInjection evaluates the Pod as the mutating webhook would leave it.
-func afterInjection(d *gather.Description) *advise.Outcome {
-	injected, plan := inject.Simulate(d)
-	return &advise.Outcome{Pod: injected, Plan: plan, Decision: decide.Pod(injected)}
-}
-
-// steps is decidePod or decideTemplate.
-type steps func(*gather.Reads, *gather.Request, evaluator) *advise.Outcome
-
-// decideRequest runs the steps on pod, which was made from req. If req is BeforeMutation, it first applies
-// what the API server and the mutating webhook would.
-func decideRequest(ctx context.Context, g *gather.Gatherer, req *Request, pod *gather.Request, run steps) *advise.Outcome {
-	reads := g.Begin(ctx, pod.Namespace)
-	switch {
-	case !req.BeforeMutation:
-		return run(reads, pod, asSubmitted)
-	case req.Stored || pod.Pod.Spec.RuntimeClassName == "":
-		return run(reads, pod, afterInjection)
-	}
-	pod = g.MergeRuntimeClass(pod)
-	o := run(reads, pod, afterInjection)
-	var worstCase *decide.Decision
-	if decide.NeedsWorstCase(o.Pod, &o.Decision) {
-		worstCase = &run(g.Begin(ctx, pod.Namespace), gather.ToleratingAll(pod), afterInjection).Decision
-	}
-	o.Decision = decide.RuntimeClass(o.Pod, o.Decision, worstCase, o.Plan.Added != nil)
-	return o
-}
 
 // Predict modifies a new Pod as the API server and the mutating webhook would, and reports whether
 // it would be created. template locates the Pod in its workload, and is nil for a Pod of its own.

@@ -1,9 +1,11 @@
 // Package decide is the second stage of a Pod review. It turns a gather.Description into a Decision, and is
-// the only package that determines whether a Pod is admitted. It does no I/O and writes no message.
+// the only package that determines whether a Pod is admitted. For an unresolved owner, package review calls it
+// once for each possible owner. It writes no message, and its only read is the pinned node, through
+// Description.Lookups.
 //
 // [Pod] has two steps. check applies the rules, each in a file of its own, and returns a Finding. enforce
 // then applies exemptions, the mode and scheduling gates. Binary affinity is outside of both, because
-// nothing relaxes it.
+// exemptions and modes do not relax it.
 package decide
 
 import (
@@ -41,7 +43,7 @@ func check(d *gather.Description) Finding {
 	namesReserved := len(reserved) > 0 && reserved[0].Rule == ReservedClass
 	switch {
 	case pinned != nil:
-		if onlyClasses && pinned.fit.Permitted {
+		if onlyClasses && pinned.fit.Open {
 			f.Action = strictestAction(slices.Concat(class.violated, pinned.fit.Outside))
 		}
 		return pinned.finding(d, f.Action)

@@ -8,7 +8,7 @@ import (
 )
 
 // enforce turns a finding into a decision. This is the only place where an exemption, the namespace's mode
-// or a scheduling gate admits a Pod.
+// or a scheduling gate waives a placement rule.
 func enforce(d *gather.Description, f Finding) Decision {
 	decision := unrelaxed(f)
 	if f.Action != "" {

@@ -11,7 +11,7 @@ import (
 // of the allow-list.
 //
 // The fence is d.Tenancy, which comes from Tenants and Namespaces alone. A Pod's annotations, owners and
-// injection record can only choose a class inside it, so forging them cannot widen it.
+// injection record can name or waive a class, but the Pod is still checked against the fence.
 
 // checkFence applies the fence rule. violated are the classes that the Pod fails to satisfy.
 func checkFence(d *gather.Description, constraints *affinityclass.Asked, violated []*affinityclass.Class) []Violation {

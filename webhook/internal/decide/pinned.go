@@ -13,23 +13,23 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// The rule for a Pod that is pinned to one node, by spec.nodeName or by node affinity: that node must be in
-// each of the Pod's classes, inside the fence, and not reserved for other namespaces. A Pod with
-// spec.nodeName bypasses the scheduler and NoSchedule taints, so the other rules are not enough.
+// The rule for a Pod that is pinned to one node, by spec.nodeName or by a required node affinity that names
+// exactly one node: that node must be in each of the Pod's classes, inside the fence, and not reserved for other
+// namespaces. A Pod with spec.nodeName bypasses the scheduler and NoSchedule taints, so the other rules are not enough.
 //
 // The other rules still apply. If the Pod may use its node, the mutating webhook adds the constraints that
 // satisfy them, and the kubelet checks those against the node's labels. The exception is provenByNode.
 
 // NodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
 type NodeFit struct {
-	Inside    []*affinityclass.Class // for each class that has the node: that class, or a previous one
-	Outside   []*affinityclass.Class // the classes that lack it
-	Allowed   *affinityclass.Class   // a class of the allow-list that has it
-	Permitted bool                   // the node is inside the fence and not reserved for others
+	Inside     []*affinityclass.Class // for each class that has the node: that class, or a previous one
+	Outside    []*affinityclass.Class // the classes that lack it
+	FenceClass *affinityclass.Class   // a class of the allow-list that has it
+	Open       bool                   // the node is inside the fence and not reserved for others
 }
 
 // Usable reports whether the Pod may run on the node.
-func (f *NodeFit) Usable() bool { return f.Permitted && len(f.Outside) == 0 }
+func (f *NodeFit) Usable() bool { return f.Open && len(f.Outside) == 0 }
 
 // FitNode evaluates a node for a Pod with the given classes. node is nil if it does not exist or could not
 // be read. Such a node may get any labels later, so it counts as outside every class, and as reserved.
@@ -46,11 +46,11 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 	}
 	allowed := lookup.ExistingClasses(d.Policy, d.Tenancy.Allowed)
 	if i := slices.IndexFunc(allowed, hasNode); i >= 0 {
-		fit.Allowed = allowed[i]
+		fit.FenceClass = allowed[i]
 	}
-	insideFence := !d.Tenancy.Restricted || fit.Allowed != nil
+	insideFence := !d.Tenancy.Restricted || fit.FenceClass != nil
 	mayBeReserved := len(d.Reserved) > 0 && (node == nil || slices.ContainsFunc(d.Reserved, hasNode))
-	fit.Permitted = insideFence && !mayBeReserved
+	fit.Open = insideFence && !mayBeReserved
 	return fit
 }
 
@@ -59,11 +59,16 @@ func NodeMatters(d *gather.Description) bool {
 	return len(d.Compiled) > 0 || d.Tenancy.Restricted || len(d.Reserved) > 0
 }
 
+// violatesOnAnyNode reports whether another rule has found a violation that no node can remove.
+func violatesOnAnyNode(d *gather.Description) bool {
+	claimsToBeMirror := d.MarkedAsMirror() && d.Tenancy.Restricted
+	return len(d.Forbidden) > 0 || claimsToBeMirror
+}
+
 // provenByNode reports whether a pinned Pod lacks only the constraints that the mutating webhook would add in deny
 // mode. In warn and audit mode without injection it adds none, so the Pod's node decides.
 func provenByNode(d *gather.Description) bool {
-	violatesOnAnyNode := len(d.Forbidden) > 0 || d.MarkedAsMirror() && d.Tenancy.Restricted
-	if !d.KeepsSchedulingFields() || d.PinnedNode == "" || violatesOnAnyNode {
+	if !d.KeepsSchedulingFields() || d.PinnedNode == "" || violatesOnAnyNode(d) {
 		return false
 	}
 	node, _ := d.Lookups.Node(d.PinnedNode) // an unread node is not usable
@@ -85,8 +90,8 @@ func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
 	switch {
 	case d.PinnedNode == "" || !NodeMatters(d):
 		return nil
-	case len(d.Forbidden) > 0, d.MarkedAsMirror() && d.Tenancy.Restricted:
-		return nil // another rule has found a violation that holds on any node
+	case violatesOnAnyNode(d):
+		return nil
 	case proven && hasNodeName && d.Kind == gather.StoredPod:
 		return nil // it runs there, so the kubelet has checked its constraints
 	case proven && !hasNodeName && slices.ContainsFunc(d.Compiled, pinsItsPods):

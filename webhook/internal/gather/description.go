@@ -20,7 +20,8 @@ type Description struct {
 	*Request
 	Settings *Settings
 	// Record is the Pod's record of an injection, or nil. The Pod's author may have written it, so it is
-	// trusted no more than a class annotation. It can add to Classes, and never changes Tenancy or Reserved.
+	// trusted no more than a class annotation. It can add a class, waive an annotated or default one through
+	// Classes.Former, and mark a stored Pod as pinned. It never changes Tenancy or Reserved.
 	Record *affinityclass.Injection
 	// Binary is the parsed binary-affinity annotation, and BinaryErrors are its errors. Both are empty
 	// for a GateRemoval, because the value was validated when it was written.

@@ -57,7 +57,8 @@ func (r *Reads) Cached(d *Description) *Description {
 }
 
 // Live describes the Pod of a cached description again, with its owners, releases, classes, Tenants and
-// pinned node read from the API server.
+// pinned node read from the API server. If the owner is unresolved, the policy stays the cached one, and
+// OwnerSearch reads it live.
 func (r *Reads) Live(cached *Description) *Description {
 	d := r.describe(cached.Request, r.liveOwners())
 	if d.Owners.Unresolved {

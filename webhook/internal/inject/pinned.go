@@ -40,9 +40,9 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 	after := d.Pod
 	decoded.Edit(&after, own.Apply)
 	constraints := affinityclass.Ask(after.Spec.Constraints)
-	if fit.Allowed != nil {
+	if fit.FenceClass != nil {
 		if _, leaves := constraints.Leaves(&d.Tenancy.Fence); leaves {
-			proof = append(proof, fit.Allowed)
+			proof = append(proof, fit.FenceClass)
 		}
 	}
 	for _, class := range proof {
