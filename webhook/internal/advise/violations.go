@@ -122,7 +122,7 @@ func untaintedReservation(d *gather.Description) (untainted *affinityclass.Class
 	}
 	evaluated, _ := d.Lookups.Node(d.PinnedNode) // it was read for the decision
 	fit := decide.FitNode(d, evaluated, d.Compiled)
-	outsideFence := d.Tenancy.Restricted && fit.Allowed == nil
+	outsideFence := d.Tenancy.Restricted && fit.FenceClass == nil
 	node := d.Caches.Node(d.PinnedNode) // a live read has no taints
 	if node == nil || len(fit.Outside) > 0 || outsideFence {
 		return nil
