@@ -84,6 +84,9 @@ func (r *textParser) add(s rawValue) error {
 		return nil
 	}
 	document := Document{File: r.file, Index: len(r.found) + 1, Line: s.line, End: s.end, JSON: s.json, Twice: s.duplicates, origin: s.origin}
+	if s.depth == 0 && isApplicationArray(s.json) {
+		return r.addItems(document, rawValue{json: s.json, origin: s.origin, line: s.line, depth: 1})
+	}
 	if s.json[0] != '{' {
 		return document.WrapError(ErrNotAnObject)
 	}
@@ -117,6 +120,15 @@ func (r *textParser) add(s rawValue) error {
 	}
 	r.found = append(r.found, document)
 	return nil
+}
+
+// isApplicationArray reports whether a value is the output of argocd appset generate, which prints
+// several Applications as an array instead of a List.
+func isApplicationArray(text []byte) bool {
+	var items []struct {
+		Kind string `json:"kind"`
+	}
+	return text[0] == '[' && stdjson.Unmarshal(text, &items) == nil && len(items) > 0 && items[0].Kind == "Application"
 }
 
 // These limits bound memory use: each nested List copies its contents, and each item gets a copy of

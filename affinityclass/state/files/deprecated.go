@@ -24,7 +24,7 @@ func (s Source) Ahead(paths []string, kinds map[string]bool) (found []manifest.D
 // Deprecated: Nothing needs the size of the input in advance. Use os.Stat.
 func (s Source) Size(paths []string) (size int64, err error) {
 	for _, path := range paths {
-		files, err := s.expandPath(path)
+		files, err := s.List(path)
 		if err != nil {
 			return 0, err
 		}

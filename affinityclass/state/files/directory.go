@@ -22,7 +22,7 @@ type DirectoryOptions struct {
 	// a path, so "tests" and "apps/*/values.yaml" match at any depth. "**" matches any number of
 	// directories.
 	Exclude []string
-	// SkipKustomized leaves out the files in and below a directory that has a kustomization, because
+	// SkipKustomized leaves out the files in a directory that has a kustomization, because
 	// building it may change them. Otherwise only the kustomization file is left out.
 	SkipKustomized bool
 	// RejectUnbuilt makes a kustomization or a chart an error. It is for callers that evaluate what
@@ -48,6 +48,7 @@ const (
 	SkippedHidden        SkipReason = "hidden directories"
 	SkippedSubdirectory  SkipReason = "subdirectories, which are read only with -R"
 	SkippedLink          SkipReason = "symbolic links to directories"
+	SkippedIrregular     SkipReason = "special files, and symbolic links that are broken or lead out of the directory"
 	SkippedChart         SkipReason = "Helm charts, which were not rendered"
 	SkippedKustomization SkipReason = "kustomizations, which were not built"
 	SkippedKustomized    SkipReason = "files in the directory of a kustomization"
@@ -85,13 +86,18 @@ func IsKustomizationFile(file string) bool {
 type directoryWalk struct {
 	DirectoryOptions
 	source  Source
+	root    string // the directory, without symbolic links
 	files   []string
 	skipped []Skipped
 }
 
 // listManifests returns the manifest files in a directory, in name order.
 func (s Source) listManifests(dir string) ([]string, error) {
-	w := directoryWalk{source: s}
+	root, err := resolve(dir)
+	if err != nil {
+		return nil, err
+	}
+	w := directoryWalk{source: s, root: root}
 	if s.Directories != nil {
 		w.DirectoryOptions = *s.Directories
 	}
@@ -100,7 +106,7 @@ func (s Source) listManifests(dir string) ([]string, error) {
 			return nil, fmt.Errorf("--exclude %q: %w", pattern, err)
 		}
 	}
-	if err := w.walk(dir, false); err != nil {
+	if err := w.walk(dir); err != nil {
 		return nil, err
 	}
 	callerBuilds := w.SkipKustomized && slices.ContainsFunc(w.skipped, func(entry Skipped) bool {
@@ -119,13 +125,13 @@ func (s Source) listManifests(dir string) ([]string, error) {
 	return w.files, nil
 }
 
-// walk visits a directory. kustomized is true if its files are left to a kustomization above it.
-func (w *directoryWalk) walk(dir string, kustomized bool) error {
+// walk visits a directory.
+func (w *directoryWalk) walk(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
-	entries = slices.DeleteFunc(entries, func(entry os.DirEntry) bool { return w.isExcluded(filepath.Join(dir, entry.Name())) })
+	entries = slices.DeleteFunc(entries, func(entry os.DirEntry) bool { return w.Excludes(filepath.Join(dir, entry.Name())) })
 	if slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return entry.Name() == "Chart.yaml" }) {
 		if w.RejectUnbuilt {
 			return fmt.Errorf("%s is a chart, which -f does not render: pipe the output of helm template to -f -, or leave it out with --exclude %[1]s", dir)
@@ -133,6 +139,7 @@ func (w *directoryWalk) walk(dir string, kustomized bool) error {
 		w.skip(dir, SkippedChart)
 		return nil
 	}
+	kustomized := false // its files are left to its kustomization
 	if at := slices.IndexFunc(entries, func(entry os.DirEntry) bool { return !entry.IsDir() && IsKustomizationFile(entry.Name()) }); at >= 0 {
 		if w.RejectUnbuilt {
 			return fmt.Errorf("%s has a kustomization, which -f does not build: pipe the output of kubectl kustomize %[1]s to -f -, or read the files as they are with --exclude %s",
@@ -150,14 +157,14 @@ func (w *directoryWalk) walk(dir string, kustomized bool) error {
 		case isDirectory(name, entry) && !w.source.Recursive:
 			w.skip(name, SkippedSubdirectory)
 		case entry.IsDir():
-			err = w.walk(name, kustomized)
+			err = w.walk(name)
 		case isDirectory(name, entry):
 			w.skip(name, SkippedLink)
 		case !hasManifestExtension(name) || IsKustomizationFile(name):
 		case kustomized:
 			w.skip(name, SkippedKustomized)
 		default:
-			err = w.addFile(name)
+			w.addFile(name, entry)
 		}
 		if err != nil {
 			return err
@@ -170,20 +177,45 @@ func (w *directoryWalk) skip(name string, reason SkipReason) {
 	w.skipped = append(w.skipped, Skipped{name, reason})
 }
 
-// addFile adds a file, unless it has no Kubernetes objects.
-func (w *directoryWalk) addFile(file string) error {
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-		w.files = append(w.files, file) // a pipe can be read only once
-		return err
+// addFile adds a file, unless it has no Kubernetes objects or is not a regular file inside the directory.
+func (w *directoryWalk) addFile(file string, entry os.DirEntry) {
+	if !entry.Type().IsRegular() && !w.linksToOwnFile(file) {
+		w.skip(file, SkippedIrregular)
+		return
 	}
-	return w.source.openFile(file, func(_ string, text io.Reader) error {
-		if foreign, err := manifest.IsForeign(text); foreign && err == nil {
-			w.skip(file, SkippedForeign)
-		} else {
-			w.files = append(w.files, file) // reading it reports an error with its position
-		}
-		return nil
+	foreign := false
+	err := w.source.openFile(file, func(_ string, text io.Reader) (err error) {
+		foreign, err = manifest.IsForeign(text)
+		return err
 	})
+	if foreign && err == nil {
+		w.skip(file, SkippedForeign)
+	} else {
+		w.files = append(w.files, file) // reading it reports an error with its position
+	}
+}
+
+// linksToOwnFile reports whether a path leads to a regular file inside the directory.
+func (w *directoryWalk) linksToOwnFile(link string) bool {
+	target, err := resolve(link)
+	if err != nil {
+		return false
+	}
+	relative, err := filepath.Rel(w.root, target)
+	if err != nil || !filepath.IsLocal(relative) {
+		return false
+	}
+	info, err := os.Stat(target)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// resolve returns the absolute path without symbolic links.
+func resolve(name string) (string, error) {
+	absolute, err := filepath.Abs(name)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(absolute)
 }
 
 // isDirectory reports whether an entry is a directory or a symbolic link to one.
@@ -199,9 +231,10 @@ func hasManifestExtension(file string) bool {
 	return slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(strings.TrimSuffix(file, ".gz"))))
 }
 
-func (w *directoryWalk) isExcluded(name string) bool {
+// Excludes reports whether one of the patterns of Exclude matches a path.
+func (o *DirectoryOptions) Excludes(name string) bool {
 	split := func(name string) []string { return strings.Split(path.Clean(filepath.ToSlash(name)), "/") }
-	return slices.ContainsFunc(w.Exclude, func(pattern string) bool {
+	return slices.ContainsFunc(o.Exclude, func(pattern string) bool {
 		return matchSegments(append([]string{"**"}, split(pattern)...), split(name))
 	})
 }

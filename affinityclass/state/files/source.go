@@ -32,8 +32,8 @@ func CheckStdinOnce(paths ...string) error {
 	return nil
 }
 
-// expandPath returns the manifest files in a directory, or the path itself if it is not one.
-func (s Source) expandPath(path string) ([]string, error) {
+// List returns the manifest files in a directory, or the path itself if it is not one.
+func (s Source) List(path string) ([]string, error) {
 	if path == stdinPath {
 		return []string{path}, nil
 	}
@@ -92,7 +92,7 @@ func (s Source) withManifestReader(visit func(*manifest.Reader) error) func(stri
 
 func (s Source) forEachFile(paths []string, visit func(name string, text io.Reader) error) error {
 	for _, path := range paths {
-		files, err := s.expandPath(path)
+		files, err := s.List(path)
 		if err != nil {
 			return err
 		}

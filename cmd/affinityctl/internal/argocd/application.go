@@ -5,8 +5,13 @@ import (
 	"encoding/json"
 	"os"
 	"slices"
+	"strings"
+
+	kjson "sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
 )
 
 // application holds the fields of an Application that determine its objects.
@@ -26,8 +31,7 @@ type application struct {
 			DrySource *source `json:"drySource"`
 		} `json:"sourceHydrator"`
 		SyncPolicy struct {
-			Options  []string `json:"syncOptions"`
-			Metadata any      `json:"managedNamespaceMetadata"`
+			Options []string `json:"syncOptions"`
 		} `json:"syncPolicy"`
 	} `json:"spec"`
 }
@@ -42,20 +46,62 @@ type source struct {
 	Kustomize *kustomizeOptions `json:"kustomize"`
 	Directory *directoryOptions `json:"directory"`
 	Plugin    *struct{}         `json:"plugin"`
+
+	fields map[string]any // all fields, for merging override files
+}
+
+// UnmarshalJSON decodes a source without the options of the tools that have none set, as Argo CD does.
+// Such options therefore do not select their tool.
+func (s *source) UnmarshalJSON(text []byte) error {
+	var fields map[string]any
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return err
+	}
+	for _, tool := range []string{"directory", "helm", "kustomize"} {
+		if options, ok := fields[tool].(map[string]any); ok && !selectsTool(options) {
+			delete(fields, tool)
+		}
+	}
+	text, _ = json.Marshal(fields) // it was decoded from JSON
+	type plain source
+	*s = source{fields: fields}
+	return kjson.UnmarshalCaseSensitivePreserveInts(text, (*plain)(s))
+}
+
+// modifiers are the options that Argo CD ignores when it decides whether a tool has any.
+var modifiers = []string{"commonAnnotationsEnvsubst", "forceCommonAnnotations", "forceCommonLabels", "labelIncludeTemplates", "labelWithoutSelector"}
+
+func selectsTool(options map[string]any) bool {
+	for name, value := range options {
+		if jsonnet, ok := value.(map[string]any); ok && name == "jsonnet" && !selectsTool(jsonnet) {
+			continue
+		}
+		if !check.IsEmpty(value) && !slices.Contains(modifiers, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkOneTool returns an error if the source has options for several tools, which Argo CD rejects.
+func (s *source) checkOneTool() error {
+	tools := slices.DeleteFunc([]string{"directory", "helm", "kustomize", "plugin"}, func(tool string) bool { return s.fields[tool] == nil })
+	if len(tools) > 1 {
+		return check.Omit(check.InvalidInput, "a source has options for %s, so Argo CD rejects it; keep those of one tool", strings.Join(tools, " and "))
+	}
+	return nil
+}
+
+func (s *source) repository() checkout.Repository {
+	return checkout.Repository{URL: s.RepoURL, Revision: s.Revision}
 }
 
 func readApplication(d *manifest.Document) (*application, error) {
 	a := &application{name: d.Object.Name}
-	if err := json.Unmarshal(d.JSON, a); err != nil {
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, a); err != nil {
 		return nil, d.WrapError(err)
 	}
 	return a, nil
-}
-
-// key is the same for an Application that is read both as a file and as a part of its parent.
-func (a *application) key() string {
-	spec, _ := json.Marshal(a.Spec) // it was decoded from JSON
-	return a.name + string(spec)
 }
 
 func (a *application) sources() []source {
@@ -74,11 +120,19 @@ func (a *application) cluster() string {
 	return name
 }
 
-// expand substitutes the variables of Argo CD's build environment that do not depend on the commit.
+// anyCommit stands for the commit, which the working tree does not have yet.
+const anyCommit = "abcdef0123456789abcdef0123456789abcdef01"
+
+// expand substitutes the variables of Argo CD's build environment.
 func (a *application) expand(s *source, text string) string {
+	commit := anyCommit
+	if s.Chart != "" && s.Revision != "" || checkout.IsCommit(s.Revision) {
+		commit = s.Revision
+	}
 	variables := map[string]string{
 		"$": "$", "ARGOCD_APP_NAME": a.name, "ARGOCD_APP_NAMESPACE": a.Spec.Destination.Namespace, "ARGOCD_APP_PROJECT_NAME": a.Spec.Project,
 		"ARGOCD_APP_SOURCE_REPO_URL": s.RepoURL, "ARGOCD_APP_SOURCE_PATH": s.Path, "ARGOCD_APP_SOURCE_TARGET_REVISION": s.Revision,
+		"ARGOCD_APP_REVISION": commit, "ARGOCD_APP_REVISION_SHORT": commit[:min(len(commit), 7)], "ARGOCD_APP_REVISION_SHORT_8": commit[:min(len(commit), 8)],
 	}
 	return os.Expand(text, func(name string) string { return variables[name] })
 }

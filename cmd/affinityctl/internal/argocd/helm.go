@@ -10,6 +10,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
 )
 
 // This file renders a source that is a Helm chart.
@@ -34,33 +36,27 @@ type helmOptions struct {
 	} `json:"fileParameters"`
 }
 
-func (r *Renderer) renderRemoteChart(a *application, s *source, name string) ([]manifest.Document, error) {
-	dir, err := r.findChart(name, s.Revision)
+func (r *Renderer) renderRemoteChart(a *application, s *source) ([]manifest.Document, error) {
+	wanted := chart.Reference{Name: s.Chart, Version: s.Revision, Repository: s.RepoURL}
+	switch {
+	case s.Chart == "":
+		wanted = chart.OCIReference(s.RepoURL, s.Revision)
+	case s.RepoURL != "" && !strings.Contains(s.RepoURL, "://"): // Argo CD's form for a registry
+		wanted.Repository = "oci://" + s.RepoURL
+	}
+	if err := s.checkOneTool(); err != nil {
+		return nil, err
+	}
+	dir, err := chart.Find(r.Checkout, wanted)
 	if err != nil {
 		return nil, err
 	}
 	return r.renderChart(a, s, dir, dir)
 }
 
-// findChart returns the local copy of a chart from a chart repository.
-func (r *Renderer) findChart(name, version string) (string, error) {
-	if filepath.IsLocal(name) {
-		if dir, found := chart.Find(r.Charts, name, version); found {
-			return dir, nil
-		}
-	}
-	return "", unavailable("the remote chart %s is not fetched; pass a copy with --charts %s=DIR", strings.TrimSpace(name+" "+version), name)
-}
-
-// useChart checks that a chart may be read, and records that it was used.
-func (r *Renderer) useChart(dir string) error {
-	r.used.Insert(absolute(dir))
-	return r.confineTree(dir, map[string]bool{})
-}
-
 // renderChart renders the chart in dir. root is the root of its repository.
 func (r *Renderer) renderChart(a *application, s *source, root, dir string) ([]manifest.Document, error) {
-	if err := r.useChart(dir); err != nil {
+	if err := r.UseChart(dir); err != nil {
 		return nil, err
 	}
 	h := cmp.Or(s.Helm, &helmOptions{})
@@ -68,23 +64,10 @@ func (r *Renderer) renderChart(a *application, s *source, root, dir string) ([]m
 		Dir: dir, Release: cmp.Or(h.ReleaseName, a.name), Namespace: cmp.Or(h.Namespace, r.namespaceOf(a)),
 		KubeVersion: cmp.Or(h.KubeVersion, r.KubeVersion), APIVersions: slices.Concat(h.APIVersions, r.APIVersions),
 	}
-	options.FindDependency = func(name, version, repository string) (found string, err error) {
-		if path, local := strings.CutPrefix(repository, "file://"); local {
-			found = filepath.Join(dir, path)
-		} else if found, err = r.findChart(name, version); err != nil {
-			return "", err
-		}
-		return found, r.useChart(found)
-	}
-	for _, name := range h.ValueFiles {
-		found, err := r.findValues(a, s, root, dir, name)
-		if err != nil {
-			return nil, err
-		}
-		if len(found) == 0 && !h.IgnoreMissingFiles {
-			return nil, fmt.Errorf("values file %s of chart %s does not exist", name, dir)
-		}
-		options.Values = append(options.Values, found...)
+	options.FindDependency = chart.DependenciesIn(r.Checkout)
+	var err error
+	if options.Values, err = r.findValueFiles(a, s, root, dir); err != nil {
+		return nil, err
 	}
 	overrides := chart.Overrides{Values: []byte(h.Values), SetLiteral: map[string]string{}}
 	if h.ValuesObject != nil {
@@ -98,11 +81,11 @@ func (r *Renderer) renderChart(a *application, s *source, root, dir string) ([]m
 		*list = append(*list, p.Name+"="+escapeCommas(a.expand(s, p.Value)))
 	}
 	for _, p := range h.FileParameters {
-		found, err := r.findValues(a, s, root, dir, p.Path)
-		if err != nil || len(found) != 1 {
-			return nil, cmp.Or(err, fmt.Errorf("file parameter %s of chart %s does not exist", p.Path, dir))
+		file, err := r.resolveFile(a, s, root, dir, p.Path)
+		if err != nil {
+			return nil, err
 		}
-		text, err := r.readFile(found[0])
+		text, err := r.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}
@@ -111,39 +94,65 @@ func (r *Renderer) renderChart(a *application, s *source, root, dir string) ([]m
 	return chart.Objects(options, overrides, r.namespaceOf(a))
 }
 
-// findValues returns the existing files that an entry of valueFiles names. The entry is relative to the
+// findValueFiles returns the files of valueFiles in the order of their precedence. As in Argo CD, each
+// file counts once, and a pattern leaves out the files that are also listed by name.
+func (r *Renderer) findValueFiles(a *application, s *source, root, dir string) (found []string, err error) {
+	if s.Helm == nil {
+		return nil, nil
+	}
+	paths := make([]string, len(s.Helm.ValueFiles))
+	for i, name := range s.Helm.ValueFiles {
+		if paths[i], err = r.resolveFile(a, s, root, dir, name); err != nil {
+			return nil, err
+		}
+	}
+	for i, path := range paths {
+		matches := []string{path}
+		if !checkout.Exists(path) {
+			matches, _ = filepath.Glob(path) // an invalid pattern matches nothing
+		}
+		if len(matches) == 0 && !s.Helm.IgnoreMissingFiles {
+			return nil, fmt.Errorf("values file %s of chart %s does not exist", s.Helm.ValueFiles[i], dir)
+		}
+		for _, file := range matches {
+			listedByName := file != path && slices.Contains(paths, file)
+			if listedByName || slices.Contains(found, file) {
+				continue
+			}
+			if err := r.Confine(file); err != nil {
+				return nil, err
+			}
+			r.Use(file)
+			found = append(found, file)
+		}
+	}
+	return found, nil
+}
+
+// resolveFile returns the path of an entry of valueFiles or fileParameters. The entry is relative to the
 // chart, to the repository if it starts with a slash, or to another source if it starts with $REF.
-func (r *Renderer) findValues(a *application, s *source, root, dir, name string) ([]string, error) {
+func (r *Renderer) resolveFile(a *application, s *source, root, dir, name string) (string, error) {
 	first, rest, _ := strings.Cut(name, "/")
 	path := filepath.Join(dir, a.expand(s, name))
 	switch ref := slices.IndexFunc(a.Spec.Sources, func(other source) bool { return other.Ref != "" && "$"+other.Ref == first }); {
 	case strings.Contains(name, "://"), strings.Contains(name, "**"):
-		return nil, unavailable("a values file is a URL or a recursive pattern, which is not read")
+		return "", &check.Omission{Cause: check.ToolNotRun, Detail: "a values file is a URL or a recursive pattern, which is not read", Fix: renderedElsewhereFix}
 	case ref >= 0:
 		rest = a.expand(s, rest)
+		repository := a.Spec.Sources[ref].repository()
 		top, _, _ := strings.Cut(rest, "/") // the file itself may be missing
-		other, err := r.findRoot(a.Spec.Sources[ref].RepoURL, top)
+		other, err := r.FindRoot(repository, top)
+		if known, identified := r.KnownRoot(repository); err != nil && identified { // so may its directory
+			other, err = known, nil
+		}
 		if err != nil {
-			return nil, err
+			return "", err
 		}
 		path = filepath.Join(other, rest)
 	case first == "":
 		path = filepath.Join(root, a.expand(s, rest))
 	}
-	if err := r.confine(path); err != nil {
-		return nil, err
-	}
-	found := []string{path}
-	if !exists(path) {
-		found, _ = filepath.Glob(path) // an invalid pattern matches nothing
-	}
-	for _, file := range found {
-		r.used.Insert(absolute(file))
-		if err := r.confine(file); err != nil {
-			return nil, err
-		}
-	}
-	return found, nil
+	return path, r.Confine(path)
 }
 
 // escapeCommas keeps Helm from splitting a parameter's value, unless it is a list in braces.

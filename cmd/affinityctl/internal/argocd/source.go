@@ -3,6 +3,7 @@ package argocd
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -15,71 +16,63 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
 )
 
 // This file chooses the tool for a source, and renders plain directories and kustomizations.
 
-// renderSource returns the objects of one source of an Application.
+// renderSource returns the objects of one source of an Application. With an error, it may return some.
 func (r *Renderer) renderSource(a *application, s *source) ([]manifest.Document, error) {
 	switch {
-	case s.Chart != "":
-		return r.renderRemoteChart(a, s, s.Chart)
-	case strings.HasPrefix(s.RepoURL, "oci://"):
-		return r.renderRemoteChart(a, s, repositoryName(s.RepoURL))
+	case s.Chart != "" || strings.HasPrefix(s.RepoURL, "oci://"):
+		return r.renderRemoteChart(a, s)
 	case s.Path == "" && s.Ref != "": // it only provides values files
 		return nil, nil
 	}
-	root, err := r.findRoot(s.RepoURL, s.Path)
+	root, err := r.FindRoot(s.repository(), s.Path)
+	if err != nil {
+		return nil, err
+	}
 	dir := filepath.Join(root, s.Path)
-	if err == nil {
-		err = r.confine(dir)
+	if err := r.Confine(dir); err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = r.applyOverrideFiles(a, s, dir)
+	r.UseSource(dir)
+	if err := r.applyOverrideFiles(a, s, dir); err != nil {
+		return nil, err
 	}
-	hasKustomization := func() bool {
-		entries, _ := os.ReadDir(dir) // readDirectory reports the error
-		return slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return files.IsKustomizationFile(entry.Name()) })
-	}
-	switch {
-	case s.Plugin != nil:
-		return nil, unavailable("plugins are not run; pipe the plugin's output to -f -")
+	switch err := s.checkOneTool(); {
 	case err != nil:
 		return nil, err
-	case s.Kustomize != nil, s.Helm == nil && s.Directory == nil && hasKustomization():
-		options := kustomize.Options{Allow: r.confine, Edit: func(k map[string]any) {
+	case s.Plugin != nil:
+		return nil, &check.Omission{Cause: check.ToolNotRun, Detail: "plugins are not run", Fix: renderedElsewhereFix}
+	case s.Kustomize != nil, s.Helm == nil && s.Directory == nil && kustomize.FindFile(dir) != "":
+		edit := func(k map[string]any) {
 			s.Kustomize.edit(k, dir, func(text string) string { return a.expand(s, text) })
-		}}
-		return r.kustomize.BuildWith(dir, r.namespaceOf(a), options)
-	case s.Helm != nil, s.Directory == nil && exists(filepath.Join(dir, "Chart.yaml")):
+		}
+		return r.Build(dir, r.namespaceOf(a), kustomize.Options{Edit: edit})
+	case s.Helm != nil, s.Directory == nil && checkout.IsChart(dir):
 		return r.renderChart(a, s, root, dir)
 	}
 	return r.readDirectory(cmp.Or(s.Directory, &directoryOptions{}), dir, r.namespaceOf(a))
 }
 
-// readFile returns a file of a source, and records that it was used.
-func (r *Renderer) readFile(path string) ([]byte, error) {
-	r.used.Insert(absolute(path))
-	if err := r.confine(path); err != nil {
-		return nil, err
-	}
-	return files.ReadText(path)
-}
+const renderedElsewhereFix = "pass the output of argocd app manifests NAME with -f, and leave the Application's file out with --exclude"
 
 // applyOverrideFiles merges the directory's .argocd-source files into the source.
 func (r *Renderer) applyOverrideFiles(a *application, s *source, dir string) error {
 	for _, name := range []string{".argocd-source.yaml", ".argocd-source-" + filepath.Base(a.name) + ".yaml"} {
 		file := filepath.Join(dir, name)
-		if !exists(file) {
+		if !checkout.Exists(file) {
 			continue
 		}
-		patch, err := r.readFile(file)
+		patch, err := r.ReadFile(file)
 		if err != nil {
 			return err
 		}
-		text, _ := json.Marshal(s) // it was decoded from JSON
+		text, _ := json.Marshal(s.fields) // it was decoded from JSON
 		if patch, err = bounded.YAMLToJSON(patch); err == nil {
 			text, err = jsonpatch.MergePatch(text, patch)
 		}
@@ -87,10 +80,13 @@ func (r *Renderer) applyOverrideFiles(a *application, s *source, dir string) err
 		if err == nil {
 			err = json.Unmarshal(text, &merged)
 		}
+		if err == nil {
+			err = check.CheckFields(check.ArgoApplication, map[string]any{"spec": map[string]any{"source": merged.fields}})
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
-		s.Helm, s.Kustomize, s.Directory, s.Plugin = merged.Helm, merged.Kustomize, merged.Directory, merged.Plugin
+		s.Helm, s.Kustomize, s.Directory, s.Plugin, s.fields = merged.Helm, merged.Kustomize, merged.Directory, merged.Plugin, merged.fields
 	}
 	return nil
 }
@@ -102,7 +98,7 @@ type directoryOptions struct {
 }
 
 // readDirectory returns the objects in a directory of plain manifests. If a file cannot be read, it
-// returns the objects of the others with the first error.
+// returns the objects of the others with the errors.
 func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) (all []manifest.Document, failed error) {
 	include, includeErr := glob.Compile(cmp.Or(o.Include, "*"))
 	exclude, excludeErr := glob.Compile(o.Exclude)
@@ -118,12 +114,12 @@ func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) (al
 			return fs.SkipDir
 		case entry.IsDir() || !slices.Contains([]string{".yaml", ".yml", ".json", ".jsonnet"}, extension):
 		case !include.Match(name) || exclude.Match(name):
-			r.leftOut.Insert(absolute(filepath.Join(dir, name)))
+			r.LeaveOut(filepath.Join(dir, name))
 		case extension == ".jsonnet":
-			failed = cmp.Or(failed, unavailable("Jsonnet is not evaluated; pipe its output to -f -"))
+			failed = errors.Join(failed, &check.Omission{Cause: check.ToolNotRun, Detail: "Jsonnet is not evaluated", Fix: renderedElsewhereFix})
 		default:
 			documents, err := r.readManifest(filepath.Join(dir, name), namespace)
-			all, failed = append(all, documents...), cmp.Or(failed, err)
+			all, failed = append(all, documents...), errors.Join(failed, err)
 		}
 		return nil
 	})
@@ -131,7 +127,7 @@ func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) (al
 }
 
 func (r *Renderer) readManifest(file, namespace string) ([]manifest.Document, error) {
-	content, err := r.readFile(file)
+	content, err := r.ReadFile(file)
 	text := string(content)
 	if err != nil || strings.Contains(text, "+argocd:skip-file-rendering") {
 		return nil, err
@@ -176,7 +172,7 @@ func (o *kustomizeOptions) edit(kustomization map[string]any, dir string, expand
 		add("labels", map[string]any{"pairs": o.Labels, "includeSelectors": !o.LabelWithoutSelector, "includeTemplates": o.LabelIncludeTemplates})
 	}
 	for _, component := range o.Components {
-		if !o.IgnoreMissingComponents || exists(filepath.Join(dir, component)) {
+		if !o.IgnoreMissingComponents || checkout.Exists(filepath.Join(dir, component)) {
 			add("components", component)
 		}
 	}

@@ -50,24 +50,24 @@ func (p *Platform) findDefinition(kind string) (*applicationDefinition, error) {
 	return nil, nil
 }
 
-// releaseForApplication returns the HelmRelease that Cozystack creates for an application, or the
-// reason why it cannot be built. The chart is looked up by its chartRef name, then by the name of the
+// releaseForApplication returns the HelmRelease that Cozystack creates for an application, or nil
+// if the definition of its kind is missing. The chart is looked up by its chartRef name, then by the name of the
 // definition.
-func (p *Platform) releaseForApplication(application *manifest.Document, parent string) (*manifest.Document, string, error) {
+func (p *Platform) releaseForApplication(application *manifest.Document, parent string) (*manifest.Document, error) {
 	object := application.Object
 	d, err := p.findDefinition(object.Kind)
 	if err != nil || d == nil {
-		return nil, "Cozystack creates a HelmRelease from it; pass the ApplicationDefinition of its kind with -f, and its chart directory with --charts", err
+		return nil, err
 	}
 	chart := d.Spec.Release.ChartRef.Name
-	if _, found := p.findChart(chart, "", parent); !found {
+	if _, err := Find(p.Checkout, Reference{Name: chart}, siblings(parent)...); err != nil {
 		chart = d.Metadata.Name
 	}
 	var content struct {
 		Spec json.RawMessage `json:"spec"`
 	}
 	if err := json.Unmarshal(application.JSON, &content); err != nil {
-		return nil, "", fmt.Errorf("%s: %w", object, err)
+		return nil, fmt.Errorf("%s: %w", object, err)
 	}
 	labels := maps.Clone(d.Spec.Release.Labels)
 	if labels == nil {
@@ -80,12 +80,12 @@ func (p *Platform) releaseForApplication(application *manifest.Document, parent 
 		"spec":     map[string]any{"chartRef": map[string]any{"name": chart}, "values": content.Spec},
 	})
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	documents, err := manifest.Read(application.File, bytes.NewReader(text))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	documents[0].Index, documents[0].Line = application.Index, application.Line
-	return &documents[0], "", nil
+	return &documents[0], nil
 }

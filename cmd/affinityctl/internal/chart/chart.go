@@ -6,7 +6,6 @@
 package chart
 
 import (
-	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -34,24 +33,27 @@ type Options struct {
 	KubeVersion string
 	APIVersions []string
 
-	// FindDependency, if set, returns the directory or archive of a dependency that is not in charts/.
-	FindDependency func(name, version, repository string) (string, error)
+	// FindDependency, if set, returns the directory or archive of a dependency that the chart in parent
+	// does not have in charts/.
+	FindDependency func(parent string, wanted Reference) (string, error)
 
+	defaults   defaultValues
 	skipSchema bool
 	number     int // distinguishes several installations of one chart
 }
 
 // Chart is a loaded chart and the values of its release.
 type Chart struct {
-	options      Options
-	chart        *helmchart.Chart
-	values       map[string]any // the release's values, merged over the chart's defaults at render time
-	userValues   map[string]any // values without the class; nil until a release has been applied
-	lookup       Finder         // if nil, lookups find nothing
-	capabilities *common.Capabilities
-	delivery     delivery.Form // how the release passes the class to the chart
-	injected     bool          // the class is injected into the chart's Pods
-	plainHelm    bool          // nothing in the input shows that a HelmRelease installs the chart
+	options       Options
+	chart         *helmchart.Chart
+	values        map[string]any // the release's values, merged over the chart's defaults at render time
+	userValues    map[string]any // values without the class; nil until a release has been applied
+	lookup        Finder         // if nil, lookups find nothing
+	capabilities  *common.Capabilities
+	delivery      delivery.Form // how the release passes the class to the chart
+	injected      bool          // the class is injected into the chart's Pods
+	plainHelm     bool          // nothing in the input shows that a HelmRelease installs the chart
+	skippedSchema bool          // a values schema refers to another document, and was not applied
 }
 
 // Load reads a chart and its values. An error names the file.
@@ -60,8 +62,8 @@ func Load(o Options) (*Chart, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load chart %s: %w", o.Dir, err)
 	}
-	if err := checkInstallable(loaded); err != nil {
-		return nil, fmt.Errorf("load chart %s: %w", o.Dir, err)
+	if loaded.Metadata.Type == "library" {
+		return nil, fmt.Errorf("load chart %s: it is a library chart; check a chart that uses it", o.Dir)
 	}
 	if o.Release == "" {
 		o.Release = loaded.Name()
@@ -78,23 +80,6 @@ func Load(o Options) (*Chart, error) {
 		return nil, err
 	}
 	return c, nil
-}
-
-// checkInstallable rejects library charts and charts with missing dependencies.
-func checkInstallable(c *helmchart.Chart) error {
-	if c.Metadata.Type == "library" {
-		return errors.New("it is a library chart; check a chart that uses it")
-	}
-	return checkDependencies(c)
-}
-
-func checkDependencies(c *helmchart.Chart) error {
-	for _, wanted := range c.Metadata.Dependencies {
-		if !slices.ContainsFunc(c.Dependencies(), func(d *helmchart.Chart) bool { return d.Name() == wanted.Name }) {
-			return fmt.Errorf("dependency %s is not in charts/: run helm dependency build", wanted.Name)
-		}
-	}
-	return nil
 }
 
 func capabilities(o Options) (*common.Capabilities, error) {
@@ -191,6 +176,13 @@ func (c *Chart) renderValues(of *helmchart.Chart) (common.Values, error) {
 		return nil, fmt.Errorf("chart %s: dependencies: %w", c.options.Dir, err)
 	}
 	release := common.ReleaseOptions{Name: c.options.Release, Namespace: c.options.Namespace, Revision: 1, IsInstall: true}
+	if !c.options.skipSchema {
+		skipped, err := dropExternalSchemas(of)
+		if err != nil {
+			return nil, fmt.Errorf("chart %s: %w", c.options.Dir, err)
+		}
+		c.skippedSchema = c.skippedSchema || skipped
+	}
 	all, err := util.ToRenderValuesWithSchemaValidation(of, values, release, c.capabilities, c.options.skipSchema)
 	if err != nil {
 		return nil, fmt.Errorf("chart %s: %w", c.options.Dir, err)

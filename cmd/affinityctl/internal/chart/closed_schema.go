@@ -7,8 +7,6 @@ import (
 	"regexp"
 	"strings"
 
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
-
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -34,7 +32,7 @@ func (c *closedSchemaError) Error() string { return c.err.Error() }
 // schemaRejectsClass reports whether the user's values pass the schema but the values with the class
 // do not.
 func (c *Chart) schemaRejectsClass() bool {
-	fresh, err := loader.Load(c.options.Dir)
+	fresh, err := c.options.loadChart()
 	if err != nil || c.userValues == nil {
 		return false
 	}
@@ -43,7 +41,7 @@ func (c *Chart) schemaRejectsClass() bool {
 	if _, err = without.renderValues(fresh); err != nil {
 		return false
 	}
-	if fresh, err = loader.Load(c.options.Dir); err == nil {
+	if fresh, err = c.options.loadChart(); err == nil {
 		_, err = again.renderValues(fresh)
 	}
 	return err != nil

@@ -1,60 +1,246 @@
 package chart
 
 import (
-	"os"
+	"cmp"
+	"fmt"
+	"net/url"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/Masterminds/semver/v3"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
 )
 
-// findChart is like Find, and also tries the parent chart's directory and the one that contains it.
-func (p *Platform) findChart(name, version, parent string) (string, bool) {
-	return Find(p.Charts, name, version, parent, filepath.Dir(parent))
+// This file finds the local copy of a chart, or the command that downloads one.
+
+// Reference names a chart in a chart repository or a registry.
+type Reference struct {
+	Name       string
+	Version    string // a range, or a tag or digest of an OCI artifact; empty for any
+	Repository string // a URL; empty if it is not known
 }
 
-// Find returns the directory or archive of a chart. It tries a NAME=DIR entry of charts, then their
-// other directories, then the fallbacks. Among archives it picks the newest that matches version.
-func Find(charts []string, name, version string, fallbacks ...string) (string, bool) {
-	if name == "" {
-		return "", false
-	}
-	folders := []string{}
-	for _, given := range charts {
-		of, at, named := strings.Cut(given, "=")
-		switch {
-		case !named:
-			folders = append(folders, given)
-		case of == name:
-			return at, true
-		}
-	}
-	for _, folder := range append(folders, fallbacks...) {
-		for _, candidate := range []string{filepath.Join(folder, filepath.FromSlash(name)), filepath.Join(folder, chartBaseName(name))} {
-			if _, err := os.Stat(filepath.Join(candidate, "Chart.yaml")); err == nil {
-				return candidate, true
-			}
-			if found := newestArchive(candidate, chartBaseName(name), version); found != "" {
-				return found, true
-			}
-		}
-	}
-	return "", false
+// OCIReference returns the reference to the chart at a URL of a registry.
+func OCIReference(address, version string) Reference {
+	repository, name := path.Split(strings.TrimRight(address, "/"))
+	return Reference{Name: name, Version: version, Repository: repository}
 }
 
-// newestArchive returns the chart's archive with the highest version in the range, or "".
-func newestArchive(prefix, name, wanted string) (found string) {
-	packages, _ := filepath.Glob(prefix + "*.tgz") // an invalid pattern matches nothing
-	best := ""
-	for _, file := range packages {
-		c, err := loader.Load(file)
-		if err != nil || c.Name() != name || wanted != "" && !chartutil.IsCompatibleRange(wanted, c.Metadata.Version) {
-			continue
+func (r Reference) String() string { return strings.TrimSpace(r.Name + " " + r.Version) }
+
+// versionRange returns the versions that the reference accepts. A tag has _ in place of +.
+func (r Reference) versionRange() string { return strings.ReplaceAll(r.Version, "_", "+") }
+
+// pinnedDir returns the subdirectory of --charts for a digest or a tag such as latest, which the version
+// of a chart does not show. It is "" for any other reference.
+func (r Reference) pinnedDir() string {
+	if _, err := semver.NewConstraint(r.versionRange()); err == nil || r.Version == "" {
+		return ""
+	}
+	return url.PathEscape(r.Name + "@" + r.Version)
+}
+
+func (r Reference) accepts(version string) bool {
+	return r.Version == "" || r.Version == "*" || r.pinnedDir() != "" || chartutil.IsCompatibleRange(r.versionRange(), version)
+}
+
+// siblings returns the directories in which a chart keeps the charts of its nested releases.
+func siblings(parent string) []string { return []string{parent, filepath.Dir(parent)} }
+
+// Find returns the directory or archive of a chart in the wanted version. It tries a NAME=DIR entry of
+// --charts, then the other directories of --charts, then the fallbacks. Among the archives of one
+// directory it picks the newest.
+func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, error) {
+	if wanted.Name == "" {
+		return "", check.Omit(check.InvalidInput, "it names no chart; if it is a patch, list it in a kustomization or leave it out with --exclude")
+	}
+	var others []string
+	for _, candidates := range findCandidates(c, wanted, fallbacks) {
+		var best string
+		var newest *semver.Version
+		for _, candidate := range candidates {
+			version := readVersion(candidate)
+			switch {
+			case version == nil: // loading it reports the error
+				best = cmp.Or(best, candidate)
+			case !wanted.accepts(version.Original()):
+				others = append(others, fmt.Sprintf("%s has version %s", candidate, version.Original()))
+			case newest == nil || version.GreaterThan(newest):
+				best, newest = candidate, version
+			}
 		}
-		if best == "" || chartutil.IsCompatibleRange("> "+best+"-0", c.Metadata.Version) && c.Metadata.Version != best {
-			found, best = file, c.Metadata.Version
+		if best != "" {
+			return best, nil
 		}
 	}
-	return found
+	detail := "the chart " + wanted.String() + " was not found"
+	if len(others) > 0 {
+		detail += " (" + others[0] + ")"
+	}
+	return "", missingChart(c, wanted, detail)
+}
+
+// findCandidates returns the copies of a chart in any version, in groups of decreasing precedence.
+func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) (groups [][]string) {
+	if dir, named := c.NamedChart[wanted.Name]; named {
+		return [][]string{{dir}}
+	}
+	base := chartBaseName(wanted.Name)
+	for _, folder := range slices.Concat(c.ChartDirs, fallbacks) {
+		folder = filepath.Join(folder, wanted.pinnedDir())
+		for _, name := range slices.Compact([]string{path.Clean("/" + wanted.Name), "/" + base}) {
+			prefix := filepath.Join(folder, filepath.FromSlash(name))
+			if checkout.IsChart(prefix) {
+				groups = append(groups, []string{prefix})
+			}
+			archives, _ := filepath.Glob(prefix + "*.tgz") // an invalid pattern matches nothing
+			groups = append(groups, slices.DeleteFunc(archives, func(file string) bool { return !isArchiveOf(file, base) }))
+		}
+	}
+	return groups
+}
+
+// isArchiveOf reports whether a file is named NAME.tgz or NAME-VERSION.tgz.
+func isArchiveOf(file, name string) bool {
+	rest := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), name), ".tgz")
+	version, versioned := strings.CutPrefix(rest, "-")
+	_, err := semver.NewVersion(strings.ReplaceAll(version, "_", "+"))
+	return rest == "" || versioned && err == nil
+}
+
+// readVersion returns the version of a chart, or nil if it cannot be read.
+func readVersion(chart string) *semver.Version {
+	var text string
+	if file := filepath.Join(chart, chartutil.ChartfileName); checkout.IsRegular(file) {
+		if metadata, err := chartutil.LoadChartfile(file); err == nil {
+			text = metadata.Version
+		}
+	} else if checkout.IsRegular(chart) {
+		if loaded, err := loader.Load(chart); err == nil {
+			text = loaded.Metadata.Version
+		}
+	}
+	version, _ := semver.NewVersion(text)
+	return version
+}
+
+func missingChart(c *checkout.Checkout, wanted Reference, detail string) error {
+	repository := checkout.WithoutCredentials(wanted.Repository)
+	switch {
+	case strings.Contains(wanted.String()+repository, "${"):
+		return &check.Omission{Cause: check.MissingVariable, Detail: "the chart " + wanted.String() + " or its repository has a variable without a value", Fix: check.VariableFix}
+	case !strings.Contains(repository, "://") || strings.HasPrefix(wanted.Name, "-"):
+		return check.Omit(check.MissingChart, "%s, and its repository is not in the input; pass a copy with --charts %s=DIR", detail, wanted.Name)
+	}
+	words, version := []string{"helm", "pull", wanted.Name, "--repo", repository}, wanted.versionRange()
+	if strings.HasPrefix(repository, "oci://") {
+		words = []string{"helm", "pull", strings.TrimRight(repository, "/") + "/" + wanted.Name}
+	}
+	switch {
+	case strings.Contains(version, ":"):
+		words[2] += "@" + version
+	case version != "":
+		words = append(words, "--version", version)
+	}
+	if pinned := wanted.pinnedDir(); pinned != "" {
+		words = append(words, "--untar", "--untardir", filepath.Join(c.Downloads(), pinned))
+	} else {
+		words = append(words, "-d", c.Downloads())
+	}
+	return c.NeedsDownload(check.MissingChart, detail, check.Command(words...))
+}
+
+// DependenciesIn returns an Options.FindDependency that looks in a checkout.
+func DependenciesIn(c *checkout.Checkout) func(string, Reference) (string, error) {
+	return func(parent string, wanted Reference) (found string, err error) {
+		if relative, local := strings.CutPrefix(wanted.Repository, "file://"); local {
+			found = filepath.Join(parent, relative)
+		} else if found, err = Find(c, wanted); err != nil {
+			return "", err
+		}
+		return found, c.UseChart(found)
+	}
+}
+
+// Locate returns the options that load the chart of a HelmRelease.
+func Locate(c *checkout.Checkout, lookup flux.Lookup, release *manifest.Document, fallbacks ...string) (Options, error) {
+	spec, err := readSpec(release)
+	if err != nil {
+		return Options{}, check.Omit(check.InvalidInput, "%v", err)
+	}
+	l := locator{c, lookup, release.File, fallbacks}
+	var o Options
+	if spec.ChartRef.Name != "" {
+		o, err = l.byReference(spec.ChartRef, release.Object.Namespace)
+	} else {
+		o, err = l.bySpec(&spec.Chart.Spec, release.Object.Namespace)
+	}
+	if err != nil {
+		return o, err
+	}
+	o.FindDependency = DependenciesIn(c)
+	c.Use(o.Dir)
+	if c.Contains(o.Dir) { // any other chart is one that the user named, or is next to one
+		err = c.ConfineTree(o.Dir)
+	}
+	return o, err
+}
+
+// locator finds the chart of one HelmRelease.
+type locator struct {
+	*checkout.Checkout
+	lookup    flux.Lookup
+	file      string // of the release
+	fallbacks []string
+}
+
+// byReference follows a chartRef. The name of the source says nothing about its chart, so it is used
+// only for NAME=DIR, and for the releases of Cozystack applications, whose reference has no kind.
+func (l locator) byReference(ref flux.Reference, namespace string) (o Options, err error) {
+	source, err := flux.ReadSource(l.lookup, ref, namespace)
+	switch _, named := l.NamedChart[ref.Name]; {
+	case err != nil:
+	case source.Found && ref.Kind == "HelmChart":
+		return l.bySpec(&source.Spec.ChartSpec, source.Namespace)
+	case source.Found && ref.Kind == "OCIRepository":
+		o.Dir, err = Find(l.Checkout, OCIReference(source.Spec.URL, cmp.Or(source.Revision(), "latest")), l.fallbacks...)
+	case named || ref.Kind == "":
+		o.Dir, err = Find(l.Checkout, Reference{Name: ref.Name}, l.fallbacks...)
+	default:
+		err = check.Omit(check.MissingChart, "the URL of %s %s/%s in spec.chartRef is not in the input; add its manifest, or pass the chart with --charts %[3]s=DIR",
+			ref.Kind, source.Namespace, ref.Name)
+	}
+	return o, err
+}
+
+func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (o Options, err error) {
+	source, err := flux.ReadSource(l.lookup, spec.SourceRef, namespace)
+	if err != nil {
+		return o, err
+	}
+	o.defaults = defaultValues{files: spec.ValuesFiles, ignoreMissing: spec.IgnoreMissingFiles}
+	if isPath := source.Kind == "GitRepository" || source.Kind == "Bucket"; !isPath || spec.Chart == "" {
+		o.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart, Version: spec.Version, Repository: source.Spec.URL}, l.fallbacks...)
+		return o, err
+	}
+	// The chart and its values files are paths in the source, and Flux ignores the version.
+	root, notLocal := source.FindRoot(l.Checkout, l.lookup, spec.Chart, l.file)
+	if _, named := l.NamedChart[spec.Chart]; notLocal == nil && !named {
+		o.Dir = filepath.Join(root, spec.Chart)
+		o.defaults.read = func(name string) ([]byte, error) { return l.ReadFile(filepath.Join(root, name)) }
+		return o, nil
+	}
+	o.defaults.chartPath = spec.Chart
+	if o.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart}, l.fallbacks...); err != nil && source.Found {
+		err = notLocal
+	}
+	return o, err
 }

@@ -3,13 +3,14 @@ package chart
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -18,15 +19,16 @@ import (
 // mutate it. Each rendered object gets the release's Flux labels, and nested releases are installed
 // recursively.
 type Platform struct {
-	Input  check.Input    // classes, Tenants and releases
-	Charts []string       // directories that contain charts, or NAME=DIR for one chart
-	Values map[string]any // platform values, which every release's values override
-	Lookup *Lookup
+	Input    check.Input        // classes, Tenants and releases
+	Checkout *checkout.Checkout // where the charts are
+	Values   map[string]any     // platform values, which every release's values override
+	Lookup   *Lookup
 	// KubeVersion and APIVersions are the capabilities for the charts of HelmReleases; see Options.
 	KubeVersion string
 	APIVersions []string
 
-	requiredClass string // see CheckReleases
+	requiredClass string       // see CheckReleases
+	origin        check.Origin // of the release from a file that is being installed
 	rendered      []rendered
 	items         []check.Item
 	results       []check.Result // results that are not about a rendered object
@@ -60,17 +62,19 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 
 // CheckReleases installs the charts of HelmReleases and applications from files, and evaluates all
 // resulting objects. If class is set, a release that has another class is reported as not checked.
-func (p *Platform) CheckReleases(ctx context.Context, releases []manifest.Document, class string) (*check.Report, error) {
+func (p *Platform) CheckReleases(ctx context.Context, releases []check.Item, class string) (*check.Report, error) {
 	p.Lookup.addValuesSources(slices.DeleteFunc(slices.Clone(p.Input.Context), func(d manifest.Document) bool { return d.JSON == nil }))
 	p.requiredClass = class
 	for i := range releases {
-		release := releases[i]
+		release := *releases[i].Document()
+		p.origin = releases[i].Origin
+		p.origin.Discovered = true            // an invalid object of one chart does not end the check
 		release.Object = new(*release.Object) // admission changes it
 		if err := p.addObject(ctx, &release, []string{release.File}); err != nil {
 			return nil, p.withTemplateLine(err)
 		}
 	}
-	return p.evaluate(ctx, releases[0].File)
+	return p.evaluate(ctx, releases[0].Document().File)
 }
 
 // RenderedCharts returns the directories and archives of the charts that were rendered.
@@ -90,7 +94,11 @@ func (p *Platform) evaluate(ctx context.Context, origin string) (*check.Report, 
 		return nil, p.withTemplateLine(err)
 	}
 	for i := range p.rendered {
-		p.rendered[i].chart.Trace(p.rendered[i].templates, report.Results)
+		c := p.rendered[i].chart
+		c.Trace(p.rendered[i].templates, report.Results)
+		if c.skippedSchema {
+			report.NoteSkippedSchema(c.chart.Name())
+		}
 	}
 	for i := range report.Results {
 		if r := &report.Results[i]; r.Reason == review.NoRelease {
@@ -139,13 +147,21 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 	}
 	p.Input.Context = append(slices.Clone(p.Input.Context), p.Lookup.addValuesSources(documents)...)
 	for i := range documents {
+		if check.IsFluxSource(documents[i].Object.GroupKind) {
+			p.Input.Context = append(p.Input.Context, documents[i])
+		}
+	}
+	for i := range documents {
 		at := len(p.items)
 		if err := p.addObject(ctx, &documents[i], append(ancestors, c.options.Dir)); err != nil {
 			return p.withTemplateLine(err)
 		}
 		if twice := documents[i].Twice; len(twice) > 0 {
-			p.items[at].Unchecked(twice[0] + " is duplicated, so Flux's helm-controller rejects the chart (mapping key already defined)")
+			p.items[at].Omit(check.Omit(check.InvalidInput, "%s is duplicated, so Flux's helm-controller rejects the chart (mapping key already defined)", twice[0]))
 		}
+	}
+	if len(ancestors) == 1 { // the release is from a file
+		return flux.FindConsumed(p.origin.Variables, documents)
 	}
 	return nil
 }
@@ -159,10 +175,7 @@ func (p *Platform) renderedObjects(c *Chart, templates []Template, release *mani
 			return nil, err
 		}
 		for d := range documents {
-			document, err := applyPostRenderers(&documents[d], spec.PostRenderers, c.options.Namespace)
-			if err == nil {
-				document, err = withFluxLabels(document, release.Object)
-			}
+			document, err := spec.finish(&documents[d], release.Object, c.options.Namespace)
 			if err != nil {
 				return nil, &manifest.Error{File: documents[d].File, Index: documents[d].Index, Line: documents[d].Line, Err: err}
 			}
@@ -181,7 +194,7 @@ func (p *Platform) addObject(ctx context.Context, document *manifest.Document, a
 	if err != nil {
 		return err
 	}
-	item, err := p.Input.Kinds.Item(document)
+	item, err := p.Input.Kinds.ItemFrom(document, p.origin)
 	if err != nil {
 		return err
 	}
@@ -192,27 +205,30 @@ func (p *Platform) addObject(ctx context.Context, document *manifest.Document, a
 		return nil
 	}
 	if class := verdict.Facts.Class(); p.requiredClass != "" && class != p.requiredClass && !document.Object.Release.Remote {
-		p.items[at].Unchecked(fmt.Sprintf("its class is %q, not %s; leave out --class to check each release against its own class", class, p.requiredClass))
+		p.items[at].Omit(check.Omit(check.OutOfScope, "its class is %q, not %s; leave out --class to check each release against its own class", class, p.requiredClass))
 		return nil
 	}
-	why, err := p.installChild(ctx, document, ancestors)
-	if why != "" {
-		p.items[at].Unchecked(why)
+	err = p.installChild(ctx, document, ancestors)
+	if p.Lookup.Failed != nil || ctx.Err() != nil {
+		return err
 	}
-	return err
+	p.items[at].Omit(err) // a chart that cannot be loaded or rendered does not stop the rest of the check
+	return nil
 }
 
 // addNonRelease adds an object that is not a HelmRelease. For a Cozystack application it also adds the
 // release that Cozystack would create.
 func (p *Platform) addNonRelease(ctx context.Context, document *manifest.Document, ancestors []string) error {
-	item, err := p.Input.Kinds.Item(document)
+	item, err := p.Input.Kinds.ItemFrom(document, p.origin)
 	if err != nil || !check.IsApplication(document.Object.GroupKind) {
 		p.items = append(p.items, item)
 		return err
 	}
-	release, why, err := p.releaseForApplication(document, ancestors[len(ancestors)-1])
+	release, err := p.releaseForApplication(document, ancestors[len(ancestors)-1])
 	item.MarkRendered()
-	item.Unchecked(why)
+	if release == nil {
+		item.Omit(check.Omit(check.MissingObject, "Cozystack creates a HelmRelease from it; pass the ApplicationDefinition of its kind with -f, and its chart directory with --charts"))
+	}
 	p.items = append(p.items, item)
 	if err != nil || release == nil {
 		return err
@@ -220,41 +236,30 @@ func (p *Platform) addNonRelease(ctx context.Context, document *manifest.Documen
 	return p.addObject(ctx, release, ancestors)
 }
 
-// installChild installs the chart of a nested release, or returns the reason why it was not checked.
-// A chart that cannot be loaded or rendered is such a reason, and does not stop the rest of the check.
-func (p *Platform) installChild(ctx context.Context, release *manifest.Document, ancestors []string) (string, error) {
+// installChild installs the chart of a release, unless it deploys to another cluster.
+func (p *Platform) installChild(ctx context.Context, release *manifest.Document, ancestors []string) error {
 	spec, err := readSpec(release)
 	if err != nil || spec.KubeConfig != nil {
-		return "", err
+		return err
 	}
-	version := spec.Chart.Spec.Version
-	dir, found := p.findChart(spec.chart(), version, ancestors[len(ancestors)-1])
-	if !found {
-		return fmt.Sprintf("it deploys the chart %q%s, which was not found; pass its directory with --charts %s=DIR", spec.chart(), versionSuffix(version), spec.chart()), nil
+	options, err := Locate(p.Checkout, flux.LookupIn(p.Input.Context), release, siblings(ancestors[len(ancestors)-1])...)
+	if err != nil {
+		return err
 	}
-	if slices.Contains(ancestors, dir) {
-		return "its chart deploys itself recursively: " + strings.Join(append(ancestors, dir), " > "), nil
+	if slices.Contains(ancestors, options.Dir) {
+		return errors.New("its chart deploys itself recursively: " + strings.Join(append(ancestors, options.Dir), " > "))
 	}
-	c, err := Load(Options{
-		Dir: dir, Release: spec.name(release), Namespace: spec.namespace(release), KubeVersion: p.KubeVersion, APIVersions: p.APIVersions,
-	})
-	if err == nil {
-		known := p.Input.Context
-		p.Input.Context = append(slices.Clone(known), *release)
-		err = p.install(ctx, c, release, ancestors)
-		p.Input.Context = known
+	options.Release, options.Namespace = spec.name(release), spec.namespace(release)
+	options.KubeVersion, options.APIVersions, options.skipSchema = p.KubeVersion, p.APIVersions, spec.Install.SkipSchema
+	c, err := Load(options)
+	if err != nil {
+		return err
 	}
-	if err == nil || p.Lookup.Failed != nil || ctx.Err() != nil {
-		return "", err
-	}
-	return lineBreaks.ReplaceAllString(strings.TrimSpace(err.Error()), ": "), nil
-}
-
-func versionSuffix(version string) string {
-	if version == "" {
-		return ""
-	}
-	return " " + version
+	known := p.Input.Context
+	p.Input.Context = append(slices.Clone(known), *release)
+	err = p.install(ctx, c, release, ancestors)
+	p.Input.Context = known
+	return err
 }
 
 // withTemplateLine changes the position in a manifest error from the rendered line to the template line.

@@ -101,6 +101,12 @@ func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text
 		if text, found = data[key].(string); !found {
 			continue
 		}
+		if check.IsEncrypted(text) {
+			return "", false, &check.Omission{
+				Cause: check.MissingVariable, Detail: "spec.valuesFrom refers to " + from.Kind + " " + from.Name + ", which is encrypted",
+				Fix: "pass the output of sops decrypt with --lookup",
+			}
+		}
 		if from.Kind == "Secret" && field == "data" || field == "binaryData" {
 			decoded, err := base64.StdEncoding.DecodeString(text)
 			return string(decoded), err == nil, err
@@ -117,8 +123,11 @@ func (l *Lookup) unanswered(dir string) []check.Result {
 		if object.Name == "" {
 			object.Name = "*"
 		}
-		results = append(results, check.Unlooked(object, check.Source{File: dir, Document: 1, Line: 1}, "",
-			"the chart reads it with lookup; pass it with --lookup (an empty file means that no objects exist), or query a cluster with --live"))
+		omission := check.Omission{
+			Cause: check.MissingObject, Detail: "the chart reads it with lookup",
+			Fix: "pass it with --lookup (an empty file means that no objects exist), or query a cluster with --live",
+		}
+		results = append(results, omission.Result(object, check.Source{File: dir, Document: 1, Line: 1}))
 	}
 	return results
 }

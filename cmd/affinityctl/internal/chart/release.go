@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -44,20 +45,20 @@ func (c *Chart) Release(class string, annotations map[string]string) (*manifest.
 // releaseSpec holds the fields of a HelmRelease that control how its chart is installed.
 type releaseSpec struct {
 	Chart struct {
-		Spec struct {
-			Chart   string `json:"chart"`
-			Version string `json:"version"` // a range
-		} `json:"spec"`
+		Spec flux.ChartSpec `json:"spec"`
 	} `json:"chart"`
-	ChartRef struct {
-		Name string `json:"name"`
-	} `json:"chartRef"`
-	ReleaseName     string            `json:"releaseName"`
-	TargetNamespace string            `json:"targetNamespace"`
-	KubeConfig      map[string]any    `json:"kubeConfig"`
-	Values          map[string]any    `json:"values"`
-	ValuesFrom      []valuesReference `json:"valuesFrom"`
-	PostRenderers   []kustomization   `json:"postRenderers"`
+	ChartRef flux.Reference `json:"chartRef"`
+	Install  struct {
+		SkipSchema bool `json:"disableSchemaValidation"`
+	} `json:"install"`
+	CommonMetadata     flux.Metadata     `json:"commonMetadata"`
+	PostRenderStrategy string            `json:"postRenderStrategy"`
+	ReleaseName        string            `json:"releaseName"`
+	TargetNamespace    string            `json:"targetNamespace"`
+	KubeConfig         map[string]any    `json:"kubeConfig"`
+	Values             map[string]any    `json:"values"`
+	ValuesFrom         []valuesReference `json:"valuesFrom"`
+	PostRenderers      []kustomization   `json:"postRenderers"`
 
 	userValues map[string]any // the values without the class
 }
@@ -127,32 +128,19 @@ func (s *releaseSpec) namespace(release *manifest.Document) string {
 	return release.Object.Namespace
 }
 
-// withFluxLabels returns a copy of the object with the labels that helm-controller adds.
-func withFluxLabels(document *manifest.Document, release *lineage.Object) (*manifest.Document, error) {
-	var object, metadata map[string]json.RawMessage
-	labels := map[string]string{}
-	if err := json.Unmarshal(document.JSON, &object); err != nil {
-		return nil, err
-	}
-	if text := object["metadata"]; text != nil {
-		if err := json.Unmarshal(text, &metadata); err != nil {
+// finish applies the post renderers to a rendered object, and adds the metadata that helm-controller adds.
+func (s *releaseSpec) finish(document *manifest.Document, release *lineage.Object, namespace string) (_ *manifest.Document, err error) {
+	skipsPostRenderers := s.PostRenderStrategy == "nohooks" && document.Object.Annotations["helm.sh/hook"] != ""
+	if !skipsPostRenderers {
+		if document, err = applyPostRenderers(document, s.PostRenderers, namespace); err != nil {
+			return nil, err
+		}
+		if document, err = s.CommonMetadata.AddTo(document); err != nil {
 			return nil, err
 		}
 	}
-	for key, value := range document.Object.Labels {
-		labels[key] = value
-	}
-	labels[lineage.LabelFluxName], labels[lineage.LabelFluxNamespace] = release.Name, release.Namespace
-	if metadata == nil {
-		metadata = map[string]json.RawMessage{}
-	}
-	metadata["labels"], _ = json.Marshal(labels) // a map of strings cannot fail
-	object["metadata"], _ = json.Marshal(metadata)
-	text, err := json.Marshal(object)
-	changed, named := *document, *document.Object
-	named.Labels = labels
-	changed.JSON, changed.Object = text, &named
-	return &changed, err
+	origin := flux.Metadata{Labels: map[string]string{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace}}
+	return origin.AddTo(document)
 }
 
 // chartBaseName returns the last element of a chart name, which may be a path.

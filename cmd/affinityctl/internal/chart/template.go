@@ -3,10 +3,8 @@ package chart
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	helmchart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/strvals"
 
@@ -23,7 +21,7 @@ type Overrides struct {
 }
 
 // Objects loads and renders a chart, and returns its objects with the positions of their templates.
-// Lookups find nothing. The values schema is ignored, because Helm downloads what a schema refers to.
+// Lookups find nothing. The values schema is ignored, because it does not change the objects.
 func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Document, error) {
 	o.skipSchema = true
 	c, err := Load(o)
@@ -73,30 +71,4 @@ func (c *Chart) override(o Overrides) error {
 		err = errors.Join(err, strvals.ParseLiteralInto(key+"="+text, c.values))
 	}
 	return err
-}
-
-// loadChart reads the chart, and adds the missing dependencies that FindDependency locates.
-func (o *Options) loadChart() (*helmchart.Chart, error) {
-	c, err := loader.Load(o.Dir)
-	if err != nil || o.FindDependency == nil {
-		return c, err
-	}
-	for _, wanted := range c.Metadata.Dependencies {
-		if slices.ContainsFunc(c.Dependencies(), func(d *helmchart.Chart) bool { return d.Name() == wanted.Name }) {
-			continue
-		}
-		dir, err := o.FindDependency(wanted.Name, wanted.Version, wanted.Repository)
-		if err != nil {
-			return nil, err
-		}
-		dependency, err := loader.Load(dir)
-		if err == nil {
-			err = checkDependencies(dependency)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("dependency %s: %w", dir, err)
-		}
-		c.AddDependency(dependency)
-	}
-	return c, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
 
 // readValues merges the values files in order and then applies the --set values, as helm does.
@@ -79,13 +80,6 @@ func (l *Lookup) PlatformValues(paths []string, namespace string) (map[string]an
 	return values, nil
 }
 
-// missingValuesError means that a spec.valuesFrom source is not available.
-type missingValuesError struct{ valuesReference }
-
-func (m *missingValuesError) Error() string {
-	return fmt.Sprintf("spec.valuesFrom refers to %s %s, which is not available; pass it with --lookup, or its values with --platform-values", m.Kind, m.Name)
-}
-
 // mergeValues sets the chart's values as helm-controller would.
 func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (err error) {
 	var sources []valuesSource
@@ -97,7 +91,10 @@ func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (e
 		case found:
 			sources = append(sources, valuesSource{from, text})
 		case !from.Optional && (from.Name != platformSecret || p.Values == nil):
-			return &missingValuesError{from}
+			return &check.Omission{
+				Cause: check.MissingObject, Detail: "spec.valuesFrom refers to " + from.Kind + " " + from.Name + ", which is not available",
+				Fix: "pass it with --lookup, or its values with --platform-values",
+			}
 		}
 	}
 	if c.userValues, err = composeValues(p.Values, sources, spec.userValues, namespace); err != nil {

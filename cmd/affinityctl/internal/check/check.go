@@ -45,15 +45,22 @@ type Input struct {
 
 // Run evaluates the input. An error means invalid input, and gives the position of the object.
 func Run(ctx context.Context, in Input) (*Report, error) {
+	if err := in.RejectInvalid(); err != nil {
+		return nil, err
+	}
 	known := in.allDocuments()
 	c, loader, err := in.newChecker(ctx, known)
 	if err != nil {
 		return nil, err
 	}
-	for i := range in.Items {
-		in.Items[i].document = known[len(in.Context)+i]
+	for i, at := 0, len(in.Context); i < len(in.Items); i++ {
+		if !in.Items[i].invalid {
+			in.Items[i].document = known[at] // admission may have changed it
+			at++
+		}
 	}
 	resolveWorkloadRefs(in.Items)
+	resolveNodePools(in.Items)
 	c.installed = installedReleases(in.Items)
 	report, err := evaluateAll(ctx, in.Items, c.evaluate)
 	if err != nil {
@@ -89,7 +96,10 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 	options.Class, options.Releases, options.State, options.Deliveries = in.Class, read.Releases(), review.NotAsked{}, in.Deliveries
 	options.Inject, options.Deployers = in.Inject, state.Fixed{State: read}
 	options.Values = newValuesSources(known)
-	if read.Held(state.Node)+read.Held(state.Pod) > 0 { // the input looks like a cluster snapshot
+	isSnapshot := slices.ContainsFunc(in.Context, func(d manifest.Document) bool {
+		return d.JSON != nil && (d.Object.GroupKind == state.Node || d.Object.GroupKind == state.Pod)
+	})
+	if isSnapshot {
 		loader.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
@@ -108,7 +118,7 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 // loadState builds a State from the classes, exemptions, Tenants, namespaces, releases, nodes
 // and RuntimeClasses among the documents.
 func (in *Input) loadState(known []manifest.Document) (*state.State, *files.Loader, error) {
-	in.Rules.Whole, in.Rules.Tentative = []schema.GroupKind{state.Namespace}, true
+	in.Rules.Whole, in.Rules.Tentative = []schema.GroupKind{state.Namespace, state.Node}, true
 	read := state.New(in.Rules)
 	loader := files.NewLoader(read)
 	loader.Strict = in.Strict
@@ -124,11 +134,13 @@ func (in *Input) loadState(known []manifest.Document) (*state.State, *files.Load
 	return read, loader, nil
 }
 
-// allDocuments returns the context documents followed by those of the items.
+// allDocuments returns the context documents followed by those of the valid items.
 func (in *Input) allDocuments() []manifest.Document {
 	known := slices.Clone(in.Context)
 	for i := range in.Items {
-		known = append(known, in.Items[i].document)
+		if !in.Items[i].invalid {
+			known = append(known, in.Items[i].document)
+		}
 	}
 	return known
 }

@@ -1,13 +1,21 @@
 package check
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -23,6 +31,7 @@ const (
 	gapUnknownKinds    gap = "skipped objects of unknown kinds: NAMES; if one creates Pods, describe it with --paths or --crds"
 	gapInjectedKinds   gap = "the Pods of NAMES were not checked, because their templates are unknown; injection will add the class to them"
 	gapSoftConstraints gap = "the preferences or the topology spread of the class do not reach NAMES; they are not enforced, and need injection or the cozy-lib helpers"
+	gapSchemas         gap = "the values schemas of the charts NAMES refer to other documents, which are not read, so the values were not validated"
 	gapExclusive       gap = "--class with manifests ignores allow-lists, so the nodes that NAMES reserves were not checked; name the class in an annotation instead"
 )
 
@@ -37,6 +46,119 @@ func (r *Report) addGap(kind gap, name string) {
 		r.gaps[kind] = map[string]bool{}
 	}
 	r.gaps[kind][name] = true
+}
+
+// NoteSkippedSchema records that the values schema of a chart was not applied.
+func (r *Report) NoteSkippedSchema(chart string) { r.addGap(gapSchemas, chart) }
+
+// Coverage counts the objects that can cause Pods. Objects of the same kind, namespace and name count
+// once, even if several clusters have them.
+type Coverage struct {
+	Workloads      Counts `json:"workloads"`
+	Releases       Counts `json:"releases"`       // HelmReleases, Applications, ApplicationSets and charts
+	Kustomizations Counts `json:"kustomizations"` // those of Flux, and directories that nothing deploys
+}
+
+// Counts says how many objects were evaluated in full, and how many were not.
+type Counts struct {
+	Evaluated    int `json:"evaluated"`
+	NotEvaluated int `json:"notEvaluated"`
+}
+
+// category is a field of Coverage.
+type category int
+
+const (
+	uncounted category = iota
+	workloads
+	releases
+	kustomizations
+)
+
+type coveredObject struct {
+	kind, namespace, name string
+	category
+}
+
+// The kinds of the results that are not about an object.
+const (
+	FileKind  = "File"
+	ChartKind = "Chart"
+)
+
+// categoryOf classifies an object by its kind. It knows only the built-in workloads.
+func categoryOf(object audit.Object) category {
+	switch kind := schema.FromAPIVersionAndKind(object.APIVersion, object.Kind).GroupKind(); {
+	case kind == FluxKustomization, kind.Group == kustomizeGroup:
+		return kustomizations
+	case kind == lineage.HelmRelease, kind == ArgoApplication, kind == ArgoApplicationSet, IsApplication(kind), kind == schema.GroupKind{Kind: ChartKind}:
+		return releases
+	case kind == state.Pod, workload.Path(kind) != "", kind == rolloutKind, kind == nodePoolKind:
+		return workloads
+	}
+	return uncounted
+}
+
+func (r *Report) cover(object audit.Object, c category, evaluated bool) {
+	r.coverKey(coveredObject{object.Kind, object.Namespace, object.Name, c}, evaluated)
+}
+
+func (r *Report) coverKey(key coveredObject, evaluated bool) {
+	if r.covered == nil {
+		r.covered = map[coveredObject]bool{}
+	}
+	before, known := r.covered[key]
+	r.covered[key] = evaluated && (before || !known)
+}
+
+// AddSource reports on a chart or a kustomization. err says what was not evaluated, and may be nil.
+func (r *Report) AddSource(object audit.Object, file string, err error) {
+	for _, omission := range mergeOmissions(omissionsIn(err, RenderFailed)) {
+		r.Add(omission.Result(object, Source{File: file, Document: 1, Line: 1}))
+	}
+	r.cover(object, categoryOf(object), err == nil)
+}
+
+// AddBadFile reports a file of a directory that could not be read.
+func (r *Report) AddBadFile(file string, err error) {
+	source := Source{File: file, Document: 1, Line: 1}
+	if where, located := errors.AsType[*manifest.Error](err); located {
+		source.Document, source.Line = where.Index, where.Line
+		err = fmt.Errorf("line %d: %w", where.Line, where.Err)
+	}
+	r.Add(invalidInput(err).Result(audit.Object{Kind: FileKind, Name: file}, source))
+}
+
+func (r *Report) countCoverage() {
+	for i := range r.Results {
+		result := &r.Results[i]
+		c := categoryOf(result.Object)
+		if result.isPod || result.Cause == UnknownKind {
+			c = workloads
+		}
+		isDenied := result.Verdict == review.Denied && c == releases // so its chart was not rendered
+		r.cover(result.Object, c, result.Verdict != review.Unknown && !isDenied)
+	}
+	counts := map[category]*Counts{uncounted: {}, workloads: &r.Coverage.Workloads, releases: &r.Coverage.Releases, kustomizations: &r.Coverage.Kustomizations}
+	for key, evaluated := range r.covered {
+		if evaluated {
+			counts[key.category].Evaluated++
+		} else {
+			counts[key.category].NotEvaluated++
+		}
+	}
+}
+
+// String formats the coverage for the last line of the text format.
+func (c Coverage) String() string {
+	list := func(of func(Counts) int) string {
+		text := output.Plural(of(c.Workloads), "workload") + ", " + output.Plural(of(c.Releases), "release")
+		if c.Kustomizations != (Counts{}) {
+			text += ", " + output.Plural(of(c.Kustomizations), "kustomization")
+		}
+		return text
+	}
+	return "evaluated: " + list(func(n Counts) int { return n.Evaluated }) + "; not evaluated: " + list(func(n Counts) int { return n.NotEvaluated })
 }
 
 // Warn adds a warning, unless the report already has it.
@@ -55,6 +177,9 @@ func (r *Report) Append(other *Report) {
 	for _, text := range other.Warnings {
 		r.Warn(text)
 	}
+	for key, evaluated := range other.covered {
+		r.coverKey(key, evaluated)
+	}
 	for kind, names := range other.gaps {
 		for name := range names {
 			r.addGap(kind, name)
@@ -62,8 +187,8 @@ func (r *Report) Append(other *Report) {
 	}
 }
 
-// Merge is like Append for a report on the same input with another class. It leaves out the results
-// that do not depend on the class.
+// Merge is like Append for a report on another class or cluster. It leaves out the results that the
+// report already has.
 func (r *Report) Merge(other *Report) {
 	known := map[Source][]*Result{}
 	for i := range r.Results {
@@ -83,10 +208,11 @@ func (r *Report) HasGovernedObject() bool {
 	})
 }
 
-// Finish adds the notes on what was not covered. If the check would pass without having proved
+// Finish counts the coverage and adds the notes on what was not covered. If the check would pass without having proved
 // anything, it adds a warning or, if strict is set, an Unknown result for input, the first path that
 // was checked. wantsPods is true if the user asked about a class or a chart.
 func (r *Report) Finish(input string, wantsPods, strict bool) {
+	r.countCoverage()
 	for _, kind := range slices.Sorted(maps.Keys(r.gaps)) {
 		r.Notes = append(r.Notes, strings.Replace(string(kind), "NAMES", output.Some(slices.Sorted(maps.Keys(r.gaps[kind])), maxGapNames), 1))
 	}
@@ -102,7 +228,7 @@ func (r *Report) Finish(input string, wantsPods, strict bool) {
 	}
 	switch {
 	case problem != "" && strict:
-		r.Add(Unlooked(audit.Object{Kind: "Input", Name: input}, Source{File: input, Document: 1, Line: 1}, "", problem))
+		r.AddSource(audit.Object{Kind: "Input", Name: input}, input, Omit(OutOfScope, "%s", problem))
 	case problem != "":
 		r.Warn(problem)
 	}

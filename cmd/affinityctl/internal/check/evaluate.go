@@ -33,21 +33,31 @@ type checker struct {
 func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	object, report := item.document.Object, &Report{}
 	c.noteNamespace(object.Namespace)
+	if item.invalid {
+		report.addOmissions(item, item.omissions)
+		return report, nil
+	}
 	verdict, ok, err := c.evaluateResource(ctx, &item.document)
+	var unknownValue *Omission
+	if ok && !verdict.Admits() {
+		unknownValue = placeholderInObject(&item.document)
+	}
 	switch {
+	case err != nil && item.Discovered:
+		report.addOmissions(item, []Omission{*invalidInput(err)})
 	case err != nil:
 		return nil, err
 	case item.derived:
-	case item.argo != nil:
-		c.addArgoItem(report, item)
-	case item.uncheckedReason != "" && (!ok || verdict.Admits()):
-		report.Add(item.notChecked("", item.uncheckedReason))
+	case item.argo != nil || object.GroupKind == FluxKustomization:
+		c.addDeployer(report, item)
+	case unknownValue != nil:
+		report.addOmissions(item, []Omission{*unknownValue})
+	case len(item.omissions) > 0 && (!ok || verdict.Admits()):
+		report.addOmissions(item, slices.Concat(item.omissions, item.missingChart))
 	case ok && verdict.Admits() && c.isUnrendered(item):
 		c.addUnrendered(report, item, verdict)
 	case ok:
 		report.Add(item.result(nil, verdict))
-	case appliesManifests(object.GroupKind):
-		report.addGap(gapDeployers, objectTitle(&Result{Object: audit.ObjectOf(&item.document)}))
 	case item.unknownKind:
 		c.addUnknownKind(ctx, report, item)
 	}
@@ -90,14 +100,21 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 	c.checkOS(item, request, &verdict)
 	result := item.result(request.Template, &verdict)
 	if c.in.Class+c.in.ChartClass == "" && verdict.Admits() && strings.ContainsAny(request.Namespace, "${") {
-		result = item.notChecked("metadata.namespace", "metadata.namespace is a placeholder, so the rules of its namespace are unknown; substitute variables first")
+		result = item.notChecked("metadata.namespace", &Omission{
+			Cause: MissingVariable, Detail: "metadata.namespace is a placeholder, so the rules of its namespace are unknown", Fix: VariableFix,
+		})
+	}
+	if verdict.Kind == review.Denied {
+		if unknownValue := placeholderInPod(item, request, result.Violations, verdict.Facts.Classes); unknownValue != nil {
+			result = item.notChecked(result.Path, unknownValue)
+		}
 	}
 	if item.workloadRef.Name != "" && result.Message != "" {
 		where := "; the template is in " + item.workloadRef.String()
 		result.Message, result.Problem = result.Message+where, result.Problem+where
 		for i := range result.Fixes {
 			if f := &result.Fixes[i]; strings.HasPrefix(f.Field, request.Template.Path) {
-				f.Object.Group, f.Object.Kind, f.Object.Name = "apps", item.workloadRef.Kind, item.workloadRef.Name
+				f.Object.Group, f.Object.Kind, f.Object.Name = item.workloadRef.Group, item.workloadRef.Kind, item.workloadRef.Name
 			}
 		}
 	}
@@ -155,11 +172,49 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 	governed := result.Class != "" || c.state.Policy().Tenancy(item.document.Object.Namespace).Restricted
 	switch {
 	case c.in.Class != "" || governed && c.in.Strict:
-		result = item.notChecked("", "its chart was not rendered; pass the directory that contains the chart with --charts DIR")
+		why := item.missingChart
+		if len(why) == 0 {
+			why = []Omission{*Omit(MissingChart, "its chart was not rendered; pass the directory that contains the chart with --charts DIR")}
+		}
+		report.addOmissions(item, why)
+		return
 	case governed:
 		report.addGap(gapUnrendered, objectTitle(&result))
 	}
 	report.Add(result)
+	report.cover(result.Object, releases, false)
+}
+
+// addDeployer reports what was not rendered of an Application, an ApplicationSet or a Flux Kustomization.
+// Like an unrendered chart, a source that needs a download is Unknown only if the user asked about a
+// class or for strictness.
+func (c *checker) addDeployer(report *Report, item *Item) {
+	object, omissions := audit.ObjectOf(&item.document), item.omissions
+	title, isFlux := objectTitle(&Result{Object: object}), item.argo == nil
+	report.cover(object, categoryOf(object), item.rendered && len(omissions) == 0)
+	if !isFlux {
+		c.addArgoItem(report, item)
+	}
+	switch {
+	case item.rendered:
+	case isFlux && !c.in.Strict:
+		report.addGap(gapDeployers, title)
+	default:
+		omissions = append(slices.Clone(omissions), *Omit(RemoteSource, "its source was not followed; pass this object and the root of its repository with -f"))
+	}
+	for _, omission := range mergeOmissions(omissions) {
+		if omission.Cause.needsDownload() && c.in.Class+c.in.ChartClass == "" && !c.in.Strict {
+			report.addGap(gap("NAMES: not checked: "+omission.Error()), title)
+		} else {
+			report.Add(item.notChecked("", &omission))
+		}
+	}
+}
+
+func (r *Report) addOmissions(item *Item, omissions []Omission) {
+	for _, omission := range mergeOmissions(omissions) {
+		r.Add(item.notChecked("", &omission))
+	}
 }
 
 // addUnknownKind reports a custom resource whose Pod templates are unknown. It is Unknown if it appears
@@ -171,9 +226,10 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 		injected := blank.Admits() && blank.Facts.Injection != nil
 		noClassToInject := c.in.Inject && blank.Kind == review.NotGoverned
 		if field.selectsNodes || !injected && !noClassToInject && (field.certain || blank.Wrong() || !blank.Admits()) {
-			report.Add(item.notChecked(field.path, item.unknownWorkloadMessage()))
+			report.Add(item.notChecked(field.path, item.unknownWorkload()))
 			return
 		}
+		report.cover(audit.ObjectOf(&item.document), workloads, false)
 		if injected {
 			report.addGap(gapInjectedKinds, object.GroupKind.String())
 			return

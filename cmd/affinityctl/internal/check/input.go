@@ -72,17 +72,17 @@ func (in *Input) Injects(namespace string) bool {
 	return injects || in.Inject
 }
 
-// TakeReleases moves the HelmReleases and applications from the items to the context, and returns
-// them. If Class is set, it becomes the class of each HelmRelease that has no class annotation.
-func (in *Input) TakeReleases() ([]manifest.Document, error) {
-	var releases []manifest.Document
-	var rest []Item
+// TakeReleases moves the HelmReleases and applications for which take is true from the items to the
+// context, and returns them. If Class is set, it becomes the class of each HelmRelease that has no class annotation.
+func (in *Input) TakeReleases(take func(*Item) bool) ([]Item, error) {
+	var taken, rest []Item
+	in.Context = slices.Clone(in.Context)
 	for _, item := range in.Items {
-		if !item.InstallsChart() {
+		if !item.InstallsChart() || !take(&item) {
 			rest = append(rest, item)
 			continue
 		}
-		release := item.document
+		release := &item.document
 		release.Object = new(*release.Object)
 		if in.Class != "" && release.Object.GroupKind == lineage.HelmRelease && release.Object.Annotations[policy.ClassAnnotation] == "" {
 			annotations := map[string]string{}
@@ -90,14 +90,14 @@ func (in *Input) TakeReleases() ([]manifest.Document, error) {
 			annotations[policy.ClassAnnotation] = in.Class
 			patched, err := audit.Patched(release.JSON, []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}})
 			if err != nil {
-				return nil, errorAt(&release, err)
+				return nil, errorAt(release, err)
 			}
 			release.JSON, release.Object.Annotations = patched, annotations
 		}
-		releases = append(releases, release)
+		taken, in.Context = append(taken, item), append(in.Context, *release)
 	}
-	in.Items, in.Context = rest, slices.Concat(in.Context, releases)
-	return releases, nil
+	in.Items = rest
+	return taken, nil
 }
 
 // AsContext returns a copy of the input in which the items have become context, and Class has become

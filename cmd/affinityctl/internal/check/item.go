@@ -1,6 +1,9 @@
 package check
 
 import (
+	"errors"
+	"slices"
+
 	"github.com/go-json-experiment/json"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -16,25 +19,28 @@ import (
 // Item is a document reduced to its metadata and its admission requests. The rest of the text is
 // dropped, so that thousands of items fit in memory.
 type Item struct {
-	document        manifest.Document // JSON is kept only if it is needed later
-	requests        []*review.Request
-	unknownKind     bool        // it is a custom resource whose Pod templates are unknown
-	podField        podField    // a field that suggests that the unknown kind creates Pods
-	rendered        bool        // the chart that the object installs is checked too
-	uncheckedReason string      // why the Pods that the object causes were not checked
-	workloadRef     workloadRef // the workload that has a Rollout's Pod template, if any
-	findings        []files.LocatedFinding
-
+	Origin
+	document    manifest.Document // JSON is kept only if it is needed later
+	requests    []*review.Request
+	unknownKind bool        // it is a custom resource whose Pod templates are unknown
+	podField    podField    // a field that suggests that the unknown kind creates Pods
+	workloadRef workloadRef // the object that has the Pod template, if it is another one
+	findings    []files.LocatedFinding
 	osNames     map[string]string // see findOSNames
 	argo        *argoItem         // set for an Argo CD Application or ApplicationSet
-	application string            // the Argo CD Application that deploys the object
-	derived     bool              // the object is not in a file, and gets no result
+
+	omissions    []Omission // why the Pods that the object causes were not checked
+	missingChart []Omission // why a release's chart is not available, if no charts were given
+	rendered     bool       // the objects that it deploys are checked too, apart from the omissions
+	derived      bool       // the object is not in a file, and gets no result
+	invalid      bool       // the object could not be read; see invalidate
 }
 
 // Kinds converts documents to Items, using a table of workload kinds. It is safe for concurrent use.
 type Kinds struct {
 	audit.Kinds
-	// KeepValues keeps all ConfigMaps, which HelmReleases may need to render their charts.
+	// KeepValues keeps all ConfigMaps, which may hold the values of a HelmRelease or the variables of a
+	// Flux Kustomization.
 	KeepValues bool
 	strict     bool
 }
@@ -47,11 +53,17 @@ func NewKinds(custom *workload.Table, strict bool) *Kinds {
 
 // Item reduces a document to an Item. An error gives the position of the invalid object.
 func (k *Kinds) Item(document *manifest.Document) (Item, error) {
+	document = withoutSOPSMetadata(document)
 	item := Item{document: *document}
-	switch document.Object.GroupKind {
-	case state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, state.RuntimeClass, lineage.HelmRelease, ApplicationDefinition:
-		return item, nil // the JSON is needed later, to build the State or to find an application's chart
-	case ArgoApplication, argoApplicationSet:
+	item.Omit(checkDocumentFields(document))
+	switch kind := document.Object.GroupKind; {
+	case IsEncrypted(kind.Kind):
+		item.invalidate(errors.New(kind.Kind))
+		item.document.APIVersion, item.document.Object = "", &lineage.Object{GroupKind: schema.GroupKind{Kind: FileKind}, Name: document.File}
+		return item, nil
+	case IsPolicy(kind), IsFluxSource(kind), kind == lineage.HelmRelease, kind == FluxKustomization:
+		return item, nil // the JSON is needed later, to build the State or to find what is deployed
+	case kind == ArgoApplication, kind == ArgoApplicationSet:
 		argo, err := readArgoItem(document)
 		item.argo = argo
 		return item, err
@@ -82,17 +94,17 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	case k.Custom.Bare(kind):
 		item.unknownKind, item.podField = true, findPodField(document.JSON)
 		item.podField.certain, item.podField.why = true, "its CustomResourceDefinition has Pod scheduling fields, but the object sets none"
-	case k.Custom.Described(kind) || isBuiltIn(kind) || isPodless(kind) || appliesManifests(kind):
+	case k.Custom.Described(kind) || isBuiltIn(kind) || isPodless(kind):
 	case isBuiltInGroup(kind.Group) || closestOwnKind(kind) != "":
-		item.Unchecked(unknownKindMessage(document))
+		item.Omit(Omit(InvalidInput, "%s", unknownKindMessage(document)))
 	case kind.Group == kustomizeGroup:
-		item.Unchecked("a kustomization must be built; pass its directory with -k")
+		item.Omit(Omit(InvalidInput, "a kustomization must be built; pass its directory with -k"))
 	default:
 		item.podField = findPodField(document.JSON)
 		item.unknownKind = item.podField.certain || !k.Custom.Has(kind)
 		if !item.podField.certain && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
 			item.podField.certain = true
-			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do; describe the kind in a --paths file, or pass its CRD with --crds"
+			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do"
 		}
 	}
 	return item, nil
@@ -100,9 +112,22 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 
 const kustomizeGroup = "kustomize.config.k8s.io"
 
-// appliesManifests reports whether a kind makes Flux apply manifests from elsewhere.
-func appliesManifests(kind schema.GroupKind) bool {
-	return kind == schema.GroupKind{Group: "kustomize.toolkit.fluxcd.io", Kind: "Kustomization"}
+// IsPolicy reports whether objects of a kind affect the verdicts on other objects.
+func IsPolicy(kind schema.GroupKind) bool {
+	return slices.Contains([]schema.GroupKind{
+		state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, state.RuntimeClass, state.Node, ApplicationDefinition,
+	}, kind)
+}
+
+// The API groups of the objects that tell Flux where charts and manifests come from.
+const (
+	FluxSourceGroup    = "source.toolkit.fluxcd.io"
+	FluxGeneratorGroup = "source.extensions.fluxcd.io"
+)
+
+// IsFluxSource reports whether a kind is in one of the groups of Flux's sources.
+func IsFluxSource(kind schema.GroupKind) bool {
+	return kind.Group == FluxSourceGroup || kind.Group == FluxGeneratorGroup
 }
 
 // readWorkload reads the fields of ReplicaSets and Rollouts that their Pod template does not show.
@@ -122,16 +147,18 @@ func (i *Item) readWorkload(document *manifest.Document) {
 	case rolloutKind:
 		if i.requests == nil && json.Unmarshal(document.JSON, &workload) == nil {
 			i.workloadRef = workload.Spec.WorkloadRef
+			i.workloadRef.Group = "apps"
 		}
 	}
 }
 
 // InstallsChart reports whether the item is a HelmRelease or a Cozystack application.
 func (i *Item) InstallsChart() bool {
-	return i.document.Object.GroupKind == lineage.HelmRelease || IsApplication(i.document.Object.GroupKind)
+	kind := i.document.Object.GroupKind
+	return !i.invalid && (kind == lineage.HelmRelease || IsApplication(kind))
 }
 
-// MarkRendered records that the objects of the item's chart are checked too.
+// MarkRendered records that the objects that the item deploys are checked too, apart from its omissions.
 func (i *Item) MarkRendered() { i.rendered = true }
 
 // MakesPods reports whether an object may create Pods, based on its kind or on its fields.
@@ -140,7 +167,7 @@ func MakesPods(document *manifest.Document) bool {
 		return true
 	}
 	item, err := NewKinds(workload.Operators(), false).Item(document)
-	return err != nil || len(item.requests) > 0 || item.podField.certain || item.uncheckedReason != ""
+	return err != nil || len(item.requests) > 0 || item.podField.certain || len(item.omissions) > 0 && deployerFields[document.Object.GroupKind] == nil
 }
 
 // Number makes the item's index relative to its file, given the number of objects before its document.
@@ -151,6 +178,19 @@ func (i *Item) Number(before int) {
 	}
 }
 
-// Unchecked records why the Pods that the object causes were not checked. The item is then reported as
-// Unknown, unless the object itself is denied.
-func (i *Item) Unchecked(why string) { i.uncheckedReason = why }
+// Omit records why some Pods that the object causes were not checked, unless err is nil. The item is
+// then reported as Unknown, unless the object itself is denied. An error that is not an Omission means
+// that rendering failed.
+func (i *Item) Omit(err error) {
+	i.omissions = slices.Concat(i.omissions, omissionsIn(err, RenderFailed))
+}
+
+// SetMissingChart records why the chart of a release is not available. Unlike Omit, it makes the
+// release Unknown only if the user asked about its Pods.
+func (i *Item) SetMissingChart(err error) { i.missingChart = omissionsIn(err, RenderFailed) }
+
+// Document returns the item's object. It has JSON only if other objects may depend on it.
+func (i *Item) Document() *manifest.Document { return &i.document }
+
+// MarkDerived makes the item inform the verdicts without getting one.
+func (i *Item) MarkDerived() { i.derived = true }

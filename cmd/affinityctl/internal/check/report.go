@@ -11,15 +11,17 @@ import (
 
 // Report is the result of a check. Its JSON form is described in docs/check.schema.json.
 type Report struct {
-	Results []Result       `json:"results"`
-	Summary audit.Verdicts `json:"summary"`
-	Notes   []string       `json:"notes,omitempty"` // what the check did not cover
+	Results  []Result       `json:"results"`
+	Summary  audit.Verdicts `json:"summary"`
+	Coverage Coverage       `json:"coverage"`        // set by Finish
+	Notes    []string       `json:"notes,omitempty"` // what the check did not cover
 	// Warnings report likely mistakes in the input, such as misspelled fields and class annotations that
 	// have no effect.
 	Warnings []string `json:"warnings,omitempty"`
 
-	warned map[string]bool         // the Warnings, as a set
-	gaps   map[gap]map[string]bool // the subjects of each note; see Finish
+	warned  map[string]bool         // the Warnings, as a set
+	gaps    map[gap]map[string]bool // the subjects of each note; see Finish
+	covered map[coveredObject]bool  // whether each object was evaluated in full
 }
 
 // Result is the verdict on one Pod or Pod template.
@@ -39,6 +41,10 @@ type Result struct {
 	Source     Source                    `json:"source"`
 	// Application is the name of the Argo CD Application that deploys the object, if any.
 	Application string `json:"application,omitempty"`
+	// Kustomization is the namespace/name of the Flux Kustomization that deploys the object, if any.
+	Kustomization string `json:"kustomization,omitempty"`
+	// Cause is set if the reason is NotChecked.
+	Cause Cause `json:"cause,omitempty"`
 	// ClassSources says where each class comes from, for the classes that are not a release's.
 	ClassSources map[string]string `json:"classSources,omitempty"`
 	// Patch is the JSON patch that injection applies to the Pod.
@@ -52,6 +58,7 @@ type Result struct {
 
 	isPod, installsChart bool
 	details              []string // lines for the text format, which do not repeat Message
+	omission             Omission
 }
 
 // Source is the position of an object in a file or, for a chart, in its template.
@@ -83,8 +90,12 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: i.source(),
 		ClassSources: v.Facts.Sources, Patch: v.Facts.InjectionPatch, installsChart: i.InstallsChart(), details: detailsOf(v),
 	}
-	if result.Application = i.application; i.application != "" && !v.Admits() {
-		result.details = append(result.details, "deployed by Application "+i.application)
+	result.Application, result.Kustomization = i.Application, i.Kustomization
+	if i.Application != "" && !v.Admits() {
+		result.details = append(result.details, "deployed by Application "+i.Application)
+	}
+	if i.Kustomization != "" && !v.Admits() {
+		result.details = append(result.details, "deployed by Kustomization "+i.Kustomization)
 	}
 	if template != nil {
 		result.Path = template.Path

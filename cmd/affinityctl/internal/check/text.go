@@ -17,16 +17,36 @@ import (
 
 var tableHeader = []string{"VERDICT", "CODE", "OBJECT", "CLASS", "RELEASE"}
 
-// Text formats the report as a table for a terminal of the given width.
+// maxPassingRows is the number of rows without a finding above which the table leaves them all out.
+const maxPassingRows = 40
+
+// Text formats the report for a terminal of the given width: a table of the verdicts, the Unknown
+// results by cause, and the totals.
 func (r *Report) Text(width int) string {
 	var b strings.Builder
-	if len(r.Results) > 0 {
-		b.WriteString(output.Table(width, tableHeader, tableRows(r.Results)))
+	groups, rows := groupUnknown(r.Results)
+	failing := slices.DeleteFunc(slices.Clone(rows), func(row Result) bool {
+		_, hasFinding := findingOf(&row)
+		return !hasFinding && len(row.Warnings) == 0
+	})
+	omitted := 0
+	if len(rows)-len(failing) > maxPassingRows {
+		omitted, rows = len(rows)-len(failing), failing
+	}
+	if len(rows) > 0 {
+		b.WriteString(output.Table(width, tableHeader, tableRows(rows)))
+	}
+	for _, group := range groups {
+		b.WriteString(group.text(width))
 	}
 	b.WriteString(r.Remarks(width))
+	if omitted > 0 {
+		b.WriteString(output.Notes([]string{fmt.Sprintf("%d results that need no attention are listed only by -o json", omitted)}, width))
+	}
 	s := r.Summary
 	b.WriteString(output.Wrap(fmt.Sprintf("%d allowed, %d denied, %d warned, %d not governed, %d unknown",
 		s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown), width, 2))
+	b.WriteString(output.Wrap(r.Coverage.String(), width, 2))
 	return b.String()
 }
 

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -9,16 +10,10 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file reports objects that may create Pods but have no Pod template that can be evaluated.
-
-// NotChecked is the reason for an object that may create Pods that could not be evaluated. It occurs
-// only for files, because the server sees the Pods themselves.
-const NotChecked review.Reason = "NotChecked"
 
 // PodFields returns the sorted field names that suggest that an object creates Pods.
 func PodFields() []string {
@@ -49,6 +44,9 @@ func findPodField(object []byte) podField {
 	found.path = findField(fields, func(name string, value any) bool {
 		return slices.Contains(names, name) && isObjectOrList(value) && (name != "nodeSelector" || !isLabelSelector(value))
 	})
+	if found.path == "" {
+		found.path = findField(fields, selectsPodNodes)
+	}
 	if found.certain = found.path != ""; !found.certain {
 		found.path = findField(fields, suggestsWorkload)
 	}
@@ -58,25 +56,56 @@ func findPodField(object []byte) podField {
 // isLabelSelector reports whether a value is a label selector. A Pod's nodeSelector is not, so such a
 // field usually selects the nodes that a configuration applies to.
 func isLabelSelector(value any) bool {
+	if list, ok := value.([]any); ok && len(list) > 0 {
+		value = list[0]
+	}
 	fields, _ := value.(map[string]any)
 	return isObjectOrList(fields["matchLabels"]) || isObjectOrList(fields["matchExpressions"])
 }
 
-// embeddedConstraint matches a node constraint in YAML or JSON text, such as a podSpecPatch.
-var embeddedConstraint = regexp.MustCompile(`\b(nodeSelector|nodeAffinity|nodeName)"?\s*:`)
+// constraintWords matches nodeSelector and nodeAffinity in any spelling, such as node_selector,
+// --node-selector, or Spark's spark.kubernetes.node.selector.KEY.
+const constraintWords = `(?i:node[-_.]?(?:selector|affinity))`
+
+var (
+	constraintName = regexp.MustCompile(constraintWords)
+	nodeNameField  = regexp.MustCompile(`(?i)^node[-_]?name$`)
+	// The next two match in YAML, JSON, TOML or arguments within a string, such as a podSpecPatch.
+	embeddedConstraint = regexp.MustCompile(constraintWords + `[\w./-]*["']?\s*[:=]`)
+	embeddedNodeName   = regexp.MustCompile(`\bnodeName"?\s*:`)
+)
 
 // selectsNodes reports whether a field restricts the nodes of a Pod. Preferences do not.
 func selectsNodes(name string, value any) bool {
 	switch value := value.(type) {
 	case string:
-		return value != "" && (name == "nodeName" || name == "nodeSelector") || embeddedConstraint.MatchString(value)
+		return value != "" && (nodeNameField.MatchString(name) || constraintName.MatchString(name)) ||
+			embeddedConstraint.MatchString(value) || embeddedNodeName.MatchString(value)
 	case []any:
-		return len(value) > 0 && (name == "nodeSelector" || name == "nodeSelectorTerms")
+		return len(value) > 0 && constraintName.MatchString(name) || slices.ContainsFunc(value, func(element any) bool {
+			text, _ := element.(string)
+			return isConstraintText(text)
+		})
 	case map[string]any:
 		onlyPrefers := len(value) == 1 && value["preferredDuringSchedulingIgnoredDuringExecution"] != nil
-		return len(value) > 0 && !onlyPrefers && (name == "nodeSelector" || name == "nodeAffinity")
+		return len(value) > 0 && !onlyPrefers && constraintName.MatchString(name)
 	}
 	return false
+}
+
+// isConstraintText reports whether an element of a list, such as an argument, sets a node constraint.
+func isConstraintText(text string) bool {
+	isFlag := strings.HasPrefix(text, "-") && constraintName.MatchString(text)
+	return isFlag || embeddedConstraint.MatchString(text)
+}
+
+// selectsPodNodes is like selectsNodes, without the fields that also occur in objects that create no
+// Pods: node names and label selectors.
+func selectsPodNodes(name string, value any) bool {
+	if text, ok := value.(string); ok && !constraintName.MatchString(name) {
+		return embeddedConstraint.MatchString(text)
+	}
+	return selectsNodes(name, value) && !isLabelSelector(value)
 }
 
 // suggestsWorkload reports whether a field is an image, a number of replicas, or compute resources.
@@ -131,29 +160,14 @@ func isObjectOrList(value any) bool {
 	return false
 }
 
-// unknownWorkloadMessage explains why an object of an unknown kind is assumed to create Pods.
-func (i *Item) unknownWorkloadMessage() string {
-	if i.podField.why != "" {
-		return i.podField.why
-	}
-	return fmt.Sprintf("%s looks like a Pod field, but the Pod templates of kind %s are unknown; describe the kind in a --paths file",
-		i.podField.path, i.document.Object.GroupKind)
+// unknownWorkload explains why an object of an unknown kind is assumed to create Pods.
+func (i *Item) unknownWorkload() *Omission {
+	detail := fmt.Sprintf("%s looks like a Pod field, but the Pod templates of kind %s are unknown", i.podField.path, i.document.Object.GroupKind)
+	return &Omission{Cause: UnknownKind, Detail: cmp.Or(i.podField.why, detail), Fix: "describe the kind in a --paths file, or pass its CRD with --crds"}
 }
 
-func (i *Item) notChecked(path, why string) Result {
-	result := Unlooked(audit.ObjectOf(&i.document), i.source(), path, why)
-	result.Application = i.application
+func (i *Item) notChecked(path string, omission *Omission) Result {
+	result := omission.Result(audit.ObjectOf(&i.document), i.source())
+	result.Path, result.Application, result.Kustomization = path, i.Application, i.Kustomization
 	return result
-}
-
-// Unlooked returns the Unknown result for an object whose Pods were not checked.
-func Unlooked(object audit.Object, source Source, path, why string) Result {
-	title := object.Kind + " " + object.Name
-	if object.Namespace != "" {
-		title = object.Kind + " " + object.Namespace + "/" + object.Name
-	}
-	return Result{
-		Object: object, Path: path, Verdict: review.Unknown, Reason: NotChecked, Source: source,
-		Violations: []affinityclass.Violation{}, Message: title + ": not checked: " + why, Problem: "not checked: " + why,
-	}
 }

@@ -41,6 +41,8 @@ func (s valuesSources) Values(_ context.Context, namespace string, from review.V
 		return nil, errNotInInput
 	case object == nil:
 		return nil, nil
+	case bytes.Contains(object, []byte(encryptedPrefix)):
+		return nil, errEncrypted
 	}
 	return readDataKey(object, from.Kind, from.Key())
 }
@@ -48,6 +50,8 @@ func (s valuesSources) Values(_ context.Context, namespace string, from review.V
 // errNotInInput is returned for a required source that is not in the input. It is assumed to exist in
 // the cluster.
 var errNotInInput = errors.New("it is not in the input")
+
+var errEncrypted = errors.New("it is encrypted; pass a decrypted copy with --classes")
 
 func readDataKey(object []byte, kind, key string) ([]byte, error) {
 	if kind == "ConfigMap" {

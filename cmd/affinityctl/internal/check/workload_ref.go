@@ -1,7 +1,7 @@
 package check
 
 import (
-	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -9,14 +9,24 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file evaluates an Argo Rollout that takes its Pod template from another workload.
+// This file evaluates the objects that take their Pod template from another one: an Argo Rollout with a
+// workloadRef, and a Strimzi node pool without a template.
 
-var rolloutKind = schema.GroupKind{Group: "argoproj.io", Kind: "Rollout"}
+var (
+	rolloutKind  = schema.GroupKind{Group: "argoproj.io", Kind: "Rollout"}
+	nodePoolKind = schema.GroupKind{Group: "kafka.strimzi.io", Kind: "KafkaNodePool"}
+)
 
-// workloadRef is the spec.workloadRef of a Rollout.
+const (
+	kafkaLabel      = "strimzi.io/cluster"      // names the Kafka of a node pool
+	kafkaBrokerPath = "spec.kafka.template.pod" // the template that node pools inherit
+)
+
+// workloadRef names the object that has the Pod template.
 type workloadRef struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
+	Group string `json:"-"`
+	Kind  string `json:"kind"`
+	Name  string `json:"name"`
 }
 
 func (r workloadRef) String() string { return r.Kind + " " + r.Name }
@@ -27,26 +37,60 @@ func (r workloadRef) String() string { return r.Kind + " " + r.Name }
 func resolveWorkloadRefs(items []Item) {
 	for i := range items {
 		rollout, owner := &items[i], items[i].document.Object
-		if rollout.workloadRef.Name == "" {
+		if owner.GroupKind != rolloutKind || rollout.workloadRef.Name == "" {
 			continue
 		}
-		switch referenced := findTemplate(items, owner.Namespace, rollout.workloadRef); {
-		case referenced == nil:
-			rollout.Unchecked(fmt.Sprintf("spec.workloadRef names %s, which is not in the input; add its manifest", rollout.workloadRef))
+		switch referenced := findWorkload(items, owner.Namespace, rollout.workloadRef); {
+		case referenced == nil || len(referenced.requests) != 1:
+			rollout.Omit(Omit(MissingObject, "spec.workloadRef names %s, which is not in the input; add its manifest", rollout.workloadRef))
 		case owner.Annotations[policy.ClassAnnotation] != "":
-			request := *referenced
-			request.Template = &review.Template{Owner: owner, Path: referenced.Template.Path}
-			rollout.requests = []*review.Request{&request}
+			rollout.inherit(referenced.requests[0])
 		}
 	}
 }
 
-// findTemplate returns the request for the Pod template of a workload, or nil.
-func findTemplate(items []Item, namespace string, ref workloadRef) *review.Request {
+// resolveNodePools gives each node pool without a template that of its Kafka. The brokers belong to
+// the pools and get their class from them, so a Kafka with pools has no brokers of its own.
+func resolveNodePools(items []Item) {
+	isBrokers := func(request *review.Request) bool { return request.Template.Path == kafkaBrokerPath }
+	var withPools []*Item
+	for i := range items {
+		pool, owner := &items[i], items[i].document.Object
+		if owner.GroupKind != nodePoolKind || pool.invalid {
+			continue
+		}
+		ref := workloadRef{Group: nodePoolKind.Group, Kind: "Kafka", Name: owner.Labels[kafkaLabel]}
+		kafka, brokers := findWorkload(items, owner.Namespace, ref), -1
+		if kafka != nil {
+			withPools, brokers = append(withPools, kafka), slices.IndexFunc(kafka.requests, isBrokers)
+		}
+		switch {
+		case len(pool.requests) > 0:
+		case brokers < 0:
+			pool.Omit(Omit(MissingObject, "it inherits its Pod template from the Kafka that the label %s names, which is not in the input; add its manifest", kafkaLabel))
+		default:
+			pool.workloadRef = ref
+			pool.inherit(kafka.requests[brokers])
+		}
+	}
+	for _, kafka := range withPools {
+		kafka.requests = slices.DeleteFunc(slices.Clone(kafka.requests), isBrokers)
+	}
+}
+
+// inherit makes the item the owner of the Pods of another object's template.
+func (i *Item) inherit(from *review.Request) {
+	request := *from
+	request.Template = &review.Template{Owner: i.document.Object, Path: from.Template.Path, Fields: from.Template.Fields}
+	i.requests = []*review.Request{&request}
+}
+
+// findWorkload returns the item with Pod templates that a reference names, or nil.
+func findWorkload(items []Item, namespace string, ref workloadRef) *Item {
 	for i := range items {
 		object, requests := items[i].document.Object, items[i].requests
-		if object.Namespace == namespace && object.Kind == ref.Kind && object.Name == ref.Name && len(requests) == 1 && requests[0].Template != nil {
-			return requests[0]
+		if object.Namespace == namespace && object.Kind == ref.Kind && object.Name == ref.Name && len(requests) > 0 && requests[0].Template != nil {
+			return &items[i]
 		}
 	}
 	return nil

@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // checkChart renders the chart of --chart and evaluates its objects.
@@ -58,9 +60,19 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 }
 
 // checkReleases renders and evaluates the charts of the HelmReleases and applications among the items.
-// Those items become context in the input.
+// Those items become context in the input. Without --charts, it renders only the charts that are in the
+// checked directories.
 func (r *run) checkReleases(ctx context.Context, in *check.Input) (*check.Report, error) {
-	releases, err := in.TakeReleases()
+	lookup := flux.LookupIn(in.AsContext().Context)
+	releases, err := in.TakeReleases(func(item *check.Item) bool {
+		d := item.Document()
+		if len(r.ChartDirs) > 0 || d.Object.GroupKind != lineage.HelmRelease || d.Object.Release.Remote {
+			return len(r.ChartDirs) > 0
+		}
+		_, err := chart.Locate(r.inputs.checkout, lookup, d)
+		item.SetMissingChart(err)
+		return err == nil
+	})
 	if err != nil || len(releases) == 0 {
 		return check.NewReport(), err
 	}
@@ -81,7 +93,7 @@ func chooseClass(c *chart.Chart, requested, namespaceDefault string) (string, er
 // values of the options.
 func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.Report, error)) (report *check.Report, err error) {
 	p := &chart.Platform{
-		Charts: r.ChartDirs, Input: in, Lookup: &chart.Lookup{Known: len(r.LookupFiles) > 0},
+		Checkout: r.inputs.checkout, Input: in, Lookup: &chart.Lookup{Known: len(r.LookupFiles) > 0},
 		KubeVersion: r.Chart.KubeVersion, APIVersions: r.Chart.APIVersions,
 	}
 	p.Lookup.Give(r.inputs.lookups)

@@ -48,11 +48,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 		return nil, errors.New("--lookup and --live cannot be used together")
 	}
 	o.Chart.Namespace = *src.Namespace
-	in, err := o.readInputs(src)
+	in, err := o.readInputs(ctx, src)
 	if err != nil {
 		return nil, err
 	}
-	if len(in.Items) == 0 && o.Chart.Dir == "" && !in.hasUnbuilt() { // as after a failed render in a pipeline
+	if in.isEmpty() && o.Chart.Dir == "" { // as after a failed render in a pipeline
 		return nil, errors.New("nothing to check: the files contain no objects")
 	}
 	r, report := &run{Options: o, source: src, inputs: in}, check.NewReport()
@@ -67,7 +67,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 		}
 		report.Merge(part)
 	}
-	in.reportSkipped(report, r.renderedCharts)
+	in.reportSources(report, r.renderedCharts)
 	paths := append(slices.Concat(src.Files, o.Kustomizations), o.Chart.Dir)
 	report.Finish(paths[0], len(o.Classes) > 0 || o.Chart.Dir != "", o.Strict)
 	return report, nil
@@ -87,11 +87,13 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 	if err := r.checkItems(ctx, &in, report); err != nil {
 		return nil, err
 	}
-	for _, other := range r.inputs.otherClusters {
+	for _, other := range r.inputs.OtherClusters {
 		other.Class, other.Items = class, slices.Clone(other.Items)
-		if err := r.checkItems(ctx, &other, report); err != nil {
+		part := check.NewReport()
+		if err := r.checkItems(ctx, &other, part); err != nil {
 			return nil, err
 		}
+		report.Merge(part)
 	}
 	if r.Chart.Dir != "" {
 		rendered, err := r.checkChart(ctx, in)
@@ -104,12 +106,10 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 }
 
 // checkItems adds the results of the items, followed by those of their releases' charts.
-func (r *run) checkItems(ctx context.Context, in *check.Input, report *check.Report) (err error) {
-	releases := check.NewReport()
-	if len(r.ChartDirs) > 0 {
-		if releases, err = r.checkReleases(ctx, in); err != nil {
-			return err
-		}
+func (r *run) checkItems(ctx context.Context, in *check.Input, report *check.Report) error {
+	releases, err := r.checkReleases(ctx, in)
+	if err != nil {
+		return err
 	}
 	manifests, err := check.Run(ctx, *in)
 	if err != nil {

@@ -141,8 +141,8 @@ func (o *command) validateFlags(cmd *cobra.Command) (err error) {
 		if slices.Contains(chartFlags, flag.Name) && o.Chart.Dir == "" {
 			err = fmt.Errorf("--%s requires --chart", flag.Name)
 		}
-		if slices.Contains(renderFlags, flag.Name) && o.Chart.Dir == "" && len(o.ChartDirs) == 0 {
-			err = fmt.Errorf("--%s requires --chart or --charts", flag.Name)
+		if slices.Contains(renderFlags, flag.Name) && o.Chart.Dir == "" && len(o.ChartDirs) == 0 && !o.Recursive {
+			err = fmt.Errorf("--%s requires --chart or --charts, or -R for the charts in a directory", flag.Name)
 		}
 	})
 	return err

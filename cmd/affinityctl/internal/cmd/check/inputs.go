@@ -1,46 +1,49 @@
 package check
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
-
-	"sigs.k8s.io/kustomize/api/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/argocd"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/gitops"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file reads the files and builds the kustomizations that are checked.
+// This file reads and renders everything that is checked, apart from the charts of HelmReleases.
 
 // inputs is everything that was read for a check.
 type inputs struct {
 	check.Input
-	lookups   []manifest.Document // objects that templates can look up
-	skipped   []files.Skipped     // entries of the checked directories that were not read
-	unfetched []check.Result      // kustomizations that need a download
-
-	otherClusters []check.Input // what Argo CD Applications deploy to further clusters
-	warnings      []string
+	*gitops.Expansion
+	checkout       *checkout.Checkout
+	lookups        []manifest.Document // objects that templates can look up
+	kustomizations []string            // those that the user named
+	skipped        []files.Skipped     // entries of the checked directories that were not read
+	badFiles       []badFile
 }
 
-func (o *Options) readInputs(src *source.Source) (*inputs, error) {
+func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, error) {
 	table, err := loadCustomKinds(o.PathFiles)
 	if err != nil {
 		return nil, err
 	}
 	in := &inputs{Input: check.Input{Kinds: check.NewKinds(table, o.Strict), Rules: src.Rules, Creator: o.Creator, Strict: o.Strict, Inject: o.Inject, Now: time.Now()}}
-	in.Kinds.KeepValues = len(o.ChartDirs) > 0
+	dirs := slices.DeleteFunc(slices.Concat(src.Files, o.Kustomizations), func(path string) bool {
+		info, err := os.Stat(path)
+		return err != nil || !info.IsDir()
+	})
+	in.checkout, in.kustomizations = checkout.New(dirs, o.ChartDirs), slices.Clone(o.Kustomizations)
+	in.Kinds.KeepValues = len(o.ChartDirs)+len(dirs) > 0
 	reader := src.FileReader(*src.Namespace)
 	definitions, err := reader.Read(o.CRDFiles)
 	if err != nil {
@@ -65,140 +68,76 @@ func (o *Options) readInputs(src *source.Source) (*inputs, error) {
 	if in.lookups, err = reader.Read(o.LookupFiles); err != nil {
 		return nil, err
 	}
-	if err := in.readManifests(reader, src.Files); err != nil {
-		return nil, o.explainReadError(err, src.Files)
+	if err := in.readManifests(ctx, reader, src.Files); err != nil {
+		return nil, o.explainReadError(err)
 	}
-	if err := in.buildKustomizations(o.Kustomizations, *src.Namespace); err != nil {
-		return nil, err
-	}
-	return in, in.renderApplications(o, src)
+	return in, in.expand(o, src)
 }
 
-// renderApplications adds the objects of the Argo CD Applications in the input.
-func (in *inputs) renderApplications(o *Options, src *source.Source) (err error) {
-	r := &argocd.Renderer{Charts: o.ChartDirs, Namespace: *src.Namespace, KubeVersion: o.Chart.KubeVersion, APIVersions: o.Chart.APIVersions}
-	for _, path := range slices.Concat(src.Files, o.Kustomizations) {
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			r.Dirs = append(r.Dirs, path)
-		}
+// expand renders the kustomizations, charts, Applications and Flux Kustomizations of the input.
+func (in *inputs) expand(o *Options, src *source.Source) (err error) {
+	options := gitops.Options{
+		Renderer: argocd.Renderer{Checkout: in.checkout, Namespace: *src.Namespace, KubeVersion: o.Chart.KubeVersion, APIVersions: o.Chart.APIVersions},
+		Given:    slices.Concat(in.Context, in.lookups), Directories: files.DirectoryOptions{Exclude: src.Exclude},
 	}
-	in.otherClusters, err = r.Expand(&in.Input)
-	in.warnings = r.Warnings
-	in.skipped = slices.DeleteFunc(in.skipped, func(entry files.Skipped) bool { return r.HasUsed(entry.Path) })
-	for _, file := range r.Undeployed {
-		in.skipped = append(in.skipped, files.Skipped{Path: file, Reason: "files that an Application's include or exclude leaves out"})
-	}
-	return err
-}
-
-// readManifests reads the paths of -f. It leaves out kustomizations and their files, whose verdicts
-// would not be those of the objects that are applied.
-func (in *inputs) readManifests(reader files.Source, paths []string) (err error) {
-	var plain []string
-	for _, path := range paths {
-		if _, missing := os.Stat(filepath.Join(path, "Chart.yaml")); missing == nil {
-			return fmt.Errorf("%s is a chart: use --chart %s", path, path)
-		}
-		if _, missing := os.Stat(path); missing == nil && files.IsKustomizationFile(path) {
-			in.skipped = append(in.skipped, files.Skipped{Path: path, Reason: files.SkippedKustomization})
-		} else {
-			plain = append(plain, path)
-		}
-	}
-	var skipped []files.Skipped // written by the reader's goroutine, which has ended only after a success
-	reader.Directories.SkipKustomized = true
-	reader.Directories.OnSkip = func(entries []files.Skipped) { skipped = append(skipped, entries...) }
-	if in.Items, err = files.Parallel(reader, plain, files.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number}); err != nil {
-		return err
-	}
-	in.skipped = append(in.skipped, skipped...)
-	return nil
-}
-
-// explainReadError adds advice to an error in the paths of -f.
-func (o *Options) explainReadError(err error, paths []string) error {
-	where, located := errors.AsType[*manifest.Error](err)
-	if !located || where.File == "standard input" {
-		return err
-	}
-	if !slices.Contains(paths, where.File) {
-		return fmt.Errorf("%w; to leave the file out, use --exclude %s", err, where.File)
-	}
-	noObject := where.Index == 1 && (errors.Is(err, manifest.ErrNoAPIVersion) || errors.Is(err, manifest.ErrNoKind))
-	switch {
-	case noObject && o.Chart.Dir != "":
-		return fmt.Errorf("%w; unlike in helm, -f names manifests: pass a values file with --values %s", err, where.File)
-	case noObject && strings.Contains(filepath.Base(where.File), "values"):
-		return fmt.Errorf("%w; if it is a values file, use --chart DIR --values %s", err, where.File)
-	}
-	return err
-}
-
-func (in *inputs) buildKustomizations(dirs []string, namespace string) error {
-	var builder kustomize.Builder
-	for _, dir := range dirs {
+	for _, dir := range in.kustomizations {
 		if files.IsKustomizationFile(dir) {
 			dir = filepath.Dir(dir)
 		}
-		pipe := fmt.Sprintf("kustomize build %s | affinityctl check -f -", dir)
-		documents, err := builder.Build(dir, namespace)
-		if _, remote := errors.AsType[*kustomize.RemoteError](err); remote {
-			in.unfetched = append(in.unfetched, unbuiltKustomization(dir, dir, err.Error()+"; run "+pipe))
-			continue
+		options.NamedKustomizations = append(options.NamedKustomizations, dir)
+	}
+	for _, entry := range in.skipped {
+		if entry.Reason == files.SkippedKustomization {
+			options.Kustomizations = append(options.Kustomizations, entry.Path)
 		}
-		if err != nil && strings.Contains(err.Error(), "--enable-helm") {
-			return fmt.Errorf("build %s: -k does not run helm; run %s", dir, strings.Replace(pipe, "build", "build --enable-helm", 1))
-		}
-		if err != nil {
-			return err
-		}
-		for i := range documents {
-			item, err := in.Kinds.Item(&documents[i])
-			if err != nil {
-				return err
-			}
-			in.Items = append(in.Items, item)
+		if entry.Reason == files.SkippedChart && !sameFile(entry.Path, o.Chart.Dir) {
+			options.Charts = append(options.Charts, entry.Path)
 		}
 	}
-	in.skipped = slices.DeleteFunc(in.skipped, func(entry files.Skipped) bool { return builder.HasRead(entry.Path) })
-	return nil
+	in.Expansion, err = gitops.Expand(&in.Input, options)
+	return err
 }
 
-func unbuiltKustomization(dir, file, why string) check.Result {
-	object := audit.Object{APIVersion: types.KustomizationVersion, Kind: types.KustomizationKind, Name: dir}
-	return check.Unlooked(object, check.Source{File: file, Document: 1, Line: 1}, "", why)
+// isEmpty reports whether there is nothing to report on.
+func (in *inputs) isEmpty() bool {
+	hasFinding := slices.ContainsFunc(in.Sources, func(s gitops.Source) bool { return s.Err != nil })
+	return len(in.Items)+len(in.OtherClusters)+len(in.badFiles) == 0 && !hasFinding
 }
 
-// reportSkipped adds an Unknown result for each kustomization that was not built and each chart that
-// was not rendered, and notes for the other skipped entries.
-func (in *inputs) reportSkipped(report *check.Report, renderedCharts []string) {
-	report.Add(in.unfetched...)
-	for _, text := range in.warnings {
-		report.Warn(text)
+// reportSources adds the results for the kustomizations, charts and files that were not evaluated in
+// full, and notes for the other skipped entries.
+func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
+	for _, s := range in.Sources {
+		isRendered := s.Object.Kind == check.ChartKind && slices.ContainsFunc(renderedCharts, func(chart string) bool { return sameFile(chart, s.Object.Name) })
+		if !isRendered { // as the chart of a nested release
+			report.AddSource(s.Object, s.File, s.Err)
+		}
 	}
+	bad := slices.Clone(in.badFiles)
 	var others []files.Skipped
 	for _, entry := range in.skipped {
-		switch dir := entry.Path; entry.Reason {
-		case files.SkippedKustomization:
-			dir = filepath.Dir(entry.Path)
-			report.Add(unbuiltKustomization(dir, entry.Path, "-f does not build a kustomization; use -k "+dir))
-		case files.SkippedChart:
-			if !slices.ContainsFunc(renderedCharts, func(chart string) bool { return sameFile(chart, dir) }) {
-				report.Add(check.Unlooked(audit.Object{APIVersion: "v2", Kind: "Chart", Name: dir}, check.Source{File: filepath.Join(dir, "Chart.yaml"), Document: 1, Line: 1}, "",
-					fmt.Sprintf("-f does not render a chart; use --chart %s, --charts %s for the HelmReleases in the input, or --exclude %s", dir, filepath.Dir(dir), dir)))
-			}
+		switch {
+		case entry.Reason == files.SkippedKustomization || entry.Reason == files.SkippedChart || in.HasUsed(entry.Path):
+		case entry.Reason == files.SkippedIrregular:
+			bad = append(bad, badFile{entry.Path, errors.New("it is not a regular file inside the checked directory, and was not read")})
+		case entry.Reason == files.SkippedKustomized:
+			others = append(others, files.Skipped{Path: entry.Path, Reason: "files that the kustomization of their directory does not list"})
 		default:
 			others = append(others, entry)
 		}
 	}
-	report.Notes = append(report.Notes, files.DescribeSkipped(others)...)
-}
-
-// hasUnbuilt reports whether the input has a kustomization or a chart that contributed no items.
-func (in *inputs) hasUnbuilt() bool {
-	return len(in.unfetched) > 0 || slices.ContainsFunc(in.skipped, func(entry files.Skipped) bool {
-		return entry.Reason == files.SkippedKustomization || entry.Reason == files.SkippedChart
-	})
+	for _, file := range bad {
+		if !in.HasUsed(file.path) && !in.HasLeftOut(file.path) {
+			report.AddBadFile(file.path, file.err)
+		}
+	}
+	for _, file := range in.Undeployed {
+		others = append(others, files.Skipped{Path: file, Reason: "files that an Application's include or exclude leaves out"})
+	}
+	for _, text := range in.Warnings {
+		report.Warn(text)
+	}
+	report.Notes = slices.Concat(report.Notes, files.DescribeSkipped(others), in.Notes)
 }
 
 func sameFile(a, b string) bool {

@@ -1,0 +1,190 @@
+package check
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// This file lists the fields of the kinds that deploy other objects. A field that is not listed could
+// change what is deployed, so it makes its object Unknown.
+
+// The kinds that deploy other objects, apart from HelmRelease.
+var (
+	ArgoApplication    = schema.GroupKind{Group: "argoproj.io", Kind: "Application"}
+	ArgoApplicationSet = schema.GroupKind{Group: "argoproj.io", Kind: "ApplicationSet"}
+	FluxKustomization  = schema.GroupKind{Group: "kustomize.toolkit.fluxcd.io", Kind: "Kustomization"}
+)
+
+// fieldUse says what a check does with a field.
+type fieldUse int
+
+const (
+	applied     fieldUse = iota + 1 // rendering takes it into account
+	irrelevant                      // it cannot add a Pod or change the placement of one
+	unsupported                     // it can, and rendering ignores it
+	container                       // the table lists the fields below it
+)
+
+// fieldRow lists the fields of the objects at some paths. All lists are separated by spaces. A path
+// leaves out list indexes, and a listed field covers everything below it.
+type fieldRow struct{ at, applied, irrelevant, unsupported string }
+
+const (
+	argoSources = "spec.source spec.sources spec.sourceHydrator.drySource"
+	objectRoot  = "."
+)
+
+// below returns the paths of a field of the objects at several paths.
+func below(paths, field string) string {
+	return strings.ReplaceAll(paths, " ", "."+field+" ") + "." + field
+}
+
+// deployerFields is the table. Source: the API types of Argo CD 3.6, helm-controller 1.7 and
+// kustomize-controller 1.10, and of Flux's beta versions.
+var deployerFields = map[schema.GroupKind]map[string]fieldUse{
+	ArgoApplication: indexFields([]fieldRow{
+		{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "status", unsupported: "operation"},
+		{at: "spec", applied: "project", irrelevant: "ignoreDifferences info revisionHistoryLimit"},
+		{at: "spec.destination", applied: "name namespace server"},
+		{at: "spec.syncPolicy", applied: "syncOptions", irrelevant: "automated retry"},
+		{at: "spec.syncPolicy.managedNamespaceMetadata", applied: "annotations labels"},
+		{at: "spec.sourceHydrator", irrelevant: "hydrateTo syncSource"},
+		{at: argoSources, applied: "chart path plugin ref repoURL targetRevision", irrelevant: "name", unsupported: "tagPrefix"},
+		{at: below(argoSources, "directory"), applied: "exclude include jsonnet recurse", unsupported: "disableExtensionFilter"},
+		{
+			at:         below(argoSources, "helm"),
+			applied:    "apiVersions ignoreMissingValueFiles kubeVersion namespace releaseName valueFiles values valuesObject",
+			irrelevant: "passCredentials skipCrds skipSchemaValidation skipTests version",
+		},
+		{at: below(argoSources, "helm.parameters"), applied: "forceString name value"},
+		{at: below(argoSources, "helm.fileParameters"), applied: "name path"},
+		{
+			at: below(argoSources, "kustomize"),
+			applied: "commonAnnotations commonAnnotationsEnvsubst commonLabels components ignoreMissingComponents labelIncludeTemplates " +
+				"labelWithoutSelector namePrefix nameSuffix namespace patches",
+			irrelevant: "apiVersions forceCommonAnnotations forceCommonLabels images kubeVersion replicas version",
+		},
+	}),
+	lineage.HelmRelease: indexFields([]fieldRow{
+		{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "status"},
+		{
+			at: "spec", applied: "kubeConfig postRenderStrategy releaseName targetNamespace values",
+			irrelevant: "dependsOn driftDetection healthCheckExprs interval maxHistory persistentClient rollback serviceAccountName " +
+				"storageNamespace suspend test timeout uninstall waitStrategy",
+		},
+		{at: "spec.chart", irrelevant: "metadata", unsupported: "kind"},
+		{at: "spec.chart.spec", applied: "chart ignoreMissingValuesFiles valuesFiles version", irrelevant: "interval reconcileStrategy verify", unsupported: "valuesFile"},
+		{at: "spec.chart.spec.sourceRef spec.chartRef", applied: "kind name namespace", irrelevant: "apiVersion"},
+		{at: "spec.commonMetadata", applied: "annotations labels"},
+		{ // Hooks are evaluated even if they are disabled.
+			at: "spec.install spec.upgrade",
+			irrelevant: "crds disableHooks disableOpenAPIValidation disableTakeOwnership disableWait disableWaitForJobs remediation " +
+				"serverSideApply strategy timeout",
+		},
+		{at: "spec.install", applied: "disableSchemaValidation", irrelevant: "createNamespace replace skipCRDs"},
+		{at: "spec.upgrade", irrelevant: "chartNameChangeStrategy cleanupOnFail disableSchemaValidation force", unsupported: "preserveValues"},
+		{at: "spec.postRenderers.kustomize", applied: "images", unsupported: "patchesJson6902 patchesStrategicMerge"},
+		{at: "spec.postRenderers.kustomize.patches", applied: "patch"},
+		{at: "spec.postRenderers.kustomize.patches.target", applied: patchTargetFields},
+		{at: "spec.valuesFrom", applied: "kind literal name optional targetPath valuesKey"},
+	}),
+	FluxKustomization: indexFields([]fieldRow{
+		{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "status"},
+		{
+			at: "spec",
+			applied: "components ignoreMissingComponents images kubeConfig namePrefix nameSuffix patchesJson6902 patchesStrategicMerge " +
+				"path targetNamespace",
+			irrelevant: "buildMetadata decryption deletionPolicy dependsOn force healthCheckExprs healthChecks ignore interval prune " +
+				"retryInterval serviceAccountName suspend timeout validation wait",
+		},
+		{at: "spec.commonMetadata", applied: "annotations labels"},
+		{at: "spec.patches", applied: "patch"},
+		{at: "spec.patches.target", applied: patchTargetFields},
+		{at: "spec.postBuild", applied: "substitute substituteStrategy"},
+		{at: "spec.postBuild.substituteFrom", applied: "kind name optional"},
+		{at: "spec.sourceRef", applied: "kind name namespace", irrelevant: "apiVersion"},
+	}),
+}
+
+const patchTargetFields = "annotationSelector group kind labelSelector name namespace version"
+
+// indexFields returns the use of each field by its path.
+func indexFields(rows []fieldRow) map[string]fieldUse {
+	uses := map[string]fieldUse{}
+	for _, row := range rows {
+		for _, at := range strings.Fields(row.at) {
+			for parent := at; parent != ""; parent = parent[:max(0, strings.LastIndex(parent, "."))] {
+				uses[parent] = container
+			}
+			for use, names := range map[fieldUse]string{applied: row.applied, irrelevant: row.irrelevant, unsupported: row.unsupported} {
+				for _, name := range strings.Fields(names) {
+					uses[strings.TrimLeft(at+"."+name, ".")] = use
+				}
+			}
+		}
+	}
+	return uses
+}
+
+// CheckFields returns an Omission that names the unknown and unsupported fields of an Application, a
+// HelmRelease or a Flux Kustomization, or nil if it has none.
+func CheckFields(kind schema.GroupKind, content map[string]any) error {
+	problems := findUnsupported(deployerFields[kind], "", content)
+	if len(problems) == 0 {
+		return nil
+	}
+	return &Omission{
+		Cause: UnsupportedField, Detail: strings.Join(problems, ", "),
+		Fix: "correct or remove the field; if it is needed, pass the rendered objects with -f, and leave this file out with --exclude",
+	}
+}
+
+func checkDocumentFields(document *manifest.Document) error {
+	if deployerFields[document.Object.GroupKind] == nil {
+		return nil
+	}
+	content, err := document.Content()
+	if err != nil {
+		return err
+	}
+	return CheckFields(document.Object.GroupKind, content)
+}
+
+func findUnsupported(uses map[string]fieldUse, path string, value any) (problems []string) {
+	switch value := value.(type) {
+	case []any:
+		for _, element := range value {
+			problems = appendNew(problems, findUnsupported(uses, path, element)...)
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(value)) {
+			field := strings.TrimPrefix(path+"."+name, ".")
+			switch use := uses[field]; {
+			case use == 0 || strings.Contains(name, "."):
+				problems = append(problems, "unknown field "+field)
+			case use == container:
+				problems = append(problems, findUnsupported(uses, field, value[name])...)
+			case use == unsupported && !IsEmpty(value[name]):
+				problems = append(problems, field+" is not supported")
+			}
+		}
+	}
+	return problems
+}
+
+// IsEmpty reports whether a decoded JSON value is null, false, or an empty string, list or object.
+func IsEmpty(value any) bool {
+	switch value := value.(type) {
+	case []any:
+		return len(value) == 0
+	case map[string]any:
+		return len(value) == 0
+	}
+	return value == nil || value == false || value == ""
+}

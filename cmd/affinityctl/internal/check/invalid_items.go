@@ -1,0 +1,119 @@
+package check
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file turns an invalid object into one finding, unless the user named its file.
+
+// Origin says how an object entered the input.
+type Origin struct {
+	// Discovered is true if the user did not name the object's file, so that an error in the object is a
+	// finding and does not end the check.
+	Discovered bool
+	// Application is the name of the Argo CD Application that deploys the object, and Kustomization the
+	// namespace/name of the Flux Kustomization.
+	Application, Kustomization string
+	// Variables are the variables in the object for which Flux's substitution had no value.
+	Variables []string
+}
+
+// ItemFrom is like Item for an object of the given origin.
+func (k *Kinds) ItemFrom(document *manifest.Document, origin Origin) (Item, error) {
+	item, err := k.Item(document)
+	if err != nil && !origin.Discovered {
+		return Item{}, err
+	}
+	if err != nil {
+		item = Item{document: *document}
+		item.invalidate(err)
+	}
+	item.Origin = origin
+	return item, nil
+}
+
+// invalidate makes the item Unknown, and keeps it from informing other verdicts.
+func (i *Item) invalidate(err error) {
+	omission := findPlaceholder(err.Error()) // a decoder quotes the value that it rejects
+	if omission == nil {
+		omission = invalidInput(err)
+	}
+	*i = Item{document: i.document, Origin: i.Origin, omissions: []Omission{*omission}, invalid: true}
+	i.document.JSON = nil
+}
+
+func invalidInput(err error) *Omission {
+	return &Omission{Cause: InvalidInput, Detail: output.Line(err.Error()), Fix: "correct the file, or leave it out with --exclude"}
+}
+
+// RejectInvalid invalidates the discovered items that the State would reject. It drops a discovered
+// policy object that repeats an earlier one, such as a class that is also in --classes.
+func (in *Input) RejectInvalid() error {
+	if !slices.ContainsFunc(in.Items, func(item Item) bool { return item.Discovered }) {
+		return nil
+	}
+	known := slices.Clone(in.Context)
+	for i := range in.Items {
+		if !in.Items[i].Discovered {
+			known = append(known, in.Items[i].document)
+		}
+	}
+	_, loader, err := in.loadState(known)
+	if err != nil {
+		return err
+	}
+	var kept []Item
+	for _, item := range in.Items {
+		if item.Discovered && item.document.JSON != nil {
+			err := loadItem(loader, &item.document)
+			if errors.Is(err, files.ErrDuplicate) && slices.ContainsFunc(known, func(d manifest.Document) bool { return hasSameSpec(&d, &item.document) }) {
+				continue
+			}
+			if err != nil {
+				item.invalidate(err)
+			}
+			known = append(known, item.document)
+		}
+		kept = append(kept, item)
+	}
+	in.Items = kept
+	return nil
+}
+
+func loadItem(loader *files.Loader, document *manifest.Document) error {
+	if document.Object.GroupKind == lineage.HelmRelease {
+		if err := json.Unmarshal(document.JSON, &review.HelmRelease{}); err != nil {
+			return errorAt(document, err)
+		}
+	}
+	return loader.Add(document)
+}
+
+func hasSameSpec(a, b *manifest.Document) bool {
+	if KeyOf(a.Object) != KeyOf(b.Object) || a.JSON == nil {
+		return false
+	}
+	first, errFirst := a.Content()
+	second, errSecond := b.Content()
+	return errFirst == nil && errSecond == nil && reflect.DeepEqual(first["spec"], second["spec"])
+}
+
+// Key identifies an object within a cluster.
+type Key struct {
+	schema.GroupKind
+	Namespace, Name string
+}
+
+// KeyOf returns the key of an object.
+func KeyOf(object *lineage.Object) Key { return Key{object.GroupKind, object.Namespace, object.Name} }

@@ -1,0 +1,96 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
+)
+
+// This file reads the paths of -f. An error in a file that the user names ends the check, and one in a
+// file of a directory is a finding.
+
+// badFile is a file of a directory that could not be read in full.
+type badFile struct {
+	path string
+	err  error
+}
+
+// readManifests reads the paths of -f. It leaves out kustomizations and their files, whose verdicts
+// would not be those of the objects that are applied.
+func (in *inputs) readManifests(ctx context.Context, reader files.Source, paths []string) error {
+	reader.Directories.SkipKustomized = true
+	reader.Directories.OnSkip = func(entries []files.Skipped) { in.skipped = append(in.skipped, entries...) }
+	for _, path := range paths {
+		info, missing := os.Stat(path)
+		var err error
+		switch {
+		case checkout.IsChart(path):
+			err = fmt.Errorf("%s is a chart: use --chart %s", path, path)
+		case missing == nil && info.IsDir() && path != "-":
+			err = in.readDirectory(ctx, reader, path)
+		case missing == nil && files.IsKustomizationFile(path):
+			in.kustomizations = append(in.kustomizations, path)
+		default:
+			err = in.readFile(reader, path, check.Origin{}, &in.Items)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readFile appends the objects of a file to items, up to an error.
+func (in *inputs) readFile(reader files.Source, path string, origin check.Origin, items *[]check.Item) error {
+	reduce := func(d *manifest.Document) (check.Item, error) { return in.Kinds.ItemFrom(d, origin) }
+	return files.Visit(reader, []string{path}, files.Work[check.Item]{Reduce: reduce, Number: (*check.Item).Number}, func(read []check.Item) error {
+		*items = append(*items, read...)
+		return nil
+	})
+}
+
+func (in *inputs) readDirectory(ctx context.Context, reader files.Source, dir string) error {
+	paths, err := reader.List(dir)
+	if err != nil {
+		return err
+	}
+	items, errs := make([][]check.Item, len(paths)), make([]error, len(paths))
+	workqueue.ParallelizeUntil(ctx, runtime.GOMAXPROCS(0), len(paths), func(i int) {
+		errs[i] = in.readFile(reader, paths[i], check.Origin{Discovered: true}, &items[i])
+	})
+	for i, path := range paths {
+		if errs[i] != nil {
+			in.badFiles = append(in.badFiles, badFile{path, errs[i]})
+		}
+	}
+	in.Items = append(in.Items, slices.Concat(items...)...)
+	return ctx.Err()
+}
+
+// explainReadError adds advice to an error in a file that the user named.
+func (o *Options) explainReadError(err error) error {
+	where, located := errors.AsType[*manifest.Error](err)
+	if !located || where.File == "standard input" {
+		return err
+	}
+	noObject := where.Index == 1 && (errors.Is(err, manifest.ErrNoAPIVersion) || errors.Is(err, manifest.ErrNoKind))
+	switch {
+	case noObject && o.Chart.Dir != "":
+		return fmt.Errorf("%w; unlike in helm, -f names manifests: pass a values file with --values %s", err, where.File)
+	case noObject && strings.Contains(filepath.Base(where.File), "values"):
+		return fmt.Errorf("%w; if it is a values file, use --chart DIR --values %s", err, where.File)
+	}
+	return err
+}

@@ -1,0 +1,227 @@
+package kustomize
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/kustomize/api/resource"
+	"sigs.k8s.io/kustomize/api/types"
+	"sigs.k8s.io/kustomize/kyaml/filesys"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+)
+
+// localFiles is the disk as kustomize sees it. Kustomize has no option to turn off downloads, so remote
+// resources are removed from each kustomization, and any other file that would cause one is withheld.
+type localFiles struct {
+	filesys.FileSystem
+	Options
+	builder  *Builder
+	dir      string // the directory being built, as it was given
+	root     string // the same, resolved
+	rootName string // the name of its kustomization file
+	remote   []*RemoteError
+	refused  error
+}
+
+func (f *localFiles) ReadFile(path string) ([]byte, error) {
+	isRoot := path == filepath.Join(f.root, f.rootName)
+	info, err := os.Stat(path)
+	if err != nil && (!isRoot || f.Generated == nil) {
+		return nil, err
+	}
+	if err == nil && info.IsDir() { // kustomize tries each resource as a file first
+		return f.FileSystem.ReadFile(path)
+	}
+	text := []byte("{}")
+	if err == nil {
+		text, err = f.readRegular(path, info)
+	} else {
+		err = nil
+	}
+	switch {
+	case err != nil:
+	case files.IsKustomizationFile(path):
+		text, err = f.rewrite(path, text, isRoot)
+	default:
+		err = f.checkResource(path, text)
+	}
+	if err != nil {
+		f.refused = err
+		return nil, err
+	}
+	return text, nil
+}
+
+func (f *localFiles) readRegular(path string, info os.FileInfo) ([]byte, error) {
+	if f.Allow != nil {
+		if err := f.Allow(path); err != nil {
+			return nil, err
+		}
+	}
+	if !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", f.display(path))
+	}
+	if info.Size() > manifest.MaxObjectBytes {
+		return nil, fmt.Errorf("%s: the file is larger than %d MiB", f.display(path), manifest.MaxObjectBytes>>20)
+	}
+	if f.builder.OnRead != nil {
+		f.builder.OnRead(path)
+	}
+	return f.FileSystem.ReadFile(path)
+}
+
+// display returns a resolved path relative to the directory as it was given.
+func (f *localFiles) display(path string) string {
+	if relative, err := filepath.Rel(f.root, path); err == nil {
+		return filepath.Join(f.dir, relative)
+	}
+	return path
+}
+
+// checkResource returns an error for a file that kustomize must not read.
+func (f *localFiles) checkResource(path string, text []byte) error {
+	if reference := firstRemote(pathsInPlugins(text)); reference != "" {
+		return &RemoteError{File: f.display(path), Reference: reference, Dir: f.savable()}
+	}
+	if !f.builder.intact[path] && losesObjects(path, text) {
+		return fmt.Errorf("%s: kustomize would ignore some objects of this file; save it as UTF-8 with LF or CRLF line ends, and separate its documents with ---", f.display(path))
+	}
+	f.builder.intact[path] = true
+	return nil
+}
+
+// savable returns the directory being built if kustomize build works on it, or else "".
+func (f *localFiles) savable() string {
+	if FindFile(f.dir) == "" {
+		return ""
+	}
+	return f.dir
+}
+
+// rewrite returns a kustomization file with the options applied and without remote resources.
+func (f *localFiles) rewrite(path string, text []byte, isRoot bool) ([]byte, error) {
+	original, err := decodeSettings(text)
+	settings := original
+	if err == nil && isRoot {
+		settings, err = f.applyOptions(text)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.display(path), err)
+	}
+	remote := RemoteError{File: f.display(path), Dir: f.savable()}
+	if original["kind"] != types.ComponentKind && FindFile(filepath.Dir(path)) != "" { // a component cannot be built alone
+		remote.Dir = filepath.Dir(remote.File)
+		if f.builder.Saved != nil {
+			settings = useSaved(f.builder.Saved(remote.Dir), filepath.Dir(path), original, settings)
+		}
+	}
+	for _, reference := range removeRemote(settings) {
+		remote.Reference = reference
+		f.remote = append(f.remote, new(remote))
+	}
+	if remote.Reference = firstRemote(pathsIn(settings, "")); remote.Reference != "" {
+		return nil, &remote
+	}
+	settings["buildMetadata"] = []string{types.OriginAnnotations} // this also makes an empty kustomization valid
+	return json.Marshal(settings)
+}
+
+func (f *localFiles) applyOptions(text []byte) (map[string]any, error) {
+	if f.Generated != nil {
+		text = f.Generated
+	}
+	settings, err := decodeSettings(text)
+	if err == nil && f.Edit != nil {
+		f.Edit(settings)
+	}
+	return settings, err
+}
+
+// useSaved returns a kustomization in dir that reads the saved output of the original one, and then
+// makes the changes that edited has in addition. Without a saved file, it returns edited.
+func useSaved(saved, dir string, original, edited map[string]any) map[string]any {
+	relative, err := filepath.Rel(dir, Resolve(saved))
+	if saved == "" || err != nil {
+		return edited
+	}
+	added := map[string]any{}
+	for field, value := range edited {
+		before, _ := original[field].([]any)
+		if list, isList := value.([]any); isList {
+			added[field] = list[min(len(before), len(list)):]
+		} else if !reflect.DeepEqual(value, original[field]) {
+			added[field] = value
+		}
+	}
+	added["resources"] = []any{relative}
+	return added
+}
+
+// removeRemote removes the remote resources and the charts from a kustomization, and returns them.
+func removeRemote(settings map[string]any) (removed []string) {
+	for _, field := range slices.Sorted(maps.Keys(settings)) {
+		list, _ := settings[field].([]any)
+		switch name := strings.ToLower(field); {
+		case len(list) == 0:
+		case name == "helmcharts" || name == "helmchartinflationgenerator":
+			delete(settings, field)
+			removed = append(removed, helmChartsField)
+		case name == "resources" || name == "bases":
+			settings[field] = slices.DeleteFunc(list, func(element any) bool {
+				path, _ := element.(string)
+				if remoteReference.MatchString(path) {
+					removed = append(removed, path)
+					return true
+				}
+				return false
+			})
+		}
+	}
+	return removed
+}
+
+func (f *localFiles) remoteErrors() (joined error) {
+	needsHelm := slices.ContainsFunc(f.remote, func(e *RemoteError) bool { return e.Reference == helmChartsField })
+	for _, remote := range f.remote {
+		remote.Helm = needsHelm
+		joined = errors.Join(joined, remote)
+	}
+	return joined
+}
+
+// losesObjects reports whether kustomize finds fewer objects in a file than it has. Kustomize splits
+// the raw bytes at "\n---", and silently reads only the first document of each part.
+func losesObjects(path string, text []byte) bool {
+	documents, err := manifest.Read(path, bytes.NewReader(text))
+	if err != nil || len(documents) < 2 {
+		return false
+	}
+	found, err := resource.NewFactory(nil).RNodesFromBytes(text)
+	return err == nil && len(found) < len(documents)
+}
+
+func decodeSettings(text []byte) (map[string]any, error) {
+	converted, err := bounded.YAMLToJSON(text)
+	if err != nil {
+		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+	}
+	var settings map[string]any
+	if err := json.Unmarshal(converted, &settings); err != nil {
+		return nil, err
+	}
+	if settings == nil {
+		settings = map[string]any{}
+	}
+	return settings, nil
+}
