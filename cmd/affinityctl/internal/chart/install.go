@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -57,7 +58,11 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 		item.MarkRendered()
 		p.items = slices.Insert(p.items, 0, item)
 	}
-	return p.evaluate(ctx, c.options.Dir)
+	report, err := p.evaluate(ctx, c.options.Dir)
+	if err == nil && len(p.rendered) > 0 {
+		report.AddSource(audit.ObjectOf(release), c.options.Dir, nil) // for the coverage
+	}
+	return report, err
 }
 
 // CheckReleases installs the charts of HelmReleases and applications from files, and evaluates all

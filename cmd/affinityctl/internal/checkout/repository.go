@@ -154,7 +154,12 @@ func IsCommit(revision string) bool { return commitPattern.MatchString(revision)
 
 // cloneName returns the name of the repository's directory in --charts.
 func (r Repository) cloneName() string {
-	return url.PathEscape(r.name()) + "@" + url.PathEscape(cmp.Or(r.Revision, "HEAD"))
+	parts := strings.FieldsFunc(WithoutCredentials(r.URL), func(c rune) bool { return c == '/' || c == ':' })
+	owner := ""
+	if len(parts) > 1 { // many owners have a repository named charts
+		owner = url.PathEscape(strings.ToLower(parts[len(parts)-2])) + "+"
+	}
+	return owner + url.PathEscape(r.name()) + "@" + url.PathEscape(cmp.Or(r.Revision, "HEAD"))
 }
 
 func (c *Checkout) needsClone(r Repository, detail string) error {

@@ -89,7 +89,8 @@ var placeholderName = regexp.MustCompile(`\$\{(\w+)\}`)
 // substitute returns the object with its variables replaced. Like Flux, it works on the object as YAML.
 func (v *variables) substitute(d *manifest.Document, namespace string) Object {
 	disabled := d.Object.Labels[substituteKey] == "disabled" || d.Object.Annotations[substituteKey] == "disabled"
-	if !v.enabled || disabled || !bytes.Contains(d.JSON, []byte("$")) {
+	hasExpression := bytes.Contains(d.JSON, []byte("${")) || bytes.Contains(d.JSON, []byte("$$"))
+	if !v.enabled || disabled || !hasExpression {
 		return Object{Document: *d}
 	}
 	var unknown []string

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/kustomize/api/konfig"
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/api/resmap"
@@ -46,8 +47,8 @@ type Builder struct {
 	// That file then stands for the directory's kustomization.
 	Saved func(dir string) string
 
-	sources map[string][]manifest.Document // the objects of each resource file
-	intact  map[string]bool                // the files that have passed losesObjects
+	sources   map[string][]manifest.Document // the objects of each resource file
+	annotated map[string][]byte              // each resource file with its originAnnotation
 }
 
 // Build returns the objects of the kustomization in dir. Each has the position of the resource that it
@@ -69,7 +70,7 @@ type Options struct {
 // BuildWith is like Build, with options.
 func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Document, error) {
 	if b.sources == nil {
-		b.sources, b.intact = map[string][]manifest.Document{}, map[string]bool{}
+		b.sources, b.annotated = map[string][]manifest.Document{}, map[string][]byte{}
 	}
 	if _, err := os.Stat(dir); err != nil {
 		if remoteReference.MatchString(dir) {
@@ -79,6 +80,7 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 	}
 	rootFile := cmp.Or(FindFile(dir), filepath.Join(dir, konfig.DefaultKustomizationFileName()))
 	disk := &localFiles{FileSystem: filesys.MakeFsOnDisk(), Options: o, builder: b, dir: dir, root: Resolve(dir), rootName: filepath.Base(rootFile)}
+	disk.resources = sets.New[string]()
 	built, err := run(disk)
 	if disk.refused != nil { // kustomize drops or rewords the errors of its file system
 		return nil, errors.Join(disk.refused, disk.remoteErrors())
@@ -88,7 +90,7 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 	}
 	var documents []manifest.Document
 	for _, object := range built.Resources() {
-		made, err := b.convert(object, dir, rootFile, namespace)
+		made, err := b.convert(object, disk, rootFile, namespace)
 		if err != nil {
 			return nil, fmt.Errorf("build %s: %s %s: %w", dir, object.GetKind(), object.GetName(), err)
 		}
@@ -118,12 +120,14 @@ func FindFile(dir string) string {
 	return ""
 }
 
-func (b *Builder) convert(object *resource.Resource, dir, file, namespace string) ([]manifest.Document, error) {
-	if origin, err := object.GetOrigin(); err == nil && origin != nil && origin.Path != "" {
-		file = filepath.Join(dir, origin.Path)
-	}
-	if err := object.SetOrigin(nil); err != nil {
-		return nil, err
+func (b *Builder) convert(object *resource.Resource, disk *localFiles, file, namespace string) ([]manifest.Document, error) {
+	annotations := object.GetAnnotations()
+	if origin := annotations[originAnnotation]; origin != "" {
+		file = disk.display(origin)
+		delete(annotations, originAnnotation)
+		if err := object.SetAnnotations(annotations); err != nil {
+			return nil, err
+		}
 	}
 	text, err := object.MarshalJSON()
 	if err != nil {

@@ -12,9 +12,11 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/kustomize/api/resource"
 	"sigs.k8s.io/kustomize/api/types"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
+	"sigs.k8s.io/kustomize/kyaml/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -26,12 +28,13 @@ import (
 type localFiles struct {
 	filesys.FileSystem
 	Options
-	builder  *Builder
-	dir      string // the directory being built, as it was given
-	root     string // the same, resolved
-	rootName string // the name of its kustomization file
-	remote   []*RemoteError
-	refused  error
+	builder   *Builder
+	dir       string           // the directory being built, as it was given
+	root      string           // the same, resolved
+	rootName  string           // the name of its kustomization file
+	resources sets.Set[string] // the paths that the kustomizations list as resources
+	remote    []*RemoteError
+	refused   error
 }
 
 func (f *localFiles) ReadFile(path string) ([]byte, error) {
@@ -54,7 +57,7 @@ func (f *localFiles) ReadFile(path string) ([]byte, error) {
 	case files.IsKustomizationFile(path):
 		text, err = f.rewrite(path, text, isRoot)
 	default:
-		err = f.checkResource(path, text)
+		text, err = f.prepareResource(path, text)
 	}
 	if err != nil {
 		f.refused = err
@@ -89,16 +92,41 @@ func (f *localFiles) display(path string) string {
 	return path
 }
 
-// checkResource returns an error for a file that kustomize must not read.
-func (f *localFiles) checkResource(path string, text []byte) error {
+// originAnnotation holds the file of an object during a build. Kustomize's own origin annotations also
+// record each transformer on each object, which makes a build several times slower.
+const originAnnotation = "affinityctl.cozystack.io/origin"
+
+// prepareResource returns a file other than a kustomization. If it is a resource, its objects get the
+// originAnnotation.
+func (f *localFiles) prepareResource(path string, text []byte) ([]byte, error) {
 	if reference := firstRemote(pathsInPlugins(text)); reference != "" {
-		return &RemoteError{File: f.display(path), Reference: reference, Dir: f.savable()}
+		return nil, &RemoteError{File: f.display(path), Reference: reference, Dir: f.savable()}
 	}
-	if !f.builder.intact[path] && losesObjects(path, text) {
-		return fmt.Errorf("%s: kustomize would ignore some objects of this file; save it as UTF-8 with LF or CRLF line ends, and separate its documents with ---", f.display(path))
+	if !f.resources.Has(path) {
+		return text, nil
 	}
-	f.builder.intact[path] = true
-	return nil
+	if annotated, known := f.builder.annotated[path]; known {
+		return annotated, nil
+	}
+	objects, err := resource.NewFactory(nil).RNodesFromBytes(text)
+	if err != nil {
+		return text, nil // kustomize reports the error
+	}
+	// Kustomize splits the raw bytes at "\n---", and silently reads only the first document of each part.
+	if documents, err := manifest.Read(path, bytes.NewReader(text)); err == nil && len(documents) > max(1, len(objects)) {
+		return nil, fmt.Errorf("%s: kustomize would ignore some objects of this file; save it as UTF-8 with LF or CRLF line ends, and separate its documents with ---", f.display(path))
+	}
+	var annotated []byte
+	for _, object := range objects {
+		err := object.PipeE(yaml.SetAnnotation(originAnnotation, path))
+		encoded, encodeErr := object.String()
+		if err != nil || encodeErr != nil {
+			return text, nil // the objects get the position of the kustomization
+		}
+		annotated = append(annotated, "---\n"+encoded...)
+	}
+	f.builder.annotated[path] = annotated
+	return annotated, nil
 }
 
 // savable returns the directory being built if kustomize build works on it, or else "".
@@ -133,8 +161,27 @@ func (f *localFiles) rewrite(path string, text []byte, isRoot bool) ([]byte, err
 	if remote.Reference = firstRemote(pathsIn(settings, "")); remote.Reference != "" {
 		return nil, &remote
 	}
-	settings["buildMetadata"] = []string{types.OriginAnnotations} // this also makes an empty kustomization valid
+	f.noteResources(filepath.Dir(path), settings)
 	return json.Marshal(settings)
+}
+
+// noteResources records the resources of the kustomization in dir. One without resources gets an empty
+// list, because kustomize rejects an empty kustomization.
+func (f *localFiles) noteResources(dir string, settings map[string]any) {
+	listed := false
+	for field, value := range settings {
+		if !strings.EqualFold(field, "resources") {
+			continue
+		}
+		list, _ := value.([]any)
+		listed = list != nil
+		for _, path := range pathsIn(list, "resources") {
+			f.resources.Insert(filepath.Join(dir, path))
+		}
+	}
+	if !listed {
+		settings["resources"] = []any{}
+	}
 }
 
 func (f *localFiles) applyOptions(text []byte) (map[string]any, error) {
@@ -198,17 +245,6 @@ func (f *localFiles) remoteErrors() (joined error) {
 		joined = errors.Join(joined, remote)
 	}
 	return joined
-}
-
-// losesObjects reports whether kustomize finds fewer objects in a file than it has. Kustomize splits
-// the raw bytes at "\n---", and silently reads only the first document of each part.
-func losesObjects(path string, text []byte) bool {
-	documents, err := manifest.Read(path, bytes.NewReader(text))
-	if err != nil || len(documents) < 2 {
-		return false
-	}
-	found, err := resource.NewFactory(nil).RNodesFromBytes(text)
-	return err == nil && len(found) < len(documents)
 }
 
 func decodeSettings(text []byte) (map[string]any, error) {

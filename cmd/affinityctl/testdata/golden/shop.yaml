@@ -1,3 +1,13 @@
+coverage:
+  kustomizations:
+    evaluated: 0
+    notEvaluated: 0
+  releases:
+    evaluated: 0
+    notEvaluated: 1
+  workloads:
+    evaluated: 3
+    notEvaluated: 0
 results:
 - class: ""
   code: 0

@@ -59,15 +59,19 @@ subcharts. Results point to lines in the templates. A chart that knows nothing a
 classes needs --inject, or a --delivery that matches its HelmRelease. The charts of
 HelmReleases are rendered if they are in --charts or next to the parent chart.
 
-An Argo CD Application is evaluated in its destination namespace if its source is a path
-in a checked directory, or a chart in --charts. Nothing is fetched.
+In a directory, Flux Kustomizations and Argo CD Applications are followed, and each file
+is evaluated as they deploy it. Kustomizations and charts that nothing deploys are
+rendered as they are. A file or a chart that cannot be read is one unknown result.
 
-Missing charts, kustomizations passed with -f, remote bases, and template lookups that
-have no data source are reported as not checked, and count as unknown.
+Nothing is fetched. Missing charts, other repositories, remote bases, unknown fields and
+variables without a value count as unknown. The report groups them by cause, prints the
+commands that download what is missing into a directory for --charts, and ends with the
+coverage.
 
 Exit codes: 0 if everything is admitted; 1 if something is denied or could not be
-determined; 2 if the usage or input is invalid. The input is invalid if a part of it
-cannot be read, if it has no objects, or if no file defines the class named by --class.`,
+determined; 2 if the usage or input is invalid. The input is invalid if a file that
+you name cannot be read, if it has no objects, or if no file defines the class named by
+--class.`,
 		Example: `  # Check a Deployment against class dc1
   affinityctl check -f deployment.yaml --classes classes/ --class dc1
 
@@ -77,6 +81,9 @@ cannot be read, if it has no objects, or if no file defines the class named by -
 
   # Check a chart that renders the class itself
   affinityctl check --chart . --values values-ci.yaml --classes classes/ --class dc1
+
+  # Check a Flux or Argo CD repository
+  affinityctl check -R -f . --classes classes.yaml --class dc1 --inject --strict
 
   # Build and check a kustomization
   affinityctl check -k overlays/prod --classes classes/ --class dc1
@@ -124,7 +131,7 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 	f.StringVar(&o.Chart.KubeVersion, "kube-version", "", "Kubernetes version for Capabilities.KubeVersion")
 	f.StringArrayVar(&o.Chart.APIVersions, "api-versions", nil, "additional API version for Capabilities.APIVersions, such as monitoring.coreos.com/v1; may be repeated")
 	f.StringVar(&o.Delivery, "delivery", "", "how the class is passed to the chart: pod, scheduling, values, postRenderer, none, or a file written by the deliver command")
-	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of the charts that HelmReleases deploy, or NAME=DIR for a single chart; may be repeated")
+	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of downloaded charts, repositories and kustomize output, or NAME=DIR for a single chart; may be repeated")
 	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "file of values that the platform passes to every chart, such as _cluster and _namespace; may be repeated")
 	f.StringArrayVar(&o.LookupFiles, "lookup", nil, "file or directory of all objects that the lookup template function can find; may be repeated")
 	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
