@@ -104,7 +104,7 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 			Cause: MissingVariable, Detail: "metadata.namespace is a placeholder, so the rules of its namespace are unknown", Fix: VariableFix,
 		})
 	}
-	if verdict.Kind == review.Denied {
+	if verdict.Kind == review.Denied || verdict.Kind == review.Unknown && len(item.Variables) > 0 {
 		if unknownValue := placeholderInPod(item, request, result.Violations, verdict.Facts.Classes); unknownValue != nil {
 			result = item.notChecked(result.Path, unknownValue)
 		}

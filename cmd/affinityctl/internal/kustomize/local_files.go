@@ -94,7 +94,7 @@ func (f *localFiles) display(path string) string {
 
 // originAnnotation holds the file of an object during a build. Kustomize's own origin annotations also
 // record each transformer on each object, which makes a build several times slower.
-const originAnnotation = "affinityctl.cozystack.io/origin"
+const originAnnotation = "affinityctl-origin"
 
 // prepareResource returns a file other than a kustomization. If it is a resource, its objects get the
 // originAnnotation.

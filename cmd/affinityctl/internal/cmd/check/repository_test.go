@@ -151,8 +151,8 @@ func TestCheck_Repository(t *testing.T) {
 		"missing source may override a default": {files: apps(fromVars, "'${ZONE:=dc1}'"), want: "shop/web MissingVariable", message: "with --classes",
 			advised: repoFiles{"../vars.yaml": vars("dc2")}, args: []string{"--classes", "../vars.yaml"}, wantAfter: "shop/web Denied"},
 		"encrypted variable": {files: apps(fromVars, "'${ZONE}'").with(repoFiles{"vars.yaml": vars(encrypted)}), want: "shop/web MissingVariable"},
-		"conflict beside a variable": {files: apps(fromVars, "dc2").with(repoFiles{"apps/pod.yaml": podIn("web", "dc2") + "  runtimeClassName: ${RUNTIME}"}),
-			want: "shop/web Denied"},
+		"conflict beside a variable": {files: apps("", "dc2").with(repoFiles{"cluster/apps.yaml": fluxKustomization("apps", "path: ./apps, targetNamespace: '${TEAM}'")}),
+			want: "${TEAM}/web Denied"},
 		"component": {files: apps("components: [../zone]", "dc1").with(repoFiles{"zone/kustomization.yaml": "kind: Component\npatches: [{path: p.yaml}]", "zone/p.yaml": podIn("web", "dc2")}),
 			want: "shop/web Denied"},
 		"each cluster has its own variables": {files: repoFiles{

@@ -36,7 +36,7 @@ func (in *inputs) readManifests(ctx context.Context, reader files.Source, paths 
 		info, missing := os.Stat(path)
 		var err error
 		switch {
-		case checkout.IsChart(path):
+		case checkout.IsChart(path) && !reader.Recursive:
 			err = fmt.Errorf("%s is a chart: use --chart %s", path, path)
 		case missing == nil && info.IsDir() && path != "-":
 			err = in.readDirectory(ctx, reader, path)
