@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -118,7 +119,8 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 			}
 		}
 	}
-	result.isPod, result.Pinned = true, item.document.Object.Kind == "DaemonSet" || request.Pod.Spec.NodeName != ""
+	isPerNode := item.document.Object.Kind == "DaemonSet" || workload.IsPerNodeKind(item.document.Object.GroupKind)
+	result.isPod, result.Pinned = true, isPerNode || request.Pod.Spec.NodeName != ""
 	report.Add(result)
 
 	for _, text := range verdict.Facts.Ignored {

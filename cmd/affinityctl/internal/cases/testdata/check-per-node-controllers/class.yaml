@@ -1,0 +1,6 @@
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: dc1}
+spec:
+  nodeSelector: {topology.kubernetes.io/zone: dc1}
+  tolerations: [{key: dedicated, value: dc1, effect: NoSchedule}]
