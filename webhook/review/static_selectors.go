@@ -34,8 +34,16 @@ const markLabel = "webhook.affinity.cozystack.io/asked"
 // to the replay policies, because the server decides on this Pod itself.
 func Mark(req *Request) []PatchOp {
 	meta := &req.Pod.Metadata
-	return append(patch.Map("annotations", meta.Annotations, map[string]string{StaticMark: "true"}, LabelSet{StaticMark}),
-		patch.Map("labels", meta.Labels, map[string]string{markLabel: "true"}, LabelSet{markLabel, decoded.ReplayedLabel})...)
+	const value = "true"
+	labelOps := patch.Map("labels", meta.Labels, map[string]string{markLabel: value}, LabelSet{markLabel, decoded.ReplayedLabel})
+	size := len(StaticMark) + len(value)
+	for key, text := range meta.Annotations {
+		size += len(key) + len(text)
+	}
+	if size > apivalidation.TotalAnnotationSizeLimitB {
+		return labelOps // the API server would reject the Pod, and the label alone counts as the mark
+	}
+	return append(patch.Map("annotations", meta.Annotations, map[string]string{StaticMark: value}, LabelSet{StaticMark}), labelOps...)
 }
 
 // Static is the part of the policy that can be enforced with a Pod's nodeSelector alone, for example
