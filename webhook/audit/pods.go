@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -198,6 +199,10 @@ func podFromObject(whole *corev1.Pod) Pod {
 	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
 	if name := whole.Spec.RuntimeClassName; name != nil {
 		pod.Spec.RuntimeClassName = *name
+	}
+	mayBePinned := strings.Contains(whole.Annotations[affinityclass.InjectedAnnotation], `"node":`)
+	if mayBePinned {
+		pod.Spec.NodeName = whole.Spec.NodeName // the review compares it with the record
 	}
 	decoded.SetTies(&pod.Spec, &whole.Spec) // they relax an injected spread
 	return pod
