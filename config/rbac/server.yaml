@@ -179,6 +179,13 @@ rules:
       - subjectaccessreviews
     verbs:
       - create
+  # To find out whether the volume of a new claim follows its Pod, before a hard spread constraint is injected.
+  - apiGroups:
+      - storage.k8s.io
+    resources:
+      - storageclasses
+    verbs:
+      - get
 
 ---
 apiVersion: rbac.authorization.k8s.io/v1

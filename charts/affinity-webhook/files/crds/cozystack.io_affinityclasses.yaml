@@ -434,6 +434,12 @@ spec:
                 maxItems: 8
                 type: array
                 x-kubernetes-list-type: atomic
+              scalesFromZero:
+                description: |-
+                  ScalesFromZero declares that an autoscaler adds nodes to the class when Pods need
+                  them. Reports then do not treat an empty or full class as a problem. It does not
+                  affect admission.
+                type: boolean
               surge:
                 description: |-
                   Surge configures how "affinityctl drain" reserves capacity before a node in the
@@ -450,12 +456,6 @@ spec:
                       must set this field.
                     type: boolean
                 type: object
-              scalesFromZero:
-                description: |-
-                  ScalesFromZero declares that an autoscaler adds nodes to the class when Pods need
-                  them. Reports then do not treat an empty or full class as a problem. It does not
-                  affect admission.
-                type: boolean
               tolerations:
                 description: |-
                   Tolerations are injected into Pods, or passed to a chart, together with the selector.
