@@ -52,8 +52,8 @@ func releaseVariants(namespace string) []object {
 		{"", `values: {affinityClass: 7}`}, {"affinity.cozystack.io/class: dc12", ``}, {"affinity.cozystack.io/class: dc1", `values: [a]`},
 		{`affinity.cozystack.io/inject-values: "false"`, `values: {affinityClass: dc1}`},
 	} {
-		all = append(all, parseYAML(fmt.Sprintf(`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: r%d, namespace: %s, uid: u%[1]d, annotations: {%s},
-  labels: {apps.cozystack.io/affinity-class: forged}}, spec: {%s}}`, i, namespace, one.annotations, one.spec))[0])
+		all = append(all, parseYAML(fmt.Sprintf(`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: r%d, namespace: %s, uid: u%[1]d, annotations: {%[3]s},
+  labels: {apps.cozystack.io/affinity-class: forged}}, spec: {%[4]s}}`, i, namespace, one.annotations, one.spec))[0])
 	}
 	return all
 }
