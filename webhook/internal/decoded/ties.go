@@ -33,7 +33,7 @@ func (s *Spec) DomainTie() string {
 		return "spec.resourceClaims"
 	case s.SchedulingGroup != nil:
 		return "spec.schedulingGroup"
-	case len(s.SchedulingGates) > 0: // whoever removes a gate may add constraints first
+	case len(s.SchedulingGates) > 0: // the controller that removes a gate may add constraints first
 		return "spec.schedulingGates"
 	}
 	return ""
