@@ -39,13 +39,13 @@ type PodModel struct {
 	loaded    map[string]error // the result of reading the policy of each namespace
 	applied   []appliedObject
 	notes     []string
-	denials   map[string]audit.Advice // by podmodel.Result.Rejected
+	denials   map[*corev1.Pod]*audit.Advice // by the Pod of a request that the webhook denies
 }
 
 // NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
 // state.Admission kinds to the State now, and the policy when a governed namespace first needs it.
 func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
-	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, source: s, state: st, loaded: map[string]error{}, denials: map[string]audit.Advice{}}
+	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, source: s, state: st, loaded: map[string]error{}, denials: map[*corev1.Pod]*audit.Advice{}}
 	if len(s.Files) > 0 {
 		for _, kind := range append(state.Admission(), state.HelmRelease) {
 			st.SetUnread(kind, "", notInSnapshot(st, kind))
@@ -100,6 +100,7 @@ func (m *PodModel) Requests(d *manifest.Document, sample Sample, copies placemen
 	if path := workload.Path(d.Object.GroupKind); path != "" {
 		template = &review.Template{Owner: d.Object, Path: path}
 	}
+	var denial *audit.Advice
 	if template != nil || d.Object.UID == "" {
 		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
 			if sample.Pod != nil {
@@ -107,15 +108,37 @@ func (m *PodModel) Requests(d *manifest.Document, sample Sample, copies placemen
 				affinityclass.RecordedInjection(running.Annotations).Revert(running)
 				podmodel.KeepMutations(pod, running, sample.SameTemplate, m.state)
 			}
-			return m.admit(pod, template)
+			result, denied := m.admit(pod, template)
+			denial = cmp.Or(denial, denied)
+			return result
 		}
 	}
-	return placement.FromObject(d.JSON, copies)
+	requests, ok, err := placement.FromObject(d.JSON, copies)
+	for _, request := range requests {
+		m.recordDenial(request, denial)
+	}
+	return requests, ok, err
 }
 
 // Request returns the request for a Pod that is about to be created. It takes ownership of pod.
 func (m *PodModel) Request(pod *corev1.Pod) (*placement.Request, error) {
-	return placement.FromAdmittedPod(pod, func(pod *corev1.Pod) podmodel.Result { return m.admit(pod, nil) })
+	var denial *audit.Advice
+	request, err := placement.FromAdmittedPod(pod, func(pod *corev1.Pod) (result podmodel.Result) {
+		result, denial = m.admit(pod, nil)
+		return result
+	})
+	if err != nil {
+		return nil, err
+	}
+	m.recordDenial(request, denial)
+	return request, nil
+}
+
+// recordDenial keeps the webhook's denial of a request for Rejection. denial may be nil.
+func (m *PodModel) recordDenial(request *placement.Request, denial *audit.Advice) {
+	if denial != nil {
+		m.denials[request.Pod] = denial
+	}
 }
 
 // Notes returns what could not be read for the requests so far, and what was assumed instead.
@@ -123,8 +146,8 @@ func (m *PodModel) Notes() []string { return m.notes }
 
 // Rejection explains why the Pod of a request would not be created. It is zero if the Pod is admitted.
 func (m *PodModel) Rejection(r *placement.Request) audit.Advice {
-	if advice, denied := m.denials[r.Admission.Rejected]; denied {
-		return advice
+	if denial := m.denials[r.Pod]; denial != nil {
+		return *denial
 	}
 	return audit.Advice{Problem: r.Admission.Rejected}
 }
@@ -135,7 +158,8 @@ func (m *PodModel) note(text string) {
 	}
 }
 
-func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) podmodel.Result {
+// admit modifies a new Pod as admission would. denial is nil unless the webhook denies the Pod.
+func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result podmodel.Result, denial *audit.Advice) {
 	var verdict review.Verdict
 	var evaluate func(*review.Request) review.Verdict
 	if namespace, _ := m.state.Policy().Namespace(pod.Namespace); namespace.Mode != "" {
@@ -148,9 +172,9 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) podmodel.Re
 			return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
 		}
 	}
-	result := review.Predict(pod, template, m.state, evaluate)
+	result = review.Predict(pod, template, m.state, evaluate)
 	if verdict.Kind == review.Denied {
-		m.denials[result.Rejected] = audit.Advice{Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem), Fixes: verdict.Fixes}
+		denial = &audit.Advice{Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem), Fixes: verdict.Fixes}
 	}
 	if m.cluster == nil && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
 		m.note("the snapshot has no LimitRanges: containers get no default requests")
@@ -166,7 +190,7 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) podmodel.Re
 			m.note(unread.Error())
 		}
 	}
-	return result
+	return result, denial
 }
 
 // lacksNamespace reports whether a snapshot is known to lack a Namespace.
