@@ -26,6 +26,9 @@ type Replica struct {
 	Reason *Reason
 }
 
+// runs reports whether the replica has an existing Pod on a node.
+func (r Replica) runs() bool { return r.Old != nil && r.Old.NodeName != "" }
+
 // Restart describes how one workload replaces its Pods.
 type Restart struct {
 	Name     string // unique among the workloads of one call
@@ -208,7 +211,7 @@ func findRivals(workloads []Restart, tallies []*tally, i int) (rivals []int, cer
 		if j == i || workloads[j].Idle || !overlaps(own.shared, other.shared) {
 			continue
 		}
-		runs := slices.ContainsFunc(workloads[j].Replicas, func(r Replica) bool { return r.Old != nil && r.Old.NodeName != "" })
+		runs := slices.ContainsFunc(workloads[j].Replicas, Replica.runs)
 		wins, loses := false, false
 		for trial, failed := range own.failed {
 			wins, loses = wins || failed && !other.failed[trial], loses || !failed && other.failed[trial]
@@ -260,7 +263,8 @@ func (sim *restartSimulation) diagnose(w *Restart, joint *tally, result *Restart
 }
 
 // replaceAtOnce deletes all old Pods of a workload, places the new ones in turn, and returns the reason
-// of each that finds no node.
+// of each that finds no node. The replicas that have a node now come first, so that the reasons fall on
+// those that have none.
 func (sim *restartSimulation) replaceAtOnce(w *Restart, in setting) []*Reason {
 	t := sim.newTrial(0, in)
 	for _, r := range w.Replicas {
@@ -268,12 +272,14 @@ func (sim *restartSimulation) replaceAtOnce(w *Restart, in setting) []*Reason {
 	}
 	reasons := make([]*Reason, len(w.Replicas))
 	var created []int
-	for i, r := range w.Replicas {
-		if r.Request == nil {
-			continue
-		}
-		if reasons[i] = t.create(r.Request); reasons[i] == nil {
-			created = append(created, i)
+	for _, running := range []bool{true, false} {
+		for i, r := range w.Replicas {
+			if r.Request == nil || r.runs() != running {
+				continue
+			}
+			if reasons[i] = t.create(r.Request); reasons[i] == nil {
+				created = append(created, i)
+			}
 		}
 	}
 	t.placeInTurn(w.Replicas, created, w.Ordered, func(i int, _ string, reason *Reason) { reasons[i] = reason })
@@ -286,7 +292,7 @@ var runningStages = []string{StageResources, StageHostPorts, StageVolumeBinding,
 // checkRunningPods tests the model on a Pod of the workload that has a node. If a filter rejects that
 // node, the model or the snapshot lacks something, and checkRunningPods returns the reason.
 func (sim *restartSimulation) checkRunningPods(w *Restart) *Reason {
-	at := slices.IndexFunc(w.Replicas, func(r Replica) bool { return r.Old != nil && r.Old.NodeName != "" })
+	at := slices.IndexFunc(w.Replicas, Replica.runs)
 	if at < 0 {
 		return nil
 	}

@@ -78,9 +78,8 @@ func (t *trial) newRollout(w *Restart, into *tally) *rollout {
 	r := &rollout{Restart: w, tally: into, order: t.hash(w.Name), stuckAt: -1, placed: make([]*cluster.Placed, len(w.Replicas)), failures: make([]*Reason, len(w.Replicas))}
 	var replacing []int
 	for i, replica := range w.Replicas {
-		runs := replica.Old != nil && replica.Old.NodeName != ""
 		switch {
-		case !runs:
+		case !replica.runs():
 			t.deleteOld(replica.Old)
 			if replica.Request != nil {
 				r.toCreate = append(r.toCreate, i)

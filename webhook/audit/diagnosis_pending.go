@@ -191,6 +191,8 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 		d.add(groupOf(st.Object.Namespace, v), AwaitingNodePool, advise(scaling), st.Object)
 	case u.blame == blameOther && u.moves && st.Workload.Observed.Pending+st.Workload.Observed.Missing == 0:
 		mayStayPending("it cannot be restarted to move it, with or without its class")
+	case u.blame == blameOther && u.idle && st.Workload.Observed.Pods == 0:
+		mayStayPending("it could not start a Pod, with or without its class")
 	case u.blame == blameOther && observed && c.Kind == CauseResource: // another class may tolerate the nodes that have it
 		d.addCause(v, PendingAnyway, effect, c, limit, st.Object)
 	case u.blame == blameOther:

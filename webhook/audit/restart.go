@@ -37,6 +37,7 @@ type unfit struct {
 	exceeds bool // the nodes are too small even without the Pods that do not restart
 	stalls  bool // it would fit if the old Pods of its workload were deleted first
 	moves   bool // the policy gives it other constraints than the running Pods have
+	idle    bool // its workload wants no Pods now
 	// noDaemonNodes is true for a DaemonSet that selects no node. It has no Pods, not Pending ones.
 	noDaemonNodes bool
 }
@@ -297,7 +298,7 @@ func (s *scan) looksElsewhere(plan *restartPlan) bool {
 
 func (s *scan) recordFailure(ctx context.Context, plan *restartPlan, result *placement.RestartResult, plans []*restartPlan) {
 	shared := unfit{
-		blame: s.blameFor(ctx, plan, result), full: result.Full, exceeds: result.Exceeds, moves: plan.moves,
+		blame: s.blameFor(ctx, plan, result), full: result.Full, exceeds: result.Exceeds, moves: plan.moves, idle: plan.idle,
 		stalls: !result.Displaced && result.Pending+result.Conflicts == 0,
 	}
 	for _, i := range result.Rivals {
@@ -314,6 +315,7 @@ func (s *scan) recordFailure(ctx context.Context, plan *restartPlan, result *pla
 
 // blameFor tries a plan that fails without the policy, to find out whether that is the cause.
 func (s *scan) blameFor(ctx context.Context, plan *restartPlan, failed *placement.RestartResult) blame {
+	plan = s.withStayingPods(plan)
 	doesBetter := func(with variant) bool {
 		other, err := s.simulateAlone(ctx, plan, with)
 		switch {

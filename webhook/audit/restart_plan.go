@@ -311,6 +311,20 @@ func (s *scan) pairWithReplaced(plan *restartPlan) {
 	}
 }
 
+// withStayingPods returns a plan that also replaces the Pods which the given one leaves on their nodes.
+// Without the class they would run elsewhere, and might take the room of the others there.
+func (s *scan) withStayingPods(plan *restartPlan) *restartPlan {
+	if plan.idle || len(s.replaced) > 0 {
+		return plan
+	}
+	whole := s.planReplacement(plan.record, func(*Standing) bool { return true }, restartedRevision)
+	if len(whole.replicas) <= len(plan.replicas) {
+		return plan
+	}
+	whole.strategy = controller.Strategy{MaxUnavailable: len(whole.replicas), Paired: true, Ordered: whole.strategy.Ordered}
+	return whole
+}
+
 // planIdle returns the plan for one Pod of a template.
 func (s *scan) planIdle(template *Standing) *restartPlan {
 	name := template.Object.Name

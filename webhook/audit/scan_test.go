@@ -22,6 +22,10 @@ func node(name, pool, cpu string) string {
 	return fmt.Sprintf(`{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {pool: %s, kubernetes.io/hostname: %[1]s}}, status: {allocatable: {cpu: %[3]q, pods: "110"}}}`, name, pool, cpu)
 }
 
+func tainted(node string) string {
+	return strings.Replace(node, "status:", "spec: {taints: [{key: pool, effect: NoSchedule}]}, status:", 1)
+}
+
 func class(spec string) string {
 	return `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {pool: a}, ` + spec + `}}`
 }
@@ -38,10 +42,11 @@ func needs(cpu string) string {
 func neighbour(node, cpu string) string {
 	return fmt.Sprintf(`{apiVersion: v1, kind: Namespace, metadata: {name: other}}
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: neighbour, namespace: other, uid: neighbour}, spec: {nodeName: %s, %s}}`, node, needs(cpu))
+{apiVersion: v1, kind: Pod, metadata: {name: neighbour-%s, namespace: other, uid: %[1]s}, spec: {nodeName: %[1]s, %s}}`, node, needs(cpu))
 }
 
-// deployment is a Deployment of namespace shop, with a Pod on each of its nodes. The strings are YAML.
+// deployment is a Deployment of namespace shop, with a Pod on each of its nodes, and a Pending one for "".
+// The strings are YAML.
 type deployment struct {
 	name, template string
 	nodes          []string
@@ -64,8 +69,12 @@ func (d deployment) String() string {
 		d.pod = d.template
 	}
 	for i, node := range d.nodes {
-		all = append(all, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s-1-%d, namespace: shop, uid: %[1]s-1-%[2]d, labels: {app: %[1]s, pod-template-hash: "1"}, %[3]s}, spec: {nodeName: %s, %s}}`,
-			d.name, i, fmt.Sprintf(owner, "ReplicaSet", d.name+"-1"), node, d.pod))
+		status := ""
+		if node == "" {
+			status = "conditions: [{type: PodScheduled, reason: Unschedulable, message: no node fits}]"
+		}
+		all = append(all, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s-1-%d, namespace: shop, uid: %[1]s-1-%[2]d, labels: {app: %[1]s, pod-template-hash: "1"}, %[3]s}, spec: {nodeName: %q, %s}, status: {%s}}`,
+			d.name, i, fmt.Sprintf(owner, "ReplicaSet", d.name+"-1"), node, d.pod, status))
 	}
 	return strings.Join(all, "\n---\n")
 }
@@ -114,6 +123,7 @@ func TestScan_Findings(t *testing.T) {
 	const urgent = `{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: urgent}, value: 1000}`
 	const quota = `{apiVersion: v1, kind: ResourceQuota, metadata: {name: pods, namespace: shop}, status: {hard: {pods: "1"}, used: {pods: "1"}}}`
 	const limits = `{apiVersion: v1, kind: LimitRange, metadata: {name: defaults, namespace: shop}, spec: {limits: [{type: Container, defaultRequest: {cpu: "6"}}]}}`
+	const inClass = `nodeSelector: {pool: a}, tolerations: [{key: pool, operator: Exists}], `
 	const recreate = `strategy: {type: Recreate}`
 	g1, a1, a2 := []string{"g1"}, node("a1", "a", "4"), node("a2", "a", "4")
 	for name, tt := range map[string]struct {
@@ -155,6 +165,28 @@ func TestScan_Findings(t *testing.T) {
 		"it preempts a neighbour": {
 			objects: []any{a1, urgent, neighbour("a1", "2"), deployment{name: "web", template: "priorityClassName: urgent, " + needs("3"), nodes: g1}},
 			want:    []string{"web warning WouldPreempt"},
+		},
+		"a full quota rejects the Pod of an idle workload": {
+			objects: []any{a1, quota, deployment{name: "web", template: needs("1")}},
+			want:    []string{"web warning MayStayPending Quota"},
+		},
+		"it preempts the new Pod of another workload": {
+			objects: []any{a1, urgent, deployment{name: "batch", template: needs("3"), nodes: g1}, deployment{name: "web", template: "priorityClassName: urgent, " + needs("3"), nodes: g1}},
+			want:    []string{"batch problem PendingInClass Capacity", "web warning SchedulingUnknown"},
+		},
+		"it fits only if a preemption frees one of two equal nodes": {
+			objects: []any{
+				a1, a2, urgent, neighbour("a1", "4"), neighbour("a2", "4"), deployment{name: "web", template: "priorityClassName: urgent, " + needs("1"), nodes: g1},
+				deployment{name: "pinned", template: "nodeSelector: {kubernetes.io/hostname: a1}, " + needs("2")},
+			},
+			want: []string{"web warning WouldPreempt", "pinned note SchedulingUnknown"},
+		},
+		"it lacks as many nodes without its class": {
+			objects: []any{
+				tainted(a1), deployment{name: "web", template: apart + needs("1"), pod: inClass + apart + needs("1"), nodes: []string{"a1", ""}},
+			},
+			class: "tolerations: [{key: pool, operator: Exists}]",
+			want:  []string{"web note PendingAnyway"},
 		},
 		"a LimitRange makes an idle workload too large": {
 			objects: []any{a1, limits, deployment{name: "web", template: "containers: [{name: main}]"}},
