@@ -13,22 +13,28 @@ import (
 
 // This file asks affinityctl about a scenario.
 
-// answer holds the messages of one command, by workload key.
+// answer holds what one command says, by workload key.
 type answer struct {
-	fails, unknown, preempts map[string]string
-	alreadyFails             map[string]bool // by workload key: it would fail without the change too
-	failed                   bool            // the exit status is 1
+	// denied, pending, unknown and preempts hold messages.
+	denied, pending, unknown, preempts map[string]string
+	pendingBefore                      map[string]bool // it would stay Pending without the change too
+	failed                             bool            // the exit status is 1
 }
 
 func (s *scenario) answerOf(command string) *answer {
 	if s.answers[command] == nil {
-		s.answers[command] = &answer{fails: map[string]string{}, unknown: map[string]string{}, preempts: map[string]string{}, alreadyFails: map[string]bool{}}
+		s.answers[command] = &answer{
+			denied: map[string]string{}, pending: map[string]string{}, unknown: map[string]string{}, preempts: map[string]string{}, pendingBefore: map[string]bool{},
+		}
 	}
 	return s.answers[command]
 }
 
+// alarm returns why a workload is said to fail, or "".
+func (a *answer) alarm(key string) string { return a.denied[key] + a.pending[key] }
+
 func (a *answer) describe(key string) string {
-	return cmp.Or(a.fails[key], a.unknown[key], a.preempts[key], "safe")
+	return cmp.Or(a.alarm(key), a.unknown[key], a.preempts[key], "safe")
 }
 
 func (o objectName) key() string { return o.Namespace + "/" + o.Name }
@@ -42,7 +48,7 @@ func note(messages map[string]string, workload objectName, message string) {
 func (a *answer) addVerdict(workload objectName, verdict, message string) {
 	switch verdict {
 	case "Denied":
-		note(a.fails, workload, message)
+		note(a.denied, workload, message)
 	case "Unknown":
 		note(a.unknown, workload, message)
 	}
@@ -51,7 +57,7 @@ func (a *answer) addVerdict(workload objectName, verdict, message string) {
 func (a *answer) addProblem(workload objectName, reason, message string) {
 	switch reason {
 	case "PendingInClass", "VolumeOutsideClass", "NoNodeInClass", "MayStayPending":
-		note(a.fails, workload, message)
+		note(a.pending, workload, message)
 	case "SchedulingUnknown":
 		note(a.unknown, workload, message)
 	case "WouldPreempt":
@@ -69,10 +75,12 @@ type changesReport struct {
 func (a *answer) addChanges(report *changesReport) {
 	for _, change := range report.Changes {
 		a.addVerdict(change.Workload, change.After.Verdict, change.After.Message)
-		note(a.fails, change.Workload, change.After.Pending)
+		note(a.pending, change.Workload, change.After.Pending)
 		note(a.unknown, change.Workload, change.After.Unknown)
 		note(a.preempts, change.Workload, change.After.Preempts)
-		a.alreadyFails[change.Workload.key()] = a.alreadyFails[change.Workload.key()] || change.Before.Pending != ""
+		if change.Before.Pending != "" {
+			a.pendingBefore[change.Workload.key()] = true
+		}
 	}
 }
 
@@ -171,12 +179,12 @@ func (c *cluster) askStatus(s *scenario) {
 	a := s.answerOf("status")
 	a.failed = c.affinityctl(nil, &report, "status", "-n", stored.Name)
 	for _, b := range report.Blocked {
-		note(a.fails, b.Object, b.Message)
+		note(a.denied, b.Object, b.Message)
 	}
 	for _, check := range report.Checks {
 		for _, f := range check.Findings {
 			if a.addProblem(f.Workload, f.Reason, f.Message); f.Reason == "WouldBeDenied" {
-				note(a.fails, f.Workload, f.Message)
+				note(a.denied, f.Workload, f.Message)
 			}
 		}
 	}

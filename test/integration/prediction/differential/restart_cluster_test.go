@@ -3,6 +3,7 @@ package differential_test
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -163,6 +164,50 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 			c.awaitRest(nil)
 		}
 	}
+}
+
+// confirmPendingBefore starts the idle workloads of which a command says that they could not run before the
+// change either. If that is right they get no node, and so leave no trace. Of a running workload it would
+// mean that its restart stalls, which cannot be tried without changing the scenario.
+func (c *cluster) confirmPendingBefore(all []*scenario) {
+	c.t.Helper()
+	var claimed []*restarted
+	for _, s := range all {
+		for _, w := range s.workloads {
+			isClaimed := func(a *answer) bool { return a.pendingBefore[w.key()] }
+			if w.idle && slices.ContainsFunc(slices.Collect(maps.Values(s.answers)), isClaimed) {
+				claimed = append(claimed, w)
+				c.start(w)
+			}
+		}
+	}
+	if len(claimed) == 0 {
+		return
+	}
+	c.awaitRest(claimed)
+	for _, w := range claimed {
+		if w.broken == "" {
+			c.t.Errorf("false alarm: %s is said to stay Pending before the change, but it runs", w.key())
+		} else {
+			c.t.Logf("%s does not run before the change: %s", w.key(), w.broken)
+		}
+		c.stop(w)
+	}
+	c.awaitRest(nil)
+}
+
+// stop reverses start.
+func (c *cluster) stop(w *restarted) {
+	c.t.Helper()
+	switch w.object.GetKind() {
+	case "CronJob":
+		must(c.t, c.api.Delete(c.t.Context(), w.running, client.PropagationPolicy(metav1.DeletePropagationBackground)))
+	case "Job":
+		c.patch(w.object, `{"spec":{"suspend":true}}`)
+	default:
+		c.patch(w.object, `{"spec":{"replicas":0}}`)
+	}
+	w.running, w.broken = nil, ""
 }
 
 // start makes an idle workload create one Pod.

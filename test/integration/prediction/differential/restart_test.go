@@ -144,6 +144,7 @@ func (c *cluster) runScenarios(all []*scenario, counts map[string]int) {
 	for _, s := range all {
 		c.predictScenario(s)
 	}
+	c.confirmPendingBefore(all)
 	preemptions := c.preemptions()
 	for _, s := range all {
 		for _, object := range s.change {
@@ -183,13 +184,18 @@ func (c *cluster) judge(s *scenario, victims []string, counts map[string]int) {
 		counts["scenarios with preemption"]++
 	}
 	for command, a := range s.answers {
+		// If two workloads need the same room, the scheduler's order decides, and the answer says no more than
+		// that one of them fails. A rival that is said to fail in any case does not confirm that.
+		lostTheRace := func(rival string) bool {
+			return broken[rival] && (a.alarm(rival) == "" || len(rivalsIn(a.alarm(rival))) > 0)
+		}
 		for _, w := range s.workloads {
 			key := w.key()
 			counts["answers"]++
-			switch alarm := a.fails[key]; {
+			switch alarm := a.alarm(key); {
 			case alarm != "" && broken[key]:
 				counts["answers: fails, and it did"]++
-			case alarm != "" && slices.ContainsFunc(namedWorkloads(alarm), func(rival string) bool { return broken[rival] }):
+			case a.denied[key] == "" && slices.ContainsFunc(rivalsIn(alarm), lostTheRace):
 				counts["answers: it or a named rival fails, and the rival did"]++
 			case alarm != "":
 				fault("false alarm", command, key, alarm)
@@ -202,24 +208,45 @@ func (c *cluster) judge(s *scenario, victims []string, counts map[string]int) {
 			}
 		}
 		certain := slices.ContainsFunc(s.workloads, func(w *restarted) bool { return a.preempts[w.key()] != "" && a.unknown[w.key()] == "" })
-		quiet := len(a.unknown)+len(a.preempts) == 0 && !slices.ContainsFunc(s.workloads, func(w *restarted) bool { return a.fails[w.key()] != "" && !a.alreadyFails[w.key()] })
 		switch {
 		case preempted && len(a.preempts)+len(a.unknown) == 0:
 			fault(`false "safe"`, command, "preemption", "a Pod was preempted")
 		case !preempted && certain:
 			fault("false alarm", command, "preemption", fmt.Sprint(a.preempts))
-		case command != "status" && !quiet && !a.failed, strings.HasPrefix(command, "adopt") && quiet && a.failed:
+		case !a.hasRightExitStatus(command):
 			fault("wrong exit status", command, "the namespace", fmt.Sprintf("it fails: %t", a.failed))
 		}
 	}
 }
 
-var rivalName = regexp.MustCompile(`(?:Deployment|StatefulSet|DaemonSet) (\S+/[^\s,]+)`)
+// hasRightExitStatus reports whether the exit status of a command agrees with its messages.
+func (a *answer) hasRightExitStatus(command string) bool {
+	mustFail := len(a.unknown)+len(a.preempts) > 0
+	for key := range a.pending {
+		// impact and adopt --undo fail for what the change causes, which is nothing if the workload could not
+		// run before it. confirmPendingBefore tests that on the control plane.
+		mustFail = mustFail || !a.pendingBefore[key]
+	}
+	switch command {
+	case "status":
+		return true // its other checks decide too
+	case "adopt --inject": // its first step is audit mode, which denies nothing
+		return a.failed == mustFail || a.failed && len(a.denied) > 0
+	case "impact": // it also fails if a running Pod is left outside its class
+		return a.failed || !mustFail && len(a.denied) == 0
+	}
+	return a.failed == (mustFail || len(a.denied) > 0)
+}
 
-// namedWorkloads returns the keys of the workloads that a message names.
-func namedWorkloads(message string) (keys []string) {
-	for _, match := range rivalName.FindAllStringSubmatch(message, -1) {
-		keys = append(keys, match[1])
+var (
+	rivalList = regexp.MustCompile(`no room both for it and for (.*?), which also restarts`)
+	rivalName = regexp.MustCompile(`[^\s,]+/[^\s,]+`)
+)
+
+// rivalsIn returns the keys of the workloads of which a message says that they may fail instead.
+func rivalsIn(message string) (keys []string) {
+	for _, match := range rivalList.FindAllStringSubmatch(message, -1) {
+		keys = append(keys, rivalName.FindAllString(match[1], -1)...)
 	}
 	return keys
 }
