@@ -142,6 +142,7 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 			if !w.idle {
 				running = append(running, w)
 				c.patch(w.object, fmt.Sprintf(restartPatch, time.Now().Format(time.RFC3339)))
+				c.removePartition(w)
 				continue
 			}
 			if round == len(rounds) {
@@ -163,6 +164,16 @@ func (c *cluster) restartWorkloads(all []*scenario) {
 			}
 			c.awaitRest(nil)
 		}
+	}
+}
+
+// removePartition lets the restart of a StatefulSet reach all its Pods. The answers are about every Pod,
+// because one below the partition gets its class too when it is deleted.
+func (c *cluster) removePartition(w *restarted) {
+	c.t.Helper()
+	partition, _, _ := unstructured.NestedInt64(w.object.Object, "spec", "updateStrategy", "rollingUpdate", "partition")
+	if partition > 0 {
+		c.patch(w.object, `{"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}`)
 	}
 }
 
