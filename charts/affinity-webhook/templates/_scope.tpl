@@ -181,7 +181,7 @@ object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('') != ''
 A CEL expression: the mutating webhook has marked the Pod, so the server was up. A forged mark
 gains nothing, because the validating webhook then evaluates the Pod and fails closed. Either half
 of the mark counts: the label keeps a Pod out of the fail-static policy, and replicas of release
-f84eb808 set only the annotation.
+0.4.0 set only the annotation.
 */}}
 {{- define "affinity-webhook.asked" -}}
 (has(object.metadata.annotations) && 'affinity.cozystack.io/asked' in object.metadata.annotations || has(object.metadata.labels) && 'webhook.affinity.cozystack.io/asked' in object.metadata.labels)
