@@ -17,10 +17,12 @@ import (
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
 
+const uninstallPage = "docs/install/uninstall.md"
+
 var fencedBlock = regexp.MustCompile("(?s)```(\\w*)\n(.*?)```")
 
-// Follows the quickstart, the README's examples and the uninstall page on a real control
-// plane. fluxlike stands in for Flux, and testdata/charts/podinfo for the public chart.
+// Follows the quickstart, the README's first example, the Flux tutorial and the uninstall page on a
+// real control plane. fluxlike stands in for Flux, and testdata/charts/podinfo for the public chart.
 func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	if _, err := platform.Install(t.Context(), cp, platform.Options{}); err != nil {
@@ -42,8 +44,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	shell.expect("kubectl get pods -n team -o 'jsonpath={.items[*].spec.nodeSelector}'", strings.TrimSpace(strings.Repeat(`{"`+corev1.LabelTopologyZone+`":"dc1"} `, 4)))
 
 	// The uninstall needs a release with a delivered class.
-	flux, _, _ := strings.Cut(textFrom(t, "docs/quickstart.md", "## 6. "), "Remove the release")
-	shell.follow(flux)
+	shell.follow(section(t, "docs/guides/charts.md", "## Try it with Flux"))
 	shell.expect("kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}'", node.Name)
 	shell.succeed(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
 
@@ -52,10 +53,9 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	if err := cp.Kill(platform.Server); err != nil {
 		t.Fatal(err)
 	}
-	undo, _, _ := strings.Cut(textFrom(t, "docs/install/uninstall.md", "## 1. "), "\n## ")
-	shell.follow(undo)
+	shell.follow(section(t, uninstallPage, "## 2. "))
 	shell.expect("kubectl get deployment podinfo -n shop -o 'jsonpath={.spec.template.spec.nodeSelector}'", "")
-	shell.follow(textFrom(t, "docs/install/uninstall.md", "## 3. "))
+	shell.follow(textFrom(t, uninstallPage, "## 4. "))
 	shell.expect("kubectl get crd -o name | grep cozystack.io", "")
 }
 
@@ -66,6 +66,13 @@ func textFrom(t *testing.T, page, prefix string) string {
 	if !found {
 		t.Fatalf("%s has no line that starts with %q", page, prefix)
 	}
+	return text
+}
+
+// section returns a page from the heading that starts with prefix to the next second-level heading.
+func section(t *testing.T, page, prefix string) string {
+	t.Helper()
+	text, _, _ := strings.Cut(textFrom(t, page, prefix), "\n## ")
 	return text
 }
 

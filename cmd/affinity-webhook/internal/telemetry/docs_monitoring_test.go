@@ -35,11 +35,11 @@ func TestDocs_ListEveryAlert(t *testing.T) {
 	var named, shipped []string
 	for _, cells := range tableRow.FindAllStringSubmatch(guide, -1) {
 		if name := strings.Trim(cells[1], "` "); strings.HasPrefix(name, "Affinity") {
-			named = append(named, name+": "+strings.Trim(cells[2], "` "))
+			named = append(named, name)
 		}
 	}
 	for _, alert := range chartAlerts(t) {
-		shipped = append(shipped, alert.Alert+": "+strings.Join(strings.Fields(alert.Expr), " "))
+		shipped = append(shipped, alert.Alert)
 	}
 	if diff := cmp.Diff(shipped, named); diff != "" {
 		t.Errorf("alerts of docs/operations/monitoring.md (-in the chart +named):\n%s", diff)

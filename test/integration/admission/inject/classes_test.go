@@ -14,7 +14,8 @@ import (
 )
 
 // applyFromGuide creates the class of that name from the guide, so that its example is known to work.
-func applyFromGuide(t *testing.T, class string) {
+// oldNew holds pairs of strings to replace in it.
+func applyFromGuide(t *testing.T, class string, oldNew ...string) {
 	t.Helper()
 	guide, err := os.ReadFile("../../../../docs/guides/node-pools.md")
 	if err != nil {
@@ -23,7 +24,7 @@ func applyFromGuide(t *testing.T, class string) {
 	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(guide), -1) {
 		for document := range strings.SplitSeq(block[1], "---\n") {
 			if strings.Contains(document, "kind: AffinityClass\nmetadata:\n  name: "+class+"\n") {
-				apply(t, "default", document)
+				apply(t, "default", strings.NewReplacer(oldNew...).Replace(document))
 				return
 			}
 		}
@@ -53,14 +54,14 @@ func applyAsPreviewed(t *testing.T, namespace, name, manifest, label string, wan
 
 func TestSpread_IsEvenForEachWorkloadAndAfterRollout(t *testing.T) {
 	t.Parallel()
-	applyFromGuide(t, "eu")
+	applyFromGuide(t, "zones", "[dc1, dc2]", "[z1, z2, z3]")
 	namespace, even := govern(t, "spread", true), map[string]int{"z1": 3, "z2": 3, "z3": 3}
-	web := deployment("web", "eu", 9, "200m")
+	web := deployment("web", "zones", 9, "200m")
 	applyAsPreviewed(t, namespace, "web", web, zone, even)
 
 	// Three Pods of another workload are pinned to z1. If they counted, api would avoid z1.
-	applyAsPreviewed(t, namespace, "pinned", deployment("pinned", "eu", 3, "10m")+"      nodeSelector: {"+zone+": z1}\n", zone, map[string]int{"z1": 3})
-	applyAsPreviewed(t, namespace, "api", deployment("api", "eu", 3, "200m"), zone, map[string]int{"z1": 1, "z2": 1, "z3": 1})
+	applyAsPreviewed(t, namespace, "pinned", deployment("pinned", "zones", 3, "10m")+"      nodeSelector: {"+zone+": z1}\n", zone, map[string]int{"z1": 3})
+	applyAsPreviewed(t, namespace, "api", deployment("api", "zones", 3, "200m"), zone, map[string]int{"z1": 1, "z2": 1, "z3": 1})
 
 	applyAsPreviewed(t, namespace, "web", strings.Replace(web, "app:1", "app:2", 1), zone, even)
 }

@@ -31,6 +31,7 @@ metadata:
   name: train
   namespace: ml
 spec:
+  strategy: {type: Recreate} # there is no second GPU for a rolling update
   selector:
     matchLabels: {app: train}
   template:
