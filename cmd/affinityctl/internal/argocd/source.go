@@ -81,7 +81,7 @@ func (r *Renderer) applyOverrideFiles(a *application, s *source, dir string) err
 			err = json.Unmarshal(text, &merged)
 		}
 		if err == nil {
-			err = check.CheckFields(check.ArgoApplication, map[string]any{"spec": map[string]any{"source": merged.fields}})
+			err = check.ValidateFields(check.ArgoApplication, map[string]any{"spec": map[string]any{"source": merged.fields}})
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)

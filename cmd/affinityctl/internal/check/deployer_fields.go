@@ -132,9 +132,9 @@ func indexFields(rows []fieldRow) map[string]fieldUse {
 	return uses
 }
 
-// CheckFields returns an Omission that names the unknown and unsupported fields of an Application, a
+// ValidateFields returns an Omission that names the unknown and unsupported fields of an Application, a
 // HelmRelease or a Flux Kustomization, or nil if it has none.
-func CheckFields(kind schema.GroupKind, content map[string]any) error {
+func ValidateFields(kind schema.GroupKind, content map[string]any) error {
 	problems := findUnsupported(deployerFields[kind], "", content)
 	if len(problems) == 0 {
 		return nil
@@ -153,7 +153,7 @@ func checkDocumentFields(document *manifest.Document) error {
 	if err != nil {
 		return err
 	}
-	return CheckFields(document.Object.GroupKind, content)
+	return ValidateFields(document.Object.GroupKind, content)
 }
 
 func findUnsupported(uses map[string]fieldUse, path string, value any) (problems []string) {

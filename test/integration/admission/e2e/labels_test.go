@@ -86,7 +86,11 @@ func TestDerivedLabels_LineageLabelsDisabled(t *testing.T) {
 	if err := cp.Run(t.Context(), process); err != nil {
 		t.Fatal(err)
 	}
-	want := []review.PatchOp{{Op: "add", Path: "/metadata/labels/apps.cozystack.io~1affinity-class", Value: "dc1"}}
+	want := []review.PatchOp{
+		{Op: "add", Path: "/metadata/labels/apps.cozystack.io~1affinity-class", Value: "dc1"},
+		{Op: "add", Path: "/metadata/annotations", Value: map[string]any{review.StaticMark: "true"}},
+		{Op: "add", Path: "/metadata/labels/webhook.affinity.cozystack.io~1asked", Value: "true"},
+	}
 	answer := post(t, second.URL+"/mutate-pod", reviewOf(t, forgeLabels(w.pod())))
 	var got []review.PatchOp
 	if err := json.Unmarshal(answer.Patch, &got); err != nil {

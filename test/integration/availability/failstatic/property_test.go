@@ -28,6 +28,7 @@ import (
 var ignoreMarks = cmp.Transformer("withoutMarks", func(meta metav1.ObjectMeta) []map[string]string {
 	meta = *meta.DeepCopy()
 	delete(meta.Labels, replayedLabel)
+	delete(meta.Labels, "webhook."+review.StaticMark)
 	delete(meta.Annotations, review.StaticMark)
 	return []map[string]string{meta.Labels, meta.Annotations}
 })

@@ -76,6 +76,7 @@ var requirements = []requirement{
 	{permission{"watch", "csinodes.storage.k8s.io", ""}, "keep the cache of attach limits for previews current"},
 	{permission{"list", "csistoragecapacities.storage.k8s.io", ""}, "fill the cache of storage capacity for previews if the API server cannot stream lists"},
 	{permission{"watch", "csistoragecapacities.storage.k8s.io", ""}, "keep the cache of storage capacity for previews current"},
+	{permission{"get", "storageclasses.storage.k8s.io", ""}, "find out whether a new volume follows its Pod, before a hard spread is injected"},
 	{permission{"list", "storageclasses.storage.k8s.io", ""}, "fill the cache of StorageClasses for previews if the API server cannot stream lists"},
 	{permission{"watch", "storageclasses.storage.k8s.io", ""}, "keep the cache of StorageClasses for previews current"},
 	{permission{"list", "volumeattachments.storage.k8s.io", ""}, "fill the cache of volume attachments for previews if the API server cannot stream lists"},
