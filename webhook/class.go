@@ -58,7 +58,7 @@ func (w *classDeletionWarner) warnings(ctx context.Context, class string) []stri
 	case workloads == 0:
 		problem = "could not determine whether workloads use it"
 	}
-	return []string{fmt.Sprintf("AffinityClass %s: %s; list the workloads that need another class: affinityctl releases --class %[1]s", class, problem)}
+	return []string{fmt.Sprintf("AffinityClass %s: %s; list the workloads that need another class: affinityctl workloads --class %[1]s", class, problem)}
 }
 
 func plural(n int, noun string) string {

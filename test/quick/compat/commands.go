@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 )
 
@@ -59,13 +60,34 @@ func describeCommand(bin, command string) ([]string, error) {
 		if subcommand == "help" {
 			continue
 		}
-		found, err := describeCommand(bin, command+" "+subcommand)
+		names, err := namesOf(program, path, subcommand)
 		if err != nil {
 			return nil, err
 		}
-		lines = append(lines, found...)
+		for _, name := range names {
+			found, err := describeCommand(bin, command+" "+name)
+			if err != nil {
+				return nil, err
+			}
+			lines = append(lines, found...)
+		}
 	}
 	return lines, nil
+}
+
+var aliasesSection = regexp.MustCompile(`(?m)^Aliases:\n +(.+)$`)
+
+// namesOf returns the name and the aliases of a subcommand. Aliases are only in its help.
+func namesOf(program, path, subcommand string) ([]string, error) {
+	command := exec.Command(program, append(strings.Fields(path), subcommand, "--help")...)
+	help, err := command.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", command, err)
+	}
+	if match := aliasesSection.FindSubmatch(help); match != nil {
+		return strings.Split(string(match[1]), ", "), nil
+	}
+	return []string{subcommand}, nil
 }
 
 // complete returns the program's completions of prefix after the given arguments.

@@ -89,7 +89,7 @@ func (r *release) archiveExtras(ctx context.Context) ([]entry, error) {
 		{"LICENSE", 0o644, license},
 		{"man/man1/affinityctl.1", 0o644, manual},
 		{"man/man1/kubectl-affinity.1", 0o644, []byte(".so man1/affinityctl.1\n")},
-		{"kubectl_complete-affinity", 0o755, []byte("#!/bin/sh\nexec affinityctl __complete \"$@\"\n")},
+		{"kubectl_complete-affinity", 0o755, []byte("#!/bin/sh\nexec kubectl affinity __complete \"$@\"\n")},
 	}
 	for _, shell := range []string{"bash", "fish", "powershell", "zsh"} {
 		text, err := output(exec.CommandContext(ctx, program, "completion", shell))

@@ -24,8 +24,8 @@ func NewListFlags(extra ...output.Format) Flags {
 	return NewFlags(append([]output.Format{output.Wide, output.Name}, extra...)...)
 }
 
-// ConnectionAnnotation marks kubectl's connection flags, which the help and the reference list
-// separately.
+// ConnectionAnnotation marks kubectl's connection flags, which "affinityctl options" lists instead
+// of the help of each command.
 const ConnectionAnnotation = "connection"
 
 // NamespaceFlag is the value of --namespace. It points to the command's Flags, so that completion
@@ -108,7 +108,6 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 		}
 		cmd.Flags().AddFlag(flag)
 	})
-	cmd.SetUsageFunc(printUsage)
 }
 
 // AddSchedulerFlag adds --scheduler-config, for commands that score nodes.

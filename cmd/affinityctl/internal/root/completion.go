@@ -2,6 +2,7 @@ package root
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,31 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 )
+
+// addCompletionCommand adds cobra's completion command, with a shorter help that covers the plugin.
+func addCompletionCommand(root *cobra.Command) {
+	root.InitDefaultCompletionCmd()
+	for _, cmd := range root.Commands() {
+		if cmd.Name() != "completion" {
+			continue
+		}
+		cmd.Long = `Print the script that completes commands, flags and object names in a shell.
+
+To complete "kubectl affinity", turn on the completion of kubectl, and run this in the
+directory of kubectl-affinity:
+
+  ln -s kubectl-affinity kubectl_complete-affinity`
+		for _, shell := range cmd.Commands() {
+			shell.Long = fmt.Sprintf("Print the completion script for %s. To load it, add this to the shell's startup file:\n\n  %s",
+				shell.Name(), fmt.Sprintf(loadCompletion[shell.Name()], shell.CommandPath()))
+		}
+	}
+}
+
+// loadCompletion has, for each shell, the line that runs the output of a command.
+var loadCompletion = map[string]string{
+	"bash": "source <(%s)", "zsh": "source <(%s)", "fish": "%s | source", "powershell": "%s | Out-String | Invoke-Expression",
+}
 
 // registerCompletions registers shell completion for the flag values of cmd and its subcommands.
 // Commands take files only through flags, so file names are not offered as arguments.
@@ -26,8 +52,13 @@ func registerCompletions(cmd *cobra.Command) error {
 	case cmd.ValidArgsFunction != nil:
 	case flags != nil && strings.HasSuffix(cmd.Use, " NAMESPACE"):
 		cmd.ValidArgsFunction = flags.CompleteNames(state.Namespace)
-	case flags != nil && cmd.Name() == "releases":
-		cmd.ValidArgsFunction = flags.CompleteNames(state.HelmRelease)
+	case flags != nil && cmd.Name() == "workloads":
+		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			if strings.Contains(prefix, "/") {
+				return flags.CompleteObjects()(cmd, args, prefix)
+			}
+			return flags.CompleteNames(state.HelmRelease)(cmd, args, prefix)
+		}
 	default:
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
 	}

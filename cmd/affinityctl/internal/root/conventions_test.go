@@ -41,7 +41,7 @@ var commandLines = map[string]struct {
 	"nodes":       {clitest.ShopSnapshot, "-A", true},
 	"placements":  {clitest.RecordsSnapshot, "-A", true},
 	"preview":     {clitest.ShopSnapshot, "deployment/web -A", false},
-	"releases":    {clitest.ShopSnapshot, "-A", true},
+	"workloads":   {clitest.ShopSnapshot, "-A", true},
 	"status":      {clitest.ShopSnapshot, "-A", false},
 	"tenants":     {"testdata/conventions.yaml", "-A", true},
 	"why":         {clitest.ShopSnapshot, "deployment/web -A", false},
@@ -56,13 +56,6 @@ func TestConventions_Flags(t *testing.T) {
 	shorthands := map[string]string{"A": "all-namespaces", "n": "namespace", "o": "output", "R": "recursive", "l": "selector"}
 	for _, cmd := range leafCommands(root.New()) {
 		name, flags := commandName(cmd), cmd.Flags()
-		group := cmd
-		for group.Parent().HasParent() {
-			group = group.Parent()
-		}
-		if group.GroupID == "" && name != "version" {
-			t.Errorf("%s is in no group of the help", name)
-		}
 		for short, long := range shorthands {
 			if flags.ShorthandLookup(short) != flags.Lookup(long) {
 				t.Errorf("%s: -%s and --%s must be the same flag", name, short, long)
@@ -160,7 +153,7 @@ func TestConventions_Output(t *testing.T) {
 }
 
 func TestColor_OnlyOnTerminalsWithoutNoColor(t *testing.T) {
-	args := []string{"releases", "--snapshot", clitest.WriteFile(t, clitest.ReadSnapshot(t, clitest.ShopSnapshot))}
+	args := []string{"workloads", "--snapshot", clitest.WriteFile(t, clitest.ReadSnapshot(t, clitest.ShopSnapshot))}
 	_, piped, _ := clitest.Invoke(t, "", args...)
 	for _, tt := range []struct {
 		term, noColor string
@@ -199,7 +192,7 @@ func TestAllNamespaces_OverridesNamespace(t *testing.T) {
 	t.Parallel()
 	file := clitest.WriteFile(t, clitest.ReadSnapshot(t, clitest.ShopSnapshot))
 	for _, line := range []string{
-		"audit --snapshot", "classes -f", "denials -f", "releases --snapshot", "status --snapshot", "impact -f " + clitest.ChangeManifest + " --snapshot",
+		"audit --snapshot", "classes -f", "denials -f", "workloads --snapshot", "status --snapshot", "impact -f " + clitest.ChangeManifest + " --snapshot",
 	} {
 		args := append(strings.Fields(line), file, "-o", "json")
 		_, want, _ := clitest.Invoke(t, "", args...)

@@ -55,6 +55,9 @@ func TestSchemasAreThoseOfTheTypes(t *testing.T) {
 			root := written.object(reflect.TypeOf(answer))
 			root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 			root["title"] = "affinityctl " + verb + " -o json"
+			if verb == "releases" { // the file is named after the command's former name
+				root["title"] = "affinityctl workloads -o json"
+			}
 			root["$defs"] = written.defs
 			var text bytes.Buffer
 			encoder := json.NewEncoder(&text)

@@ -2,7 +2,6 @@ package root_test
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -143,20 +142,6 @@ func TestHelp_ExamplesRun(t *testing.T) {
 				}
 			})
 		}
-	}
-}
-
-func TestForProgram_KubectlPlugin(t *testing.T) {
-	t.Parallel()
-	var out bytes.Buffer
-	cmd := root.ForProgram(root.New(), "/usr/local/bin/kubectl-affinity")
-	cmd.SetArgs([]string{"check", "--help"})
-	cmd.SetOut(&out)
-	if code := root.Execute(context.Background(), cmd, &out); code != 0 {
-		t.Fatal(out.String())
-	}
-	if help := out.String(); !strings.Contains(help, "kubectl affinity check (-f FILE") || strings.Contains(help, "affinityctl") {
-		t.Errorf("got %s", help)
 	}
 }
 

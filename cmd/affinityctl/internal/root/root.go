@@ -59,7 +59,7 @@ func Main() int {
 	log.SetLogger(logr.Discard())          // controller-runtime prints a stack trace if no logger is set
 	utilruntime.ErrorHandlers = nil        // client-go would log errors that it also returns
 	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs every symbolic link that it follows
-	return Execute(ctx, ForProgram(New(), os.Args[0]), os.Stderr)
+	return Execute(ctx, ForProgram(New(), os.Args), os.Stderr)
 }
 
 // New returns the root command with all subcommands.
@@ -72,7 +72,9 @@ func New() *cobra.Command {
 
   # Restrict a namespace to a class, and send all its Pods there
   affinityctl classes
-  kubectl annotate namespace shop affinity.cozystack.io/allowed-classes=dc1 affinity.cozystack.io/default-class=dc1
+  kubectl annotate namespace shop \
+    affinity.cozystack.io/allowed-classes=dc1 \
+    affinity.cozystack.io/default-class=dc1
   affinityctl adopt shop --inject --apply
 
   # Find out why a Deployment has no Pods, and give it a class
@@ -85,18 +87,20 @@ func New() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	addGroup(root, "Check before you deploy", checkcmd.New(), deliver.New())
-	addGroup(root, "Diagnose", status.New(), why.New(), auditcmd.New(), denials.New(), lineagecmd.New(), uicmd.New())
-	addGroup(root, "List", classes.New(), nodes.New(), releases.New(), tenants.New())
-	addGroup(root, "Roll out", adopt.New(), impact.New())
-	addGroup(root, "Plan", preview.New(), drain.New(), maintain.New())
-	addGroup(root, "Advanced", binary.New(), depends.New(), export.New(), placements.New(), replay.New())
-	root.AddCommand(version.New(), newReference())
+	whyCommand := why.New()
+	root.AddCommand(status.New(), whyCommand, classes.New(), adopt.New(), checkcmd.New(), newReference())
+	addGroup(root, "List", releases.New(), tenants.New(), nodes.New())
+	addGroup(root, "Diagnose", auditcmd.New(), denials.New(), lineagecmd.New(), uicmd.New())
+	addGroup(root, "Plan", impact.New(), preview.New(), drain.New(), maintain.New())
+	addGroup(root, "Advanced", binary.New(), deliver.New(), depends.New(), export.New(), placements.New(), replay.New())
+	addGroup(root, "Setup", newOptions(whyCommand), version.New())
+	root.SetCompletionCommandGroupID("Setup")
+	root.SetHelpFunc(printHelp)
 	cmdutil.ApplyConventions(root)
 	return root
 }
 
-// addGroup adds commands that the help lists under one title.
+// addGroup adds commands that the top-level help names on one line.
 func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
 	for _, cmd := range commands {
@@ -105,30 +109,36 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	}
 }
 
-// ForProgram adapts the help to the name of the executable. If it is a kubectl plugin such as
-// kubectl-affinity, the help says "kubectl affinity".
-func ForProgram(root *cobra.Command, program string) *cobra.Command {
-	name := strings.TrimSuffix(filepath.Base(program), ".exe")
+// ForProgram sets the arguments of root from a command line, and adapts it to the name of the
+// executable. As kubectl-affinity, the help says "kubectl affinity", and the completion scripts are
+// for kubectl-affinity. As kubectl_complete-affinity, which kubectl runs to complete the arguments of
+// the plugin, it prints completions.
+func ForProgram(root *cobra.Command, commandLine []string) *cobra.Command {
+	name, args := strings.TrimSuffix(filepath.Base(commandLine[0]), ".exe"), commandLine[1:]
+	if strings.HasPrefix(name, "kubectl_complete-") {
+		args = append([]string{cobra.ShellCompRequestCmd}, args...)
+	}
+	root.SetArgs(args)
 	if plugin, ok := strings.CutPrefix(name, "kubectl-"); ok {
 		displayName := "kubectl " + plugin
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: displayName}
-		renameInExamples(root, root.Name()+" ", displayName+" ")
+		renameInHelp(root, root.Name()+" ", displayName+" ")
+		root.Use, root.Annotations = name, map[string]string{cobra.CommandDisplayNameAnnotation: displayName}
 	}
 	return root
 }
 
-// renameInExamples replaces the program name in the examples of cmd and its subcommands.
-func renameInExamples(cmd *cobra.Command, from, to string) {
-	cmd.Example = strings.ReplaceAll(cmd.Example, from, to)
+// renameInHelp replaces the program name in the help of cmd and its subcommands.
+func renameInHelp(cmd *cobra.Command, from, to string) {
+	cmd.Long, cmd.Example = strings.ReplaceAll(cmd.Long, from, to), strings.ReplaceAll(cmd.Example, from, to)
 	for _, sub := range cmd.Commands() {
-		renameInExamples(sub, from, to)
+		renameInHelp(sub, from, to)
 	}
 }
 
 // Execute runs root and returns the exit status. An error without a status, such as one from cobra,
 // counts as invalid usage.
 func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
-	root.InitDefaultCompletionCmd()
+	addCompletionCommand(root)
 	root.InitDefaultHelpCmd()
 	rejectUnknownCommands(root)
 	if err := registerCompletions(root); err != nil {

@@ -112,7 +112,7 @@ type applicationsView struct {
 
 // releasesQuery lists the releases and workloads of a namespace, or with "" of all.
 func releasesQuery(namespace string) query {
-	q := query{Request: newRequest("releases", releases.Run, releases.Options{})}
+	q := query{Request: newRequest("workloads", releases.Run, releases.Options{})}
 	q.Namespace = namespace
 	return q
 }
@@ -171,7 +171,7 @@ type applicationView struct {
 }
 
 func queryApplication(r *http.Request) (query, error) {
-	q := query{Request: newRequest("releases", releases.Run, releases.Options{Name: r.PathValue("name")})}
+	q := query{Request: newRequest("workloads", releases.Run, releases.Options{Name: r.PathValue("name")})}
 	q.Namespace = r.PathValue("namespace")
 	return q, nil
 }

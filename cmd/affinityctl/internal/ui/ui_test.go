@@ -192,10 +192,10 @@ func TestViews_EscapeNames(t *testing.T) {
 	}
 	text := string(encoded)
 	source := &fakeBackend{says: map[string]string{
-		"nodes":    strings.ReplaceAll(twoNodes, `"dc1"`, text),
-		"denials":  fmt.Sprintf(`{"denials":[{"namespace":%[1]s,"release":%[1]s,"objects":[%[1]s],"reason":%[1]s,"message":%[1]s,"count":1,"last":"now"}]}`, text),
-		"releases": fmt.Sprintf(`{"releases":[{"namespace":%[1]s,"name":%[1]s,"class":%[1]s,"verdict":"Denied","parts":[{"object":{"kind":%[1]s,"name":%[1]s},"node":%[1]s,"message":%[1]s,"verdict":"Denied","lineage":{"branches":[{"hops":[{"kind":%[1]s,"name":%[1]s}]}]}}]}]}`, text),
-		"tenants":  fmt.Sprintf(`{"tenants":[{"namespace":%[1]s,"restricted":true,"allowed":[%[1]s],"fence":%[1]s}]}`, text),
+		"nodes":     strings.ReplaceAll(twoNodes, `"dc1"`, text),
+		"denials":   fmt.Sprintf(`{"denials":[{"namespace":%[1]s,"release":%[1]s,"objects":[%[1]s],"reason":%[1]s,"message":%[1]s,"count":1,"last":"now"}]}`, text),
+		"workloads": fmt.Sprintf(`{"releases":[{"namespace":%[1]s,"name":%[1]s,"class":%[1]s,"verdict":"Denied","parts":[{"object":{"kind":%[1]s,"name":%[1]s},"node":%[1]s,"message":%[1]s,"verdict":"Denied","lineage":{"branches":[{"hops":[{"kind":%[1]s,"name":%[1]s}]}]}}]}]}`, text),
+		"tenants":   fmt.Sprintf(`{"tenants":[{"namespace":%[1]s,"restricted":true,"allowed":[%[1]s],"fence":%[1]s}]}`, text),
 	}}
 	handler := newTestHandler(t, source)
 	for _, target := range []string{"/nodes", "/denials", "/applications", "/applications/shop/" + url.PathEscape(nasty), "/tenants", "/nodes?selector=" + url.QueryEscape(nasty), "/preview?object=" + url.QueryEscape(nasty)} {
@@ -293,9 +293,9 @@ func TestResultCache_LargeResultsHaveOwnLimit(t *testing.T) {
 
 func TestViews_ShowNotesOfAllQueries(t *testing.T) {
 	source := &fakeBackend{says: map[string]string{"nodes": twoNodes,
-		"releases": `{"releases":[],"notes":["Pods were not read"]}`,
-		"classes":  `{"name":"dc1","notes":["Tenants were not read"]}`,
-		"denials":  `{"denials":[],"notes":["Events were not read"]}`,
+		"workloads": `{"releases":[],"notes":["Pods were not read"]}`,
+		"classes":   `{"name":"dc1","notes":["Tenants were not read"]}`,
+		"denials":   `{"denials":[],"notes":["Events were not read"]}`,
 	}}
 	handler := newTestHandler(t, source)
 	for target, kinds := range map[string][]string{
@@ -314,8 +314,8 @@ func TestViews_AllowedViolationIsNotGreen(t *testing.T) {
 	for reason, kept := range map[string]bool{`"ContractKept"`: true, `"ContractBroken","message":"it is only recorded"`: false, `"Exempt"`: false} {
 		stand := `"verdict":"Allowed","reason":` + reason
 		handler := newTestHandler(t, &fakeBackend{says: map[string]string{"denials": "{}",
-			"releases": fmt.Sprintf(`{"releases":[{"name":"web","parts":[{%s}]}],"workloads":[{"release":"/web","verdict":"Allowed","spared":%t}]}`, stand, !kept),
-			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
+			"workloads": fmt.Sprintf(`{"releases":[{"name":"web","parts":[{%s}]}],"workloads":[{"release":"/web","verdict":"Allowed","spared":%t}]}`, stand, !kept),
+			"impact":    `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
 		}})
 		for _, target := range []string{"/applications", "/applications/shop/web", "/impact?manifest=a"} {
 			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "Allowed with violations") == kept {

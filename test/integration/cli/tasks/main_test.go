@@ -92,7 +92,8 @@ func (u user) startTask(t *testing.T) *task {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &task{user: u, documentation: string(readme) + u.mustRun(t, "affinityctl --help")}
+	documentation := strings.ReplaceAll(string(readme)+u.mustRun(t, "affinityctl --help"), "\\\n", " ")
+	return &task{user: u, documentation: strings.Join(strings.Fields(documentation), " ")}
 }
 
 // do runs the next command of the task, and returns its output.

@@ -163,7 +163,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 		for line, want := range map[string]string{
 			"affinityctl version":                               "affinity-webhook version",
 			"affinityctl classes":                               "zone=dc1 Deny 1 4 9 0",
-			"affinityctl releases":                              "shop deployment/web Helm release storefront dc1 Allowed 7 Scheduled",
+			"affinityctl workloads":                             "shop deployment/web Helm release storefront dc1 Allowed 7 Scheduled",
 			"kubectl delete affinityclass dc1 --dry-run=server": "9 Pods of 2 workloads",
 		} {
 			if out := shell(t, cp, line); !strings.Contains(out, want) {
@@ -182,7 +182,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 	})
 
 	t.Run("a deletion warns, and its command lists the workloads", func(t *testing.T) {
-		const list = "affinityctl releases --class gpu"
+		const list = "affinityctl workloads --class gpu"
 		if out := shell(t, cp, "kubectl delete affinityclass gpu"); !strings.Contains(out, "1 Pod of 1 workload") || !strings.Contains(out, list) {
 			t.Error("there is no warning")
 		}

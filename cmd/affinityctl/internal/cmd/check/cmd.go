@@ -75,12 +75,14 @@ you name cannot be read, if it has no objects, or if no file defines the class n
 		Example: `  # Check a Deployment against class dc1
   affinityctl check -f deployment.yaml --classes classes/ --class dc1
 
-  # Gate any chart in CI, for namespaces with injection: save the classes once, then check
+  # Gate any chart in CI, for namespaces with injection
   kubectl get affinityclasses -o yaml > classes.yaml
-  affinityctl check --chart . --classes classes.yaml --class dc1 --inject --strict
+  affinityctl check --chart . --classes classes.yaml --class dc1 \
+    --inject --strict
 
   # Check a chart that renders the class itself
-  affinityctl check --chart . --values values-ci.yaml --classes classes/ --class dc1
+  affinityctl check --chart . --values values-ci.yaml \
+    --classes classes/ --class dc1
 
   # Check a Flux or Argo CD repository
   affinityctl check -R -f . --classes classes.yaml --class dc1 --inject --strict
@@ -92,10 +94,12 @@ you name cannot be read, if it has no objects, or if no file defines the class n
   kustomize build . | affinityctl check -f - --classes classes.yaml -o json
 
   # Write the results as SARIF, to annotate the lines of the templates
-  affinityctl check --chart . --classes classes/ --class dc1 -o sarif > affinity.sarif
+  affinityctl check --chart . --classes classes/ --class dc1 \
+    -o sarif > affinity.sarif
 
   # Check a custom resource of an operator that is not built in
-  affinityctl check -f cache.yaml --paths paths.yaml --classes classes/ --class dc1`,
+  affinityctl check -f cache.yaml --paths paths.yaml \
+    --classes classes/ --class dc1`,
 		Args: cmdutil.RejectArgs(cmdutil.UseFileFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}

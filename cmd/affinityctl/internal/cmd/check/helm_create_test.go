@@ -47,7 +47,7 @@ func TestChartAuthor_GatesNewChartFromHelp(t *testing.T) {
 	}
 	t.Chdir(helmCreate(t))
 	_, help, _ := clitest.Invoke(t, "", "check", "--help")
-	recipe := regexp.MustCompile(`# Gate any chart in CI.*\n((?: +\S.*\n)+)`).FindStringSubmatch(help)
+	recipe := regexp.MustCompile(`# Gate any chart in CI.*\n((?: +\S.*\n)+)`).FindStringSubmatch(strings.ReplaceAll(help, "\\\n", ""))
 	if recipe == nil {
 		t.Fatalf("the help has no example for CI:\n%s", help)
 	}

@@ -68,7 +68,8 @@ term selects or the node's NodePool were not read; -o manifest then prints nothi
 
   # Reserve capacity for them
   kubectl cordon n1
-  affinityctl drain n1 --whole-node -o manifest --image example.com/pause:3 | kubectl apply -f -`,
+  affinityctl drain n1 --whole-node -o manifest --image example.com/pause:3 \
+    | kubectl apply -f -`,
 		Args:              cmdutil.RequireArgs("the node to drain", cobra.ExactArgs(1)),
 		ValidArgsFunction: o.CompleteNames(state.Node),
 		RunE:              o.run,

@@ -16,10 +16,11 @@ import (
 )
 
 // SnapshotHelp is the part of the help that says how to take a snapshot.
-const SnapshotHelp = `  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,priorityclasses,\
-runtimeclasses,poddisruptionbudgets,deployments,replicasets,statefulsets,jobs,cronjobs,\
-replicationcontrollers,persistentvolumeclaims,persistentvolumes,storageclasses,csinodes,\
-csidrivers,csistoragecapacities,volumeattachments,affinityclasses,affinityexemptions
+const SnapshotHelp = `  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,\
+priorityclasses,runtimeclasses,poddisruptionbudgets,deployments,replicasets,\
+statefulsets,jobs,cronjobs,replicationcontrollers,persistentvolumeclaims,\
+persistentvolumes,storageclasses,csinodes,csidrivers,csistoragecapacities,\
+volumeattachments,affinityclasses,affinityexemptions
 
 Add the kinds that your cluster uses: helmreleases, tenants, operators' resources that own
 Pods, nodepools.karpenter.sh, machines and machinequotas of kairon.zyvor.dev, and for devices

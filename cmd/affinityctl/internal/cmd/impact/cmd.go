@@ -53,7 +53,8 @@ not be read.`,
   affinityctl impact -f classes.yaml
 
   # Switch a namespace to deny mode
-  kubectl label ns shop affinity.cozystack.io/enforce=deny --overwrite --dry-run=client -o yaml | affinityctl impact -f -
+  kubectl label ns shop affinity.cozystack.io/enforce=deny --overwrite \
+    --dry-run=client -o yaml | affinityctl impact -f -
 
   # Delete a class, using a snapshot of the cluster
   affinityctl impact --delete -f gone.yaml --snapshot dump.yaml`,

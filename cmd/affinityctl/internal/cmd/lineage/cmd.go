@@ -32,7 +32,8 @@ ends. A Pod or top-level owner that names a class in an annotation is marked; us
 The command reads the cluster and changes nothing. With --snapshot it reads files
 instead, such as the output of
 
-  kubectl get pods,replicasets,deployments,statefulsets,daemonsets,jobs,cronjobs,helmreleases -A -o yaml
+  kubectl get -A -o yaml pods,replicasets,deployments,statefulsets,daemonsets,\
+jobs,cronjobs,helmreleases
 
 Include any other kinds of owners, such as the custom resources of operators.
 

@@ -55,7 +55,8 @@ invalid; 4 if the cluster could not be read.`,
   affinityctl maintain n1 n2
 
   # Write a script that maintains a rack, two nodes at a time
-  affinityctl maintain -l rack=r7 --parallel 2 -o script --image example.com/pause:3 > plan.sh
+  affinityctl maintain -l rack=r7 --parallel 2 -o script \
+    --image example.com/pause:3 > plan.sh
 
   # Plan the remaining steps after an interruption
   affinityctl maintain -l rack=r7 --resume`,

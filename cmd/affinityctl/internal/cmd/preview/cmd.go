@@ -37,7 +37,10 @@ or the affinity webhook would reject fits nowhere.
 
 The command reads the cluster or, with --snapshot, the output of:
 
-  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,priorityclasses,runtimeclasses,affinityclasses,affinityexemptions,deployments,replicasets,statefulsets,daemonsets,jobs,pv,pvc,storageclasses,csinodes,csidrivers,csistoragecapacities,volumeattachments
+  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,\
+priorityclasses,runtimeclasses,affinityclasses,affinityexemptions,deployments,\
+replicasets,statefulsets,daemonsets,jobs,pv,pvc,storageclasses,csinodes,\
+csidrivers,csistoragecapacities,volumeattachments
 
 Add helmreleases and tenants if the cluster has them. Objects that are needed but missing
 from the snapshot are reported.

@@ -1,5 +1,5 @@
-// Package releases implements "affinityctl releases", which lists workloads and HelmReleases with their
-// class and verdicts.
+// Package releases implements "affinityctl workloads", which lists workloads and HelmReleases with their
+// class and verdicts. The package has the command's former name, which its JSON schema also uses.
 package releases
 
 import (
@@ -9,24 +9,28 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+const formerName = "releases"
+
 // command holds the parsed flags.
 type command struct {
 	cmdutil.Flags
 	Options
 }
 
-// New returns the releases command.
+// New returns the workloads command.
 func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
-		Use:   "releases [NAME]",
-		Short: "Show workloads and HelmReleases with their class, state and verdict",
+		Use:     "workloads [KIND/NAME | RELEASE]",
+		Aliases: []string{formerName},
+		Short:   "Show workloads and HelmReleases with their class, state and verdict",
 		Long: `Show each workload with its AffinityClass, the state of its Pods, and the worst verdict
 that they and its Pod templates would get if they were created now. The workloads of a
-Flux HelmRelease share one row, and -o name prints only those releases. Other workloads
-show the Helm release or Argo CD application that their metadata names. Lines below a
-row give the cause and the fix of each problem. With the NAME of a HelmRelease, or "-" for
-the other workloads, also list each Pod and template. Nothing is changed.
+Flux HelmRelease share one row. Other workloads show the Helm release or Argo CD
+application that their metadata names. Lines below a row give the cause and the fix of
+each problem. With the KIND/NAME of a workload, the name of a HelmRelease, or "-" for the
+workloads without one, also list each Pod and template. Under the alias "releases",
+-o name prints only HelmReleases. Nothing is changed.
 
 The command reads all namespaces with your credentials, or only the one from -n. With
 --snapshot, it reads files such as the output of "kubectl get -A -o yaml" for
@@ -34,17 +38,20 @@ affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, p
 workloads, pvc and pv. Kinds that were not read are reported in notes.
 
 Exit codes: 0 on success; 1 if some data could not be read or a verdict could not be
-determined; 2 if the usage or input is invalid or the release does not exist; 4 if the
+determined; 2 if the usage or input is invalid or the named object does not exist; 4 if the
 cluster could not be read.`,
 		Example: `  # List all workloads and releases
-  affinityctl releases
+  affinityctl workloads
 
   # List those with a Pod or template that would be denied
-  affinityctl releases --verdict Denied
+  affinityctl workloads --verdict Denied
 
-  # Describe one release
-  affinityctl releases web -n shop`,
-		Args: cobra.MaximumNArgs(1),
+  # Describe one workload
+  affinityctl workloads deployment/web -n shop
+
+  # Describe one HelmRelease
+  affinityctl workloads web -n shop`,
+		Args: cobra.MaximumNArgs(2),
 		RunE: o.run,
 	}
 	f := cmd.Flags()
@@ -53,23 +60,25 @@ cluster could not be read.`,
 	f.StringVar(&o.Filter.Node, "node", "", "only workloads and releases with Pods on this node; also lists those Pods")
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "namespace to read (default: all namespaces, or \"default\" with a NAME)")
+	o.AddFlags(cmd, "namespace to read (default: all namespaces, or \"default\" with a RELEASE)")
 	o.AddObjectSearchFlag(cmd, func(args []string) (source.ObjectRef, bool) {
-		if len(args) == 0 {
-			return source.ObjectRef{}, false
-		}
-		return source.ObjectRef{Kind: "helmrelease", Name: releaseName(args[0])}, true
+		object, _ := cmdutil.ObjectArg(args) // run reports invalid arguments
+		name := releaseName(object)
+		return source.ObjectRef{Kind: "helmrelease", Name: name}, name != "" && !namesWorkload(name)
 	})
 	return cmd
 }
 
 func (o *command) run(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		o.Name = args[0]
+	name, err := cmdutil.ObjectArg(args)
+	if err != nil {
+		return err
 	}
+	o.Name = name
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
 	}
+	report.namesOnlyReleases = cmd.CalledAs() == formerName
 	return o.Print(cmd, report, report.incomplete)
 }

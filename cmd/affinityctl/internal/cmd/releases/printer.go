@@ -24,7 +24,7 @@ func (r *Report) Listing() output.Listing {
 	groups, parts := r.workloadsByGroup(), map[audit.Object][]string{}
 	for i := range r.Releases {
 		one := &r.Releases[i]
-		if one.Name != "" {
+		if one.Name != "" && !r.byWorkload {
 			listing.Rows = append(listing.Rows, one.row(groups[groupKey{one.Namespace, one.Name}]))
 			continue
 		}
@@ -33,15 +33,20 @@ func (r *Report) Listing() output.Listing {
 		}
 	}
 	for i := range r.Workloads {
-		if w := &r.Workloads[i]; w.Release == "" {
-			listing.Rows = append(listing.Rows, w.row(parts[w.Object]))
+		w := &r.Workloads[i]
+		if w.Release != "" && !r.byWorkload {
+			continue
 		}
+		row := w.row(parts[w.Object])
+		if !r.namesOnlyReleases {
+			row.Names = output.Names(groupKindOf(w.Object).Group, w.Object.Kind, w.Object.Name)
+		}
+		listing.Rows = append(listing.Rows, row)
 	}
 	slices.SortStableFunc(listing.Rows, func(a, b output.Row) int { return cmp.Compare(a.Cells[0], b.Cells[0]) })
 	return listing
 }
 
-// row has no Names, because scripts expect only HelmReleases from -o name.
 func (w *Workload) row(parts []string) output.Row {
 	var counts Release
 	for _, s := range w.standings {

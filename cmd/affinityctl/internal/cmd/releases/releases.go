@@ -14,24 +14,30 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file runs "affinityctl releases", which lists HelmReleases with their AffinityClass.
+// This file runs "affinityctl workloads".
 
 // NoRelease is the name that selects the Pods and workloads of a namespace that belong to no release.
 const NoRelease = "-"
 
-// Options select the releases to list.
+// Options select the workloads and releases to list.
 type Options struct {
-	Name   string // one release, as NAME or helmrelease/NAME; its report includes all its parts
+	Name   string // a release as NAME, or a release or workload as KIND/NAME; its report includes all its parts
 	Filter Filter // ignored if Name is set
 }
 
-// Run lists HelmReleases with their class and the verdicts on their Pods and Pod templates.
+// Run lists workloads and HelmReleases with their class and the verdicts on their Pods and Pod templates.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
 	name := releaseName(o.Name)
-	if name != "" && *src.Namespace == "" {
+	var workload source.ObjectRef
+	if namesWorkload(name) {
+		var err error
+		if workload, err = source.ParseObjectRef(name); err != nil {
+			return nil, err
+		}
+	} else if name != "" && *src.Namespace == "" {
 		*src.Namespace = metav1.NamespaceDefault
 	}
 	loaded, scan, err := src.Scan(ctx)
@@ -43,14 +49,18 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if name == "" {
 		return all.Filter(o.Filter)
 	}
-	found, ok := all.detail(all.Namespace, strings.TrimPrefix(name, NoRelease), func(s *audit.Standing) *lineagecmd.Report {
+	trace := func(s *audit.Standing) *lineagecmd.Report {
 		return lineagecmd.NewReport(loaded.Lineage(ctx, loaded.Evaluator, s))
-	})
+	}
+	if namesWorkload(name) {
+		return all.workloadDetail(workload, trace)
+	}
+	found, ok := all.detail(all.Namespace, strings.TrimPrefix(name, NoRelease), trace)
 	if !ok && name == NoRelease {
 		return nil, fmt.Errorf("namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)
 	}
 	if !ok {
-		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s", name, all.Namespace)
+		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s; name a workload as KIND/NAME, such as deployment/%[1]s", name, all.Namespace)
 	}
 	return found, nil
 }
@@ -59,3 +69,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 func releaseName(arg string) string {
 	return source.TrimKind(arg, "helmrelease", "helmreleases", "hr", "helmrelease."+lineage.HelmRelease.Group)
 }
+
+// namesWorkload reports whether a result of releaseName is the KIND/NAME of a workload.
+func namesWorkload(name string) bool { return strings.Contains(name, "/") }

@@ -98,3 +98,30 @@ func TestReleases_FromTargetNamespace(t *testing.T) {
 		t.Errorf("got %+v", report)
 	}
 }
+
+func TestWorkloads_AcceptsTheNamesThatItPrints(t *testing.T) {
+	t.Parallel()
+	const plain = `
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: plain, namespace: free, uid: plain},
+  spec: {selector: {matchLabels: {app: plain}}, template: {metadata: {labels: {app: plain}}, spec: {containers: [{name: a, image: a}]}}}}`
+	file := clitest.WriteFile(t, clitest.ReadSnapshot(t, clitest.ShopSnapshot)+plain)
+	for line, want := range map[string]string{
+		"workloads deployment/plain":              "Deployment plain:",
+		"workloads deployment/plain -A":           "Deployment plain:",
+		"workloads deployment.apps/plain -n free": "Deployment plain:",
+		"workloads deploy plain":                  "Deployment plain:",
+		"workloads deployment/web -n shop":        "Pod web-7c-1:",
+		"workloads pod/web-7c-1":                  "deployment/web",
+		"workloads deployment/plain -n shop":      "workload deployment/plain not found in namespace shop",
+		"workloads -o name":                       "deployment.apps/plain\n",
+	} {
+		_, out, errs := clitest.Invoke(t, "", append(strings.Fields(line), "--snapshot", file)...)
+		if !strings.Contains(out+errs, want) || strings.Contains(out, "deployment/plain") && strings.Contains(out, "web") {
+			t.Errorf("%s: want %q and no other workload in:\n%s%s", line, want, out, errs)
+		}
+	}
+	if _, out, _ := clitest.Invoke(t, "", "releases", "-o", "name", "--snapshot", file); out == "" || strings.Contains(out, "plain") {
+		t.Errorf("releases -o name: %q", out)
+	}
+}

@@ -2,6 +2,7 @@ package releases
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -22,7 +24,9 @@ type Report struct {
 	// Workloads lists the workloads with and without a release, sorted by namespace and name.
 	Workloads []Workload `json:"workloads,omitempty"`
 
-	incomplete bool // something was unread or had no verdict, before any filter was applied
+	incomplete        bool // something was unread or had no verdict, before any filter was applied
+	byWorkload        bool // workloads were named, so each has a row even if it belongs to a release
+	namesOnlyReleases bool // -o name leaves out the other workloads, as scripts that run "releases" expect
 }
 
 // Release summarizes one HelmRelease. An entry without a name holds the Pods and templates of a
@@ -67,7 +71,7 @@ type Part struct {
 	Reason  review.Reason      `json:"reason,omitempty"`
 	Outside bool               `json:"outside"`
 	Message string             `json:"message,omitempty"`
-	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if one release is named
+	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if a release or workload is named
 
 	// Workload is the workload that it belongs to.
 	Workload audit.Object `json:"workload,omitzero"`
@@ -292,9 +296,42 @@ func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lin
 		return nil, false
 	}
 	one := r.Releases[at]
-	for _, s := range one.standings {
-		one.Parts = append(one.Parts, newPart(s))
-		one.Parts[len(one.Parts)-1].Lineage = trace(s)
-	}
+	one.Parts = tracedParts(one.standings, trace)
 	return &Report{Namespace: r.Namespace, Releases: []Release{one}, Workloads: r.workloadsByGroup()[groupKey{one.Namespace, name}], Notes: r.Notes, incomplete: r.incomplete}, true
+}
+
+// workloadDetail returns a report for the workloads that are, or control, the object ref: one for each
+// namespace that has such an object. Their releases list only the parts of those workloads.
+func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*audit.Standing) *lineagecmd.Report) (*Report, error) {
+	found := &Report{Namespace: r.Namespace, Notes: r.Notes, incomplete: r.incomplete, byWorkload: true}
+	groups := r.workloadsByGroup()
+	for _, release := range r.Releases {
+		for _, w := range groups[groupKey{release.Namespace, release.Name}] {
+			if !w.includes(ref) {
+				continue
+			}
+			found.Workloads = append(found.Workloads, w)
+			release.Parts = append(release.Parts, tracedParts(w.standings, trace)...)
+		}
+		if len(release.Parts) > 0 {
+			found.Releases = append(found.Releases, release)
+		}
+	}
+	if len(found.Workloads) > 0 {
+		return found, nil
+	}
+	where := "any namespace"
+	if r.Namespace != "" {
+		where = "namespace " + r.Namespace
+	}
+	return nil, errors.New(strings.Join(append([]string{fmt.Sprintf("workload %s not found in %s", ref, where)}, r.Notes...), "; "))
+}
+
+func tracedParts(standings []*audit.Standing, trace func(*audit.Standing) *lineagecmd.Report) (parts []Part) {
+	for _, s := range standings {
+		part := newPart(s)
+		part.Lineage = trace(s)
+		parts = append(parts, part)
+	}
+	return parts
 }

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -119,4 +122,16 @@ func (w *Workload) PodsOn(node string) (pods []Part) {
 // HasPart reports whether match accepts the name of one of the workload's Pods or templates.
 func (w *Workload) HasPart(match func(name string) bool) bool {
 	return slices.ContainsFunc(w.standings, func(s *audit.Standing) bool { return match(s.Object.Name) })
+}
+
+// includes reports whether ref names the workload, or one of its Pods or templates.
+func (w *Workload) includes(ref source.ObjectRef) bool {
+	matches := func(o audit.Object) bool {
+		return ref.Matches(&lineage.Object{GroupKind: groupKindOf(o), Name: o.Name})
+	}
+	return matches(w.Object) || slices.ContainsFunc(w.standings, func(s *audit.Standing) bool { return matches(s.Object) })
+}
+
+func groupKindOf(o audit.Object) schema.GroupKind {
+	return schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).GroupKind()
 }

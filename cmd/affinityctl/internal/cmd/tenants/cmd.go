@@ -18,8 +18,9 @@ type command struct {
 func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
-		Use:   "tenants",
-		Short: "Show Tenants and namespaces with their allowed and default AffinityClasses",
+		Use:     "tenants",
+		Aliases: []string{"namespaces"},
+		Short:   "Show Tenants and namespaces with their allowed and default AffinityClasses",
 		Long: `Show the namespace of each Tenant with its enforcement mode, the AffinityClasses that it
 may use, its default class and whether classes are injected. A class is allowed only if
 the Tenant, all its ancestors and the Namespace's annotation allow it. The report names

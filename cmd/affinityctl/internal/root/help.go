@@ -1,0 +1,173 @@
+package root
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// This file prints the help of all commands.
+
+const maxHelpWidth = 80
+
+// mainCommands are those that a new user needs, in the order of the top-level help.
+var mainCommands = []string{"status", "why", "classes", "adopt", "check"}
+
+func helpWidth(w io.Writer) int { return min(cmp.Or(output.Width(w), maxHelpWidth), maxHelpWidth) }
+
+func printHelp(cmd *cobra.Command, _ []string) {
+	w := cmd.OutOrStdout()
+	width := helpWidth(w)
+	var b strings.Builder
+	b.WriteString(reflow(cmp.Or(cmd.Long, cmd.Short), width))
+	b.WriteString("\nUsage:\n")
+	if cmd.HasSubCommands() {
+		fmt.Fprintf(&b, "  %s COMMAND [flags]\n", cmd.CommandPath())
+		writeCommands(&b, cmd, width)
+	} else {
+		b.WriteString(output.Wrap("  "+cmd.UseLine(), width, 4))
+	}
+	if len(cmd.Aliases) > 0 {
+		fmt.Fprintf(&b, "\nAliases:\n  %s\n", cmd.NameAndAliases())
+	}
+	if cmd.HasExample() {
+		fmt.Fprintf(&b, "\nExamples:\n%s\n", cmd.Example)
+	}
+	own, overrides, connection := splitFlags(cmd)
+	if cmd.HasSubCommands() {
+		b.WriteString("\n" + output.Wrap(fmt.Sprintf("Use \"%s COMMAND --help\" for more about a command.", cmd.CommandPath()), width, 0))
+	} else {
+		b.WriteString("\nFlags:\n" + formatFlags(own, width))
+	}
+	if overrides.HasFlags() {
+		b.WriteString("\n" + output.Wrap("Server settings (read from the cluster; set them for files, or to override):", width, 0))
+		b.WriteString(formatFlags(overrides, width))
+	}
+	if connection.HasFlags() {
+		b.WriteString("\n")
+	}
+	if connection.HasFlags() || !cmd.HasParent() {
+		b.WriteString(output.Wrap(fmt.Sprintf("Use \"%s options\" for the connection flags, such as --context.", cmd.Root().DisplayName()), width, 0))
+	}
+	fmt.Fprint(w, b.String())
+}
+
+// writeCommands lists the subcommands of parent. Those in a group are only named, on the line of
+// their group.
+func writeCommands(b *strings.Builder, parent *cobra.Command, width int) {
+	const indent = 14
+	writeItem := func(name, text string) {
+		b.WriteString(output.Wrap(fmt.Sprintf("  %-*s%s", indent-2, name, text), width, indent))
+	}
+	byName, byGroup := map[string]*cobra.Command{}, map[string][]string{}
+	for _, cmd := range parent.Commands() {
+		if cmd.IsAvailableCommand() {
+			byName[cmd.Name()] = cmd
+			byGroup[cmd.GroupID] = append(byGroup[cmd.GroupID], cmd.Name())
+		}
+	}
+	title, described := "Available Commands", byGroup[""]
+	if !parent.HasParent() {
+		title, described = "Main Commands", mainCommands
+	}
+	fmt.Fprintf(b, "\n%s:\n", title)
+	for _, name := range described {
+		writeItem(name, byName[name].Short)
+	}
+	if len(parent.Groups()) > 0 {
+		b.WriteString("\nOther Commands:\n")
+	}
+	for _, group := range parent.Groups() {
+		writeItem(group.Title, strings.Join(byGroup[group.ID], ", "))
+	}
+}
+
+// termPattern matches the start of an item in a list of definitions or flags: an indented term, and the gap
+// before its description.
+var termPattern = regexp.MustCompile(`^ +\S+( \S+)*?  +`)
+
+// reflow wraps a description again at width. Paragraphs and the items of a definition list are
+// wrapped. Other indented text, such as a command, is left as it is.
+func reflow(text string, width int) string {
+	var blocks []string
+	for block := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
+		switch {
+		case termPattern.MatchString(block):
+			blocks = append(blocks, reflowDefinitions(block, width))
+		case strings.HasPrefix(block, " "), strings.HasPrefix(block, "\t"):
+			blocks = append(blocks, block+"\n")
+		default:
+			blocks = append(blocks, output.Wrap(strings.ReplaceAll(block, "\n", " "), width, 0))
+		}
+	}
+	return strings.Join(blocks, "\n")
+}
+
+// reflowDefinitions wraps each description of a list in its column. A line without a term continues
+// the description above it.
+func reflowDefinitions(list string, width int) string {
+	var items []string
+	for line := range strings.SplitSeq(strings.TrimRight(list, "\n"), "\n") {
+		if termPattern.MatchString(line) || len(items) == 0 {
+			items = append(items, line)
+		} else {
+			items[len(items)-1] += " " + strings.TrimSpace(line)
+		}
+	}
+	var b strings.Builder
+	for _, item := range items {
+		b.WriteString(output.Wrap(item, width, len(termPattern.FindString(item))))
+	}
+	return b.String()
+}
+
+// formatFlags is like pflag's FlagUsagesWrapped, which stops wrapping at a long word.
+func formatFlags(flags *pflag.FlagSet, width int) string {
+	return reflowDefinitions(flags.FlagUsages(), width)
+}
+
+// splitFlags separates a command's own flags from those that override the server's settings, and from
+// kubectl's connection flags.
+func splitFlags(cmd *cobra.Command) (own, overrides, connection *pflag.FlagSet) {
+	newSet := func() *pflag.FlagSet { return pflag.NewFlagSet("", pflag.ContinueOnError) }
+	own, overrides, connection = newSet(), newSet(), newSet()
+	cmd.NonInheritedFlags().VisitAll(func(flag *pflag.Flag) {
+		_, isConnection := flag.Annotations[cmdutil.ConnectionAnnotation]
+		_, isOverride := flag.Annotations[cmdutil.OverrideAnnotation]
+		switch {
+		case isConnection:
+			connection.AddFlag(flag)
+		case isOverride:
+			overrides.AddFlag(flag)
+		default:
+			own.AddFlag(flag)
+		}
+	})
+	return own, overrides, connection
+}
+
+// newOptions returns the command that lists the connection flags of example.
+func newOptions(example *cobra.Command) *cobra.Command {
+	return &cobra.Command{
+		Use:   "options",
+		Short: "List the flags that select and connect to a cluster",
+		Example: `  # List the connection flags
+  affinityctl options`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			const intro = "Every command that reads a cluster accepts these flags, as kubectl does:"
+			_, _, connection := splitFlags(example)
+			width := helpWidth(cmd.OutOrStdout())
+			_, err := fmt.Fprint(cmd.OutOrStdout(), output.Wrap(intro, width, 0)+"\n"+formatFlags(connection, width))
+			return err
+		},
+	}
+}

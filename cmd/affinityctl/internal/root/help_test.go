@@ -1,0 +1,94 @@
+package root_test
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
+)
+
+func invokeAs(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	var out bytes.Buffer
+	cmd := root.ForProgram(root.New(), append([]string{program}, args...))
+	cmd.SetOut(&out)
+	cmd.SetErr(&out)
+	if code := root.Execute(t.Context(), cmd, &out); code != 0 {
+		t.Fatalf("%s %v: exit code %d: %s", program, args, code, &out)
+	}
+	return out.String()
+}
+
+func TestHelp_FitsEightyColumns(t *testing.T) {
+	t.Parallel()
+	lines := []string{"options", "--help", "binary --help", "export --help", "completion --help", "completion bash --help", "completion zsh --help"}
+	for _, cmd := range leafCommands(root.New()) {
+		lines = append(lines, commandName(cmd)+" --help")
+	}
+	for _, line := range lines {
+		for text := range strings.Lines(invokeAs(t, "affinityctl", strings.Fields(line)...)) {
+			if len([]rune(strings.TrimSuffix(text, "\n"))) > 80 {
+				t.Errorf("%s: %s", line, text)
+			}
+		}
+	}
+}
+
+func TestHelp_MainCommandsComeFirst(t *testing.T) {
+	t.Parallel()
+	commands, _, _ := strings.Cut(invokeAs(t, "affinityctl", "--help"), "Examples:")
+	var described []string
+	for _, match := range regexp.MustCompile(`(?m)^  ([a-z]+)  +[A-Z]`).FindAllStringSubmatch(commands, -1) {
+		described = append(described, match[1])
+	}
+	if want := []string{"status", "why", "classes", "adopt", "check"}; !slices.Equal(described, want) {
+		t.Errorf("the help describes %v, want %v", described, want)
+	}
+	for _, cmd := range append(root.New().Commands(), &cobra.Command{Use: "completion"}) {
+		if listed := regexp.MustCompile(`(?m) ` + cmd.Name() + `(,|$|  )`).MatchString(commands); listed == cmd.Hidden {
+			t.Errorf("%s: listed is %t", cmd.Name(), listed)
+		}
+	}
+}
+
+func TestOptions_ListsConnectionFlags(t *testing.T) {
+	t.Parallel()
+	if out := invokeAs(t, "affinityctl", "options"); !strings.Contains(out, "--kubeconfig") || strings.Contains(out, "--output") {
+		t.Errorf("options:\n%s", out)
+	}
+	if out := invokeAs(t, "affinityctl", "why", "--help"); strings.Contains(out, "--kubeconfig") || !strings.Contains(out, "affinityctl options") {
+		t.Errorf("why --help:\n%s", out)
+	}
+}
+
+func TestAliases_PrintTheSame(t *testing.T) {
+	t.Parallel()
+	for alias, name := range map[string]string{"releases": "workloads", "namespaces": "tenants"} {
+		_, want, _ := clitest.Invoke(t, "", name, "--snapshot", "testdata/conventions.yaml")
+		if _, got, errs := clitest.Invoke(t, "", alias, "--snapshot", "testdata/conventions.yaml"); got != want || got == "" {
+			t.Errorf("%s: %s%s", alias, got, errs)
+		}
+	}
+}
+
+func TestForProgram_KubectlPlugin(t *testing.T) {
+	t.Parallel()
+	const plugin = "/usr/local/bin/kubectl-affinity"
+	if help := invokeAs(t, plugin, "why", "--help"); !strings.Contains(help, "kubectl affinity why KIND/NAME") || strings.Contains(help, "affinityctl") {
+		t.Errorf("got %s", help)
+	}
+	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
+		if script := invokeAs(t, plugin, "completion", shell); !strings.Contains(script, "kubectl-affinity") || strings.Contains(script, "affinityctl") {
+			t.Errorf("the script for %s does not complete kubectl-affinity", shell)
+		}
+	}
+	if out := invokeAs(t, "/usr/local/bin/kubectl_complete-affinity", "sta"); !strings.HasPrefix(out, "status\t") {
+		t.Errorf("kubectl is offered %q", out)
+	}
+}
