@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -17,7 +19,8 @@ import (
 // This file applies the conventions that all commands share, so that a command need not repeat them.
 
 // ApplyConventions completes the flags of cmd and its subcommands. It adds -A where there is -n,
-// makes the values of enum flags case-insensitive, and takes defaults from the server's settings.
+// makes the values of enum flags case-insensitive, takes defaults from the server's settings, and
+// checks that the product is installed.
 func ApplyConventions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		ApplyConventions(sub)
@@ -31,7 +34,27 @@ func ApplyConventions(cmd *cobra.Command) {
 	if f == nil {
 		return
 	}
+	f.addNamespaceConventions(cmd)
 	f.useServerSettings(cmd)
+	runBefore(cmd, func([]string) error { return f.checkInstalled(cmd) }) // added last, so it runs first
+}
+
+// checkInstalled warns if cmd reads a cluster that lacks the CRDs. The command still runs, because
+// previews and drains work without them.
+func (f *Flags) checkInstalled(cmd *cobra.Command) error {
+	readsOnlyFiles := len(f.Files) > 0 && !cmd.Flags().Changed("live")
+	if readsOnlyFiles || !connectsAsUser(cmd.Flags()) {
+		return nil
+	}
+	missing, err := f.SourceFor(cmd).LacksCRDs(cmd.Context())
+	if missing && cmd.Name() != "status" { // the report of status says so
+		output.Message(f.Stderr, "warning: affinityclass is not installed: the cluster has no AffinityClass CRD, so nothing is enforced; to check the prerequisites, run: affinityctl status")
+	}
+	return cmp.Or(err, cmd.Context().Err())
+}
+
+// addNamespaceConventions adds -A to a command that has -n and has not added -A itself.
+func (f *Flags) addNamespaceConventions(cmd *cobra.Command) {
 	if cmd.Flags().Lookup("namespace").Hidden || cmd.Flags().Lookup(allNamespacesFlag) != nil {
 		return
 	}

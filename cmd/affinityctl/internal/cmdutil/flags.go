@@ -106,6 +106,9 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 		if flag.Name == "cache-dir" {
 			flag.DefValue = "$HOME/.kube/cache" // keep the user's home directory out of the help and the reference
 		}
+		if flag.Name == "request-timeout" {
+			flag.DefValue = source.DefaultRequestTimeout.String()
+		}
 		cmd.Flags().AddFlag(flag)
 	})
 }

@@ -2,7 +2,6 @@ package cmdutil
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -52,8 +51,7 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 	}
 	ruleFlags(f.Settings).VisitAll(func(server *pflag.Flag) {
 		if flag := flags.Lookup(server.Name); flag != nil && flag.Changed && flag.Value.String() != server.Value.String() {
-			warning := fmt.Sprintf("warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, server.Value)
-			fmt.Fprint(f.Stderr, output.Wrap(warning, output.Width(f.Stderr), 2))
+			output.Message(f.Stderr, "warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, server.Value)
 		}
 	})
 	if flag := flags.Lookup("server-namespace"); flag != nil && !flag.Changed {

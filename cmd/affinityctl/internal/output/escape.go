@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -53,6 +54,35 @@ func (e escapingWriter) Write(text []byte) (int, error) {
 
 // Line collapses the whitespace in text into single spaces, and applies Visible.
 func Line(text string) string { return Visible(strings.Join(strings.Fields(text), " ")) }
+
+// escapeLine makes text safe to print as one line, and keeps its spaces. Wrap, Table and Fix apply it,
+// so a printer need not escape what it passes to them.
+func escapeLine(text string) string { return Visible(strings.ReplaceAll(text, "\n", " ")) }
+
+// Fprintf is fmt.Fprintf for a printer that writes its own line breaks. Only format can end a line:
+// the values are escaped.
+func Fprintf(b *strings.Builder, format string, values ...any) {
+	escaped := slices.Clone(values)
+	for i, value := range values {
+		if text := fmt.Sprint(value); escapeLine(text) != text {
+			escaped[i] = escapeLine(text)
+		}
+	}
+	fmt.Fprintf(b, format, escaped...)
+}
+
+// Message prints a warning or a note, which may contain untrusted text, on the standard error w.
+func Message(w io.Writer, format string, values ...any) {
+	fmt.Fprint(w, Wrap(fmt.Sprintf(format, values...), Width(w), 2))
+}
+
+// Error prints an error on the standard error w. Joined errors have several lines. Each gets the
+// prefix, so that untrusted text cannot pass for other output.
+func Error(w io.Writer, err error) {
+	for line := range strings.SplitSeq(err.Error(), "\n") {
+		fmt.Fprintf(w, "error: %s\n", escapeLine(line))
+	}
+}
 
 // Comments formats text as YAML comment lines. No character in text can end a comment early.
 func Comments(text string) string {

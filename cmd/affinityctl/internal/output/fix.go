@@ -12,9 +12,9 @@ func Fix(fixes []review.Fix, indent string, width int) string {
 	text := Wrap(indent+"fix: "+f.Instruction(), width, len(indent+"fix: "))
 	switch {
 	case f.Command != "":
-		text += indent + "run: " + f.Command + "\n"
+		text += indent + "run: " + escapeLine(f.Command) + "\n"
 	case f.Patch != "":
-		text += indent + "patch: " + f.Patch + "\n"
+		text += indent + "patch: " + escapeLine(f.Patch) + "\n"
 	}
 	return text
 }

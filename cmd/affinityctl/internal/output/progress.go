@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 )
@@ -16,6 +17,7 @@ type Progress struct {
 	start   time.Time
 	due     time.Time // when the line may be drawn next
 	message string
+	awaited []*string // what the command is waiting for, oldest first
 	shown   bool
 	paused  int // number of callers of PauseProgress that have not resumed
 }
@@ -61,10 +63,10 @@ func ShowProgress(stdout, stderr io.Writer, since time.Time) (out, errs io.Write
 			}
 		}
 	}()
-	stop = func() {
+	stop = sync.OnceFunc(func() {
 		close(done)
 		p.update(p.disable)
-	}
+	})
 	return &stream{stdout, p, p.disable}, &stream{stderr, p, p.erase}, stop
 }
 
@@ -104,6 +106,14 @@ func (p *Progress) Say(format string, values ...any) {
 	})
 }
 
+// Await makes the default message say what the command is waiting for, until done is called.
+func (p *Progress) Await(what string) (done func()) {
+	p.update(func() { p.awaited = append(p.awaited, &what) })
+	return func() {
+		p.update(func() { p.awaited = slices.DeleteFunc(p.awaited, func(other *string) bool { return other == &what }) })
+	}
+}
+
 // End erases the progress line and its message.
 func (p *Progress) End() {
 	p.update(func() {
@@ -125,7 +135,12 @@ func (p *Progress) draw() {
 		return
 	}
 	p.due, p.shown = now.Add(progressInterval), true
-	line := []rune(Line(cmp.Or(p.message, fmt.Sprintf("working (%ds)", int(now.Sub(p.start).Seconds())))))
+	seconds := int(now.Sub(p.start).Seconds())
+	activity := fmt.Sprintf("working (%ds)", seconds)
+	if len(p.awaited) > 0 {
+		activity = fmt.Sprintf("waiting (%ds) for %s", seconds, *p.awaited[0])
+	}
+	line := []rune(Line(cmp.Or(p.message, activity)))
 	if width := Width(p.w); width > 0 && len(line) >= width {
 		line = line[:width-1] // a line that wraps cannot be erased
 	}

@@ -49,15 +49,6 @@ func Table(width int, header []string, rows []Row) string {
 	return b.String()
 }
 
-// controlToSpace replaces a control character with a space. Names from files can contain them, and
-// they would misalign the columns.
-func controlToSpace(r rune) rune {
-	if r < ' ' || r == 0x7f {
-		return ' '
-	}
-	return r
-}
-
 // alignColumns returns the lines of the table and the width of the longest line.
 func alignColumns(header []string, rows []Row) (lines []string, widest int) {
 	const gap = 2 // spaces between columns
@@ -65,7 +56,7 @@ func alignColumns(header []string, rows []Row) (lines []string, widest int) {
 	columns := tabwriter.NewWriter(&b, 0, 0, gap, ' ', 0)
 	for _, row := range append([]Row{{Cells: header}}, rows...) {
 		for _, cell := range row.Cells {
-			fmt.Fprint(columns, strings.Map(controlToSpace, cell)+"\t")
+			fmt.Fprint(columns, escapeLine(strings.ReplaceAll(cell, "\t", " "))+"\t")
 		}
 		fmt.Fprintln(columns)
 	}
@@ -84,7 +75,7 @@ func formatBlocks(width int, header []string, rows []Row) string {
 	}
 	var b strings.Builder
 	for _, row := range rows {
-		fmt.Fprintln(&b, row.Cells[0])
+		fmt.Fprintln(&b, escapeLine(row.Cells[0]))
 		for i, cell := range row.Cells[1:] {
 			if cell != "-" {
 				lead := fmt.Sprintf("    %-*s  ", label, strings.TrimSpace(header[i+1]))
@@ -120,9 +111,10 @@ func Notes(notes []string, width int) string {
 // Some joins the first limit names, and counts the rest.
 func Some(names []string, limit int) string { return bounded.JoinTruncated(names, limit, len(names)) }
 
-// Wrap breaks a line between words to fit width, and indents the continuation lines. It never breaks
-// a word, so that names can be copied. A width of 0 turns wrapping off.
+// Wrap escapes a line, breaks it between words to fit width, and indents the continuation lines. It
+// never breaks a word, so that names can be copied. A width of 0 turns wrapping off.
 func Wrap(line string, width, indent int) string {
+	line = escapeLine(line)
 	if width == 0 {
 		return strings.TrimRight(line, " ") + "\n"
 	}

@@ -28,7 +28,7 @@ func TestCluster_OptionalKindsNotServed(t *testing.T) {
 	cluster := clitest.Serve(t, "testdata/preview/daemonset.yaml")
 	cluster.Unserve("machines", "machinequotas", "resourceclaims", "resourceslices", "affinityclasses")
 	code, out, errs := clitest.Invoke(t, "", "preview", "-f", clitest.WebManifest, "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != 1 || errs != "" || !strings.Contains(out, "0 of 0 nodes") {
+	if code != 1 || !strings.HasPrefix(errs, "warning: affinityclass is not installed") || !strings.Contains(out, "0 of 0 nodes") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 	if code, _, errs := clitest.Invoke(t, "", "nodes", "--kubeconfig", cluster.Kubeconfig(t, "")); code != 0 {

@@ -70,8 +70,8 @@ func TestOptions_ListsConnectionFlags(t *testing.T) {
 func TestAliases_PrintTheSame(t *testing.T) {
 	t.Parallel()
 	for alias, name := range map[string]string{"releases": "workloads", "namespaces": "tenants"} {
-		_, want, _ := clitest.Invoke(t, "", name, "--snapshot", "testdata/conventions.yaml")
-		if _, got, errs := clitest.Invoke(t, "", alias, "--snapshot", "testdata/conventions.yaml"); got != want || got == "" {
+		_, want, _ := clitest.Invoke(t, "", name, "--snapshot", "testdata/untrusted.yaml")
+		if _, got, errs := clitest.Invoke(t, "", alias, "--snapshot", "testdata/untrusted.yaml"); got != want || got == "" {
 			t.Errorf("%s: %s%s", alias, got, errs)
 		}
 	}

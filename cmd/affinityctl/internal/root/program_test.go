@@ -17,7 +17,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
-	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // asProgram is the environment variable that makes the test binary act as affinityctl, so that
@@ -159,7 +158,7 @@ func TestMain_PrintsOnlyTheError(t *testing.T) {
 	}
 }
 
-func TestMain_SecondInterruptKillsCommand(t *testing.T) {
+func TestMain_OneInterruptStopsReading(t *testing.T) {
 	if os.Getenv("AFFINITYCLASS_TEST_READS") != "" { // in the child process
 		os.Args = []string{"affinityctl", "check", "-f", "-"}
 		os.Exit(root.Main())
@@ -176,6 +175,10 @@ func TestMain_SecondInterruptKillsCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go func() { _ = program.Wait() }()
-	harness.Holds(t, "it has ended", func() bool { return program.Process.Signal(os.Interrupt) != nil })
+	if err := program.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	if err := program.Wait(); program.ProcessState.ExitCode() != 128+int(syscall.SIGINT) {
+		t.Errorf("the command ended with %v", err)
+	}
 }

@@ -4,15 +4,12 @@ package root
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -53,13 +50,10 @@ import (
 // Main runs affinityctl with the arguments and streams of the process, and returns its exit
 // status.
 func Main() int {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	context.AfterFunc(ctx, stop)           // a second signal kills a command that ignores the context
 	log.SetLogger(logr.Discard())          // controller-runtime prints a stack trace if no logger is set
 	utilruntime.ErrorHandlers = nil        // client-go would log errors that it also returns
 	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs every symbolic link that it follows
-	return Execute(ctx, ForProgram(New(), os.Args), os.Stderr)
+	return runUntilSignal(func(ctx context.Context) int { return Execute(ctx, ForProgram(New(), os.Args), os.Stderr) })
 }
 
 // New returns the root command with all subcommands.
@@ -142,11 +136,12 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	root.InitDefaultHelpCmd()
 	rejectUnknownCommands(root)
 	if err := registerCompletions(root); err != nil {
-		fmt.Fprintf(stderr, "error: %v\n", err)
+		output.Error(stderr, err)
 		return exit.CodeUsage
 	}
 	root.SetFlagErrorFunc(flagError)
 	out, errs, stopProgress := output.ShowProgress(root.OutOrStdout(), root.ErrOrStderr(), time.Now())
+	defer context.AfterFunc(ctx, stopProgress)() // after a signal, the process may exit before the command returns
 	root.SetOut(out)
 	root.SetErr(errs)
 	root.PersistentPreRun = pauseProgressForTyping
@@ -159,8 +154,8 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	if !errors.As(err, &exitErr) {
 		exitErr = exit.Error{Code: exit.CodeUsage, Err: err}
 	}
-	if exitErr.Err != nil {
-		fmt.Fprintf(stderr, "error: %s\n", output.Visible(exitErr.Err.Error()))
+	if exitErr.Err != nil && !errors.Is(err, context.Canceled) { // the user knows of the interruption
+		output.Error(stderr, exitErr.Err)
 	}
 	return exitErr.Code
 }

@@ -88,6 +88,9 @@ func (t notifyingTransport) RoundTrip(request *http.Request) (*http.Response, er
 	return t.next.RoundTrip(request)
 }
 
+// WrappedRoundTripper lets client-go cancel a request that timed out.
+func (t notifyingTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
 // checkKubeconfigNames fails if there is no kubeconfig, or if a flag names an entry that it lacks.
 func (s *Source) checkKubeconfigNames(config *clientcmdapi.Config) error {
 	if len(config.Contexts)+len(config.Clusters) == 0 && *s.APIServer == "" && os.Getenv("KUBERNETES_SERVICE_HOST") == "" {

@@ -46,7 +46,9 @@ func (s *Source) FindNamespace(ctx context.Context, ref ObjectRef) (string, erro
 
 // namespacesWith returns the namespace of each matching object in the cluster.
 func (s *Source) namespacesWith(ctx context.Context, ref ObjectRef) (found []string, err error) {
-	cluster, err := s.Fork().Connect() // s would cache its namespace, which is about to change
+	fork := s.Fork() // s would cache its namespace, which is about to change
+	fork.Stderr = s.Stderr
+	cluster, err := fork.Connect()
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package source
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 
 	corev1 "k8s.io/api/core/v1"
@@ -35,7 +34,7 @@ func (s *Source) LoadSettings(ctx context.Context) error {
 	case errors.Is(err, settings.ErrNotPublished), errors.Is(err, errNoConnection), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
 	default:
 		s.SettingsErr = err
-		fmt.Fprint(s.Stderr, output.Wrap(output.Visible("warning: using the flags instead of the server's settings: "+err.Error()), output.Width(s.Stderr), 2))
+		output.Message(s.Stderr, "warning: using the flags instead of the server's settings: %v", err)
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package source
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
@@ -21,7 +20,7 @@ func (s *Source) ManifestReader(namespace string) files.Source {
 func DirectoryOptions(exclude []string, stderr io.Writer) *files.DirectoryOptions {
 	return &files.DirectoryOptions{Exclude: exclude, OnSkip: func(skipped []files.Skipped) {
 		for _, note := range files.DescribeSkipped(skipped) {
-			fmt.Fprint(stderr, output.Wrap("note: "+output.Visible(note), output.Width(stderr), 2))
+			output.Message(stderr, "note: %s", note)
 		}
 	}}
 }

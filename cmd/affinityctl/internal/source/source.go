@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
-	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -53,13 +52,9 @@ type Source struct {
 // New returns a source that reads the cluster of the default kubeconfig, has no input and
 // discards warnings.
 func New() *Source {
-	kube := genericclioptions.NewConfigFlags(true)
-	kube.WrapConfigFn = func(config *rest.Config) *rest.Config {
-		config.QPS, config.Burst = qps, burst
-		config.Wrap(feed.DepthLimitTransport)
-		return config
-	}
-	return &Source{ConfigFlags: kube, Stdin: strings.NewReader(""), Stderr: io.Discard}
+	s := &Source{ConfigFlags: genericclioptions.NewConfigFlags(true), Stdin: strings.NewReader(""), Stderr: io.Discard}
+	s.Timeout, s.WrapConfigFn = new(""), s.configureClient
+	return s
 }
 
 // Fork returns a source for one more invocation. It reads the same files or cluster as s, with the
@@ -169,7 +164,7 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 	if err == nil && dump.isPartial() {
 		const warning = "warning: the snapshot has Pods only in kube-system and default, and no Namespaces, so its nodes may look emptier than they are. " +
 			"If it comes from kubectl cluster-info dump, add --all-namespaces, or use affinityctl export"
-		_, err = fmt.Fprint(s.Stderr, output.Wrap(warning, output.Width(s.Stderr), 2))
+		output.Message(s.Stderr, warning)
 	}
 	return err
 }
@@ -214,7 +209,7 @@ func (s *Source) FileReader(namespace string) files.Source {
 // PrintWarnings prints a warning for each unknown or duplicate field that was found in the files.
 func PrintWarnings(stderr io.Writer, findings []files.LocatedFinding) error {
 	for i := range findings {
-		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+output.Visible(findings[i].String()), output.Width(stderr), 2)); err != nil {
+		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+findings[i].String(), output.Width(stderr), 2)); err != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -41,6 +42,27 @@ type drainView struct {
 
 	// deniedWorkloads returns the workloads whose Pods would be denied, by namespace.
 	deniedWorkloads func() map[string][]*releases.Workload
+}
+
+// Answer says in one sentence whether the node can be drained.
+func (v *drainView) Answer() string {
+	verdicts := map[string]int{}
+	for _, moved := range slices.Concat(v.Elsewhere, v.Machines) {
+		verdicts[moved.Verdict]++
+	}
+	uncertain := verdicts[drain.VerdictMayBePlaced]
+	unplaced := len(v.Elsewhere) + len(v.Machines) - verdicts[drain.VerdictPlaced] - uncertain
+	switch {
+	case len(v.Problems.Groups) > 0:
+		return fmt.Sprintf("The drain of %s is blocked.", v.Candidate)
+	case unplaced > 0:
+		return fmt.Sprintf("Draining %s would leave %s without a node.", v.Candidate, output.Plural(unplaced, "Pod"))
+	case uncertain > 0:
+		return fmt.Sprintf("The drain of %s is uncertain: %s may not fit on another node.", v.Candidate, output.Plural(uncertain, "Pod"))
+	case len(verdicts) == 0:
+		return fmt.Sprintf("No Pod on %s needs to move.", v.Candidate)
+	}
+	return fmt.Sprintf("Every Pod that must leave %s fits on another node.", v.Candidate)
 }
 
 // advice is a note that recommends an option, with the link that applies it.

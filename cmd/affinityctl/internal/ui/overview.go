@@ -10,7 +10,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file builds the start page of the web UI from the report of "affinityctl status".
@@ -24,6 +23,7 @@ type overviewView struct {
 	status.Report
 	links
 	Evaluated                 bool // Pods and Blocked are meaningful
+	Workloads                 int
 	Counts                    []verdictCount
 	Findings                  []status.Finding // except those about blocked workloads
 	MoreBlocked, MoreFindings int
@@ -35,7 +35,7 @@ type overviewView struct {
 
 type verdictCount struct {
 	chip
-	Pods int
+	Workloads int
 }
 
 // classCard is a class on the map, with its fullest nodes.
@@ -95,11 +95,10 @@ func firstRows[T any](all []T, limit int) ([]T, int) {
 }
 
 func (v *overviewView) setCounts() {
-	counts := map[review.Kind]int{review.Allowed: v.Pods.Allowed, review.Warned: v.Pods.Warned, review.Denied: v.Pods.Denied,
-		review.Unknown: v.Pods.Unknown, review.NotGoverned: v.Pods.NotGoverned}
 	for _, verdict := range verdicts {
-		count := verdictCount{verdictChip(verdict, false), counts[verdict]}
-		if count.Pods == 0 {
+		count := verdictCount{verdictChip(verdict, false), v.WorkloadsByVerdict[verdict]}
+		v.Workloads += count.Workloads
+		if count.Workloads == 0 {
 			count.Kind = ""
 		}
 		v.Counts = append(v.Counts, count)

@@ -65,7 +65,7 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 			[]string{"keeps running on n1", "Unsatisfiable It would not be created: m1", "NoCapacity", "2 old Pods", "NodePool spot"}, []string{"would choose", "Results by node"}},
 		{"blockers come first, grouped", "/drain?node=a", "drain", `{"candidate":"a","blockers":[{"pod":"s/p1","reason":"Returns","message":"m1"},{"pod":"s/p2","reason":"Returns","message":"m1"},{"pod":"s/surge","reason":"PlaceholderDenied","message":"m2"}],
 			"elsewhere":[{"pod":"s/p1","verdict":"Nowhere"},{"pod":"s/p3","verdict":"Nowhere","reasons":["full"]}],"notes":["m3"],"suggests":{"wholeNode":["m3"]}}`,
-			[]string{"Returns m1 Pod s/p1, Pod s/p2", "PlaceholderDenied m2", "full Pod s/p3", "Choose a namespace", "Reserve a whole node", "Where each Pod would go"}, []string{"go: Pod s/p1"}},
+			[]string{"The drain of a is blocked.", "Returns m1 Pod s/p1, Pod s/p2", "PlaceholderDenied m2", "full Pod s/p3", "Choose a namespace", "Reserve a whole node", "Where each Pod would go"}, []string{"go: Pod s/p1"}},
 		{"denials that name their Pod are grouped too", "/drain?node=a,b", "maintain", `{"stops":[{"kind":"Pod","name":"s/p1","node":"a","reason":"Denied","message":"denied: Pod s/p1 (Web w): m1"},
 			{"kind":"Pod","name":"s/p2","node":"b","reason":"Denied","message":"denied: Pod s/p2 (Web w): m1"}]}`,
 			[]string{"The plan is blocked", "m1 Pod s/p1 on a, Pod s/p2 on b"}, nil},

@@ -3,6 +3,8 @@ package ui
 import (
 	"context"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,15 +18,15 @@ var expectedViews = []struct {
 	path, screenshot string
 	shows            []string
 }{
-	{"/", "overview", []string{"17 existing Pods, by the verdict", "13 Allowed 1 Warned 3 Denied", "analytics/crawler Deployment 2 Pods missing", "tenant-acme/reports Deployment next Pod is Denied",
+	{"/", "overview", []string{"8 workloads, by the verdict", "5 Allowed 1 Warned 2 Denied", "analytics/crawler Deployment 2 Pods missing", "tenant-acme/reports Deployment next Pod is Denied",
 		"gpu reserved 1 node, 1 ready cpu 14/16", "fra1-d cpu 88%", "webhook NotChecked"}},
-	{"/?namespace=analytics", "", []string{"Overview of analytics", "1 existing Pod, by the verdict", "Allowed classes frankfurt gpu", "Injection yes"}},
+	{"/?namespace=analytics", "", []string{"Overview of analytics", "2 workloads, by the verdict", "1 Allowed 0 Warned 1 Denied", "Allowed classes frankfurt gpu", "Injection yes"}},
 	{"/namespaces", "", []string{"analytics deny frankfurt frankfurt gpu yes log-shippers 1 workload blocked", "tenant-globex warn amsterdam any no", "without class settings", "sandbox"}},
 	{"/nodes", "", []string{"11 nodes", "fra1-a ready fast-disk frankfurt", "cordoned", "dedicated=gpu:NoSchedule", "cpu 16/32", "10.1.0.1"}},
 	{"/nodes?class=amsterdam&sort=cpu", "", []string{"4 nodes", "amsterdam"}},
 	{"/nodes/fra1-a", "", []string{"fra1-a", "tenant-acme/postgres", "postgres-5d8f-0", "kubelet is posting ready status", "topology.kubernetes.io/zone"}},
 	{"/applications", "", []string{"8 workloads with 17 Pods", "tenant-acme/reports Deployment 3 1 Pod Pending 1 outside the class Denied frankfurt Report reports",
-		"analytics/notebook Deployment 1 Scheduled Allowed gpu"}},
+		"analytics/notebook Deployment 1 Scheduled Allowed MayStayPending gpu"}},
 	{"/applications?verdict=Denied", "", []string{"2 workloads", "reports", "crawler"}},
 	{"/applications/tenant-acme/reports", "", []string{"HelmRelease tenant-acme/reports", "tenant-acme/reports Deployment 3", "Fix:"}},
 	{"/applications/tenant-acme/reports?workload=Deployment/reports", "application", []string{"reports-5d8f-0", "outside its class", "frankfurt from the default class", "Fix:", "14 times"}},
@@ -35,7 +37,7 @@ var expectedViews = []struct {
 	{"/tenants", "", []string{"tenant-acme-shop deny frankfurt", "frankfurt from tenant-acme", "every Pod must run on nodes of fast-disk or frankfurt"}},
 	{"/denials", "", []string{"Current denials", "tenant-acme/reports FenceBroken Denied", "14 times", "Deployment/reports", "Current warnings", "Resolved denials", "ContractBroken Denied Resolved"}},
 	{"/preview?manifest=" + url.QueryEscape(previewManifest), "preview", []string{"Pod tenant-acme/search-0 Fits", "chosen", "fra1-d"}},
-	{"/drain?node=fra1-b", "", []string{"3 Pods must be rescheduled", "cart-5d8f-0 fits", "What blocks the drain Denied its replacement would be denied", "Pod tenant-acme/reports-5d8f-0"}},
+	{"/drain?node=fra1-b", "", []string{"3 Pods must be rescheduled", "cart-5d8f-0 fits", "The drain of fra1-b is blocked. What blocks the drain Denied its replacement would be denied", "Pod tenant-acme/reports-5d8f-0"}},
 	{"/drain?node=fra1-b,fra2-b,fra1-c", "maintenance", []string{"The plan is blocked", "Pod tenant-acme/reports-5d8f-0 on fra1-b Fix:", "moves", "Reserve", "Cordon", "cart-5d8f-0"}},
 	{"/impact?what=class&of=frankfurt&to=topology.kubernetes.io/zone%3Dfra1", "", []string{"10 get worse", "Pending if recreated", "cart", "Allowed", "Denied"}},
 }
@@ -105,5 +107,27 @@ func assertAccessible(t *testing.T, tab context.Context, s screen, path string) 
 	}
 	if wide := evaluate[int64](t, tab, "document.documentElement.scrollWidth"); wide > s.width {
 		t.Errorf("%s is %d pixels wide on a screen of %d", path, wide, s.width)
+	}
+}
+
+func TestWorkloads_LongAnnotationFitsThePage(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "long.yaml")
+	long := strings.Repeat("x", 250)
+	workload := `
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: long, namespace: analytics, annotations: {affinity.cozystack.io/class: ` + long + `}},
+  spec: {template: {spec: {containers: [{name: main, image: example.com/long}]}}}}`
+	if err := os.WriteFile(file, []byte(fixtureText(t)+workload), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	at, tab := startUI(t, "--snapshot", file), openTab(t, screens[0])
+	base, _, _ := strings.Cut(at, "/?")
+	var overflow int
+	do(t, tab, chromedp.Navigate(at))
+	do(t, tab, chromedp.Navigate(base+"/applications"))
+	assertShows(t, tab, "the list", long)
+	do(t, tab, chromedp.Evaluate("document.documentElement.scrollWidth - window.innerWidth", &overflow))
+	if overflow > 0 {
+		t.Errorf("the page is %d pixels wider than the window", overflow)
 	}
 }

@@ -193,6 +193,8 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 
 	t.Run("the server logs once that HelmReleases are not served", func(t *testing.T) {
 		log, err := os.ReadFile(filepath.Join(cp.Dir(), platform.Server+".log"))
+		// A readiness probe that arrives before the first discovery is logged too.
+		log = regexp.MustCompile(`.*readiness check failed.*have not synced yet.*`).ReplaceAll(log, nil)
 		if lines := regexp.MustCompile(`.*(HelmRelease|helmreleases).*`).FindAll(log, -1); len(lines) != 1 {
 			t.Errorf("%q: %v", lines, err)
 		}

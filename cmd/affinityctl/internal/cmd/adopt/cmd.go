@@ -23,7 +23,7 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags(), Options: Options{Timeout: 10 * time.Minute}}
 	cmd := &cobra.Command{
 		Use:   "adopt NAMESPACE",
-		Short: "Turn on enforcement in a running namespace step by step, or undo it",
+		Short: "Turn on enforcement in a namespace step by step, or undo it",
 		Long: `Report what governing a namespace would change: which HelmReleases get their class, what
 deny mode would reject, and which mode comes next. The order is audit, warn, deny. In audit
 mode the releases get their classes, so Flux upgrades those whose charts apply the class.

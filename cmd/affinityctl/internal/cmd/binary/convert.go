@@ -88,7 +88,7 @@ func convertObject(stderr io.Writer, d *manifest.Document) ([]byte, error) {
 	if !found || !stored.Parsed.Weighted {
 		return d.JSON, nil
 	}
-	fmt.Fprintln(stderr, output.Visible(fmt.Sprintf("%s: document %d, line %d: %s: %s: %s becomes %s",
-		d.File, d.Index, d.Line, displayName(refOf(d)), stored.Path, stored.Value, stored.Parsed.Value)))
+	output.Message(stderr, "%s: document %d, line %d: %s: %s: %s becomes %s",
+		d.File, d.Index, d.Line, displayName(refOf(d)), stored.Path, stored.Value, stored.Parsed.Value)
 	return stored.Converted(d.JSON)
 }

@@ -37,7 +37,7 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags(junitFormat, sarifFormat, githubFormat)}
 	cmd := &cobra.Command{
 		Use:   "check (-f FILE | -k DIR | --chart DIR)...",
-		Short: "Check manifests, a kustomization or a Helm chart against AffinityClasses",
+		Short: "Check manifests, a kustomization or a chart against classes",
 		Long: `Evaluate every Pod and Pod template in manifests, in a kustomization or in a rendered
 Helm chart, as the admission server would. No cluster is needed.
 
@@ -118,7 +118,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CustomResourceDefinitions, whose schemas are searched for Pod scheduling fields; may be repeated")
 	f.StringVar(&o.ServerConfig, "server-config", "", "the server's configuration file, which sets how classes are delivered to charts")
 	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors, and fail if no Pod was checked against a class")
-	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:kube-system:job-controller")
+	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:ci:deployer")
 	o.Rules.AddRules(f)
 	o.addChartFlags(cmd)
 	*o.Namespace = metav1.NamespaceDefault
@@ -184,7 +184,7 @@ func (o *command) run(cmd *cobra.Command) error {
 
 func (o *command) print(w, stderr io.Writer, report *check.Report) error {
 	if o.Format.Format == junitFormat || o.Format.Format == sarifFormat { // these formats have no place for them
-		fmt.Fprint(stderr, output.Visible(report.Remarks(output.Width(stderr))))
+		fmt.Fprint(stderr, report.Remarks(output.Width(stderr)))
 	}
 	switch o.Format.Format {
 	case junitFormat:

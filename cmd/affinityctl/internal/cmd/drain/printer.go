@@ -46,30 +46,30 @@ func wrapLines(text string, width int) string {
 
 func (r *Report) printSummary(b *strings.Builder) {
 	if r.nothingToMove() {
-		fmt.Fprintf(b, "Drain of %s: no Pod needs to move, so nothing is reserved.\n", r.Candidate)
+		output.Fprintf(b, "Drain of %s: no Pod needs to move, so nothing is reserved.\n", r.Candidate)
 		r.printBlockers(b)
 		return
 	}
-	fmt.Fprintf(b, "Drain of %s: %s to move.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "needs", "need"))
+	output.Fprintf(b, "Drain of %s: %s to move.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "needs", "need"))
 	r.printBlockers(b)
 	if len(r.Reschedulable) == 0 {
 		return
 	}
 	size := r.audit.Size()
-	fmt.Fprintf(b, "Placeholder, %s%s: ", size.Mode, r.modeReason())
+	output.Fprintf(b, "Placeholder, %s%s: ", size.Mode, r.modeReason())
 	if len(size.Refused) > 0 {
 		fmt.Fprintln(b, "cannot be created.")
 		for _, refusal := range size.Refused {
-			fmt.Fprintf(b, "  %s.\n", refusal)
+			output.Fprintf(b, "  %s.\n", refusal)
 		}
 		return
 	}
-	fmt.Fprintf(b, "%s.\n", FormatQuantities(Quantities(size.Requests), "one Pod slot (the evicted Pods have no resource requests)"))
+	output.Fprintf(b, "%s.\n", FormatQuantities(Quantities(size.Requests), "one Pod slot (the evicted Pods have no resource requests)"))
 	if r.Placeholder != nil && len(r.Placeholder.Tolerates) > 0 {
-		fmt.Fprintf(b, "  It tolerates the node's taints: %s.\n", strings.Join(r.Placeholder.Tolerates, ", "))
+		output.Fprintf(b, "  It tolerates the node's taints: %s.\n", strings.Join(r.Placeholder.Tolerates, ", "))
 	}
 	if len(size.Clamped) > 0 {
-		fmt.Fprintf(b, "  The Pods request more than the node's capacity minus its DaemonSets and static Pods; the excess is not reserved: %s.\n", FormatQuantities(r.Clamped, ""))
+		output.Fprintf(b, "  The Pods request more than the node's capacity minus its DaemonSets and static Pods; the excess is not reserved: %s.\n", FormatQuantities(r.Clamped, ""))
 	}
 }
 
@@ -87,15 +87,15 @@ func (r *Report) printHosts(b *strings.Builder) {
 		return
 	}
 	if size.OverQuota != nil {
-		fmt.Fprintf(b, "The placeholder exceeds a quota, so even a new node would not help: %s.\n", size.OverQuota)
+		output.Fprintf(b, "The placeholder exceeds a quota, so even a new node would not help: %s.\n", size.OverQuota)
 		return
 	}
 	if len(size.Absorb) == 0 {
-		fmt.Fprintf(b, "The placeholder fits on 0 of %d other nodes: it needs a new node.\n", len(size.Excluded))
+		output.Fprintf(b, "The placeholder fits on 0 of %d other nodes: it needs a new node.\n", len(size.Excluded))
 		printExcluded(b, size)
 		return
 	}
-	fmt.Fprintf(b, "The placeholder fits on %d of %d other nodes: %s.\n", len(size.Absorb), len(size.Absorb)+len(size.Excluded), output.JoinShort(size.Absorb))
+	output.Fprintf(b, "The placeholder fits on %d of %d other nodes: %s.\n", len(size.Absorb), len(size.Absorb)+len(size.Excluded), output.JoinShort(size.Absorb))
 	printExcluded(b, size)
 	var whole []string
 	var partly []surge.Host
@@ -107,30 +107,30 @@ func (r *Report) printHosts(b *strings.Builder) {
 		}
 	}
 	if len(whole) > 0 {
-		fmt.Fprintf(b, "%s on %s.\n", r.podsFit(len(r.Reschedulable)), output.JoinShort(whole))
+		output.Fprintf(b, "%s on %s.\n", r.podsFit(len(r.Reschedulable)), output.JoinShort(whole))
 	}
 	for _, host := range partly[:min(output.MaxListed, len(partly))] {
 		r.printHost(b, &host)
 	}
 	if more := len(partly) - output.MaxListed; more > 0 {
-		fmt.Fprintf(b, "Some of the Pods do not fit on %d more nodes.\n", more)
+		output.Fprintf(b, "Some of the Pods do not fit on %d more nodes.\n", more)
 	}
 }
 
 // printExcluded explains why the placeholder does not fit on the other nodes.
 func printExcluded(b *strings.Builder, size *surge.Size) {
 	if len(size.Why) > 0 {
-		fmt.Fprintf(b, "  Excluded: %s.\n", strings.Join(size.Why, "; "))
+		output.Fprintf(b, "  Excluded: %s.\n", strings.Join(size.Why, "; "))
 	}
 }
 
 func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
-	fmt.Fprintf(b, "%s on %s;", r.podsFit(len(r.Reschedulable)-len(host.Refused)), host.Node)
+	output.Fprintf(b, "%s on %s;", r.podsFit(len(r.Reschedulable)-len(host.Refused)), host.Node)
 	none := func(refused surge.Refused) string {
 		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
 	}
 	if len(host.Refused) == 1 {
-		fmt.Fprintln(b, " "+none(host.Refused[0]))
+		output.Fprintf(b, " %s\n", none(host.Refused[0]))
 		return
 	}
 	fmt.Fprintln(b)
@@ -140,17 +140,17 @@ func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
 // printFirst prints up to output.MaxListed items, followed by a count of the rest.
 func printFirst[T any](b *strings.Builder, all []T, line func(T) string) {
 	for _, one := range all[:min(output.MaxListed, len(all))] {
-		fmt.Fprintf(b, "  %s\n", line(one))
+		output.Fprintf(b, "  %s\n", line(one))
 	}
 	if more := len(all) - output.MaxListed; more > 0 {
-		fmt.Fprintf(b, "  and %d more\n", more)
+		output.Fprintf(b, "  and %d more\n", more)
 	}
 }
 
 // describeReason formats a filter failure. For anti-affinity it names the Pod that has the term.
 func describeReason(reason *placement.Reason) string {
 	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
-		return output.Line(reason.String())
+		return reason.String()
 	}
 	term := shortTopologyKey(reason.TopologyKey) + " anti-affinity"
 	if reason.Existing {
@@ -182,10 +182,10 @@ func (r *Report) printElsewhere(b *strings.Builder) {
 	}
 	all := len(r.Elsewhere)
 	if len(without) == 0 {
-		fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", r.podsFit(all))
+		output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", r.podsFit(all))
 		return
 	}
-	fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", r.podsFit(all-len(without)))
+	output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", r.podsFit(all-len(without)))
 	printFirst(b, without, func(e Elsewhere) string {
 		return fmt.Sprintf("%s fits on no node%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
 	})
@@ -200,14 +200,14 @@ func (r *Report) printNewNode(b *strings.Builder) {
 		if all == 1 {
 			whole = "it"
 		}
-		fmt.Fprintf(b, "A new node like %s would fit %s.\n", r.Candidate, whole)
+		output.Fprintf(b, "A new node like %s would fit %s.\n", r.Candidate, whole)
 		return
 	}
-	fmt.Fprintf(b, "A new node like %s would fit %d of %d Pods;\n", r.Candidate, r.NewNode.Takes, all)
+	output.Fprintf(b, "A new node like %s would fit %d of %d Pods;\n", r.Candidate, r.NewNode.Takes, all)
 	printFirst(b, r.NewNode.Refused, func(p Pod) string { return "not " + p.Pod + ": " + p.Reason })
 	for _, of := range r.NewNode.Types {
 		if of.Takes > r.NewNode.Takes {
-			fmt.Fprintf(b, "A new node of type %s, like %s, would fit %d of %d Pods.\n", of.Type, of.Node, of.Takes, all)
+			output.Fprintf(b, "A new node of type %s, like %s, would fit %d of %d Pods.\n", of.Type, of.Node, of.Takes, all)
 		}
 	}
 }
@@ -323,19 +323,19 @@ func (r *Report) printCaveats(b *strings.Builder) {
 		fmt.Fprintln(b, "\nThese nodes already run Pods but still fit a whole-node placeholder:")
 	}
 	for _, residual := range r.Residuals {
-		fmt.Fprintf(b, "  %s: %s (%s)\n", residual.Host, residual.Name, residual.Detail)
+		output.Fprintf(b, "  %s: %s (%s)\n", residual.Host, residual.Name, residual.Detail)
 	}
 	r.printNarrowing(b)
 	r.printBudgets(b, "\nPodDisruptionBudgets slow down the drain:", false)
 	if len(r.Unmanaged) > 0 {
-		fmt.Fprintf(b, "\nThese Pods have no controller and will not be recreated: %s\n", output.JoinShort(r.Unmanaged))
+		output.Fprintf(b, "\nThese Pods have no controller and will not be recreated: %s\n", output.JoinShort(r.Unmanaged))
 	}
 	if len(r.Unmodelled) > 0 {
 		fmt.Fprintln(b, "\nThese Pods may not fit, because some of their constraints were not checked:")
 	}
 	for _, u := range r.Unmodelled {
 		p := placement.Preview{Unmodelled: u.What, Unread: u.Unread}
-		fmt.Fprintf(b, "  %s: %s\n", u.Pod, strings.Join(p.Unknown(), "; "))
+		output.Fprintf(b, "  %s: %s\n", u.Pod, strings.Join(p.Unknown(), "; "))
 	}
 }
 
@@ -350,7 +350,7 @@ func (r *Report) printBudgets(b *strings.Builder, title string, stops bool) {
 			fmt.Fprintln(b, title)
 			title = ""
 		}
-		fmt.Fprintf(b, "  %s%s\n", budget.Budget, budget.Describe())
+		output.Fprintf(b, "  %s%s\n", budget.Budget, budget.Describe())
 	}
 }
 
@@ -386,7 +386,7 @@ func (r *Report) printNarrowing(b *strings.Builder) {
 		if len(n.Excluded) > 0 {
 			what = output.JoinShort(n.Excluded)
 		}
-		fmt.Fprintf(b, "\n--require-same %s (%s) %s %s; trade-off: %s.\n", n.Label, n.Value, verb, what, n.Price)
+		output.Fprintf(b, "\n--require-same %s (%s) %s %s; trade-off: %s.\n", n.Label, n.Value, verb, what, n.Price)
 	}
 }
 
@@ -396,12 +396,12 @@ func (r *Report) printBlockers(b *strings.Builder) {
 	if len(blockers) > 0 {
 		fmt.Fprintln(b, "The drain is blocked by these Pods:")
 	}
-	printFirst(b, blockers, func(p Blocker) string { return p.Pod + ": " + output.Line(p.Message) })
+	printFirst(b, blockers, func(p Blocker) string { return p.Pod + ": " + p.Message })
 	stranded := slices.DeleteFunc(slices.Clone(r.Stranded), func(p Pod) bool {
 		return slices.ContainsFunc(blockers, func(blocker Blocker) bool { return blocker.Pod == p.Pod })
 	})
 	if len(stranded) > 0 {
-		fmt.Fprintf(b, "These fit on no existing node, and not on a new node like %s either:\n", r.Candidate)
+		output.Fprintf(b, "These fit on no existing node, and not on a new node like %s either:\n", r.Candidate)
 	}
 	printFirst(b, stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
 	r.printBudgets(b, "The drain is blocked by PodDisruptionBudgets:", true)
@@ -412,7 +412,7 @@ func (r *Report) printBlockers(b *strings.Builder) {
 func (r *Report) printBoundLabels(b *strings.Builder) {
 	for _, n := range r.Narrowing {
 		if n.BoundBy != "" && len(n.Excluded) > 0 {
-			fmt.Fprintf(b, "\nThe placeholder requires %s=%s because %s does: it fits on %s instead of %d, excluding %s. Use --no-require-same to lift this restriction.\n",
+			output.Fprintf(b, "\nThe placeholder requires %s=%s because %s does: it fits on %s instead of %d, excluding %s. Use --no-require-same to lift this restriction.\n",
 				n.Label, n.Value, n.BoundBy, output.Plural(n.Hosts, "node"), n.Hosts+len(n.Excluded), output.JoinShort(n.Excluded))
 		}
 	}

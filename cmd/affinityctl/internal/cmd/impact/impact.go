@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -80,7 +79,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		}
 	}
 	for _, warning := range warnings {
-		fmt.Fprintln(src.Stderr, "warning:", output.Line(warning))
+		output.Message(src.Stderr, "warning: %s", warning)
 	}
 	report, err := impact.Foretell(ctx, evaluator, changes...)
 	if err != nil {

@@ -37,8 +37,9 @@ jobs,cronjobs,helmreleases
 
 Include any other kinds of owners, such as the custom resources of operators.
 
-Exit codes: 0 if the chain leads to one release; 1 if it leads to none or several, or
-the object does not exist; 2 if the usage or input is invalid; 4 if an owner or the
+Exit codes: 0 if the chain leads to one release, or to a top-level object such as a
+Deployment; 1 if it is broken or leads to several releases, or the object does not
+exist; 2 if the usage or input is invalid; 4 if an owner or the
 cluster could not be read.`,
 		Example: `  # Show the owners of a Pod
   affinityctl lineage pod/web-0 -n shop
@@ -66,7 +67,7 @@ func (o *command) run(cmd *cobra.Command, object source.ObjectRef) error {
 	switch {
 	case report.Outcome == "Unknown":
 		return exit.Unavailable(errors.New("could not determine the lineage: " + report.Why))
-	case report.Outcome != "Resolved":
+	case report.Outcome != "Resolved" && report.top == "":
 		return exit.Error{Code: exit.CodeNegative}
 	}
 	return nil

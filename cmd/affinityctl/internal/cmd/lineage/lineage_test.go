@@ -19,7 +19,7 @@ func TestLineage_Golden(t *testing.T) {
 		{"text", []string{"pod/web-7c-1"}, 0, "lineage.txt"},
 		{"JSON", []string{"pod/web-7c-1", "-o", "json"}, 0, "lineage.json"},
 		{"a deleted owner", []string{"pod/orphan"}, 1, "lineage-broken.txt"},
-		{"a chain without a release", []string{"pod/stray", "-n", "tenant-acme"}, 1, "lineage-unmanaged.txt"},
+		{"a chain without a release", []string{"pod/stray", "-n", "tenant-acme"}, 0, "lineage-unmanaged.txt"},
 		{"a Deployment", []string{"deployments.apps/web"}, 0, "lineage-deployment.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -4,7 +4,6 @@ package nodes
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"time"
 
@@ -108,7 +107,7 @@ func (o *command) refresh(cmd *cobra.Command, args []string) error {
 	case cmd.Context().Err() != nil:
 		return nil
 	case errors.As(err, &end) && end.Code == exit.CodeUnavailable:
-		fmt.Fprintf(cmd.ErrOrStderr(), "error: %s\n", output.Visible(err.Error()))
+		output.Error(cmd.ErrOrStderr(), err)
 		return nil
 	case err != nil:
 		return err

@@ -121,7 +121,7 @@ func TestWorkloads_AcceptsTheNamesThatItPrints(t *testing.T) {
 			t.Errorf("%s: want %q and no other workload in:\n%s%s", line, want, out, errs)
 		}
 	}
-	if _, out, _ := clitest.Invoke(t, "", "releases", "-o", "name", "--snapshot", file); out == "" || strings.Contains(out, "plain") {
+	if _, out, _ := clitest.Invoke(t, "", "releases", "-o", "name", "--snapshot", file); out == "" || strings.Contains(out, "deployment") {
 		t.Errorf("releases -o name: %q", out)
 	}
 }

@@ -64,16 +64,25 @@ type Finding struct {
 	audit.Advice
 }
 
+// VerdictOf returns the worst verdict on the Pods and Pod templates of a workload.
+func VerdictOf(record *audit.WorkloadRecord) (verdict review.Kind) {
+	for _, s := range record.Standings {
+		verdict = worse(verdict, s.Verdict)
+	}
+	return verdict
+}
+
 func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 	seen := record.Observed
 	w := Workload{Object: record.Object, Classes: record.Classes, Pods: seen.Pods, Missing: seen.Missing, Outcome: record.Outcome, standings: record.Standings}
+	w.Verdict = VerdictOf(record)
 	if record.Release != nil {
 		w.Release = record.Release.Namespace + "/" + record.Release.Name
 	} else if record.Owner != nil {
 		w.DeployedBy = lineage.DeployerOf(record.Owner.Labels, record.Owner.Annotations)
 	}
 	for _, s := range record.Standings {
-		w.Verdict, w.ClassSource, w.Spared = worse(w.Verdict, s.Verdict), cmp.Or(w.ClassSource, s.Source), w.Spared || isSpared(s)
+		w.ClassSource, w.Spared = cmp.Or(w.ClassSource, s.Source), w.Spared || isSpared(s)
 		if s.Path == "" && s.Node == "" {
 			w.Pending++
 		}

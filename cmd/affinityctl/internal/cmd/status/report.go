@@ -28,6 +28,9 @@ type Report struct {
 	Classes    []classes.Class     `json:"classes"`
 	// Outage lists the active workloads in deny mode, if failStatic is on.
 	Outage []Coverage `json:"outage,omitempty"`
+
+	// WorkloadsByVerdict counts the workloads as "affinityctl workloads" lists them, for the web UI.
+	WorkloadsByVerdict map[review.Kind]int `json:"-"`
 }
 
 // Result is the outcome of a check: OK, NotChecked, Warning, Unknown or Problem.

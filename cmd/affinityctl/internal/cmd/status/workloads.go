@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -39,7 +40,11 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool, src *source.S
 		}
 	}
 	ofVerdicts := map[review.Reason][]*audit.Problem{}
+	r.WorkloadsByVerdict = map[review.Kind]int{}
 	for _, record := range scan.Workloads {
+		if len(record.Standings) > 0 {
+			r.WorkloadsByVerdict[releases.VerdictOf(record)]++
+		}
 		for _, f := range record.Findings {
 			switch {
 			case f.Standing == nil: // scan.Problems and scan.Notes have it

@@ -64,7 +64,7 @@ if the usage or input is invalid; 4 if the verdict could not be determined.`,
 	f := cmd.Flags()
 	f.StringArrayVarP(&o.Planned, "filename", "f", nil, "file or directory of objects to evaluate as if they were created now, - for standard input; may be repeated")
 	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors")
-	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:kube-system:job-controller")
+	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:ci:deployer")
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
 	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)

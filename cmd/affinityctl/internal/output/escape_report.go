@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// removeNewlines replaces the newlines in every string of a report with spaces, so that untrusted
-// input cannot forge lines of text output. It modifies the report in place.
+// removeNewlines replaces the newlines in every exported string of a report with spaces, for printers
+// that join strings before they split them into lines. It modifies the report in place.
 func removeNewlines(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.String:

@@ -1,0 +1,82 @@
+package source
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/rest"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// This file configures all requests to the API server, and sends the first one of each command.
+
+// DefaultRequestTimeout applies unless --request-timeout is set. It limits one request, such as one
+// page of a list. Watches have no timeout.
+const DefaultRequestTimeout = 30 * time.Second
+
+// configureClient sets the rate limit and the timeout of a client, and makes the progress line name
+// its requests. The timeout is not the flag's default value, because client-go ignores the in-cluster
+// configuration if the flag has one.
+func (s *Source) configureClient(config *rest.Config) *rest.Config {
+	config.QPS, config.Burst = qps, burst
+	if *s.Timeout == "" {
+		config.Timeout = DefaultRequestTimeout
+	}
+	config.Wrap(feed.DepthLimitTransport)
+	progress := output.NewProgress(s.Stderr)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return progressTransport{next, progress} })
+	return config
+}
+
+// progressTransport shows each request on the progress line until its response begins.
+type progressTransport struct {
+	next     http.RoundTripper
+	progress *output.Progress
+}
+
+func (t progressTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	done := t.progress.Await(fmt.Sprintf("the API server %s: %s %s", request.URL.Host, request.Method, request.URL.Path))
+	defer done()
+	return t.next.RoundTrip(request)
+}
+
+// WrappedRoundTripper lets client-go cancel a request that timed out.
+func (t progressTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+// LacksCRDs reports whether the cluster is known not to serve AffinityClasses.
+//
+// It fails only if the API server does not answer in time, so that the command does not wait again
+// for each of its requests. Those requests report any other error.
+func (s *Source) LacksCRDs(ctx context.Context) (bool, error) {
+	fork := s.Fork() // s would cache its namespace, which the command may still change
+	fork.Stderr = s.Stderr
+	cluster, err := fork.Connect()
+	if err != nil {
+		return false, nil
+	}
+	client, err := discovery.NewDiscoveryClientForConfig(cluster.Config)
+	if err != nil {
+		return false, nil
+	}
+	kind := state.Lookup(state.AffinityClass).GroupVersionKind
+	var served metav1.APIResourceList
+	err = client.RESTClient().Get().AbsPath("/apis", kind.Group, kind.Version).Do(ctx).Into(&served)
+	switch {
+	case utilnet.IsTimeout(err):
+		return false, exit.Unavailable(fmt.Errorf("the API server did not answer in time; check the connection, or raise --request-timeout: %w", err))
+	case err != nil:
+		return apierrors.IsNotFound(err), nil
+	}
+	return !slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Kind == kind.Kind }), nil
+}
