@@ -51,6 +51,7 @@ type deployment struct {
 	name, template string
 	nodes          []string
 	pod            string // the spec of its Pods, if other webhooks have changed it
+	injected       string // the JSON record of what the webhook has added to its Pods
 	spec, status   string
 	missing        int
 }
@@ -68,13 +69,17 @@ func (d deployment) String() string {
 	if d.pod == "" {
 		d.pod = d.template
 	}
+	metadata := fmt.Sprintf(owner, "ReplicaSet", d.name+"-1")
+	if d.injected != "" {
+		metadata += fmt.Sprintf(`, annotations: {affinity.cozystack.io/injected: %q}`, d.injected)
+	}
 	for i, node := range d.nodes {
 		status := ""
 		if node == "" {
 			status = "conditions: [{type: PodScheduled, reason: Unschedulable, message: no node fits}]"
 		}
 		all = append(all, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s-1-%d, namespace: shop, uid: %[1]s-1-%[2]d, labels: {app: %[1]s, pod-template-hash: "1"}, %[3]s}, spec: {nodeName: %q, %s}, status: {%s}}`,
-			d.name, i, fmt.Sprintf(owner, "ReplicaSet", d.name+"-1"), node, d.pod, status))
+			d.name, i, metadata, node, d.pod, status))
 	}
 	return strings.Join(all, "\n---\n")
 }
@@ -182,9 +187,10 @@ func TestScan_Findings(t *testing.T) {
 			want: []string{"web warning WouldPreempt", "pinned note SchedulingUnknown"},
 		},
 		"it lacks as many nodes without its class": {
-			objects: []any{
-				tainted(a1), deployment{name: "web", template: apart + needs("1"), pod: inClass + apart + needs("1"), nodes: []string{"a1", ""}},
-			},
+			objects: []any{tainted(a1), deployment{
+				name: "web", template: apart + needs("1"), pod: inClass + apart + needs("1"), nodes: []string{"a1", ""},
+				injected: `{"classes":["a"],"nodeSelector":{"pool":"a"},"tolerations":[{"key":"pool","operator":"Exists"}]}`,
+			}},
 			class: "tolerations: [{key: pool, operator: Exists}]",
 			want:  []string{"web note PendingAnyway"},
 		},
