@@ -122,12 +122,8 @@ func TestWorkloads_LongAnnotationFitsThePage(t *testing.T) {
 	}
 	at, tab := startUI(t, "--snapshot", file), openTab(t, screens[0])
 	base, _, _ := strings.Cut(at, "/?")
-	var overflow int
 	do(t, tab, chromedp.Navigate(at))
 	do(t, tab, chromedp.Navigate(base+"/applications"))
 	assertShows(t, tab, "the list", long)
-	do(t, tab, chromedp.Evaluate("document.documentElement.scrollWidth - window.innerWidth", &overflow))
-	if overflow > 0 {
-		t.Errorf("the page is %d pixels wider than the window", overflow)
-	}
+	assertAccessible(t, tab, screens[0], "/applications")
 }
