@@ -171,7 +171,7 @@ type applicationView struct {
 }
 
 func queryApplication(r *http.Request) (query, error) {
-	q := query{Request: newRequest("workloads", releases.Run, releases.Options{Name: r.PathValue("name")})}
+	q := query{Request: newRequest("workloads", releases.Run, releases.Options{Name: "helmrelease/" + r.PathValue("name")})}
 	q.Namespace = r.PathValue("namespace")
 	return q, nil
 }

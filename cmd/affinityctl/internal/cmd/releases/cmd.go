@@ -64,7 +64,7 @@ cluster could not be read.`,
 	o.AddObjectSearchFlag(cmd, func(args []string) (source.ObjectRef, bool) {
 		object, _ := cmdutil.ObjectArg(args) // run reports invalid arguments
 		name := releaseName(object)
-		return source.ObjectRef{Kind: "helmrelease", Name: name}, name != "" && !namesWorkload(name)
+		return source.ObjectRef{Kind: "helmrelease", Name: name}, name != "" && !namesWorkload(object)
 	})
 	return cmd
 }

@@ -32,7 +32,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	name := releaseName(o.Name)
 	var workload source.ObjectRef
-	if namesWorkload(name) {
+	if namesWorkload(o.Name) {
 		var err error
 		if workload, err = source.ParseObjectRef(name); err != nil {
 			return nil, err
@@ -52,7 +52,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	trace := func(s *audit.Standing) *lineagecmd.Report {
 		return lineagecmd.NewReport(loaded.Lineage(ctx, loaded.Evaluator, s))
 	}
-	if namesWorkload(name) {
+	if namesWorkload(o.Name) {
 		return all.workloadDetail(workload, trace)
 	}
 	found, ok := all.detail(all.Namespace, strings.TrimPrefix(name, NoRelease), trace)
@@ -70,5 +70,5 @@ func releaseName(arg string) string {
 	return source.TrimKind(arg, "helmrelease", "helmreleases", "hr", "helmrelease."+lineage.HelmRelease.Group)
 }
 
-// namesWorkload reports whether a result of releaseName is the KIND/NAME of a workload.
-func namesWorkload(name string) bool { return strings.Contains(name, "/") }
+// namesWorkload reports whether an argument is the KIND/NAME of a workload.
+func namesWorkload(arg string) bool { return strings.Contains(arg, "/") && releaseName(arg) == arg }
