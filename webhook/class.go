@@ -15,7 +15,7 @@ var (
 	errNotClass   = errors.New("this path handles only CREATE, UPDATE and DELETE of affinityclasses")
 )
 
-// ValidateClass returns a handler that warns about an AffinityClass that matches no node, and
+// ValidateClass returns a handler that warns about an AffinityClass whose Pods would stay Pending, and
 // denies the deletion of one that a release, Tenant or Namespace uses. Workloads that use it cause
 // only a warning, because anyone who can annotate a Pod could otherwise block the deletion.
 func ValidateClass(config Config) http.Handler {

@@ -15,7 +15,7 @@ const deploymentReview = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionR
 "spec":{"template":{"spec":{%s}}}}}}`
 
 func TestValidateWorkload_OnlyWarns(t *testing.T) {
-	const warning = `Deployment shop/web (Postgres web): it lacks nodeSelector zone=dc1 of class "dc1"; have an admin set the annotation affinity.cozystack.io/delivery=pod on HelmRelease web`
+	const warning = `Deployment shop/web (Postgres web): it lacks nodeSelector zone=dc1 of class "dc1"; as an admin, set the annotation affinity.cozystack.io/delivery=pod on HelmRelease web`
 	for _, tt := range []struct {
 		name, spec string
 		mode       policy.Mode

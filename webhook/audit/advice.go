@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -52,6 +53,9 @@ func (s *Standing) Advice() Advice {
 	if p := record.problem(VolumeOutsideClass); p != nil && (s.Reason == review.ContractBroken || s.Reason == review.FenceBroken) {
 		return Advice{advice.Problem + ", and " + p.Problem, p.Fixes}
 	}
+	if p := record.problem(ForeignPod); p != nil && violatesClass(s.evaluation.verdict.Kind, s.Reason) && p.Fixes[0].Kind != fix.Recreate {
+		return Advice{advice.Problem, p.Fixes} // a denial does not take its running Pods off the reserved nodes
+	}
 	advice.Fixes = slices.Clone(advice.Fixes)
 	for i, f := range advice.Fixes {
 		if s.subject.request.Stored && !s.Gated && f.Patch != "" && f.Object == s.Object.fixObject() {
@@ -92,29 +96,34 @@ func (s *Standing) outsideAdvice() Advice {
 	if p := record.problem(VolumeOutsideClass, PendingInClass, NoNodeInClass, MayStayPending); p != nil {
 		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", p.Fixes}
 	}
+	if p := record.problem(WouldPreempt); p != nil {
+		return Advice{problem + "; do not delete it yet, because a replacement would evict other Pods", p.Fixes}
+	}
+	if at := slices.IndexFunc(record.Standings, func(st *Standing) bool { return st.isPod() && st.isUnschedulable() && !st.Outdated }); at >= 0 {
+		pending := record.Standings[at]
+		return advise(fmt.Sprintf("%s; a restart would not help, because the new Pod %s is Pending", problem, pending.Object.Name), pending.previewFix())
+	}
 	return advise(problem, record.recreate(func(st *Standing) bool { return st.Outside || st.Outdated }))
 }
 
 // Advice returns the most urgent problem of the workload and its fixes.
 func (r *WorkloadRecord) Advice() Advice {
-	if r.Worst != nil && r.Worst.isRefused() {
-		return r.Worst.Advice()
-	}
-	withSeverity := func(severity Severity) int {
-		return slices.IndexFunc(r.Problems, func(p *Problem) bool { return p.Severity == severity })
-	}
-	if at := withSeverity(SeverityProblem); at >= 0 {
-		return r.Problems[at].Advice
-	}
-	for _, st := range r.Standings {
-		if st.Message != "" && st.Reason != review.Gated || st.Outside && st.Reason != "" && st.Reason != review.Exempt {
-			return st.Advice()
+	// A problem of its release is not among the Findings.
+	var worst *Problem
+	for _, p := range slices.Concat(r.Findings, r.Problems) {
+		if worst == nil || p.Severity.rank() > worst.Severity.rank() {
+			worst = p
 		}
 	}
-	if len(r.Problems) > 0 {
-		return r.Problems[max(0, withSeverity(SeverityWarning))].Advice
+	if worst == nil || worst.Severity == SeverityNote {
+		if at := slices.IndexFunc(r.Standings, func(st *Standing) bool { return st.Message != "" && st.Reason != review.Gated }); at >= 0 {
+			return r.Standings[at].Advice() // its verdict is unknown
+		}
 	}
-	return Advice{}
+	if worst == nil {
+		return Advice{}
+	}
+	return worst.Advice
 }
 
 // problem returns the workload's first finding that has one of the reasons, or nil.

@@ -39,8 +39,17 @@ func (r *WorkloadRecord) target() fixbuilder.Workload {
 	return w
 }
 
+// needsDecision reports whether a kind of fix gives up something that the admin or the workload's author
+// asked for.
+func needsDecision(kind fix.Kind) bool {
+	return kind == fix.RemoveConstraint || kind == fix.RelaxSpread || kind == fix.ChooseClass
+}
+
 // withCommand adds the command that applies a fix's patch, if the workload can be changed in place.
 func (r *WorkloadRecord) withCommand(f fix.Fix) fix.Fix {
+	if needsDecision(f.Kind) {
+		return f
+	}
 	if r.unsaved && f.Object == r.Object.fixObject() && f.Patch != "" {
 		f.Command = ""
 		return f
@@ -103,6 +112,50 @@ func (r *WorkloadRecord) recreate(selects func(*Standing) bool) fix.Fix {
 		f.Text, f.Command = "delete the Pod", r.deleteCommand(selects)
 	}
 	return f
+}
+
+// previewFix returns the fix that shows what rejects each node for a Pod or template.
+func (s *Standing) previewFix() fix.Fix {
+	f := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText}
+	if o := s.Object.fixObject(); s.Workload.unsaved {
+		f.Text += " with affinityctl preview -f FILE --explain"
+	} else if o.Kubectl("get") != "" { // the names are safe to paste
+		resource := strings.ToLower(o.Kind)
+		if strings.Contains(o.Group, ".") {
+			resource += "." + o.Group
+		}
+		f.Command = fmt.Sprintf("affinityctl preview -n %s %s/%s --explain", o.Namespace, resource, o.Name)
+	}
+	return f
+}
+
+// intruderFixes returns the fixes for a workload that runs on nodes which are reserved for others, and whose
+// new Pods could too. The first takes it off those nodes and has the reservation enforced. fixes are those of
+// its verdict.
+func (r *WorkloadRecord) intruderFixes(fixes []fix.Fix, enforced bool) []fix.Fix {
+	first, w := r.withCommand(fixes[0]), r.target()
+	needsNodes := first.Kind == fix.AllowClass || first.Kind == fix.SeparateNamespace
+	switch t := r.template(); {
+	case needsNodes:
+		first = fix.Fix{Kind: fix.RemoveWorkload, Actor: fix.Admin, Object: w.Object, Text: fmt.Sprintf("delete %s %s, which can run only on those nodes", w.Kind, w.Name)}
+		if w.Deployer != "" {
+			first.Text += ", through its " + w.Deployer
+		} else {
+			first.Command = w.Kubectl("delete --cascade=foreground")
+		}
+	case w.Kind == state.Pod.Kind:
+		first.Text += ", and create the Pod again"
+	case !enforced && t != nil && t.subject.templates.status.RollsOut:
+		first.Command = fixbuilder.Sequence(first.Command, w.Kubectl("rollout status --timeout=10m"))
+	}
+	if !needsNodes {
+		fixes = fixes[1:]
+	}
+	if !enforced {
+		govern := governFix(w.Namespace, false)
+		first.Actor, first.Text, first.Command = fix.Admin, first.Text+"; then "+govern.Text, fixbuilder.Sequence(first.Command, govern.Command)
+	}
+	return append([]fix.Fix{first}, fixes...)
 }
 
 // changingLabels differ between the revisions of a workload, so an exemption must not select by them.

@@ -18,12 +18,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
 // This file finds the change that lets Pending Pods run. A change to a workload is offered only if the
-// changed Pods pass admission and the scheduler's filters.
+// changed Pods pass admission and the scheduler's filters. One that gives up a constraint or a class is left
+// to a person.
 
-// maxTrials limits the changes that are tried for one workload.
+// maxTrials limits the changes of one kind that are tried for one workload.
 const maxTrials = 16
 
 // fixSearch holds the state of the search for one workload.
@@ -33,7 +36,6 @@ type fixSearch struct {
 	failed *Standing // the Pod or template that finds no node
 	source *Standing // the template to change, or else the Pod
 	limit  nodeLimit
-	trials int
 }
 
 // pendingFixes returns the best change for a Pod or template that finds no node. If it needs a person,
@@ -43,32 +45,38 @@ func (s *scan) pendingFixes(ctx context.Context, st *Standing, c *Cause, fallbac
 	if f.source == nil {
 		f.source = st
 	}
+	if fallback[0].Kind == fix.Inspect {
+		return []fix.Fix{st.previewFix()}
+	}
 	if f.source.subject.needs == nil || s.scanner.state.Unread("", state.Node) != nil || st.unfit == nil && c.Kind != CauseVolume {
 		return fallback
 	}
 	var found []fix.Fix
 	switch c.Kind {
 	case CauseRollout:
-		found = f.allowUnavailable(ctx)
+		found = slices.Concat(f.allowUnavailable(ctx), f.relaxInjectedSpread(ctx))
 	case CauseTaint:
 		found = f.tolerate(ctx, c.Term)
 	case CauseCordon:
 		found = f.uncordon()
 	case CauseSpread:
 		found = f.relaxSpread(ctx, c.Term)
-	case CauseVolume, CauseResource:
-		found = f.nameClass(ctx)
+	case CauseAntiAffinity:
+		found = f.relaxInjectedSpread(ctx)
+	case CauseVolume:
+		found = slices.Concat(f.relaxInjectedSpread(ctx), f.otherClass(ctx))
+	case CauseResource:
+		found = f.otherClass(ctx)
 	case CauseSelector:
 		// The author chose the constraint, so it outranks a class that is only a default.
 		if f.ownPod().Annotations[policy.ClassAnnotation] == "" && !f.ownerNamesClass() {
-			found = f.nameClass(ctx)
-		}
-		if found == nil {
-			found = f.removeConstraint(ctx)
+			found = slices.Concat(f.otherClass(ctx), f.removeConstraint(ctx))
+		} else {
+			found = slices.Concat(f.removeConstraint(ctx), f.otherClass(ctx))
 		}
 	}
-	if found == nil {
-		return fallback
+	if len(found) == 0 || needsDecision(found[0].Kind) {
+		return slices.Concat(found, fallback)
 	}
 	return found
 }
@@ -87,9 +95,6 @@ func (f *fixSearch) ownerNamesClass() bool {
 
 // runs reports whether all replicas would be admitted and scheduled if they were created like pod.
 func (f *fixSearch) runs(ctx context.Context, pod *corev1.Pod) bool {
-	if f.trials++; f.trials > maxTrials {
-		return false
-	}
 	request := *f.source.evaluation.request
 	spec := &request.Pod.Spec
 	request.Pod.Metadata.Annotations, spec.SchedulingGates = pod.Annotations, nil
@@ -134,7 +139,8 @@ func (f *fixSearch) allowUnavailable(ctx context.Context) []fix.Fix {
 	}
 	const field = "spec.strategy.rollingUpdate.maxUnavailable"
 	return []fix.Fix{f.record.withCommand(fix.Fix{
-		Kind: fix.Correct, Actor: fix.User, Text: "set " + field + " to 1", Object: f.record.Object.fixObject(), Field: field, Patch: fix.MergePatch(map[string]any{field: 1}),
+		Kind: fix.Correct, Actor: fix.User, Text: "set " + field + " to 1, so that an old Pod stops first",
+		Object: f.record.Object.fixObject(), Field: field, Patch: fix.MergePatch(map[string]any{field: 1}),
 	})}
 }
 
@@ -288,11 +294,27 @@ func (f *fixSearch) relaxSpread(ctx context.Context, key string) []fix.Fix {
 	}
 	relaxed.WhenUnsatisfiable, relaxed.MinDomains = corev1.ScheduleAnyway, nil
 	pod.Spec.TopologySpreadConstraints = append(others, relaxed)
-	return f.edit(ctx, fix.RelaxSpread, "set that spread to ScheduleAnyway", pod)
+	return f.edit(ctx, fix.RelaxSpread, "if its Pods need not be spread over "+key+", set that spread to ScheduleAnyway", pod)
+}
+
+// relaxInjectedSpread is like relaxSpread for a hard spread of the class. It can rule out the nodes that another
+// Pod's anti-affinity or the free volumes leave.
+func (f *fixSearch) relaxInjectedSpread(ctx context.Context) []fix.Fix {
+	injection := f.failed.evaluation.next.Facts.Injection
+	if injection == nil {
+		return nil
+	}
+	for _, c := range injection.TopologySpread {
+		if c.WhenUnsatisfiable == corev1.DoNotSchedule {
+			return f.relaxSpread(ctx, c.TopologyKey)
+		}
+	}
+	return nil
 }
 
 // removeConstraint removes the nodeSelector pairs that no node of the class has, or else one other
-// constraint. It leaves those of a queued workload, because Kueue may have written them.
+// constraint, but none on the platform. It leaves those of a queued workload, because Kueue may have
+// written them.
 func (f *fixSearch) removeConstraint(ctx context.Context) []fix.Fix {
 	if f.record.Owner != nil && f.record.Owner.Labels["kueue.x-k8s.io/queue-name"] != "" {
 		return []fix.Fix{{Kind: fix.ChangeQueue, Actor: fix.User, Text: "use a queue whose flavors have nodes in its class"}}
@@ -306,65 +328,108 @@ func (f *fixSearch) removeConstraint(ctx context.Context) []fix.Fix {
 	})
 	candidates := [][]string{unmatched}
 	if len(unmatched) == 0 {
-		candidates = slices.Collect(slices.Chunk(keys[:min(len(keys), maxTrials/2)], 1))
+		candidates = slices.Collect(slices.Chunk(keys[:min(len(keys), maxTrials)], 1))
 	}
 	for _, removed := range candidates {
+		if slices.ContainsFunc(removed, fixbuilder.IsPlatformLabel) {
+			continue
+		}
 		pod := f.ownPod()
 		for _, key := range removed {
 			delete(pod.Spec.NodeSelector, key)
 		}
-		if found := f.edit(ctx, fix.RemoveConstraint, "remove "+strings.Join(removed, ", ")+" from its nodeSelector", pod); found != nil {
+		text := "if it can run without such a node, remove " + strings.Join(removed, ", ") + " from its nodeSelector"
+		if found := f.edit(ctx, fix.RemoveConstraint, text, pod); found != nil {
 			return found
 		}
 	}
-	if requiredNodeAffinity(own) == nil {
+	required := requiredNodeAffinity(own)
+	if required == nil || slices.ContainsFunc(required.NodeSelectorTerms, requiresPlatform) {
 		return nil
 	}
 	own.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
-	return f.edit(ctx, fix.RemoveConstraint, "remove its required node affinity", own)
+	return f.edit(ctx, fix.RemoveConstraint, "if it can run without such a node, remove its required node affinity", own)
 }
 
-// nameClass names another class that the namespace may use. Classes without tolerations come first,
-// because tainted nodes are usually scarce. A release's class also applies to its other workloads, so
-// it is left to a person.
-func (f *fixSearch) nameClass(ctx context.Context) []fix.Fix {
+func requiresPlatform(term corev1.NodeSelectorTerm) bool {
+	return slices.ContainsFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return fixbuilder.IsPlatformLabel(r.Key) })
+}
+
+// otherClass finds the other classes in which the Pods would run. It chooses one only if the namespace's
+// allow-list leaves no other. A release's class also applies to its other workloads, so it is left alone.
+func (f *fixSearch) otherClass(ctx context.Context) []fix.Fix {
 	if f.limit.isEmpty() || f.record.Release != nil && policy.OfRelease(f.record.Release).Class != "" {
 		return nil
 	}
 	policies := f.scanner.state.Policy()
 	tenancy := policies.Tenancy(f.record.Object.Namespace)
-	var classes []*affinityclass.Class
-	for _, name := range policies.Names() {
-		if class, err := policies.Class(name); err == nil && tenancy.Allows(name) && !class.Terminating() && !slices.Contains(f.record.Classes, name) {
-			classes = append(classes, class)
+	others := slices.DeleteFunc(classref.Usable(tenancy, policies), func(class *affinityclass.Class) bool { return slices.Contains(f.record.Classes, class.Name()) })
+	var names []string
+	var found []fix.Fix
+	for _, class := range others[:min(len(others), maxTrials)] {
+		if fixes := f.nameClass(ctx, class); fixes != nil {
+			names, found = append(names, class.Name()), fixes
 		}
 	}
-	slices.SortStableFunc(classes, func(a, b *affinityclass.Class) int {
-		return len(a.Scheduling().Tolerations) - len(b.Scheduling().Tolerations)
-	})
-	for _, class := range classes {
-		pod, text := f.ownPod(), fmt.Sprintf("use class %q", class.Name())
-		onOwner := pod.Annotations[policy.ClassAnnotation] == "" && f.record.Object.Kind != state.Pod.Kind
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name())
-		if !f.injects() {
-			for _, old := range f.limit.classes {
-				removeClass(pod, old, true)
-			}
-			added, err := affinityclass.Inject(pod, class)
-			if err != nil {
-				continue
-			}
-			if added != nil {
-				(&affinityclass.Injection{NodeSelector: added.NodeSelector, NodeAffinity: added.NodeAffinity, Tolerations: added.Tolerations}).Apply(pod)
-				text, onOwner = text+" and select its nodes", false
-			}
+	onlyChoice := len(names) == 1 && tenancy.Restricted && len(others) <= maxTrials
+	if len(names) == 0 || onlyChoice {
+		return found
+	}
+	w := f.record.target()
+	choice := w.ChooseClass(w.NameClass(names[0], f.ownPod().Annotations[policy.ClassAnnotation] != "", false), names)
+	choice.Text = fmt.Sprintf("if it may leave %s, %s", f.limit, choice.Text)
+	if !f.injects() {
+		choice.Text += "; also select the nodes of that class"
+	}
+	return []fix.Fix{choice}
+}
+
+// nameClass returns the fix that moves the workload to a class, if its Pods would run there.
+func (f *fixSearch) nameClass(ctx context.Context, class *affinityclass.Class) []fix.Fix {
+	pod, text := f.ownPod(), fmt.Sprintf("use class %q", class.Name())
+	onOwner := pod.Annotations[policy.ClassAnnotation] == "" && f.record.Object.Kind != state.Pod.Kind
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name())
+	if !f.injects() {
+		platform := platformOf(pod)
+		for _, old := range f.limit.classes {
+			removeClass(pod, old, true)
 		}
-		switch found := f.edit(ctx, fix.NameClass, text, pod); {
-		case found != nil && onOwner: // this restarts no running Pod
-			return []fix.Fix{f.record.thenReplacePending(f.record.target().NameClass(class.Name(), false, f.ownerNamesClass()))}
-		case found != nil:
-			return found
+		added, err := affinityclass.Inject(pod, class)
+		if err != nil {
+			return nil
+		}
+		if added != nil {
+			(&affinityclass.Injection{NodeSelector: added.NodeSelector, NodeAffinity: added.NodeAffinity, Tolerations: added.Tolerations}).Apply(pod)
+			text, onOwner = text+" and select its nodes", false
+		}
+		// The old class may select the platform too, so that constraint may be the author's own.
+		after := platformOf(pod)
+		if slices.ContainsFunc(platform, func(constraint string) bool { return !slices.Contains(after, constraint) }) {
+			return nil
 		}
 	}
-	return nil
+	found := f.edit(ctx, fix.NameClass, text, pod)
+	if found != nil && onOwner { // this restarts no running Pod
+		return []fix.Fix{f.record.thenReplacePending(f.record.target().NameClass(class.Name(), false, f.ownerNamesClass()))}
+	}
+	return found
+}
+
+// platformOf returns the node constraints of a Pod on its platform, as text.
+func platformOf(pod *corev1.Pod) (constraints []string) {
+	for key, value := range pod.Spec.NodeSelector {
+		if fixbuilder.IsPlatformLabel(key) {
+			constraints = append(constraints, key+"="+value)
+		}
+	}
+	if required := requiredNodeAffinity(pod); required != nil {
+		for _, term := range required.NodeSelectorTerms {
+			for _, r := range term.MatchExpressions {
+				if fixbuilder.IsPlatformLabel(r.Key) {
+					constraints = append(constraints, r.String())
+				}
+			}
+		}
+	}
+	return constraints
 }

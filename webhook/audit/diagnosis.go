@@ -260,11 +260,11 @@ func (d *Diagnosis) addForeign(pod *Pod, v *review.Verdict, name string) {
 		fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod"})
 	class, _ := d.state.Policy().Class(name) // reservedFor has found it
 	switch taint := TaintFix(class, []*corev1.Node{nodeNamed(d.state, pod.Node)}); {
+	case len(v.Fixes) > 0 && v.Fixes[0].Kind != fix.TaintNodes:
+		advice.Fixes = v.Fixes
 	case taint.Command != "":
 		taint.Text += ", and then recreate the Pod"
 		advice.Fixes[0] = taint
-	case len(v.Fixes) > 0:
-		advice.Fixes = v.Fixes
 	}
 	d.add(groupOf(pod.Namespace, v), ForeignPod, advice, pod.object()).Details = []string{advice.Problem}
 }

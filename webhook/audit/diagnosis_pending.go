@@ -112,7 +112,10 @@ func ownConstraints(pod *corev1.Pod) string {
 	return bounded.Shorten(cmp.Or(strings.Join(parts, " and "), "combination of classes"), 256)
 }
 
-const uncordonText = "uncordon one once its maintenance is over"
+const (
+	uncordonText = "uncordon one once its maintenance is over"
+	previewText  = "see what rejects each node"
+)
 
 var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data to a volume inside the class"}
 
@@ -149,7 +152,7 @@ func describeCause(c *Cause, limit nodeLimit) Advice {
 		return advise(fmt.Sprintf("no node in %s has the %s that it requests", limit, c.Term), addNodes("add such a node to the class"))
 	}
 	return advise(fmt.Sprintf("no node in %s fits (%s)", limit, c.Detail),
-		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "see what rejects each node with affinityctl preview --explain"})
+		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText})
 }
 
 // addCause records a finding about Pods that find no node. effect starts the message.

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -97,6 +98,9 @@ func (s *scan) fixesFor(ctx context.Context, p *Problem, st *Standing) []fix.Fix
 		return st.evaluation.verdict.Fixes
 	case p.Reason == ForeignPod && p.Fixes[0].Kind == fix.Recreate:
 		return []fix.Fix{record.recreate(func(*Standing) bool { return true })}
+	case p.Reason == ForeignPod && p.Fixes[0].Kind != fix.TaintNodes:
+		settings, _ := s.scanner.state.Policy().Namespace(record.Object.Namespace)
+		return record.intruderFixes(p.Fixes, settings.Mode == policy.Deny || s.scanner.Adopting)
 	case p.Reason == NotSpread:
 		return p.Fixes
 	case p.Reason != JobBlocked && p.Fixes[0].Kind == fix.Recreate && record.Object.Kind != state.Pod.Kind:

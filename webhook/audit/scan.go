@@ -56,6 +56,7 @@ func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error
 		s.diagnosis.AddRelease(ctx, release, sc.isListed(targetNamespace(release)))
 	}
 	s.diagnosis.addUnlistedReleases(ctx)
+	s.addDeniedOwners()
 	s.conclude()
 	return s.Scan, ctx.Err()
 }

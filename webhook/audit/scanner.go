@@ -183,8 +183,8 @@ func (sc *Scanner) AddHeld(held *feed.CachedObject) error {
 	return err
 }
 
-// LacksPods reports whether some added workload is missing Pods or has gated ones. Only then does
-// AddDenial have an effect.
+// LacksPods reports whether some added workload is missing Pods or has gated ones. Only then does a
+// controller's Event have an effect in AddDenial.
 func (sc *Scanner) LacksPods() bool {
 	return slices.ContainsFunc(sc.subjects, func(s *subject) bool {
 		return s.templates != nil && s.templates.status.Missing > 0 || isGated(s.request)

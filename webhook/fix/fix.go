@@ -2,8 +2,8 @@
 // CLI's own findings carry the same type, so every message and report offers the same advice.
 package fix
 
-// Fix is one change that resolves a problem. It has a Command or a Field, unless it needs a person's
-// decision, such as moving data.
+// Fix is one change that resolves a problem. A change that needs a person's decision has no Command. That
+// includes giving up a constraint of the workload, choosing among classes, and granting a class.
 type Fix struct {
 	Kind  Kind  `json:"kind"`
 	Actor Actor `json:"actor"`
@@ -35,10 +35,10 @@ const (
 	Admin Actor = "admin" // anyone who may edit namespaces, nodes, classes, exemptions or the chart
 )
 
-// Instruction returns Text, addressed to the owner of the workload.
+// Instruction returns Text, and says if the change needs an admin. The reader may or may not be one.
 func (f Fix) Instruction() string {
 	if f.Actor == Admin {
-		return "have an admin " + f.Text
+		return "as an admin, " + f.Text
 	}
 	return f.Text
 }

@@ -10,9 +10,7 @@ const (
 	EnableInjection  Kind = "EnableInjection"  // give the namespace the inject label
 	DeliverToPods    Kind = "DeliverToPods"    // have a HelmRelease's class injected into its Pods
 	AddConstraints   Kind = "AddConstraints"   // add node constraints and tolerations to the workload
-	RemoveConstraint Kind = "RemoveConstraint" // remove a node constraint of the workload
 	RemoveToleration Kind = "RemoveToleration" // remove the tolerations that reach reserved nodes
-	AllowClass       Kind = "AllowClass"       // add a class to an existing allow-list
 	Recreate         Kind = "Recreate"         // delete a Pod or restart a workload, so that it is injected again
 	TaintNodes       Kind = "TaintNodes"       // give the nodes of an exclusive class its taints
 	CorrectKey       Kind = "CorrectKey"       // replace or remove a label or annotation that has no effect
@@ -20,6 +18,9 @@ const (
 
 // The kinds that need a person.
 const (
+	ChooseClass       Kind = "ChooseClass"       // choose among the classes that Text lists
+	RemoveConstraint  Kind = "RemoveConstraint"  // give up a node constraint of the workload; it may have a Patch
+	AllowClass        Kind = "AllowClass"        // add a class to an existing allow-list
 	Correct           Kind = "Correct"           // correct a value or an object that the problem names
 	Retry             Kind = "Retry"             // send the request again later
 	CreateClass       Kind = "CreateClass"       // choose the nodes of a missing class
@@ -33,13 +34,14 @@ const (
 const (
 	AddToleration   Kind = "AddToleration"   // add tolerations to the workload
 	TolerateInClass Kind = "TolerateInClass" // add tolerations to a class that is injected
-	RelaxSpread     Kind = "RelaxSpread"     // make a topology spread of the workload a preference
+	RemoveWorkload  Kind = "RemoveWorkload"  // delete a workload that needs nodes which are reserved for others
 	Uncordon        Kind = "Uncordon"        // uncordon a node of the class
 	Govern          Kind = "Govern"          // have the policy enforced in a namespace
 )
 
 // The kinds of a scan that need a person.
 const (
+	RelaxSpread        Kind = "RelaxSpread"        // make a topology spread of the workload a preference; it may have a Patch
 	AddNodes           Kind = "AddNodes"           // add, label, repair or free up nodes
 	MoveData           Kind = "MoveData"           // move a volume's data into the class
 	Inspect            Kind = "Inspect"            // find out what could not be determined

@@ -38,10 +38,13 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 	case stored != nil && (managedElsewhere || !inject.TemplateCanChange(req, before, old)):
 		m.Patch = inject.Restore(&req.Pod, stored)
 	default:
+		// Without a manifest, the update may be a replacement whose author has written those constraints.
+		if stored != nil && req.Manifest != nil {
+			m.Patch = inject.RecoverRecord(&req.Pod, stored)
+		}
 		d, plan := planInjection(r.pods.Begin(ctx, namespace), req)
-		var result inject.TemplateResult
-		m.Patch, result = inject.TemplatePatch(d, &plan, stored)
-		m.Warnings = advise.TemplateWarnings(d, &plan, result)
+		ops, result := inject.TemplatePatch(d, &plan, stored)
+		m.Patch, m.Warnings = append(m.Patch, ops...), advise.TemplateWarnings(d, &plan, result)
 	}
 	for i := range m.Patch {
 		m.Patch[i].Path = "/spec/template" + m.Patch[i].Path

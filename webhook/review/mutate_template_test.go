@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
@@ -91,5 +92,32 @@ func TestMutateTemplate_SkipsJobsOfOtherControllers(t *testing.T) {
 	remote := mutate(strings.Replace(local, batchv1.JobControllerName, "kueue.x-k8s.io/multikueue", 1))
 	if template := fromYAML[batchv1.Job](t, remote).Spec.Template; len(template.Spec.NodeSelector)+len(template.Annotations) > 0 {
 		t.Errorf("a Job of MultiKueue is injected: %s", remote)
+	}
+}
+
+func TestMutateTemplate_RecoversARecordThatAnApplyDeleted(t *testing.T) {
+	r := zoneReviewer(t)
+	stored := injectedDaemonSet(t, r, "a", nodeConstraints{})
+	next := *stored
+	next.class, next.template.Annotations = "b-or-c", nil
+	mutateDaemonSet(t, r, &next, stored)
+	if !slices.Equal(allowedNodes(next.template.Spec), next.wantedNodes()) {
+		t.Errorf("after a class change, the template is %s", toJSON(t, next.template))
+	}
+}
+
+func TestMutateTemplate_ReplacesTheInjectionOfAnExportedManifest(t *testing.T) {
+	r := zoneReviewer(t)
+	exported := injectedDaemonSet(t, r, "a", nodeConstraints{})
+	exported.class = "b-or-c"
+	set := fromYAML[appsv1.DaemonSet](t, string(exported.daemonSet(t)))
+	set.Annotations[corev1.LastAppliedConfigAnnotation] = toJSON(t, appsv1.DaemonSet{Spec: set.Spec})
+	mutation, err := r.MutateTemplate(t.Context(), "shop", "apps", []byte(toJSON(t, set)), nil, time.Time{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fromYAML[appsv1.DaemonSet](t, apply(t, toJSON(t, set), mutation.Patch)).Spec.Template
+	if !slices.Equal(allowedNodes(got.Spec), exported.wantedNodes()) {
+		t.Errorf("the template is %s", toJSON(t, got))
 	}
 }

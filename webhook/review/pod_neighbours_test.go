@@ -159,7 +159,7 @@ func TestNeighbours_Verdicts(t *testing.T) {
 		{name: "a list that fails gives Unknown", value: withWeb, state: placedAt{cached: nodes, err: errors.New("etcd is unavailable")},
 			reason: review.NeighboursUnreadable, message: templateError + "could not be read now; try again", lists: 1},
 		{name: "a list that is forbidden names the role", value: withWeb, state: placedAt{cached: nodes, err: forbidden},
-			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; have an admin restore the webhook's ClusterRole", lists: 1},
+			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; as an admin, restore the webhook's ClusterRole", lists: 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -134,7 +134,7 @@ func TestPod_Verdicts(t *testing.T) {
 			review.NotGoverned, review.NoClass, 0, ""},
 		{"a class that does not exist may still be made", func(w *world, _ *review.Request) { w.classes, w.liveClasses = policy.New(), policy.New() },
 			review.Denied, review.ClassNotFound, 409,
-			`Pod shop/web-7c-* (Postgres web): AffinityClass "dc1" not found; have an admin create it`},
+			`Pod shop/web-7c-* (Postgres web): AffinityClass "dc1" not found; as an admin, create it`},
 		{"a label that is no name of a class is malformed", func(w *world, _ *review.Request) { w.cached["HelmRelease/web"] = release("web", "Dc_1") },
 			review.Denied, review.ClassMalformed, 400, ""},
 		{"a class stored without a selector holds nothing", func(w *world, _ *review.Request) {
@@ -158,7 +158,7 @@ func TestPod_Verdicts(t *testing.T) {
 			"Pod shop/web-7c-*: its owner, a ReplicaSet.apps, could not be read now; try again"},
 		{"a forbidden kind names the role to extend", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrForbidden },
 			review.Unknown, review.OwnerForbidden, 403,
-			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; have an admin add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"},
+			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; as an admin, add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"},
 		{"a kind nobody serves is lasting too", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrNoKind },
 			review.Unknown, review.OwnerForbidden, 403,
 			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps is not served by this cluster; remove the owner reference"},

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decide"
@@ -175,22 +176,25 @@ func (a *adviser) explainUnusable(name string) (string, []fix.Fix) {
 		return fmt.Sprintf("its %s is reserved for the namespaces whose allow-list names it", a.className(name)), []fix.Fix{grant}
 	}
 	problem := fmt.Sprintf("it names class %q, but %s", message.Quoted(name), a.allowedText())
-	class, fits := a.chooseClass(name)
+	if nearest := classref.Nearest(name, a.Tenancy, a.Policy); nearest != nil {
+		return problem, a.moveFixes(nearest, name)
+	}
+	suitable, fits := a.suitableClasses()
 	if !fits {
 		return problem, []fix.Fix{grant}
 	}
-	misspelled := classref.Nearest(name, a.Tenancy, a.Policy) != nil
-	if !a.isLarge() && !misspelled && avoidsAny(a.unpinned.Spec.Constraints, []*affinityclass.Class{class}) {
-		return problem, append([]fix.Fix{grant}, a.moveFixes(class, name)...) // its own constraints show that it means that class
+	if !a.isLarge() && avoidsAny(a.unpinned.Spec.Constraints, suitable[:1]) {
+		return problem, append([]fix.Fix{grant}, a.classFixes(suitable, name)...) // its own constraints show that it means that class
 	}
-	return problem, append(a.moveFixes(class, name), grant)
+	return problem, append(a.classFixes(suitable, name), grant)
 }
 
 // explainContradiction explains classes that have no node in common.
 func (a *adviser) explainContradiction() (string, []fix.Fix) {
 	first, last := a.Compiled[0], a.Compiled[len(a.Compiled)-1].Name()
 	if len(a.Compiled) == 2 && a.Classes.Origins[first.Name()] == gather.FromRelease && a.Classes.Origins[last] != gather.FromRelease {
-		return fmt.Sprintf("its class %q has no node in common with class %q of its release", last, first.Name()), a.moveFixes(first, last)
+		return fmt.Sprintf("its class %q has no node in common with class %q of its release", last, first.Name()),
+			[]fix.Fix{a.chooseFix(a.Compiled[:1], last)}
 	}
 	return "its owners have classes with no node in common: " + strings.Join(a.Classes.Names, ", "),
 		verdict.ByUser("give the owners the same class, or keep only one owner reference")
@@ -254,6 +258,9 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 		return "it tolerates the taint of " + reservedNodes(intrusions[0].Class), fixes
 	case needsEdit, a.isPerNode() && !a.isDaemonSet():
 		return problem, fixes
+	case injects && a.isDaemonSet() && a.keepsOtherClass(class):
+		return fmt.Sprintf("it keeps the constraints of an earlier class, because %s was not injected", a.className(class.Name())),
+			verdict.ByUser("remove any constraint that conflicts with the class from its manifest, and apply that again")
 	case a.Injects && a.Kind == gather.GateRemoval, injects && a.isDaemonSet():
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case a.Injects && a.isDaemonSet():
@@ -311,12 +318,12 @@ func (a *adviser) explainConflict(e *podEdit, with string, fixes []fix.Fix) (str
 // explainFence explains why a Pod without a class can leave the allowed classes.
 func (a *adviser) explainFence() (string, []fix.Fix) {
 	problem := "it names no class, and " + a.allowedText()
-	class, _ := a.chooseClass("")
-	if class == nil {
-		return problem, []fix.Fix{{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that it may use"}}
+	suitable, _ := a.suitableClasses()
+	fixes := a.classFixes(suitable, "")
+	if len(suitable) == 0 {
+		return problem, fixes
 	}
-	fixes := a.moveFixes(class, "")
-	if e := a.planEdit([]*affinityclass.Class{class}, true); e.conflict() != "" {
+	if e := a.planEdit(suitable[:1], true); e.conflict() != "" {
 		return a.explainConflict(e, fmt.Sprintf("its namespace, which allows %s", classref.AllowedNames(a.Tenancy)), fixes)
 	}
 	if usable := a.usableClasses(); a.isPerNode() && len(usable) > 1 && decoded.Required(&a.written) == nil {
@@ -348,6 +355,22 @@ func (a *adviser) injectsClasses() bool {
 		return a.Injects && a.namesOwnClass()
 	}
 	return a.Injects && !a.isPerNode()
+}
+
+// injectsNamedClass reports whether injection would apply a class that the workload starts to name.
+func (a *adviser) injectsNamedClass() bool {
+	neverInjected := a.Kind == gather.GateRemoval || a.isPerNode() && !a.isDaemonSet()
+	return a.Injects && !neverInjected
+}
+
+// keepsOtherClass reports whether the Pod was injected with other classes than the given one.
+func (a *adviser) keepsOtherClass(class *affinityclass.Class) bool {
+	return a.Record != nil && len(a.Record.Classes) > 0 && !slices.Contains(a.Record.Classes, class.Name())
+}
+
+// isOfApplication reports whether the Pod belongs to an application, whose chart applies its class.
+func (a *adviser) isOfApplication() bool {
+	return len(a.Owners.Branches) > 0 && lineage.IsApplication(visibleReleases(a.Description)[0])
 }
 
 // namesOwnClass reports whether the workload has a class annotation.

@@ -1,6 +1,7 @@
 package advise
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/go-logr/logr"
@@ -10,59 +11,94 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
-// This file chooses the class that a fix recommends.
+// This file finds the classes that a fix can recommend.
 
 func (a *adviser) usableClasses() []*affinityclass.Class { return classref.Usable(a.Tenancy, a.Policy) }
 
 // maxComparedClasses limits the classes for which the nodes are searched.
 const maxComparedClasses = 16
 
-// chooseClass returns the allowed class that suits the Pod best, or nil if there is none. It reports
-// false if the Pod requests a device that the nodes of no such class have. named is the class that the
-// Pod names in vain, if any.
-func (a *adviser) chooseClass(named string) (best *affinityclass.Class, fits bool) {
-	candidates, nearest := a.usableClasses(), classref.Nearest(named, a.Tenancy, a.Policy)
-	if len(candidates) == 0 {
+// suitableClasses returns the usable classes that suit the Pod's platform, volumes, constraints and devices.
+// Only the platform is essential: another criterion is skipped if no class meets it. It reports false if
+// there is no class, or if the Pod requests a device that the nodes of none have.
+func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) {
+	classes = a.usableClasses()
+	if a.isLarge() || len(classes) > maxComparedClasses {
+		return classes, len(classes) > 0
+	}
+	classes = slices.DeleteFunc(classes, func(class *affinityclass.Class) bool {
+		return a.planEdit([]*affinityclass.Class{class}, true).removesPlatform()
+	})
+	if len(classes) == 0 {
 		return nil, false
 	}
-	candidates = a.reachingVolumes(candidates)
-	asked, ranks := affinityclass.Ask(a.unpinned.Spec.Constraints), map[*affinityclass.Class][]bool{}
-	const compatible = 0
-	for _, class := range candidates {
-		tolerations := class.Scheduling().Tolerations
-		ranks[class] = []bool{
-			compatible: a.isLarge() || !asked.Avoids(class), class == nearest, class.Name() == a.Tenancy.Default,
-			// Tainted nodes are special. This also decides where no node is known, as in a pool that scales from zero.
-			(len(tolerations) > 0) == (len(a.devices()) > 0), !class.HasTerms(),
+	narrow := func(suits func(*affinityclass.Class) bool) (some bool) {
+		left := slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !suits(class) })
+		if len(left) > 0 {
+			classes = left
 		}
+		return len(left) > 0
 	}
-	slices.SortStableFunc(candidates, func(x, y *affinityclass.Class) int { return slices.CompareFunc(ranks[x], ranks[y], trueFirst) })
-	best = candidates[0]
-	if a.isLarge() || len(candidates) == 1 && len(a.devices()) == 0 {
-		return best, true
+	classes = a.reachingVolumes(classes)
+	pod, asked := a.unpinned, affinityclass.Ask(a.unpinned.Spec.Constraints)
+	if !narrow(func(class *affinityclass.Class) bool { return !asked.Avoids(class) }) {
+		pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
 	}
-	for _, class := range candidates[:min(len(candidates), maxComparedClasses)] {
-		if class != best && len(class.ExclusiveTaints()) > 0 && len(a.devices()) == 0 {
-			continue // dedicated nodes are no substitute for a pool that has scaled to zero
-		}
-		pod := a.unpinned
-		if !ranks[best][compatible] {
-			pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
-		}
-		if a.hasNodeFor(&pod, class) {
-			return class, true
-		}
+	if len(classes) == 1 && len(a.devices()) == 0 {
+		return classes, true
 	}
-	return best, len(a.devices()) == 0 || len(a.nodes()) == 0
+	// A class without nodes may be a pool that has scaled to zero, so it remains a candidate.
+	hasNode := func(class *affinityclass.Class) bool { return a.hasNodeFor(&pod, class) }
+	narrow(func(class *affinityclass.Class) bool {
+		return hasNode(class) || !slices.ContainsFunc(a.nodes(), class.Has)
+	})
+	if len(a.devices()) == 0 || len(a.nodes()) == 0 {
+		return classes, true
+	}
+	fits = narrow(hasNode)
+	return classes, fits
+}
+
+// classFixes returns the fixes that put the Pod into one of the suitable classes. old is the class that it
+// replaces, if any. We choose only if the namespace's allow-list leaves one.
+func (a *adviser) classFixes(suitable []*affinityclass.Class, old string) []fix.Fix {
+	if len(suitable) == 1 && a.Tenancy.Restricted {
+		return a.moveFixes(suitable[0], old)
+	}
+	return []fix.Fix{a.chooseFix(suitable, old)}
+}
+
+// chooseFix returns the fix that leaves the choice among classes to a person.
+func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix {
+	if len(classes) == 0 {
+		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
+	}
+	var names, selectors []string
+	for _, class := range classes {
+		names, selectors = append(names, class.Name()), append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
+	}
+	if old == "" && !a.injectsNamedClass() && !a.isOfApplication() { // nothing would apply a class that it names
+		field := a.workload.Path(affinityclass.NodeSelectorField)
+		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field,
+			Text: "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)}, nil)
+	}
+	if a.Classes.Origins[old] == gather.FromDefault {
+		old = "" // the default is right for the namespace's other Pods
+	}
+	return a.workload.ChooseClass(a.nameClass(names[0], old), names)
 }
 
 // reachingVolumes returns the classes that can reach the Pod's bound volumes, or all of them if none can.
 func (a *adviser) reachingVolumes(classes []*affinityclass.Class) []*affinityclass.Class {
-	if a.Lookups.Volumes == nil || len(classes) == 1 || len(classes) > maxComparedClasses {
+	if a.Lookups.Volumes == nil || len(classes) == 1 {
 		return classes
 	}
 	volumes, _ := a.Lookups.Volumes() // an unread volume rules out nothing
@@ -76,16 +112,6 @@ func (a *adviser) reachingVolumes(classes []*affinityclass.Class) []*affinitycla
 		return classes
 	}
 	return reaching
-}
-
-func trueFirst(x, y bool) int {
-	switch {
-	case x == y:
-		return 0
-	case x:
-		return -1
-	}
-	return 1
 }
 
 // hasNodeFor reports whether a node that is not reserved suits the Pod's constraints, tolerations and

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/inject"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
@@ -156,6 +157,15 @@ func (e *podEdit) fields() map[string]any {
 		fields[decoded.NodeNameField] = nil
 	}
 	return fields
+}
+
+// removesPlatform reports whether the edit removes a constraint without which the program may not run.
+func (e *podEdit) removesPlatform() bool {
+	keys := slices.Collect(maps.Keys(e.removedPairs))
+	for _, requirement := range e.removedAffinity {
+		keys = append(keys, requirement.Key)
+	}
+	return slices.ContainsFunc(keys, fixbuilder.IsPlatformLabel)
 }
 
 // conflict describes the constraints that the edit removes because they rule out a class, or returns "".

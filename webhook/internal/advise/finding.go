@@ -84,6 +84,13 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 	}
 	if nearest := classref.Nearest(name, d.Tenancy, d.Caches.Policy); nearest != nil {
 		denied.Fixes = append(newAdviser(d).moveFixes(nearest, name), denied.Fixes[0])
+		return denied
+	}
+	if d.Classes.Origins[name] != gather.FromDefault {
+		a := newAdviser(d)
+		if suitable, fits := a.suitableClasses(); fits {
+			denied.Fixes[len(denied.Fixes)-1] = a.chooseFix(suitable, name) // in place of "name another class"
+		}
 	}
 	return denied
 }

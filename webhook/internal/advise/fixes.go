@@ -53,6 +53,13 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 		return verdict.ByUser("use fewer or simpler node constraints")
 	case e.blockedBy != nil:
 		return []fix.Fix{classref.Grant(a.Namespace, e.blockedBy.Name(), a.Policy)}
+	case e.removesPlatform():
+		suitable, _ := a.suitableClasses()
+		var old string
+		if len(a.Classes.Names) > 0 {
+			old = a.Classes.Names[0]
+		}
+		return []fix.Fix{a.chooseFix(suitable, old)}
 	}
 	fields, w := e.fields(), a.workload
 	if len(fields) == 0 {
@@ -114,6 +121,9 @@ func (a *adviser) describeEdit(e *podEdit, selector string, path func(string) st
 	if taints := blockingTaints(e.added.Tolerations); len(taints) > 0 {
 		f.Kind, steps = cmp.Or(f.Kind, fix.AddConstraints), append(steps, "tolerate "+strings.Join(taints, ", "))
 	}
+	if e.conflict() != "" {
+		f.Kind = fix.RemoveConstraint // also if the class's value only replaces the Pod's
+	}
 	f.Text = strings.Join(steps, " and ")
 	return f
 }
@@ -141,8 +151,7 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	if a.isLarge() {
 		return []fix.Fix{name}
 	}
-	neverInjected := a.Kind == gather.GateRemoval || a.isPerNode() && !a.isDaemonSet()
-	injects := a.Injects && !neverInjected
+	injects := a.injectsNamedClass()
 	e := a.planEdit([]*affinityclass.Class{class}, injects)
 	if len(e.fields()) == 0 {
 		return []fix.Fix{name}
@@ -150,11 +159,10 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	edit := a.editFixes(e, class.String())[0]
 	needsConstraints := old == "" && !injects // nothing would apply a class that it names
 	onlyAdds := e.conflict() == "" && !a.isPinned()
-	ofApplication := len(a.Owners.Branches) > 0 && lineage.IsApplication(visibleReleases(a.Description)[0])
 	switch {
-	case needsConstraints && ofApplication && onlyAdds:
-		return []fix.Fix{name, edit} // the chart of an application applies its class
-	case needsConstraints, edit.Actor == fix.Admin:
+	case needsConstraints && a.isOfApplication() && onlyAdds:
+		return []fix.Fix{name, edit}
+	case needsConstraints, edit.Actor == fix.Admin, edit.Kind == fix.ChooseClass:
 		return []fix.Fix{edit}
 	case name.Object != edit.Object && onlyAdds, a.Classes.Origins[old] == gather.FromRelease:
 		return []fix.Fix{name}
@@ -162,7 +170,11 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	// Neither change is enough alone.
 	unsaved := *a
 	unsaved.workload.Unsaved, unsaved.workload.Deployer = true, ""
-	return []fix.Fix{unsaved.nameClass(class.Name(), old).And(edit)}
+	both := unsaved.nameClass(class.Name(), old).And(edit)
+	if !onlyAdds {
+		both.Kind = fix.RemoveConstraint
+	}
+	return []fix.Fix{both}
 }
 
 // nameClass returns the fix that names a class in the place where the old one is named.

@@ -2,11 +2,13 @@
 package class
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"slices"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -45,7 +47,9 @@ type Referrers interface {
 func (r *Reviewer) Class(ctx context.Context, req *Request) verdict.Verdict {
 	if req.Object != nil {
 		v := req.verdict(verdict.Allowed, verdict.ClassWellFormed)
-		v.Warnings = r.warnIfNoNodes(req.Object)
+		if class, err := affinityclass.Compile(req.Object); err == nil {
+			v.Warnings = append(r.warnIfNoNodes(class), warnIfNotTolerated(class)...)
+		}
 		return v
 	}
 	return r.classDeletion(ctx, req)
@@ -81,9 +85,8 @@ func (r *Reviewer) classDeletion(ctx context.Context, req *Request) verdict.Verd
 
 // warnIfNoNodes warns about a class that matches no node, because its Pods would stay Pending. It
 // returns nothing if no nodes are known.
-func (r *Reviewer) warnIfNoNodes(object *AffinityClass) []string {
-	class, err := affinityclass.Compile(object)
-	if err != nil || r.Nodes == nil {
+func (r *Reviewer) warnIfNoNodes(class *affinityclass.Class) []string {
+	if r.Nodes == nil {
 		return nil
 	}
 	nodes := r.Nodes()
@@ -91,5 +94,23 @@ func (r *Reviewer) warnIfNoNodes(object *AffinityClass) []string {
 		return nil
 	}
 	return []string{message.Clip(fmt.Sprintf("AffinityClass %s: it matches none of the %d nodes, so its Pods will stay Pending; check its selector: %s",
-		object.Name, len(nodes), object.Spec.Text()))}
+		class.Name(), len(nodes), class))}
+}
+
+// warnIfNotTolerated warns about an exclusive class whose own Pods cannot be scheduled on its nodes.
+func warnIfNotTolerated(class *affinityclass.Class) []string {
+	pod := &corev1.Pod{}
+	injection, _ := affinityclass.Inject(pod, class) // without constraints, nothing conflicts
+	injection.Apply(pod)
+	for _, taint := range class.ExclusiveTaints() {
+		tolerates := func(t corev1.Toleration) bool {
+			value := cmp.Or(taint.Value, t.Value) // an exclusive taint without a value stands for any
+			return t.ToleratesTaint(logr.Discard(), &corev1.Taint{Key: taint.Key, Value: value, Effect: taint.Effect}, true)
+		}
+		if !slices.ContainsFunc(pod.Spec.Tolerations, tolerates) {
+			return []string{message.Clip(fmt.Sprintf("AffinityClass %s: it does not tolerate its exclusive taint %s, so a Pod without its own toleration will stay Pending; add one to spec.tolerations",
+				class.Name(), taint))}
+		}
+	}
+	return nil
 }

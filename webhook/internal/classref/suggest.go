@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -28,10 +29,10 @@ func Usable(tenancy *policy.Tenancy, policies *policy.Snapshot) []*affinityclass
 	})
 }
 
-// Nearest returns the usable class that a misspelled name probably stands for, or nil. A name in
-// the allow-list is not misspelled: its class is missing.
+// Nearest returns the usable class that a misspelled name stands for, or nil. The name of another class
+// is not misspelled, and neither is a name in the allow-list: its class is missing.
 func Nearest(name string, tenancy *policy.Tenancy, policies *policy.Snapshot) *affinityclass.Class {
-	if name == "" || tenancy.Restricted && tenancy.Allows(name) {
+	if name == "" || tenancy.Restricted && tenancy.Allows(name) || slices.Contains(policies.Names(), name) {
 		return nil
 	}
 	var names []string
@@ -42,11 +43,36 @@ func Nearest(name string, tenancy *policy.Tenancy, policies *policy.Snapshot) *a
 	return class
 }
 
-// NearestName returns the candidate that a misspelled name probably stands for, or "". It allows
-// two edits, which covers swapped letters, or more in a long name.
+// NearestName returns the candidate that a misspelled name stands for. It returns "" unless there is
+// exactly one, because a wrong guess would move Pods to other nodes.
 func NearestName(name string, candidates []string) string {
-	others := slices.DeleteFunc(slices.Clone(candidates), func(candidate string) bool { return candidate == name })
-	return suggest.Closest(name, others, min(len(name)-1, max(2, len(name)/3)))
+	near := slices.DeleteFunc(slices.Clone(candidates), func(candidate string) bool { return !isMisspelling(name, candidate) })
+	if len(near) != 1 {
+		return ""
+	}
+	return near[0]
+}
+
+// isMisspelling reports whether name differs from a class's name by case, one edit or two swapped letters.
+// Names of a series, such as dc1 and dc2 or zone-a and zone-b, stand for different nodes.
+func isMisspelling(name, class string) bool {
+	if name == class || len(name) < 2 {
+		return false
+	}
+	name = strings.ToLower(name)
+	digits := func(text string) string {
+		return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsDigit(r) }), "")
+	}
+	onlyLastDiffers := len(name) == len(class) && name != class && name[:len(name)-1] == class[:len(class)-1]
+	if onlyLastDiffers || digits(name) != digits(class) {
+		return false
+	}
+	for i := 1; i < len(name); i++ {
+		if name[:i-1]+name[i:i+1]+name[i-1:i]+name[i+1:] == class {
+			return true
+		}
+	}
+	return suggest.Closest(name, []string{class}, 1) != ""
 }
 
 // useClass returns the fix for a misspelled class in the field that the problem names.
@@ -68,17 +94,18 @@ func Suggest(ctx context.Context, from sources.Policies, namespace string, d *ve
 	return d
 }
 
-// Grant returns the fix that lets a namespace use a class. It never starts an allow-list, which
-// would deny the namespace's other Pods.
+// Grant returns the fix that lets a namespace use a class. That widens what an admin has allowed, so it has
+// no command. It never starts an allow-list, which would deny the namespace's other Pods.
 func Grant(namespace, class string, policies *policy.Snapshot) fix.Fix {
 	tenancy := policies.Tenancy(namespace)
+	f := fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: fmt.Sprintf("decide whether it may use class %q, and if so ", message.Quoted(class))}
 	if !tenancy.Restricted || tenancy.SelfRestricted && tenancy.Allows(class) {
-		return fix.Fix{Kind: fix.SeparateNamespace, Actor: fix.Admin, Text: fmt.Sprintf("give it a new namespace annotated %s=%s, which restricts all Pods there", policy.AllowedClassesAnnotation, message.Quoted(class))}
+		f.Kind = fix.SeparateNamespace
+		f.Text += "move it to a namespace whose " + policy.AllowedClassesAnnotation + " lists that class and any others that it needs"
+		return f
 	}
-	if settings, _ := policies.Namespace(namespace); settings.Restricted && !tenancy.Tenant {
-		return AnnotateNamespace(fix.AllowClass, namespace, "allow the class", policy.AllowedClassesAnnotation, strings.Join(append(settings.Allowed(), class), ","))
-	}
-	return fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: fmt.Sprintf("add %s to %s", message.Quoted(class), AllowListOf(namespace, tenancy))}
+	f.Text += "add that to " + AllowListOf(namespace, tenancy)
+	return f
 }
 
 // AllowListOf names the lists that restrict a namespace.

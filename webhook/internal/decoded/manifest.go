@@ -28,7 +28,10 @@ func LastApplied(template *Template) *Spec {
 	if err := bounded.Unmarshal([]byte(text), &manifest, 0); err != nil {
 		return nil
 	}
-	return &manifest.Spec.Template.Spec
+	// A manifest that was exported from a cluster has an injection, which is not its author's.
+	applied := &manifest.Spec.Template
+	Edit(applied, affinityclass.RecordedInjection(applied.Metadata.Annotations).Revert)
+	return &applied.Spec
 }
 
 type fieldManagerKey struct{}

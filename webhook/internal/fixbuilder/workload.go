@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -93,4 +94,33 @@ func (w Workload) NameClass(class string, inTemplate, overwrite bool) fix.Fix {
 		f.Text = fmt.Sprintf("use class %q", class)
 	}
 	return f
+}
+
+// maxListedClasses keeps a list of classes within the length of an admission warning.
+const maxListedClasses = 6
+
+// ListClasses names the classes among which a person must choose.
+func ListClasses(names []string) string {
+	return bounded.JoinTruncated(names, maxListedClasses, len(names))
+}
+
+// ChooseClass turns a fix that names a class into one that leaves the choice among the classes to a person.
+// A class stands for more than its nodes show, such as a jurisdiction, a customer or a price.
+func (w Workload) ChooseClass(naming fix.Fix, names []string) fix.Fix {
+	const annotations = "metadata.annotations"
+	o, place := naming.Object, naming.Field
+	if template, isAnnotation := strings.CutSuffix(naming.Field, annotations); isAnnotation {
+		place = "the annotation " + policy.ClassAnnotation
+		if template != "" {
+			place += " in " + strings.TrimSuffix(template, ".")
+		}
+	}
+	text := "choose a class that suits it (" + ListClasses(names) + ")"
+	if place != "" {
+		text += fmt.Sprintf(", and name it in %s of %s %s", place, o.Kind, o.Name)
+	}
+	if o == w.Object && w.Deployer != "" {
+		text += ", through its " + w.Deployer
+	}
+	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: o, Field: naming.Field}
 }

@@ -98,6 +98,18 @@ func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]pa
 	return removalPatch(&d.Pod, withoutManifest(earlierInjection(d), &d.Pod, d.Manifest)), Removed
 }
 
+// RecoverRecord gives a submitted template the stored record, if it has lost that but not the injection. An
+// apply that drops the manifest's last annotation deletes all annotations. It returns the patch for that.
+func RecoverRecord(submitted, stored *decoded.Pod) []patch.Op {
+	record := affinityclass.RecordedInjection(stored.Metadata.Annotations)
+	if _, has := submitted.Metadata.Annotations[affinityclass.InjectedAnnotation]; has || record == nil || len(removalPatch(submitted, record)) == 0 {
+		return nil
+	}
+	before := *submitted
+	submitted.Metadata.Annotations = decoded.WithEntry(before.Metadata.Annotations, affinityclass.InjectedAnnotation, stored.Metadata.Annotations[affinityclass.InjectedAnnotation])
+	return schedulingPatch(&before, submitted)
+}
+
 func keepStored(submitted, stored *decoded.Pod) []patch.Op {
 	if stored == nil {
 		return nil

@@ -36,8 +36,15 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 		if len(r.Violations) > 0 {
 			found.values = c.sourceSchedulingFields(t, r.Source.Line, found)
 			found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
-			if r.FixHint = c.fixHint(t, r, found); r.FixHint != "" && c.prefersHint(t, r) {
+			var needsLibrary bool
+			r.FixHint, needsLibrary = c.fixHint(t, r, found)
+			switch {
+			case r.FixHint == "" || !c.prefersHint(t, r):
+			case !needsLibrary:
 				r.PreferFix(r.FixHint)
+			case r.Pinned || r.Fixes[0].Kind != fix.AddConstraints: // the verdict's fix needs no library
+			default:
+				r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[0].Text)
 			}
 		}
 		r.Source.File = stripInstallNumber(t.File)
@@ -74,39 +81,42 @@ func enclosingPath(path string) string {
 
 // fixHint tells the user how to fix a violation. It never suggests the delivery that is already in use,
 // or one that cannot reach the Pod. Suggested includes use $ as the root context, which also works
-// inside range and with. An include helps only if the class is delivered as _scheduling.
-func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
+// inside range and with. An include helps only if the class is delivered as _scheduling. needsLibrary is true
+// if the chart would first have to depend on cozy-lib.
+func (c *Chart) fixHint(t *Template, r *check.Result, found region) (_ string, needsLibrary bool) {
 	where, first := includePath(r), &r.Violations[0]
-	inject := "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
-	if c.plainHelm || r.Release == "" { // the release's injection does not reach another namespace
-		inject = "label namespace " + r.Object.Namespace + " " + policy.InjectLabel + "=true (check it with --inject)"
-	}
+	inject := c.injectHint(r)
 	postRender := "set " + delivery.FormAnnotation + ": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
 	switch usesScheduling := c.values[delivery.SchedulingKey] != nil; {
 	case r.Reason == review.ClassReserved || r.Class == "":
-		return "" // the chart does not lack a class, and the message has the fix
+		return "", false // the chart does not lack a class, and the message has the fix
 	case first.Key != "" && first.Got != "" && first.Got != affinityclass.NotImplied:
-		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", where, first.Key, first.Got)
+		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", where, first.Key, first.Got), false
 	case c.injected && !r.Pinned:
-		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", where)
+		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", where), false
 	case r.Pinned && c.delivery == delivery.PostRenderer:
-		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where)
+		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where), false
 	case r.Pinned && (!usesScheduling || t.Sub):
-		return "DaemonSet Pods and Pods with nodeName are not injected: " + postRender
+		return "DaemonSet Pods and Pods with nodeName are not injected: " + postRender, false
 	case c.delivery == delivery.PostRenderer:
-		return "the post renderer cannot reach " + where + ": " + inject
+		return "the post renderer cannot reach " + where + ": " + inject, false
 	case c.delivery == delivery.Values:
-		return fmt.Sprintf("%s does not render a value that receives the class: render one there, or %s; postRenderer is another choice", where, inject)
+		return fmt.Sprintf("%s does not render a value that receives the class: render one there, or %s; postRenderer is another choice", where, inject), false
 	case !usesScheduling:
-		return fmt.Sprintf("the chart does not receive the class: %s, or run affinityctl deliver --chart %s for another way", inject, c.options.Dir)
+		return fmt.Sprintf("the chart does not receive the class: %s, or run affinityctl deliver --chart %s for another way", inject, c.options.Dir), false
 	case t.Sub:
-		return "a subchart does not receive the class: " + inject + ", or pass the class in the subchart's values"
+		return "a subchart does not receive the class: " + inject + ", or pass the class in the subchart's values", false
 	}
-	text := c.dependencyHint() + c.includeHint(r, found)
-	if c.dependencyHint() != "" && found.hasSchedulingFields() && !r.Pinned {
-		text += "; or keep the templates and " + inject
+	dependency := c.dependencyHint()
+	return dependency + c.includeHint(r, found), dependency != ""
+}
+
+// injectHint says how to have the class injected, which needs no change to the chart.
+func (c *Chart) injectHint(r *check.Result) string {
+	if c.plainHelm || r.Release == "" { // the release's injection does not reach another namespace
+		return "label namespace " + r.Object.Namespace + " " + policy.InjectLabel + "=true (check it with --inject)"
 	}
-	return text
+	return "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
 }
 
 func (c *Chart) includeHint(r *check.Result, found region) string {

@@ -86,7 +86,7 @@ func DenialsTo(scanner *audit.Scanner) func(*corev1.Event) {
 		}
 		short := &corev1.Event{Reason: e.Reason, Message: bounded.Shorten(e.Message, 1<<10), LastTimestamp: e.LastTimestamp}
 		short.Namespace, short.InvolvedObject.Kind = e.Namespace, bounded.Shorten(e.InvolvedObject.Kind, 253)
-		short.InvolvedObject.Name = bounded.Shorten(e.InvolvedObject.Name, 253)
+		short.InvolvedObject.APIVersion, short.InvolvedObject.Name = bounded.Shorten(e.InvolvedObject.APIVersion, 253), bounded.Shorten(e.InvolvedObject.Name, 253)
 		scanner.AddDenial(short)
 	}
 }

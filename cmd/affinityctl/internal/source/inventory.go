@@ -155,13 +155,17 @@ func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error 
 	}
 	err := in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
 	in.allPods = in.allPods || namespace == ""
-	if err == nil && !in.hypothetical && in.LacksPods() {
-		add := DenialsTo(in.Scanner)
-		if err := cmp.Or(in.Cluster.VisitEvents(ctx, namespace, add), in.Cluster.visitFailedCreates(ctx, namespace, add)); err != nil && !apierrors.IsForbidden(err) {
-			in.Note("cannot determine whether missing Pods were denied: " + err.Error())
-		}
+	if err != nil || in.hypothetical {
+		return err
 	}
-	return err
+	add := DenialsTo(in.Scanner)
+	if err = in.Cluster.VisitEvents(ctx, namespace, add); err == nil && in.LacksPods() {
+		err = in.Cluster.visitFailedCreates(ctx, namespace, add)
+	}
+	if err != nil && !apierrors.IsForbidden(err) {
+		in.Note("cannot determine whether Pods were denied: " + err.Error())
+	}
+	return nil
 }
 
 // trackedPods records in a State that Pods could not be listed. Required binary affinity would

@@ -34,7 +34,7 @@ func TestDenial_ClassNotFoundUntilCreated(t *testing.T) {
 	ns := governed(t, "codes-late")
 	pod := deploy(t, release{ns, "web", "dc9"}).inZone("dc9").pod()
 	expectDenied(t, pod, denial{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseNotFound},
-		`Pod codes-late/web (Bucket web): AffinityClass "dc9" not found; have an admin create it`})
+		`Pod codes-late/web (Bucket web): AffinityClass "dc9" not found; as an admin, create it`})
 
 	createClasses(t, zoneClass("dc9"))
 	// No wait is needed: a class that is missing from the cache is read live.

@@ -108,7 +108,7 @@ func lacksZone(class string) string {
 }
 
 func deliverToPods(namespace, release string) string {
-	return fmt.Sprintf("have an admin turn on injection: kubectl annotate -n %s helmrelease %s affinity.cozystack.io/delivery=pod", namespace, release)
+	return fmt.Sprintf("as an admin, turn on injection: kubectl annotate -n %s helmrelease %s affinity.cozystack.io/delivery=pod", namespace, release)
 }
 
 // editDaemonSet is the fix for a DaemonSet.

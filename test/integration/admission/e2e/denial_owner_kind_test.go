@@ -22,7 +22,7 @@ func TestDenial_ForbiddenOwnerKindUntilGranted(t *testing.T) {
 	create(t, widget)
 	pod := podOf(ns, "part", owner("example.org/v1", "Widget", "thing", widget.GetUID()))
 	expectDenied(t, pod, ownerDenial(403, "Pod codes-kind/part: its owner's kind Widget.example.org may not be read by the affinity webhook; "+
-		"have an admin add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"))
+		"as an admin, add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"))
 	file := filepath.Join(t.TempDir(), "pod.json")
 	must(t, os.WriteFile(file, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"part",
 "ownerReferences":[{"apiVersion":"example.org/v1","kind":"Widget","name":"thing","uid":%q}]}}`, widget.GetUID()), 0o600))

@@ -26,7 +26,7 @@ func TestDenial_ClassWithoutSelector(t *testing.T) {
 	createClasses(t, empty)
 	expectDenied(t, deploy(t, release{ns, "web", "empty"}).pod(), denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseClass},
 		`Pod codes-policy/web (Bucket web): AffinityClass "empty" is invalid: spec has neither nodeSelector nor nodeSelectorTerms; ` +
-			`have an admin replace it`})
+			`as an admin, replace it`})
 	awaitFinalizer(t, empty, true)
 	classStatus{"empty"}.awaitCounts(t, "a release, and no selector", 0, 0, 1)
 	if c := getClass(t, "empty").Status.Conditions; len(c) != 1 || c[0].Status != metav1.ConditionFalse || c[0].Reason != "ClassInvalid" {
@@ -70,7 +70,7 @@ func TestDenial_ClassReadForbidden(t *testing.T) {
 	}
 	awaitDenial(t, pod, "may not be read")
 	expectDenied(t, pod, denial{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseClass},
-		"Pod codes-rights/web (Bucket web): its AffinityClass or Tenant may not be read by the affinity webhook; have an admin restore the webhook's ClusterRole"})
+		"Pod codes-rights/web (Bucket web): its AffinityClass or Tenant may not be read by the affinity webhook; as an admin, restore the webhook's ClusterRole"})
 }
 
 // revokeClassReads removes get and list on AffinityClasses from a ClusterRole until the test ends.

@@ -104,7 +104,7 @@ func TestTemplate_ViolationGetsWarning(t *testing.T) {
 		awaitWarnings(t, "jane", kind, []string{kind + " template/web (Bucket web): " + want}, dryCreate(t, object))
 	}
 	for kind, object := range workloadsByKind(lost) {
-		awaitWarnings(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; have an admin create it`}, dryCreate(t, object))
+		awaitWarnings(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; as an admin, create it`}, dryCreate(t, object))
 	}
 	before := countTemplateReviews(t)
 	for kind, object := range workloadsByKind(bare.inZone("dc1")) {

@@ -48,7 +48,7 @@ func (c *problemCase) run(t *testing.T) {
 	}
 	switch {
 	case c.then != "":
-		n.awaitPods(2)
+		n.awaitPods(len(strings.Fields(c.nodes)))
 		n.run(admin, c.then, "")
 	case c.reason == "PendingInClass" || c.reason == "PendingAnyway" || c.reason == "VolumeOutsideClass":
 		n.awaitPending()
@@ -73,9 +73,20 @@ func (c *problemCase) run(t *testing.T) {
 	if message := c.denial(n); message != "" && !strings.Contains(message, fix.Text) {
 		t.Errorf("the server names another fix: %s", message)
 	}
-	if needsPerson[c.kind] != "" {
-		return
+	if fix.Command != "" && slices.Contains(needsDecision, c.kind) {
+		t.Errorf("a fix of kind %s needs a decision, but has the command %s", c.kind, fix.Command)
 	}
+	if c.kind == "ChooseClass" && !strings.Contains(fix.Text, "("+c.candidates+")") {
+		t.Errorf("the fix does not list the classes %s", c.candidates)
+	}
+	c.checkOtherViews(n, found[0])
+	if c.kind == "Inspect" {
+		n.checkRuns(fix.Command)
+	}
+	if c.nodes == "" && c.kind != "RemoveWorkload" {
+		return // it needs a person
+	}
+	allowed := n.allowList()
 
 	// 3. Follow it, and check the workload, its neighbour and the fence.
 	c.follow(n, fix)
@@ -86,11 +97,20 @@ func (c *problemCase) run(t *testing.T) {
 		n.restart("app")
 	}
 	n.awaitRunning("app", c.nodes)
+	if c.kind != "RemoveConstraint" {
+		n.checkRequirementsHold(c.before + c.apply + c.pod)
+	}
 	n.restart(bystander)
 	n.awaitRunning(bystander, "dc1")
+	if after := n.allowList(); allowed != "" && after != allowed {
+		t.Errorf("the fix changed the allow-list from %q to %q", allowed, after)
+	}
+	if c.kind == "RemoveWorkload" || c.reason == "ForeignPod" {
+		harness.Holds(t, "the reservation is enforced", func() bool { return !n.reaches("vault") })
+	}
 	opened := slices.DeleteFunc(n.reachableNodes(), func(node string) bool { return slices.Contains(reachable, node) })
-	if got := strings.Join(opened, " "); got != c.opens {
-		t.Errorf("the fix opened the nodes [%s] to other Pods, want [%s]", got, c.opens)
+	if len(opened) > 0 {
+		t.Errorf("the fix opened the nodes %v to other Pods", opened)
 	}
 	harness.Eventually(t, func() error {
 		all, err := n.status()
@@ -101,10 +121,54 @@ func (c *problemCase) run(t *testing.T) {
 	})
 }
 
+// needsDecision lists the kinds of fix that give up something which the admin or the author asked for.
+var needsDecision = []string{"AllowClass", "ChooseClass", "RelaxSpread", "RemoveConstraint", "SeparateNamespace"}
+
+// checkOtherViews checks that the commands which report on a workload name the same first fix as status.
+func (c *problemCase) checkOtherViews(n *namespace, reported finding) {
+	if reported.Workload.Name != "app" {
+		return // the finding is about a namespace or a class, or does not come from status
+	}
+	for _, view := range []string{"why -n $NS " + strings.ToLower(reported.Workload.Kind) + "/app", "workloads -n $NS", "audit -n $NS"} {
+		if view == "audit -n $NS" && reported.Result == "Note" {
+			continue // audit lists a note as text
+		}
+		harness.Eventually(n.t, func() error {
+			var report any
+			if err := n.report(view, "", &report); err != nil {
+				return err
+			}
+			if fixes := firstFixes(report); !slices.Contains(fixes, reported.Fixes[0].Text) {
+				return fmt.Errorf("%s has the first fixes %q, and status %q", view, fixes, reported.Fixes[0].Text)
+			}
+			return nil
+		})
+	}
+}
+
+// firstFixes returns the text of the first fix of every list of fixes in a decoded report.
+func firstFixes(value any) (texts []string) {
+	switch value := value.(type) {
+	case []any:
+		for _, element := range value {
+			texts = append(texts, firstFixes(element)...)
+		}
+	case map[string]any:
+		if fixes, _ := value["fixes"].([]any); len(fixes) > 0 {
+			texts = append(texts, fixes[0].(map[string]any)["text"].(string))
+		}
+		for _, field := range value {
+			texts = append(texts, firstFixes(field)...)
+		}
+	}
+	return texts
+}
+
 // finding holds the keys that the reports of status, why and adopt share.
 type finding struct {
 	Result, Reason, Problem string
 	Fixes                   []review.Fix
+	Workload                struct{ Kind, Name string }
 }
 
 // report decodes the output of affinityctl, which exits with another status than 0 if it finds a problem.
@@ -179,6 +243,9 @@ func (c *problemCase) follow(n *namespace, fix review.Fix) {
 	switch o := fix.Object; {
 	case fix.Command != "":
 		n.run(actor, fix.Command, "")
+	case c.kind == "ChooseClass":
+		class := c.candidates[strings.LastIndex(c.candidates, " ")+1:]
+		n.run(actor, "kubectl annotate --overwrite -n $NS "+o.Kind+" "+o.Name+" "+prefix+"class="+class+" && kubectl rollout restart -n $NS deployment app", "")
 	case fix.Patch == "":
 		n.t.Fatal("the fix has neither a command nor a patch")
 	case o.Kind == "Pod" || o.Kind == "Job":

@@ -20,19 +20,26 @@ type problemCase struct {
 	denied       bool   // the server's Event must name the same fix
 	restart      bool   // the fix is for future Pods, so delete the present ones afterwards
 	nodes        string // of the workload's Pods afterwards, sorted
-	opens        string // the node that the fix says it opens to the namespace
+	// candidates are the classes that a ChooseClass fix lists. If nodes is set, the user takes the last one.
+	candidates string
 }
 
 const (
-	prefix     = "affinity.cozystack.io/"
-	containers = "containers: [{name: main, image: app}]"
-	wantsGPU   = "containers: [{name: main, image: app, resources: {limits: {nvidia.com/gpu: 1}}}]"
-	wantsHSM   = "containers: [{name: main, image: app, resources: {limits: {example.com/hsm: 1}}}]"
-	inDC1      = "nodeSelector: {pool: dc1}"
-	inDC2      = "nodeSelector: {pool: dc2}"
-	onSSD      = "nodeSelector: {disk: ssd}"
-	mountsData = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]"
-	ofRelease  = "labels: {helm.toolkit.fluxcd.io/name: app, helm.toolkit.fluxcd.io/namespace: $NS}"
+	prefix         = "affinity.cozystack.io/"
+	containers     = "containers: [{name: main, image: app}]"
+	wantsGPU       = "containers: [{name: main, image: app, resources: {limits: {nvidia.com/gpu: 1}}}]"
+	wantsHSM       = "containers: [{name: main, image: app, resources: {limits: {example.com/hsm: 1}}}]"
+	inDC1          = "nodeSelector: {pool: dc1}"
+	inDC2          = "nodeSelector: {pool: dc2}"
+	onSSD          = "nodeSelector: {disk: ssd}"
+	mountsData     = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]"
+	onAMD64        = "nodeSelector: {kubernetes.io/arch: amd64}"
+	usesPort       = "containers: [{name: main, image: app, ports: [{containerPort: 80, hostPort: %d}]}]"
+	toleratesVault = "tolerations: [{key: vault, operator: Exists}]"
+	// prefersVault allows dc1 too.
+	prefersVault = "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [dc1, vault]}]}]}," +
+		"preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: {matchExpressions: [{key: pool, operator: In, values: [vault]}]}}]}}"
+	ofRelease = "labels: {helm.toolkit.fluxcd.io/name: app, helm.toolkit.fluxcd.io/namespace: $NS}"
 
 	volumeInDC2 = `
 {apiVersion: v1, kind: PersistentVolume, metadata: {name: $NS}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteMany], local: {path: /data},
@@ -110,12 +117,18 @@ var cases = []problemCase{
 		denied: true, reason: "ClassNotFound", kind: "NameClass", nodes: "gpu gpu"},
 	{name: "class-not-allowed", settings: "inject=true allowed-classes=dc1", apply: statefulSet(names("dc2")),
 		denied: true, reason: "FenceBroken", kind: "NameClass", nodes: "dc1 dc1"},
+	{name: "two-classes-fit", settings: "inject=true allowed-classes=dc1,dc2", apply: deployment(""),
+		denied: true, reason: "FenceBroken", kind: "ChooseClass", candidates: "dc1, dc2", restart: true, nodes: "dc2 dc2"},
+	{name: "sibling-is-no-misspelling", settings: "inject=true", apply: deployment(names("dc3")),
+		denied: true, reason: "ClassNotFound", kind: "CreateClass"},
+	{name: "conflicting-platform", settings: "inject=true allowed-classes=arm64,dc1,dc2", apply: deployment(names("arm64"), onAMD64),
+		denied: true, reason: "ContractBroken", kind: "ChooseClass", candidates: "dc1, dc2", restart: true, nodes: "dc2 dc2"},
 	{name: "conflicting-selector", settings: "inject=true", apply: deployment(names("dc1"), inDC2),
 		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
 	{name: "conflicting-affinity", settings: "inject=true", apply: statefulSet(names("dc1"), requires("pool", "dc2")),
 		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
 	{name: "conflict-without-injection", apply: deployment(names("gpu"), inDC2),
-		denied: true, reason: "ContractBroken", kind: "AddConstraints", nodes: "gpu gpu"},
+		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "gpu gpu"},
 	{name: "conflicting-job", settings: "inject=true", apply: job(names("dc1"), "", inDC2),
 		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1"},
 	{name: "selector-from-kueue", apply: job(names("dc1")+", labels: {kueue.x-k8s.io/queue-name: q}", "kueue.x-k8s.io/podset: main", inDC2),
@@ -125,7 +138,13 @@ var cases = []problemCase{
 	{name: "reserved-without-list", settings: "inject=true", apply: deployment(names("vault")),
 		denied: true, reason: "ClassReserved", kind: "SeparateNamespace"},
 	{name: "reserved-with-list", settings: "inject=true allowed-classes=dc1", apply: deployment(names("vault"), wantsHSM),
-		denied: true, reason: "FenceBroken", kind: "AllowClass", nodes: "vault vault", opens: "vault"},
+		denied: true, reason: "FenceBroken", kind: "AllowClass"},
+	{name: "intruder-with-toleration", settings: "enforce=", apply: workload("Deployment", "app", "", "replicas: 2", toleratesVault, prefersVault),
+		reason: "ForeignPod", kind: "RemoveToleration", nodes: "dc1 dc1"},
+	{name: "intruder-with-device", settings: "enforce=", apply: deployment("", wantsHSM, toleratesVault),
+		reason: "ForeignPod", kind: "RemoveWorkload"},
+	{name: "intruder-before-adoption", before: deployment("", wantsHSM, toleratesVault),
+		reason: "ClassReserved", kind: "RemoveWorkload"},
 	{name: "reserved-toleration", apply: deployment("", onSSD, "tolerations: [{key: vault, operator: Exists}]"),
 		denied: true, reason: "ClassReserved", kind: "RemoveToleration", nodes: "dc2 dc2"},
 	{name: "reserved-wildcard", apply: daemonSet("", "tolerations: [{operator: Exists}]"),
@@ -179,15 +198,22 @@ var cases = []problemCase{
 	{name: "affinity-excludes-class", settings: "inject=true", apply: job(names("dc1"), "", requires("disk", "ssd")),
 		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1"},
 	{name: "selector-excludes-default", settings: "inject=true default-class=dc1", apply: deployment("", onSSD),
-		reason: "PendingInClass", kind: "NameClass", nodes: "dc2 dc2"},
+		reason: "PendingInClass", kind: "ChooseClass", candidates: "dc2", restart: true, nodes: "dc2 dc2"},
+	{name: "platform-outside-fence", settings: "inject=true default-class=dc1 allowed-classes=dc1", apply: deployment("", "nodeSelector: {nvidia.com/gpu.product: large}"),
+		reason: "PendingInClass", kind: "AddNodes"},
+	{name: "port-in-use", settings: "inject=true", apply: deployment(names("dc2"), fmt.Sprintf(usesPort, 8001)),
+		reason: "PendingInClass", kind: "Inspect"},
+	{name: "rollout-stalls", settings: "inject=true", apply: workload("Deployment", "app", names("dc2"), "replicas: 1", fmt.Sprintf(usesPort, 8002)),
+		then:   "kubectl rollout status -n $NS deployment app && kubectl rollout restart -n $NS deployment app",
+		reason: "PendingInClass", kind: "Correct", nodes: "dc2"},
 	{name: "gpu-in-default-class", settings: "inject=true default-class=dc1 allowed-classes=dc1,dc2,gpu", apply: deployment("", wantsGPU),
 		reason: "PendingAnyway", kind: "NameClass", nodes: "gpu gpu"},
 	{name: "gpu-in-named-class", apply: deployment(names("dc1"), inDC1, wantsGPU, "tolerations: [{key: gpu, operator: Exists}]"),
-		reason: "PendingInClass", kind: "NameClass", nodes: "gpu gpu"},
-	{name: "volume-in-other-class", settings: "inject=true", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData),
+		reason: "PendingInClass", kind: "ChooseClass", candidates: "gpu"},
+	{name: "volume-in-other-class", settings: "inject=true allowed-classes=dc1,dc2", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData),
 		reason: "VolumeOutsideClass", kind: "NameClass", nodes: "dc2 dc2"},
 	{name: "volume-of-denied-pods", settings: "default-class=dc1", before: volumeInDC2 + statefulSet("", mountsData),
-		reason: "ContractBroken", kind: "NameClass", restart: true, nodes: "dc2 dc2"},
+		reason: "ContractBroken", kind: "ChooseClass", candidates: "dc2"},
 	{name: "volume-outside-fence", settings: "inject=true allowed-classes=dc1", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData),
 		reason: "VolumeOutsideClass", kind: "MoveData"},
 	{name: "cordoned-class", settings: "inject=true", apply: deployment(names("cordoned")),

@@ -13,6 +13,7 @@ import (
 // needsPerson lists the kinds of fix that a test cannot apply, each with the reason.
 var needsPerson = map[string]string{
 	"AddNodes":           "someone must provide or repair hardware",
+	"AllowClass":         "someone must decide whether the namespace may use the class",
 	"ChangeQueue":        "someone must choose a Kueue queue and its quota",
 	"Correct":            "only the author knows the intended value",
 	"CreateClass":        "someone must choose the nodes of the class",

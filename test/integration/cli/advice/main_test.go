@@ -42,7 +42,7 @@ var (
 // its own, which is tainted to keep the Pods of the other cases away.
 var nodes = []controlplane.NodeSpec{
 	{Name: "dc1", Labels: map[string]string{"pool": "dc1"}, Capacity: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("500")}},
-	{Name: "dc2", Labels: map[string]string{"pool": "dc2", "disk": "ssd"}},
+	{Name: "dc2", Labels: map[string]string{"pool": "dc2", "disk": "ssd", "nvidia.com/gpu.product": "large"}},
 	taintedNode("gpu", corev1.ResourceList{"nvidia.com/gpu": resource.MustParse("64")}),
 	taintedNode("vault", corev1.ResourceList{"example.com/hsm": resource.MustParse("64")}),
 	taintedNode("arm", nil), taintedNode("late", nil), taintedNode("cordoned", nil), taintedNode("unreserved", nil),
@@ -59,6 +59,7 @@ var classes = map[string]string{
 	"gpu":        "nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}]",
 	"vault":      "nodeSelector: {pool: vault}, tolerations: [{key: vault, operator: Exists}], exclusive: {taints: [{key: vault, effect: NoSchedule}]}",
 	"arm":        "nodeSelector: {pool: arm}",
+	"arm64":      "nodeSelector: {kubernetes.io/arch: arm64}",
 	"late":       "nodeSelector: {pool: late}",
 	"cordoned":   "nodeSelector: {pool: cordoned}, tolerations: [{key: cordoned, operator: Exists}]",
 	"unreserved": "nodeSelector: {pool: unreserved}, tolerations: [{key: unreserved, operator: Exists}, {key: team, operator: Exists}], exclusive: {taints: [{key: team, value: a, effect: NoSchedule}]}",

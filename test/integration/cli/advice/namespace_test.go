@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -113,6 +114,36 @@ func (n *namespace) awaitRunning(app, want string) {
 		}
 		return nil
 	})
+}
+
+func (n *namespace) allowList() string {
+	var object corev1.Namespace
+	n.must(installed.Client.Get(n.t.Context(), client.ObjectKey{Name: n.name}, &object))
+	return object.Annotations[policy.AllowedClassesAnnotation]
+}
+
+// checkRequirementsHold checks that the workload's Pods run on nodes that satisfy the node constraints which its
+// author wrote. The workload is the last of the manifests.
+func (n *namespace) checkRequirementsHold(manifests string) {
+	var object struct {
+		Spec struct {
+			corev1.PodSpec `json:",inline"`
+			Template       *corev1.PodTemplateSpec `json:"template"`
+		} `json:"spec"`
+	}
+	documents := strings.Split(manifests, "---\n")
+	n.must(yaml.Unmarshal([]byte(documents[len(documents)-1]), &object))
+	written := &corev1.Pod{Spec: object.Spec.PodSpec}
+	if object.Spec.Template != nil {
+		written.Spec = object.Spec.Template.Spec
+	}
+	for _, pod := range n.pods("app") {
+		var node corev1.Node
+		n.must(installed.Client.Get(n.t.Context(), client.ObjectKey{Name: pod.Spec.NodeName}, &node))
+		if matches, err := nodeaffinity.GetRequiredNodeAffinity(written).Match(&node); !matches {
+			n.t.Errorf("Pod %s runs on node %s, which its author ruled out (error: %v)", pod.Name, node.Name, err)
+		}
+	}
 }
 
 // reachableNodes measures the fence: it returns the nodes that another Deployment of the namespace can use.

@@ -103,7 +103,6 @@ func TestInstall_PlatformSettings(t *testing.T) {
 var changedSinceRelease = cmp.Options{
 	cmpopts.IgnoreFields(corev1.TopologySpreadConstraint{}, "MatchLabelKeys"),
 	cmpopts.IgnoreMapEntries(func(key, _ string) bool { return key == "affinity-webhook/marks-pods" }),
-	cmpopts.IgnoreFields(corev1.PodSpec{}, "NodeSelector", "Tolerations"),
 }
 
 // The released server is not run: the test starts the current one after the upgrade.
@@ -125,6 +124,11 @@ func TestUpgrade_FromReleasedChart(t *testing.T) {
 			u.install(releasedChart, values)
 			issueCertificate(t)
 			before := get(t, platform.Server, &appsv1.Deployment{}).Spec
+			pod := &before.Template.Spec // the released chart lacks these
+			pod.NodeSelector = map[string]string{corev1.LabelOSStable: "linux"}
+			for _, key := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
+				pod.Tolerations = append(pod.Tolerations, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: new(int64(30))})
+			}
 
 			u.upgrade(tt.flags...)
 			if diff := cmp.Diff(before, get(t, platform.Server, &appsv1.Deployment{}).Spec, changedSinceRelease); diff != "" {

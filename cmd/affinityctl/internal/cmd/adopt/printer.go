@@ -69,9 +69,9 @@ func (a *Report) nextStep() string {
 	case a.hasRiskyRestart():
 		return "A restart of the workloads listed above is not known to be safe. Fix that first, or go on anyway with --force"
 	case len(a.Ends) > 0:
-		return "Exemptions do not apply to the service accounts of a governed namespace. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact"
+		return "Exemptions do not apply to the service accounts of a governed namespace. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
 	case a.Mode == "":
-		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit --mode audit lists it"
+		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit -n " + a.Audit.Namespace + " --mode audit lists it"
 	case len(lost) > 0:
 		return "First fix these releases, whose class is missing or not allowed: " + output.Some(lost, 5)
 	case len(a.Awaited) > 0:
@@ -107,7 +107,7 @@ func (r *UndoReport) Text(width int) string {
 			"Nothing was undone in namespace %s: the Pods listed above would stay Pending once recreated. First add what they need from their class, such as a toleration, to their templates.", r.Namespace), width, 2)
 	case r.injectionOnly && !r.StopsInjection:
 		return output.Wrap(fmt.Sprintf("Injection is not on in namespace %s. Nothing to undo.", r.Namespace), width, 2)
-	case !r.RemovesLabel && !r.StopsInjection && len(r.Releases) == 0:
+	case !r.RemovesLabel && !r.StopsInjection && len(r.Releases)+len(r.Annotations)+len(r.Remaining) == 0:
 		return output.Wrap(fmt.Sprintf("Namespace %s has no %s label and no derived fields. Nothing to undo.", r.Namespace, policy.EnforceLabel), width, 2)
 	}
 	var b strings.Builder
@@ -121,6 +121,9 @@ func (r *UndoReport) Text(width int) string {
 	if r.StopsInjection {
 		b.WriteString(output.Wrap(fmt.Sprintf("%s from Namespace %s: injection (label %s). Running Pods keep their injected constraints until they are recreated.", verb, r.Namespace, policy.InjectLabel), width, 2))
 	}
+	for _, key := range slices.Sorted(maps.Keys(r.Annotations)) {
+		b.WriteString(output.Wrap(fmt.Sprintf("%s from Namespace %s: annotation %s=%s", verb, r.Namespace, key, r.Annotations[key]), width, 2))
+	}
 	for _, release := range r.Releases {
 		b.WriteString(output.Wrap(fmt.Sprintf("%s from HelmRelease %s/%s: %s", verb, r.Namespace, release.Name, strings.Join(release.Fields, ", ")), width, 2))
 		if release.Upgrades {
@@ -129,6 +132,12 @@ func (r *UndoReport) Text(width int) string {
 	}
 	if upgrades > 0 {
 		b.WriteString(output.Wrap(fmt.Sprintf("Flux will upgrade %d release(s), which may restart their Pods.", upgrades), width, 2))
+	}
+	if len(r.Remaining) > 0 {
+		b.WriteString(output.Wrap("These workloads still have a class, which no longer applies. Change their manifests too:", width, 2))
+	}
+	for i := range r.Remaining {
+		b.WriteString(output.Fix(r.Remaining[i:], "  ", width))
 	}
 	if !r.Applied {
 		b.WriteString(output.Wrap("Nothing was changed. Add --apply to make these changes.", width, 2))

@@ -63,6 +63,10 @@ type UndoReport struct {
 	Releases     []UndoneRelease `json:"releases"`
 	// StopsInjection is true if the inject label is removed, or set to false in a platform namespace.
 	StopsInjection bool `json:"stopsInjection,omitempty"`
+	// Annotations are those that are removed from the Namespace, with their values.
+	Annotations map[string]string `json:"annotations,omitempty"`
+	// Remaining lists the changes that remove the class from workloads. They are left to the user.
+	Remaining []review.Fix `json:"remaining,omitempty"`
 	// Blocking is set if injection stays on, because deny mode would reject Pods without it.
 	Blocking *audit.Report `json:"blocking,omitempty"`
 	// Stranded is set if nothing is undone, because recreated Pods would then stay Pending or preempt others,

@@ -46,7 +46,7 @@ const platformAdvice = "add it to the chart value excludedNamespaces, or uninsta
 const platformWebhook = "mutate-pod-platform.affinity.cozystack.io"
 
 // Undo reports the fields that the server derived in a namespace. With Apply it removes the
-// namespace's enforce and inject labels, and then those fields. With Inject it only turns off
+// namespace's enforce and inject labels, then those fields, and then its annotations. With Inject it only turns off
 // injection. It needs no running server.
 func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, error) {
 	*src.Namespace = o.Namespace
@@ -93,6 +93,10 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 			return &UndoReport{Namespace: o.Namespace, Releases: []UndoneRelease{}, Stranded: report.Stranded}, err
 		}
 	}
+	report.Annotations = removableAnnotations(namespace)
+	if report.Remaining, err = findRemaining(ctx, src); err != nil {
+		return nil, err
+	}
 	if !o.Apply {
 		return report, nil
 	}
@@ -115,7 +119,7 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 			return nil, exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", o.Namespace, release.Name, i, len(report.Releases), err))
 		}
 	}
-	return report, nil
+	return report, removeAnnotations(ctx, c, o.Namespace, report.Annotations)
 }
 
 // undoInjection turns off injection and leaves the namespace governed, unless deny mode would then

@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file runs "affinityctl audit", which evaluates running Pods as if they were created now.
@@ -90,6 +92,8 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 
 func (o *Options) evaluate(ctx context.Context, src *source.Source, in *source.Inventory) (*audit.Report, error) {
 	namespace := *src.Namespace
+	settings, _ := in.State().Policy().Namespace(namespace)
+	awaitsAdoption := o.Adopting && settings.Mode == "" || o.Inject != nil && *o.Inject && !settings.Inject
 	if object, ok := state.Object[*corev1.Namespace](in.State(), state.Namespace, types.NamespacedName{Name: namespace}); ok && o.Inject != nil {
 		object = object.DeepCopy()
 		metav1.SetMetaDataLabel(&object.ObjectMeta, policy.InjectLabel, strconv.FormatBool(*o.Inject))
@@ -110,5 +114,37 @@ func (o *Options) evaluate(ctx context.Context, src *source.Source, in *source.I
 	if missing := in.State().Unread("", state.Pod); missing != nil {
 		a.NoteUnread(namespace, "no running Pods were evaluated: "+missing.Error())
 	}
-	return a.Report(ctx, in.Scanner, namespace)
+	report, err := a.Report(ctx, in.Scanner, namespace)
+	if err == nil && awaitsAdoption {
+		postponeRestarts(report)
+	}
+	return report, err
+}
+
+// postponeRestarts rewrites the fixes of a report that assumes settings which the namespace does not have yet.
+// A restart would not move its Pods now.
+func postponeRestarts(report *audit.Report) {
+	postpone := func(advice *audit.Advice) (changed bool) {
+		if len(advice.Fixes) == 0 || advice.Fixes[0].Kind != fix.Recreate {
+			return false
+		}
+		advice.Fixes = slices.Clone(advice.Fixes)
+		first := &advice.Fixes[0]
+		first.Text, first.Command = "adopt the namespace first, and only then "+first.Text, ""
+		return true
+	}
+	for i := range report.Releases {
+		release := &report.Releases[i]
+		for j := range release.Findings {
+			postpone(&release.Findings[j].Advice)
+		}
+		for j := range release.Workloads {
+			postpone(&release.Workloads[j].Advice)
+		}
+		for j := range release.Problems {
+			if p := &release.Problems[j]; postpone(&p.Advice) {
+				p.Message = p.Problem + "; " + p.Fixes[0].String()
+			}
+		}
+	}
 }

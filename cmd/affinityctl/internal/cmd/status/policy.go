@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -57,8 +58,9 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, sc
 	if r.Namespace != "" {
 		c.Summary = r.Namespace + " is not governed, so nothing is enforced there"
 	}
-	if rank(c.Result) < rank(Warning) {
-		c.add(advisedFinding(Warning, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: governFix(cmp.Or(r.Namespace, "NAMESPACE"), scan)}))
+	if rank(c.Result) < rank(Warning) { // no namespace has settings that ask for enforcement
+		optional := review.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "if you want classes enforced, choose a namespace and adopt it"}
+		c.add(advisedFinding(Note, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: []review.Fix{optional}}))
 	}
 	return c
 }
@@ -155,7 +157,7 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 
 // checkClasses checks that each class has usable nodes. For one namespace it checks only the classes
 // that the namespace refers to.
-func (r *Report) checkClasses(st *state.State, standings []*audit.Standing) Check {
+func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, standings []*audit.Standing) Check {
 	if missing := st.Unread("", state.AffinityClass); missing != nil {
 		return failedCheck("classes", Unknown, "Unread", missing.Error(), "add the AffinityClasses to the snapshot")
 	}
@@ -189,6 +191,9 @@ func (r *Report) checkClasses(st *state.State, standings []*audit.Standing) Chec
 			c.add(f)
 		}
 	}
+	for _, class := range st.Policy().Exclusive() {
+		r.checkReservation(&c, st, evaluator, class)
+	}
 	if len(uncounted) > 0 {
 		result, missing := NotChecked, st.Unread("", state.Node)
 		if !apierrors.IsForbidden(missing) && !errors.Is(missing, state.ErrNotInFiles) {
@@ -199,6 +204,30 @@ func (r *Report) checkClasses(st *state.State, standings []*audit.Standing) Chec
 	c.Summary = cmp.Or(output.JoinShort(counts), "none in use")
 	c.leadWithFindings()
 	return c
+}
+
+// checkReservation reports the namespaces in which a toleration takes a Pod to the nodes of an exclusive class.
+// It leaves out those that no label can govern, and those that Kubernetes keeps for other objects than Pods.
+func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Evaluator, class *affinityclass.Class) {
+	var open []string
+	for _, namespace := range state.Objects[*corev1.Namespace](st, state.Namespace) {
+		name := namespace.Name
+		settings, _ := st.Policy().Namespace(name)
+		isReported := (r.Namespace == "" || r.Namespace == name) && name != metav1.NamespacePublic && name != corev1.NamespaceNodeLease
+		if isReported && settings.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
+			open = append(open, name)
+		}
+	}
+	if len(open) == 0 {
+		return
+	}
+	slices.Sort(open)
+	f := advisedFinding(Warning, "ReservationOpen", "class "+class.Name()+" ", audit.Advice{
+		Problem: fmt.Sprintf("is exclusive, but a Pod that tolerates its taint can use its nodes from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
+		Fixes:   []review.Fix{{Kind: fix.Govern, Actor: fix.Admin, Text: "adopt each of them", Command: "affinityctl adopt " + open[0] + " --apply"}},
+	})
+	f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name()}
+	c.add(f)
 }
 
 // poolsOf returns the node pools that can add a node to a class, whatever their taints.

@@ -128,7 +128,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 		}
 	}
 	owners, workloads := r.checkWorkloads(scan, loaded.PodsUnread(), src)
-	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, scan.Standings), owners, workloads}
+	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan.Standings), owners, workloads}
 	switch {
 	case loaded.Cluster == nil || src.Settings == nil || !src.Settings.FailStatic:
 	case loaded.PodsUnread():
@@ -143,7 +143,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 func policyUnread(err error) []Check {
 	fix := "check that the API server serves these resources, and try again"
 	if apierrors.IsForbidden(err) {
-		fix = "select a namespace that you may read with -n, or ask an admin for permission"
+		fix = "select a namespace that you may read with -n, or get permission to read all"
 	}
 	checks := []Check{failedCheck("namespaces", Unknown, "Unread", err.Error(), fix)}
 	for _, name := range []string{"classes", "owners", "workloads"} {

@@ -1,0 +1,112 @@
+package adopt
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// This file deals with the annotations that have no effect once a namespace is no longer governed.
+
+// removableAnnotations returns our annotations of a namespace. Those of a tenant's namespace stay, because they
+// also restrict the namespaces of its descendants.
+func removableAnnotations(namespace *corev1.Namespace) map[string]string {
+	if tenantv1.Path(namespace.Name) != nil {
+		return nil
+	}
+	found := map[string]string{}
+	for _, key := range []string{policy.AllowedClassesAnnotation, policy.DefaultClassAnnotation} {
+		if value, has := namespace.Annotations[key]; has {
+			found[key] = value
+		}
+	}
+	return found
+}
+
+func removeAnnotations(ctx context.Context, c client.Client, namespace string, annotations map[string]string) error {
+	if len(annotations) == 0 {
+		return nil
+	}
+	removed := map[string]any{}
+	for key := range annotations {
+		removed[key] = nil
+	}
+	object := &corev1.Namespace{}
+	object.Name = namespace
+	patch := fix.MergePatch(map[string]any{"metadata.annotations": removed})
+	if err := c.Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
+		return exit.Unavailable(fmt.Errorf("remove the annotations of namespace %s: %w", namespace, err))
+	}
+	return nil
+}
+
+// findRemaining returns the changes that remove the class from the workloads of the source's namespace. We do not
+// make them, because those annotations come from the authors' manifests.
+func findRemaining(ctx context.Context, src *source.Source) (fixes []fix.Fix, _ error) {
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+	var scan *audit.Scan
+	if err == nil {
+		scan, err = in.Scan(ctx, in.Evaluator)
+	}
+	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil { // undoing must work after the CRDs are gone
+		fmt.Fprintln(src.Stderr, "warning: could not determine whether workloads name a class:", output.Line(err.Error()))
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, record := range scan.Workloads {
+		if record.Object.Namespace == *src.Namespace {
+			fixes = append(fixes, classRemovals(record)...)
+		}
+	}
+	return fixes, nil
+}
+
+func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
+	kind := schema.FromAPIVersionAndKind(record.Object.APIVersion, record.Object.Kind).GroupKind()
+	object := fix.Object{Group: kind.Group, Kind: kind.Kind, Namespace: record.Object.Namespace, Name: record.Object.Name}
+	newFix := func(format string) fix.Fix {
+		return fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: fmt.Sprintf(format, object.Kind+" "+object.Name)}
+	}
+	annotated := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
+	for _, st := range record.Standings {
+		if st.Object != record.Object {
+			continue
+		}
+		request, _ := st.Review()
+		annotations := request.Pod.Metadata.Annotations
+		namesClass, isTemplate := annotations[policy.ClassAnnotation] != "", st.Path != ""
+		annotated = annotated || namesClass && !isTemplate
+		if namesClass && isTemplate {
+			f := newFix("remove the class from the template of %s, which replaces its Pods")
+			if workload.Path(kind) != "" && kind.Kind != "Job" { // the template of a Job is immutable
+				f.Command = object.PatchCommand(fix.MergePatch(map[string]any{st.Path + ".metadata.annotations": map[string]any{policy.ClassAnnotation: nil}}))
+			}
+			fixes = append(fixes, f)
+		}
+		if isTemplate && annotations[affinityclass.InjectedAnnotation] != "" {
+			fixes = append(fixes, newFix("the template of %s keeps its injected constraints; to drop them, replace it from its manifest"))
+		}
+	}
+	if annotated {
+		f := newFix("remove the class from %s")
+		f.Command = object.Kubectl("annotate", policy.ClassAnnotation+"-")
+		fixes = append(fixes, f)
+	}
+	return fixes
+}
