@@ -30,7 +30,7 @@ func TestValidateNamespace_WarnsAndAdmits(t *testing.T) {
 	for _, tt := range []struct{ name, namespace, labels, annotations, want string }{
 		{"usable classes", "shop", governed, pair(policy.AllowedClassesAnnotation, "dc1, dc2"), ""},
 		{"a missing default", "shop", governed, pair(policy.DefaultClassAnnotation, "dc3"), "dc3 does not exist"},
-		{"a misspelled class of the Tenant", "tenant-acme", governed, pair(policy.DefaultClassAnnotation, "dc-2"), "did you mean dc1?"},
+		{"a misspelled class of the Tenant", "tenant-acme", governed, pair(policy.DefaultClassAnnotation, "dc-1"), "did you mean dc1?"},
 		{"a misspelled key", "shop", governed, pair("affinity.cozystack.io/allowed-class", "dc1"), policy.AllowedClassesAnnotation},
 		{"a missing allowed class", "shop", governed, pair(policy.AllowedClassesAnnotation, "dc1,dc3"), "AffinityClass dc3 does not exist"},
 		{"outside the Tenant's list", "tenant-acme", governed, pair(policy.AllowedClassesAnnotation, "dc1,dc2"), "does not allow AffinityClass dc2"},

@@ -40,19 +40,19 @@ func TestFence_Verdicts(t *testing.T) {
 		reason            review.Reason
 		fix               fix.Kind
 	}{
-		{"a Pod of nobody is held", "", "", nil, review.Denied, review.FenceBroken, fix.AddConstraints},
+		{"a Pod of nobody is held", "", "", nil, review.Denied, review.FenceBroken, fix.ChooseClass},
 		{"and passes inside", "dc2", "", nil, review.Allowed, review.FenceKept, ""},
 		{"unless it names a node that was not read", "dc1", "dc1", func(_ *world, r *review.Request) { bound(r) }, review.Unknown, review.ClassUnreadable, fix.Correct},
 		{"which one that exists may have of the scheduler", "dc2", "", func(_ *world, r *review.Request) { bound(r); r.Stored = true }, review.Allowed, review.FenceKept, ""},
 		{"a class that keeps the fence is enough", "dc1", "dc1", nil, review.Allowed, review.ContractKept, ""},
 		{"a chart that ignores its class", "", "dc1", nil, review.Denied, review.FenceBroken, fix.DeliverToPods},
-		{"outside both the fence and its class", "dc3", "dc1", nil, review.Denied, review.FenceBroken, fix.AddConstraints},
-		{"a class that is not allowed opens nothing", "dc3", "dc3", nil, review.Denied, review.FenceBroken, fix.NameClass},
+		{"outside both the fence and its class", "dc3", "dc1", nil, review.Denied, review.FenceBroken, fix.RemoveConstraint},
+		{"a class that is not allowed opens nothing", "dc3", "dc3", nil, review.Denied, review.FenceBroken, fix.AllowClass},
 		{"one that only warns opens nothing", "dc3", "dc3", func(w *world, _ *review.Request) { w.classes = w.classes.With(warning) },
-			review.Denied, review.FenceBroken, fix.NameClass},
-		{"inside the fence the class still holds", "dc2", "dc1", nil, review.Denied, review.ContractBroken, fix.AddConstraints},
-		{"the namespace's mode is the fence's", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Warn }, review.Warned, review.FenceBroken, fix.AddConstraints},
-		{"audit lets pass", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Audit }, review.Allowed, review.FenceBroken, fix.AddConstraints},
+			review.Denied, review.FenceBroken, fix.AllowClass},
+		{"inside the fence the class still holds", "dc2", "dc1", nil, review.Denied, review.ContractBroken, fix.RemoveConstraint},
+		{"the namespace's mode is the fence's", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Warn }, review.Warned, review.FenceBroken, fix.ChooseClass},
+		{"audit lets pass", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Audit }, review.Allowed, review.FenceBroken, fix.ChooseClass},
 		{"a lost Tenant closes it", "dc1", "", func(w *world, _ *review.Request) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
 			review.Denied, review.FenceBroken, fix.Correct},
 		{"an empty list closes it", "dc1", "", func(w *world, _ *review.Request) {
@@ -63,7 +63,7 @@ func TestFence_Verdicts(t *testing.T) {
 		}, review.NotGoverned, review.NoRelease, ""},
 		{"a Pod with gates is warned about now and evaluated later", "", "", func(_ *world, r *review.Request) {
 			r.Pod.Spec.SchedulingGates = append(r.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "g"})
-		}, review.Allowed, review.Gated, fix.AddConstraints},
+		}, review.Allowed, review.Gated, fix.ChooseClass},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := tenantWorld()

@@ -129,7 +129,7 @@ func TestInjection_Sources(t *testing.T) {
 		"Pod cannot leave the release's class": {func(c *injectionCase) {
 			c.inRelease("dc1")
 			c.req.Pod.Metadata.Annotations = classAnnotation("dc2")
-		}, nil, review.ClassesConflict, fix.NameClass},
+		}, nil, review.ClassesConflict, fix.ChooseClass},
 		"namespace default": {func(c *injectionCase) { c.namespace.DefaultClass = "dc1" }, []string{"dc1"}, review.ContractKept, ""},
 		"owner wins over namespace default": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.deployment.Annotations = "dc1", classAnnotation("dc2")
@@ -152,7 +152,7 @@ func TestInjection_Sources(t *testing.T) {
 			c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc2"}})
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.deployment.Annotations = true, "dc1, dc2", classAnnotation("dc1")
 		}, nil, review.FenceBroken, fix.NameClass},
-		"missing class":   {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc9") }, nil, review.ClassNotFound, fix.NameClass},
+		"missing class":   {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc9") }, nil, review.ClassNotFound, fix.ChooseClass},
 		"malformed class": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("Dc_1") }, nil, review.ClassMalformed, fix.NameClass},
 		"contradiction": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.req.Pod.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc2"}

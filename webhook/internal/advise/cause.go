@@ -259,8 +259,9 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 	case needsEdit, a.isPerNode() && !a.isDaemonSet():
 		return problem, fixes
 	case injects && a.isDaemonSet() && a.keepsOtherClass(class):
-		return fmt.Sprintf("it keeps the constraints of an earlier class, because %s was not injected", a.className(class.Name())),
-			verdict.ByUser("remove any constraint that conflicts with the class from its manifest, and apply that again")
+		restart := a.recreate()
+		restart.Text, restart.Command = "remove any constraint that conflicts with the class from its manifest, and then "+restart.Text, ""
+		return fmt.Sprintf("it keeps the constraints of an earlier class, because %s was not injected", a.className(class.Name())), []fix.Fix{restart}
 	case a.Injects && a.Kind == gather.GateRemoval, injects && a.isDaemonSet():
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case a.Injects && a.isDaemonSet():

@@ -86,10 +86,12 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 		denied.Fixes = append(newAdviser(d).moveFixes(nearest, name), denied.Fixes[0])
 		return denied
 	}
-	if d.Classes.Origins[name] != gather.FromDefault {
+	// A default, or a name in the allow-list, is the admin's choice.
+	isListed := d.Tenancy.Restricted && d.Tenancy.Allows(name)
+	if d.Classes.Origins[name] != gather.FromDefault && !isListed {
 		a := newAdviser(d)
 		if suitable, fits := a.suitableClasses(); fits {
-			denied.Fixes[len(denied.Fixes)-1] = a.chooseFix(suitable, name) // in place of "name another class"
+			denied.Fixes = []fix.Fix{a.chooseFix(suitable, name), denied.Fixes[0]}
 		}
 	}
 	return denied

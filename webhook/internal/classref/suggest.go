@@ -98,14 +98,11 @@ func Suggest(ctx context.Context, from sources.Policies, namespace string, d *ve
 // no command. It never starts an allow-list, which would deny the namespace's other Pods.
 func Grant(namespace, class string, policies *policy.Snapshot) fix.Fix {
 	tenancy := policies.Tenancy(namespace)
-	f := fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: fmt.Sprintf("decide whether it may use class %q, and if so ", message.Quoted(class))}
 	if !tenancy.Restricted || tenancy.SelfRestricted && tenancy.Allows(class) {
-		f.Kind = fix.SeparateNamespace
-		f.Text += "move it to a namespace whose " + policy.AllowedClassesAnnotation + " lists that class and any others that it needs"
-		return f
+		return fix.Fix{Kind: fix.SeparateNamespace, Actor: fix.Admin,
+			Text: fmt.Sprintf("decide whether to give it a namespace that allows %s and any other class it needs", message.Quoted(class))}
 	}
-	f.Text += "add that to " + AllowListOf(namespace, tenancy)
-	return f
+	return fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: fmt.Sprintf("decide whether to add %s to %s", message.Quoted(class), AllowListOf(namespace, tenancy))}
 }
 
 // AllowListOf names the lists that restrict a namespace.

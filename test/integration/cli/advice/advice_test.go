@@ -76,7 +76,7 @@ func (c *problemCase) run(t *testing.T) {
 	if fix.Command != "" && slices.Contains(needsDecision, c.kind) {
 		t.Errorf("a fix of kind %s needs a decision, but has the command %s", c.kind, fix.Command)
 	}
-	if c.kind == "ChooseClass" && !strings.Contains(fix.Text, "("+c.candidates+")") {
+	if c.candidates != "" && !strings.Contains(fix.Text, "("+c.candidates+")") {
 		t.Errorf("the fix does not list the classes %s", c.candidates)
 	}
 	c.checkOtherViews(n, found[0])

@@ -120,7 +120,7 @@ var cases = []problemCase{
 	{name: "two-classes-fit", settings: "inject=true allowed-classes=dc1,dc2", apply: deployment(""),
 		denied: true, reason: "FenceBroken", kind: "ChooseClass", candidates: "dc1, dc2", restart: true, nodes: "dc2 dc2"},
 	{name: "sibling-is-no-misspelling", settings: "inject=true", apply: deployment(names("dc3")),
-		denied: true, reason: "ClassNotFound", kind: "CreateClass"},
+		denied: true, reason: "ClassNotFound", kind: "ChooseClass"},
 	{name: "conflicting-platform", settings: "inject=true allowed-classes=arm64,dc1,dc2", apply: deployment(names("arm64"), onAMD64),
 		denied: true, reason: "ContractBroken", kind: "ChooseClass", candidates: "dc1, dc2", restart: true, nodes: "dc2 dc2"},
 	{name: "conflicting-selector", settings: "inject=true", apply: deployment(names("dc1"), inDC2),
