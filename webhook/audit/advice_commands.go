@@ -138,9 +138,12 @@ func (r *WorkloadRecord) intruderFixes(fixes []fix.Fix, enforced bool) []fix.Fix
 	switch t := r.template(); {
 	case needsNodes:
 		first = fix.Fix{Kind: fix.RemoveWorkload, Actor: fix.Admin, Object: w.Object, Text: fmt.Sprintf("delete %s %s, which can run only on those nodes", w.Kind, w.Name)}
-		if w.Deployer != "" {
+		switch {
+		case slices.ContainsFunc(r.Standings, (*Standing).hasInjectedTolerations): // its namespace was allowed the class then
+			first.Text = "if it may no longer use the class, " + first.Text
+		case w.Deployer != "":
 			first.Text += ", through its " + w.Deployer
-		} else {
+		default:
 			first.Command = w.Kubectl("delete --cascade=foreground")
 		}
 	case w.Kind == state.Pod.Kind:
@@ -156,6 +159,11 @@ func (r *WorkloadRecord) intruderFixes(fixes []fix.Fix, enforced bool) []fix.Fix
 		first.Actor, first.Text, first.Command = fix.Admin, first.Text+"; then "+govern.Text, fixbuilder.Sequence(first.Command, govern.Command)
 	}
 	return append([]fix.Fix{first}, fixes...)
+}
+
+func (s *Standing) hasInjectedTolerations() bool {
+	record := affinityclass.RecordedInjection(s.subject.request.Pod.Metadata.Annotations)
+	return record != nil && len(record.Tolerations) > 0
 }
 
 // changingLabels differ between the revisions of a workload, so an exemption must not select by them.

@@ -66,7 +66,9 @@ func (s *scan) pendingFixes(ctx context.Context, st *Standing, c *Cause, fallbac
 	case CauseVolume:
 		found = slices.Concat(f.relaxInjectedSpread(ctx), f.otherClass(ctx))
 	case CauseResource:
-		found = f.otherClass(ctx)
+		if found = f.otherClass(ctx); found == nil {
+			found = f.classWithResource(corev1.ResourceName(c.Term))
+		}
 	case CauseSelector:
 		// The author chose the constraint, so it outranks a class that is only a default.
 		if f.ownPod().Annotations[policy.ClassAnnotation] == "" && !f.ownerNamesClass() {
@@ -355,25 +357,56 @@ func requiresPlatform(term corev1.NodeSelectorTerm) bool {
 	return slices.ContainsFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return fixbuilder.IsPlatformLabel(r.Key) })
 }
 
-// otherClass finds the other classes in which the Pods would run. It chooses one only if the namespace's
-// allow-list leaves no other. A release's class also applies to its other workloads, so it is left alone.
-func (f *fixSearch) otherClass(ctx context.Context) []fix.Fix {
+// otherClasses returns the other classes that the workload may name. A release's class also applies to its other
+// workloads, so it is left alone.
+func (f *fixSearch) otherClasses() []*affinityclass.Class {
 	if f.limit.isEmpty() || f.record.Release != nil && policy.OfRelease(f.record.Release).Class != "" {
 		return nil
 	}
 	policies := f.scanner.state.Policy()
-	tenancy := policies.Tenancy(f.record.Object.Namespace)
-	others := slices.DeleteFunc(classref.Usable(tenancy, policies), func(class *affinityclass.Class) bool { return slices.Contains(f.record.Classes, class.Name()) })
+	usable := classref.Usable(policies.Tenancy(f.record.Object.Namespace), policies)
+	return slices.DeleteFunc(usable, func(class *affinityclass.Class) bool { return slices.Contains(f.record.Classes, class.Name()) })
+}
+
+// otherClass finds the other classes in which the Pods would run. It chooses one only if the namespace's
+// allow-list leaves no other.
+func (f *fixSearch) otherClass(ctx context.Context) (found []fix.Fix) {
 	var names []string
-	var found []fix.Fix
+	others := f.otherClasses()
 	for _, class := range others[:min(len(others), maxTrials)] {
 		if fixes := f.nameClass(ctx, class); fixes != nil {
 			names, found = append(names, class.Name()), fixes
 		}
 	}
-	onlyChoice := len(names) == 1 && tenancy.Restricted && len(others) <= maxTrials
-	if len(names) == 0 || onlyChoice {
+	restricted := f.scanner.state.Policy().Tenancy(f.record.Object.Namespace).Restricted
+	if len(names) == 1 && restricted && len(others) <= maxTrials {
 		return found
+	}
+	return f.chooseAmong(names, "")
+}
+
+// classWithResource lists the classes whose nodes have a resource that the Pod's class lacks, although it would
+// not run there now.
+func (f *fixSearch) classWithResource(resource corev1.ResourceName) []fix.Fix {
+	provides := func(has func(*corev1.Node) bool) bool {
+		return slices.ContainsFunc(f.evaluator.nodes(), func(node *corev1.Node) bool { return has(node) && !node.Status.Allocatable.Name(resource, "").IsZero() })
+	}
+	if provides(f.limit.has) {
+		return nil // it needs more than a node has
+	}
+	var names []string
+	for _, class := range f.otherClasses() {
+		if provides(class.Has) {
+			names = append(names, class.Name())
+		}
+	}
+	return f.chooseAmong(names, "; it may have to wait for a free "+string(resource))
+}
+
+// chooseAmong returns the fix that leaves the choice of a class to a person, or nil if there are no names.
+func (f *fixSearch) chooseAmong(names []string, caveat string) []fix.Fix {
+	if len(names) == 0 {
+		return nil
 	}
 	w := f.record.target()
 	choice := w.ChooseClass(w.NameClass(names[0], f.ownPod().Annotations[policy.ClassAnnotation] != "", false), names)
@@ -381,6 +414,7 @@ func (f *fixSearch) otherClass(ctx context.Context) []fix.Fix {
 	if !f.injects() {
 		choice.Text += "; also select the nodes of that class"
 	}
+	choice.Text += caveat
 	return []fix.Fix{choice}
 }
 

@@ -208,6 +208,8 @@ var cases = []problemCase{
 		reason: "PendingInClass", kind: "Correct", nodes: "dc2"},
 	{name: "gpu-in-default-class", settings: "inject=true default-class=dc1 allowed-classes=dc1,dc2,gpu", apply: deployment("", wantsGPU),
 		reason: "PendingAnyway", kind: "NameClass", nodes: "gpu gpu"},
+	{name: "gpus-exceed-their-class", settings: "inject=true default-class=dc1 allowed-classes=dc1,gpu", apply: deployment("", strings.Replace(wantsGPU, ": 1", ": 40", 1)),
+		reason: "PendingAnyway", kind: "ChooseClass", candidates: "gpu"},
 	{name: "gpu-in-named-class", apply: deployment(names("dc1"), inDC1, wantsGPU, "tolerations: [{key: gpu, operator: Exists}]"),
 		reason: "PendingInClass", kind: "ChooseClass", candidates: "gpu"},
 	{name: "volume-in-other-class", settings: "inject=true allowed-classes=dc1,dc2", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData),

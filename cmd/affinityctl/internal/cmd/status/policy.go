@@ -207,13 +207,15 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 }
 
 // checkReservation reports the namespaces in which a toleration takes a Pod to the nodes of an exclusive class.
-// It leaves out those that no label can govern, and those that Kubernetes keeps for other objects than Pods.
+// It leaves out those that no label can govern, the server's own, and those that Kubernetes keeps for other
+// objects than Pods.
 func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Evaluator, class *affinityclass.Class) {
 	var open []string
 	for _, namespace := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		name := namespace.Name
 		settings, _ := st.Policy().Namespace(name)
-		isReported := (r.Namespace == "" || r.Namespace == name) && name != metav1.NamespacePublic && name != corev1.NamespaceNodeLease
+		isSystem := name == metav1.NamespacePublic || name == corev1.NamespaceNodeLease || r.Server != nil && name == r.Server.Namespace
+		isReported := (r.Namespace == "" || r.Namespace == name) && !isSystem
 		if isReported && settings.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
 			open = append(open, name)
 		}
