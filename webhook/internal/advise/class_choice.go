@@ -21,7 +21,12 @@ import (
 
 // This file finds the classes that a fix can recommend.
 
-func (a *adviser) usableClasses() []*affinityclass.Class { return classref.Usable(a.Tenancy, a.Policy) }
+func (a *adviser) usableClasses() []*affinityclass.Class {
+	if a.Tenancy.Restricted {
+		return classref.Usable(a.Tenancy, a.Policy)
+	}
+	return classref.Usable(a.Tenancy, a.Caches.Policy) // a live policy has only the named and the allowed classes
+}
 
 // maxComparedClasses limits the classes for which the nodes are searched.
 const maxComparedClasses = 16

@@ -122,7 +122,7 @@ var cases = []problemCase{
 	{name: "sibling-is-no-misspelling", settings: "inject=true", apply: deployment(names("dc3")),
 		denied: true, reason: "ClassNotFound", kind: "ChooseClass"},
 	{name: "conflicting-platform", settings: "inject=true allowed-classes=arm64,dc1,dc2", apply: deployment(names("arm64"), onAMD64),
-		denied: true, reason: "ContractBroken", kind: "ChooseClass", candidates: "dc1, dc2", restart: true, nodes: "dc2 dc2"},
+		denied: true, reason: "FenceBroken", kind: "ChooseClass", candidates: "dc1, dc2", restart: true, nodes: "dc2 dc2"},
 	{name: "conflicting-selector", settings: "inject=true", apply: deployment(names("dc1"), inDC2),
 		denied: true, reason: "ContractBroken", kind: "RemoveConstraint", nodes: "dc1 dc1"},
 	{name: "conflicting-affinity", settings: "inject=true", apply: statefulSet(names("dc1"), requires("pool", "dc2")),

@@ -137,13 +137,18 @@ func (n *namespace) checkRequirementsHold(manifests string) {
 	if object.Spec.Template != nil {
 		written.Spec = object.Spec.Template.Spec
 	}
-	for _, pod := range n.pods("app") {
-		var node corev1.Node
-		n.must(installed.Client.Get(n.t.Context(), client.ObjectKey{Name: pod.Spec.NodeName}, &node))
-		if matches, err := nodeaffinity.GetRequiredNodeAffinity(written).Match(&node); !matches {
-			n.t.Errorf("Pod %s runs on node %s, which its author ruled out (error: %v)", pod.Name, node.Name, err)
+	harness.Eventually(n.t, func() error {
+		for _, pod := range n.pods("app") {
+			var node corev1.Node
+			if err := installed.Client.Get(n.t.Context(), client.ObjectKey{Name: pod.Spec.NodeName}, &node); err != nil {
+				return fmt.Errorf("read the node of Pod %s: %w", pod.Name, err)
+			}
+			if matches, _ := nodeaffinity.GetRequiredNodeAffinity(written).Match(&node); !matches {
+				return fmt.Errorf("the author of Pod %s ruled out its node %s", pod.Name, node.Name)
+			}
 		}
-	}
+		return nil
+	})
 }
 
 // reachableNodes measures the fence: it returns the nodes that another Deployment of the namespace can use.
