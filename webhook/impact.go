@@ -67,10 +67,10 @@ func PreviewImpact(config Config, predictor ImpactPredictor) http.Handler {
 
 func impactWarnings(lines []string, err error) []string {
 	if err != nil {
-		lines = []string{"unavailable (try affinityctl impact): " + err.Error()}
+		lines = []string{"unavailable (try affinityctl impact -f FILE): " + err.Error()}
 	}
 	if kept := maxWarnings - 1; len(lines) > maxWarnings {
-		lines = append(lines[:kept], fmt.Sprintf("%d more; run affinityctl impact to list all", len(lines)-kept))
+		lines = append(lines[:kept], fmt.Sprintf("%d more; run affinityctl impact -f FILE to list all", len(lines)-kept))
 	}
 	for i, line := range lines {
 		lines[i] = bounded.Shorten("impact: "+line, maxImpactBytes)

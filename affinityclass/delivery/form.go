@@ -120,7 +120,7 @@ const podAdvice = FormAnnotation + ": " + string(Pod)
 
 // ClosedSchemaAdvice tells the user what to do when a chart's values schema rejects SchedulingKey.
 const ClosedSchemaAdvice = "the chart's values schema rejects " + SchedulingKey + ", so the release cannot be installed; set the annotation " +
-	podAdvice + ", or " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; see affinityctl deliver"
+	podAdvice + ", or " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; see affinityctl deliver --chart DIR"
 
 // Error reports an invalid annotation on a release.
 type Error struct {

@@ -45,11 +45,17 @@ func needsDecision(kind fix.Kind) bool {
 	return kind == fix.RemoveConstraint || kind == fix.RelaxSpread || kind == fix.ChooseClass
 }
 
-// withCommand adds the command that applies a fix's patch, if the workload can be changed in place.
+// withCommand adds the command that applies a fix's patch, if that needs no decision and the workload can be
+// changed in place.
 func (r *WorkloadRecord) withCommand(f fix.Fix) fix.Fix {
+	f = r.withPatchCommand(f)
 	if needsDecision(f.Kind) {
-		return f
+		f.Command = ""
 	}
+	return f
+}
+
+func (r *WorkloadRecord) withPatchCommand(f fix.Fix) fix.Fix {
 	if r.unsaved && f.Object == r.Object.fixObject() && f.Patch != "" {
 		f.Command = ""
 		return f

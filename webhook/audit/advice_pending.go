@@ -45,7 +45,7 @@ func (s *scan) pendingFixes(ctx context.Context, st *Standing, c *Cause, fallbac
 	if f.source == nil {
 		f.source = st
 	}
-	if fallback[0].Kind == fix.Inspect {
+	if len(fallback) > 0 && fallback[0].Kind == fix.Inspect {
 		return []fix.Fix{st.previewFix()}
 	}
 	if f.source.subject.needs == nil || s.scanner.state.Unread("", state.Node) != nil || st.unfit == nil && c.Kind != CauseVolume {

@@ -137,7 +137,7 @@ func addResult(r *policyreport.Report, release *Release, result policyreport.Res
 // name accounts or quote an error from a read made with the auditor's permissions. A release in
 // another namespace can be a parent of the release that deploys here, so its name is removed too.
 func (r *Report) redact() {
-	const redactedMessage = "run affinityctl why for details"
+	const redactedMessage = "run affinityctl why KIND/NAME for details"
 	for n := range r.Releases {
 		release := &r.Releases[n]
 		if !strings.HasPrefix(release.Release, release.Namespace+"/") {

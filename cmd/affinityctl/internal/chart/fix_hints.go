@@ -108,7 +108,11 @@ func (c *Chart) fixHint(t *Template, r *check.Result, found region) (_ string, n
 		return "a subchart does not receive the class: " + inject + ", or pass the class in the subchart's values", false
 	}
 	dependency := c.dependencyHint()
-	return dependency + c.includeHint(r, found), dependency != ""
+	text := dependency + c.includeHint(r, found)
+	if dependency != "" && found.hasSchedulingFields() && !r.Pinned {
+		text += "; or keep the templates and " + inject
+	}
+	return text, dependency != ""
 }
 
 // injectHint says how to have the class injected, which needs no change to the chart.

@@ -22,7 +22,7 @@ const (
 // is expensive to parse.
 func checkInputLimits(text string) error {
 	if bounded.YAMLValues([]byte(text)) > maxInputValues {
-		return fmt.Errorf("the manifest may expand to more than %d values: use affinityctl on the command line instead", maxInputValues)
+		return fmt.Errorf("the manifest may expand to more than %d values: use the command line instead", maxInputValues)
 	}
 	size := 0
 	for d, err := range manifest.NewReader("standard input", strings.NewReader(text)).All() {
@@ -30,10 +30,10 @@ func checkInputLimits(text string) error {
 			return err
 		}
 		if size += len(d.JSON); size > maxInputBytes {
-			return fmt.Errorf("the manifest expands to more than %d bytes: use affinityctl on the command line instead", maxInputBytes)
+			return fmt.Errorf("the manifest expands to more than %d bytes: use the command line instead", maxInputBytes)
 		}
 		if expensive := findExpensiveQuantity(d.JSON); expensive != "" {
-			return fmt.Errorf("%q is too expensive to parse as a quantity: use affinityctl on the command line instead", bounded.Shorten(expensive, 40))
+			return fmt.Errorf("%q is too expensive to parse as a quantity: use the command line instead", bounded.Shorten(expensive, 40))
 		}
 	}
 	return nil

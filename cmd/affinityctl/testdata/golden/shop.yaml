@@ -47,7 +47,7 @@ results:
   fixes:
   - actor: user
     field: spec.jobTemplate.spec.template.spec.nodeSelector
-    kind: AddConstraints
+    kind: RemoveConstraint
     object:
       group: batch
       kind: CronJob

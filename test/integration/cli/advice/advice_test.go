@@ -253,5 +253,8 @@ func (c *problemCase) follow(n *namespace, fix review.Fix) {
 		n.run(actor, "kubectl patch --local -o yaml -f -"+patch+" | "+applyCommand, c.pod+c.apply)
 	default:
 		n.run(actor, "kubectl patch --namespace="+o.Namespace+" "+o.Kind+" "+o.Name+patch, "")
+		if strings.HasSuffix(fix.Text, "delete the Pending Pods") {
+			n.run(actor, "kubectl delete pods -n $NS --field-selector status.phase=Pending", "")
+		}
 	}
 }

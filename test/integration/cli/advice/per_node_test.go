@@ -51,10 +51,11 @@ func TestPerNodeController_DenialIsReportedOnItsOwner(t *testing.T) {
 		return found
 	}
 	found := ofApp()
-	if len(found) == 0 || len(found[0].Fixes) == 0 || !strings.Contains(found[0].Fixes[0].Patch, `"tolerations"`) {
+	if len(found) == 0 || len(found[0].Fixes) == 0 || !strings.HasSuffix(found[0].Fixes[0].Text, "in spec.template.spec.nodeSelector and tolerate gpu") {
 		t.Fatalf("status must advise the selector and tolerations for the template; got %+v", found)
 	}
-	n.run(admin, "kubectl patch -n $NS daemonsets.apps.kruise.io app --type=merge -p '"+found[0].Fixes[0].Patch+"'", "")
+	const patch = `{"spec":{"template":{"spec":{"nodeSelector":{"pool":"gpu"},"tolerations":[{"key":"gpu","operator":"Exists"}]}}}}`
+	n.run(admin, "kubectl patch -n $NS daemonsets.apps.kruise.io app --type=merge -p '"+patch+"'", "")
 	n.must(createPod("gpu"))
 	if found := ofApp(); len(found) > 0 {
 		t.Errorf("status still reports %+v", found)

@@ -113,7 +113,7 @@ func TestPrintedCommands_ParseAndRun(t *testing.T) {
 		for _, value := range []string{n.name, "pod/app", "-A"} { // what a remaining hole can stand for
 			line := strings.ReplaceAll(named.Replace(command), hole, value)
 			if strings.HasPrefix(line, "kubectl ") {
-				line += " --help" // only parse it, because it may change anything
+				line = strings.TrimSuffix(line, " -n") + " --help" // only parse it, because it may change anything
 			}
 			_, err = shell(t.Context(), admin, n.name, line, pod("namespace: "+n.name))
 			if strings.HasPrefix(line, "affinityctl ") && !isUsageError(err) {

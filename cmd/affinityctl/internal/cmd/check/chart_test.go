@@ -173,6 +173,16 @@ func TestChart_FixHintForOwnSelector(t *testing.T) {
 	}
 }
 
+func TestChart_FirstFixNeedsNoLibrary(t *testing.T) {
+	t.Parallel()
+	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, "")})
+	code, out, errs := checkChart(t, dir, "--class", "dc1")
+	text := strings.Join(strings.Fields(out), " ")
+	if code != 1 || strings.Contains(text, "cozy-lib") || !strings.Contains(text, "(check it with --inject), or set the class's selector in spec.template.spec.nodeSelector") {
+		t.Errorf("exit code %d, %s: %s", code, errs, out)
+	}
+}
+
 func TestChart_DuplicateField(t *testing.T) {
 	t.Parallel()
 	own := "      nodeSelector: {topology.kubernetes.io/zone: dc1}\n"

@@ -126,7 +126,7 @@ func TestText_PrintsFixOncePerWorkload(t *testing.T) {
 			"type: Warning, source: {component: affinity-webhook}, reason: FenceBroken, message: "+pod+", involvedObject: {kind: StatefulSet, name: db}"))
 	}
 	world := clitest.TwoZones(clitest.Injecting, defaultDC1+", affinity.cozystack.io/allowed-classes: dc1", objects...)
-	const want = ` run: kubectl patch -n shop statefulset db --type=merge -p '{"spec":{"template":{"spec":{"nodeSelector":{"zone":null}}}}}'` + "\n"
+	const want = ` patch: {"spec":{"template":{"spec":{"nodeSelector":{"zone":null}}}}}` + "\n"
 	for _, command := range []string{"status", "audit", "denials", "why statefulset/db"} {
 		_, out, errs := clitest.Invoke(t, "---\n"+world, append(strings.Fields(command), "-n", "shop", "--snapshot", "-")...)
 		if strings.Count(out, want) != 1 {

@@ -119,7 +119,7 @@ func (e *explainer) explainFiles(report *Report, src *source.Source, names []str
 		err = e.explainPlanned(report, d)
 		switch {
 		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
-			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check", d.Object))
+			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check -f FILE", d.Object))
 		case errors.Is(err, audit.ErrNoPod):
 			report.Notes = append(report.Notes, fmt.Sprintf("skipped %s: %s", d.Object, audit.ErrNoPod))
 		case exit.HasCode(err):
@@ -191,7 +191,7 @@ func wrapObjectError(err error, ref string) error {
 		return err
 	}
 	if errors.Is(err, audit.ErrNoPod) {
-		err = fmt.Errorf("%w; run affinityctl lineage %s, or run affinityctl why on its Pods or workloads", err, ref)
+		err = fmt.Errorf("%w; run affinityctl lineage %s, or run affinityctl why KIND/NAME on its Pods or workloads", err, ref)
 	}
 	return fmt.Errorf("%s: %w", ref, err)
 }

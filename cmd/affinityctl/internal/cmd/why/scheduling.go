@@ -73,9 +73,9 @@ func (e *explainer) explainMachine(report *Report, ref source.ObjectRef, object 
 	if err != nil {
 		return exit.Unavailable(err)
 	}
-	summary, next := e.describePending(requests[0]), "affinityctl preview "+ref.String()+" --explain"
+	summary, next := e.describePending(requests[0]), fmt.Sprintf("affinityctl preview %s -n %s --explain", ref, e.inventory.Namespace())
 	if node := requests[0].NodeName; node != "" {
-		summary, next = "it is on node "+node, "affinityctl preview "+ref.String()+" --elsewhere"
+		summary, next = "it is on node "+node, fmt.Sprintf("affinityctl preview %s -n %s --elsewhere", ref, e.inventory.Namespace())
 	}
 	report.Notes = append(report.Notes, fmt.Sprintf("%s is not a Pod, and classes apply only to Pods; %s; see %s", ref, summary, next))
 	return nil

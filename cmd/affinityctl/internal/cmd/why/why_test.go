@@ -111,7 +111,7 @@ func TestWhy_InvalidInput(t *testing.T) {
 		stderr      string
 	}{
 		{"nothing", "", nil, 2, "specify an object"},
-		{"an object without Pods suggests other commands", "", []string{"node/node-a"}, 2, "run affinityctl lineage node/node-a, or run affinityctl why on its Pods or workloads"},
+		{"an object without Pods suggests other commands", "", []string{"node/node-a"}, 2, "run affinityctl lineage node/node-a, or run affinityctl why KIND/NAME on its Pods or workloads"},
 		{"unknown kind", "", []string{"gadget/a"}, 2, "no such kind: gadget"},
 		{"both", "", []string{"pod/a", "-f", "x"}, 2, "not both"},
 		{"missing object", "", []string{"pod/none"}, 1, "pod/none not found"},
