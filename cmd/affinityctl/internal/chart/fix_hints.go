@@ -38,13 +38,13 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 			found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
 			var needsLibrary bool
 			r.FixHint, needsLibrary = c.fixHint(t, r, found)
+			edit := slices.IndexFunc(r.Fixes, func(f review.Fix) bool { return f.Kind == fix.AddConstraints })
 			switch {
 			case r.FixHint == "" || !c.prefersHint(t, r):
 			case !needsLibrary:
 				r.PreferFix(r.FixHint)
-			case r.Pinned || r.Fixes[0].Kind != fix.AddConstraints: // the verdict's fix needs no library
-			default:
-				r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[0].Text)
+			case !r.Pinned && edit >= 0: // otherwise the verdict's fix stays first
+				r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[edit].Text)
 			}
 		}
 		r.Source.File = stripInstallNumber(t.File)
