@@ -31,7 +31,7 @@ type unfit struct {
 	pod    *corev1.Pod // as the scheduler sees it
 	own    *corev1.Pod // without what the policy adds
 	blame  blame
-	rivals []Object // the workloads that take its room
+	rivals []Object // the workloads that take the resources that it needs
 
 	full    bool // a node would fit if its resources were free
 	exceeds bool // the nodes are too small even without the Pods that do not restart
