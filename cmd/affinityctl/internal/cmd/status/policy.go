@@ -55,12 +55,13 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, sc
 		return c
 	}
 	c.Summary = "none is governed, so nothing is enforced"
-	if r.Namespace != "" {
-		c.Summary = r.Namespace + " is not governed, so nothing is enforced there"
+	result := Warning
+	if r.Namespace != "" { // an admin may have left it out on purpose
+		result, c.Summary = Note, r.Namespace+" is not governed, so nothing is enforced there"
 	}
 	if rank(c.Result) < rank(Warning) { // no namespace has settings that ask for enforcement
 		optional := review.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "if you want classes enforced, choose a namespace and adopt it"}
-		c.add(advisedFinding(Note, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: []review.Fix{optional}}))
+		c.add(advisedFinding(result, "NotGoverned", "", audit.Advice{Problem: c.Summary, Fixes: []review.Fix{optional}}))
 	}
 	return c
 }
