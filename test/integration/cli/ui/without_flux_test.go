@@ -175,7 +175,11 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 	t.Run("a copied fix works", func(t *testing.T) {
 		for _, workload := range []string{"Deployment/legacy", "Deployment/builder"} {
 			do(t, tab, chromedp.Navigate(base+workloadPage+workload))
-			shell(t, cp, copyCode(t, tab))
+			code := copyCode(t, tab)
+			if strings.HasPrefix(code, "{") { // a fix that gives up a constraint has only a patch
+				code = "kubectl patch -n shop " + workload + " --type=merge -p '" + code + "'"
+			}
+			shell(t, cp, code)
 			do(t, tab, chromedp.Navigate(base+workloadPage+workload))
 			awaitText(t, tab, "State Scheduled")
 		}
