@@ -58,7 +58,7 @@ tests:
       - failedTemplate: {errorPattern: "requires certificates.caBundle"}
 
   - it: requires a secretName for an existing certificate
-    template: server/deployment.yaml
+    template: webhook/release-touch.yaml
     set:
       certificates: {provider: existing, caBundle: "-----BEGIN CERTIFICATE-----"}
     asserts:

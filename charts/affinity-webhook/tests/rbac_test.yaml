@@ -53,6 +53,7 @@ tests:
             - {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [list, watch]}
             - {apiGroups: [storage.k8s.io], resources: [csidrivers, csinodes, csistoragecapacities, storageclasses, volumeattachments], verbs: [list, watch]}
             - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
+            - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get]}
 
   - it: grants no SubjectAccessReviews without previews
     template: rbac/server.yaml
@@ -60,7 +61,7 @@ tests:
     set:
       previews: {enabled: false}
     asserts:
-      - lengthEqual: {path: rules, count: 16}
+      - lengthEqual: {path: rules, count: 17}
       - contains: {path: rules, content: {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get]}}
       - notContains:
           path: rules

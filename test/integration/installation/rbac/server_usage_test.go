@@ -17,6 +17,7 @@ import (
 	auditv1 "k8s.io/apiserver/pkg/apis/audit/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
@@ -46,6 +47,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	}
 	deployApplications(t, world)
 	dryRunPods(t, world)
+	spreadPodWithNewClaim(t, world)
 	changeNamespacePolicy(t, world)
 	checkPolicyTypes(t, world)
 	checkPublishedSettings(t, world)
@@ -150,6 +152,40 @@ func checkPublishedSettings(t *testing.T, world *platform.Platform) {
 	if err := anybody.Update(t.Context(), stored); !apierrors.IsForbidden(err) {
 		t.Errorf("an update of the settings by any user: got %v, want Forbidden", err)
 	}
+}
+
+// spreadPodWithNewClaim creates a Pod whose spread depends on the StorageClass of its claim.
+func spreadPodWithNewClaim(t *testing.T, world *platform.Platform) {
+	t.Helper()
+	const namespace = "spread"
+	if err := world.ControlPlane.CreateNamespace(t.Context(), namespace, map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "true"}); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{
+		`{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: spread}, spec: {nodeSelector: {pool: a}, topologySpread: [{topologyKey: zone}]}}`,
+		`{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: late}, provisioner: example.com/none, volumeBindingMode: WaitForFirstConsumer}`,
+		`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db, namespace: spread},
+		  spec: {storageClassName: late, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`,
+	} {
+		object := &unstructured.Unstructured{}
+		if err := yaml.Unmarshal([]byte(text), object); err != nil {
+			t.Fatal(err)
+		}
+		if err := world.Client.Create(t.Context(), object); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.Eventually(t, func() error {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "db",
+			Labels: map[string]string{"affinity.cozystack.io/workload": "db"}, Annotations: map[string]string{policy.ClassAnnotation: "spread"}}}
+		pod.Spec.Containers = []corev1.Container{{Name: "main", Image: "app"}}
+		pod.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-db"}}}}
+		err := world.Client.Create(t.Context(), pod, client.DryRunAll)
+		if spread := pod.Spec.TopologySpreadConstraints; err == nil && (len(spread) == 0 || spread[0].WhenUnsatisfiable != corev1.DoNotSchedule) {
+			return fmt.Errorf("the Pod has the spread %+v, want DoNotSchedule", spread)
+		}
+		return err
+	})
 }
 
 // dryRunPods requests a preview of one Pod, and a dry run of another whose binary affinity no node

@@ -67,7 +67,7 @@ var commandCases = []commandCase{
 	{"depends pod/web-0", 4, noNode, ""},
 	{"placements", 4, `cannot list resource "configmaps"`, ""},
 	{"denials", 4, `cannot list resource "events"`, ""},
-	{"releases", 4, `cannot list resource "tenants"`, ""},
+	{"workloads", 4, `cannot list resource "tenants"`, ""},
 	{"tenants", 4, `cannot list resource "tenants"`, ""},
 	{"status", 1, "only namespace tenant-shop was read", ""},
 	{"maintain n1", 4, noNode, ""},
