@@ -202,7 +202,7 @@ func (sc *Scanner) applyRelease(ctx context.Context, evaluator *Evaluator, a app
 	release.SetGeneration(stored.GetGeneration())
 	if !reflect.DeepEqual(release.Object["spec"], stored.Object["spec"]) {
 		release.SetGeneration(stored.GetGeneration() + 1)
-		sc.caveats = append(sc.caveats, fmt.Sprintf("Flux will install or upgrade %s. Its chart was not rendered; run affinityctl check --chart DIR --class CLASS to see whether its Pods satisfy the class", a.applied.Object))
+		sc.caveats = append(sc.caveats, fmt.Sprintf("Flux will install or upgrade %s. Its chart was not rendered; run affinityctl check --chart DIR --classes FILE --class CLASS to see whether its Pods satisfy the class", a.applied.Object))
 	}
 	return sc.state.Set(state.HelmRelease, release)
 }

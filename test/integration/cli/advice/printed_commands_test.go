@@ -99,9 +99,11 @@ func TestPrintedCommands_ParseAndRun(t *testing.T) {
 	n.must(os.WriteFile(filepath.Join(chart, "Chart.yaml"), []byte("{apiVersion: v2, name: web, version: 1.0.0}"), 0o600))
 	n.must(os.Mkdir(filepath.Join(chart, "templates"), 0o700))
 	n.must(os.WriteFile(filepath.Join(chart, "templates", "web.yaml"), []byte("---\n"+deployment("")), 0o600))
+	classFile := filepath.Join(t.TempDir(), "classes.yaml")
+	n.run(admin, "kubectl get affinityclass dc1 -o yaml >"+classFile, "")
 	n.run(admin, applyCommand, pod(""))
 	named := strings.NewReplacer(
-		"-n HOLE", "-n "+n.name, "--class HOLE", "--class dc1", "--chart HOLE", "--chart "+chart, "HOLE/HOLE", "pod/app",
+		"--classes FILE", "--classes "+classFile, "-n HOLE", "-n "+n.name, "--class HOLE", "--class dc1", "--chart HOLE", "--chart "+chart, "HOLE/HOLE", "pod/app",
 		"NAMESPACE", n.name, "KIND/NAME", "pod/app", "FILE", manifest, "DIR", chart, "CLASS", "dc1")
 
 	commands := printedCommands(t)
