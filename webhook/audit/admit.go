@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -43,7 +46,7 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	}
 	if request.Stored {
 		request.Pod.Metadata.Name, request.Pod.Metadata.UID = s.object.Name, s.uid
-		request.Devices = func() []string { return fixbuilder.DevicesOf(&corePod(request, s.needs).Spec) }
+		request.Devices = func() []string { return fixbuilder.DevicesOf(&podrequest.Pod(request, s.needs).Spec) }
 		if len(e.nodes()) == 0 && slices.Equal(affinityclass.PinnedNodes(new(request.Pod.Spec.PodSpec())), []string{s.node}) {
 			request.Pod.Spec.NodeName = s.node // a pinned Pod that runs can be evaluated without reading its node
 		}
@@ -53,11 +56,11 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	if e.otherCreator != "" && e.isCreatorOpen(request) {
 		e = e.withCreator(e.otherCreator)
 		if request.Template != nil && len(request.Pod.Spec.SchedulingGates) == 0 { // exemptions do not cover Pods with scheduling gates
-			request.Maker = controllerKind(request)
+			request.Maker = podrequest.ControllerKind(request)
 		}
 	}
 	found.verdict = e.Verdict(ctx, request)
-	if isGated(request) && !isScheduledAsIs(request) {
+	if podrequest.IsGated(request) && !podrequest.IsScheduledAsIs(request) {
 		found.next = new(e.verdictOnCreation(ctx, new(*request)))
 	}
 	if t := s.templates; t != nil && t.Owner.Object.GroupKind == daemonSetKind && (found.verdict.Wrong() || t.status.Missing > 0) {
@@ -65,11 +68,6 @@ func (e *Evaluator) admit(ctx context.Context, s *subject) *evaluation {
 	}
 	found.top, found.topOwner = topOf(request.Subject(), e.Lineage(ctx, request.Subject()))
 	return found
-}
-
-// isScheduledAsIs reports whether a Pod is yet to reach the scheduler, and has no controller to replace it.
-func isScheduledAsIs(request *review.Request) bool {
-	return isGated(request) && controllerKind(request) == nil
 }
 
 // evaluatorFor returns the Evaluator for a subject. No exemption covers a Pod that is created with
@@ -80,7 +78,7 @@ func (s *scan) evaluatorFor(of *subject) *Evaluator {
 	}
 	for _, t := range s.scanner.controllersOf(of) {
 		if len(t.requests) == 1 && len(t.requests[0].Pod.Spec.SchedulingGates) > 0 {
-			e := s.evaluator.withCreator(anyUser)
+			e := s.evaluator.withCreator(assumed.AnyUser)
 			e.otherCreator = ""
 			return e
 		}
@@ -90,14 +88,14 @@ func (s *scan) evaluatorFor(of *subject) *Evaluator {
 
 // isCreatorOpen reports whether the creator of the request's Pods cannot be inferred.
 func (e *Evaluator) isCreatorOpen(request *review.Request) bool {
-	controller := controllerKind(request)
+	controller := podrequest.ControllerKind(request)
 	return !e.options.Running || controller == nil || review.Creators(*controller) == nil
 }
 
 // admittedTolerations returns the tolerations of a template after built-in admission. It leaves out
 // those that the Reviewer accounts for itself: the RuntimeClass's, and the default ones, which expire.
 func (e *Evaluator) admittedTolerations(template *review.Request, needs *corev1.PodSpec) []corev1.Toleration {
-	pod, own := corePod(template, needs).DeepCopy(), template.Pod.Spec.Tolerations
+	pod, own := podrequest.Pod(template, needs).DeepCopy(), template.Pod.Spec.Tolerations
 	pod.Spec.RuntimeClassName = nil
 	podmodel.Admit(pod, e.state)
 	added := slices.DeleteFunc(pod.Spec.Tolerations[len(own):], func(t corev1.Toleration) bool { return t.TolerationSeconds != nil })
@@ -129,34 +127,11 @@ func topOf(start *lineage.Object, outcome lineage.Outcome) (top Object, owner *l
 		}
 	}
 	if _, failed := outcome.(lineage.Unknown); failed {
-		if ref := controllerRef(owner.Owners); ref != nil && ref.Kind != lineage.HelmRelease.Kind {
+		if ref := owners.Controller(owner.Owners); ref != nil && ref.Kind != lineage.HelmRelease.Kind {
 			return Object{ref.APIVersion, ref.Kind, start.Namespace, ref.Name}, nil
 		}
 	}
 	return top, owner
-}
-
-func controllerRef(owners []metav1.OwnerReference) *metav1.OwnerReference {
-	return metav1.GetControllerOfNoCopy(&metav1.ObjectMeta{OwnerReferences: owners})
-}
-
-// corePod returns the Pod of a request, with the fields that affect scheduling. It shares memory with
-// its arguments. needs may be nil.
-func corePod(request *review.Request, needs *corev1.PodSpec) *corev1.Pod {
-	meta, spec := &request.Pod.Metadata, &request.Pod.Spec
-	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences},
-	}
-	if needs != nil {
-		pod.Spec = *needs
-	}
-	constraints := spec.PodSpec()
-	pod.Spec.NodeSelector, pod.Spec.Affinity = constraints.NodeSelector, constraints.Affinity
-	pod.Spec.NodeName, pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = spec.NodeName, spec.Tolerations, spec.TopologySpreadConstraints
-	if spec.RuntimeClassName != "" {
-		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
-	}
-	return pod
 }
 
 // admitWithMutations evaluates again each template that violates its class, if a Pod that was built from
@@ -182,7 +157,7 @@ func (s *scan) admitWithMutations(ctx context.Context) {
 			delete(violating, t)
 			mutated := *template.subject
 			mutated.request = new(*mutated.request)
-			running := &cmp.Or(withoutPastInjection(pod.subject.request), pod.subject.request).Pod.Spec
+			running := &cmp.Or(podrequest.WithoutPastInjection(pod.subject.request), pod.subject.request).Pod.Spec
 			mutated.request.Pod.Spec.Constraints = running.Constraints
 			if e := s.evaluator.admit(ctx, &mutated); !e.verdict.Wrong() {
 				revised := s.standingOf(template.subject, e)

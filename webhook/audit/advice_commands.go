@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -180,7 +182,7 @@ var changingLabels = []string{
 // exemption returns the fix that exempts the Pods of this Pod's workload. A built-in controller creates
 // the Pods of all workloads of its kind, so there is a command only if labels can select these.
 func (s *Standing) exemption() fix.Fix {
-	workload, t, controller := s.Workload.Object, s.Workload.template(), controllerKind(s.evaluation.request)
+	workload, t, controller := s.Workload.Object, s.Workload.template(), podrequest.ControllerKind(s.evaluation.request)
 	f := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: fmt.Sprintf(
 		"exempt %s %s with an AffinityExemption for the user who creates its Pods, with namespaces: [%s] and a podSelector", workload.Kind, workload.Name, workload.Namespace)}
 	if t == nil || controller == nil {
@@ -228,7 +230,7 @@ func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 		taints = append(taints, taint.String())
 	}
 	for _, node := range nodes {
-		lacks := func(taint string) bool { return !hasTaint(node, taint) }
+		lacks := func(taint string) bool { return !constraints.HasTaint(node, taint) }
 		if class.Has(node) && slices.ContainsFunc(taints, lacks) && len(names) < maxNamesInCommand {
 			names = append(names, node.Name)
 		}
@@ -238,9 +240,4 @@ func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 		f.Command = fix.Object{Kind: state.Node.Kind, Name: names[0]}.Kubectl("taint --overwrite", slices.Concat(names[1:], taints)...)
 	}
 	return f
-}
-
-// hasTaint reports whether a node has the taint key=value:Effect.
-func hasTaint(node *corev1.Node, taint string) bool {
-	return slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.ToString() == taint })
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -118,7 +119,7 @@ func (a *Audit) addPod(st *Standing) *review.Verdict {
 	group := a.groupFor(groupOf(st.Object.Namespace, v))
 	if group.Pods++; hasProblem(v) || outside {
 		group.Findings = append(group.Findings, Finding{
-			Pod: st.Object.Name, Controller: formatKind(controllerKind(request)), Node: st.Node, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
+			Pod: st.Object.Name, Controller: formatKind(podrequest.ControllerKind(request)), Node: st.Node, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
 			Outside: outside, Message: v.Message, Violations: ViolationsOf(nil, v), Outdated: st.Outdated, Stranded: st.Stranded,
 			Workload: st.Workload.Object, Advice: a.adviceOn(st, v),
 		})

@@ -1,50 +1,28 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file holds step 1 for a DaemonSet. Its controller chooses the nodes from the stored template,
 // before any admission, and creates one Pod that is pinned to each.
 
-// isDaemonTemplate reports whether a request is for the template of a DaemonSet.
-func isDaemonTemplate(request *review.Request) bool {
-	return request.Template != nil && request.Template.Owner.GroupKind == daemonSetKind
-}
-
 // daemonTemplate returns a copy of a template as the controller matches it against nodes.
 func daemonTemplate(template *subject) *corev1.Pod {
-	pod := corePod(template.request, template.needs).DeepCopy()
+	pod := podrequest.Pod(template.request, template.needs).DeepCopy()
 	podmodel.MakeDaemonPod(&pod.Spec, "")
 	return pod
-}
-
-// daemonNodes returns those of the nodes for which the controller creates a Pod.
-func daemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node) (chosen []*corev1.Node) {
-	required, blocks := nodeaffinity.GetRequiredNodeAffinity(template), func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
-	for _, node := range nodes {
-		if ctx.Err() != nil {
-			break
-		}
-		_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, template.Spec.Tolerations, blocks, false)
-		if matches, _ := required.Match(node); matches && !untolerated && cmp.Or(template.Spec.NodeName, node.Name) == node.Name {
-			chosen = append(chosen, node)
-		}
-	}
-	return chosen
 }
 
 // admitDaemonPod evaluates the Pod that the controller builds for a node. template has the constraints.
@@ -55,7 +33,7 @@ func (e *Evaluator) admitDaemonPod(ctx context.Context, of *subject, template *c
 	pod := &found.request.Pod
 	pod.Metadata.Name, pod.Metadata.GenerateName = "", owner.Name+"-"
 	pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: owner.Kind, Name: owner.Name, UID: owner.UID, Controller: new(true)}}
-	pod.Spec.NodeSelector, pod.Spec.Affinity, pod.Spec.Tolerations = template.Spec.NodeSelector, pinnedTo(node, template), template.Spec.Tolerations
+	pod.Spec.NodeSelector, pod.Spec.Affinity, pod.Spec.Tolerations = template.Spec.NodeSelector, constraints.PinnedTo(node, template), template.Spec.Tolerations
 	pod.Spec.Tolerations = e.admittedTolerations(found.request, of.needs)
 	if owner.UID != "" { // no Pod can refer to a DaemonSet that is not stored, so only its template has a verdict
 		*pod, _ = Completed(*pod) // the verdict reports missing terms
@@ -71,7 +49,7 @@ func (e *Evaluator) admitDaemonPods(ctx context.Context, template *evaluation, o
 	}
 	pod := daemonTemplate(of)
 	var worst *review.Verdict
-	for _, node := range daemonNodes(ctx, pod, e.nodes()) {
+	for _, node := range constraints.DaemonNodes(ctx, pod, e.nodes()) {
 		if v := &e.admitDaemonPod(ctx, of, pod, node.Name).verdict; worst == nil || rankOf(v) > rankOf(worst) {
 			worst = v
 		}
@@ -90,11 +68,11 @@ func (e *Evaluator) admitDaemonPods(ctx context.Context, template *evaluation, o
 func (s *scan) buildDaemonPods(ctx context.Context, record *WorkloadRecord) {
 	existing := map[string]*Standing{} // by node
 	template := record.Standings[0]
-	if template.isPod() || !isDaemonTemplate(template.subject.request) || template.subject.templates.controlled || !s.reachesScheduler(template) {
+	if template.isPod() || !podrequest.IsDaemonTemplate(template.subject.request) || template.subject.templates.controlled || !s.reachesScheduler(template) {
 		template = nil
 	}
 	for _, st := range record.Standings {
-		if controller := controllerKind(st.subject.request); !st.isPod() || controller == nil || *controller != daemonSetKind {
+		if controller := podrequest.ControllerKind(st.subject.request); !st.isPod() || controller == nil || *controller != daemonSetKind {
 			continue
 		}
 		if _, class := s.redelivery(st); st.replacement != st || st.subject.request.Template != nil || class != nil {
@@ -110,7 +88,7 @@ func (s *scan) buildDaemonPods(ctx context.Context, record *WorkloadRecord) {
 		return
 	}
 	pod := s.newPod(replica{of: template}, withPolicy)
-	chosen, injected := daemonNodes(ctx, pod, s.evaluator.nodes()), affinityclass.RecordedInjection(pod.Annotations)
+	chosen, injected := constraints.DaemonNodes(ctx, pod, s.evaluator.nodes()), affinityclass.RecordedInjection(pod.Annotations)
 	if len(chosen) == 0 {
 		s.daemonPods[template] = []*Standing{template} // the filters then tell why
 	}
@@ -148,14 +126,4 @@ func (s *scan) collectDaemonPods(template *Standing) {
 		template.unfit, s.daemonPods[template] = built[at].unfit, []*Standing{built[at]}
 		template.unfit.noDaemonNodes = built[at] == template
 	}
-}
-
-// pinnedTo returns the affinity of a template with its required node terms replaced by the name of one node.
-func pinnedTo(node string, template *corev1.Pod) *affinityclass.Affinity {
-	spec := corev1.PodSpec{Affinity: template.Spec.Affinity.DeepCopy()}
-	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
-		spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
-	}
-	podmodel.MakeDaemonPod(&spec, node)
-	return affinityclass.ConstraintsOf(&spec).Affinity
 }

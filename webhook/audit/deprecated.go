@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -93,7 +94,7 @@ func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) 
 	if pod.Node == "" || !violatesClass(v.Kind, v.Reason) || !e.producesPods(top.GroupKind) {
 		return false
 	}
-	document, _ := e.Objects().Get(ctx, top.GroupKind, top.namespace, top.name) // without the owner, the denial stands
+	document, _ := e.Objects().Get(ctx, top.GroupKind, top.Namespace, top.Name) // without the owner, the denial stands
 	if document == nil {
 		return false
 	}
@@ -115,12 +116,12 @@ func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) 
 //
 // Deprecated: Use Scanner.Owners.
 func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners, error) {
-	o := &Owners{known: map[ownerKey]*lineage.Object{}}
+	o := &Owners{known: map[owners.Key]*lineage.Object{}}
 	for _, each := range workload.BuiltIn() {
 		err := c.Each(ctx, feed.Metadata(each.GroupVersionKind), func(object client.Object) error {
 			kept := lineage.FromMeta(each.GroupKind(), object)
 			kept.Annotations, kept.Labels = lineage.OwnerAnnotations(kept.Annotations), lineage.OwnerLabels(kept.Labels)
-			o.known[keyOf(kept)] = kept
+			o.known[owners.KeyOf(kept)] = kept
 			return nil
 		}, client.InNamespace(namespace))
 		if err != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {

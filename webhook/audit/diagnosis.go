@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -141,7 +143,7 @@ type Diagnosis struct {
 	pendingAnyway map[Object]bool            // Pods whose replacement fits only because of its class
 	reached       map[string]bool            // releases to which a Pod or built-in workload leads
 	strays        map[string]*strayPods      // by namespace
-	withPods      map[ownerKey]bool          // top-level owners that have a Pod
+	withPods      map[owners.Key]bool        // top-level owners that have a Pod
 	changing      map[string]changingRelease // by release: class changes that AddRelease has not seen
 	unchanged     map[string][]Object        // by release: Pods outside the class that it is changing to
 }
@@ -169,7 +171,7 @@ func (e *Evaluator) NewDiagnosis() *Diagnosis {
 	return &Diagnosis{
 		evaluator: e, state: e.state, byMessage: map[problemKey]*Problem{}, listed: map[problemObject]bool{}, claimed: map[types.NamespacedName]bool{},
 		reached: map[string]bool{}, strays: map[string]*strayPods{}, unchanged: map[string][]Object{}, pendingAnyway: map[Object]bool{},
-		withPods: map[ownerKey]bool{}, changing: map[string]changingRelease{}, stranded: map[Object]string{}, unreadVolumes: map[Object]error{},
+		withPods: map[owners.Key]bool{}, changing: map[string]changingRelease{}, stranded: map[Object]string{}, unreadVolumes: map[Object]error{},
 	}
 }
 
@@ -233,11 +235,11 @@ func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (st
 	}
 	d.markClaimed(pod)
 	limit := d.limitOf(pod.Namespace, v)
-	if !limit.isEmpty() && pod.Node != "" && (d.requireClassNodes || d.evaluator.PredatesInjection(&pod.Pod, v)) {
+	if !limit.IsEmpty() && pod.Node != "" && (d.requireClassNodes || d.evaluator.PredatesInjection(&pod.Pod, v)) {
 		d.addNoNode(object, v, limit)
 	}
 	node := nodeNamed(d.state, pod.Node)
-	if limit.isEmpty() || node != nil && limit.has(node) {
+	if limit.IsEmpty() || node != nil && limit.Has(node) {
 		return false
 	}
 	if node == nil && pod.Node != "" && (v.Reason == review.ContractKept || v.Reason == review.FenceKept) && !d.evaluator.PredatesInjection(&pod.Pod, v) {
@@ -278,11 +280,11 @@ func (d *Diagnosis) markClaimed(pod *Pod) {
 
 // limitOf returns the nodes to check a Pod against. A release that has received its class applies it
 // even in a namespace that is not governed.
-func (d *Diagnosis) limitOf(namespace string, v *review.Verdict) nodeLimit {
+func (d *Diagnosis) limitOf(namespace string, v *review.Verdict) nodelimit.Limit {
 	if d.presentOnly && !d.isGoverned(namespace) && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
-		return nodeLimit{}
+		return nodelimit.Limit{}
 	}
-	return d.evaluator.limitOf(namespace, v)
+	return nodelimit.Of(d.state.Policy(), namespace, v)
 }
 
 // countPod records whether a Pod leads to a release.
@@ -336,7 +338,7 @@ func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Ver
 		}
 		d.add(groupOf(owner.Namespace, v), JobBlocked, advise(fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed", owner.Name), f), object)
 	}
-	if limit := d.limitOf(owner.Namespace, v); !limit.isEmpty() && d.requireClassNodes && !t.status.Idle {
+	if limit := d.limitOf(owner.Namespace, v); !limit.IsEmpty() && d.requireClassNodes && !t.status.Idle {
 		d.addNoNode(object, v, limit)
 	}
 	d.addUnmountedClaims(ctx, t, v)
@@ -354,7 +356,7 @@ func (d *Diagnosis) AddControlled(ctx context.Context, t *Templates) {
 func (d *Diagnosis) addUnmountedClaims(ctx context.Context, t *Templates, v *review.Verdict) {
 	namespace := t.Owner.Object.Namespace
 	limit := d.limitOf(namespace, v)
-	if limit.isEmpty() {
+	if limit.IsEmpty() {
 		return
 	}
 	retained, err := d.evaluator.retainedClaims(ctx, t)
@@ -419,7 +421,7 @@ func (d *Diagnosis) addHook(object Object, v *review.Verdict) {
 
 // addStranded reports the claims whose volumes cannot be reached from the allowed nodes, and returns
 // whether there are any.
-func (d *Diagnosis) addStranded(ctx context.Context, object Object, v *review.Verdict, limit nodeLimit, claims []string) bool {
+func (d *Diagnosis) addStranded(ctx context.Context, object Object, v *review.Verdict, limit nodelimit.Limit, claims []string) bool {
 	messages, err := d.evaluator.strandedVolumes(ctx, object.Namespace, claims, limit)
 	if err != nil {
 		d.unreadVolumes[object] = err
@@ -427,7 +429,7 @@ func (d *Diagnosis) addStranded(ctx context.Context, object Object, v *review.Ve
 	}
 	for _, message := range messages {
 		problem := d.add(groupOf(object.Namespace, v), VolumeOutsideClass, advise(message, moveData), object)
-		problem.Cause, problem.Details = limit.cause(CauseVolume), []string{message}
+		problem.Cause, problem.Details = newCause(CauseVolume, limit), []string{message}
 		d.stranded[object] = messages[0]
 	}
 	return len(messages) > 0

@@ -7,12 +7,15 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/repair"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -54,20 +57,20 @@ const (
 	CauseOther        CauseKind = "Other"
 )
 
-func (l nodeLimit) cause(kind CauseKind) *Cause {
-	c := &Cause{Kind: kind, Fence: l.fence}
-	for _, class := range l.classes {
+func newCause(kind CauseKind, l nodelimit.Limit) *Cause {
+	c := &Cause{Kind: kind, Fence: l.Fence}
+	for _, class := range l.Classes {
 		c.Classes = append(c.Classes, class.Name())
 	}
 	return c
 }
 
 // causeOf classifies the reason why no node fits a new Pod.
-func (e *Evaluator) causeOf(u *unfit, limit nodeLimit) *Cause {
-	c, reason := limit.cause(CauseOther), u.reason
+func (e *Evaluator) causeOf(u *unfit, limit nodelimit.Limit) *Cause {
+	c, reason := newCause(CauseOther, limit), u.reason
 	c.Detail, c.Rivals = bounded.Shorten(reason.Summary(), 256), u.rivals
 	switch stage := reason.Stage; {
-	case !slices.ContainsFunc(e.nodes(), limit.has):
+	case !slices.ContainsFunc(e.nodes(), limit.Has):
 		c.Kind, c.Detail = CauseNoNode, ""
 	case stage == placement.StageQuota:
 		c.Kind = CauseQuota
@@ -78,7 +81,7 @@ func (e *Evaluator) causeOf(u *unfit, limit nodeLimit) *Cause {
 			c.Term = reason.Short[0].Resource
 		}
 	case stage == placement.StageNodeSelector || stage == placement.StageNodeName:
-		c.Kind, c.Term, c.Detail = CauseSelector, ownConstraints(u.own), ""
+		c.Kind, c.Term, c.Detail = CauseSelector, constraints.Describe(u.own), ""
 	case stage == placement.StageResources && len(reason.Short) > 0:
 		c.Kind, c.Term = CauseResource, reason.Short[0].Resource
 	case stage == placement.StageTaints:
@@ -97,30 +100,12 @@ func (e *Evaluator) causeOf(u *unfit, limit nodeLimit) *Cause {
 	return c
 }
 
-// ownConstraints formats the node constraints of a Pod.
-func ownConstraints(pod *corev1.Pod) string {
-	var parts []string
-	if pod.Spec.NodeName != "" {
-		parts = append(parts, "nodeName "+pod.Spec.NodeName)
-	}
-	if len(pod.Spec.NodeSelector) > 0 {
-		parts = append(parts, "nodeSelector "+labels.FormatLabels(pod.Spec.NodeSelector))
-	}
-	if request, err := placement.FromPod(pod); err == nil && request.AffinityText != "" {
-		parts = append(parts, "node affinity "+request.AffinityText)
-	}
-	return bounded.Shorten(cmp.Or(strings.Join(parts, " and "), "combination of classes"), 256)
-}
-
-const (
-	uncordonText = "uncordon one once its maintenance is over"
-	previewText  = "see what rejects each node"
-)
+const previewText = "see what rejects each node"
 
 var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data to a volume inside the class"}
 
 // describeCause returns the cause in words, and the fix to offer if pendingFixes finds no better one.
-func describeCause(c *Cause, limit nodeLimit) Advice {
+func describeCause(c *Cause, limit nodelimit.Limit) Advice {
 	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
 	if len(c.Rivals) > 0 && c.Kind != CauseQuota {
 		return advise(fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail),
@@ -133,13 +118,13 @@ func describeCause(c *Cause, limit nodeLimit) Advice {
 		return advise(fmt.Sprintf("its rollout would stall, because a new Pod does not fit while the old ones run (%s)", c.Detail),
 			fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "replace all its Pods at once, for example by scaling it to zero and back"})
 	case CauseNoNode:
-		return advise(fmt.Sprintf("there is no node in %s", limit), addNodes("add or label a node that matches "+limit.selector()))
+		return advise(fmt.Sprintf("there is no node in %s", limit), addNodes("add or label a node that matches "+limit.Selector()))
 	case CauseSelector:
 		return advise(fmt.Sprintf("its %s excludes every node in %s", c.Term, limit), addNodes("add such a node to the class"))
 	case CauseTaint:
 		return advise(fmt.Sprintf("the nodes in %s that suit it have the taint %s", limit, c.Term), addNodes("provide a node without that taint in the class"))
 	case CauseCordon:
-		return advise(fmt.Sprintf("the nodes in %s that suit it are cordoned", limit), fix.Fix{Kind: fix.Uncordon, Actor: fix.Admin, Text: uncordonText})
+		return advise(fmt.Sprintf("the nodes in %s that suit it are cordoned", limit), fix.Fix{Kind: fix.Uncordon, Actor: fix.Admin, Text: repair.UncordonText})
 	case CauseVolume:
 		return advise(fmt.Sprintf("no node in %s that suits it can reach its volume (%s)", limit, c.Detail), moveData)
 	case CauseSpread:
@@ -156,7 +141,7 @@ func describeCause(c *Cause, limit nodeLimit) Advice {
 }
 
 // addCause records a finding about Pods that find no node. effect starts the message.
-func (d *Diagnosis) addCause(v *review.Verdict, reason review.Reason, effect string, c *Cause, limit nodeLimit, object Object) *Problem {
+func (d *Diagnosis) addCause(v *review.Verdict, reason review.Reason, effect string, c *Cause, limit nodelimit.Limit, object Object) *Problem {
 	advice := describeCause(c, limit)
 	advice.Problem = effect + ": " + advice.Problem
 	problem := d.add(groupOf(object.Namespace, v), reason, advice, object)
@@ -174,7 +159,7 @@ func (d *Diagnosis) addUnfit(st *Standing) {
 		return
 	}
 	limit := d.limitOf(st.Object.Namespace, v)
-	if limit.isEmpty() && len(u.rivals) == 0 || !st.isPod() && d.stranded[st.Object] != "" {
+	if limit.IsEmpty() && len(u.rivals) == 0 || !st.isPod() && d.stranded[st.Object] != "" {
 		return
 	}
 	c, effect := d.evaluator.causeOf(u, limit), "a new Pod would stay Pending"
@@ -224,7 +209,7 @@ func (d *Diagnosis) addUnsafe(st *Standing) {
 		return
 	}
 	v := &st.evaluation.verdict
-	group, hasLimit := groupOf(st.Object.Namespace, v), !d.limitOf(st.Object.Namespace, v).isEmpty()
+	group, hasLimit := groupOf(st.Object.Namespace, v), !d.limitOf(st.Object.Namespace, v).IsEmpty()
 	if st.victims != "" && (hasLimit || d.Adopting) {
 		if problem := d.add(group, WouldPreempt, preemptionAdvice(st), st.Object); d.Adopting {
 			problem.Severity = SeverityProblem
@@ -263,7 +248,7 @@ func describeObjects(objects []Object) string {
 
 // describeScaling names the autoscaler that may add a node for a Pod that finds none, or returns "". c may
 // be nil if the cause is not known.
-func (d *Diagnosis) describeScaling(pod *corev1.Pod, limit nodeLimit, c *Cause) string {
+func (d *Diagnosis) describeScaling(pod *corev1.Pod, limit nodelimit.Limit, c *Cause) string {
 	if c != nil && (c.Kind == CauseVolume || c.Kind == CauseQuota) {
 		return ""
 	}
@@ -274,25 +259,25 @@ func (d *Diagnosis) describeScaling(pod *corev1.Pod, limit nodeLimit, c *Cause) 
 	}
 	// The autoscaler's next node resembles those that the class has, if any.
 	moreNodesHelp := c != nil && slices.Contains([]CauseKind{CauseCapacity, CauseAntiAffinity, CauseRollout}, c.Kind)
-	if limit.scalesFromZero() && (moreNodesHelp || d.evaluator.lacksNodes(limit)) {
+	if limit.ScalesFromZero() && (moreNodesHelp || d.evaluator.lacksNodes(limit)) {
 		return fmt.Sprintf("no node fits now, but %s has scalesFromZero, so an autoscaler may add one", limit)
 	}
 	return ""
 }
 
 // addNoNode reports an object whose class has no node, unless a node pool can add one.
-func (d *Diagnosis) addNoNode(object Object, v *review.Verdict, limit nodeLimit) {
+func (d *Diagnosis) addNoNode(object Object, v *review.Verdict, limit nodelimit.Limit) {
 	if missing := d.state.Unread("", state.Node); missing != nil && d.requireClassNodes {
 		d.noteUnread(fmt.Errorf("cannot determine whether every class has nodes: %w", missing))
 	}
 	if d.evaluator.lacksNodes(limit) && !d.hasPool(limit) {
-		d.addCause(v, NoNodeInClass, "a new Pod would stay Pending", limit.cause(CauseNoNode), limit, object)
+		d.addCause(v, NoNodeInClass, "a new Pod would stay Pending", newCause(CauseNoNode, limit), limit, object)
 	}
 }
 
 // hasPool reports whether a node pool could add a node to one of the classes, whatever its taints.
-func (d *Diagnosis) hasPool(limit nodeLimit) bool {
-	return slices.ContainsFunc(limit.classes, func(class *affinityclass.Class) bool {
+func (d *Diagnosis) hasPool(limit nodelimit.Limit) bool {
+	return slices.ContainsFunc(limit.Classes, func(class *affinityclass.Class) bool {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}}
 		injection, _ := affinityclass.Inject(pod, class)
 		injection.Apply(pod)
@@ -301,26 +286,26 @@ func (d *Diagnosis) hasPool(limit nodeLimit) bool {
 }
 
 // lacksNodes reports whether a limit is known to contain no node.
-func (e *Evaluator) lacksNodes(limit nodeLimit) bool {
-	return !limit.isEmpty() && e.state.Unread("", state.Node) == nil && !slices.ContainsFunc(e.nodes(), limit.has)
+func (e *Evaluator) lacksNodes(limit nodelimit.Limit) bool {
+	return !limit.IsEmpty() && e.state.Unread("", state.Node) == nil && !slices.ContainsFunc(e.nodes(), limit.Has)
 }
 
 // addPending reports a Pod that the scheduler rejects although the model finds a node, for example
 // because the Pods of other namespaces were not read. Its class is a cause if the scheduler ruled out
 // nodes by affinity while there are nodes outside the class.
-func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
+func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodelimit.Limit) {
 	if missing := d.state.Unread("", state.Node); missing != nil {
 		d.noteUnread(fmt.Errorf("cannot determine whether Pods are Pending because of their class: %w", missing))
 		return
 	}
-	c := limit.cause(CauseOther)
+	c := newCause(CauseOther, limit)
 	reasons, _, _ := strings.Cut(pod.unschedulable, " preemption:")
 	if c.Detail = "the scheduler reports: " + reasons; strings.Contains(reasons, "Insufficient") || strings.Contains(reasons, "Too many pods") {
 		c.Kind = CauseCapacity
 	}
 	recreate := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod and create it again"}
-	hasOthers := slices.ContainsFunc(d.evaluator.nodes(), func(node *corev1.Node) bool { return !limit.has(node) })
-	switch scaling := d.describeScaling(corePod(&review.Request{Pod: pod.Pod}, pod.needs), limit, c); {
+	hasOthers := slices.ContainsFunc(d.evaluator.nodes(), func(node *corev1.Node) bool { return !limit.Has(node) })
+	switch scaling := d.describeScaling(podrequest.Pod(&review.Request{Pod: pod.Pod}, pod.needs), limit, c); {
 	case d.pendingAnyway[pod.object()] && hasOlderInjection(pod, v):
 		d.add(groupOf(pod.Namespace, v), PendingAnyway, advise(fmt.Sprintf("Pending, as it would be without a class, but its replacement fits in %s", limit), recreate), pod.object())
 	case v.Facts.Injection != nil && len(v.Facts.Injection.Tolerations) > 0 && affinityclass.RecordedInjection(pod.Metadata.Annotations) == nil:
@@ -334,7 +319,7 @@ func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
 	case scaling != "":
 		d.add(groupOf(pod.Namespace, v), AwaitingNodePool, advise(scaling), pod.object())
 	case d.evaluator.lacksNodes(limit):
-		d.addCause(v, PendingInClass, "Pending", limit.cause(CauseNoNode), limit, pod.object())
+		d.addCause(v, PendingInClass, "Pending", newCause(CauseNoNode, limit), limit, pod.object())
 	case hasOthers && strings.Contains(reasons, "node affinity"):
 		d.addCause(v, PendingInClass, "Pending", c, limit, pod.object())
 	}

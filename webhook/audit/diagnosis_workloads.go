@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -158,7 +159,7 @@ func (s *scan) addNotSpread(record *WorkloadRecord) {
 		lacks := func(st *Standing) bool {
 			return !slices.ContainsFunc(st.subject.request.Pod.Spec.TopologySpreadConstraints, func(c corev1.TopologySpreadConstraint) bool { return c.TopologyKey == wanted.TopologyKey })
 		}
-		if !limit.spreadsOver(wanted.TopologyKey) || !slices.ContainsFunc(pods, lacks) {
+		if !limit.SpreadsOver(wanted.TopologyKey) || !slices.ContainsFunc(pods, lacks) {
 			continue
 		}
 		if skew := s.skewOf(pods, wanted.TopologyKey); skew > int(wanted.MaxSkew) {
@@ -176,7 +177,7 @@ func (s *scan) skewOf(pods []*Standing, key string) int {
 	next := s.newPod(replica{of: pods[0]}, withPolicy)
 	required := nodeaffinity.GetRequiredNodeAffinity(next)
 	for _, node := range s.evaluator.nodes() {
-		if domain, labelled := node.Labels[key]; labelled && acceptsPod(node, next.Spec.Tolerations, required) {
+		if domain, labelled := node.Labels[key]; labelled && constraints.NodeAccepts(node, next.Spec.Tolerations, required) {
 			counts[domain] = 0
 		}
 	}

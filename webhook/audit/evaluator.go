@@ -18,6 +18,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -33,12 +37,12 @@ const CreatorUnknown review.Reason = "CreatorUnknown"
 type Evaluator struct {
 	*Kinds
 	reviewer          *review.Reviewer
-	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of anyUser
+	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of assumed.AnyUser
 	tenantless        *Evaluator       // ignores Tenants; nil if this Evaluator already does
 	state             *state.State
 	options           Options
 	begin             review.Begin
-	volumes           *volumeCache
+	volumes           *volumes.Cache
 	otherCreator      string                // creates the Pods whose creator cannot be inferred, if set
 	nodes             func() []*corev1.Node // the State's nodes at the time of the first call
 }
@@ -70,25 +74,25 @@ type Options struct {
 // binary affinity rules that s was created with. The State must not change during an evaluation.
 func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
 	known := state.Fixed{State: s}
-	options.Binary, begin = s.Options().Binary, withServerPermissions(begin, options.Refusal)
-	volumes, nodes := &volumeCache{}, sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](s, state.Node) })
+	options.Binary, begin = s.Options().Binary, owners.WithServerPermissions(begin, options.Refusal)
+	bound, nodes := &volumes.Cache{}, sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](s, state.Node) })
 	reviewing := options.Options
 	if reviewing.Nodes == nil {
 		reviewing.Nodes = nodes
 	}
 	if reviewing.BoundVolumes == nil && options.Objects != nil {
-		reviewing.BoundVolumes = volumes.boundVolumesFrom(options.Objects)
+		reviewing.BoundVolumes = bound.BoundVolumesFrom(volumeLister(options.Objects))
 	}
 	if reviewing.Admission == nil {
 		reviewing.Admission = s
 	}
 	build := func(policies review.Policies, without *Evaluator) *Evaluator {
 		return &Evaluator{
-			Kinds: kinds, reviewer: review.New(begin, policies, reviewing), exemptAllReviewer: review.New(begin, exemptAllPolicies{policies}, reviewing),
-			tenantless: without, state: s, options: options, begin: begin, volumes: volumes, nodes: nodes,
+			Kinds: kinds, reviewer: review.New(begin, policies, reviewing), exemptAllReviewer: review.New(begin, assumed.ExemptAll{Policies: policies}, reviewing),
+			tenantless: without, state: s, options: options, begin: begin, volumes: bound, nodes: nodes,
 		}
 	}
-	return build(known, build(tenantlessPolicies{known}, nil))
+	return build(known, build(assumed.Tenantless{Fixed: known}, nil))
 }
 
 // Objects returns the source of complete objects.
@@ -140,17 +144,13 @@ func (e *Evaluator) Never(namespace string) bool {
 // replacement, which does not inherit what was injected earlier. The exception is an existing Pod with
 // scheduling gates: it is evaluated as it is, as the server will when the last gate is removed.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
-	if !isGated(request) {
+	if !podrequest.IsGated(request) {
 		return e.verdictOnCreation(ctx, request)
 	}
 	request.Mode, _ = e.Mode(request.Namespace)
 	ungated := *request
 	ungated.Now, ungated.BeforeMutation, ungated.Pod.Spec.SchedulingGates = e.options.Now, false, nil
 	return e.localVerdict(e.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Update(ctx, &ungated, &request.Pod) }))
-}
-
-func isGated(request *review.Request) bool {
-	return request.Stored && len(request.Pod.Spec.SchedulingGates) > 0
 }
 
 func (e *Evaluator) verdictOnCreation(ctx context.Context, request *review.Request) review.Verdict {
@@ -162,7 +162,7 @@ func (e *Evaluator) verdictOnCreation(ctx context.Context, request *review.Reque
 	if v.Facts.Injection != nil {
 		return e.checkInjectionExemptions(ctx, request, v)
 	}
-	if original := withoutPastInjection(request); original != nil && v.Admits() {
+	if original := podrequest.WithoutPastInjection(request); original != nil && v.Admits() {
 		if again := e.evaluate(ctx, original); review.RankOf(again.Kind, again.Message) > review.RankOf(v.Kind, v.Message) {
 			return again
 		}
@@ -197,7 +197,7 @@ func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
 	}
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message, v.Problem = v.Facts.Err.Error(), v.Facts.Err.Error()
-		if _, refused := errors.AsType[serverRefusal](v.Facts.Err); !refused && !e.options.serverCredentials {
+		if _, refused := errors.AsType[owners.RefusalError](v.Facts.Err); !refused && !e.options.serverCredentials {
 			v.Fixes = nil // they assume that the server's read failed
 		}
 	}
@@ -212,7 +212,7 @@ func (e *Evaluator) failedLocally(v *review.Verdict) bool {
 	}
 	switch v.Reason {
 	case review.OwnerForbidden:
-		_, refused := errors.AsType[serverRefusal](v.Facts.Err)
+		_, refused := errors.AsType[owners.RefusalError](v.Facts.Err)
 		return !refused && !e.options.serverCredentials && !errors.Is(v.Facts.Err, lineage.ErrNoKind)
 	case review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable:
 		return true

@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -19,7 +20,7 @@ import (
 // checkExemptions repeats the review with each candidate creator.
 func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	missing := e.state.Unread("", state.AffinityExemption)
-	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, anyUser) {
+	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, assumed.AnyUser) {
 		v.Kind, v.Reason, v.Facts.Err = review.Unknown, CreatorUnknown, missing
 		doubt := "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
 		v.Message, v.Problem = v.Message+doubt, v.Problem+doubt
@@ -52,7 +53,7 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 	}
 	created := *request
 	if created.Template != nil {
-		created.Maker = controllerKind(request)
+		created.Maker = podrequest.ControllerKind(request)
 	}
 	var tried []string
 	for _, exemption := range e.state.Policy().Exemptions() {
@@ -75,7 +76,7 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 // For a built-in controller the creator is known. For other Pods, the creator is assumed to be one of
 // the exemption's users, provided that the exemption selects its Pods by ownerKind or podSelector.
 func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinityclass.Exemption) (accounts []string, known bool) {
-	if controller := controllerKind(request); controller != nil {
+	if controller := podrequest.ControllerKind(request); controller != nil {
 		accounts = review.Creators(*controller)
 	}
 	if accounts != nil || exemption == nil || e.options.AssumeNoCreator {
@@ -91,8 +92,8 @@ func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinit
 func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
 	copied := *request
 	copied.Creator.Username = account
-	if account == anyUser && copied.Template != nil { // it stands for the workload's controller too
-		copied.Maker = controllerKind(request)
+	if account == assumed.AnyUser && copied.Template != nil { // it stands for the workload's controller too
+		copied.Maker = podrequest.ControllerKind(request)
 	}
 	verdict := reviewer.Pod(ctx, &copied)
 	return verdict.Reason == review.Exempt || verdict.Reason == review.OwnerBroken && verdict.Admits()
@@ -110,7 +111,7 @@ func exampleUsername(username string) string {
 // findExemption returns the exemption that covers the Pods of a running workload, or nil. creatorKnown
 // is true for the Pods of a built-in controller.
 func (e *Evaluator) findExemption(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, creatorKnown bool) {
-	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controllerKind(request), Labels: labels}
+	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: podrequest.ControllerKind(request), Labels: labels}
 	_, creatorKnown = e.possibleCreators(request, nil)
 	for _, exemption := range e.state.Policy().Exemptions() {
 		possible, _ := e.possibleCreators(request, exemption)
@@ -153,28 +154,4 @@ func ExemptionsOf(known *policy.Snapshot, namespace string) (names []string) {
 		}
 	}
 	return names
-}
-
-// anyUser stands for an arbitrary creator. It is not a ServiceAccount name, because the
-// ServiceAccounts of governed namespaces cannot be exempt.
-const anyUser = "anybody"
-
-// exemptAllPolicies adds an exemption that covers every Pod created by anyUser. A review with these
-// policies shows whether any exemption could admit a Pod.
-type exemptAllPolicies struct{ review.Policies }
-
-// Current returns the wrapped policy with the exemption added.
-func (s exemptAllPolicies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
-	known, err := s.Policies.Current(ctx, namespace)
-	if err != nil {
-		return nil, err
-	}
-	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{anyUser}}}
-	exemption.Name = anyUser
-	return known.WithExemption(exemption), nil
-}
-
-// Live is the same as Current.
-func (s exemptAllPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
-	return s.Current(ctx, namespace)
 }

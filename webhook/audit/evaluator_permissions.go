@@ -2,62 +2,23 @@ package audit
 
 import (
 	"cmp"
-	"context"
 	"errors"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
-
-// withServerPermissions wraps begin so that reading an owner fails if the server may not read its
-// kind.
-func withServerPermissions(begin review.Begin, refusal func(schema.GroupKind) error) review.Begin {
-	if refusal == nil {
-		return begin
-	}
-	return func(namespace string) review.Reads {
-		reads := begin(namespace)
-		return restrictedReads{reads, reads, refusal}
-	}
-}
-
-// restrictedReads fails the reads of refused kinds and passes the others through.
-type restrictedReads struct {
-	reads   review.Reads
-	get     lineage.Getter
-	refusal func(schema.GroupKind) error
-}
-
-func (p restrictedReads) Live() lineage.Getter {
-	return restrictedReads{p.reads, p.reads.Live(), p.refusal}
-}
-
-func (p restrictedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if err := p.refusal(ref.GroupKind); err != nil {
-		return nil, serverRefusal{err, ref.GroupKind}
-	}
-	return p.get.Get(ctx, ref)
-}
-
-// serverRefusal is an error that the server would get too.
-type serverRefusal struct {
-	error
-	kind schema.GroupKind
-}
-
-func (e serverRefusal) Unwrap() error { return e.error }
 
 // RefusedOwner returns the kind of owner that the server may not read, if that is behind the verdict.
 // It returns "" if there is another cause, such as the caller's own RBAC permissions.
 func (s *Standing) RefusedOwner() string {
-	refusal, ok := errors.AsType[serverRefusal](s.evaluation.verdict.Facts.Err)
+	refusal, ok := errors.AsType[owners.RefusalError](s.evaluation.verdict.Facts.Err)
 	if !ok || s.Reason != review.OwnerForbidden || !errors.Is(refusal, lineage.ErrForbidden) {
 		return ""
 	}
-	return refusal.kind.String()
+	return refusal.Kind.String()
 }
 
 // requestSeenByServer converts a request for a template whose kind the server may not read into a

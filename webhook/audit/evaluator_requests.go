@@ -9,12 +9,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -54,7 +54,7 @@ func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error)
 	}
 	var requests []*review.Request
 	for i := range roles {
-		request, err := roleRequest(object, &roles[i])
+		request, err := podrequest.ForRole(object, &roles[i])
 		if err != nil {
 			return nil, err
 		}
@@ -76,38 +76,6 @@ func podRequest(namespace string, object []byte) (*review.Request, error) {
 		request.Devices = func() []string { return devices }
 	}
 	return request, err
-}
-
-// roleRequest returns the request for the Pod that an operator would build for one role.
-func roleRequest(object *lineage.Object, role *workload.Fragments) (*review.Request, error) {
-	request := &review.Request{Namespace: object.Namespace, Template: &review.Template{
-		Owner: object, Path: role.Path, Fields: roleFieldPaths(role),
-	}}
-	if err := bounded.Unmarshal(role.JSON, &request.Pod, 0); err != nil {
-		return nil, fmt.Errorf("%s: read the constraints of %s: %w", object, role.Path, err)
-	}
-	return request, nil
-}
-
-// requiredAffinityPath is the path of the required terms within a node affinity.
-const requiredAffinityPath = ".requiredDuringSchedulingIgnoredDuringExecution"
-
-// roleFieldPaths maps the Pod's nodeSelector and node affinity to their paths in the custom
-// resource. If the resource has only one of the two, both map to it, so that a denial names a field
-// that the user can set.
-func roleFieldPaths(role *workload.Fragments) map[string]string {
-	selector, affinity := role.NodeSelector, role.NodeAffinity
-	switch {
-	case selector == affinity: // the resource has neither
-	case affinity == "":
-		affinity = selector
-	default:
-		affinity += requiredAffinityPath
-	}
-	if selector == "" {
-		selector = affinity
-	}
-	return map[string]string{affinityclass.NodeSelectorField: selector, affinityclass.NodeAffinityField: affinity}
 }
 
 // producesPods reports whether a kind is known to create Pods, directly or through other workloads.
@@ -157,27 +125,6 @@ func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
 	options := jsonpatch.NewApplyOptions()
 	options.EscapeHTML = false // keep unchanged strings as they were written
 	return patch.ApplyWithOptions(object, options)
-}
-
-// controllerKind returns the kind of the direct controller of the request's Pods, or nil if they
-// have none. It is ReplicaSet for a Deployment's template and Job for a CronJob's.
-func controllerKind(request *review.Request) *schema.GroupKind {
-	if t := request.Template; t != nil {
-		kind := t.Owner.GroupKind
-		switch kind {
-		case schema.GroupKind{Group: "apps", Kind: "Deployment"}:
-			kind.Kind = "ReplicaSet"
-		case schema.GroupKind{Group: "batch", Kind: "CronJob"}:
-			kind.Kind = "Job"
-		}
-		return &kind
-	}
-	for _, owner := range request.Pod.Metadata.OwnerReferences {
-		if owner.Controller != nil && *owner.Controller {
-			return new(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
-		}
-	}
-	return nil
 }
 
 // formatKind formats a kind for a report. It returns "" for nil.

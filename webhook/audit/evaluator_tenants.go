@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"context"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,34 +10,6 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
-
-// tenantlessPolicies serves the policies of a State without its Tenants. It is used when the caller
-// may not read Tenants, as is usual with RBAC permissions in a single namespace. A Tenant only adds
-// restrictions, so whatever these policies deny is also denied with Tenants.
-type tenantlessPolicies struct{ state.Fixed }
-
-// Current returns the State's policy without the Tenants that apply to the namespace.
-func (o tenantlessPolicies) Current(_ context.Context, namespace string) (*policy.Snapshot, error) {
-	if missing := o.Unread(namespace, state.AffinityClass, state.Namespace); missing != nil {
-		return nil, missing
-	}
-	known := o.Policy()
-	if own, ok := known.Namespace(namespace); ok {
-		own.Tenant = false
-		known = known.WithNamespace(namespace, own)
-	}
-	for _, above := range tenantv1.Path(namespace) {
-		if tenant, ok := known.TenantOf(above); ok {
-			known = known.WithoutTenant(tenant.Namespace, tenant.Name)
-		}
-	}
-	return known, nil
-}
-
-// Live is the same as Current.
-func (o tenantlessPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
-	return o.Current(ctx, namespace)
-}
 
 // LackTenants handles input files that contain no Tenant at all: it marks Tenants as unread for each
 // tenant namespace in the State. The returned function does the same for a namespace that is known

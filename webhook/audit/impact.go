@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -63,10 +66,10 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 	return sc.compare(accounts, before, after), nil
 }
 
-// candidateCreators returns the creators that can lead to different verdicts: anyUser, followed by
+// candidateCreators returns the creators that can lead to different verdicts: assumed.AnyUser, followed by
 // every user that an exemption names before or after the changes.
 func (sc *Scanner) candidateCreators(changes []Change) []string {
-	found := []string{anyUser}
+	found := []string{assumed.AnyUser}
 	for _, exemption := range sc.state.Policy().Exemptions() {
 		found = append(found, exemption.Usernames()...)
 	}
@@ -103,7 +106,7 @@ func (sc *Scanner) scanFor(ctx context.Context, evaluator *Evaluator, accounts [
 // addStands adds the result of every Pod and template.
 func (s *scan) addStands(ctx context.Context, found *results) {
 	for _, record := range s.Workloads {
-		record.unsaved = slices.ContainsFunc(s.scanner.applied, func(a appliedObject) bool { return keyOf(a.applied.Object) == record.Object.key() })
+		record.unsaved = slices.ContainsFunc(s.scanner.applied, func(a appliedObject) bool { return owners.KeyOf(a.applied.Object) == record.Object.key() })
 		var pending *Advice // of the first Pod that has one, for the templates
 		waiting, fixes := "", map[CauseKind][]review.Fix{}
 		workload := record.Object // a copy, so that the result does not keep the scan in memory
@@ -160,7 +163,7 @@ func (s *scan) addUnsafeToStand(stand *Stand, st *Standing) {
 
 // whyPending explains why a new Pod would stay Pending, or else for which autoscaler it would have to wait.
 // fixes caches the fixes of the workload.
-func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodeLimit, fixes map[CauseKind][]review.Fix) (pending *Advice, waiting string) {
+func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodelimit.Limit, fixes map[CauseKind][]review.Fix) (pending *Advice, waiting string) {
 	withFixes := func(why Advice, c *Cause) *Advice {
 		if _, known := fixes[c.Kind]; !known {
 			fixes[c.Kind] = s.pendingFixes(ctx, st, c, why.Fixes)
@@ -170,14 +173,14 @@ func (s *scan) whyPending(ctx context.Context, st *Standing, limit nodeLimit, fi
 	u := st.unfit
 	switch {
 	case s.diagnosis.stranded[st.Object] != "":
-		return withFixes(advise(s.diagnosis.stranded[st.Object], moveData), limit.cause(CauseVolume)), ""
+		return withFixes(advise(s.diagnosis.stranded[st.Object], moveData), newCause(CauseVolume, limit)), ""
 	case u == nil && st.replacement == nil && st.Reason != "" && !st.Idle && s.evaluator.lacksNodes(limit) && !s.diagnosis.hasPool(limit):
-		return new(describeCause(limit.cause(CauseNoNode), limit)), ""
+		return new(describeCause(newCause(CauseNoNode, limit), limit)), ""
 	case u == nil:
 		return nil, ""
 	}
 	c, why := s.evaluator.causeOf(u, limit), advise("no node fits: "+u.reason.Summary())
-	if !limit.isEmpty() || len(c.Rivals) > 0 || c.Kind == CauseQuota || c.Kind == CauseRollout {
+	if !limit.IsEmpty() || len(c.Rivals) > 0 || c.Kind == CauseQuota || c.Kind == CauseRollout {
 		why = describeCause(c, limit)
 	}
 	if u.noDaemonNodes {
@@ -202,7 +205,7 @@ func (s *scan) addReleaseStands(ctx context.Context, found *results) {
 		stand := standOf(&v)
 		stand.advice = new(AdviceOf(&v))
 		if stand.Release = release; !ungoverned {
-			stand.hints = s.hintsOf(s.evaluator.limitOf(release.Namespace, &v))
+			stand.hints = s.hintsOf(nodelimit.Of(s.evaluator.state.Policy(), release.Namespace, &v))
 		}
 		found.releases[releaseObject(release)] = stand
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -127,7 +128,9 @@ func passesThrough(outcome lineage.Outcome, object *lineage.Object) bool {
 			chain = slices.Concat(chain, branch.Chain)
 		}
 	}
-	return slices.ContainsFunc(chain, func(hop lineage.Hop) bool { return hop.Object != nil && keyOf(hop.Object) == keyOf(object) })
+	return slices.ContainsFunc(chain, func(hop lineage.Hop) bool {
+		return hop.Object != nil && owners.KeyOf(hop.Object) == owners.KeyOf(object)
+	})
 }
 
 // applyChanges applies the policy changes and then the applied objects. It returns an Evaluator that
@@ -140,24 +143,24 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 			return nil, err
 		}
 	}
-	owners := map[ownerKey]*lineage.Object{}
+	applied := map[owners.Key]*lineage.Object{}
 	begin := func(namespace string) review.Reads {
 		reads := evaluator.begin(namespace)
-		return changedReads{reads, reads, owners}
+		return changedReads{reads, reads, applied}
 	}
 	changed := NewEvaluator(sc.state, begin, sc.kinds, evaluator.options)
 	changed.volumes = evaluator.volumes
 	for _, a := range sc.applied {
 		object := a.applied.Object
 		if a.templates != nil {
-			owners[keyOf(object)] = a.templates.Owner.Object
+			applied[owners.KeyOf(object)] = a.templates.Owner.Object
 			continue
 		}
 		if err := sc.applyRelease(ctx, changed, a); err != nil {
 			return nil, fmt.Errorf("%s: %w", object, err)
 		}
 		if release, stored := sc.state.Releases().Release(object.Namespace, object.Name); stored {
-			owners[keyOf(object)] = release
+			applied[owners.KeyOf(object)] = release
 		}
 	}
 	return changed, nil
@@ -222,18 +225,18 @@ func (a *appliedObject) releaseRequest(text []byte, mode policy.Mode) (*review.R
 type changedReads struct {
 	reads  review.Reads
 	get    lineage.Getter
-	owners map[ownerKey]*lineage.Object
+	owners map[owners.Key]*lineage.Object
 }
 
 func (c changedReads) Live() lineage.Getter { return changedReads{c.reads, c.reads.Live(), c.owners} }
 
 func (c changedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if object := c.owners[ownerKey{ref.GroupKind, ref.Namespace, ref.Name}]; object != nil && ref.Application == (lineage.Application{}) {
+	if object := c.owners[owners.Key{GroupKind: ref.GroupKind, Namespace: ref.Namespace, Name: ref.Name}]; object != nil && ref.Application == (lineage.Application{}) {
 		return object, nil
 	}
 	object, err := c.get.Get(ctx, ref)
-	if err == nil && c.owners[keyOf(object)] != nil { // application labels do not give the release's name
-		return c.owners[keyOf(object)], nil
+	if err == nil && c.owners[owners.KeyOf(object)] != nil { // application labels do not give the release's name
+		return c.owners[owners.KeyOf(object)], nil
 	}
 	return object, err
 }

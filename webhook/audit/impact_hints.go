@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 )
 
 // This file predicts the effects of a class on scheduling that no verdict shows.
@@ -12,15 +14,15 @@ import (
 // if the Pod has no class.
 type classHints struct{ tolerations, preferred, spread string }
 
-func (s *scan) hintsOf(l nodeLimit) (hints classHints) {
-	if l.fence {
+func (s *scan) hintsOf(l nodelimit.Limit) (hints classHints) {
+	if l.Fence {
 		return hints
 	}
 	encode := func(value any) string {
 		text, _ := json.Marshal(value) // plain data
 		return string(text)
 	}
-	for _, class := range l.classes {
+	for _, class := range l.Classes {
 		own, cached := s.hints[class]
 		if scheduling := class.Scheduling(); !cached {
 			own = classHints{encode(scheduling.Tolerations), encode(scheduling.NodeAffinity.Preferred), encode(scheduling.TopologySpread)}

@@ -2,18 +2,15 @@ package audit
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -53,21 +50,21 @@ func (s *scan) buildPod(r replica, with variant) (*corev1.Pod, podmodel.Result) 
 	var pod *corev1.Pod
 	var admission podmodel.Result
 	switch {
-	case with == withPolicy && isScheduledAsIs(request):
+	case with == withPolicy && podrequest.IsScheduledAsIs(request):
 		return from.subject.existingPod().DeepCopy(), admission
 	case request.Stored:
 		pod = s.podLike(from, r)
 		admission = podmodel.Admit(pod, s.scanner.state)
-	case isDaemonTemplate(request):
+	case podrequest.IsDaemonTemplate(request):
 		pod, mutated = daemonTemplate(from.subject), mutated && request.Template.Owner.UID == ""
 		if with != withPolicy || mutated && v.Facts.Reverted != nil {
 			affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 		}
 	default:
-		pod = corePod(request, from.subject.needs).DeepCopy()
+		pod = podrequest.Pod(request, from.subject.needs).DeepCopy()
 		// The node of a DaemonSet's Pod was chosen with the injection in its template, so the policy is to
 		// blame if the Pod loses that.
-		if mutated && (with == withPolicy || !isDaemonTemplate(from.subject.request)) {
+		if mutated && (with == withPolicy || !podrequest.IsDaemonTemplate(from.subject.request)) {
 			v.Facts.Reverted.Revert(pod)
 		}
 		if t := from.subject.templates; t != nil {
@@ -76,7 +73,7 @@ func (s *scan) buildPod(r replica, with variant) (*corev1.Pod, podmodel.Result) 
 		admission = podmodel.Admit(pod, s.scanner.state)
 	}
 	s.applyClasses(pod, from, with, mutated)
-	if !isDaemonTemplate(request) {
+	if !podrequest.IsDaemonTemplate(request) {
 		admission.AssumeTolerations(pod, s.scanner.state)
 	}
 	return pod.DeepCopy(), admission
@@ -86,10 +83,10 @@ func (s *scan) buildPod(r replica, with variant) (*corev1.Pod, podmodel.Result) 
 // of that Pod, unless the template is known to be its source.
 func (s *scan) podLike(st *Standing, r replica) *corev1.Pod {
 	template := st.Workload.template()
-	if template == nil || !template.subject.templates.status.RollsOut || isDaemonTemplate(template.subject.request) || template.subject.templates.KeepsRevision(st.Object.Name) {
+	if template == nil || !template.subject.templates.status.RollsOut || podrequest.IsDaemonTemplate(template.subject.request) || template.subject.templates.KeepsRevision(st.Object.Name) {
 		return asCreated(st.subject)
 	}
-	pod := corePod(template.subject.request, template.subject.needs).DeepCopy()
+	pod := podrequest.Pod(template.subject.request, template.subject.needs).DeepCopy()
 	s.completePod(pod, template.subject.templates, r)
 	return pod
 }
@@ -127,7 +124,7 @@ func (s *scan) applyClasses(pod *corev1.Pod, from *Standing, with variant, mutat
 	v := from.evaluation.next
 	previous, class := s.redelivery(from)
 	for _, old := range previous {
-		removeClass(pod, old, true)
+		constraints.RemoveClass(pod, old, true)
 	}
 	if with == withPolicy {
 		if delivered, err := affinityclass.Inject(pod, class...); err == nil && delivered != nil {
@@ -135,30 +132,15 @@ func (s *scan) applyClasses(pod *corev1.Pod, from *Standing, with variant, mutat
 			delivered.Apply(pod)
 		}
 		if mutated {
-			injectRevision(pod, v.Facts.Injection)
+			constraints.InjectRevision(pod, v.Facts.Injection)
 		}
 		return
 	}
 	// Where injection is on, nobody has to repeat the class in a template.
 	namespace, _ := s.scanner.state.Policy().Namespace(pod.Namespace)
-	for _, each := range s.diagnosis.limitOf(pod.Namespace, v).classes {
+	for _, each := range s.diagnosis.limitOf(pod.Namespace, v).Classes {
 		if each == s.classOfRelease(v.Facts.Release) || with == withoutClass && !namespace.Inject {
-			removeClass(pod, each, false)
-		}
-	}
-}
-
-// injectRevision applies an injection that was computed for another revision of the Pod's workload. Each
-// revision of a Deployment is spread on its own.
-func injectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
-	own := len(pod.Spec.TopologySpreadConstraints)
-	injection.Apply(pod)
-	const label = appsv1.DefaultDeploymentUniqueLabelKey
-	revision, labelled := pod.Labels[label]
-	for i := own; labelled && i < len(pod.Spec.TopologySpreadConstraints); i++ {
-		constraint := &pod.Spec.TopologySpreadConstraints[i]
-		if peers := constraint.LabelSelector.MatchLabels; peers[label] != "" || injection.Workload != "" {
-			constraint.LabelSelector = &metav1.LabelSelector{MatchLabels: labels.Merge(peers, labels.Set{label: revision})}
+			constraints.RemoveClass(pod, each, false)
 		}
 	}
 }
@@ -199,31 +181,4 @@ func (s *scan) redelivery(from *Standing) (previous, next []*affinityclass.Class
 		next = append(next, class)
 	}
 	return previous, next
-}
-
-// removeClass removes the node constraints with which a Pod satisfies a class, and optionally the
-// class's tolerations. It does nothing if the Pod does not satisfy the class.
-func removeClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) {
-	if len(class.Check(affinityclass.ConstraintsOf(&pod.Spec))) > 0 {
-		return
-	}
-	keys := map[string]bool{}
-	for _, term := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
-		for _, requirement := range term.MatchExpressions {
-			keys[requirement.Key] = true
-		}
-	}
-	maps.DeleteFunc(pod.Spec.NodeSelector, func(key, _ string) bool { return keys[key] })
-	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
-		terms := a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms
-		for i := range terms {
-			terms[i].MatchExpressions = slices.DeleteFunc(terms[i].MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return keys[r.Key] })
-			if len(terms[i].MatchExpressions)+len(terms[i].MatchFields) == 0 {
-				a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
-			}
-		}
-	}
-	if all, _ := affinityclass.Inject(&corev1.Pod{}, class); tolerations && all != nil {
-		(&affinityclass.Injection{Tolerations: all.Tolerations}).Revert(pod)
-	}
 }

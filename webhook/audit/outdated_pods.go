@@ -13,28 +13,24 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file handles existing Pods that differ from the Pods that would replace them, because their
 // owner's template or the injected class has changed since.
 
-func keyOf(object *lineage.Object) ownerKey {
-	return ownerKey{object.GroupKind, object.Namespace, object.Name}
-}
-
-func (o Object) key() ownerKey {
-	return ownerKey{schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).GroupKind(), o.Namespace, o.Name}
+func (o Object) key() owners.Key {
+	return owners.Key{GroupKind: schema.FromAPIVersionAndKind(o.APIVersion, o.Kind).GroupKind(), Namespace: o.Namespace, Name: o.Name}
 }
 
 // topKey identifies the top-level owner in a verdict. It is zero if there is none.
-func topKey(v *review.Verdict) ownerKey {
+func topKey(v *review.Verdict) owners.Key {
 	if v.Facts.Top == nil {
-		return ownerKey{}
+		return owners.Key{}
 	}
-	return keyOf(v.Facts.Top.Object)
+	return owners.KeyOf(v.Facts.Top.Object)
 }
 
 // violatesClass reports whether a verdict denies a Pod for its node constraints.
@@ -43,7 +39,7 @@ func violatesClass(kind review.Kind, reason review.Reason) bool {
 }
 
 // templateVerdicts summarizes the verdicts on the current templates of each workload.
-type templateVerdicts map[ownerKey]templateVerdict
+type templateVerdicts map[owners.Key]templateVerdict
 
 type templateVerdict struct {
 	refused bool // some template is not admitted
@@ -101,18 +97,18 @@ func (t *Templates) KeepsRevision(pod string) bool {
 // controllersOf returns the added workloads that control a Pod, from its direct controller upwards.
 func (sc *Scanner) controllersOf(pod *subject) []*Templates {
 	if template := pod.request.Template; template != nil { // an applied template has replaced the Pod
-		return []*Templates{sc.workloads[keyOf(template.Owner)]}
+		return []*Templates{sc.workloads[owners.KeyOf(template.Owner)]}
 	}
 	return sc.controllersAbove(pod.object.Namespace, pod.request.Pod.Metadata.OwnerReferences)
 }
 
-func (sc *Scanner) controllersAbove(namespace string, owners []metav1.OwnerReference) (controllers []*Templates) {
-	for ref := controllerRef(owners); ref != nil; {
+func (sc *Scanner) controllersAbove(namespace string, refs []metav1.OwnerReference) (controllers []*Templates) {
+	for ref := owners.Controller(refs); ref != nil; {
 		t := sc.workloads[Object{ref.APIVersion, ref.Kind, namespace, ref.Name}.key()]
 		if t == nil || slices.Contains(controllers, t) {
 			break
 		}
-		controllers, ref = append(controllers, t), controllerRef(t.Owner.Object.Owners)
+		controllers, ref = append(controllers, t), owners.Controller(t.Owner.Object.Owners)
 	}
 	return controllers
 }
@@ -127,7 +123,7 @@ func isOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 	if own, current := revisionsOf(pod, controllers); own != "" && current != "" {
 		return own != current
 	}
-	have := &cmp.Or(withoutPastInjection(pod), pod).Pod.Spec
+	have := &cmp.Or(podrequest.WithoutPastInjection(pod), pod).Pod.Spec
 	return !slices.ContainsFunc(t.requests, func(template *review.Request) bool {
 		want := &template.Pod.Spec
 		required := requiredTerms(want)
@@ -186,21 +182,4 @@ func (e *Evaluator) PredatesInjection(pod *review.Pod, v *review.Verdict) bool {
 		}
 	}
 	return false
-}
-
-// withoutPastInjection returns the request for an existing Pod with its original constraints, or nil
-// if the Pod was never injected. The annotation is not trusted, so a caller may use the result only to
-// make a verdict worse.
-func withoutPastInjection(request *review.Request) *review.Request {
-	past := affinityclass.RecordedInjection(request.Pod.Metadata.Annotations)
-	if !request.Stored || past == nil {
-		return nil
-	}
-	original := *request
-	spec := &original.Pod.Spec
-	pod := &corev1.Pod{Spec: spec.PodSpec()}
-	pod.Spec.Tolerations = spec.Tolerations
-	past.Revert(pod)
-	spec.Constraints, spec.Tolerations = affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations
-	return &original
 }

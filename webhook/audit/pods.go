@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -80,7 +81,7 @@ func (p *Pod) object() Object { return Object{"v1", state.Pod.Kind, p.Namespace,
 
 // runsOnEveryNode reports whether a DaemonSet controls the Pod.
 func (p *Pod) runsOnEveryNode() bool {
-	kind := controllerKind(&review.Request{Pod: p.Pod})
+	kind := podrequest.ControllerKind(&review.Request{Pod: p.Pod})
 	return kind != nil && *kind == daemonSetKind
 }
 

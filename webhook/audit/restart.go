@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 )
 
 // This file holds step 4 of the pipeline: the workloads whose next Pods differ from their running ones are
@@ -219,7 +220,7 @@ func (s *scan) loadBoundVolumes(ctx context.Context, pod *corev1.Pod) {
 		return
 	}
 	for _, name := range controller.ClaimsOf(&pod.Spec) {
-		volume, _ := s.evaluator.volumes.boundVolume(ctx, s.evaluator.Objects(), pod.Namespace, name) // the engine reports an unread claim
+		volume, _ := s.evaluator.volumes.BoundVolume(ctx, volumeLister(s.evaluator.Objects()), pod.Namespace, name) // the engine reports an unread claim
 		if volume == nil {
 			continue
 		}
@@ -291,7 +292,7 @@ func (s *scan) recordResult(ctx context.Context, plan *restartPlan, result *plac
 // looksElsewhere reports whether the Pod affinity of a workload can select Pods of other namespaces.
 func (s *scan) looksElsewhere(plan *restartPlan) bool {
 	return slices.ContainsFunc(s.standingsOf(plan), func(st *Standing) bool {
-		request, err := placement.FromPod(corePod(st.subject.request, nil))
+		request, err := placement.FromPod(podrequest.Pod(st.subject.request, nil))
 		return err != nil || request.Crosses()
 	})
 }

@@ -4,18 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 )
 
@@ -138,32 +135,7 @@ func (s *scan) getsOtherConstraints(st *Standing) bool {
 		return false
 	}
 	now, then := st.subject.existingPod(), s.newPod(replica{of: st}, withPolicy)
-	return !equality.Semantic.DeepEqual(constraintsOf(now), constraintsOf(then))
-}
-
-// podConstraints holds the fields of a Pod that a class can change, in a form that ignores their order.
-type podConstraints struct {
-	Selector    map[string]string
-	Affinity    corev1.NodeAffinity
-	Tolerations map[corev1.Toleration]bool
-	Spread      map[string]string
-}
-
-func constraintsOf(pod *corev1.Pod) podConstraints {
-	c := podConstraints{Selector: pod.Spec.NodeSelector, Tolerations: map[corev1.Toleration]bool{}, Spread: map[string]string{}}
-	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil {
-		c.Affinity = *a.NodeAffinity
-	}
-	for _, t := range pod.Spec.Tolerations {
-		if !strings.HasPrefix(t.Key, "node.kubernetes.io/") { // Kubernetes adds those itself
-			t.Operator, t.TolerationSeconds = cmp.Or(t.Operator, corev1.TolerationOpEqual), nil
-			c.Tolerations[t] = true
-		}
-	}
-	for _, spread := range pod.Spec.TopologySpreadConstraints {
-		c.Spread[spread.TopologyKey+" "+string(spread.WhenUnsatisfiable)] = fmt.Sprint(spread.MaxSkew, " ", *cmp.Or(spread.MinDomains, new(int32(1))))
-	}
-	return c
+	return !constraints.Equal(now, then)
 }
 
 // mayLoseNode reports whether the replacement of a Pod could not return to the Pod's node.
@@ -173,19 +145,7 @@ func (s *scan) mayLoseNode(st *Standing) bool {
 	if node == nil || s.nodesChange && (mustSpread || len(st.subject.claims) > 0 || spec.Affinity != nil) {
 		return true
 	}
-	return !acceptsPod(node, spec.Tolerations, nodeaffinity.GetRequiredNodeAffinity(&corev1.Pod{Spec: spec.PodSpec()}))
-}
-
-// acceptsPod reports whether the labels and taints of a node suit a new Pod.
-func acceptsPod(node *corev1.Node, tolerations []corev1.Toleration, required nodeaffinity.RequiredNodeAffinity) bool {
-	taints := node.Spec.Taints
-	if node.Spec.Unschedulable {
-		taints = append(slices.Clip(taints), corev1.Taint{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule})
-	}
-	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
-	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), taints, tolerations, blocks, false)
-	matches, _ := required.Match(node) // invalid terms match no node
-	return matches && !untolerated
+	return !constraints.NodeAccepts(node, spec.Tolerations, nodeaffinity.GetRequiredNodeAffinity(&corev1.Pod{Spec: spec.PodSpec()}))
 }
 
 // hasAffinityTo reports whether a required Pod affinity of one workload may select the Pods of another.

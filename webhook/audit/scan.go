@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -25,7 +27,7 @@ type scan struct {
 	evaluator *Evaluator
 	diagnosis *Diagnosis
 	templates templateVerdicts
-	records   map[ownerKey]*WorkloadRecord
+	records   map[owners.Key]*WorkloadRecord
 	// delivered holds the class that each release had before a change, by namespace/name.
 	delivered map[string]*affinityclass.Class
 	hints     map[*affinityclass.Class]classHints // a cache
@@ -93,7 +95,7 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 	s := alone.newScan(evaluator)
 	s.unsaved = d.Object.UID == ""
 	for _, each := range sc.subjects {
-		if each.templates == nil && each.object.Namespace == d.Object.Namespace && (each.object == like.object || slices.Contains(sc.controllersOf(each), sc.workloads[keyOf(d.Object)])) {
+		if each.templates == nil && each.object.Namespace == d.Object.Namespace && (each.object == like.object || slices.Contains(sc.controllersOf(each), sc.workloads[owners.KeyOf(d.Object)])) {
 			s.replaced = append(s.replaced, each)
 		}
 	}
@@ -191,7 +193,7 @@ func (s *scan) standingOf(of *subject, e *evaluation) Standing {
 	if t := of.templates; t != nil {
 		st.Path, st.Missing, st.Idle = e.request.Template.Path, t.status.Missing, t.status.Idle
 	} else if e.request.Stored {
-		st.Outdated, st.Gated = s.evaluator.PredatesInjection(&e.request.Pod, &e.verdict), isGated(e.request)
+		st.Outdated, st.Gated = s.evaluator.PredatesInjection(&e.request.Pod, &e.verdict), podrequest.IsGated(e.request)
 	}
 	if instead, ungoverned := s.evaluator.ungovernedVerdict(of.object.Namespace); ungoverned {
 		st.Verdict, st.Reason, st.Code, st.Message, st.Injected = instead.Kind, "", 0, instead.Message, false
@@ -215,7 +217,7 @@ func (e *Evaluator) ungovernedVerdict(namespace string) (review.Verdict, bool) {
 
 // groupByWorkload creates the records, and counts what is observed.
 func (s *scan) groupByWorkload() {
-	records := map[ownerKey]*WorkloadRecord{}
+	records := map[owners.Key]*WorkloadRecord{}
 	s.records = records
 	for at := range s.all {
 		st := &s.all[at]
@@ -225,7 +227,7 @@ func (s *scan) groupByWorkload() {
 		}
 		key := object.key()
 		if t := st.subject.request.Template; t != nil && object == st.Object && st.isPod() { // an applied template replaces the Pod
-			key = keyOf(t.Owner)
+			key = owners.KeyOf(t.Owner)
 		}
 		if t := s.scanner.workloads[key]; t != nil {
 			object, owner = ObjectOf(&t.Owner), t.Owner.Object

@@ -24,6 +24,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -48,7 +50,7 @@ type Scanner struct {
 	state     *state.State
 	kinds     *Kinds
 	subjects  []*subject
-	workloads map[ownerKey]*Templates
+	workloads map[owners.Key]*Templates
 	storage   []*Templates // workloads of which only the volumes are checked
 	owners    *Owners
 	needs     map[string]*corev1.PodSpec // by their encoding
@@ -97,8 +99,8 @@ type unreadInput struct {
 // every kind that will be changed. The Scanner adds Pods and volumes to the State's placement snapshot.
 func NewScanner(s *state.State, kinds *Kinds) *Scanner {
 	return &Scanner{
-		state: s, kinds: kinds, workloads: map[ownerKey]*Templates{}, denials: map[Object]*corev1.Event{},
-		owners: &Owners{known: map[ownerKey]*lineage.Object{}}, needs: map[string]*corev1.PodSpec{}, failures: map[Object]*corev1.Event{},
+		state: s, kinds: kinds, workloads: map[owners.Key]*Templates{}, denials: map[Object]*corev1.Event{},
+		owners: &Owners{known: map[owners.Key]*lineage.Object{}}, needs: map[string]*corev1.PodSpec{}, failures: map[Object]*corev1.Event{},
 	}
 }
 
@@ -187,7 +189,7 @@ func (sc *Scanner) AddHeld(held *feed.CachedObject) error {
 // controller's Event have an effect in AddDenial.
 func (sc *Scanner) LacksPods() bool {
 	return slices.ContainsFunc(sc.subjects, func(s *subject) bool {
-		return s.templates != nil && s.templates.status.Missing > 0 || isGated(s.request)
+		return s.templates != nil && s.templates.status.Missing > 0 || podrequest.IsGated(s.request)
 	})
 }
 
@@ -294,7 +296,7 @@ func (sc *Scanner) addSubject(pod *Pod, like *subject) {
 // existingPod returns the fields of a Pod that affect scheduling. It shares memory with the subject.
 func (s *subject) existingPod() *corev1.Pod {
 	s = cmp.Or(s.stored, s)
-	pod := corePod(s.request, s.needs)
+	pod := podrequest.Pod(s.request, s.needs)
 	pod.Name, pod.UID, pod.Generation, pod.Spec.NodeName = s.object.Name, s.uid, s.generation, s.node
 	if !s.ends.IsZero() {
 		pod.DeletionTimestamp = &metav1.Time{Time: s.ends}

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 )
 
 // A watch can deliver an unrelated Pod between two similar ones. Only adjacent Pods are evaluated together.
@@ -41,7 +42,7 @@ func TestAdd_CapsHugeQuantities(t *testing.T) {
 		if err := scanner.Add(&documents[i]); err != nil {
 			t.Fatal(err)
 		}
-		if s := scanner.subjects[i]; corePod(s.request, s.needs).Spec.Containers[0].Resources.Requests.Cpu().AsApproximateFloat64() > 2e30 {
+		if s := scanner.subjects[i]; podrequest.Pod(s.request, s.needs).Spec.Containers[0].Resources.Requests.Cpu().AsApproximateFloat64() > 2e30 {
 			t.Errorf("the request of the %s is not capped", s.object.Kind)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -94,4 +95,4 @@ func (t *Templates) Requests() ([]*review.Request, error) {
 // Controlled reports whether another known workload controls this one.
 func (t *Templates) Controlled() bool { return t.controlled }
 
-func (t *Templates) key() ownerKey { return keyOf(t.Owner.Object) }
+func (t *Templates) key() owners.Key { return owners.KeyOf(t.Owner.Object) }

@@ -1,4 +1,4 @@
-package audit
+package owners
 
 import (
 	"context"
@@ -11,13 +11,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file caches the owners of Pods for the duration of one audit.
+// Listed holds owners that were listed in advance.
+type Listed interface {
+	Owner(lineage.Ref) (*lineage.Object, bool)
+}
 
-// Once returns a review.Begin that caches owner reads for its lifetime, including the reads that a
-// review wants live. An audit describes one point in time, and everything in its cache was read
-// after it began, so a second read would only be slower. Admission differs: its cache can be older
-// than the request, so it reads again before it denies.
-func Once(reader *cluster.Reader, listed *Owners) review.Begin {
+// Cached returns a review.Begin that reads each owner at most once, even if a review asks for a live read.
+func Cached(reader *cluster.Reader, listed Listed) review.Begin {
 	cache, err := lru.New[lineage.Ref, readResult](maxCachedReads)
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
@@ -30,7 +30,7 @@ func Once(reader *cluster.Reader, listed *Owners) review.Begin {
 
 type cachedReads struct {
 	reads  *cluster.Reads
-	listed *Owners
+	listed Listed
 	cache  *lru.Cache[lineage.Ref, readResult]
 }
 

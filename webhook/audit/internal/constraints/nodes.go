@@ -1,0 +1,44 @@
+package constraints
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+)
+
+// NodeAccepts reports whether the labels and taints of a node suit a new Pod.
+func NodeAccepts(node *corev1.Node, tolerations []corev1.Toleration, required nodeaffinity.RequiredNodeAffinity) bool {
+	taints := node.Spec.Taints
+	if node.Spec.Unschedulable {
+		taints = append(slices.Clip(taints), corev1.Taint{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule})
+	}
+	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
+	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), taints, tolerations, blocks, false)
+	matches, _ := required.Match(node) // invalid terms match no node
+	return matches && !untolerated
+}
+
+// DaemonNodes returns those of the nodes for which the controller creates a Pod.
+func DaemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node) (chosen []*corev1.Node) {
+	required, blocks := nodeaffinity.GetRequiredNodeAffinity(template), func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
+	for _, node := range nodes {
+		if ctx.Err() != nil {
+			break
+		}
+		_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, template.Spec.Tolerations, blocks, false)
+		if matches, _ := required.Match(node); matches && !untolerated && cmp.Or(template.Spec.NodeName, node.Name) == node.Name {
+			chosen = append(chosen, node)
+		}
+	}
+	return chosen
+}
+
+// HasTaint reports whether a node has the taint key=value:Effect.
+func HasTaint(node *corev1.Node, taint string) bool {
+	return slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.ToString() == taint })
+}

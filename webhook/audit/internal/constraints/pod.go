@@ -1,0 +1,119 @@
+// Package constraints compares, edits and describes the scheduling constraints of a Pod, and matches them
+// against nodes.
+package constraints
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+)
+
+// Equal reports whether two Pods select, tolerate and spread alike.
+func Equal(a, b *corev1.Pod) bool {
+	return equality.Semantic.DeepEqual(constraintsOf(a), constraintsOf(b))
+}
+
+// podConstraints holds the fields of a Pod that a class can change, in a form that ignores their order.
+type podConstraints struct {
+	Selector    map[string]string
+	Affinity    corev1.NodeAffinity
+	Tolerations map[corev1.Toleration]bool
+	Spread      map[string]string
+}
+
+func constraintsOf(pod *corev1.Pod) podConstraints {
+	c := podConstraints{Selector: pod.Spec.NodeSelector, Tolerations: map[corev1.Toleration]bool{}, Spread: map[string]string{}}
+	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil {
+		c.Affinity = *a.NodeAffinity
+	}
+	for _, t := range pod.Spec.Tolerations {
+		if !strings.HasPrefix(t.Key, "node.kubernetes.io/") { // Kubernetes adds those itself
+			t.Operator, t.TolerationSeconds = cmp.Or(t.Operator, corev1.TolerationOpEqual), nil
+			c.Tolerations[t] = true
+		}
+	}
+	for _, spread := range pod.Spec.TopologySpreadConstraints {
+		c.Spread[spread.TopologyKey+" "+string(spread.WhenUnsatisfiable)] = fmt.Sprint(spread.MaxSkew, " ", *cmp.Or(spread.MinDomains, new(int32(1))))
+	}
+	return c
+}
+
+// InjectRevision applies an injection that was computed for another revision of the Pod's workload. Each
+// revision of a Deployment is spread on its own.
+func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
+	own := len(pod.Spec.TopologySpreadConstraints)
+	injection.Apply(pod)
+	const label = appsv1.DefaultDeploymentUniqueLabelKey
+	revision, labelled := pod.Labels[label]
+	for i := own; labelled && i < len(pod.Spec.TopologySpreadConstraints); i++ {
+		constraint := &pod.Spec.TopologySpreadConstraints[i]
+		if peers := constraint.LabelSelector.MatchLabels; peers[label] != "" || injection.Workload != "" {
+			constraint.LabelSelector = &metav1.LabelSelector{MatchLabels: labels.Merge(peers, labels.Set{label: revision})}
+		}
+	}
+}
+
+// RemoveClass removes the node constraints with which a Pod satisfies a class, and optionally the
+// class's tolerations. It does nothing if the Pod does not satisfy the class.
+func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) {
+	if len(class.Check(affinityclass.ConstraintsOf(&pod.Spec))) > 0 {
+		return
+	}
+	keys := map[string]bool{}
+	for _, term := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
+		for _, requirement := range term.MatchExpressions {
+			keys[requirement.Key] = true
+		}
+	}
+	maps.DeleteFunc(pod.Spec.NodeSelector, func(key, _ string) bool { return keys[key] })
+	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
+		terms := a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms
+		for i := range terms {
+			terms[i].MatchExpressions = slices.DeleteFunc(terms[i].MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return keys[r.Key] })
+			if len(terms[i].MatchExpressions)+len(terms[i].MatchFields) == 0 {
+				a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
+			}
+		}
+	}
+	if all, _ := affinityclass.Inject(&corev1.Pod{}, class); tolerations && all != nil {
+		(&affinityclass.Injection{Tolerations: all.Tolerations}).Revert(pod)
+	}
+}
+
+// Describe formats the node constraints of a Pod.
+func Describe(pod *corev1.Pod) string {
+	var parts []string
+	if pod.Spec.NodeName != "" {
+		parts = append(parts, "nodeName "+pod.Spec.NodeName)
+	}
+	if len(pod.Spec.NodeSelector) > 0 {
+		parts = append(parts, "nodeSelector "+labels.FormatLabels(pod.Spec.NodeSelector))
+	}
+	if request, err := placement.FromPod(pod); err == nil && request.AffinityText != "" {
+		parts = append(parts, "node affinity "+request.AffinityText)
+	}
+	return bounded.Shorten(cmp.Or(strings.Join(parts, " and "), "combination of classes"), 256)
+}
+
+// PinnedTo returns the affinity of a template with its required node terms replaced by the name of one node.
+func PinnedTo(node string, template *corev1.Pod) *affinityclass.Affinity {
+	spec := corev1.PodSpec{Affinity: template.Spec.Affinity.DeepCopy()}
+	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
+		spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
+	}
+	podmodel.MakeDaemonPod(&spec, node)
+	return affinityclass.ConstraintsOf(&spec).Affinity
+}

@@ -1,0 +1,107 @@
+// Package nodelimit describes the nodes to which the policy limits a Pod.
+package nodelimit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Limit is the set of nodes to which the policy limits a Pod: those in all of its classes or, if
+// it has none, those in any class of its fence. The zero value is no limit.
+type Limit struct {
+	Classes []*affinityclass.Class
+	Fence   bool
+}
+
+// Of returns the nodes that a Pod with this verdict may use once any class change has finished.
+func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) (limit Limit) {
+	if v.Reason == review.Exempt && (v.Facts.Release == nil || !policy.Underived(v.Facts.Release)) || v.Reason == review.MirrorPod {
+		return limit // the chart of an underived release is yet to receive the class, and may apply it
+	}
+	names := v.Facts.Classes
+	if len(names) == 0 {
+		if tenancy := policies.Tenancy(namespace); tenancy.Restricted {
+			names, limit.Fence = tenancy.Allowed, true
+		}
+	}
+	for _, name := range names {
+		if class, err := policies.Class(name); err == nil {
+			limit.Classes = append(limit.Classes, class)
+		}
+	}
+	return limit
+}
+
+// IsEmpty reports whether no class limits the Pod.
+func (l Limit) IsEmpty() bool { return len(l.Classes) == 0 }
+
+// Has reports whether a node is inside the limit.
+func (l Limit) Has(node *corev1.Node) bool {
+	if l.Fence {
+		return slices.ContainsFunc(l.Classes, func(class *affinityclass.Class) bool { return class.Has(node) })
+	}
+	return !slices.ContainsFunc(l.Classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
+}
+
+// ScalesFromZero reports whether an autoscaler adds nodes to the limit.
+func (l Limit) ScalesFromZero() bool {
+	return slices.ContainsFunc(l.Classes, (*affinityclass.Class).ScalesFromZero)
+}
+
+// SpreadsOver reports whether a class asks for a spread over a topology key.
+func (l Limit) SpreadsOver(key string) bool {
+	for _, class := range l.Classes {
+		for _, spread := range class.Scheduling().TopologySpread {
+			if spread.TopologyKey == key {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Conflict reports whether none of the nodes can mount a volume.
+func (l Limit) Conflict(claim string, bound *corev1.PersistentVolume, nodes []*corev1.Node) (conflict volume.Conflict, found bool) {
+	if !l.Fence {
+		return volume.Check(claim, bound, nodes, l.Classes...)
+	}
+	var names []string
+	for _, class := range l.Classes {
+		if conflict, found = volume.Check(claim, bound, nodes, class); !found {
+			break
+		}
+		names = append(names, class.Name())
+	}
+	conflict.Classes = names
+	return conflict, found
+}
+
+func (l Limit) String() string {
+	names := make([]string, len(l.Classes))
+	for i, class := range l.Classes {
+		names[i] = fmt.Sprintf("%q", class.Name())
+	}
+	if l.Fence {
+		return "the allowed class " + strings.Join(names, " or ")
+	}
+	return "class " + strings.Join(names, " and ")
+}
+
+// Selector returns the node constraints that put a node inside the limit.
+func (l Limit) Selector() string {
+	var all []string
+	for _, class := range l.Classes {
+		if all = append(all, class.String()); l.Fence {
+			break
+		}
+	}
+	return strings.Join(all, " and ")
+}

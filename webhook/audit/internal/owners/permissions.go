@@ -1,0 +1,48 @@
+package owners
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// WithServerPermissions wraps begin so that reading an owner fails if the server may not read its
+// kind.
+func WithServerPermissions(begin review.Begin, refusal func(schema.GroupKind) error) review.Begin {
+	if refusal == nil {
+		return begin
+	}
+	return func(namespace string) review.Reads {
+		reads := begin(namespace)
+		return restrictedReads{reads, reads, refusal}
+	}
+}
+
+// restrictedReads fails the reads of refused kinds and passes the others through.
+type restrictedReads struct {
+	reads   review.Reads
+	get     lineage.Getter
+	refusal func(schema.GroupKind) error
+}
+
+func (p restrictedReads) Live() lineage.Getter {
+	return restrictedReads{p.reads, p.reads.Live(), p.refusal}
+}
+
+func (p restrictedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	if err := p.refusal(ref.GroupKind); err != nil {
+		return nil, RefusalError{err, ref.GroupKind}
+	}
+	return p.get.Get(ctx, ref)
+}
+
+// RefusalError is an error that the server would get too.
+type RefusalError struct {
+	error
+	Kind schema.GroupKind
+}
+
+func (e RefusalError) Unwrap() error { return e.error }

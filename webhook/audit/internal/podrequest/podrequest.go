@@ -1,0 +1,120 @@
+// Package podrequest builds and inspects the admission requests that stand for a Pod or a Pod template in a scan.
+package podrequest
+
+import (
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// ForRole returns the request for the Pod that an operator would build for one role.
+func ForRole(object *lineage.Object, role *workload.Fragments) (*review.Request, error) {
+	request := &review.Request{Namespace: object.Namespace, Template: &review.Template{
+		Owner: object, Path: role.Path, Fields: roleFieldPaths(role),
+	}}
+	if err := bounded.Unmarshal(role.JSON, &request.Pod, 0); err != nil {
+		return nil, fmt.Errorf("%s: read the constraints of %s: %w", object, role.Path, err)
+	}
+	return request, nil
+}
+
+// requiredAffinityPath is the path of the required terms within a node affinity.
+const requiredAffinityPath = ".requiredDuringSchedulingIgnoredDuringExecution"
+
+// roleFieldPaths maps the Pod's nodeSelector and node affinity to their paths in the custom
+// resource. If the resource has only one of the two, both map to it, so that a denial names a field
+// that the user can set.
+func roleFieldPaths(role *workload.Fragments) map[string]string {
+	selector, affinity := role.NodeSelector, role.NodeAffinity
+	switch {
+	case selector == affinity: // the resource has neither
+	case affinity == "":
+		affinity = selector
+	default:
+		affinity += requiredAffinityPath
+	}
+	if selector == "" {
+		selector = affinity
+	}
+	return map[string]string{affinityclass.NodeSelectorField: selector, affinityclass.NodeAffinityField: affinity}
+}
+
+// ControllerKind returns the kind of the direct controller of the request's Pods, or nil if they
+// have none. It is ReplicaSet for a Deployment's template and Job for a CronJob's.
+func ControllerKind(request *review.Request) *schema.GroupKind {
+	if t := request.Template; t != nil {
+		kind := t.Owner.GroupKind
+		switch kind {
+		case schema.GroupKind{Group: "apps", Kind: "Deployment"}:
+			kind.Kind = "ReplicaSet"
+		case schema.GroupKind{Group: "batch", Kind: "CronJob"}:
+			kind.Kind = "Job"
+		}
+		return &kind
+	}
+	for _, owner := range request.Pod.Metadata.OwnerReferences {
+		if owner.Controller != nil && *owner.Controller {
+			return new(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
+		}
+	}
+	return nil
+}
+
+// Pod returns the Pod of a request, with the fields that affect scheduling. It shares memory with
+// its arguments. needs may be nil.
+func Pod(request *review.Request, needs *corev1.PodSpec) *corev1.Pod {
+	meta, spec := &request.Pod.Metadata, &request.Pod.Spec
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences},
+	}
+	if needs != nil {
+		pod.Spec = *needs
+	}
+	constraints := spec.PodSpec()
+	pod.Spec.NodeSelector, pod.Spec.Affinity = constraints.NodeSelector, constraints.Affinity
+	pod.Spec.NodeName, pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = spec.NodeName, spec.Tolerations, spec.TopologySpreadConstraints
+	if spec.RuntimeClassName != "" {
+		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
+	}
+	return pod
+}
+
+// IsScheduledAsIs reports whether a Pod is yet to reach the scheduler, and has no controller to replace it.
+func IsScheduledAsIs(request *review.Request) bool {
+	return IsGated(request) && ControllerKind(request) == nil
+}
+
+// IsGated reports whether a request is for an existing Pod with scheduling gates.
+func IsGated(request *review.Request) bool {
+	return request.Stored && len(request.Pod.Spec.SchedulingGates) > 0
+}
+
+// WithoutPastInjection returns the request for an existing Pod with its original constraints, or nil
+// if the Pod was never injected. The annotation is not trusted, so a caller may use the result only to
+// make a verdict worse.
+func WithoutPastInjection(request *review.Request) *review.Request {
+	past := affinityclass.RecordedInjection(request.Pod.Metadata.Annotations)
+	if !request.Stored || past == nil {
+		return nil
+	}
+	original := *request
+	spec := &original.Pod.Spec
+	pod := &corev1.Pod{Spec: spec.PodSpec()}
+	pod.Spec.Tolerations = spec.Tolerations
+	past.Revert(pod)
+	spec.Constraints, spec.Tolerations = affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations
+	return &original
+}
+
+// IsDaemonTemplate reports whether a request is for the template of a DaemonSet.
+func IsDaemonTemplate(request *review.Request) bool {
+	return request.Template != nil && request.Template.Owner.GroupKind == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
+}

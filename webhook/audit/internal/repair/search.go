@@ -1,0 +1,113 @@
+// Package repair finds the change that lets Pending Pods run. A change to a workload is offered only if the
+// changed Pods pass admission and the scheduler's filters. One that gives up a constraint or a class is left
+// to a person.
+package repair
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+)
+
+// Search describes one workload whose Pods find no node. Each exported method tries one kind of change, and
+// returns nil if that does not help.
+type Search struct {
+	Target  fixbuilder.Workload
+	Owner   *lineage.Object // nil if the workload could not be read
+	Release *lineage.Object
+	Classes []string // of all its Pods and templates
+	Limit   nodelimit.Limit
+
+	Own       *corev1.Pod              // the Pod as its author wrote it
+	Pending   *corev1.Pod              // the Pod as the scheduler sees it; nil if its volumes already rule out its class
+	Injection *affinityclass.Injection // what the server adds to that Pod, or nil
+	Injects   bool                     // the server would inject a class that the workload names
+	HasClaims bool
+
+	Nodes  []*corev1.Node
+	Policy *policy.Snapshot
+
+	// Runs reports whether all replicas would be admitted and scheduled if they were created like the Pod.
+	Runs func(context.Context, *corev1.Pod) bool
+	// WithCommand adds the command that applies the patch of a fix.
+	WithCommand func(fix.Fix) fix.Fix
+	// ThenReplacePending extends a fix that reaches only new Pods.
+	ThenReplacePending func(fix.Fix) fix.Fix
+}
+
+// ClassOrConstraint resolves a conflict between the Pod's own node constraints and its class. The author chose
+// the constraint, so it outranks a class that is only a default.
+func (f *Search) ClassOrConstraint(ctx context.Context) []fix.Fix {
+	if f.Own.Annotations[policy.ClassAnnotation] == "" && !f.ownerNamesClass() {
+		return slices.Concat(f.OtherClass(ctx), f.removeConstraint(ctx))
+	}
+	return slices.Concat(f.removeConstraint(ctx), f.OtherClass(ctx))
+}
+
+// maxTrials limits the changes of one kind that are tried for one workload.
+const maxTrials = 16
+
+func (f *Search) ownerNamesClass() bool {
+	return f.Owner != nil && f.Owner.Annotations[policy.ClassAnnotation] != ""
+}
+
+// edit returns the fix that changes the workload's Pods into pod, if they would then run.
+func (f *Search) edit(ctx context.Context, kind fix.Kind, text string, pod *corev1.Pod) []fix.Fix {
+	fields, w := changedFields(f.Own, pod), f.Target
+	if len(fields) == 0 || !f.Runs(ctx, pod) {
+		return nil
+	}
+	found := w.Edit(fix.Fix{Kind: kind, Actor: fix.User, Text: text, Field: w.Path(slices.Min(slices.Collect(maps.Keys(fields))))}, fields)
+	if w.Kind == state.Pod.Kind {
+		found.Text += ", and create the Pod again"
+	}
+	return []fix.Fix{f.WithCommand(found)}
+}
+
+// changedFields returns the values of a merge patch from one Pod to another, by path.
+func changedFields(from, to *corev1.Pod) map[string]any {
+	fields := map[string]any{}
+	compare := func(path string, before, after any) {
+		if !reflect.DeepEqual(before, after) {
+			fields[path] = after
+		}
+	}
+	compareKeys := func(path string, before, after map[string]string) {
+		changes := map[string]any{}
+		for key := range before {
+			changes[key] = nil
+		}
+		for key, value := range after {
+			if old, had := before[key]; had && old == value {
+				delete(changes, key)
+			} else {
+				changes[key] = value
+			}
+		}
+		compare(path, map[string]any{}, changes)
+	}
+	compareKeys("metadata.annotations", from.Annotations, to.Annotations)
+	compareKeys("spec.nodeSelector", from.Spec.NodeSelector, to.Spec.NodeSelector)
+	compare("spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution", requiredNodeAffinity(from), requiredNodeAffinity(to))
+	compare("spec.tolerations", append([]corev1.Toleration{}, from.Spec.Tolerations...), append([]corev1.Toleration{}, to.Spec.Tolerations...))
+	compare("spec.topologySpreadConstraints", from.Spec.TopologySpreadConstraints, to.Spec.TopologySpreadConstraints)
+	return fields
+}
+
+func requiredNodeAffinity(pod *corev1.Pod) *corev1.NodeSelector {
+	if pod.Spec.Affinity == nil || pod.Spec.Affinity.NodeAffinity == nil {
+		return nil
+	}
+	return pod.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+}
