@@ -70,9 +70,39 @@ func (s *scan) restartWorkloads(ctx context.Context) {
 		}
 		plans, restarts = append(plans, plan), append(restarts, restart)
 	}
-	for i, result := range s.simulate(ctx, restarts...) {
+	results := s.simulate(ctx, restarts...)
+	s.checkWithoutOptional(ctx, plans, restarts, results)
+	for i, result := range results {
 		if plan := plans[i]; !plan.bystander || result.Displaced {
 			s.recordResult(ctx, plan, &result, plans)
+		}
+	}
+}
+
+// checkWithoutOptional corrects the results that are safe only because an optional restart makes room.
+func (s *scan) checkWithoutOptional(ctx context.Context, plans []*restartPlan, restarts []placement.Restart, results []placement.RestartResult) {
+	var indexes []int
+	var needed []placement.Restart
+	for i, plan := range plans {
+		if !plan.optional {
+			indexes, needed = append(indexes, i), append(needed, restarts[i])
+		}
+	}
+	if len(needed) == len(plans) {
+		return
+	}
+	isSafe := func(r *placement.RestartResult) bool { return len(r.Reasons)+len(r.Victims)+len(r.Unknown) == 0 }
+	for at, without := range s.simulate(ctx, needed...) {
+		plan, result := plans[indexes[at]], &results[indexes[at]]
+		switch {
+		case !isSafe(result) || isSafe(&without):
+		case plan.record.Observed.Pending > 0 && !plan.moves && !plan.idle: // the scheduler has shown which result holds
+			for i, rival := range without.Rivals {
+				without.Rivals[i] = indexes[rival]
+			}
+			*result = without
+		default:
+			result.Unknown = []string{"it may fit only if running Pods of other workloads are replaced too"}
 		}
 	}
 }

@@ -43,6 +43,8 @@ type restartPlan struct {
 	// follows is true if it restarts only because its Pod affinity selects a workload that moves, and
 	// bystander if it does only because its namespace is restarted as a whole.
 	follows, bystander bool
+	// optional is true if its Pods run, and neither a controller nor our advice replaces them.
+	optional bool
 }
 
 // planRestarts returns the plans of all workloads that need one. The others keep their Pods.
@@ -78,7 +80,7 @@ func (s *scan) planRestarts() (plans []*restartPlan) {
 	for _, record := range staying {
 		if t := record.template(); restarted[record.Object.Namespace] && t != nil && t.subject.templates.status.RollsOut {
 			bystander := s.planRestart(record, all)
-			bystander.bystander, plans = true, append(plans, bystander)
+			bystander.bystander, bystander.optional, plans = true, true, append(plans, bystander)
 		}
 	}
 	return slices.DeleteFunc(plans, func(plan *restartPlan) bool { return len(plan.replicas) == 0 })
@@ -119,6 +121,9 @@ func (s *scan) planWorkload(record *WorkloadRecord) *restartPlan {
 	if len(s.replaced) == 0 {
 		plan.strategy = controller.Strategy{MaxUnavailable: len(plan.replicas), Paired: true, Ordered: plan.strategy.Ordered}
 	}
+	plan.optional = !slices.ContainsFunc(plan.replicas, func(r replica) bool {
+		return r.of == nil || r.old == nil || nodeNamed(s.scanner.state, r.old.node) == nil
+	})
 	return plan
 }
 

@@ -130,6 +130,7 @@ func TestScan_Findings(t *testing.T) {
 	const limits = `{apiVersion: v1, kind: LimitRange, metadata: {name: defaults, namespace: shop}, spec: {limits: [{type: Container, defaultRequest: {cpu: "6"}}]}}`
 	const inClass = `nodeSelector: {pool: a}, tolerations: [{key: pool, operator: Exists}], `
 	const recreate = `strategy: {type: Recreate}`
+	predatesTaint := neighbour("a1", "2") // it does not tolerate the taint, so its replacement would run elsewhere
 	g1, a1, a2 := []string{"g1"}, node("a1", "a", "4"), node("a2", "a", "4")
 	for name, tt := range map[string]struct {
 		objects  []any
@@ -204,6 +205,19 @@ func TestScan_Findings(t *testing.T) {
 		},
 		"another webhook adds the selector": {
 			objects: []any{a1, deployment{name: "web", template: needs("1"), nodes: []string{"a1"}, pod: "nodeSelector: {pool: a}, " + needs("1")}}, noInject: true,
+		},
+		"it fits only if a Pod that predates a taint leaves": {
+			objects: []any{tainted(a1), predatesTaint, deployment{name: "web", template: needs("3"), nodes: g1}},
+			class:   "tolerations: [{key: pool, operator: Exists}]",
+			want:    []string{"web warning SchedulingUnknown"},
+		},
+		"a Pod that predates a taint keeps it Pending": {
+			objects: []any{tainted(a1), predatesTaint, deployment{
+				name: "web", template: needs("3"), pod: inClass + needs("3"), nodes: []string{""},
+				injected: `{"classes":["a"],"nodeSelector":{"pool":"a"},"tolerations":[{"key":"pool","operator":"Exists"}]}`,
+			}},
+			class: "tolerations: [{key: pool, operator: Exists}]",
+			want:  []string{"web problem PendingInClass Capacity"},
 		},
 		"a field is not modelled": {
 			objects: []any{a1, deployment{name: "web", template: "schedulingGroup: {podGroupName: gang}, " + needs("1"), nodes: g1}},

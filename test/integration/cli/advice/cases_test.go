@@ -48,6 +48,11 @@ const (
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {volumeName: $NS, storageClassName: "", accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}}
 ---
 `
+	repelsFromWest = `
+{apiVersion: v1, kind: Pod, metadata: {name: loner}, spec: {nodeName: west, containers: [{name: main, image: app}],
+  affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: pool, labelSelector: {matchLabels: {app: app}}}]}}}}
+---
+`
 	releaseInDC2 = `
 {apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: app},
   spec: {interval: 1h, chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}, values: {affinityClass: dc2}}}
@@ -148,7 +153,7 @@ var cases = []problemCase{
 	{name: "reserved-toleration", apply: deployment("", onSSD, "tolerations: [{key: vault, operator: Exists}]"),
 		denied: true, reason: "ClassReserved", kind: "RemoveToleration", nodes: "dc2 dc2"},
 	{name: "reserved-wildcard", apply: daemonSet("", "tolerations: [{operator: Exists}]"),
-		reason: "ClassReserved", kind: "AddConstraints", nodes: "arm cordoned dc1 dc2 gpu late"},
+		reason: "ClassReserved", kind: "AddConstraints", nodes: "arm cordoned dc1 dc2 east gpu late west"},
 	{name: "reserved-untainted", settings: "inject=true allowed-classes=dc1,unreserved", apply: deployment(names("unreserved")),
 		reason: "NodesUntainted", kind: "TaintNodes", restart: true, nodes: "unreserved unreserved"},
 
@@ -193,6 +198,8 @@ var cases = []problemCase{
 	{name: "spread-of-workload", settings: "inject=true", apply: statefulSet(names("dc1"),
 		"topologySpreadConstraints: [{topologyKey: pool, maxSkew: 1, minDomains: 2, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: app}}}]"),
 		reason: "PendingInClass", kind: "RelaxSpread", nodes: "dc1 dc1"},
+	{name: "spread-meets-anti-affinity", settings: "inject=true", apply: repelsFromWest + deployment(names("both-sides")),
+		reason: "PendingInClass", kind: "RelaxSpread", nodes: "east east"},
 	{name: "selector-excludes-class", settings: "inject=true", apply: deployment(names("dc1"), onSSD),
 		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1 dc1"},
 	{name: "affinity-excludes-class", settings: "inject=true", apply: job(names("dc1"), "", requires("disk", "ssd")),

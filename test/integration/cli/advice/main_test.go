@@ -38,7 +38,7 @@ var (
 	replicaSetController client.Client
 )
 
-// Each class has one node, which has the name of the class. A case that changes a class or a node has
+// Most classes have one node, which has the name of the class. A case that changes a class or a node has
 // its own, which is tainted to keep the Pods of the other cases away.
 var nodes = []controlplane.NodeSpec{
 	{Name: "dc1", Labels: map[string]string{"pool": "dc1"}, Capacity: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("500")}},
@@ -46,6 +46,8 @@ var nodes = []controlplane.NodeSpec{
 	taintedNode("gpu", corev1.ResourceList{"nvidia.com/gpu": resource.MustParse("64")}),
 	taintedNode("vault", corev1.ResourceList{"example.com/hsm": resource.MustParse("64")}),
 	taintedNode("arm", nil), taintedNode("late", nil), taintedNode("cordoned", nil), taintedNode("unreserved", nil),
+	taintedNode("east", corev1.ResourceList{"example.com/slot": resource.MustParse("1")}),
+	taintedNode("west", corev1.ResourceList{"example.com/slot": resource.MustParse("1")}),
 }
 
 func taintedNode(name string, capacity corev1.ResourceList) controlplane.NodeSpec {
@@ -65,6 +67,10 @@ var classes = map[string]string{
 	"unreserved": "nodeSelector: {pool: unreserved}, tolerations: [{key: unreserved, operator: Exists}, {key: team, operator: Exists}], exclusive: {taints: [{key: team, value: a, effect: NoSchedule}]}",
 	"spread":     "nodeSelector: {pool: dc1}, topologySpread: [{topologyKey: pool, minDomains: 3}]",
 	"empty":      "nodeSelector: {pool: empty}",
+	"east":       "nodeSelector: {pool: east}, tolerations: [{key: east, operator: Exists}]",
+	"west":       "nodeSelector: {pool: west}, tolerations: [{key: west, operator: Exists}]",
+	"both-sides": "nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [east, west]}]}], topologySpread: [{topologyKey: pool}], " +
+		"tolerations: [{key: east, operator: Exists}, {key: west, operator: Exists}]",
 }
 
 const userRole = `
