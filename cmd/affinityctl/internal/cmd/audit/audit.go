@@ -93,7 +93,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 func (o *Options) evaluate(ctx context.Context, src *source.Source, in *source.Inventory) (*audit.Report, error) {
 	namespace := *src.Namespace
 	settings, _ := in.State().Policy().Namespace(namespace)
-	awaitsAdoption := o.Adopting && settings.Mode == "" || o.Inject != nil && *o.Inject && !settings.Inject
+	awaitsInjection := o.Inject != nil && *o.Inject && !settings.Inject
 	if object, ok := state.Object[*corev1.Namespace](in.State(), state.Namespace, types.NamespacedName{Name: namespace}); ok && o.Inject != nil {
 		object = object.DeepCopy()
 		metav1.SetMetaDataLabel(&object.ObjectMeta, policy.InjectLabel, strconv.FormatBool(*o.Inject))
@@ -115,15 +115,20 @@ func (o *Options) evaluate(ctx context.Context, src *source.Source, in *source.I
 		a.NoteUnread(namespace, "no running Pods were evaluated: "+missing.Error())
 	}
 	report, err := a.Report(ctx, in.Scanner, namespace)
-	if err == nil && awaitsAdoption {
-		postponeRestarts(report)
+	if err != nil {
+		return nil, err
 	}
-	return report, err
+	for i := range report.Releases {
+		if release := &report.Releases[i]; release.Mode == "" || awaitsInjection {
+			postponeRestarts(release)
+		}
+	}
+	return report, nil
 }
 
-// postponeRestarts rewrites the fixes of a report that assumes settings which the namespace does not have yet.
+// postponeRestarts rewrites the fixes of an entry that assumes settings which its namespace does not have yet.
 // A restart would not move its Pods now.
-func postponeRestarts(report *audit.Report) {
+func postponeRestarts(release *audit.Release) {
 	postpone := func(advice *audit.Advice) (changed bool) {
 		if len(advice.Fixes) == 0 || advice.Fixes[0].Kind != fix.Recreate {
 			return false
@@ -133,18 +138,15 @@ func postponeRestarts(report *audit.Report) {
 		first.Text, first.Command = "adopt the namespace first, and only then "+first.Text, ""
 		return true
 	}
-	for i := range report.Releases {
-		release := &report.Releases[i]
-		for j := range release.Findings {
-			postpone(&release.Findings[j].Advice)
-		}
-		for j := range release.Workloads {
-			postpone(&release.Workloads[j].Advice)
-		}
-		for j := range release.Problems {
-			if p := &release.Problems[j]; postpone(&p.Advice) {
-				p.Message = p.Problem + "; " + p.Fixes[0].String()
-			}
+	for i := range release.Findings {
+		postpone(&release.Findings[i].Advice)
+	}
+	for i := range release.Workloads {
+		postpone(&release.Workloads[i].Advice)
+	}
+	for i := range release.Problems {
+		if p := &release.Problems[i]; postpone(&p.Advice) {
+			p.Message = p.Problem + "; " + p.Fixes[0].String()
 		}
 	}
 }
