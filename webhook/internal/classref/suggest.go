@@ -100,7 +100,7 @@ func Grant(namespace, class string, policies *policy.Snapshot) fix.Fix {
 	tenancy := policies.Tenancy(namespace)
 	if !tenancy.Restricted || tenancy.SelfRestricted && tenancy.Allows(class) {
 		return fix.Fix{Kind: fix.SeparateNamespace, Actor: fix.Admin,
-			Text: fmt.Sprintf("decide whether to give it a namespace that allows %s and any other class it needs", message.Quoted(class))}
+			Text: fmt.Sprintf("decide whether to move it to a namespace whose allowed-classes annotation names %s", message.Quoted(class))}
 	}
 	return fix.Fix{Kind: fix.AllowClass, Actor: fix.Admin, Text: fmt.Sprintf("decide whether to add %s to %s", message.Quoted(class), AllowListOf(namespace, tenancy))}
 }
