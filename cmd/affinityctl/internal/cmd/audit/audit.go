@@ -119,7 +119,9 @@ func (o *Options) evaluate(ctx context.Context, src *source.Source, in *source.I
 		return nil, err
 	}
 	for i := range report.Releases {
-		if release := &report.Releases[i]; release.Mode == "" || awaitsInjection {
+		release := &report.Releases[i]
+		own, _ := in.State().Policy().Namespace(release.Namespace)
+		if awaitsInjection || own.Mode == "" && (o.Adopting || own.Inject) {
 			postponeRestarts(release)
 		}
 	}

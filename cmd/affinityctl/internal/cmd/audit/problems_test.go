@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -395,5 +396,39 @@ func TestSnapshot_ClassInValuesFromIsUnread(t *testing.T) {
 		if code != want || !strings.Contains(out, "valuesFrom") {
 			t.Errorf("%s: exit code %d, want %d: %s%s", command, code, want, out, errs)
 		}
+	}
+}
+
+func TestAudit_PostponesOnlyRestartsThatNeedAdoption(t *testing.T) {
+	t.Parallel()
+	const injects, postponed = "affinity.cozystack.io/inject: 'true'", "adopt the namespace first"
+	database := clitest.StatefulSet("", "", "", "n2")
+	reserved := clitest.Class("gpu", inDC2+", exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
+	tainted := strings.NewReplacer("labels: {zone: dc2}}", "labels: {zone: dc2}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}")
+	for name, tt := range map[string]struct {
+		world string
+		want  bool
+	}{
+		"the namespace injects":         {clitest.TwoZones(clitest.Injecting, defaultDC1, database), false},
+		"it would inject once governed": {clitest.TwoZones(injects, defaultDC1, database), true},
+		"a taint repels the new Pod":    {tainted.Replace(clitest.TwoZones("", "", reserved, database)), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var report audit.Report
+			clitest.InvokeJSON(t, "", &report, "audit", "--snapshot", clitest.WriteFile(t, tt.world))
+			var fixes []review.Fix
+			for _, release := range report.Releases {
+				for _, finding := range release.Findings {
+					fixes = append(fixes, finding.Fixes...)
+				}
+				for _, problem := range release.Problems {
+					fixes = append(fixes, problem.Fixes...)
+				}
+			}
+			fixes = slices.DeleteFunc(fixes, func(f fix.Fix) bool { return f.Kind != fix.Recreate })
+			if len(fixes) != 1 || strings.HasPrefix(fixes[0].Text, postponed) != tt.want {
+				t.Errorf("got the fixes %v, want one restart, postponed: %t", fixes, tt.want)
+			}
+		})
 	}
 }
