@@ -23,7 +23,7 @@ func main() {
 	o := options{}
 	flag.BoolVar(&o.create, "create", false, "measure the time that the API server takes to create a Pod")
 	flag.IntVar(&o.pods, "pods", 300, "with -create: number of Pods for each setup and cluster size")
-	flag.BoolVar(&o.scale, "scale", false, "measure the server's startup, status and audit in a small and a large cluster")
+	flag.BoolVar(&o.scale, "scale", false, "measure the server's startup, status, audit and adopt in a small and a large cluster")
 	flag.IntVar(&o.nodes, "nodes", 10*smallNodes, "with -scale: number of nodes in the large cluster; 100 or less skips it")
 	flag.StringVar(&o.serve, "serve", "", "run the empty webhooks on this address; -create does so in a child process")
 	flag.StringVar(&o.certs, "certs", "", "with -serve: directory that contains tls.crt and tls.key")

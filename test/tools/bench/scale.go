@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
@@ -44,9 +45,9 @@ func measureScale(ctx context.Context, o options) (err error) {
 		{"server until ready, GOGC=20", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20") }},
 		{"server until ready, no streamed lists", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20", "KUBE_FEATURE_WatchListClient=false") }},
 		{"server until ready", 3, func() (usage, error) { return c.restartServer(ctx) }},
-		{"affinityctl status", 3, func() (usage, error) { return c.run(ctx, "affinityctl", "status") }},
-		{"affinityctl audit -A", 3, func() (usage, error) { return c.run(ctx, "affinityctl", "audit", "-A") }},
-		{"kubectl get pods -A -o json", 1, func() (usage, error) { return c.run(ctx, "kubectl", "get", "pods", "-A", "-o", "json") }},
+		{"affinityctl status", 3, func() (usage, error) { return c.runReport(ctx, c.pods(), "status") }},
+		{"affinityctl audit -A", 3, func() (usage, error) { return c.runReport(ctx, c.pods(), "audit", "-A") }},
+		{"kubectl get pods -A -o json", 1, func() (usage, error) { return c.run(ctx, nil, "kubectl", "get", "pods", "-A", "-o", "json") }},
 	}
 	small := make([]usage, len(subjects))
 	for _, nodes := range slices.Compact([]int{smallNodes, max(smallNodes, o.nodes)}) {
@@ -73,6 +74,27 @@ func measureScale(ctx context.Context, o options) (err error) {
 			return err
 		}
 	}
+	return c.measureAdoption(ctx)
+}
+
+// measureAdoption compares status with the adoption of a namespace in which every workload would move.
+func (c *scaleCluster) measureAdoption(ctx context.Context) error {
+	const namespace = "ungoverned"
+	if err := c.addUngoverned(ctx, namespace); err != nil {
+		return fmt.Errorf("fill namespace %s: %w", namespace, err)
+	}
+	status, err := medianRun(3, func() (usage, error) { return c.runReport(ctx, c.pods(), "status") })
+	if err != nil {
+		return fmt.Errorf("affinityctl status: %w", err)
+	}
+	adopt, err := medianRun(3, func() (usage, error) {
+		return c.runReport(ctx, adoptedWorkloads*replicas, "adopt", namespace, "--inject")
+	})
+	if err != nil {
+		return fmt.Errorf("affinityctl adopt: %w", err)
+	}
+	fmt.Printf("affinityctl adopt, %d workloads: %.2f s, %.2f s CPU, %.0f MiB; %.2f times the %.2f s of status\n",
+		adoptedWorkloads, adopt.wall.Seconds(), adopt.cpu.Seconds(), adopt.peakMiB, adopt.wall.Seconds()/status.wall.Seconds(), status.wall.Seconds())
 	return nil
 }
 
@@ -94,24 +116,31 @@ func (c *scaleCluster) restartServer(ctx context.Context, env ...string) (usage,
 	return readUsage(pid, start)
 }
 
-// run measures a program as the administrator. affinityctl must report every Pod.
-func (c *scaleCluster) run(ctx context.Context, program string, args ...string) (usage, error) {
+// runReport measures affinityctl, which must report that many Pods as allowed.
+func (c *scaleCluster) runReport(ctx context.Context, pods int, args ...string) (usage, error) {
+	var report bytes.Buffer
+	u, err := c.run(ctx, &report, "affinityctl", args...)
+	if want := fmt.Sprint(pods, " allowed"); err == nil && !strings.Contains(report.String(), want) {
+		err = fmt.Errorf("its output lacks %q", want)
+	}
+	if err != nil {
+		return usage{}, fmt.Errorf("%w\n%.4000s", err, &report)
+	}
+	return u, nil
+}
+
+// run measures a program as the administrator. stdout may be nil.
+func (c *scaleCluster) run(ctx context.Context, stdout io.Writer, program string, args ...string) (usage, error) {
 	path, err := controlplane.Binary(program)
 	if err != nil {
 		return usage{}, err
 	}
-	var output bytes.Buffer
+	var stderr bytes.Buffer
 	command, cp := exec.CommandContext(ctx, path, args...), c.platform.ControlPlane
-	command.Env, command.Stderr = append(os.Environ(), "KUBECONFIG="+cp.Kubeconfig(), "HOME="+cp.Dir()), &output
-	if program == "affinityctl" {
-		command.Stdout = &output
-	}
+	command.Env, command.Stdout, command.Stderr = append(os.Environ(), "KUBECONFIG="+cp.Kubeconfig(), "HOME="+cp.Dir()), stdout, &stderr
 	u, err := runCommand(command)
-	if want := fmt.Sprint(c.pods(), " allowed"); err == nil && command.Stdout != nil && !strings.Contains(output.String(), want) {
-		err = fmt.Errorf("its output lacks %q", want)
-	}
 	if err != nil {
-		return usage{}, fmt.Errorf("%w\n%.4000s", err, &output)
+		return usage{}, fmt.Errorf("%w\n%.4000s", err, &stderr)
 	}
 	return u, nil
 }

@@ -36,6 +36,7 @@ const (
 	podsPerNode           = 30
 	replicas              = 10
 	workloadsPerNamespace = 10
+	adoptedWorkloads      = 100
 )
 
 type scaleCluster struct {
@@ -76,10 +77,8 @@ func newScaleCluster(ctx context.Context, cp *controlplane.ControlPlane) (*scale
 
 // grow adds nodes, and namespaces whose Pods fill them.
 func (c *scaleCluster) grow(ctx context.Context, nodes int) error {
-	for ; c.nodes < nodes; c.nodes++ {
-		if err := c.platform.Client.Create(ctx, scaleNode(c.nodes)); err != nil {
-			return err
-		}
+	if err := c.addNodes(ctx, nodes-c.nodes); err != nil {
+		return err
 	}
 	for ; c.pods() < nodes*podsPerNode; c.namespaces++ {
 		add, name := c.copyNamespace, fmt.Sprint("team-", c.namespaces)
@@ -95,6 +94,30 @@ func (c *scaleCluster) grow(ctx context.Context, nodes int) error {
 		err := c.platform.Client.List(ctx, &cached, &client.ListOptions{Namespace: fmt.Sprint("team-", c.namespaces-1), Raw: &metav1.ListOptions{ResourceVersion: "0"}})
 		return len(cached.Items) == workloadsPerNamespace*replicas, err
 	})
+}
+
+func (c *scaleCluster) addNodes(ctx context.Context, count int) error {
+	for range count {
+		if err := c.platform.Client.Create(ctx, scaleNode(c.nodes)); err != nil {
+			return err
+		}
+		c.nodes++
+	}
+	return nil
+}
+
+// addUngoverned adds a namespace whose Pods run on new nodes of the first zone, although its default class is
+// the second. The cluster must not grow afterwards.
+func (c *scaleCluster) addUngoverned(ctx context.Context, name string) error {
+	if err := c.addNodes(ctx, smallNodes); err != nil {
+		return err
+	}
+	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: zoneName(1)}}}
+	err := c.platform.Client.Create(ctx, object)
+	for i := 0; i < adoptedWorkloads && err == nil; i++ {
+		err = c.createWorkload(ctx, scaleDeployment(name, i), 0)
+	}
+	return err
 }
 
 // nextNode returns the node for the next Pod of a zone. It fills as many nodes at a time as a workload
