@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	"github.com/go-json-experiment/json"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/config/crd"
@@ -69,6 +71,9 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 			}
 			if kind := d.Object.GroupKind; before == nil && kind != state.AffinityExemption { // an exemption takes effect whatever its name
 				warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
+			} else if kept := keptSettings(&d, existingObject(applied, &d)); kept != nil {
+				warnings = append(warnings, fmt.Sprintf("Namespace %s is assumed to keep %s, which the file omits; if Helm or server-side apply would remove a key, set it to null",
+					d.Object.Name, strings.Join(kept, ", ")))
 			}
 		}
 	}
@@ -76,6 +81,24 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 		warnings = append(warnings, loader.Findings[i].String())
 	}
 	return changes, warnings, nil
+}
+
+// keptSettings returns the settings that a merged Namespace has although its document omits them.
+func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
+	if d.Object.GroupKind != state.Namespace || merged == nil {
+		return nil
+	}
+	check := func(written, result map[string]string, keys ...string) {
+		for _, key := range keys {
+			_, isWritten := written[key]
+			if _, isSet := result[key]; isSet && !isWritten {
+				kept = append(kept, key)
+			}
+		}
+	}
+	check(d.Object.Labels, merged.GetLabels(), policy.EnforceLabel, policy.InjectLabel)
+	check(d.Object.Annotations, merged.GetAnnotations(), policy.DefaultClassAnnotation, policy.AllowedClassesAnnotation)
+	return kept
 }
 
 // Rejections returns the reasons for which the API server would reject the changes as updates of the

@@ -67,6 +67,18 @@ func TestImpact_WarnsAboutTypos(t *testing.T) {
 	}
 }
 
+func TestImpact_WarnsAboutOmittedSettings(t *testing.T) {
+	t.Parallel()
+	const warning = "assumed to keep affinity.cozystack.io/enforce,"
+	snapshot := clitest.WriteFile(t, clitest.TwoZones(clitest.Denying, ""))
+	for labels, want := range map[string]bool{"team: a": true, "affinity.cozystack.io/enforce: null": false, "affinity.cozystack.io/enforce: warn": false} {
+		_, _, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {"+labels+"}}}", "impact", "-f", "-", "--snapshot", snapshot)
+		if strings.Contains(errs, warning) != want {
+			t.Errorf("labels %s: want the warning: %t, got %q", labels, want, errs)
+		}
+	}
+}
+
 func TestImpact_InvalidChange(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ change, want string }{
