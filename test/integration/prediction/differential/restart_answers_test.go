@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
@@ -84,11 +87,37 @@ func (a *answer) addChanges(report *changesReport) {
 	}
 }
 
+// changeWithNulls returns the change with a null for each label and annotation that it leaves out. Server-side
+// apply removes those, but impact keeps them unless they are null.
+func (s *scenario) changeWithNulls() (objects []*unstructured.Unstructured) {
+	for _, changed := range s.change {
+		object := changed.DeepCopy()
+		objects = append(objects, object)
+		at := slices.IndexFunc(s.before, func(old *unstructured.Unstructured) bool {
+			return old.GetKind() == object.GetKind() && client.ObjectKeyFromObject(old) == client.ObjectKeyFromObject(object)
+		})
+		if at < 0 {
+			continue
+		}
+		metadata := object.Object["metadata"].(map[string]any)
+		for field, old := range map[string]map[string]string{"labels": s.before[at].GetLabels(), "annotations": s.before[at].GetAnnotations()} {
+			values := map[string]any{}
+			for key := range old {
+				values[key] = nil
+			}
+			written, _ := metadata[field].(map[string]any)
+			maps.Copy(values, written)
+			metadata[field] = values
+		}
+	}
+	return objects
+}
+
 // predictScenario asks impact, and adopt if the change is one that it makes.
 func (c *cluster) predictScenario(s *scenario) {
 	c.t.Helper()
 	s.answers = map[string]*answer{}
-	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": s.change})
+	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": s.changeWithNulls()})
 	must(c.t, err)
 	args := []string{"impact", "-f", "-"}
 	if len(s.namespaces) == 1 {

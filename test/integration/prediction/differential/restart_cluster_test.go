@@ -31,6 +31,8 @@ type restarted struct {
 	// running is the workload whose Pods are observed: object, the Job of a CronJob, or nil while it is idle.
 	running *unstructured.Unstructured
 	broken  string // why it does not have all its new Pods
+	// brokenBefore is true if it was started before the change, and did not run.
+	brokenBefore bool
 }
 
 func (w *restarted) key() string { return w.object.GetNamespace() + "/" + w.object.GetName() }
@@ -197,7 +199,7 @@ func (c *cluster) confirmPendingBefore(all []*scenario) {
 	}
 	c.awaitRest(claimed)
 	for _, w := range claimed {
-		if w.broken == "" {
+		if w.brokenBefore = w.broken != ""; !w.brokenBefore {
 			c.t.Errorf("false alarm: %s is said to stay Pending before the change, but it runs", w.key())
 		} else {
 			c.t.Logf("%s does not run before the change: %s", w.key(), w.broken)

@@ -200,6 +200,8 @@ func (c *cluster) judge(s *scenario, victims []string, counts map[string]int) {
 				fault("false alarm", command, key, alarm)
 			case a.unknown[key] != "":
 				counts["answers: unknown"]++
+			case broken[key] && w.brokenBefore && command == "adopt --undo": // it lists only what it would break
+				counts["answers: not broken by the change, and it failed before"]++
 			case broken[key]:
 				fault(`false "safe"`, command, key, w.broken)
 			default:
