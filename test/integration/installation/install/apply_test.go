@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -105,17 +106,22 @@ func stored(t *testing.T, rendered *unstructured.Unstructured) *unstructured.Uns
 	return live
 }
 
-// replayIfSupported returns the value that turns replay on, unless the cluster is too old for it,
-// as in make test-oldest.
-func replayIfSupported(t *testing.T) string {
+// supportsReplay is false if the cluster is too old for replay, as in make test-oldest.
+func supportsReplay(t *testing.T) bool {
 	t.Helper()
 	_, err := cluster.Client.RESTMapper().RESTMapping(schema.GroupKind{Group: "admissionregistration.k8s.io", Kind: "MutatingAdmissionPolicy"}, "v1")
 	if meta.IsNoMatchError(err) {
 		t.Log("the cluster has no MutatingAdmissionPolicy, so failStatic runs without replay")
-		return "failStaticReplay=false"
+		return false
 	}
 	must(t, err)
-	return "failStaticReplay=true"
+	return true
+}
+
+// replayIfSupported returns the value that turns replay on, if the cluster supports it.
+func replayIfSupported(t *testing.T) string {
+	t.Helper()
+	return "failStaticReplay=" + strconv.FormatBool(supportsReplay(t))
 }
 
 func TestApply_SecondSyncFindsNoDifference(t *testing.T) {

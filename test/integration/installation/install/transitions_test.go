@@ -149,7 +149,11 @@ func TestFailStatic_Transitions(t *testing.T) {
 	t.Run("the documented commands disable and restore enforcement", func(t *testing.T) {
 		u := newInstaller(t)
 		deleteWebhooks := harness.OutageCommands(t, "## Disable enforcement")[1]
-		for _, command := range append([]string{deleteWebhooks}, harness.OutageCommands(t, "### Disable fail-static")...) {
+		deleteBindings := harness.OutageCommands(t, "### Disable fail-static")
+		if !supportsReplay(t) { // the page says to skip the second command
+			deleteBindings = deleteBindings[:1]
+		}
+		for _, command := range append([]string{deleteWebhooks}, deleteBindings...) {
 			u.kubectl(strings.Fields(command)[1:]...)
 		}
 		for _, namespace := range []string{podstream.Fenced, "platform-a"} {
