@@ -158,13 +158,13 @@ func (c *cluster) runScenarios(all []*scenario, counts map[string]int) {
 	victims := c.preemptions()
 	maps.DeleteFunc(victims, func(uid types.UID, _ string) bool { return preemptions[uid] != "" })
 	for _, s := range all {
-		c.judge(s, slices.Collect(maps.Values(victims)), counts)
+		c.checkAnswers(s, slices.Collect(maps.Values(victims)), counts)
 	}
 }
 
-// judge compares the answers for a scenario with what has happened. victims holds the namespace of each
+// checkAnswers compares the answers for a scenario with what has happened. victims holds the namespace of each
 // preempted Pod.
-func (c *cluster) judge(s *scenario, victims []string, counts map[string]int) {
+func (c *cluster) checkAnswers(s *scenario, victims []string, counts map[string]int) {
 	fault := func(what, command, subject, detail string) {
 		counts[what]++
 		c.t.Errorf("%s: %s of %s for %s: %s", s.name, what, command, subject, detail)
