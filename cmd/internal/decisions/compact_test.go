@@ -35,10 +35,10 @@ func storeAndLoad(t *testing.T, spec *Spec) *Spec {
 	return loaded
 }
 
-// releasedSpec returns decisions that release f84eb808 has published.
-func releasedSpec(t *testing.T) *Spec {
+// releasedSpec returns decisions that a release has published.
+func releasedSpec(t *testing.T, release string) *Spec {
 	t.Helper()
-	text, err := os.ReadFile("../../../test/quick/compat/testdata/f84eb808/replays.json")
+	text, err := os.ReadFile("../../../test/quick/compat/testdata/" + release + "/replays.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func releasedSpec(t *testing.T) *Spec {
 // deploymentDecision returns the released decision for the Deployment "injected", which has a spread.
 func deploymentDecision(t *testing.T) *Decision {
 	t.Helper()
-	for _, published := range releasedSpec(t).Owners {
+	for _, published := range releasedSpec(t, "f84eb808").Owners {
 		if d := published[0]; strings.HasPrefix(d.OwnerReferences[0].Name, "injected-") && len(d.AddSpread) > 0 {
 			return d
 		}
@@ -66,7 +66,20 @@ func deploymentDecision(t *testing.T) *Decision {
 }
 
 func TestBuilder_KeepsReleasedDecisionsInBothFormats(t *testing.T) {
-	released := releasedSpec(t)
+	for release, storedCompact := range map[string]bool{"f84eb808": false, "6d6df521": true} {
+		t.Run(release, func(t *testing.T) {
+			released := releasedSpec(t, release)
+			if len(released.Owners) == 0 || (released.Compact != nil) != storedCompact {
+				t.Fatalf("want decisions with compact=%t, got %s", storedCompact, encode(released))
+			}
+			checkRoundTrip(t, released)
+		})
+	}
+}
+
+// checkRoundTrip checks that the decisions keep their IDs, and can be stored again in either format.
+func checkRoundTrip(t *testing.T, released *Spec) {
+	t.Helper()
 	for _, compact := range []bool{false, true} {
 		builder := NewBuilder(released.Settings, compact)
 		for _, published := range released.Owners {

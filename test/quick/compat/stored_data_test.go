@@ -195,8 +195,8 @@ func TestStoredData_NamespacesKeepTheirRules(t *testing.T) {
 func TestStoredData_InjectionRecordsLoadAndRevert(t *testing.T) {
 	forEachFixture(t, "injected.json", func(t *testing.T, path string) {
 		items := readItems(t, path)
-		if len(items) != 3 {
-			t.Fatalf("got %d items, want a Deployment and two Pods", len(items))
+		if len(items) < 3 {
+			t.Fatalf("got %d items, want a Deployment and at least two Pods", len(items))
 		}
 		for _, item := range items[1:] {
 			pod, want := decode[corev1.Pod](t, item), corev1.PodSpec{}
@@ -206,7 +206,9 @@ func TestStoredData_InjectionRecordsLoadAndRevert(t *testing.T) {
 			decodeWhole[affinityclass.Injection](t, []byte(pod.Annotations[affinityclass.InjectedAnnotation]))
 			affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 
-			addedByAPIServer := func(t corev1.Toleration) bool { return strings.HasPrefix(t.Key, "node.kubernetes.io/") }
+			addedByAPIServer := func(t corev1.Toleration) bool {
+				return strings.HasPrefix(t.Key, "node.kubernetes.io/") && t.TolerationSeconds != nil && *t.TolerationSeconds == 300
+			}
 			pod.Spec.Tolerations = slices.DeleteFunc(pod.Spec.Tolerations, addedByAPIServer)
 			scheduling := func(spec corev1.PodSpec) []any {
 				return []any{spec.NodeSelector, spec.Affinity, spec.Tolerations, spec.TopologySpreadConstraints}

@@ -35,10 +35,12 @@ kind: AffinityClass
 metadata: {name: pool}
 spec:
   nodeSelector: {pool: team}
+  scalesFromZero: true
   nodeSelectorTerms:
     - matchExpressions: [{key: zone, operator: In, values: [dc1, dc2]}]
   tolerations:
     - {key: pool, operator: Equal, value: team, effect: NoSchedule}
+    - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
   exclusive:
     taints: [{key: pool, value: team, effect: NoSchedule}]
   preferredNodeSelectorTerms:
@@ -182,6 +184,13 @@ apiVersion: v1
 kind: Pod
 metadata: {name: defaulted, namespace: shop}
 spec:
+  containers: [{name: app, image: app}]
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: pinned, namespace: shop}
+spec:
+  nodeName: a
   containers: [{name: app, image: app}]
 ---
 apiVersion: apps/v1
