@@ -4,6 +4,9 @@ on:
     tags: ["v*"]
 permissions:
   contents: read
+defaults:
+  run:
+    shell: bash # Naming the shell turns on pipefail, so a failed push is not signed.
 jobs:
   release:
     runs-on: ubuntu-latest
@@ -14,10 +17,18 @@ jobs:
       id-token: write
       packages: write
     env:
-      REGISTRY: ${{ vars.REGISTRY }} # the registry host, set as a repository variable
-      REPOSITORY: ${{ vars.REGISTRY }}/${{ github.repository_owner }}
+      REGISTRY: ${{ vars.REGISTRY }} # See "Releases" in CONTRIBUTING.md.
+      SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}
       VERSION: ${{ github.ref_name }}
     steps:
+      - name: Choose the image repository
+        run: |
+          if [[ ! $REGISTRY =~ ^[a-z0-9-]+(\.[a-z0-9-]+)+(:[0-9]+)?$ ]]; then
+            echo "::error::The repository variable REGISTRY is '$REGISTRY'. Set it to the host name of GitHub's container registry."
+            exit 1
+          fi
+          # An image repository cannot contain capital letters.
+          echo "REPOSITORY=$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_ENV"
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
@@ -41,5 +52,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
+          prerelease=false
+          if [[ $VERSION == *-* ]]; then prerelease=true; fi
           find "dist/$VERSION" -maxdepth 1 -type f -print0 |
-            xargs -0 gh release create "$VERSION" --verify-tag --notes-file "dist/$VERSION/notes.md"
+            xargs -0 gh release create "$VERSION" --verify-tag --prerelease="$prerelease" --notes-file "dist/$VERSION/notes.md"

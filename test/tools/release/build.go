@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"debug/elf"
 	"fmt"
 	"os"
 	"os/exec"
@@ -58,8 +59,29 @@ func (r *release) compile(ctx context.Context, p program) error {
 	command.Dir = r.source
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.os, "GOARCH="+p.arch,
 		"GOFLAGS=-mod=readonly", "GOWORK=off", "GOEXPERIMENT=", "GOAMD64=v1", "GOARM64=v8.0")
-	_, err := output(command)
-	return err
+	if _, err := output(command); err != nil {
+		return err
+	}
+	if p.os == "linux" {
+		return checkStaticallyLinked(p.path)
+	}
+	return nil
+}
+
+// checkStaticallyLinked returns an error if a Linux program needs a dynamic loader. An image
+// contains only its program, so such a program could not start there.
+func checkStaticallyLinked(path string) error {
+	file, err := elf.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	for _, segment := range file.Progs {
+		if segment.Type == elf.PT_INTERP || segment.Type == elf.PT_DYNAMIC {
+			return fmt.Errorf("%s is dynamically linked and cannot start in its image; remove the dependency that loads a shared library", filepath.Base(path))
+		}
+	}
+	return nil
 }
 
 // hostClient returns the path of the client that runs on this machine.

@@ -87,7 +87,7 @@ func (r *release) labels(title string) map[string]string {
 		"org.opencontainers.image.version":  r.bareVersion(),
 		"org.opencontainers.image.revision": r.commit,
 		"org.opencontainers.image.created":  r.date.Format("2006-01-02T15:04:05Z"),
-		"org.opencontainers.image.source":   home,
+		"org.opencontainers.image.source":   sourceURL(),
 		"org.opencontainers.image.licenses": "Apache-2.0",
 	}
 }

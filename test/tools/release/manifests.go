@@ -15,8 +15,6 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-const home = "https://github.com/cozystack/affinityclass"
-
 // writeInstallManifest writes config/default as one file, with the release's version and image.
 func (r *release) writeInstallManifest(context.Context) error {
 	text, err := r.concatResources("config/default")
@@ -111,7 +109,7 @@ func (r *release) writeKrewManifest(context.Context) error {
 		archives = append(archives, archive{p.os, p.arch, file, sum})
 	}
 	var b bytes.Buffer
-	if err := krew.Execute(&b, map[string]any{"Version": r.version, "Home": home, "Archives": archives}); err != nil {
+	if err := krew.Execute(&b, map[string]any{"Version": r.version, "Home": sourceURL(), "Archives": archives}); err != nil {
 		return err
 	}
 	return r.write("affinity.yaml", b.Bytes())

@@ -216,6 +216,24 @@ func TestManifests_MatchRelease(t *testing.T) {
 	}
 }
 
+func TestKrewManifest_PointsToFork(t *testing.T) {
+	const fork = "https://git.example/Team/fork"
+	t.Setenv("SOURCE_URL", fork)
+	folder := t.TempDir()
+	if err := makeSampleRelease(t.Context(), t.TempDir(), folder); err != nil {
+		t.Fatal(err)
+	}
+	manifest, err := os.ReadFile(filepath.Join(folder, "affinity.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"homepage: " + fork + "\n", "uri: " + fork + "/releases/download/v0.0.3/"} {
+		if !strings.Contains(string(manifest), want) {
+			t.Errorf("the manifest lacks %q:\n%s", want, manifest)
+		}
+	}
+}
+
 // The CycloneDX library ships the schemas.
 func TestSBOMs_MatchSchema(t *testing.T) {
 	module := strings.TrimSpace(runProgram(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/CycloneDX/cyclonedx-go"))

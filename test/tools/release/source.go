@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,12 @@ type release struct {
 	source     string    // the source tree to build
 	work       string    // temporary directory for the clone and the programs
 	built      []program
+}
+
+// sourceURL returns the GitHub repository that has the source and serves the release's files. A fork
+// sets SOURCE_URL, so that its krew manifest downloads its own archives.
+func sourceURL() string {
+	return strings.TrimSuffix(cmp.Or(os.Getenv("SOURCE_URL"), "https://github.com/cozystack/affinityclass"), "/")
 }
 
 // cloneCommit clones and tags the current commit, so that go build stamps the version, commit and
