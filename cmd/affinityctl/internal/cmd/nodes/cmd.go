@@ -26,7 +26,12 @@ type command struct {
 
 // New returns the nodes command.
 func New() *cobra.Command {
-	return (&command{interval: 5 * time.Second}).build()
+	return NewWithInterval(5 * time.Second)
+}
+
+// NewWithInterval returns the command with the given interval for --watch.
+func NewWithInterval(interval time.Duration) *cobra.Command {
+	return (&command{interval: interval}).build()
 }
 
 func (o *command) build() *cobra.Command {

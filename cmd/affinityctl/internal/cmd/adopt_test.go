@@ -1,0 +1,211 @@
+package cmd_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+func TestAdopt_NextStep(t *testing.T) {
+	t.Parallel()
+	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
+	kubeconfig := cluster.Kubeconfig(t, "shop")
+	namespace := func(labels string) {
+		cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"late","labels":{`+labels+`}}}`))
+	}
+	for _, tt := range []struct {
+		name, labels string
+		code         int
+		want         string
+	}{
+		{"unsatisfied binary affinity blocks audit mode", "", 1, "First fix what is denied in every mode"},
+		{"a missing class blocks the next mode", `"affinity.cozystack.io/enforce":"audit"`, 1, "Namespace late is in mode audit. First fix these releases, whose class is missing or not allowed: late/lost"},
+	} {
+		namespace(tt.labels)
+		code, out, errs := clitest.Invoke(t, "", "adopt", "late", "--kubeconfig", kubeconfig)
+		if said := strings.Join(strings.Fields(out), " "); code != tt.code || errs != "" || !strings.Contains(said, tt.want) {
+			t.Errorf("%s: exit code %d, stderr %q, want %q in\n%s", tt.name, code, errs, tt.want, out)
+		}
+	}
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"empty"}}`))
+	if code, out, _ := clitest.Invoke(t, "", "adopt", "ns/empty", "--kubeconfig", kubeconfig); code != 0 || !strings.Contains(out, "Next: kubectl label namespace empty affinity.cozystack.io/enforce=audit") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+	for _, args := range [][]string{{"adopt"}, {"adopt", "none"}} {
+		if code, _, errs := clitest.Invoke(t, "", append(args, "--kubeconfig", kubeconfig)...); code != 2 || errs == "" {
+			t.Errorf("%v: exit code %d, %q", args, code, errs)
+		}
+	}
+}
+
+func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
+	t.Parallel()
+	const namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: cdi}}\n---\n"
+	for _, tt := range []struct {
+		name, world, forbidden, want string
+		code                         int
+	}{
+		{"nothing", "", "", "Next: ", 0},
+		{"a release with a missing class", "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: a, namespace: cdi}, spec: {values: {affinityClass: dc9}}}", "", "Next: ", 0},
+		{"a value that cannot be read", "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: cdi, annotations: {affinity.cozystack.io/binary: '{'}}}", "", "in every mode", 1},
+		{"releases that were not read", "", "helmreleases", "in every mode", 1},
+		{"exemptions that were not read", "", "affinityexemptions", "list affinityexemptions", 4},
+		{"an account of it is exempt", clitest.ExemptedRelease + clitest.ImportersExemption, "", "AffinityExemption importers", 1},
+		{"no webhook can be asked there", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {cozystack.io/system: 'true'}}}", "", "never governed", 2},
+	} {
+		cluster := apiserver.New(t, namespace+tt.world)
+		cluster.Forbid(tt.forbidden)
+		code, out, errs := clitest.Invoke(t, "", "adopt", "cdi", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if code != tt.code || !strings.Contains(out+errs, tt.want) {
+			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
+		}
+	}
+}
+
+func TestAdopt_RunningReleases(t *testing.T) {
+	t.Parallel()
+	const (
+		fixed = `{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"ledger","namespace":"shop","uid":"c-ledger","labels":{"helm.toolkit.fluxcd.io/name":"web"}},
+		"spec":{"instances":1,"affinity":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}`
+		upgraded = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"web","namespace":"shop","uid":"hr-web","generation":2,
+		"labels":{"apps.cozystack.io/affinity-class":"dc1"},"annotations":{"affinity.cozystack.io/class-source":"explicit"}},
+		"spec":{"valuesFrom":[{"kind":"ConfigMap","name":"common"}]},"status":{"observedGeneration":1,"conditions":[{"type":"Ready","status":"True"}]}}`
+	)
+	for _, tt := range []struct {
+		name string
+		more []string
+		code int
+		want []string
+	}{
+		{"a class that stands in a ConfigMap", nil, 0, []string{
+			"HelmRelease shop/web (class dc1, mode none): 2 of 2 Pods", "Class not received: its namespace is not governed", "Next: kubectl label namespace shop",
+			"exempt DaemonSet agent", "exempt Cluster ledger", "namespaces: [shop]",
+		}},
+		{"what its operator would make now", []string{fixed}, 0, []string{
+			"shop/web (class dc1, mode none): 1 of 2 Pods", "1 Pods were created from an older template; their replacements will satisfy their class",
+		}},
+		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit. These releases are getting their class or being upgraded; run this again when they are ready: web"}},
+		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"run this again when they are ready: web"}},
+		{"its upgrade has failed, and its Pods are admitted under the previous class", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
+			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"run this again when they are ready: web"}},
+		{"all that breaks its class is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, []string{
+			"2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown", "1 Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption agents: ours", "enforce=warn",
+		}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out := clitest.InvokeOnRunningShop(t, "adopt", tt.more...)
+			for _, want := range tt.want {
+				if code != tt.code || !strings.Contains(out, want) {
+					t.Errorf("exit code %d, want %d and %q in\n%s", code, tt.code, want, out)
+				}
+			}
+		})
+	}
+}
+
+// The stand-in API server rejects writes, so --apply would fail if it took a step.
+func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
+	t.Parallel()
+	database := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", clitest.MountsData, "n2")
+	for _, tt := range []struct{ name, labels, forbidden string }{
+		{"not governed", "", ""},
+		{"volumes cannot be read", "", "persistentvolumes"},
+		{"in audit mode", "affinity.cozystack.io/enforce: audit", ""},
+		{"in deny mode", clitest.Injecting, ""},
+	} {
+		cluster := clitest.ServeWithStorage(t, clitest.TwoZones(tt.labels, "", database, clitest.VolumeIn("dc2")))
+		cluster.Forbid(tt.forbidden)
+		var report adopt.Report
+		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--apply", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if found := report.Audit.ProblemCounts[audit.VolumeOutsideClass] == 1; code != 1 || report.Next != "" || report.InjectNext || found != (tt.forbidden == "") {
+			t.Errorf("%s: exit code %d: %+v, %+v", tt.name, code, report, report.Audit)
+		}
+	}
+}
+
+func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
+	t.Parallel()
+	for _, labels := range []string{"", "affinity.cozystack.io/enforce: warn", clitest.Denying, clitest.Injecting} {
+		world := clitest.TwoZones(labels, "affinity.cozystack.io/default-class: dc3", clitest.Class("dc3", "nodeSelector: {zone: dc3}"), clitest.StatefulSet("", "", "", "n2"))
+		cluster := apiserver.New(t, world)
+		args := []string{"adopt", "shop", "--inject", "--kubeconfig", cluster.Kubeconfig(t, "")}
+		for _, forbidden := range []string{"", "nodes"} {
+			cluster.Forbid(forbidden)
+			var stopped, allowed adopt.Report
+			code := clitest.InvokeJSON(t, "", &stopped, append(args, "--apply")...)
+			if found := stopped.Audit.ProblemCounts[audit.NoNodeInClass] > 0; code != 1 || stopped.Next != "" || stopped.InjectNext || found != (forbidden == "") {
+				t.Errorf("labels %q, forbidden %q: exit code %d: %+v", labels, forbidden, code, stopped)
+			}
+			goOn := append(slices.Clip(args), "--allow-empty-class")
+			if forbidden != "" { // without nodes, the restart cannot be predicted
+				if code := clitest.InvokeJSON(t, "", &stopped, goOn...); code != 1 || stopped.Audit.ProblemCounts[audit.SchedulingUnknown] != 1 {
+					t.Errorf("labels %q, without nodes and --force: exit code %d: %+v", labels, code, stopped.Audit)
+				}
+				goOn = append(goOn, "--force")
+			}
+			if code := clitest.InvokeJSON(t, "", &allowed, goOn...); code != 0 || allowed.InjectNext == allowed.Injecting {
+				t.Errorf("labels %q, forbidden %q, --allow-empty-class: exit code %d: %+v", labels, forbidden, code, allowed)
+			}
+		}
+	}
+}
+
+func TestAdopt_LocalVolumeWithUnreadNodes(t *testing.T) {
+	t.Parallel()
+	local := strings.Replace(clitest.VolumeIn("n2"), "key: zone", "key: kubernetes.io/hostname", 1)
+	cluster := clitest.ServeWithStorage(t, clitest.TwoZones("", "affinity.cozystack.io/default-class: dc1", clitest.StatefulSet("", "", clitest.MountsData, "n2"), local))
+	cluster.Forbid("nodes")
+	var report adopt.Report
+	code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--allow-empty-class", "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != 1 || report.Next != "" || report.InjectNext || !strings.Contains(strings.Join(report.Audit.Notes, "\n"), "bound volumes") {
+		t.Errorf("exit code %d: %+v, %+v", code, report, report.Audit)
+	}
+}
+
+func TestAdopt_Inject(t *testing.T) {
+	t.Parallel()
+	workload := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", "", "n2")
+	for _, tt := range []struct {
+		labels, flag string
+		code         int
+		want         string
+	}{
+		{"", "--inject", 0, "kubectl label namespace shop affinity.cozystack.io/enforce=audit affinity.cozystack.io/inject=true --overwrite"},
+		{"affinity.cozystack.io/enforce: warn", "--inject=false", 1, "With --inject"},
+		{"affinity.cozystack.io/enforce: warn", "--inject", 0, "enforce=deny affinity.cozystack.io/inject=true"},
+		{clitest.Denying, "--inject", 0, "shop affinity.cozystack.io/inject=true --overwrite"},
+		{clitest.Injecting, "--inject", 0, "restart the workloads"},
+	} {
+		cluster := apiserver.New(t, clitest.TwoZones(tt.labels, "", workload))
+		code, out, errs := clitest.Invoke(t, "", "adopt", "-n", "shop", tt.flag, "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if code != tt.code || !strings.Contains(out, tt.want) {
+			t.Errorf("%+v: exit code %d: %s%s", tt, code, out, errs)
+		}
+	}
+}
+
+func TestAdopt_UndoInjection(t *testing.T) {
+	t.Parallel()
+	const pinned = "nodeSelector: {zone: dc1}"
+	for _, tt := range []struct {
+		labels, template string
+		stops, blocked   bool
+	}{
+		{clitest.Injecting, "", false, true},
+		{clitest.Injecting, pinned, true, false},
+		{strings.Replace(clitest.Injecting, "deny", "warn", 1), "", true, false},
+		{clitest.Denying, "", false, false},
+	} {
+		cluster := apiserver.New(t, clitest.TwoZones(tt.labels, "affinity.cozystack.io/default-class: dc1", clitest.StatefulSet("", tt.template, pinned, "n1")))
+		var report adopt.UndoReport
+		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--undo", "--inject", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if report.StopsInjection != tt.stops || (report.Blocking != nil) != tt.blocked || (code == 1) != tt.blocked || report.RemovesLabel || report.Applied {
+			t.Errorf("%+v: exit code %d: %+v", tt, code, report)
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package cmd_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+)
+
+// Anyone who can edit a namespace can create any number of Events of 1.5 MiB each.
+func TestDenials_TruncatesLargeEvents(t *testing.T) {
+	t.Parallel()
+	cluster, long := apiserver.New(t, ""), strings.Repeat("a", 10<<10)
+	for i := range 200 {
+		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Event","metadata":{"name":"e%d","namespace":"shop"},"type":"Warning","source":{"component":"affinity-webhook"},
+"reason":%[2]q,"message":"\nforged row %[2]s","involvedObject":{"kind":%[2]q,"name":%[2]q}}`, i, long))
+	}
+	code, out, errs := clitest.Invoke(t, "", "denials", "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != 0 || len(out) > 8<<10 || strings.Contains(out, "\nforged") || cluster.Largest() > 50 {
+		t.Errorf("exit code %d, %d bytes, %d Events at once: %s", code, len(out), cluster.Largest(), errs)
+	}
+}
+
+func TestDenials_VerdictAndState(t *testing.T) {
+	t.Parallel()
+	objects := `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/allowed-classes: dc1}}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: broken, namespace: shop}, spec: {template: {spec: {containers: [{name: a}]}}}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: fixed, namespace: shop}, spec: {template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}, status: {replicas: 1, updatedReplicas: 1}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: podless, namespace: shop}, spec: {template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}}
+`
+	events := []struct{ object, reason, prefix, inCluster, inSnapshot, whenForbidden string }{
+		{"Deployment/broken", "FenceBroken", "", "Denied Current", "Denied Current", "Denied Unknown"},
+		{"Deployment/broken", "FenceBroken", "admitted with a warning: ", "Warned Current", "Warned Current", "Warned Unknown"},
+		{"Deployment/fixed", "FenceBroken", "", "Denied Resolved", "Denied Resolved", "Denied Unknown"},
+		{"Deployment/podless", "FenceBroken", "", "Denied Unknown", "Denied Unknown", "Denied Unknown"},
+		{"Deployment/deleted", "FenceBroken", "", "Denied Resolved", "Denied Unknown", "Denied Unknown"},
+		{"Deployment/fixed", "BinaryWeighted", "", "Warned Unknown", "Warned Unknown", "Warned Unknown"},
+		{"Gadget/custom", "FenceBroken", "", "Denied Unknown", "Denied Unknown", "Denied Unknown"},
+		{"HelmRelease/hook", "ContractBroken", "", "Denied Unknown", "Denied Unknown", "Denied Unknown"},
+	}
+	for i, e := range events {
+		kind, name, _ := strings.Cut(e.object, "/")
+		objects += fmt.Sprintf("---\n{apiVersion: v1, kind: Event, metadata: {name: e%d, namespace: shop}, type: Warning, source: {component: affinity-webhook}, reason: %s, message: '%s%[1]d', involvedObject: {kind: %[4]s, name: %s}}\n", i, e.reason, e.prefix, kind, name)
+	}
+	states := func(args ...string) map[string]string {
+		code, out, errs := clitest.Invoke(t, objects, append([]string{"denials", "-o", "json"}, args...)...)
+		var report denials.Report
+		if err := json.Unmarshal([]byte(out), &report); err != nil || code != 0 {
+			t.Fatalf("exit code %d, %v: %s", code, err, errs)
+		}
+		found := map[string]string{}
+		for _, d := range report.Denials {
+			found[d.Message] = fmt.Sprint(d.Verdict, " ", d.State)
+		}
+		return found
+	}
+	cluster := apiserver.New(t, objects)
+	inCluster, inSnapshot := states("--kubeconfig", cluster.Kubeconfig(t, "")), states("--snapshot", "-")
+	cluster.Forbid("deployments")
+	whenForbidden := states("--kubeconfig", cluster.Kubeconfig(t, ""))
+	for i, e := range events {
+		message := fmt.Sprint(e.prefix, i)
+		if got := [3]string{inCluster[message], inSnapshot[message], whenForbidden[message]}; got != [3]string{e.inCluster, e.inSnapshot, e.whenForbidden} {
+			t.Errorf("%+v: got %q", e, got)
+		}
+	}
+}

@@ -1,0 +1,189 @@
+package cmd_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+)
+
+func TestMaintain_Golden(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name string
+		args []string
+		code int
+		file string
+	}{
+		{"text", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot}, 0, "maintain.txt"},
+		{"JSON", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "json"}, 0, "maintain.json"},
+		{"script", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "script", "--parallel", "2", "--image", "example.com/pause:3", "-n", "surge"}, 0, "maintain.sh"},
+		{"require-absorb with a certain plan", []string{"n1", "n2", "-f", clitest.RackSnapshot, "--require-absorb"}, 0, "maintain-sure.txt"},
+		{"require-absorb with a blocked plan", []string{"n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb"}, 1, "maintain-stops.txt"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"maintain"}, tt.args...)...)
+			if code != tt.code || errs != "" {
+				t.Errorf("exit code %d, want %d; stderr %q", code, tt.code, errs)
+			}
+			clitest.Golden(t, tt.file, out)
+		})
+	}
+}
+
+func TestMaintain_InvalidUsage(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ name, args, want string }{
+		{"no node", "", "specify the nodes by name, with --class or with --selector"},
+		{"names and a selector", "n1 -l rack=r1", "specify the nodes in only one way: by name, with --class or with --selector"},
+		{"misspelled node", "n1 n44", `node "n44" not found; did you mean "n4"?`},
+		{"invalid selector", "-l rack=(", "--selector: "},
+		{"selector matches nothing", "-l rack=r9", `--selector: no node matches "rack=r9"`},
+		{"classes that were not read", "--class dc1", "affinityclasses: not in the files"},
+		{"parallel 0", "n1 --parallel 0", "--parallel 0: must be at least 1"},
+		{"a script without an image", "n1 -o script", "--image is required: specify an idle image for the placeholder, such as the pause image of your nodes"},
+		{"resume without cordoned nodes", "n1 n2 --resume", "--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it"},
+		{"resume with rolling", "n1 --resume --rolling", "--resume cannot be used with --rolling"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"maintain", "-f", clitest.RackSnapshot}, strings.Fields(tt.args)...)...)
+			if code != exit.CodeUsage || out != "" || !strings.Contains(errs, tt.want) {
+				t.Errorf("exit code %d, said %q, stderr %q, want %q", code, out, errs, tt.want)
+			}
+		})
+	}
+}
+
+// Maintaining every node of a class needs --rolling, and some Pods then move twice.
+func TestMaintain_WholeClass(t *testing.T) {
+	t.Parallel()
+	text := editedSnapshot(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
+		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
+	_, out, errs := clitest.Invoke(t, text, "maintain", "--class", "first", "-f", "-")
+	for _, want := range []string{"The plan is blocked:\n  Pod shop/mq-0 on n3: fits on no node", "note: the plan includes every node of AffinityClass first, so its Pods have no other node to go to\n", "note: more Pods would fit with --rolling"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no %q in\n%s%s", want, out, errs)
+		}
+	}
+	if _, out, _ := clitest.Invoke(t, text, "maintain", "--class", "first", "--rolling", "-f", "-"); strings.Contains(out, "fits on no node") || !strings.Contains(out, "Total: 5 moves, 1 object moved more than once;") {
+		t.Errorf("rolling:\n%s", out)
+	}
+	if code, _, errs := clitest.Invoke(t, text, "maintain", "--class", "frst", "-f", "-"); code != exit.CodeUsage || !strings.Contains(errs, `--class "frst": AffinityClass not found; did you mean "first"?`) {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
+}
+
+// editedSnapshot returns the rack snapshot with the given old and new pairs replaced.
+func editedSnapshot(t *testing.T, pairs ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(clitest.RackSnapshot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := strings.NewReplacer(pairs...).Replace(string(text))
+	if changed == string(text) {
+		t.Fatalf("%s has none of %q", clitest.RackSnapshot, pairs)
+	}
+	return changed
+}
+
+// With --resume, uncordoned nodes count as done and accept the Pods of the others.
+func TestMaintain_Resume(t *testing.T) {
+	t.Parallel()
+	begun := editedSnapshot(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
+	code, out, errs := clitest.Invoke(t, begun, "maintain", "-l", "rack=r1", "--resume", "-f", "-")
+	if code != 0 || errs != "" || !strings.Contains(out, "Maintenance of 1 node, 1 at a time.\nAlready done: n1, n3.\n") || strings.Contains(out, "   cordon") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
+
+// A kind that the user may not list is reported in a note, with the consequence.
+func TestMaintain_ForbiddenKinds(t *testing.T) {
+	t.Parallel()
+	cluster := clitest.Serve(t, clitest.RackSnapshot)
+	cluster.Forbid("poddisruptionbudgets")
+	config := cluster.Kubeconfig(t, "")
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n2", "--kubeconfig", config, "--require-absorb")
+	if code != exit.CodeNegative || errs != "" || !strings.Contains(out, "poddisruptionbudgets were not read: one could still block a drain (") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+	if code, out, _ := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config, "-o", "script", "--image", "pause"); code != 0 || !strings.Contains(out, "\nkubectl --kubeconfig="+config+" --context=") {
+		t.Errorf("exit code %d, the script does not select the cluster:\n%s", code, out)
+	}
+	cluster.Forbid("pods")
+	if code, _, errs := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config); code != exit.CodeUnavailable || !strings.Contains(errs, "pods") {
+		t.Errorf("exit code %d, stderr %q", code, errs)
+	}
+}
+
+func TestMaintain_PendingPods(t *testing.T) {
+	t.Parallel()
+	code, out, errs := clitest.Invoke(t, editedSnapshot(t, "      nodeName: n5\n", ""), "maintain", "n1", "-f", "-")
+	if code != 0 || errs != "" || !strings.Contains(out, "note: 1 Pod without a node may use free capacity first") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
+
+func TestMaintain_SnapshotWithoutBudgets(t *testing.T) {
+	t.Parallel()
+	text := editedSnapshot(t, "PodDisruptionBudget", "LimitRange", "policy/v1", "v1")
+	code, out, _ := clitest.Invoke(t, text, "maintain", "n1", "n2", "-f", "-", "--require-absorb")
+	if code != exit.CodeNegative || !strings.Contains(out, "poddisruptionbudgets were not read: one could still block a drain") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}
+
+// Object names in a snapshot must not be able to inject commands into the script.
+func TestMaintain_ScriptQuotesNames(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"n1; reboot", "$(reboot)", "`reboot`", "n'1; reboot '", `n\"1`, `--all\nreboot`, "a b*"} {
+		text := editedSnapshot(t, "n1", `"`+name+`"`, "mq-0", `"`+name+`"`)
+		code, script, errs := clitest.Invoke(t, text, "maintain", "-l", "rack=r1", "-f", "-", "-o", "script", "--image", "x'; reboot '")
+		if code != 0 {
+			t.Fatalf("%q: exit code %d: %s", name, code, errs)
+		}
+		if said := runScript(t, script); strings.Contains(said, "reboot is called") || strings.Count(said, "uncordon is called") != 3 {
+			t.Errorf("name %q: output:\n%s\nscript:\n%s", name, said, script)
+		}
+	}
+}
+
+// runScript runs a script with stub commands that print their name, and returns the output.
+func runScript(t *testing.T, script string) string {
+	t.Helper()
+	bin := t.TempDir()
+	for name, text := range map[string]string{"kubectl": "echo $1 is called", "reboot": "echo reboot is called", "upkeep": ":"} {
+		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	command := exec.CommandContext(t.Context(), "/bin/sh", "-c", script)
+	command.Env = []string{"PATH=" + bin, "MAINTAIN=upkeep"}
+	out, err := command.CombinedOutput()
+	if err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+	return string(out)
+}
+
+// A shell at the end of a pipe does not wait for the exit code.
+func TestMaintain_RequireAbsorbSuppressesScript(t *testing.T) {
+	t.Parallel()
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb", "-o", "script", "--image", "pause")
+	if code != 1 || out != "" || !strings.Contains(errs, "use -o text for details") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// A script is usually redirected to a file, where nobody sees its comments.
+func TestMaintain_ScriptOfBlockedPlanWarns(t *testing.T) {
+	t.Parallel()
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "-o", "script", "--image", "pause")
+	if code != 0 || !strings.Contains(out, "# BLOCKED") || !strings.Contains(errs, "warning: the plan is blocked or uncertain") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}

@@ -1,3 +1,0 @@
-package version
-
-var FormatBuildInfo, SkewAdvice = formatBuildInfo, skewAdvice
