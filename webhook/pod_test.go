@@ -170,6 +170,9 @@ func TestMetrics_NoSeriesForUnknownClass(t *testing.T) {
 			return o, err
 		})
 		decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), compliantPod()))
+		if n := s.counter(t, "affinity_review_total", "reason=ClassNotFound", "class="); n != 1 {
+			t.Fatalf("counted %v ClassNotFound reviews with an empty class label, want 1", n)
+		}
 		families, err := s.registry.Gather()
 		if err != nil {
 			t.Fatal(err)

@@ -59,8 +59,10 @@ func TestAudit_GatedPodAfterClassChange(t *testing.T) {
 			t.Errorf("%v exits with %d: %s%s", command, code, out, errs)
 		}
 	}
-	if code, _, _ := n.run("kubectl", "", "patch", "pod", "p", "--type=json", "-p", `[{"op":"remove","path":"/spec/schedulingGates"}]`); code == 0 {
-		t.Error("the server lets the gate be removed")
+	code, out, errs := n.run("kubectl", "", "patch", "pod", "p", "--type=json", "-p", `[{"op":"remove","path":"/spec/schedulingGates"}]`)
+	deniedByServer := strings.Contains(errs, `affinity.cozystack.io" denied the request`)
+	if code == 0 || !deniedByServer || !strings.Contains(errs, `class "dc2"`) {
+		t.Errorf("removing the gate exits with %d, want a denial that names class dc2: %s%s", code, out, errs)
 	}
 }
 
