@@ -67,6 +67,7 @@ func newAdoptionFixture(t *testing.T, ns string) *adoptionFixture {
 		r := release{ns, p.name, ""}.object()
 		must(t, unstructured.SetNestedField(r.Object, "dc1", "spec", "values", "affinityClass"))
 		create(t, r, p.object())
+		t.Cleanup(func() { remove(t, p.object()) }) // A denied workload would keep retrying during the other tests.
 		s.workloads = append(s.workloads, p)
 		if !p.fits {
 			leave = append(leave, p.name)

@@ -146,6 +146,7 @@ func (s *adoptionFixture) checkPrediction(t *testing.T) {
 // A class that is named only in a valuesFrom ConfigMap appears in the plan, and is derived before
 // the namespace switches to deny.
 func TestAdopt_AdoptedWithClassFromConfigMap(t *testing.T) {
+	t.Parallel()
 	s := &adoptionFixture{ns: createNamespace(t, "adopted-noted", nil), workloads: make([]adoptedWorkload, 1)}
 	r := release{s.ns, "web", ""}.object()
 	r.Object["spec"].(map[string]any)["valuesFrom"] = []any{map[string]any{"kind": "ConfigMap", "name": "common"}}

@@ -160,6 +160,7 @@ func setMode(t *testing.T, ns, mode string) {
 // affinityctl why explains a pending Pod. A user without read permissions gets the RBAC error
 // instead of a verdict.
 func TestAffinityctlWhy_PendingPodAndMissingPermissions(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "ctl-why")
 	pod := deploy(t, release{ns, "waits", "dc1"}).inZone("dc1").pod()
 	pod.Spec.NodeSelector["disk"] = "none-such"

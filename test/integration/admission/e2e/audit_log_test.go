@@ -75,6 +75,9 @@ func (a *auditLog) reads(t *testing.T) map[string]int {
 		if path == "/api/v1/nodes" && strings.Contains(query, "metadata.name") {
 			path += "/one" // the node of a pinned Pod is read as a list of one
 		}
+		if query == "limit=1" {
+			path += "/version" // such a list only reads the current resourceVersion
+		}
 		written := event.ObjectRef != nil && (event.ObjectRef.Resource == "leases" || event.ObjectRef.Resource == "events")
 		if event.User.Username == platform.Account && event.Verb != "watch" && !written {
 			reads[path]++

@@ -53,6 +53,7 @@ func podWithBinaryAffinity(in, name, value string) *corev1.Pod {
 // deny and in audit mode. The test goes through the API server because it drops or truncates parts
 // of a webhook response.
 func TestBinaryAnnotation_MalformedValuesAreRejectedWithPath(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{"deny", "audit"} {
 		ns := createNamespace(t, "malformed-"+mode, map[string]string{enforce: mode})
 		stored := podWithBinaryAffinity(ns, "stored", "{}")
@@ -91,6 +92,7 @@ func (e binaryEntry) expectRejected(t *testing.T, verb string, err error) {
 }
 
 func TestBinaryAnnotation_ValidValuesAreTranslated(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "wellformed")
 	for _, e := range binaryCorpus(t) {
 		if e.Verdict == "malformed" {
@@ -121,6 +123,7 @@ func TestBinaryAnnotation_ValidValuesAreTranslated(t *testing.T) {
 // Changing the annotation of an existing Pod returns a warning and leaves its terms unchanged. The
 // API server does not call the webhook for other updates.
 func TestBinaryAnnotation_UpdateKeepsExistingTerms(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "another")
 	pod := podWithBinaryAffinity(ns, "web", `{"prefer_with_tag":["a"]}`)
 	pod.Spec.SchedulerName = "nobody"

@@ -12,6 +12,7 @@ const (
 // The following tests check how the scheduler treats each translated binary affinity field.
 
 func TestBinaryScheduling_RequireWithTag(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-with")
 	const web = `{"require_with_tag":["web"]}`
 	s.expectUnschedulable(t, affinityMismatch, testPod{name: "early", affinity: web})
@@ -21,6 +22,7 @@ func TestBinaryScheduling_RequireWithTag(t *testing.T) {
 }
 
 func TestBinaryScheduling_RequireWithoutTag(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-without")
 	const quiet = `{"require_without_tag":["batch","noisy"]}`
 	s.runPods(t, testPod{name: "batch", tags: "batch", on: s.a}, testPod{name: "noisy", tags: "noisy", on: s.b})
@@ -30,6 +32,7 @@ func TestBinaryScheduling_RequireWithoutTag(t *testing.T) {
 }
 
 func TestBinaryScheduling_PreferWithTag(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-prefer")
 	const cache = `{"prefer_with_tag":["cache"]}`
 	s.runPods(t, testPod{name: "cache", tags: "cache", on: s.c})
@@ -38,6 +41,7 @@ func TestBinaryScheduling_PreferWithTag(t *testing.T) {
 }
 
 func TestBinaryScheduling_PreferWithoutTag(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-avoid")
 	const noisy = `{"prefer_without_tag":["noisy"]}`
 	s.runPods(t, testPod{name: "noisy-a", tags: "noisy", on: s.a}, testPod{name: "noisy-b", tags: "noisy", on: s.b})
@@ -47,12 +51,14 @@ func TestBinaryScheduling_PreferWithoutTag(t *testing.T) {
 
 // Only the sign of a weight is used.
 func TestBinaryScheduling_WeightsActAsPreferences(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-weighted")
 	s.runPods(t, testPod{name: "db", tags: "db", on: s.a}, testPod{name: "noisy", tags: "noisy", on: s.b})
 	s.expectAlwaysOnNode(t, s.a, testPod{affinity: `{"db":1,"noisy":-1000}`})
 }
 
 func TestBinaryScheduling_IgnoresOtherNamespaces(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-scope")
 	other := s
 	other.namespace = createNamespace(t, "bin-scope-other", nil)
@@ -64,6 +70,7 @@ func TestBinaryScheduling_IgnoresOtherNamespaces(t *testing.T) {
 // The following tests check the side effects of using native inter-Pod affinity.
 
 func TestBinaryScheduling_OnePodMustHaveAllRequiredTags(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-one")
 	const both = `{"require_with_tag":["a","b"]}`
 	s.runPods(t, testPod{name: "a", tags: "a", on: s.a}, testPod{name: "b", tags: "b", on: s.a})
@@ -73,6 +80,7 @@ func TestBinaryScheduling_OnePodMustHaveAllRequiredTags(t *testing.T) {
 }
 
 func TestBinaryScheduling_RequireWithoutTagIsSymmetric(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-symmetry")
 	const without = `{"require_without_tag":["x"]}`
 	s.runPods(t, testPod{name: "there-a", affinity: without, on: s.a}, testPod{name: "there-b", affinity: without, on: s.b})
@@ -85,6 +93,7 @@ func TestBinaryScheduling_RequireWithoutTagIsSymmetric(t *testing.T) {
 // inter-Pod affinity by two. So five tagged Pods on node a do not outweigh its PreferNoSchedule
 // taint, and the one on node b decides between the untainted nodes.
 func TestBinaryScheduling_PreferencesAreNormalized(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-sum", "bin-sum-a")
 	for _, name := range []string{"1", "2", "3", "4", "5"} {
 		s.runPods(t, testPod{name: name, tags: "cache", on: s.a})
@@ -94,6 +103,7 @@ func TestBinaryScheduling_PreferencesAreNormalized(t *testing.T) {
 }
 
 func TestBinaryScheduling_FirstPodOfGroupIsScheduled(t *testing.T) {
+	t.Parallel()
 	s := newTestbed(t, "bin-first")
 	const group = `{"require_with_tag":["group"]}`
 	s.expectUnschedulable(t, affinityMismatch, testPod{name: "no-member", affinity: group})

@@ -24,6 +24,7 @@ func withBinaryAffinity(d *appsv1.Deployment, tag, value string) *appsv1.Deploym
 
 // A requirement in a Deployment's template applies to its first Pods and to their replacements.
 func TestBinaryAffinity_AppliesToReplacementPods(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "bin-replace")
 	seed := deploy(t, release{ns, "seed", "dc1"}).inZone("dc1")
 	tagged := seed.pod()

@@ -20,6 +20,7 @@ import (
 const deniedClass = `admission webhook "validate-affinityclass.affinity.cozystack.io" denied the request: `
 
 func TestClassDeletion_DeniedWhileInUse(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "codes-delete")
 	held := classWithAction("held", v1alpha1.Deny)
 	createClasses(t, held)
@@ -57,6 +58,7 @@ func expectDeletionDenied(t *testing.T, class *v1alpha1.AffinityClass, users str
 }
 
 func TestClassFinalizer_PresentWhileInUse(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "finalizer")
 	held := classWithAction("finalized", v1alpha1.Deny)
 	createClasses(t, held)

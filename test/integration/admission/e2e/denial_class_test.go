@@ -11,6 +11,7 @@ import (
 )
 
 func TestDenial_ClassWithSelector(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "codes-class")
 	east, west := deploy(t, release{ns, "east", "dc1"}), deploy(t, release{ns, "west", "dc2"})
 	expectDenied(t, deploy(t, release{ns, "shout", "DC1"}).pod(), denial{400, metav1.StatusReasonBadRequest, []metav1.CauseType{review.CauseClass},
@@ -31,6 +32,7 @@ func podOfTwoReleases(t *testing.T, a, b workload) *corev1.Pod {
 }
 
 func TestDenial_ClassNotFoundUntilCreated(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "codes-late")
 	pod := deploy(t, release{ns, "web", "dc9"}).inZone("dc9").pod()
 	expectDenied(t, pod, denial{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseNotFound},
@@ -44,6 +46,7 @@ func TestDenial_ClassNotFoundUntilCreated(t *testing.T) {
 }
 
 func TestDenial_ShownByKubectl(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "codes-shell")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	_, got, err := kubectl(t, toManifest(t, pod), "create", "-f", "-")

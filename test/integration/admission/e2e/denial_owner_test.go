@@ -21,6 +21,7 @@ func ownerDenial(code int32, what string) denial {
 // All of these get the same denial. A difference would reveal to a tenant which objects exist in
 // other namespaces.
 func TestDenial_SameForAllMissingOwners(t *testing.T) {
+	t.Parallel()
 	ns := governedWithClass(t, "codes-gone")
 	here := createReplicaSet(t, ns, "here", nil)
 	elsewhere := createReplicaSet(t, createNamespace(t, "codes-next", nil), "elsewhere", nil)
@@ -37,6 +38,7 @@ func TestDenial_SameForAllMissingOwners(t *testing.T) {
 }
 
 func TestDenial_OwnerCycle(t *testing.T) {
+	t.Parallel()
 	ns := governedWithClass(t, "codes-cycle")
 	first := createReplicaSet(t, ns, "first", nil)
 	second := createReplicaSet(t, ns, "second", first)
@@ -50,6 +52,7 @@ func TestDenial_OwnerCycle(t *testing.T) {
 }
 
 func TestDenial_OwnerChainOverSixteenHops(t *testing.T) {
+	t.Parallel()
 	ns := governedWithClass(t, "codes-long")
 	var chain []*appsv1.ReplicaSet
 	var above *appsv1.ReplicaSet

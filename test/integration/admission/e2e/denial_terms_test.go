@@ -12,6 +12,7 @@ import (
 )
 
 func TestDenial_ClassWithTerms(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "codes-terms")
 	fast := guideClass(t, "dc12")
 	fast.Name, fast.Spec.NodeSelector = "fast12", map[string]string{"disk": "ssd"}

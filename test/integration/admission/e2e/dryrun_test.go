@@ -14,6 +14,7 @@ import (
 // A server writes Events in the order of its denials. Once the second denial has its Event, an Event
 // for the earlier dry run would exist too.
 func TestDryRun_DeniedWithoutEvent(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "rehearsal")
 	w := deploy(t, release{ns, "play", "dc1"})
 	rehearsed, played := w.pod(), w.pod()

@@ -112,6 +112,7 @@ func isDeniedByClass(t *testing.T, c client.Client, pod *corev1.Pod) bool {
 // Any Pod in a governed namespace can run as one of its ServiceAccounts, so a tenant could use such
 // an exemption.
 func TestExemption_IgnoresAccountsOfGovernedNamespaces(t *testing.T) {
+	t.Parallel()
 	ns, free := governed(t, "exempt-governed"), createNamespace(t, "exempt-free", nil)
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	exemption := newExemption("accounts", "system:serviceaccount:"+ns+":*", "system:serviceaccount:"+free+":*")

@@ -10,6 +10,7 @@ import (
 // A gated Pod can still be given a node selector, so creation only warns. The Pod is evaluated when
 // its last gate is removed, and other updates do not reach the webhook.
 func TestGatedPod_EvaluatedWhenLastGateIsRemoved(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "gates")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.org/a"}, {Name: "example.org/b"}}

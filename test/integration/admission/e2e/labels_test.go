@@ -34,6 +34,7 @@ func forgeLabels(pod *corev1.Pod) *corev1.Pod {
 }
 
 func TestDerivedLabels_ForgedOnBarePodAreReplacedOrRemoved(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "forgery")
 	classless := deploy(t, release{namespace: ns, name: "free"})
 	for _, test := range []struct {

@@ -1,9 +1,9 @@
 // Package e2e_test tests the affinity webhook and affinityctl on a full control plane. Real
 // controllers create the Pods, the real scheduler binds them, and KWOK simulates the nodes.
 //
-// All tests share one control plane and run in file name order, so a test must undo any cluster-wide
-// change that it makes. unreadable_test.go must run after every test that reads AffinityClasses with
-// kubectl.
+// The tests share one control plane and can run in any order, so a test must undo any cluster-wide
+// change that it makes. A test is parallel if it uses only namespaces, classes and nodes of its own.
+// It is serial if it stops the server, changes shared objects, or counts nodes or API calls.
 //
 // API calls are counted in the API server's audit log or in the HTTP transport. Timings are only
 // compared with other timings from the same run.

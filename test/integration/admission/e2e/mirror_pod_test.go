@@ -13,6 +13,7 @@ import (
 
 // Anyone can set the mirror annotation, so a mirror Pod skips evaluation only if a node creates it.
 func TestMirrorPod_EvaluatedUnlessCreatedByNode(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "mirrors")
 	w := deploy(t, release{ns, "static", "dc2"})
 	var node corev1.Node

@@ -23,6 +23,7 @@ var (
 // The less strict of the namespace's mode and the class's action applies. In every combination, the
 // violation appears in the audit log, the metrics and Events.
 func TestMode_LessStrictOfModeAndActionApplies(t *testing.T) {
+	t.Parallel()
 	for _, action := range actionsFromStrictest {
 		createClasses(t, classWithAction("does-"+strings.ToLower(string(action)), action))
 	}
@@ -116,6 +117,7 @@ func (s modeCase) series() string {
 // The API server selects the webhook path from the namespace's mode, so a switch does not depend on
 // the server's cache.
 func TestMode_SwitchTakesEffect(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "mode-switch")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	for _, mode := range []string{"warn", "deny", "audit", "deny"} {

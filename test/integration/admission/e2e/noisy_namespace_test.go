@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // bogusOwners describes a Pod with owners that do not exist. owners is the number of missing
@@ -143,7 +145,7 @@ func newQuietTraffic(t testing.TB, ns string) quietTraffic {
 // send sends the reviews sequentially, and checks each response.
 func (r quietTraffic) send(t testing.TB) {
 	t.Helper()
-	const rounds = 25 // each round has 8 allowed and 8 denied reviews
+	rounds := draws.Size(8, 25) // each round has 8 allowed and 8 denied reviews
 	for range rounds {
 		for i := range r.allowed {
 			answer := post(t, env.URL+"/validate-pod", r.allowed[i])

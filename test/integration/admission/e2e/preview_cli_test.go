@@ -19,6 +19,7 @@ import (
 
 // The scheduler must bind the Pod to one of the candidates that affinityctl preview lists.
 func TestAffinityctlPreview_MatchesScheduler(t *testing.T) {
+	t.Parallel()
 	ns := createNamespace(t, "ctl-preview", nil)
 	kubeconfig := cp.Kubeconfig()
 	must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{{Name: "pv-a", Labels: map[string]string{"pv": "yes"}}, {Name: "pv-b", Labels: map[string]string{"pv": "yes"}}}))

@@ -12,13 +12,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // secretValue must not appear in a recording.
 const secretValue = "hunter2"
 
-// A server records 10,000 reviews, and affinityctl replay must reproduce every response. With the
+// A server records random reviews, and affinityctl replay must reproduce every response. With the
 // class moved to the other zone, the verdicts of the Pods in both zones must flip.
 func TestReplay_ReproducesRecordedReviews(t *testing.T) {
 	s, _ := newGovernedTestbed(t, "replay")
@@ -32,7 +33,7 @@ func TestReplay_ReproducesRecordedReviews(t *testing.T) {
 	must(t, cp.Run(t.Context(), process))
 
 	random := rand.New(rand.NewPCG(1, 1))
-	const each = 5000
+	each := draws.Size(300, 5000)
 	flips := 0 // Pods of the release that select one of the two zones
 	for round := range 2 {
 		bodies := make([][]byte, each)

@@ -41,6 +41,7 @@ const (
 )
 
 func TestRequirement_DeniedUntilSatisfiable(t *testing.T) {
+	t.Parallel()
 	s, _ := newGovernedTestbed(t, "bin-state")
 	client := testPod{name: "client", affinity: requireWeb}
 	output := s.expectConflict(t, s.pod(t, client))
@@ -59,6 +60,7 @@ func TestRequirement_DeniedUntilSatisfiable(t *testing.T) {
 }
 
 func TestRequirement_FirstPodOfGroupGetsAdvice(t *testing.T) {
+	t.Parallel()
 	s, _ := newGovernedTestbed(t, "bin-seed")
 	const group = `{"require_with_tag":["group"]}`
 	output := s.expectConflict(t, s.pod(t, testPod{name: "first", tags: "group", affinity: group}))
@@ -72,6 +74,7 @@ func TestRequirement_FirstPodOfGroupGetsAdvice(t *testing.T) {
 // A tag in another namespace neither satisfies nor violates a requirement, and does not change the
 // denial message.
 func TestRequirement_IgnoresOtherNamespaces(t *testing.T) {
+	t.Parallel()
 	s, other := newGovernedTestbed(t, "bin-apart")
 	before := s.expectConflict(t, s.pod(t, testPod{name: "client", affinity: requireWeb}))
 	for _, node := range []string{s.a, s.b, s.c} {
@@ -91,6 +94,7 @@ func TestRequirement_IgnoresOtherNamespaces(t *testing.T) {
 // A resource shortage is left to the scheduler. It causes no denial, and does not hide an
 // unsatisfiable requirement.
 func TestRequirement_IgnoresResourceShortage(t *testing.T) {
+	t.Parallel()
 	s, _ := newGovernedTestbed(t, "bin-full")
 	s.runPods(t, testPod{name: "web", tags: "web", on: s.a})
 	large := func(p testPod) *corev1.Pod {
@@ -105,7 +109,8 @@ func TestRequirement_IgnoresResourceShortage(t *testing.T) {
 }
 
 // A Pod without requirements, or one that the cache shows to be satisfiable, causes no list call. A
-// denial causes one list of nodes and one of Pods.
+// denial causes one list of nodes and one of Pods. If earlier lists were slow, the server may instead
+// read both resourceVersions and wait for its cache.
 func TestRequirement_ListsOnlyBeforeDenial(t *testing.T) {
 	s, _ := newGovernedTestbed(t, "bin-calls")
 	s.runPods(t, testPod{name: "web", tags: "web", on: s.a})
@@ -125,8 +130,14 @@ func TestRequirement_ListsOnlyBeforeDenial(t *testing.T) {
 	for _, tt := range tests {
 		log := openAuditLog(t)
 		tt.do()
-		if reads := log.reads(t); reads[pods] != tt.want || reads[nodes] != tt.want {
-			t.Errorf("%s: %d lists of Pods and %d of nodes, want %d of each", tt.name, reads[pods], reads[nodes], tt.want)
+		reads := log.reads(t)
+		lists := [2]int{reads[pods], reads[nodes]}
+		versions := [2]int{reads["/api/v1/pods/version"], reads[nodes+"/version"]}
+		want := [2]int{tt.want, tt.want}
+		listed := lists == want && max(versions[0], versions[1]) <= tt.want
+		waitedForCache := lists == [2]int{} && versions == want
+		if !listed && !waitedForCache {
+			t.Errorf("%s: %v lists and %v resourceVersion reads of Pods and nodes, want %v", tt.name, lists, versions, want)
 		}
 	}
 }
@@ -134,6 +145,7 @@ func TestRequirement_ListsOnlyBeforeDenial(t *testing.T) {
 // When its last gate is removed, a Pod is evaluated by the terms that it was created with, even if
 // its annotation has changed.
 func TestRequirement_UngatingUsesOriginalTerms(t *testing.T) {
+	t.Parallel()
 	s, _ := newGovernedTestbed(t, "bin-gate")
 	tests := []struct {
 		name, created, then string

@@ -19,6 +19,7 @@ import (
 const tier = "example.org/tier"
 
 func TestClassStatus_TracksNodesAndReleases(t *testing.T) {
+	t.Parallel()
 	ns := governed(t, "status")
 	lab := zoneClass("lab")
 	lab.Spec.NodeSelector, lab.Spec.EnforcementAction = map[string]string{tier: "lab"}, v1alpha1.Warn

@@ -8,14 +8,20 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // The test points the APIService of the AffinityClass group to a backend that does not exist.
 //
-// After it is restored, the group is missing from discovery for minutes. So this file must sort
-// after every test that reads AffinityClasses with kubectl.
+// It needs a control plane of its own, because the group stays missing from discovery for minutes
+// after the APIService is restored.
 func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
+	sharedPlane, sharedEnv := cp, env
+	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
+	cp = controlplane.ForTest(t, controlplane.Options{})
+	must(t, setUpCluster(t.Context()))
+
 	ns := governed(t, "codes-away")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	serve := func(ctx context.Context, managed, by string) {
