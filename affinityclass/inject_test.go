@@ -125,7 +125,7 @@ func TestInject_MatchesExactlyTheIntersection(t *testing.T) {
 		spec    []byte
 		matches []bool // by node
 	}
-	pool := make([]drawnClass, 2000)
+	pool := make([]drawnClass, draws.Size(500, 2000))
 	for i := range pool {
 		selector, terms := randomConstraints(random, false)
 		spec, err := json.Marshal(map[string]any{"nodeSelector": selector, "nodeSelectorTerms": terms})
@@ -138,10 +138,7 @@ func TestInject_MatchesExactlyTheIntersection(t *testing.T) {
 			pool[i].matches = append(pool[i].matches, matches(node))
 		}
 	}
-	rounds, outcomes := 100_000, map[string]int{}
-	if testing.Short() {
-		rounds = 2000
-	}
+	rounds, outcomes := draws.Size(4000, 100_000), map[string]int{}
 	for range rounds {
 		pod := requiring(randomConstraints(random, true))
 		drawn := []drawnClass{pool[random.IntN(len(pool))], pool[random.IntN(len(pool))]}[:1+random.IntN(2)]

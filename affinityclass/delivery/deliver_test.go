@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 const zone = "topology.kubernetes.io/zone"
@@ -148,11 +149,8 @@ func recordedForms() []delivery.Delivery {
 }
 
 func TestDeliver_IdempotentAndReversible(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow: runs 1,500 random cases")
-	}
 	classes := []jsontext.Value{zoneClass(t, "dc1"), zoneClass(t, "dc2"), fullClass(t), spotClass(t)}
-	for seed := range uint64(1500) {
+	for seed := range draws.Size[uint64](200, 5000) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		all := recordedForms()
 		first, second := all[rng.IntN(len(all))], all[rng.IntN(len(all))]

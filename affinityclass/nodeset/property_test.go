@@ -12,14 +12,11 @@ import (
 )
 
 // size returns the number of random pairs to check. It is larger under make test-long.
-func size() int { return draws.Size(100_000, 1_000_000) }
+func size() int { return draws.Size(5000, 1_000_000) }
 
 // Each result for a random pair of formulas is compared with a brute-force search over all relevant
 // nodes.
 func TestSubset_AgreesWithSchedulerMatcher(t *testing.T) {
-	if testing.Short() {
-		t.Skip("checks 100,000 random formulas, which is slow under the race detector")
-	}
 	s, cases, start := draws.Seed(t), size(), time.Now()
 	counts := map[string]int{}
 	most := 0

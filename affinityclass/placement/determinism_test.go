@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // smallCluster returns the objects of a small cluster in which many filters drop nodes.
@@ -87,8 +88,8 @@ func TestSnapshot_EventHistoryIrrelevant(t *testing.T) {
 	}
 	objects := smallCluster()
 	want := previewsAsText(t, cluster(objects...))
-	for seed := range int64(20) {
-		random := rand.New(rand.NewPCG(uint64(seed), 0))
+	for seed := range draws.Size[uint64](5, 100) {
+		random := rand.New(rand.NewPCG(seed, 0))
 		s := cluster()
 		for range 2000 {
 			applyRandomEvent(s, random, objects)

@@ -204,10 +204,7 @@ func mutatePod(t *testing.T, r *review.Reviewer, w, _ *editedWorkload) {
 func TestInjection_RandomSequencesAllowExactlyTheRequestedNodes(t *testing.T) {
 	for kind, mutate := range map[string]func(*testing.T, *review.Reviewer, *editedWorkload, *editedWorkload){"Pod": mutatePod, "DaemonSet": mutateDaemonSet} {
 		r, random, names := zoneReviewer(t), rand.New(rand.NewPCG(draws.Seed(t), 0)), slices.Sorted(maps.Keys(zoneClasses()))
-		rounds, checked := 300, 0
-		if testing.Short() {
-			rounds = 20
-		}
+		rounds, checked := draws.Size(40, 1000), 0
 		for range rounds {
 			var stored *editedWorkload
 			var history []string

@@ -11,11 +11,13 @@ import (
 // timeout is generous, so that tests pass on a busy machine.
 const timeout = 2 * time.Minute
 
-// Eventually polls check until it returns nil, and fails the test after two minutes. It backs
-// off, because polling competes for CPU with the work that it waits for.
+// Eventually polls check until it returns nil, and fails the test after two minutes. Polling competes
+// for CPU with the work that it waits for, so it backs off, and pauses longer after a slow check.
 func Eventually(t testing.TB, check func() error) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(min(10*time.Millisecond+time.Since(began)/5, time.Second/2)) {
+	began := time.Now()
+	for {
+		checkBegan := time.Now()
 		err := check()
 		if err == nil {
 			return
@@ -23,6 +25,8 @@ func Eventually(t testing.TB, check func() error) {
 		if time.Since(began) > timeout {
 			t.Fatalf("after %s: %v", timeout, err)
 		}
+		backoff := min(10*time.Millisecond+time.Since(began)/5, time.Second/2)
+		time.Sleep(max(backoff, min(time.Since(checkBegan), time.Second)))
 	}
 }
 

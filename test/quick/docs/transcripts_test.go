@@ -30,7 +30,7 @@ var (
 	transcriptCommand = regexp.MustCompile(`(?m)^\$ ((?:.*\\\n)*.*)$`)
 )
 
-// TestTranscripts_ShowRealOutput runs every transcript with the programs in bin/. To refresh the
+// TestTranscripts_ShowRealOutput runs every transcript with bin/affinityctl. To refresh the
 // documents, run go test ./test/quick/docs -run Transcripts -update.
 func TestTranscripts_ShowRealOutput(t *testing.T) {
 	total := 0
@@ -66,14 +66,11 @@ func runTranscript(t *testing.T, dir, cluster, transcript string) string {
 		objects := strings.ReplaceAll(read(t, filepath.Join(dir, cluster)), "$NOW", time.Now().Format(time.RFC3339))
 		kubeconfig = apiserver.New(t, objects).Kubeconfig(t, "default")
 	}
-	path := os.Getenv("PATH")
-	for _, name := range []string{"affinityctl", "helm"} {
-		program, err := controlplane.Binary(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		path = filepath.Dir(program) + string(os.PathListSeparator) + path
+	program, err := controlplane.Binary("affinityctl")
+	if err != nil {
+		t.Fatal(err)
 	}
+	path := filepath.Dir(program) + string(os.PathListSeparator) + os.Getenv("PATH")
 	var result strings.Builder
 	for _, line := range transcriptCommand.FindAllStringSubmatch(transcript, -1) {
 		var stderr strings.Builder

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -95,20 +96,27 @@ func (w *scenario) compareWhyFile(t *testing.T, s *server, all []*evaluation, ta
 	}
 }
 
-// compareWhyStored runs why on the stored objects by name.
+// compareWhyStored runs why on the stored objects by name. Each object takes a process, so an ordinary
+// run takes only the first case of each topic and outcome. compareWhyFile covers all cases.
 func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, tally *tally) {
 	var wait sync.WaitGroup
-	for i, a := range w.cases {
-		if !a.producesPods() || i%max(1, w.sampleEvery) != 0 {
+	compared := map[string]bool{}
+	for _, a := range w.cases {
+		group := slices.DeleteFunc(slices.Clone(all), func(j *evaluation) bool { return j.testCase != a })
+		category := a.about
+		for _, j := range group {
+			category += ", " + j.server.short()
+		}
+		if !a.producesPods() || compared[category] && !draws.Long() {
 			continue
 		}
+		compared[category] = true
 		wait.Go(func() {
 			var report struct{ Items []result }
 			name, kind := a.key(), a.groupKind()
 			resource := strings.TrimSuffix(strings.ToLower(kind.Kind)+"."+kind.Group, ".") + "/" + name.Name
 			args := append([]string{"why", resource, "-n", name.Namespace, "--kubeconfig", s.kubeconfig}, w.flags...)
 			answered := runAffinityctl(t, &report, append(args, creatorFlag(a.creatorFlag())...)...)
-			group := slices.DeleteFunc(slices.Clone(all), func(j *evaluation) bool { return j.testCase != a })
 			compareAll(t, tally, routeWhyStored, group, report.Items, answered)
 		})
 	}

@@ -97,6 +97,5 @@ func modeScenario() *scenario {
 			}
 		}
 	}
-	w.sampleEvery = 4
 	return w
 }

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,26 +27,28 @@ import (
 
 var affinityctl string
 
-func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
-
-// buildAndRun builds bin/affinityctl, which is quick if it is up to date, and runs the tests.
-func buildAndRun(m *testing.M) int {
+// buildAffinityctl builds bin/affinityctl, which is quick if it is up to date, and returns its path.
+func buildAffinityctl(t *testing.T) string {
+	t.Helper()
 	root, err := controlplane.Root()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
+		t.Fatal(err)
 	}
-	log.SetLogger(logr.Discard())
-	affinityctl = filepath.Join(root, "bin", "affinityctl")
-	command := exec.Command("go", "build", "-buildvcs=false", "-o", affinityctl, "github.com/cozystack/affinityclass/cmd/affinityctl")
+	command := exec.CommandContext(t.Context(), "go", "-C", root, "build", "-buildvcs=false", "-o", "bin/", "./cmd/affinityctl")
 	if out, err := command.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build affinityctl: %v\n%s", err, out)
-		return 1
+		t.Fatalf("build affinityctl: %v\n%s", err, out)
 	}
-	return m.Run()
+	// Binary reads the file's metadata, so go test does not reuse a result from another build.
+	path, err := controlplane.Binary("affinityctl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 func TestCommands_MatchTheServer(t *testing.T) {
+	log.SetLogger(logr.Discard())
+	affinityctl = buildAffinityctl(t)
 	tally := newTally()
 	t.Run("scenarios", func(t *testing.T) {
 		for _, scenario := range corpus(t) {

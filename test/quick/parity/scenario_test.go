@@ -18,13 +18,12 @@ type object = map[string]any
 
 // scenario is a cluster state and the cases to evaluate in it.
 type scenario struct {
-	name        string
-	flags       []string      // passed to both the server and the commands
-	kinds       []chains.Kind // served by the API server in addition to the default kinds
-	objects     []object      // in creation order
-	cases       []*testCase
-	sampleEvery int  // run why on only every nth stored object; 0 means all
-	withStatus  bool // also run status
+	name       string
+	flags      []string      // passed to both the server and the commands
+	kinds      []chains.Kind // served by the API server in addition to the default kinds
+	objects    []object      // in creation order
+	cases      []*testCase
+	withStatus bool // also run status
 	// fault makes API requests fail after the server's State is loaded. It may also mark kinds as
 	// unread in the State.
 	fault func(*apiserver.Server, *state.State)

@@ -42,7 +42,7 @@ func workloadOf(kind string, pod object) object {
 // with Pods and workloads that name a class on the Pod, on the workload, through a release or not at
 // all.
 func injectionScenario() *scenario {
-	w := &scenario{name: "injection", sampleEvery: 7, withStatus: true, objects: append(classes(),
+	w := &scenario{name: "injection", withStatus: true, objects: append(classes(),
 		class("tolerant", `{nodeSelector: {pool: tolerant}, tolerations: [{key: pool, operator: Exists}]}`))}
 	kinds := []string{"Deployment", "StatefulSet", "Job", "CronJob"}
 	for _, n := range []struct{ name, labels, defaultClass, allowed, about string }{
@@ -78,7 +78,7 @@ func injectionScenario() *scenario {
 // exclusiveScenario has Pods and workloads that tolerate the taint of an exclusive class or name it, in
 // namespaces that are and are not entitled to it.
 func exclusiveScenario() *scenario {
-	w := &scenario{name: "exclusive classes", sampleEvery: 3, withStatus: true, objects: append(classes(),
+	w := &scenario{name: "exclusive classes", withStatus: true, objects: append(classes(),
 		class("gpu", `{nodeSelector: {topology.kubernetes.io/zone: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}`))}
 	w.objects = append(w.objects, parseYAML(`{apiVersion: v1, kind: Node, metadata: {name: reserved, labels: {topology.kubernetes.io/zone: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}`)...)
 	for _, n := range []struct{ name, labels, allowed string }{
@@ -105,7 +105,7 @@ func exemptTemplateScenario() *scenario {
 	account := func(controller string) string {
 		return "system:serviceaccount:kube-system:" + controller + "-controller"
 	}
-	w := &scenario{name: "exempt templates", sampleEvery: 3, withStatus: true, objects: append(classes(),
+	w := &scenario{name: "exempt templates", withStatus: true, objects: append(classes(),
 		exemption("agents", fmt.Sprintf("usernames: [%q], ownerKind: {group: apps, kind: DaemonSet}", account("daemon-set"))),
 		exemption("labelled", fmt.Sprintf("usernames: [%q], podSelector: {matchLabels: {exempt: 'yes'}}", account("replicaset"))),
 		exemption("one-namespace", fmt.Sprintf("usernames: [%q], namespaces: [injected]", account("job"))),

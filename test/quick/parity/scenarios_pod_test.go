@@ -48,7 +48,6 @@ func exemptionScenario() *scenario {
 	mirror := pod("shop", "mirror", "dc1", zoneSelector("dc2"))
 	mirror["metadata"].(object)["annotations"] = object{"kubernetes.io/config.mirror": "x"}
 	w.cases = append(w.cases, &testCase{about: "mirror", object: mirror, creator: "system:node:a", groups: []string{"system:nodes"}})
-	w.sampleEvery = 3
 	return w
 }
 

@@ -5,7 +5,7 @@ import "fmt"
 // tenantScenario has Tenants from the given tenant source. Each has a namespace with releases that
 // request a class in every possible way, and Pods of those releases.
 func tenantScenario(source string) *scenario {
-	w := &scenario{name: "Tenants of " + source, flags: []string{"--tenant-source", source}, objects: classes(), sampleEvery: 9}
+	w := &scenario{name: "Tenants of " + source, flags: []string{"--tenant-source", source}, objects: classes()}
 	for i, spec := range []string{
 		`{allowedAffinityClasses: [dc1, dc2], defaultAffinityClass: dc1}`, `{allowedAffinityClasses: [dc1, dc2]}`, `{allowedAffinityClasses: []}`, `{}`, `{defaultAffinityClass: dc1}`,
 		`{allowedAffinityClasses: [dc9], defaultAffinityClass: dc9}`, `{allowedAffinityClasses: [dc12]}`, "",

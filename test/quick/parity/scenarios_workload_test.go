@@ -85,7 +85,7 @@ func withSuffix(o *lineage.Object, suffix string) *lineage.Object {
 
 // ownerChainScenario pairs every known owner chain with the variants, taking every fifth pair.
 func ownerChainScenario() *scenario {
-	w := &scenario{name: "chains", objects: classes(), sampleEvery: 4}
+	w := &scenario{name: "chains", objects: classes()}
 	step := 0
 	for _, chain := range chains.Known() {
 		for _, variant := range variants() {
@@ -176,7 +176,7 @@ func unresolvedOwnerScenario() *scenario {
 
 // templateScenario has every variant as the template of the common built-in workloads.
 func templateScenario() *scenario {
-	w := &scenario{name: "templates", objects: classes(), sampleEvery: 4}
+	w := &scenario{name: "templates", objects: classes()}
 	for _, kind := range []string{"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob"} {
 		for _, variant := range variants() {
 			obj := addChain(w, chains.Draw(kind+" shop/web @ shop/web"), variant.class)
@@ -199,7 +199,7 @@ func operatorScenario(t *testing.T) *scenario {
 	if err != nil || len(files) < 40 {
 		t.Fatalf("%d files: %v", len(files), err)
 	}
-	w := &scenario{name: "operators", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), release("shop", "dc1", "dc1")), sampleEvery: 3}
+	w := &scenario{name: "operators", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), release("shop", "dc1", "dc1"))}
 	for i, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -235,7 +235,7 @@ func binaryValueScenario(t *testing.T) *scenario {
 	if err := yaml.UnmarshalStrict(text, &entries); err != nil || len(entries) < 200 {
 		t.Fatalf("a corpus of %d values: %v", len(entries), err)
 	}
-	w := &scenario{name: "binary values", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny")), sampleEvery: 40}
+	w := &scenario{name: "binary values", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"))}
 	for i, e := range entries {
 		obj := binaryPod(fmt.Sprintf("p%d", i), e.Value+strings.Repeat(" ", max(0, e.Pad-len(e.Value))), "", unconstrained)
 		w.cases = append(w.cases, &testCase{about: "binary", object: obj}, &testCase{about: "binary", object: deployment(obj, fmt.Sprintf("d%d", i))})

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
 
@@ -90,6 +91,7 @@ func TestDemo_ShortTour(t *testing.T) {
 }
 
 func TestDemo_LongTourUpAndDown(t *testing.T) {
+	draws.SkipUnlessLong(t, "runs the long tour")
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "plane")
 	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // Only a failed test leaves something to stop.
@@ -150,6 +152,7 @@ func checkStillRunning(t *testing.T, dir string) {
 
 // An interrupted start reports the interrupt, not the errors that it causes, and cleans up.
 func TestDemo_InterruptedStart(t *testing.T) {
+	draws.SkipUnlessLong(t, "starts two control planes to test only the demo")
 	dir := filepath.Join(t.TempDir(), "plane")
 	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // Only a failed test leaves something to stop.
 	for _, moment := range []string{"etcd is ready", "affinity-webhook is ready"} {

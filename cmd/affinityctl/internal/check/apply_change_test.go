@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ func TestChanges_PredictionMatchesEvaluation(t *testing.T) {
 	for n := range changes {
 		w := newWorld(rng)
 		before := w.verdicts(t)
-		predicted := w.predictAndApply(t, seen)
+		kind, predict := w.applyChange(t)
 		after := w.verdicts(t)
 		want := map[string]string{}
 		for who, b := range before {
@@ -41,11 +42,18 @@ func TestChanges_PredictionMatchesEvaluation(t *testing.T) {
 				want[who] = b + " -> " + a
 			}
 		}
-		if diff := cmp.Diff(want, predicted); diff != "" {
+		// A prediction is slow, because it also simulates restarts. An ordinary run predicts every
+		// twentieth change, and the first with each kind of object and each change of verdict.
+		features := append(slices.Collect(maps.Values(want)), kind)
+		isFirst := slices.ContainsFunc(features, func(feature string) bool { return seen[feature] == 0 })
+		if !isFirst && n%draws.Size(20, 1) != 0 {
+			continue
+		}
+		if diff := cmp.Diff(want, predict()); diff != "" {
 			t.Fatalf("seed %d, change %d, %s (-decided +predicted):\n%s", seed, n, w.change, diff)
 		}
-		for _, line := range want {
-			seen[line]++
+		for _, feature := range features {
+			seen[feature]++
 		}
 	}
 	t.Logf("%v", seen)
@@ -76,8 +84,9 @@ func (w *world) documents(t *testing.T, only ...string) []manifest.Document {
 	return documents
 }
 
-// predictAndApply makes a random change and returns its predicted impact, by object and creator.
-func (w *world) predictAndApply(t *testing.T, seen map[string]int) map[string]string {
+// applyChange makes a random change. It returns the kind of the changed object, and a function that
+// predicts the impact from the earlier state, by object and creator.
+func (w *world) applyChange(t *testing.T) (string, func() map[string]string) {
 	t.Helper()
 	read, all := w.read(t)
 	kinds := audit.KnownKinds()
@@ -94,7 +103,6 @@ func (w *world) predictAndApply(t *testing.T, seen map[string]int) map[string]st
 	names := slices.DeleteFunc(keys(w.objects), func(name string) bool { return isEvaluated(strings.Fields(name)[0]) })
 	w.change = pick(w.rng, names...)
 	kind, _, _ := strings.Cut(w.change, " ")
-	seen[kind]++
 	gone := w.rng.IntN(6) == 0 && kind != "Namespace" && kind != "Node"
 	if !gone {
 		w.objects[w.change] = w.random(w.change)
@@ -109,11 +117,13 @@ func (w *world) predictAndApply(t *testing.T, seen map[string]int) map[string]st
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := impact.Foretell(t.Context(), decision, changes...)
-	if err != nil {
-		t.Fatal(err)
+	return kind, func() map[string]string {
+		report, err := impact.Foretell(t.Context(), decision, changes...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return byObject(report)
 	}
-	return byObject(report)
 }
 
 func isEvaluated(kind string) bool {

@@ -4,12 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 const forgedLine = "\nforged: kubectl delete namespace shop\x1b[2J"
@@ -41,7 +43,8 @@ func TestOutput_NoStringFieldForgesALine(t *testing.T) {
 		t.Skip("slow: runs every command for every field")
 	}
 	t.Parallel()
-	for _, line := range []string{
+	seed := draws.Seed(t)
+	for n, line := range []string{
 		"status --snapshot", "why deployment/web -n shop --snapshot", "why pod/web-0 -n shop --snapshot", "classes dc1 --snapshot", "check -f",
 		"workloads --snapshot", "workloads deployment/web --snapshot", "tenants --snapshot", "nodes n1 --snapshot", "audit --snapshot", "denials --snapshot",
 		"lineage pod/web-0 -n shop --snapshot", "depends pod/web-0 -n shop --snapshot", "drain n1 --snapshot", "maintain n1 --snapshot",
@@ -70,8 +73,13 @@ func TestOutput_NoStringFieldForgesALine(t *testing.T) {
 			if code, printed := run(); code == 2 {
 				t.Fatalf("the unchanged input is rejected: %s", printed)
 			}
+			random := rand.New(rand.NewPCG(seed, uint64(n)))
 			for i, object := range objects {
 				forgeEachString(object, fmt.Sprintf("%s %s: ", documents[i].Object.Kind, documents[i].Object.Name), nil, func(path string) {
+					// An ordinary run tries a quarter of the fields with each command.
+					if random.IntN(draws.Size(4, 1)) != 0 {
+						return
+					}
 					_, printed := run()
 					for text := range strings.Lines(printed) {
 						if strings.HasPrefix(strings.TrimSpace(text), "forged:") || strings.Contains(text, "\x1b") {

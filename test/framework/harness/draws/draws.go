@@ -14,6 +14,14 @@ const seedVariable = "AFFINITYCLASS_TEST_SEED"
 // Long reports whether AFFINITYCLASS_TEST_SIZE is "long", as in `make test-long`.
 func Long() bool { return os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" }
 
+// SkipUnlessLong skips a test that is too slow for an ordinary run, and has no smaller form.
+func SkipUnlessLong(t testing.TB, reason string) {
+	t.Helper()
+	if !Long() {
+		t.Skipf("%s; set AFFINITYCLASS_TEST_SIZE=long to run it", reason)
+	}
+}
+
 // Size returns long in a long run, and usual otherwise.
 func Size[T any](usual, long T) T {
 	if Long() {

@@ -34,7 +34,7 @@ func TestInjection_RandomPodsCanBeAppliedCopiedAndReverted(t *testing.T) {
 	namespace := govern(t, "random-pods", true, policy.DefaultClassAnnotation+"=random-0", policy.AllowedClassesAnnotation+"=random-0,random-1,random-2")
 	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	pick := func(options ...string) string { return options[random.IntN(len(options))] }
-	for i := range 80 {
+	for i := range draws.Size(30, 500) {
 		text := `{apiVersion: v1, kind: Pod, metadata: {name: p` + strconv.Itoa(i) + `, labels: {` + pick("", affinityclass.WorkloadLabel+": w") + `}, annotations: {` +
 			pick("", policy.ClassAnnotation+": random-1", policy.ClassAnnotation+": random-2") + `}}, spec: {` +
 			pick("", "nodeSelector: {"+zone+": z1}, ", region+", ") + pick("", "tolerations: [{key: own, operator: Exists}], ") +

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-func inMemorySteps() int { return draws.Size(20_000, 1_000_000) }
+func inMemorySteps() int { return draws.Size(4000, 1_000_000) }
 
 // This test runs the same steps against the review code without an API server, which allows far more
 // of them.

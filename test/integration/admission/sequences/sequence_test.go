@@ -30,7 +30,7 @@ type sequence struct {
 }
 
 // steps returns the number of steps in a normal or a long run.
-func steps() int { return draws.Size(300, 5000) }
+func steps() int { return draws.Size(150, 5000) }
 
 func TestSequences_ClusterMatchesModel(t *testing.T) {
 	number := draws.Seed(t)

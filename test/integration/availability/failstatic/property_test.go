@@ -145,7 +145,7 @@ func TestReplay_AdmitsOnlyWhatTheServerWould(t *testing.T) {
 	rng := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	sent, byServer := createRandomWorkloads(t, rng)
 	var replayed, admitted []*corev1.Pod
-	count := draws.Size(400, 10_000)
+	count := draws.Size(150, 10_000)
 	sendForged := func(originals []*corev1.Pod) {
 		before := len(admitted)
 		for range count {

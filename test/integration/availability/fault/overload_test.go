@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -85,9 +86,9 @@ func TestOverload_HangingReadsDoNotBlockOtherNamespaces(t *testing.T) {
 	noise.checkInvariants(t, denied(http.StatusServiceUnavailable))
 }
 
-// 200 clients send 10,000 reviews of good and bad Pods with uncached owners, while a ReplicaSet
+// 200 clients send thousands of reviews of good and bad Pods with uncached owners, while a ReplicaSet
 // creates real Pods. Every review must get its correct verdict or 503.
-func TestOverload_TenThousandReviews(t *testing.T) {
+func TestOverload_ThousandsOfReviews(t *testing.T) {
 	s := startReplica(t, "storm", platform.Options{})
 	s.requireNoRestart(t)
 	namespace := createGovernedNamespace(t, "storm")
@@ -95,7 +96,8 @@ func TestOverload_TenThousandReviews(t *testing.T) {
 	for i := range apps {
 		apps[i] = createApp(t, namespace, fmt.Sprintf("app-%d", i))
 	}
-	const callers, perCaller, real = 200, 50, 300
+	const callers = 200
+	perCaller, real := draws.Size(10, 50), draws.Size(50, 300)
 	before, memoryBefore := s.scrape(t), s.residentMiB(t)
 	set := apps[0].replicaSet("real")
 	set.Spec.Replicas, set.Spec.Template.Spec = new(int32(real)), podSpec("dc1")
@@ -129,7 +131,7 @@ func TestOverload_TenThousandReviews(t *testing.T) {
 	got.checkOccurred(t, good, admitted)
 	got.checkOccurred(t, bad, denied(403))
 	counted := increase(before, s.scrape(t), "affinity_review_total") + increase(before, s.scrape(t), `affinity_review_failed_total{why="overload"}`)
-	if counted != callers*perCaller {
+	if int(counted) != callers*perCaller {
 		t.Errorf("the metrics counted %v reviews, want %d", counted, callers*perCaller)
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // demoSnapshot runs the demo, checks its overview and returns a snapshot of the resulting cluster.
@@ -32,6 +33,7 @@ func demoSnapshot(t *testing.T) string {
 
 // Unlike the fixture, the demo's objects are written by real controllers.
 func TestEveryView_DemoSnapshot(t *testing.T) {
+	draws.SkipUnlessLong(t, "runs the long tour")
 	at, narrow := startUI(t, "--snapshot", demoSnapshot(t)), screens[2]
 	tab := openTab(t, narrow)
 	base := logIn(t, tab, at)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
 // expectedViews lists the path of each view, the name of its screenshot and the text that it must
@@ -68,7 +70,11 @@ func checkAllViews(t *testing.T, at string, s screen) {
 	tab := openTab(t, s)
 	do(t, tab, chromedp.Navigate(at))
 	base, _, _ := strings.Cut(at, "/?")
-	for _, view := range expectedViews {
+	for n, view := range expectedViews {
+		// An ordinary run shows every view on the wide screen, and every eighth on the others.
+		if s.name != "wide" && n%draws.Size(8, 1) != 0 {
+			continue
+		}
 		do(t, tab, chromedp.Navigate(base+view.path))
 		if s.name != "narrow" { // narrow screens put a label before each cell
 			assertShows(t, tab, view.path, view.shows...)

@@ -22,7 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
-func twins() int { return draws.Size(15, 200) }
+func twins() int { return draws.Size(6, 200) }
 
 // driver is a topology label of a storage driver.
 const driver = "storage.example.com/node"

@@ -1,4 +1,5 @@
-// Package smoke_test checks the main features end to end, quickly enough for `make test`.
+// Package smoke_test checks the main features end to end. `make test-oldest` also runs it on the
+// oldest supported Kubernetes.
 //
 // All tests run in parallel on one control plane, with the real webhook server, controllers
 // and scheduler. Stand-ins from test/cluster play Flux and a database operator. Each test

@@ -1,4 +1,4 @@
-package docs_test
+package tasks_test
 
 import (
 	"fmt"
@@ -32,7 +32,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	if err := cp.AddNodes(t.Context(), []controlplane.NodeSpec{node}); err != nil {
 		t.Fatal(err)
 	}
-	if err := charts.Run(t.Context(), cp, "test/quick/docs/testdata/charts"); err != nil {
+	if err := charts.Run(t.Context(), cp, "test/integration/cli/tasks/testdata/charts"); err != nil {
 		t.Fatal(err)
 	}
 	shell := clusterShell{t, cp.Kubeconfig()}
@@ -62,7 +62,11 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 // textFrom returns a page from the line that starts with prefix to its end.
 func textFrom(t *testing.T, page, prefix string) string {
 	t.Helper()
-	_, text, found := strings.Cut(read(t, page), "\n"+prefix)
+	content, err := os.ReadFile(filepath.Join("../../../..", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, text, found := strings.Cut(string(content), "\n"+prefix)
 	if !found {
 		t.Fatalf("%s has no line that starts with %q", page, prefix)
 	}
