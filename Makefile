@@ -4,6 +4,7 @@ SHELL := /usr/bin/env bash -euo pipefail
 .NOTPARALLEL:
 
 step := test/cluster/step.sh
+run_tests := test/tools/test.sh run
 bin := $(CURDIR)/bin
 
 # No kustomize plugin is ever loaded. Plugin support needs the C linker and disables dead code
@@ -46,10 +47,18 @@ main_dirs = $(filter-out $(call dirs,$(call modules,$(1))),$(call dirs,$(1)))
 
 unit_dirs := $(filter-out test/%,$(test_dirs))
 quick_dirs := $(call dirs,test/quick)
-integration_dirs := $(call main_dirs,test/integration test/framework test/tools)
-integration_modules := $(call modules,test/integration test/cluster)
-untiered_dirs := $(filter-out $(unit_dirs) \
-	$(call dirs,$(addprefix test/,quick integration framework cluster tools nodes long)),$(test_dirs))
+integration_dirs := $(call main_dirs,test/integration test/tools/demo)
+conformance_module := test/integration/prediction/conformance
+tool_dirs := $(call main_dirs,test/framework test/cluster test/tools)
+tool_modules := $(call modules,test/framework test/cluster test/tools)
+untiered_dirs := $(filter-out $(unit_dirs) $(quick_dirs) $(integration_dirs) $(tool_dirs) \
+	$(call dirs,$(conformance_module) $(tool_modules) test/nodes test/long/certmanager),$(test_dirs))
+
+# These packages take longest, so they start first and the others run beside them.
+slow_dirs := $(call dirs,$(addprefix test/integration/,installation/install availability/fault prediction/differential admission/e2e))
+integration_packages := $(call packages,$(slow_dirs) $(filter-out $(slow_dirs),$(integration_dirs)))
+# Many tests wait for timers or controllers, so one more package than there are cores runs at a time.
+jobs := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
 
 unit_packages := $(call packages,$(unit_dirs))
 # A package counts as concurrent if its code or its tests start a goroutine.
@@ -97,35 +106,50 @@ pictures: programs bin/chromium
 	@AFFINITYCLASS_PICTURES=$(CURDIR)/docs/pictures $(step) "take screenshots: up to 5 minutes" \
 		go test -count=1 -run TestEveryView ./test/integration/cli/ui
 
-## test: run the unit, race, smoke, parity, docs and compatibility tests
+## test: run the unit, CLI, parity, docs and stored-data tests, which need no control plane
 .PHONY: test
-test: check-tiers control-plane programs
-	@$(step) "unit tests: up to 10 minutes the first time" \
-		go test -timeout 20m $(unit_packages)
-	@$(step) "race detector on the concurrent packages: up to 10 minutes the first time" \
-		go test -race -short -timeout 20m $(concurrent_packages)
-	@$(step) "smoke, parity, docs and compatibility tests: up to 5 minutes" \
-		go test -count=1 -p 2 -timeout 20m $(call packages,$(quick_dirs))
+test: check-tiers bin/affinityctl
+	@$(step) "tests without a control plane: up to 8 minutes the first time" \
+		$(run_tests) quick . -p $(jobs) -timeout 20m $(call packages,$(quick_dirs)) $(unit_packages)
 
-## test-short: run only the unit tests, which need no control plane
+## test-short: run only the unit tests, without the slow ones
 .PHONY: test-short
 test-short:
-	GOGC=400 go test -timeout 10m $(unit_packages)
-	@echo "Not run: the race detector and the tests under test/. Use make test and make test-integration."
+	@$(run_tests) short . -short -p $(jobs) -timeout 10m $(unit_packages)
+	@echo "Not run: the skipped tests, and those under test/. Use make test."
 
-## test-integration: run the remaining control plane, browser and scheduler conformance tests
+## test-race: run the race detector on the packages that start goroutines
+.PHONY: test-race
+test-race:
+	@$(step) "race detector: up to 15 minutes the first time" \
+		$(run_tests) race . -race -short -timeout 20m $(concurrent_packages)
+
+## test-integration: run the control plane, browser and scheduler conformance tests
 .PHONY: test-integration
 test-integration: check-tiers control-plane programs bin/chromium
-	@$(step) "integration tests, two packages at a time: up to 20 minutes" \
-		go test -count=1 -p 2 -timeout 40m $(call packages,$(integration_dirs))
-	@$(step) "scheduler conformance, fluxlike and pgop: up to 10 minutes the first time" \
-		xargs -P 2 -I {} env GOGC=400 go -C {} test -count=1 -timeout 20m ./... < <(printf '%s\n' $(integration_modules))
+	@failed=0; \
+	$(step) "scheduler conformance: up to 3 minutes" \
+		$(run_tests) conformance $(conformance_module) -count=1 -timeout 20m ./... || failed=1; \
+	$(step) "control plane and browser tests: up to 25 minutes" \
+		$(run_tests) integration . -count=1 -p $(jobs) -timeout 30m $(integration_packages) || failed=1; \
+	exit $$failed
+
+## test-tools: test the test framework, the stand-in operators, the demo and the release tool
+.PHONY: test-tools
+test-tools: check-tiers control-plane programs
+	@failed=0; \
+	AFFINITYCLASS_TEST_SIZE=long $(run_tests) tools . -count=1 -timeout 30m $(call packages,$(tool_dirs)) || failed=1; \
+	for module in $(tool_modules); do \
+		$(run_tests) $${module##*/} $$module -count=1 -timeout 20m ./... || failed=1; \
+	done; \
+	test/tools/deadcode.sh --test-support || failed=1; \
+	exit $$failed
 
 ## test-oldest: run the install and smoke tests on the oldest supported Kubernetes (prebuilt)
 .PHONY: test-oldest
 test-oldest: oldest-kubernetes programs bin/kwok-stages bin/fluxlike bin/helm bin/pgop
 	@AFFINITYCLASS_KUBERNETES_DIR=$(bin)/oldest $(step) "install and smoke tests on Kubernetes 1.$(oldest_minor): up to 10 minutes" \
-		go test -count=1 -p 2 -timeout 20m ./test/integration/installation/install ./test/quick/smoke
+		$(run_tests) oldest . -count=1 -p 2 -timeout 20m ./test/integration/installation/{install,smoke}
 
 .PHONY: oldest-kubernetes
 oldest-kubernetes:
@@ -136,17 +160,27 @@ oldest-kubernetes:
 test-nodes: $(kubernetes) bin/helm bin/release
 	@USE_KUBECONFIG='$(USE_KUBECONFIG)' test/nodes/run.sh '$(or $(FROM),f84eb808)' '$(if $(filter file,$(origin REPOSITORY)),,$(REPOSITORY))'
 
-## test-long: run the random and load tests at full size, then soak, cert-manager and fuzz tests (hours)
-.PHONY: test-long
-test-long: check-tiers control-plane programs bin/chromium bin/certmanager
-	failed=0; \
-	AFFINITYCLASS_TEST_SIZE=long go test -count=1 -p 1 -v -timeout 12h ./... || failed=1; \
-	AFFINITYCLASS_TEST_SIZE=long go -C test/integration/prediction/conformance test -count=1 -v -timeout 2h ./... || failed=1; \
-	go test -race -short -timeout 1h $(unit_packages) || failed=1; \
-	$(run_soak) || failed=1; \
-	$(run_certmanager) || failed=1; \
-	test/tools/fuzz.sh || failed=1; \
+## test-large: run the tests at full size and with new seeds (hours); DIRS selects directories
+.PHONY: test-large
+DIRS ?= affinityclass cmd config lineage webhook test/quick test/integration
+test-large: export AFFINITYCLASS_TEST_SIZE = long
+test-large: export GOTESTSUM_FORMAT = standard-verbose
+test-large: large_packages = $(call packages,$(call main_dirs,$(DIRS)))
+test-large: large_unit_packages = $(filter $(unit_packages),$(large_packages))
+test-large: check-tiers control-plane programs bin/chromium
+	$(foreach dir,$(DIRS),$(if $(call dirs,$(dir)),,$(error DIRS: found no tests in "$(dir)"; write it like test/integration/cli)))
+	@failed=0; \
+	$(if $(large_packages),$(run_tests) large . -count=1 -p 1 -timeout 12h $(large_packages) || failed=1;) \
+	for module in $(call modules,$(DIRS)); do \
+		$(run_tests) large-$${module##*/} $$module -count=1 -timeout 2h ./... || failed=1; \
+	done; \
+	$(if $(large_unit_packages),AFFINITYCLASS_TEST_SIZE= $(run_tests) large-race . -race -short -timeout 1h $(large_unit_packages) || failed=1;) \
 	exit $$failed
+
+## test-long: run test-large, test-tools, soak, e2e-certmanager and fuzz (hours)
+.PHONY: test-long
+test-long:
+	@$(MAKE) --no-print-directory --keep-going test-large test-tools soak e2e-certmanager fuzz
 
 ## check-tiers: fail if a test package belongs to no test tier
 .PHONY: check-tiers
@@ -159,9 +193,8 @@ check-tiers:
 
 ## soak: run two replicas under load, faults and policy changes for SOAK (default 20m)
 .PHONY: soak
-run_soak = AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/integration/availability/fault
 soak: control-plane programs
-	$(run_soak)
+	AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/integration/availability/fault
 
 ## test-upgrade: upgrade from release FROM (default: the previous tag) to this commit, then roll back
 .PHONY: test-upgrade
@@ -180,9 +213,8 @@ selfscore: control-plane programs
 
 ## e2e-certmanager: test the chart with the real cert-manager controllers
 .PHONY: e2e-certmanager
-run_certmanager = go -C test/long/certmanager test -count=1 -timeout 20m -v ./...
 e2e-certmanager: control-plane programs bin/certmanager
-	@$(step) "issue, inject and renew certificates: up to 5 minutes the first time" $(run_certmanager)
+	@$(step) "issue, inject and renew certificates: up to 5 minutes the first time" go -C test/long/certmanager test -count=1 -timeout 20m -v ./...
 
 ## bench: run the benchmarks of docs/performance.md
 .PHONY: bench
@@ -246,6 +278,10 @@ programs:
 	@mkdir -p bin
 	@$(step) "affinity-webhook and affinityctl: up to 5 minutes the first time" \
 		go build -buildvcs=false -o bin/ ./cmd/...
+
+.PHONY: bin/affinityctl
+bin/affinityctl:
+	@$(step) "affinityctl: up to 10 minutes the first time" go build -buildvcs=false -o bin/ ./cmd/affinityctl
 
 # Control plane binaries in KUBEBUILDER_ASSETS or on the PATH are reused if their version
 # matches. The others are built.

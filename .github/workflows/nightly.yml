@@ -21,16 +21,36 @@ jobs:
         with:
           name: inputs
           path: "**/testdata/fuzz/**"
-  new-seeds:
+  tests:
+    name: ${{ matrix.command }}
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        # test-large is split, because a job may take at most six hours.
+        command:
+          - make test-large DIRS='affinityclass cmd config lineage webhook test/quick'
+          - make test-large DIRS=test/integration/admission
+          - make test-large DIRS=test/integration/availability
+          - make test-large DIRS='test/integration/cli test/integration/delivery test/integration/installation'
+          - make test-large DIRS=test/integration/prediction
+          - make test-tools
+          - make test-upgrade FROM=6d6df521
+          - make e2e-certmanager
+          - make soak
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # test-upgrade builds the previous release
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26.x"
           check-latest: true # the newest patch release; go.mod only sets the minimum
-      - run: AFFINITYCLASS_TEST_SEED=new make test test-integration
+          cache-dependency-path: "**/go.sum"
+      # Ubuntu denies ordinary users the user namespaces that Chromium's sandbox needs.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: ${{ matrix.command }}
   oldest-kubernetes:
     runs-on: ubuntu-latest
     timeout-minutes: 60

@@ -19,4 +19,6 @@ jobs:
           go-version: "1.26.x"
           check-latest: true # the newest patch release; go.mod only sets the minimum
           cache-dependency-path: "**/go.sum"
+      # Ubuntu denies ordinary users the user namespaces that Chromium's sandbox needs.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run

@@ -12,7 +12,7 @@ build() {
 	if [ ! -x "$root/bin/$3" ]; then
 		say "building $3 (the first build takes about $4 on two cores)"
 	fi
-	(cd "$tools/$1" && go build -o "$root/bin/$3" "$2")
+	(cd "$tools/$1" && go build -buildvcs=false -o "$root/bin/$3" "$2")
 }
 
 build_controller_gen() {
@@ -25,6 +25,10 @@ build_actionlint() {
 
 build_deadcode() {
 	build deadcode golang.org/x/tools/cmd/deadcode deadcode "10 s"
+}
+
+build_gotestsum() {
+	build gotestsum gotest.tools/gotestsum gotestsum "10 s"
 }
 
 build_golangci_lint() {

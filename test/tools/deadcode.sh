@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Fails if the project has unreachable functions. Product code must be reachable from a
 # program or from the exported API of a public package, which includes deprecated
-# forwarders; a call from a test does not count. Test support must be reachable from a test.
+# forwarders; a call from a test does not count.
+#
+# With --test-support, it checks instead that the test support is reachable from a test.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -47,10 +49,12 @@ self_test() (
 )
 
 build_deadcode
-self_test
-[ "${1:-}" != --self-test-only ] || exit 0
-
 cd "$root"
-dead=$(find_dead_product_code)
-dead_in_tests=$(bin/deadcode -test ./... | { grep -E '^test/|/clitest/|_test\.go:' || true; })
-[ -z "$dead$dead_in_tests" ] || { printf '%s\n' "$dead" "$dead_in_tests"; exit 1; }
+if [ "${1:-}" = --test-support ]; then
+	dead=$(bin/deadcode -test ./... | { grep -E '^test/|/clitest/|_test\.go:' || true; })
+else
+	self_test
+	[ "${1:-}" != --self-test-only ] || exit 0
+	dead=$(find_dead_product_code)
+fi
+[ -z "$dead" ] || { printf '%s\n' "$dead"; exit 1; }

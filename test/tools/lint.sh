@@ -72,14 +72,14 @@ check_rules() (
 	fi
 )
 
-# lint_modules runs only the linters that need no type information outside the main module:
-# test/cluster depends on all of Kubernetes, whose analysis takes many minutes and 8 GB.
+# lint_modules runs all linters on the main module and our tools. The other modules get only the
+# linters that need no type information, because their dependencies are large: the analysis of all of
+# Kubernetes takes many minutes and 8 GB.
 lint_modules() {
 	local dir flags status=0
 	for dir in $(modules); do
 		case $dir in
-		./test/tools/*) continue ;;
-		.) flags= ;;
+		. | ./test/tools/*) flags= ;;
 		*) flags=--fast-only ;;
 		esac
 		[ -n "$(go -C "$root/$dir" list ./... 2>/dev/null)" ] || continue

@@ -8,10 +8,12 @@ failed=0
 # check DESCRIPTION COMMAND... runs the command and counts a failure.
 check() {
 	say "verify: $1"
+	local started=$SECONDS
 	if ! "${@:2}"; then
 		say "FAILED: $1"
 		failed=$((failed + 1))
 	fi
+	echo "    took $((SECONDS - started)) s"
 }
 
 check_format() {
@@ -29,13 +31,11 @@ check_tidy() {
 }
 
 # check_generated runs the generators in a copy of the tree and compares the results.
-# The copy shares bin/, so no tool is built twice.
 check_generated() {
 	local copy status=0
 	copy=$(mktemp -d)
-	(cd "$root" && tar -c --exclude=./bin --exclude=./.git --exclude=./.demo .) | tar -x -C "$copy"
-	mkdir -p "$root/bin" && ln -s "$root/bin" "$copy/bin"
-	"$copy/test/tools/generate.sh" || status=1
+	(cd "$root" && tar -c --exclude=./bin --exclude=./dist --exclude=./.git --exclude=./.demo .) | tar -x -C "$copy"
+	"$tools/generate.sh" "$copy" || status=1
 	local folder
 	for folder in affinityclass config charts docs test/cluster/crd; do
 		diff -r -u "$root/$folder" "$copy/$folder" || status=1
@@ -67,25 +67,6 @@ check_chart() {
 	fi
 }
 
-# The image contains only the server binary, so it cannot use a dynamic loader.
-check_static_binary() {
-	local program status=0
-	program=$(mktemp)
-	(cd "$root" && GOOS=linux CGO_ENABLED=0 go build -buildvcs=false -ldflags='-s -w' -o "$program" ./cmd/affinity-webhook) || status=1
-	if [ $status -eq 0 ] && ! LC_ALL=C readelf -d "$program" | grep -q 'no dynamic section'; then
-		readelf -d "$program"
-		status=1
-	fi
-	rm -f "$program"
-	return $status
-}
-
-# No test tier builds these, so they could otherwise stop compiling unnoticed.
-compile_manual_tests() {
-	go -C "$root/test/long/certmanager" test -c -o /dev/null ./e2e &&
-		go -C "$tools/kubeconform" build -buildvcs=false -o /dev/null .
-}
-
 # shellcheck and pyflakes are disabled so that the result does not depend on whether
 # they are installed.
 check_workflows() {
@@ -95,13 +76,11 @@ check_workflows() {
 check "Go files are formatted" check_format
 check "GitHub workflows are valid" check_workflows
 check "every go.mod is tidy" check_tidy
-check "no function is unreachable" "$tools/deadcode.sh"
+check "the modules share one build of the Kubernetes libraries" "$tools/module-versions.sh"
+check "no function of the product is unreachable" "$tools/deadcode.sh"
 check "the public interface is compatible with earlier releases" go -C "$root" run ./test/quick/compat
 check "generated files are up to date" check_generated
 check "charts lint, render and pass their tests" check_charts
-check "the server binary is statically linked" check_static_binary
-check "releases are reproducible and the image starts" go -C "$tools/release" test -count=1 ./...
-check "manually run tests and benchmarks compile" compile_manual_tests
 check "golangci-lint passes" "$tools/lint.sh"
 
 say "verify: $failed check(s) failed"
