@@ -9,12 +9,6 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-const (
-	inDC1      = "nodeSelector: {zone: dc1}"
-	inDC2      = "nodeSelector: {zone: dc2}"
-	defaultDC1 = "affinity.cozystack.io/default-class: dc1"
-)
-
 func shop(metadata string) string {
 	return "{apiVersion: v1, kind: Namespace, metadata: {name: shop, " + metadata + "}}"
 }

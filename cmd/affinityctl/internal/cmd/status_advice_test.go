@@ -17,8 +17,6 @@ import (
 // Package test/integration/cli/advice follows the fixes on a control plane. These tests cover the advice that must not
 // be given, and how findings are grouped.
 
-const defaultDC1 = "affinity.cozystack.io/default-class: dc1"
-
 func checkNamed(t *testing.T, world, name string) status.Check {
 	t.Helper()
 	report, _ := run(t, "---\n"+world, "--snapshot", "-")
