@@ -97,17 +97,19 @@ func (w *scenario) compareWhyFile(t *testing.T, s *server, all []*evaluation, ta
 }
 
 // compareWhyStored runs why on the stored objects by name. Each object takes a process, so an ordinary
-// run takes only the first case of each topic and outcome. compareWhyFile covers all cases.
+// run takes only the first case of each topic and outcome, unless the scenario has a fault.
+// compareWhyFile covers all cases.
 func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, tally *tally) {
 	var wait sync.WaitGroup
+	compareEvery := draws.Long() || w.fault != nil
 	compared := map[string]bool{}
 	for _, a := range w.cases {
 		group := slices.DeleteFunc(slices.Clone(all), func(j *evaluation) bool { return j.testCase != a })
-		category := a.about
+		category := fmt.Sprintf("%s, --creator %t", a.about, a.passCreator)
 		for _, j := range group {
 			category += ", " + j.server.short()
 		}
-		if !a.producesPods() || compared[category] && !draws.Long() {
+		if !a.producesPods() || compared[category] && !compareEvery {
 			continue
 		}
 		compared[category] = true
