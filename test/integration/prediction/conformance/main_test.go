@@ -38,7 +38,7 @@ func size(family string) int {
 	case *cases > 0:
 		return *cases
 	case !draws.Long():
-		return 500
+		return 2_000
 	case family == mixed:
 		return 100_000
 	case family == storage || family == devices:

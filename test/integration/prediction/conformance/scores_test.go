@@ -91,7 +91,7 @@ func scoreCases() int {
 	case draws.Long():
 		return 100_000
 	default:
-		return 1_000
+		return 3_000
 	}
 }
 
