@@ -59,6 +59,7 @@ func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error
 	}
 	s.diagnosis.addUnlistedReleases(ctx)
 	s.addDeniedOwners()
+	s.addDeniedPods()
 	s.conclude()
 	return s.Scan, ctx.Err()
 }

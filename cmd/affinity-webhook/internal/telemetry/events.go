@@ -21,11 +21,14 @@ import (
 // The client-go broadcaster aggregates equal Events and limits them per object (a burst of 25, then
 // one every five minutes). It drops Events rather than delay a review.
 type Events struct {
-	// General records all Events except those about the conditions of AffinityClasses.
+	// General records the Events that have no recorder of their own.
 	General record.EventRecorder
 	// Classes records Events about the conditions of AffinityClasses.
 	Classes record.EventRecorder
 
+	// ownerless records the denials of Pods that have no owner. It has its own queue, so that a flood of
+	// them does not displace other Events.
+	ownerless       record.EventRecorder
 	reportedWeights *lru.Cache[weightsKey, struct{}]
 }
 
@@ -43,7 +46,15 @@ const (
 const (
 	component         = "affinity-webhook"
 	releaseAPIVersion = "helm.toolkit.fluxcd.io/v2"
+	maxMessageBytes   = 1024 // the limit of events.k8s.io/v1
 )
+
+// ownerlessOptions limit the rate for each namespace: a burst of 25, then one Event a minute. A limit for each
+// object would have no effect, because every attempt can use a new name and a denied Pod takes no quota.
+var ownerlessOptions = record.CorrelatorOptions{
+	LRUCacheSize: maxCachedEvents, BurstSize: 25, QPS: 1.0 / 60,
+	SpamKeyFunc: func(event *corev1.Event) string { return event.InvolvedObject.Namespace },
+}
 
 // NewEvents starts the Event broadcasters; stop shuts them down. scheme must know the types of the
 // objects that are passed to the General and Classes recorders.
@@ -57,18 +68,31 @@ func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func
 		return Events{}, nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	newRecorder := func(cacheSize int) record.EventRecorder {
-		broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: cacheSize}))
+	newRecorder := func(options record.CorrelatorOptions) record.EventRecorder {
+		broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(options))
 		broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: client.CoreV1().Events("")})
 		return broadcaster.NewRecorder(scheme, corev1.EventSource{Component: component})
 	}
-	return Events{newRecorder(maxCachedEvents), newRecorder(maxCachedClassEvents), reported}, stop, nil
+	return Events{
+		General:         newRecorder(record.CorrelatorOptions{LRUCacheSize: maxCachedEvents}),
+		Classes:         newRecorder(record.CorrelatorOptions{LRUCacheSize: maxCachedClassEvents}),
+		ownerless:       newRecorder(ownerlessOptions),
+		reportedWeights: reported,
+	}, stop, nil
 }
 
-// Record records the verdict on the HelmRelease and on the Pod's top owner. It does not block.
+// Record records the verdict on the HelmRelease and on the Pod's top owner. If a denied Pod has
+// neither, the Event names the Pod, although that was never stored. It does not block.
 func (e Events) Record(v *review.Verdict) {
-	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
+	owner, subject := v.Facts.Top, v.Facts.Subject
+	// A missing owner is usually one that was just deleted, so its Pod is no longer wanted.
+	isDeniedPod := subject.Kind == "Pod" && v.Kind == review.Denied && v.Reason != review.OwnerBroken
+	switch {
+	case owner != nil && owner.Object.Namespace == subject.Namespace:
 		e.warn(owner, string(v.Reason), v.EventMessage())
+	case isDeniedPod && v.Facts.Release == nil:
+		pod := &corev1.ObjectReference{APIVersion: "v1", Kind: subject.Kind, Namespace: subject.Namespace, Name: subject.Name}
+		e.ownerless.Event(pod, corev1.EventTypeWarning, string(v.Reason), bounded.Shorten(v.EventMessage(), maxMessageBytes))
 	}
 	if release := v.Facts.Release; release != nil {
 		e.warn(&review.Owner{APIVersion: releaseAPIVersion, Object: release}, string(v.Reason), v.EventMessage())
@@ -98,7 +122,6 @@ func (e Events) RecordWeights(v *review.Verdict) {
 }
 
 func (e Events) warn(target *review.Owner, reason, message string) {
-	const maxMessageBytes = 1024 // the limit of events.k8s.io/v1
 	e.General.Event(&corev1.ObjectReference{
 		APIVersion: target.APIVersion, Kind: target.Object.Kind,
 		Namespace: target.Object.Namespace, Name: target.Object.Name, UID: target.Object.UID,

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/tools/record"
 
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -81,5 +83,48 @@ func TestEvents_TruncatesAtRuneBoundary(t *testing.T) {
 	})
 	if len(lastMessage) > 1024 || !utf8.ValidString(lastMessage) {
 		t.Errorf("%d bytes, ending in %q", len(lastMessage), lastMessage[len(lastMessage)-4:])
+	}
+}
+
+func TestEvents_RecordsDeniedPodWithoutOwner(t *testing.T) {
+	node := &review.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Node"}, Name: "n1"}}
+	for _, tt := range []struct {
+		name  string
+		kind  review.Kind
+		facts review.Facts
+		want  string
+	}{
+		{"no owner", review.Denied, review.Facts{}, "Pod helper ClassReserved"},
+		{"a cluster-scoped owner", review.Denied, review.Facts{Top: node}, "Pod helper ClassReserved"},
+		{"an owner", review.Denied, review.Facts{Top: &review.Owner{Object: objectInShop("Job", "a")}}, ""},
+		{"a release", review.Denied, review.Facts{Release: objectInShop("HelmRelease", "a")}, ""},
+		{"a failed read", review.Unknown, review.Facts{}, ""},
+	} {
+		var targets []string
+		e := Events{General: fakeRecorder{new([]string), new(string)}, ownerless: fakeRecorder{&targets, new(string)}}
+		tt.facts.Subject = review.Subject{Kind: "Pod", Namespace: "shop", Name: "helper"}
+		e.Record(&review.Verdict{Kind: tt.kind, Reason: review.ClassReserved, Message: "denied", Facts: tt.facts})
+		if got := strings.Join(targets, ","); got != tt.want {
+			t.Errorf("%s: got the Events %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestEvents_LimitsOwnerlessPodsByNamespace(t *testing.T) {
+	correlator := record.NewEventCorrelatorWithOptions(ownerlessOptions)
+	for _, namespace := range []string{"shop", "other"} {
+		written := 0
+		for i := range 1000 {
+			result, err := correlator.EventCorrelate(&corev1.Event{InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: namespace, Name: fmt.Sprint("helper-", i)}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !result.Skip {
+				written++
+			}
+		}
+		if written != 25 {
+			t.Errorf("namespace %s: %d Events for 1000 names, want 25", namespace, written)
+		}
 	}
 }

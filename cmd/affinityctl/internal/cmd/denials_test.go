@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
@@ -71,6 +72,22 @@ func TestDenials_VerdictAndState(t *testing.T) {
 		message := fmt.Sprint(e.prefix, i)
 		if got := [3]string{inCluster[message], inSnapshot[message], whenForbidden[message]}; got != [3]string{e.inCluster, e.inSnapshot, e.whenForbidden} {
 			t.Errorf("%+v: got %q", e, got)
+		}
+	}
+}
+
+func TestStatus_NotesDeniedPodsWithoutOwner(t *testing.T) {
+	t.Parallel()
+	denial := func(pod string, age time.Duration) string {
+		return clitest.Object("v1", "Event", pod, "", fmt.Sprintf("type: Warning, source: {component: affinity-webhook}, reason: ClassReserved, message: denied, "+
+			"involvedObject: {apiVersion: v1, kind: Pod, name: %s}, lastTimestamp: '%s'", pod, time.Now().Add(-age).UTC().Format(time.RFC3339)))
+	}
+	for _, labels := range []string{"", clitest.Denying} {
+		cluster := apiserver.New(t, clitest.TwoZones(labels, "", denial("helper", time.Minute), denial("forgotten", time.Hour),
+			denial("corrected", time.Minute), clitest.Object("v1", "Pod", "corrected", "", "spec: {nodeName: n1}")))
+		_, out, errs := clitest.Invoke(t, "", "status", "-n", "shop", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if !strings.Contains(out, "Note: Pod shop/helper") || strings.Contains(out, "forgotten") || strings.Contains(out, "corrected") {
+			t.Errorf("labels %q: want a note about only the Pod helper in\n%s%s", labels, out, errs)
 		}
 	}
 }
