@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"k8s.io/client-go/rest"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -65,14 +67,26 @@ func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, pr
 
 // Report scans the objects that a Scanner holds of a namespace, or of all namespaces if it is empty.
 func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) (*Report, error) {
-	scanner.Adopting, scanner.RequireClassNodes = a.Adopting, a.RequireClassNodes
-	scanner.listed = nil
-	scanner.ListedIn(namespace)
-	scanner.Only(namespace)
-	found, err := scanner.Scan(ctx, a.evaluator)
+	found, err := a.scan(ctx, scanner, namespace)
 	if err != nil {
 		return nil, err
 	}
+	return a.reportOn(found, scanner.Releases(), namespace), nil
+}
+
+// scan scans the objects and releases of the namespaces. A single "" selects all namespaces.
+func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string) (*Scan, error) {
+	scanner.Adopting, scanner.RequireClassNodes = a.Adopting, a.RequireClassNodes
+	scanner.listed = nil
+	for _, namespace := range namespaces {
+		scanner.ListedIn(namespace)
+	}
+	scanner.only = slices.Sorted(slices.Values(scanner.listed))
+	return scanner.Scan(ctx, a.evaluator)
+}
+
+// reportOn turns the scan of a namespace, or of all namespaces, into a Report.
+func (a *Audit) reportOn(found *Scan, releases []*lineage.Object, namespace string) *Report {
 	refused, outdated := map[*WorkloadRecord]bool{}, 0 // workloads that have a Pod that is not admitted
 	for _, st := range found.Standings {
 		if st.isPod() {
@@ -84,18 +98,20 @@ func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) 
 		}
 	}
 	for at := range found.all {
-		if st := &found.all[at]; !st.isPod() && a.needsEntry(st, refused[st.Workload]) {
+		st := &found.all[at]
+		isReported := namespace == "" || st.Object.Namespace == namespace
+		if isReported && !st.isPod() && a.needsEntry(st, refused[st.Workload]) {
 			a.addWorkload(st)
 		}
 	}
 	for _, u := range found.unread {
 		a.NoteUnread(u.namespace, u.err.Error())
 	}
-	a.addReleases(scanner, namespace)
+	a.addReleases(releases, namespace)
 	if outdated > 0 {
 		a.Note(fmt.Sprintf("%d Pods were created from an older template; their replacements will satisfy their class", outdated))
 	}
-	return a.buildReport(found, namespace), nil
+	return a.buildReport(found, namespace)
 }
 
 // addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns its verdict.

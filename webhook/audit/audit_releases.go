@@ -26,7 +26,7 @@ var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind:
 
 // addReleases adds the notes about unread kinds, exemptions and unknown modes, and the releases
 // that name a class but have not received it.
-func (a *Audit) addReleases(scanner *Scanner, namespace string) {
+func (a *Audit) addReleases(releases []*lineage.Object, namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
 	}
@@ -39,7 +39,7 @@ func (a *Audit) addReleases(scanner *Scanner, namespace string) {
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
 	}
-	for _, release := range scanner.Releases() {
+	for _, release := range releases {
 		if !policy.Underived(release) || !a.evaluator.isGoverned(release.Namespace, a.Adopting) {
 			continue
 		}

@@ -70,11 +70,23 @@ func (s *scan) restartWorkloads(ctx context.Context) {
 		}
 		plans, restarts = append(plans, plan), append(restarts, restart)
 	}
+	own := len(plans)
+	if s.scanner.Adopting && own > 0 {
+		otherPlans, otherRestarts := s.planMovesElsewhere(ctx)
+		plans, restarts = append(plans, otherPlans...), append(restarts, otherRestarts...)
+	}
 	results := s.simulate(ctx, restarts...)
 	s.checkWithoutOptional(ctx, plans, restarts, results)
-	for i, result := range results {
+	displaced := s.findDisplaced(plans[own:], results[own:])
+	for i, result := range results[:own] {
+		if slices.ContainsFunc(result.Rivals, func(rival int) bool { return rival >= own }) {
+			result.Exceeds = false // the other namespace may never restart, so an admin can accept the risk
+		}
 		if plan := plans[i]; !plan.bystander || result.Displaced {
 			s.recordResult(ctx, plan, &result, plans)
+		}
+		if result.Reasons == nil {
+			s.addDisplacing(plans[i], displaced)
 		}
 	}
 }

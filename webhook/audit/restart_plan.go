@@ -43,7 +43,7 @@ type restartPlan struct {
 	// follows is true if it restarts only because its Pod affinity selects a workload that moves, and
 	// bystander if it does only because its namespace is restarted as a whole.
 	follows, bystander bool
-	// optional is true if its Pods run, and neither a controller nor our advice replaces them.
+	// optional is true if its Pods run, and neither a controller nor the advice of this scan replaces them.
 	optional bool
 }
 

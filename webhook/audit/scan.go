@@ -118,8 +118,21 @@ func (sc *Scanner) newScan(evaluator *Evaluator) *scan {
 
 // run takes the subjects through the pipeline.
 func (s *scan) run(ctx context.Context, subjects []*subject) error {
+	if err := s.buildWorkloads(ctx, subjects); err != nil {
+		return err
+	}
+	s.restartWorkloads(ctx) // step 4
+	for template := range maps.Clone(s.daemonPods) {
+		s.collectDaemonPods(template)
+	}
+	s.diagnose(ctx)
+	return ctx.Err()
+}
+
+// buildWorkloads runs steps 1 to 3, which give each workload its verdicts and its next Pods.
+func (s *scan) buildWorkloads(ctx context.Context, subjects []*subject) error {
 	s.selectSubjects(subjects)
-	s.admitAll(ctx) // steps 1 to 3
+	s.admitAll(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -131,11 +144,6 @@ func (s *scan) run(ctx context.Context, subjects []*subject) error {
 			s.buildDaemonPods(ctx, record)
 		}
 	}
-	s.restartWorkloads(ctx) // step 4
-	for template := range maps.Clone(s.daemonPods) {
-		s.collectDaemonPods(template)
-	}
-	s.diagnose(ctx)
 	return ctx.Err()
 }
 

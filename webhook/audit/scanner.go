@@ -63,7 +63,7 @@ type Scanner struct {
 	placementLoaded bool
 	placementErr    error // the result of LoadPlacement
 
-	only   string   // the namespace whose releases are reported; empty for all
+	only   []string // the namespaces whose releases are reported; empty for all
 	listed []string // the namespaces to scan; empty for all
 
 	unread              []unreadInput
@@ -353,7 +353,12 @@ func (sc *Scanner) isListed(namespace string) bool {
 // Only limits the scan to the releases of a namespace. Unless ListedIn was called, it also limits it
 // to the objects in that namespace and in the target namespaces of those releases. It ignores "".
 func (sc *Scanner) Only(namespace string) {
-	if sc.only = namespace; len(sc.listed) > 0 || namespace == "" {
+	if namespace == "" {
+		sc.only = nil
+		return
+	}
+	sc.only = []string{namespace}
+	if len(sc.listed) > 0 {
 		return
 	}
 	sc.ListedIn(namespace)
@@ -364,10 +369,10 @@ func (sc *Scanner) Only(namespace string) {
 
 // Releases returns the releases to evaluate, sorted by namespace and name.
 func (sc *Scanner) Releases() []*lineage.Object {
-	if sc.only == "" {
+	if len(sc.only) == 0 {
 		return sc.state.Releases().All()
 	}
-	return sc.state.Releases().Releases([]string{sc.only})
+	return sc.state.Releases().Releases(sc.only)
 }
 
 // Note records something that could not be read, which makes the report incomplete.

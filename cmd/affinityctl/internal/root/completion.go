@@ -50,8 +50,6 @@ func registerCompletions(cmd *cobra.Command) error {
 	}
 	switch {
 	case cmd.ValidArgsFunction != nil:
-	case flags != nil && strings.HasSuffix(cmd.Use, " NAMESPACE"):
-		cmd.ValidArgsFunction = flags.CompleteNames(state.Namespace)
 	case flags != nil && cmd.Name() == "workloads":
 		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if strings.Contains(prefix, "/") {

@@ -13,16 +13,21 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// LoadPolicies reads everything that determines verdicts in a namespace, or in all namespaces if it
-// is "". It fails if classes, Namespaces or one of the needed kinds cannot be read, because a
+// LoadPolicies reads everything that determines verdicts in the namespaces; "" stands for all of
+// them. It fails if classes, Namespaces or one of the needed kinds cannot be read, because a
 // partial policy would give wrong verdicts. HelmReleases that may not be listed are fetched one by
 // one later. Without Nodes, the only loss is that Pods outside their class are not found.
-func (s *Source) LoadPolicies(ctx context.Context, cluster *Cluster, namespace string, needed ...schema.GroupKind) (*state.State, error) {
+func (s *Source) LoadPolicies(ctx context.Context, cluster *Cluster, namespaces []string, needed ...schema.GroupKind) (*state.State, error) {
 	l, err := s.newPolicyLoader(ctx, cluster, state.TagsOnly)
 	if err != nil {
 		return nil, err
 	}
-	return l.state, l.loadStrictly(ctx, namespace, needed)
+	for _, namespace := range namespaces {
+		if err := l.loadStrictly(ctx, namespace, needed); err != nil {
+			return nil, err
+		}
+	}
+	return l.state, nil
 }
 
 // policyLoader reads the policy of a cluster into a State, one namespace at a time.

@@ -38,15 +38,15 @@ func (r *ValuesFromResolver) Observe(kind schema.GroupKind, object client.Object
 	}
 }
 
-// Resolve reads the valuesFrom references of the observed releases, and stores the class that
-// admission would find in the State's copy of each release. A reference that cannot be read is
-// recorded as unread in the State.
+// Resolve reads the valuesFrom references of the observed releases in a namespace, or in all if it
+// is "". It stores the class that admission would find in the State's copy of each release. A
+// reference that cannot be read is recorded as unread in the State.
 func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, namespace string) error {
 	options := r.Cluster.ServerOptions()
 	options.Values = r
 	reviewer := review.New(nil, nil, options)
 	for _, release := range r.releases {
-		if !r.needsClass(st, release) {
+		if namespace != "" && release.GetNamespace() != namespace || !r.needsClass(st, release) {
 			continue
 		}
 		text, err := release.MarshalJSON()

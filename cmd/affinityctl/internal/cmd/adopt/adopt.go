@@ -2,126 +2,166 @@ package adopt
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"time"
-
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file runs "affinityctl adopt", which turns on AffinityClass enforcement in a running
-// namespace.
+// This file runs "affinityctl adopt", which turns on AffinityClass enforcement in running
+// namespaces.
 
-// Options select the namespace to adopt.
+// Options say how namespaces are adopted.
 type Options struct {
-	Namespace string
-	Apply     bool          // make the changes; otherwise nothing is written
-	Inject    bool          // also turn on injection; for Undo, turn off only injection
-	Timeout   time.Duration // how long to wait while no release makes progress
+	Apply   bool          // make the changes; otherwise nothing is written
+	Inject  bool          // also turn on injection; for Undo, turn off only injection
+	Timeout time.Duration // how long to wait while no release makes progress
 	// AllowEmptyClass goes on although a class has no nodes, as with a node pool that scales from zero.
 	AllowEmptyClass bool
 	// Force goes on although a restart may fail for lack of room, would preempt Pods, or could not be predicted.
 	Force bool
 }
 
-// Run reports what governing a namespace would change and which mode comes next. With Apply it
-// also advances the mode, one step at a time, until something would be denied.
-func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	namespace := o.Namespace
-	*src.Namespace = namespace
-	found, err := o.assess(ctx, src)
-	for err == nil && o.Apply && (len(found.nextLabels()) > 0 || len(found.Awaited) > 0) {
-		if labels := found.nextLabels(); len(labels) > 0 {
-			err = takeStep(ctx, src, found, labels)
-		}
-		progressing := false
-		if err == nil {
-			progressing, err = o.waitForReleases(ctx, src, namespace)
-		}
-		if err == nil {
-			found, err = o.assess(ctx, src)
-		}
-		if !progressing {
-			break
-		}
-	}
-	if err != nil {
-		return nil, err
-	}
-	return found, nil
-}
-
-// assess evaluates the namespace as if it were in deny mode, and determines the next mode.
-func (o *Options) assess(ctx context.Context, src *source.Source) (*Report, error) {
-	namespace := o.Namespace
-	options := o.auditOptions(policy.Deny)
-	options.RequireClassNodes = !o.AllowEmptyClass
-	report, read, err := auditcmd.Evaluate(ctx, src, options)
-	if err != nil {
-		return nil, err
-	}
+// Run reports what governing the namespaces would change and which mode comes next in each. With Apply it
+// also advances their modes, one step at a time, until something would be denied.
+func Run(ctx context.Context, src *source.Source, o Options, namespaces []string) ([]*Report, error) {
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
 	}
-	object := &corev1.Namespace{}
-	if err := cluster.Reader.Get(ctx, client.ObjectKey{Name: namespace}, object); err != nil {
-		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", namespace, err))
+	progressing := true // false once the wait for releases has timed out
+	for {
+		reports, err := o.assess(ctx, src, cluster, namespaces)
+		if err != nil || !o.Apply {
+			return reports, err
+		}
+		changed := false
+		var awaited []string // namespaces
+		for _, report := range reports {
+			hasStep := len(report.nextLabels()) > 0
+			if hasStep {
+				if err := takeStep(ctx, src, cluster, report); err != nil {
+					return nil, err
+				}
+				changed = true
+			}
+			if progressing && (hasStep || len(report.Awaited) > 0) {
+				awaited = append(awaited, report.Audit.Namespace)
+			}
+		}
+		if len(awaited) > 0 {
+			if progressing, err = o.waitForReleases(ctx, src, cluster, awaited); err != nil {
+				return nil, err
+			}
+		} else if !changed {
+			return reports, nil
+		}
 	}
-	a := &Report{Audit: report, Exempt: exemptionCandidates(report), allowEmptyClass: o.AllowEmptyClass, force: o.Force}
-	if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
-		a.Mode, a.Injecting = settings.Mode, settings.Inject
-		a.Awaited, _ = pendingReleases(read, namespace)
+}
+
+// assess evaluates the namespaces as if they were in deny mode, and determines the next step of each.
+func (o *Options) assess(ctx context.Context, src *source.Source, cluster *source.Cluster, namespaces []string) ([]*Report, error) {
+	options := o.auditOptions(policy.Deny)
+	options.RequireClassNodes = !o.AllowEmptyClass
+	audits, read, err := auditcmd.EvaluateAdoption(ctx, src, options, namespaces)
+	if err != nil {
+		return nil, err
 	}
-	switch steps := []policy.Mode{policy.Audit, policy.Warn, policy.Deny}; {
-	case a.Mode == "":
-		err = o.assessUngoverned(ctx, src, a, read, object)
-	case a.Mode != policy.Deny && !a.blocked():
-		a.Next = steps[slices.Index(steps, a.Mode)+1]
+	reports := make([]*Report, len(namespaces))
+	for i, namespace := range namespaces {
+		object, err := getNamespace(ctx, cluster, namespace) // the State's copy has the assumed inject label
+		if err != nil {
+			return nil, err
+		}
+		a := &Report{Audit: audits[i], Exempt: exemptionCandidates(audits[i]), allowEmptyClass: o.AllowEmptyClass, force: o.Force}
+		reports[i] = a
+		if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
+			a.Mode, a.Injecting = settings.Mode, settings.Inject
+			a.Awaited, _ = pendingReleases(read, namespace)
+			continue
+		}
+		if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
+			return nil, err
+		}
+		a.Ends = audit.ExemptionsOf(read.Policy(), namespace)
 	}
-	if o.Inject && !a.Injecting {
-		// Injection moves Pods in every mode, but rejects none before deny mode.
-		a.InjectNext = a.Next != "" || a.Mode != "" && !a.mayStrandPods() && (a.Mode != policy.Deny || !hasDenials(&report.Summary))
-		a.injectBlocked = !a.InjectNext
+	deniedInAuditMode, err := o.findDeniedInAuditMode(ctx, src, reports)
+	if err != nil {
+		return nil, err
 	}
-	return a, err
+	for _, a := range reports {
+		a.Next = a.nextMode(deniedInAuditMode[a.Audit.Namespace])
+		if o.Inject && !a.Injecting {
+			// Injection moves Pods in every mode, but rejects none before deny mode.
+			a.InjectNext = a.Next != "" || a.Mode != "" && !a.mayStrandPods() && (a.Mode != policy.Deny || !hasDenials(&a.Audit.Summary))
+			a.injectBlocked = !a.InjectNext
+		}
+	}
+	postponeMoves(reports)
+	return reports, nil
 }
 
 func (o *Options) auditOptions(mode policy.Mode) auditcmd.Options {
-	options := auditcmd.Options{Mode: mode, Adopting: true}
+	options := auditcmd.Options{Mode: mode}
 	if o.Inject {
 		options.Inject = new(true)
 	}
 	return options
 }
 
-// assessUngoverned sets audit as the next mode, unless even that would do harm. It would reject a Pod
-// with invalid binary affinity, and Pods elsewhere that rely on an exemption for this namespace's
-// accounts. It also delivers the classes, which strands a Pod whose class has no nodes or
-// cannot reach its volume.
-func (o *Options) assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *state.State, namespace *corev1.Namespace) error {
-	metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Audit))
-	if _, could := src.Rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
-		return fmt.Errorf("namespace %s is never governed: it is excluded by name or labelled cozystack.io/system", namespace.Name)
+// findDeniedInAuditMode returns the ungoverned namespaces in which even audit mode might reject a Pod, such as
+// one with invalid binary affinity.
+func (o *Options) findDeniedInAuditMode(ctx context.Context, src *source.Source, reports []*Report) (map[string]bool, error) {
+	var candidates []string
+	for _, a := range reports {
+		if a.Mode == "" && hasDenials(&a.Audit.Summary) {
+			candidates = append(candidates, a.Audit.Namespace)
+		}
 	}
-	if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
-		return err
+	if len(candidates) == 0 {
+		return nil, nil
 	}
-	report, _, err := auditcmd.Evaluate(ctx, src, o.auditOptions(policy.Audit))
-	if err != nil {
-		return err
+	audits, _, err := auditcmd.EvaluateAdoption(ctx, src, o.auditOptions(policy.Audit), candidates)
+	denied := map[string]bool{}
+	for _, report := range audits {
+		denied[report.Namespace] = hasDenials(&report.Summary)
 	}
-	if a.Ends = audit.ExemptionsOf(read.Policy(), namespace.Name); len(a.Ends) == 0 && !hasDenials(&report.Summary) && !a.mayStrandPods() {
-		a.Next = policy.Audit
+	return denied, err
+}
+
+// nextMode returns the mode that the namespace can take now, or "". Even audit mode can do harm: it ends the
+// exemptions of the namespace's ServiceAccounts, and it delivers the classes, which strands a Pod whose class
+// has no nodes or cannot reach its volume.
+func (a *Report) nextMode(deniedInAuditMode bool) policy.Mode {
+	switch {
+	case a.Mode == "" && len(a.Ends) == 0 && !deniedInAuditMode && !a.mayStrandPods():
+		return policy.Audit
+	case a.Mode == policy.Audit && !a.blocked():
+		return policy.Warn
+	case a.Mode == policy.Warn && !a.blocked():
+		return policy.Deny
 	}
-	return nil
+	return ""
+}
+
+// postponeMoves cancels the steps that move Pods if the Pods of some namespace cannot move. The namespaces were
+// placed together, so the others may rely on the room that those Pods would leave, or take the room that they need.
+func postponeMoves(reports []*Report) {
+	var stuck []string
+	for _, a := range reports {
+		staysUngoverned := a.Mode == "" && a.Next == ""
+		if staysUngoverned || a.injectBlocked || a.mayStrandPods() {
+			stuck = append(stuck, a.Audit.Namespace)
+		}
+	}
+	for _, a := range reports {
+		movesPods := a.Next == policy.Audit || a.InjectNext
+		if movesPods && len(stuck) > 0 {
+			a.BlockedBy, a.injectBlocked = stuck, a.InjectNext
+			a.Next, a.InjectNext = "", false
+		}
+	}
 }

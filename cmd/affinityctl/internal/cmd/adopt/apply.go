@@ -24,17 +24,13 @@ import (
 // This file makes the cluster changes that turn on enforcement in a namespace.
 
 // takeStep sets the labels of the next step, and reports that on standard error.
-func takeStep(ctx context.Context, src *source.Source, step *Report, labels map[string]*string) error {
-	cluster, err := src.Connect()
-	if err != nil {
-		return err
-	}
-	writer, err := client.New(cluster.Config, client.Options{})
+func takeStep(ctx context.Context, src *source.Source, cluster *source.Cluster, step *Report) error {
+	writer, err := client.New(cluster.Config, client.Options{Mapper: cluster.Mapper})
 	if err != nil {
 		return exit.Unavailable(err)
 	}
 	namespace := step.Audit.Namespace
-	if err := setLabels(ctx, writer, namespace, labels); err != nil {
+	if err := setLabels(ctx, writer, namespace, step.nextLabels()); err != nil {
 		return err
 	}
 	if step.InjectNext {
@@ -62,22 +58,18 @@ func setLabels(ctx context.Context, c client.Client, namespace string, labels ma
 
 // waitForReleases waits until every release has its class and has been upgraded with it. It returns
 // false if no release made progress within the timeout.
-func (o *Options) waitForReleases(ctx context.Context, src *source.Source, namespace string) (bool, error) {
-	cluster, err := src.Connect()
-	if err != nil {
-		return false, err
-	}
+func (o *Options) waitForReleases(ctx context.Context, src *source.Source, cluster *source.Cluster, namespaces []string) (bool, error) {
 	line := output.NewProgress(src.Stderr)
 	defer line.End()
 	progressing, firstPoll := true, true
 	var fewestSteps int
 	var lastProgress time.Time
-	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
-		read, err := src.LoadPolicies(ctx, cluster, namespace)
+	err := wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
+		read, err := src.LoadPolicies(ctx, cluster, namespaces)
 		if err != nil {
 			return false, err
 		}
-		names, steps := pendingReleases(read, namespace)
+		names, steps := pendingReleases(read, namespaces...)
 		if firstPoll && steps > 0 {
 			fmt.Fprintf(src.Stderr, "waiting until %d releases have their class and are upgraded with it\n", len(names))
 		}
@@ -94,8 +86,8 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, names
 
 // pendingReleases returns the releases that still have to get their class or be upgraded with it,
 // and the total number of those steps.
-func pendingReleases(read *state.State, namespace string) (names []string, steps int) {
-	for _, release := range read.Releases().Releases([]string{namespace}) {
+func pendingReleases(read *state.State, namespaces ...string) (names []string, steps int) {
+	for _, release := range read.Releases().Releases(namespaces) {
 		r, marks, left := release.Release, policy.OfRelease(release), 0
 		// After a failed upgrade, Pods are still admitted under the previous class, which proves nothing.
 		upgrading := r.ObservedGeneration < r.Generation || !r.Ready && len(marks.Previous) > 0

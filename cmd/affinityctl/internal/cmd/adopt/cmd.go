@@ -1,4 +1,4 @@
-// Package adopt implements "affinityctl adopt", which moves a running namespace to deny mode step by
+// Package adopt implements "affinityctl adopt", which moves running namespaces to deny mode step by
 // step, or undoes that.
 package adopt
 
@@ -7,14 +7,18 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // command holds the parsed flags.
 type command struct {
 	cmdutil.Flags
 	Options
+	selection           selection
 	undo, allNamespaces bool
 }
 
@@ -22,7 +26,7 @@ type command struct {
 func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags(), Options: Options{Timeout: 10 * time.Minute}}
 	cmd := &cobra.Command{
-		Use:   "adopt NAMESPACE",
+		Use:   "adopt NAMESPACE... | -l SELECTOR",
 		Short: "Turn on enforcement in a namespace step by step, or undo it",
 		Long: `Report what governing a namespace would change: which HelmReleases get their class, what
 deny mode would reject, and which mode comes next. The order is audit, warn, deny. In audit
@@ -37,6 +41,10 @@ the Pods of all namespaces. It takes no step if a Pod would then stay Pending or
 another, or if that could not be determined. --force goes on if the class is only full at the
 moment, Pods would be preempted, or the result is unknown.
 
+The simulation includes the Pods that other governed namespaces have yet to move into their
+classes. Several namespaces are placed together: none becomes governed or gets injection while
+the Pods of another cannot move. With several names or -l, -o json prints the reports in "items".
+
 With --inject, Pods are evaluated as they would be after injection, and the first step also
 sets the label affinity.cozystack.io/inject. Running Pods move only when they are recreated.
 
@@ -47,7 +55,7 @@ upgrades the affected releases, which restarts their Pods. It prints the command
 the class from workloads.
 --undo --inject turns off only injection, unless deny mode would then reject Pods.
 Nothing is undone if a recreated Pod would then stay Pending, for example because it needs
-the toleration of its class.
+the toleration of its class. Several namespaces are undone one after another.
 
 Without --apply, nothing is written.
 
@@ -62,25 +70,29 @@ something must be fixed first; 2 for invalid usage; 4 if the cluster could not b
   # Do the same, and have the server add the class to every new Pod
   affinityctl adopt shop --inject --apply
 
+  # Check that the namespaces without a mode fit into their classes together
+  affinityctl adopt -l '!affinity.cozystack.io/enforce' --inject
+
   # Stop governing the namespace and remove the derived values
   affinityctl adopt shop --undo --apply`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case o.allNamespaces:
-				return errors.New("adopt changes one namespace at a time; run affinityctl audit -A to assess all of them")
-			case len(args) == 0 && *o.Source.Namespace != "":
+				return errors.New("name the namespaces to adopt, or select them with -l; run affinityctl audit -A to assess all of them")
+			case o.selection.selector != "" && (len(args) > 0 || *o.Namespace != ""):
+				return errors.New("specify either namespaces or --selector, not both")
+			case o.selection.selector != "" || *o.Namespace != "":
 				return nil
 			}
-			return cmdutil.RequireArgs("the namespace to adopt", cobra.ExactArgs(1))(cmd, args)
+			return cmdutil.RequireArgs("the namespace to adopt", cobra.ArbitraryArgs)(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return o.run(cmd, *o.Source.Namespace)
-			}
-			return o.run(cmd, cmdutil.NameArg(args, "ns", "namespace", "namespaces"))
+		ValidArgsFunction: func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			return o.CompleteNames(state.Namespace)(cmd, nil, prefix)
 		},
+		RunE: o.run,
 	}
 	f := cmd.Flags()
+	f.StringVarP(&o.selection.selector, "selector", "l", "", "adopt the namespaces that match this label selector")
 	f.BoolVar(&o.Apply, "apply", false, "make the changes instead of only reporting them")
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
 	f.BoolVar(&o.Inject, "inject", false, "also turn on injection, which adds the class to new Pods; with --undo, turn off only injection")
@@ -89,22 +101,63 @@ something must be fixed first; 2 for invalid usage; 4 if the cluster could not b
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to adopt, if there is no argument")
-	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "not supported: namespaces are adopted one at a time")
+	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "not supported: name the namespaces, or select them with -l")
 	return cmd
 }
 
-func (o *command) run(cmd *cobra.Command, namespace string) error {
-	o.Namespace = namespace
-	if o.undo {
-		report, err := Undo(cmd.Context(), o.SourceFor(cmd), o.Options)
-		if err != nil {
-			return err
-		}
-		return o.Print(cmd, report, report.Blocking != nil || report.Stranded != nil)
+func (o *command) run(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 && *o.Namespace != "" {
+		args = []string{*o.Namespace}
 	}
-	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
+	for _, arg := range args {
+		o.selection.names = append(o.selection.names, source.TrimKind(arg, "ns", "namespace", "namespaces"))
+	}
+	src := o.SourceFor(cmd)
+	namespaces, err := o.selection.read(cmd.Context(), src)
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, report.failed())
+	if o.undo {
+		return o.runUndo(cmd, src, namespaces)
+	}
+	if namespaces, err = o.selection.withoutExcluded(src, namespaces); err != nil {
+		return err
+	}
+	var names []string
+	for _, namespace := range namespaces {
+		warnIfManaged(src.Stderr, namespace)
+		names = append(names, namespace.Name)
+	}
+	reports, err := Run(cmd.Context(), src, o.Options, names)
+	if err != nil {
+		return err
+	}
+	return printReports(cmd, o, reports)
+}
+
+// runUndo undoes one namespace after another, until one fails with an error.
+func (o *command) runUndo(cmd *cobra.Command, src *source.Source, namespaces []*corev1.Namespace) error {
+	var reports []*UndoReport
+	for _, namespace := range namespaces {
+		warnIfManaged(src.Stderr, namespace)
+		fork := src.Fork() // a source caches its namespace
+		fork.Stderr = src.Stderr
+		report, err := Undo(cmd.Context(), fork, o.Options, namespace)
+		if err != nil {
+			if len(reports) > 0 {
+				_ = printReports(cmd, o, reports) // they show what has changed already; err gives the exit status
+			}
+			return err
+		}
+		reports = append(reports, report)
+	}
+	return printReports(cmd, o, reports)
+}
+
+func printReports[R namespaceReport](cmd *cobra.Command, o *command, reports []R) error {
+	if !o.selection.isList() {
+		return o.Print(cmd, reports[0], reports[0].failed())
+	}
+	list := List[R]{Items: reports}
+	return o.Print(cmd, list, len(list.failedNamespaces()) > 0)
 }

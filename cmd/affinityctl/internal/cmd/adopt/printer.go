@@ -17,10 +17,24 @@ import (
 // maxExemptions limits the exemptions in the text. JSON and YAML are complete.
 const maxExemptions = 3
 
+// Text formats the reports for a terminal, after a line that names the namespaces which need attention.
+func (l List[R]) Text(width int) string {
+	total := output.Plural(len(l.Items), "namespace")
+	summary := "Nothing blocks the " + total + "."
+	if failed := l.failedNamespaces(); len(failed) > 0 {
+		summary = fmt.Sprintf("%d of %s cannot go on: %s", len(failed), total, output.Some(failed, 5))
+	}
+	parts := []string{output.Wrap(summary, width, 2)}
+	for _, report := range l.Items {
+		parts = append(parts, report.Text(width))
+	}
+	return strings.Join(parts, "\n")
+}
+
 // Text formats the report for a terminal.
 func (a *Report) Text(width int) string {
 	var b strings.Builder
-	b.WriteString(auditcmd.Report{Report: a.Audit}.Text(width))
+	b.WriteString(auditcmd.Report{Report: a.Audit}.Details(width))
 	now := "not governed"
 	if a.Mode != "" {
 		now = "in mode " + string(a.Mode)
@@ -60,6 +74,8 @@ func (a *Report) nextStep() string {
 			pairs = append(pairs, key+"="+*labels[key])
 		}
 		return fmt.Sprintf("Next: kubectl label namespace %s %s --overwrite, or this command with --apply", a.Audit.Namespace, strings.Join(pairs, " "))
+	case len(a.BlockedBy) > 0:
+		return "It was placed together with namespaces whose Pods cannot move yet. First fix those, or leave them out: " + output.Some(a.BlockedBy, 5)
 	case summary.Problems[audit.VolumeOutsideClass] > 0:
 		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
 	case summary.Problems[audit.PendingInClass] > 0 && !a.hasEmptyClass():
@@ -97,7 +113,7 @@ func (r *UndoReport) Text(width int) string {
 	case r.Blocking != nil && r.Stranded != nil:
 		return (&UndoReport{Namespace: r.Namespace, Blocking: r.Blocking}).Text(width) + "\n" + (&UndoReport{Namespace: r.Namespace, Stranded: r.Stranded}).Text(width)
 	case r.Blocking != nil:
-		return auditcmd.Report{Report: r.Blocking}.Text(width) + output.Wrap(fmt.Sprintf(
+		return auditcmd.Report{Report: r.Blocking}.Details(width) + output.Wrap(fmt.Sprintf(
 			"Injection stays on in namespace %s: without it, deny mode would reject the Pods listed above. Fix them, or switch to warn mode first.", r.Namespace), width, 2)
 	case r.Stranded != nil && !slices.ContainsFunc(r.Stranded.Changes, isNewlyPending):
 		return impact.Report{ImpactReport: r.Stranded}.Text(width) + output.Wrap(fmt.Sprintf(

@@ -30,6 +30,9 @@ type Report struct {
 	// Injecting is true if injection is on now. InjectNext is true if the next step turns it on.
 	Injecting  bool `json:"injecting,omitempty"`
 	InjectNext bool `json:"injectNext,omitempty"`
+	// BlockedBy lists the namespaces of the same command whose Pods cannot move. They were placed
+	// together with this one, so it takes no step that moves Pods.
+	BlockedBy []string `json:"blockedBy,omitempty"`
 
 	injectBlocked   bool // injection was asked for, but something must be fixed first
 	allowEmptyClass bool
@@ -51,6 +54,30 @@ func (a *Report) nextLabels() map[string]*string {
 // failed reports whether something must be fixed before adoption can go on or count as finished.
 func (a *Report) failed() bool {
 	return len(a.nextLabels()) == 0 && (a.Mode != policy.Deny || a.blocked() || a.injectBlocked)
+}
+
+func (a *Report) namespace() string { return a.Audit.Namespace }
+
+// namespaceReport is a *Report or an *UndoReport.
+type namespaceReport interface {
+	Text(width int) string
+	failed() bool
+	namespace() string
+}
+
+// List is the output for several namespaces or a selector.
+type List[R namespaceReport] struct {
+	Items []R `json:"items"` // sorted by namespace
+}
+
+// failedNamespaces returns the namespaces in which something must be fixed first.
+func (l List[R]) failedNamespaces() (names []string) {
+	for _, report := range l.Items {
+		if report.failed() {
+			names = append(names, report.namespace())
+		}
+	}
+	return names
 }
 
 // UndoReport lists what --undo removes from a namespace.
@@ -75,6 +102,10 @@ type UndoReport struct {
 
 	injectionOnly bool
 }
+
+func (r *UndoReport) failed() bool { return r.Blocking != nil || r.Stranded != nil }
+
+func (r *UndoReport) namespace() string { return r.Namespace }
 
 // UndoneRelease is a HelmRelease that has derived fields.
 type UndoneRelease struct {

@@ -12,7 +12,6 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -48,8 +47,8 @@ const platformWebhook = "mutate-pod-platform.affinity.cozystack.io"
 // Undo reports the fields that the server derived in a namespace. With Apply it removes the
 // namespace's enforce and inject labels, then those fields, and then its annotations. With Inject it only turns off
 // injection. It needs no running server.
-func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, error) {
-	*src.Namespace = o.Namespace
+func Undo(ctx context.Context, src *source.Source, o Options, namespace *corev1.Namespace) (*UndoReport, error) {
+	*src.Namespace = namespace.Name
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
@@ -58,22 +57,15 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	namespace := &corev1.Namespace{}
-	switch err := c.Get(ctx, client.ObjectKey{Name: o.Namespace}, namespace); {
-	case apierrors.IsNotFound(err):
-		return nil, fmt.Errorf("namespace %s not found", o.Namespace)
-	case err != nil:
-		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", o.Namespace, err))
-	}
 	if o.Inject {
 		return o.undoInjection(ctx, src, c, namespace)
 	}
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.EnforceLabel)
-	if _, governed := src.Rules.Scope.ModeOf(o.Namespace, others); governed {
-		return nil, fmt.Errorf("namespace %s is governed through the platform label %s; %s", o.Namespace, src.Rules.Scope.PlatformKey, platformAdvice)
+	if _, governed := src.Rules.Scope.ModeOf(namespace.Name, others); governed {
+		return nil, fmt.Errorf("namespace %s is governed through the platform label %s; %s", namespace.Name, src.Rules.Scope.PlatformKey, platformAdvice)
 	}
-	if err := checkNoWebhookSelects(ctx, c, o.Namespace, others); err != nil {
+	if err := checkNoWebhookSelects(ctx, c, namespace.Name, others); err != nil {
 		return nil, err
 	}
 
@@ -84,13 +76,13 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 		}
 	}
 	labelled := len(removed) > 0
-	report := &UndoReport{Namespace: o.Namespace, RemovesLabel: restored[policy.EnforceLabel] != nil, StopsInjection: restored[policy.InjectLabel] != nil, Applied: o.Apply}
-	if report.Releases, err = planUndo(ctx, c, o.Namespace); err != nil {
+	report := &UndoReport{Namespace: namespace.Name, RemovesLabel: restored[policy.EnforceLabel] != nil, StopsInjection: restored[policy.InjectLabel] != nil, Applied: o.Apply}
+	if report.Releases, err = planUndo(ctx, c, namespace.Name); err != nil {
 		return nil, exit.Unavailable(err)
 	}
 	if labelled {
 		if report.Stranded, err = o.findStranded(ctx, src, namespace, removed); err != nil || report.Stranded != nil {
-			return &UndoReport{Namespace: o.Namespace, Releases: []UndoneRelease{}, Stranded: report.Stranded}, err
+			return &UndoReport{Namespace: namespace.Name, Releases: []UndoneRelease{}, Stranded: report.Stranded}, err
 		}
 	}
 	report.Annotations = removableAnnotations(namespace)
@@ -101,42 +93,42 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 		return report, nil
 	}
 	if labelled {
-		if err := setLabels(ctx, c, o.Namespace, removed); err != nil {
+		if err := setLabels(ctx, c, namespace.Name, removed); err != nil {
 			return nil, err
 		}
 		// Plan again, since a release may have been derived in the meantime.
-		if report.Releases, err = planUndo(ctx, c, o.Namespace); err != nil {
+		if report.Releases, err = planUndo(ctx, c, namespace.Name); err != nil {
 			return nil, exit.Unavailable(err)
 		}
 	}
 	for i, release := range report.Releases {
-		err := undoRelease(ctx, c, client.ObjectKey{Namespace: o.Namespace, Name: release.Name})
+		err := undoRelease(ctx, c, client.ObjectKey{Namespace: namespace.Name, Name: release.Name})
 		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
 			// Without its label the namespace has the platform's mode, which may be stricter.
-			err = errors.Join(err, setLabels(ctx, c, o.Namespace, restored))
+			err = errors.Join(err, setLabels(ctx, c, namespace.Name, restored))
 		}
 		if err != nil {
-			return nil, exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", o.Namespace, release.Name, i, len(report.Releases), err))
+			return nil, exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", namespace.Name, release.Name, i, len(report.Releases), err))
 		}
 	}
-	return report, removeAnnotations(ctx, c, o.Namespace, report.Annotations)
+	return report, removeAnnotations(ctx, c, namespace.Name, report.Annotations)
 }
 
 // undoInjection turns off injection and leaves the namespace governed, unless deny mode would then
 // reject Pods.
 func (o *Options) undoInjection(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*UndoReport, error) {
 	settings, governed := src.Rules.Scope.Read(namespace.Name, namespace.Labels)
-	report := &UndoReport{Namespace: o.Namespace, Releases: []UndoneRelease{}, injectionOnly: true}
+	report := &UndoReport{Namespace: namespace.Name, Releases: []UndoneRelease{}, injectionOnly: true}
 	if !settings.Inject {
 		return report, nil
 	}
 	if governed && settings.Mode == policy.Deny {
-		without, _, err := auditcmd.Evaluate(ctx, src, auditcmd.Options{Mode: policy.Deny, Inject: new(false)})
+		without, err := auditcmd.Run(ctx, src, auditcmd.Options{Mode: policy.Deny, Inject: new(false)})
 		if err != nil {
 			return nil, err
 		}
 		if hasDenials(&without.Summary) {
-			report.Blocking = onlyDenials(without)
+			report.Blocking = onlyDenials(without.Report)
 		}
 	}
 	var value *string
@@ -153,7 +145,7 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 	if report.StopsInjection, report.Applied = true, o.Apply; !o.Apply {
 		return report, nil
 	}
-	return report, setLabels(ctx, c, o.Namespace, labels)
+	return report, setLabels(ctx, c, namespace.Name, labels)
 }
 
 // findStranded compares the scans of a namespace before and after its labels change. It returns the

@@ -26,7 +26,6 @@ import (
 type Options struct {
 	AllNamespaces bool
 	Mode          policy.Mode // evaluate as if every namespace had this mode
-	Adopting      bool        // treat the namespace as governed, whatever its labels
 	Inject        *bool       // evaluate as if injection were on or off in the namespace; nil keeps its setting
 	// RequireClassNodes reports every Pod and workload whose class has no usable node.
 	RequireClassNodes bool
@@ -38,27 +37,50 @@ type Options struct {
 
 // Run evaluates the running Pods and their workloads as if they were created now.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	report, _, err := Evaluate(ctx, src, o)
+	in, err := o.load(ctx, src, false)
+	if err != nil {
+		return nil, err
+	}
+	report, err := o.evaluate(ctx, src, in)
 	if err != nil {
 		return nil, err
 	}
 	return &Report{Report: report}, nil
 }
 
-// Evaluate is like Run, and also returns the state that the Pods were evaluated against.
-func Evaluate(ctx context.Context, src *source.Source, o Options) (*audit.Report, *state.State, error) {
-	in, err := o.load(ctx, src, false)
+// EvaluateAdoption is like Run for namespaces of a cluster that are treated as governed, whatever their labels.
+// It returns a report for each, and the state that the Pods were evaluated against.
+func EvaluateAdoption(ctx context.Context, src *source.Source, o Options, namespaces []string) ([]*audit.Report, *state.State, error) {
+	in, err := src.LoadForAdoption(ctx, o.Mode, namespaces)
 	if err != nil {
 		return nil, nil, err
 	}
-	report, err := o.evaluate(ctx, src, in)
-	return report, in.State(), err
+	present := in.State().Policy()
+	for _, namespace := range namespaces {
+		if err := o.assumeInjection(in.State(), namespace); err != nil {
+			return nil, nil, err
+		}
+	}
+	a := o.newAudit(in, "")
+	a.Adopting = true
+	reports, err := a.ReportEach(ctx, in.Scanner, namespaces)
+	for _, report := range reports {
+		own, _ := present.Namespace(report.Namespace)
+		awaitsInjection := o.Inject != nil && *o.Inject && !own.Inject
+		if own.Mode != "" && !awaitsInjection {
+			continue
+		}
+		for i := range report.Releases {
+			postponeRestarts(&report.Releases[i])
+		}
+	}
+	return reports, in.State(), err
 }
 
 // load reads the snapshot or the cluster. A snapshot has no current namespace, so it is audited as a
 // whole unless -n is set. With keepPods, the documents of a snapshot's Pods are kept.
 func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (*source.Inventory, error) {
-	options := source.InventoryOptions{Mode: o.Mode, Hypothetical: o.Adopting || o.Inject != nil, Keep: func(*lineage.Object) bool { return keepPods }}
+	options := source.InventoryOptions{Mode: o.Mode, Hypothetical: o.Inject != nil, Keep: func(*lineage.Object) bool { return keepPods }}
 	if o.RequireNodes {
 		options.Needed = append(options.Needed, state.Node)
 	}
@@ -92,17 +114,38 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 
 func (o *Options) evaluate(ctx context.Context, src *source.Source, in *source.Inventory) (*audit.Report, error) {
 	namespace := *src.Namespace
-	settings, _ := in.State().Policy().Namespace(namespace)
-	awaitsInjection := o.Inject != nil && *o.Inject && !settings.Inject
-	if object, ok := state.Object[*corev1.Namespace](in.State(), state.Namespace, types.NamespacedName{Name: namespace}); ok && o.Inject != nil {
-		object = object.DeepCopy()
-		metav1.SetMetaDataLabel(&object.ObjectMeta, policy.InjectLabel, strconv.FormatBool(*o.Inject))
-		if err := in.State().Set(state.Namespace, object); err != nil {
-			return nil, err
+	if err := o.assumeInjection(in.State(), namespace); err != nil {
+		return nil, err
+	}
+	report, err := o.newAudit(in, namespace).Report(ctx, in.Scanner, namespace)
+	if err != nil {
+		return nil, err
+	}
+	for i := range report.Releases {
+		release := &report.Releases[i]
+		own, _ := in.State().Policy().Namespace(release.Namespace)
+		if own.Mode == "" && own.Inject {
+			postponeRestarts(release)
 		}
 	}
+	return report, nil
+}
+
+// assumeInjection gives the State's copy of a Namespace the inject label that the options ask for.
+func (o *Options) assumeInjection(st *state.State, namespace string) error {
+	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: namespace})
+	if !found || o.Inject == nil {
+		return nil
+	}
+	object = object.DeepCopy()
+	metav1.SetMetaDataLabel(&object.ObjectMeta, policy.InjectLabel, strconv.FormatBool(*o.Inject))
+	return st.Set(state.Namespace, object)
+}
+
+// newAudit returns an Audit that has notes about the Nodes and Pods that were not read.
+func (o *Options) newAudit(in *source.Inventory, namespace string) *audit.Audit {
 	a := audit.New(in.Evaluator, in.State())
-	a.Adopting, a.RequireClassNodes = o.Adopting, o.RequireClassNodes
+	a.RequireClassNodes = o.RequireClassNodes
 	if missing := in.State().Unread("", state.Node); missing != nil {
 		note := "could not determine which Pods are on a node outside their class: " + missing.Error()
 		if o.UnreadAsResults {
@@ -114,18 +157,7 @@ func (o *Options) evaluate(ctx context.Context, src *source.Source, in *source.I
 	if missing := in.State().Unread("", state.Pod); missing != nil {
 		a.NoteUnread(namespace, "no running Pods were evaluated: "+missing.Error())
 	}
-	report, err := a.Report(ctx, in.Scanner, namespace)
-	if err != nil {
-		return nil, err
-	}
-	for i := range report.Releases {
-		release := &report.Releases[i]
-		own, _ := in.State().Policy().Namespace(release.Namespace)
-		if awaitsInjection || own.Mode == "" && (o.Adopting || own.Inject) {
-			postponeRestarts(release)
-		}
-	}
-	return report, nil
+	return a
 }
 
 // postponeRestarts rewrites the fixes of an entry that assumes settings which its namespace does not have yet.

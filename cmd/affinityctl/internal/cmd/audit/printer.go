@@ -17,6 +17,11 @@ import (
 
 // Text formats the report for a terminal.
 func (r Report) Text(width int) string {
+	return r.Details(width) + output.Wrap(r.scope(), width, 2)
+}
+
+// Details is Text without the line that refers to the flags of the audit command.
+func (r Report) Details(width int) string {
 	var b strings.Builder
 	for i := range r.Releases {
 		printRelease(&b, &r.Releases[i], width)
@@ -35,7 +40,6 @@ func (r Report) Text(width int) string {
 		}
 		b.WriteString(output.Wrap("Other problems: "+strings.Join(counts, ", "), width, 2))
 	}
-	b.WriteString(output.Wrap(r.scope(), width, 2))
 	return b.String()
 }
 

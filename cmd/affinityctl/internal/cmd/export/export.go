@@ -30,7 +30,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	st, err := src.LoadPolicies(ctx, cluster, "", state.HelmRelease)
+	st, err := src.LoadPolicies(ctx, cluster, []string{""}, state.HelmRelease)
 	if err != nil {
 		return nil, err
 	}

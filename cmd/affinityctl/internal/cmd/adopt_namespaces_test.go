@@ -1,0 +1,150 @@
+package cmd_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+)
+
+// servePools serves the objects with the nodes "old" and "new". Each node is a class, and "new" has 10 CPUs.
+func servePools(t *testing.T, objects ...string) *apiserver.Server {
+	t.Helper()
+	for name, cpus := range map[string]int{"old": 100, "new": 10} {
+		const node = "{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {pool: %[1]s}}, status: {allocatable: {cpu: '%d', pods: '99'}}}"
+		objects = append(objects, fmt.Sprintf(node, name, cpus), clitest.Class(name, "nodeSelector: {pool: "+name+"}"))
+	}
+	return apiserver.New(t, strings.Join(objects, "\n---\n"))
+}
+
+// team describes a namespace with a default class, and its StatefulSet db.
+type team struct {
+	name, labels, class, node string
+	replicas, cpus            int
+}
+
+func (n team) manifests() string {
+	containers := fmt.Sprintf("containers: [{name: a, resources: {requests: {cpu: '%d'}}}]", n.cpus)
+	all := []string{
+		fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {%s}, annotations: {%s: %s}}}", n.name, n.labels, policy.DefaultClassAnnotation, n.class),
+		clitest.Object("apps/v1", "StatefulSet", "db", "", fmt.Sprintf("spec: {replicas: %d, template: {spec: {%s}}}, status: {replicas: %[1]d}", n.replicas, containers)),
+	}
+	for i := range n.replicas {
+		all = append(all, clitest.Object("v1", "Pod", fmt.Sprint("db-", i), clitest.OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: "+n.node+", "+containers+"}"))
+	}
+	return strings.NewReplacer("namespace: shop", "namespace: "+n.name, "uid: ", "uid: "+n.name).Replace(strings.Join(all, "\n---\n"))
+}
+
+func TestAdopt_CountsMovesOfOtherNamespaces(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name  string
+		other team
+		code  int
+		want  string
+	}{
+		{"room for both", team{"other", clitest.Injecting, "new", "old", 1, 4}, 0, "Next: "},
+		{"room for one", team{"other", clitest.Injecting, "new", "old", 1, 6}, 1, "StatefulSet other/db"},
+		{"the other rolls out slowly and would lose", team{"other", clitest.Injecting, "new", "old", 9, 1}, 1, "StatefulSet other/db"},
+		{"the other is not governed", team{"other", "affinity.cozystack.io/inject: 'true'", "new", "old", 1, 6}, 0, "Next: "},
+		{"nothing moves the other", team{"other", "affinity.cozystack.io/enforce: warn", "new", "old", 1, 6}, 0, "Next: "},
+		{"the other has yet to leave", team{"other", clitest.Injecting, "old", "new", 1, 6}, 1, "not known to be safe"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			cluster := servePools(t, team{"shop", "", "new", "old", 1, 6}.manifests(), tt.other.manifests())
+			args := []string{"adopt", "shop", "--inject", "--kubeconfig", cluster.Kubeconfig(t, "")}
+			code, out, errs := clitest.Invoke(t, "", args...)
+			if code != tt.code || !strings.Contains(out, tt.want) || strings.Contains(out, "Namespace other") {
+				t.Errorf("exit code %d, want %d and %q in\n%s%s", code, tt.code, tt.want, out, errs)
+			}
+			if code, out, _ := clitest.Invoke(t, "", append(args, "--force")...); code != 0 {
+				t.Errorf("with --force: exit code %d:\n%s", code, out)
+			}
+		})
+	}
+}
+
+func TestAdopt_UnreadWorkloadsOfOtherNamespaces(t *testing.T) {
+	t.Parallel()
+	for labels, want := range map[string]string{"": "Next: ", clitest.Injecting: "other governed namespaces were not read"} {
+		cluster := servePools(t, team{"shop", "", "new", "old", 1, 6}.manifests(), team{"other", labels, "new", "old", 1, 6}.manifests())
+		cluster.Refuse(func(path string) *apierrors.StatusError {
+			if path != "/apis/apps/v1/statefulsets" {
+				return nil
+			}
+			return apierrors.NewForbidden(schema.GroupResource{Group: "apps", Resource: "statefulsets"}, "", errors.New("not in all namespaces"))
+		})
+		code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--inject", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if (code == 0) != (labels == "") || !strings.Contains(out, want) {
+			t.Errorf("labels %q: exit code %d, want %q in\n%s%s", labels, code, want, out, errs)
+		}
+	}
+}
+
+// The stand-in API server rejects writes, so --apply would fail if it took a step.
+func TestAdopt_PlacesNamespacesTogether(t *testing.T) {
+	t.Parallel()
+	kubeconfig := servePools(t,
+		team{"a", "wave: one", "new", "old", 1, 6}.manifests(),
+		team{"b", "wave: two", "new", "old", 1, 6}.manifests(),
+		team{"c", "wave: one", "old", "old", 2, 1}.manifests(),
+		"{apiVersion: v1, kind: Namespace, metadata: {name: system, labels: {wave: one, cozystack.io/system: 'true'}}}",
+	).Kubeconfig(t, "")
+	for _, tt := range []struct {
+		args string
+		code int
+		want []string // the namespace, its Pods, the next mode and the namespaces that block it
+	}{
+		{"ns/c a a", 0, []string{"a 1 audit []", "c 2 audit []"}},
+		{"-l wave=one", 0, []string{"a 1 audit []", "c 2 audit []"}},
+		{"-l wave=two", 0, []string{"b 1 audit []"}},
+		{"-l wave --apply", 1, []string{"a 1  []", "b 1  []", "c 2  [a b]"}},
+	} {
+		var list adopt.List[*adopt.Report]
+		code := clitest.InvokeJSON(t, "", &list, append(strings.Fields("adopt --inject "+tt.args), "--kubeconfig", kubeconfig)...)
+		var got []string
+		for _, r := range list.Items {
+			got = append(got, fmt.Sprintf("%s %d %s %v", r.Audit.Namespace, r.Audit.Summary.Pods, r.Next, r.BlockedBy))
+		}
+		if code != tt.code || !slices.Equal(got, tt.want) {
+			t.Errorf("%s: exit code %d and %q, want %d and %q", tt.args, code, got, tt.code, tt.want)
+		}
+	}
+	for _, args := range []string{"a missing", "a system", "a -l wave", "-n a -l wave", "-l wave=three", "-l cozystack.io/system", "-l (", "-A"} {
+		if code, out, errs := clitest.Invoke(t, "", append(strings.Fields("adopt --apply "+args), "--kubeconfig", kubeconfig)...); code != 2 {
+			t.Errorf("%s: exit code %d, want 2: %s%s", args, code, out, errs)
+		}
+	}
+	if _, out, _ := clitest.Invoke(t, "", "adopt", "a", "--kubeconfig", kubeconfig); out == "" || strings.Contains(out, " -A") {
+		t.Errorf("want a report that does not suggest -A, which adopt rejects:\n%s", out)
+	}
+}
+
+func TestAdopt_WarnsAboutGitOps(t *testing.T) {
+	t.Parallel()
+	for metadata, want := range map[string]string{
+		"labels: {kustomize.toolkit.fluxcd.io/name: apps, kustomize.toolkit.fluxcd.io/namespace: flux}": "Flux Kustomization flux/apps",
+		"labels: {helm.toolkit.fluxcd.io/name: teams, helm.toolkit.fluxcd.io/namespace: flux}":          "Flux HelmRelease flux/teams",
+		"annotations: {argocd.argoproj.io/tracking-id: 'teams:/Namespace:/shop'}":                       "Argo CD application teams",
+		"managedFields: [{manager: argocd-controller, operation: Apply}]":                               "Argo CD",
+		"annotations: {meta.helm.sh/release-name: teams}":                                               "",
+	} {
+		kubeconfig := servePools(t, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, "+metadata+"}}").Kubeconfig(t, "")
+		for _, undo := range []string{"--undo=false", "--undo"} {
+			code, _, errs := clitest.Invoke(t, "", "adopt", "shop", "--inject", undo, "--kubeconfig", kubeconfig)
+			got, _, _ := strings.Cut(strings.TrimPrefix(errs, "warning: "), " manages Namespace shop")
+			if code != 0 || got != want {
+				t.Errorf("%s, %s: exit code %d, want the manager %q in %q", metadata, undo, code, want, errs)
+			}
+		}
+	}
+}

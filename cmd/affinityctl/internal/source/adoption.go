@@ -1,0 +1,104 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// LoadForAdoption reads a cluster for a scan of the namespaces in the given mode. It also reads the workloads of
+// the other namespaces, which may have Pods that are yet to move to the same nodes. If it cannot read those and
+// one of them is governed, the scan reports the result of a restart as unknown.
+func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespaces []string) (*Inventory, error) {
+	open := func() (*Inventory, error) {
+		return s.OpenInventory(ctx, InventoryOptions{Mode: mode, Hypothetical: true}, audit.Options{Running: true})
+	}
+	in, err := open()
+	if err != nil {
+		return nil, err
+	}
+	othersUnread := in.loadAllNamespaces(ctx, namespaces)
+	if othersUnread == nil {
+		return in, nil
+	}
+
+	// Start again, because the State has recorded the failure for all namespaces.
+	if in, err = open(); err != nil {
+		return nil, err
+	}
+	for _, namespace := range namespaces {
+		if err := in.policies.loadStrictly(ctx, namespace, nil); err != nil {
+			return nil, err
+		}
+		if err := in.LoadWorkloads(ctx, namespace); err != nil {
+			return nil, exit.Unavailable(err)
+		}
+	}
+	if in.PodsUnread() {
+		return nil, exit.Unavailable(errors.New(in.Notes()[0]))
+	}
+	in.LoadPlacement = func(ctx context.Context) error {
+		if err := in.loadPlacement(ctx); err != nil {
+			return err
+		}
+		return in.Cluster.Each(ctx, &corev1.NamespaceList{}, func(other client.Object) error {
+			_, governed := s.Rules.Scope.ModeOf(other.GetName(), other.GetLabels())
+			if governed && !slices.Contains(namespaces, other.GetName()) {
+				return fmt.Errorf("the workloads of other governed namespaces were not read: %w", othersUnread)
+			}
+			return nil
+		})
+	}
+	return in, nil
+}
+
+// loadAllNamespaces reads the policy and the workloads of the whole cluster, and fails if a list fails. It
+// resolves valuesFrom only in the adopted namespaces, because the server has done that in the governed ones.
+func (in *Inventory) loadAllNamespaces(ctx context.Context, adopted []string) error {
+	st := in.State()
+	if err := in.Cluster.List(ctx, st, "", state.Namespace); err != nil {
+		return err
+	}
+	if err := in.Cluster.LoadTenancy(ctx, st, ""); err != nil {
+		return err
+	}
+	tenants := st.Options().Tenants.Kind().GroupKind()
+	needed := []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace, tenants, state.HelmRelease, audit.NamespaceAffinity}
+	if err := RequireKinds(st, "", needed...); err != nil {
+		return err
+	}
+	in.policies.valuesFrom.AssumeGoverned = adopted
+	for _, namespace := range adopted {
+		if err := in.policies.valuesFrom.Resolve(ctx, st, namespace); err != nil {
+			return err
+		}
+	}
+	objects := &trackedLists{Objects: trackedPods{in.Cluster.Objects(), st}}
+	err := in.Load(ctx, objects, in.Cluster.Mirror, "")
+	in.allPods = true
+	return cmp.Or(err, UnreadError(st, state.Pod), objects.firstError)
+}
+
+// trackedLists keeps the error of the first list that fails. A Scanner only notes a list that is forbidden.
+type trackedLists struct {
+	audit.Objects
+	firstError error
+}
+
+func (t *trackedLists) List(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*manifest.Document) error) error {
+	err := t.Objects.List(ctx, kind, namespace, visit)
+	t.firstError = cmp.Or(t.firstError, err)
+	return err
+}
