@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -71,6 +72,7 @@ func podRequest(namespace string, object []byte) (*review.Request, error) {
 	}
 	var err error
 	request.Pod, err = Completed(request.Pod)
+	request.Pod.Spec.Host = decoded.IsHostPod(object)
 	request.Stored = request.Pod.Metadata.UID != ""
 	if devices := fixbuilder.Devices(object); len(devices) > 0 {
 		request.Devices = func() []string { return devices }

@@ -36,6 +36,9 @@ type Spec struct {
 	RuntimeClassName          string                            `json:"runtimeClassName,omitempty"`
 	ResourceClaims            []ResourceClaim                   `json:"resourceClaims,omitempty"`
 	SchedulingGroup           *corev1.PodSchedulingGroup        `json:"schedulingGroup,omitempty"`
+	// Host is set for a Pod with hostNetwork. Outside an admission request, it is also set for a Pod with a
+	// hostPath volume.
+	Host bool `json:"hostNetwork,omitzero"`
 	// Claims holds the volumes that may limit the Pod's nodes. It takes the place of Bulk.Volumes.
 	Claims claimVolumes `json:"volumes,omitzero"`
 	Bulk

@@ -73,6 +73,9 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 		return nil, templateError(template.Path, err)
 	}
 	w.addClaimTemplates(object)
+	if owner.GroupKind == DaemonSetKind {
+		w.Pod.Spec.Host = IsHostPod(template.JSON)
+	}
 	w.Devices = fixbuilder.Devices(template.JSON) // read now, so that the request does not keep the JSON
 	if owner.GroupKind == (schema.GroupKind{Group: "batch", Kind: "CronJob"}) {
 		w.Template.JobClass, err = jobTemplateClass(object)

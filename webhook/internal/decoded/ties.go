@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
 )
 
 // ResourceClaim holds the field of a PodResourceClaim that is evaluated.
@@ -39,9 +41,10 @@ func (s *Spec) DomainTie() string {
 	return ""
 }
 
-// SetTies sets the fields that DomainTie reads besides the Pod's constraints, and its claims.
+// SetTies sets the fields that DomainTie reads besides the Pod's constraints, its claims and Host.
 func SetTies(spec *Spec, from *corev1.PodSpec) {
 	spec.Claims, spec.ResourceClaims, spec.SchedulingGroup = claimsOf(from.Volumes), nil, from.SchedulingGroup
+	spec.Host = affinityclass.IsHostPod(from)
 	for _, claim := range from.ResourceClaims {
 		if claim.ResourceClaimName != nil {
 			spec.ResourceClaims = append(spec.ResourceClaims, ResourceClaim{*claim.ResourceClaimName})
