@@ -26,7 +26,7 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 			return review.Verdict{}, errNotPod
 		}
 		reviewRequest := &review.Request{
-			Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
+			Namespace: req.Namespace, Pod: withHostVolumes(req), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
 			Now: req.Object.Metadata.NotBefore(time.Now()), Devices: func() []string { return requestedDevices(req.body) },
 		}
 		_, old := req.objects()

@@ -61,9 +61,19 @@ func (s *Standing) Advice() Advice {
 		if s.subject.request.Stored && !s.Gated && f.Patch != "" && f.Object == s.Object.fixObject() {
 			f.Text += ", and create the Pod again" // its constraints are immutable
 		}
-		advice.Fixes[i] = record.withCommand(f)
+		advice.Fixes[i] = record.withLostNodes(record.withCommand(f))
 	}
 	return advice
+}
+
+// withLostNodes adds to a fix that it takes a running DaemonSet off some nodes. The Pods of other workloads
+// only move.
+func (r *WorkloadRecord) withLostNodes(f fix.Fix) fix.Fix {
+	appliesClass := slices.Contains([]fix.Kind{fix.NameClass, fix.ChooseClass, fix.AddConstraints, fix.RemoveConstraint, fix.Recreate}, f.Kind)
+	if appliesClass && r.Object.key().GroupKind == daemonSetKind && r.hasPodOutside() {
+		f.Text += ", which removes its Pods from the nodes outside the class"
+	}
+	return f
 }
 
 // adviceOn returns the advice for an entry of an audit, which also evaluates namespaces that are not
@@ -74,7 +84,9 @@ func (a *Audit) adviceOn(st *Standing, v *review.Verdict) Advice {
 	}
 	advice := st.Advice()
 	if a.Adopting && st.isPod() && !st.Gated && violatesClass(v.Kind, v.Reason) {
-		advice.Fixes = append(slices.DeleteFunc(slices.Clone(advice.Fixes), func(f fix.Fix) bool { return f.Kind == fix.Exempt }), st.exemption())
+		best := advice.Fixes[:min(len(advice.Fixes), 1)]
+		others := slices.DeleteFunc(slices.Clone(advice.Fixes[len(best):]), func(f fix.Fix) bool { return f.Kind == fix.Exempt })
+		advice.Fixes = slices.Concat(best, others, []fix.Fix{st.exemption()})
 	}
 	return advice
 }

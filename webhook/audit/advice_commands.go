@@ -141,6 +141,9 @@ func (s *Standing) previewFix() fix.Fix {
 // new Pods could too. The first takes it off those nodes and has the reservation enforced. fixes are those of
 // its verdict.
 func (r *WorkloadRecord) intruderFixes(fixes []fix.Fix, enforced bool) []fix.Fix {
+	if fixes[0].Kind == fix.Exempt { // a node agent belongs on those nodes
+		return fixes
+	}
 	first, w := r.withCommand(fixes[0]), r.target()
 	needsNodes := first.Kind == fix.AllowClass || first.Kind == fix.SeparateNamespace
 	switch t := r.template(); {

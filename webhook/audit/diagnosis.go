@@ -62,6 +62,9 @@ const (
 	PodsMissing review.Reason = "PodsMissing"
 	// NotSpread means that running Pods are not spread as their class asks, and that a restart would spread them.
 	NotSpread review.Reason = "NotSpread"
+	// BlocksRecovery means that deny mode makes a workload depend on the server, which may itself need that
+	// workload in order to start.
+	BlocksRecovery review.Reason = "BlocksRecovery"
 )
 
 // Severity says how much attention a finding needs.

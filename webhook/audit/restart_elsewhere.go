@@ -22,7 +22,9 @@ func (s *scan) planMovesElsewhere(ctx context.Context) (plans []*restartPlan, re
 	subjects := slices.DeleteFunc(slices.Clone(s.scanner.subjects), func(each *subject) bool {
 		return s.scanner.isListed(each.object.Namespace) || !s.evaluator.isGoverned(each.object.Namespace, false)
 	})
-	others := s.scanner.newScan(s.evaluator)
+	inOwnModes := *s.evaluator
+	inOwnModes.options.Mode = ""
+	others := s.scanner.newScan(&inOwnModes)
 	others.unlisted = true
 	if others.buildWorkloads(ctx, subjects) != nil {
 		return nil, nil // the context has ended, which fails the scan

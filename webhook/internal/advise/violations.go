@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
@@ -49,9 +48,7 @@ func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.D
 	default:
 		denied.Problem, denied.Fixes = a.explain(rule, described[0])
 	}
-	if a.isPerNode() {
-		denied.Fixes = append(denied.Fixes, fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for its namespace, if it must run on every node"})
-	}
+	denied.Fixes = a.withExemption(denied.Fixes)
 	if d.Kind == gather.GateRemoval {
 		denied.Problem = "its last scheduling gate cannot be removed: " + denied.Problem
 	}

@@ -209,3 +209,36 @@ func TestAdopt_UndoInjection(t *testing.T) {
 		}
 	}
 }
+
+func TestAdopt_StopsBeforeBlockingRecovery(t *testing.T) {
+	t.Parallel()
+	const hostPath = "spec: {volumes: [{name: cni, hostPath: {path: /etc/cni}}]}"
+	for _, tt := range []struct {
+		kind, template string
+		blocks         bool
+	}{
+		{"DaemonSet", "spec: {hostNetwork: true}", true},
+		{"DaemonSet", hostPath, true},
+		{"Deployment", "metadata: {labels: {app.kubernetes.io/name: cert-manager}}, spec: {}", true},
+		{"DaemonSet", "spec: {}", false},
+		{"Deployment", hostPath, false},
+	} {
+		workload := clitest.Object("apps/v1", tt.kind, "app", "", "spec: {template: {"+tt.template+"}}")
+		for _, mode := range []string{"audit", "warn", "deny"} {
+			kubeconfig := apiserver.New(t, clitest.TwoZones("affinity.cozystack.io/enforce: "+mode, "", workload)).Kubeconfig(t, "")
+			var report adopt.Report
+			code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--kubeconfig", kubeconfig)
+			warns, stops := report.Audit.ProblemCounts[audit.BlocksRecovery] == 1, code == 1 && report.Next == ""
+			if warns != tt.blocks || stops != (tt.blocks && mode == "warn") {
+				t.Errorf("%+v in %s mode: adopt warns: %t, and stops: %t", tt, mode, warns, stops)
+			}
+			if code, out, _ := clitest.Invoke(t, "", "adopt", "shop", "--force", "--kubeconfig", kubeconfig); code != 0 {
+				t.Errorf("%+v in %s mode: exit code %d with --force:\n%s", tt, mode, code, out)
+			}
+			_, out, _ := clitest.Invoke(t, "", "status", "--kubeconfig", kubeconfig)
+			if strings.Contains(out, "Warning: "+tt.kind+" shop/app: in deny mode") != (tt.blocks && mode == "deny") {
+				t.Errorf("%+v in %s mode: status prints\n%s", tt, mode, out)
+			}
+		}
+	}
+}

@@ -22,6 +22,7 @@ type Options struct {
 	// AllowEmptyClass goes on although a class has no nodes, as with a node pool that scales from zero.
 	AllowEmptyClass bool
 	// Force goes on although a restart may fail for lack of room, would preempt Pods, or could not be predicted.
+	// It also puts node agents and cert-manager in deny mode.
 	Force bool
 }
 
@@ -141,7 +142,7 @@ func (a *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 		return policy.Audit
 	case a.Mode == policy.Audit && !a.blocked():
 		return policy.Warn
-	case a.Mode == policy.Warn && !a.blocked():
+	case a.Mode == policy.Warn && !a.blocked() && !a.mayBlockRecovery():
 		return policy.Deny
 	}
 	return ""

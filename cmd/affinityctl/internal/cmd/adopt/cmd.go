@@ -41,6 +41,9 @@ the Pods of all namespaces. It takes no step if a Pod would then stay Pending or
 another, or if that could not be determined. --force goes on if the class is only full at the
 moment, Pods would be preempted, or the result is unknown.
 
+It stops before deny in a namespace with node agents or cert-manager, because the admission
+server may need them to recover from an outage. --force goes on.
+
 The simulation includes the Pods that other governed namespaces have yet to move into their
 classes. Several namespaces are placed together: none becomes governed or gets injection while
 the Pods of another cannot move. With several names or -l, -o json prints the reports in "items".
@@ -97,7 +100,7 @@ something must be fixed first; 2 for invalid usage; 4 if the cluster could not b
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
 	f.BoolVar(&o.Inject, "inject", false, "also turn on injection, which adds the class to new Pods; with --undo, turn off only injection")
 	f.BoolVar(&o.AllowEmptyClass, "allow-empty-class", false, "go on although a class has no nodes, for node pools that scale from zero")
-	f.BoolVar(&o.Force, "force", false, "go on although a restart may find its class full, would preempt Pods, or could not be predicted")
+	f.BoolVar(&o.Force, "force", false, "go on although a restart may find its class full, would preempt Pods, or could not be predicted, and put node agents or cert-manager in deny mode")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to adopt, if there is no argument")

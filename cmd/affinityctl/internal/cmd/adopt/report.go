@@ -152,6 +152,12 @@ func (a *Report) hasRiskyRestart() bool {
 	return !a.force && slices.ContainsFunc(a.Audit.Releases, func(r audit.Release) bool { return slices.ContainsFunc(r.Problems, isRisk) })
 }
 
+// mayBlockRecovery reports whether deny mode could keep the server from recovering after an outage, unless
+// --force accepts that.
+func (a *Report) mayBlockRecovery() bool {
+	return !a.force && a.Audit.Summary.Problems[audit.BlocksRecovery] > 0
+}
+
 func (a *Report) hasEmptyClass() bool {
 	return !a.allowEmptyClass && a.Audit.Summary.Problems[audit.NoNodeInClass] > 0
 }
@@ -192,10 +198,12 @@ func exemptionCandidates(report *audit.Report) (found []ExemptionCandidate) {
 				}
 			}
 			found[at].Pods = append(found[at].Pods, f.Pod)
-			for _, change := range f.Fixes {
-				if change.Kind == fix.Exempt && !slices.Contains(found[at].Fixes, change) {
-					found[at].Fixes = append(found[at].Fixes, change)
-				}
+			if len(f.Fixes) == 0 {
+				continue
+			}
+			last := f.Fixes[len(f.Fixes)-1] // during an adoption, the exemption for the Pod's workload
+			if last.Kind == fix.Exempt && !slices.Contains(found[at].Fixes, last) {
+				found[at].Fixes = append(found[at].Fixes, last)
 			}
 		}
 	}
