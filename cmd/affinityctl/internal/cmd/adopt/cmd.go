@@ -3,6 +3,7 @@
 package adopt
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -138,23 +139,29 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	return printReports(cmd, o, reports)
 }
 
-// runUndo undoes one namespace after another, until one fails with an error.
+// runUndo undoes one namespace after another. As in kubectl, an error in one does not stop the others.
 func (o *command) runUndo(cmd *cobra.Command, src *source.Source, namespaces []*corev1.Namespace) error {
 	var reports []*UndoReport
+	var errs []error
 	for _, namespace := range namespaces {
 		warnIfManaged(src.Stderr, namespace)
 		fork := src.Fork() // a source caches its namespace
 		fork.Stderr = src.Stderr
 		report, err := Undo(cmd.Context(), fork, o.Options, namespace)
 		if err != nil {
-			if len(reports) > 0 {
-				_ = printReports(cmd, o, reports) // they show what has changed already; err gives the exit status
-			}
-			return err
+			errs = append(errs, err)
+		} else {
+			reports = append(reports, report)
 		}
-		reports = append(reports, report)
+		if cmd.Context().Err() != nil {
+			break
+		}
 	}
-	return printReports(cmd, o, reports)
+	if len(reports) == 0 {
+		return errors.Join(errs...)
+	}
+	printed := printReports(cmd, o, reports)
+	return cmp.Or(errors.Join(errs...), printed)
 }
 
 func printReports[R namespaceReport](cmd *cobra.Command, o *command, reports []R) error {

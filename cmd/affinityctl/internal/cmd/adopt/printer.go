@@ -20,7 +20,7 @@ const maxExemptions = 3
 // Text formats the reports for a terminal, after a line that names the namespaces which need attention.
 func (l List[R]) Text(width int) string {
 	total := output.Plural(len(l.Items), "namespace")
-	summary := "Nothing blocks the " + total + "."
+	summary := "Nothing blocks the " + total + " below."
 	if failed := l.failedNamespaces(); len(failed) > 0 {
 		summary = fmt.Sprintf("%d of %s cannot go on: %s", len(failed), total, output.Some(failed, 5))
 	}
