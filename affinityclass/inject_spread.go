@@ -7,8 +7,11 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
 // WorkloadLabel groups the Pods that a class's topologySpread spreads together. Injection derives it
@@ -59,7 +62,7 @@ func (in *injector) spread(classes []*Class) {
 				// A domain whose nodes the Pod does not tolerate must not count as empty.
 				NodeTaintsPolicy: new(corev1.NodeInclusionPolicyHonor),
 			}
-			if wanted.MinDomains > 0 && wanted.WhenUnsatisfiable == corev1.DoNotSchedule && !in.narrowsDomains(class, wanted.TopologyKey) {
+			if wanted.MinDomains > 0 && wanted.WhenUnsatisfiable == corev1.DoNotSchedule && in.allowsWholeClass(class) {
 				constraint.MinDomains = new(wanted.MinDomains)
 			}
 			add(constraint)
@@ -80,25 +83,23 @@ func (in *injector) isPinned() bool {
 	return controller != nil && controller.Kind == "DaemonSet" || PinnedNodes(&in.pod.Spec) != nil
 }
 
-// narrowsDomains reports whether the Pod, or another of its classes, selects among the class's
-// domains of a topology key, or selects single nodes. Fewer domains than minDomains may then be left,
-// and the scheduler would admit only maxSkew Pods to each.
-func (in *injector) narrowsDomains(class *Class, key string) bool {
-	var requirements, ofClass []corev1.NodeSelectorRequirement
-	for label, value := range in.selector {
-		requirements = append(requirements, corev1.NodeSelectorRequirement{Key: label, Operator: corev1.NodeSelectorOpIn, Values: []string{value}})
+// allowsWholeClass reports whether the Pod and its other classes provably allow every node of the class.
+// A constraint on any label, such as that of a node pool, may leave fewer domains than minDomains. The
+// scheduler would then admit only maxSkew Pods to each.
+func (in *injector) allowsWholeClass(class *Class) bool {
+	return in.allowance.Subset(class.nodes, nodeset.Of(in.selector, in.terms)) == nodeset.Inside{}
+}
+
+// isRecordedSpread reports whether a constraint of a Pod still equals a recorded one.
+func isRecordedSpread(current, recorded corev1.TopologySpreadConstraint) bool {
+	if current.TopologyKey != recorded.TopologyKey {
+		return false
 	}
-	if in.terms != nil {
-		for _, term := range in.terms.NodeSelectorTerms {
-			requirements = append(append(requirements, term.MatchExpressions...), term.MatchFields...)
-		}
+	// Older releases set matchLabelKeys, which the API server merges into the selector's expressions.
+	if len(recorded.MatchLabelKeys) > 0 && current.LabelSelector != nil {
+		current.LabelSelector = &metav1.LabelSelector{MatchLabels: current.LabelSelector.MatchLabels}
 	}
-	for _, term := range class.scheduling.NodeAffinity.Required.NodeSelectorTerms {
-		ofClass = append(append(ofClass, term.MatchExpressions...), term.MatchFields...)
-	}
-	return slices.ContainsFunc(appendMissing(ofClass, requirements)[len(ofClass):], func(r corev1.NodeSelectorRequirement) bool {
-		return r.Key == key || r.Operator == corev1.NodeSelectorOpIn && (r.Key == corev1.LabelHostname || r.Key == metav1.ObjectNameField)
-	})
+	return equality.Semantic.DeepEqual(current, recorded)
 }
 
 // peerLabels returns the labels of the Pods that a Pod spreads with, or nil if it belongs to no

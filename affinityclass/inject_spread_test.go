@@ -87,7 +87,7 @@ func TestInject_MinDomainsOnlyIfAllDomainsAreLeft(t *testing.T) {
 		want     *int32
 	}{
 		"no selector":            {nil, nil, new(int32(3))},
-		"selector on other keys": {map[string]string{"os": "linux"}, nil, new(int32(3))},
+		"selector on other keys": {map[string]string{"os": "linux"}, nil, nil},
 		"selector on the key":    {map[string]string{"zone": "a"}, nil, nil},
 		"selector on one host":   {map[string]string{corev1.LabelHostname: "n"}, nil, nil},
 		"a second class":         {nil, []*affinityclass.Class{zoneA}, nil},

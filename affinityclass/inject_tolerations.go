@@ -1,6 +1,7 @@
 package affinityclass
 
 import (
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -99,11 +100,18 @@ func (i *Injection) applyTolerations(own []corev1.Toleration) []corev1.Toleratio
 // revertTolerations returns a copy of a Pod's tolerations without the injected ones. It restores only
 // tolerationSeconds, so a forged record cannot add a toleration.
 func (i *Injection) revertTolerations(all []corev1.Toleration) []corev1.Toleration {
-	same := func(a, b corev1.Toleration) bool { return a.MatchToleration(&b) }
-	own := without(all, without(i.Tolerations, i.ReplacedTolerations, same), same)
-	for _, replaced := range i.ReplacedTolerations {
-		if at := indexOfToleration(own, replaced); at >= 0 {
-			own[at].TolerationSeconds = replaced.TolerationSeconds
+	var own []corev1.Toleration
+	for _, t := range all {
+		injected := slices.ContainsFunc(i.Tolerations, func(added corev1.Toleration) bool {
+			return added.MatchToleration(&t) && reflect.DeepEqual(added.TolerationSeconds, t.TolerationSeconds)
+		})
+		replaced := indexOfToleration(i.ReplacedTolerations, t)
+		switch {
+		case !injected:
+			own = append(own, t)
+		case replaced >= 0:
+			t.TolerationSeconds = i.ReplacedTolerations[replaced].TolerationSeconds
+			own = append(own, t)
 		}
 	}
 	return own

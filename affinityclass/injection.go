@@ -102,8 +102,8 @@ func (i *Injection) Apply(pod *corev1.Pod) {
 }
 
 // Revert removes the injection from a Pod. Like Apply, it is safe on a shallow copy, and a nil
-// Injection changes nothing. It keeps what others have added since, and required node affinity that
-// they have replaced, as the DaemonSet controller does.
+// Injection changes nothing. It removes only what still equals the record, and keeps what others have
+// added or changed since.
 func (i *Injection) Revert(pod *corev1.Pod) {
 	if i == nil {
 		return
@@ -115,12 +115,8 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 		return ok && added == value
 	})
 	spec.Tolerations = i.revertTolerations(spec.Tolerations)
-	// These two fields identify a constraint. The selector may differ from the record, because the API
-	// server merges the matchLabelKeys of older releases into it.
-	spec.TopologySpreadConstraints = without(spec.TopologySpreadConstraints, i.TopologySpread, func(a, b corev1.TopologySpreadConstraint) bool {
-		return a.TopologyKey == b.TopologyKey && a.WhenUnsatisfiable == b.WhenUnsatisfiable
-	})
-	if i.Workload != "" {
+	spec.TopologySpreadConstraints = without(spec.TopologySpreadConstraints, i.TopologySpread, isRecordedSpread)
+	if i.Workload != "" && pod.Labels[WorkloadLabel] == i.Workload {
 		pod.Labels = maps.Clone(pod.Labels)
 		delete(pod.Labels, WorkloadLabel)
 	}
@@ -131,7 +127,9 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 	}
 	if len(i.Preferred) > 0 {
 		preferred := &copyNodeAffinity(spec).PreferredDuringSchedulingIgnoredDuringExecution
-		*preferred = without(*preferred, i.Preferred, samePreference)
+		*preferred = without(*preferred, i.Preferred, func(a, b corev1.PreferredSchedulingTerm) bool {
+			return a.Weight == b.Weight && samePreference(a, b)
+		})
 		pruneAffinity(spec)
 	}
 }

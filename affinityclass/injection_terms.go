@@ -80,6 +80,9 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 	if c.Digest == "" || c.Digest == digestOf(current) {
 		return c.Before
 	}
+	if digestOf(current) == digestOf(c.Before) {
+		return current // an apply has already removed them
+	}
 	if current == nil || len(current.NodeSelectorTerms) > maxEditedTerms || !c.isSmall() {
 		return current
 	}
