@@ -56,10 +56,18 @@ func (c *Class) Complement(node *corev1.Node) *Class {
 		outside.MatchExpressions = appendMissing(outside.MatchExpressions, opposite.MatchExpressions)
 		outside.MatchFields = appendMissing(outside.MatchFields, opposite.MatchFields)
 	}
-	selector := selectorOf(outside)
+	return classOfTerms(c.name, selectorOf(outside))
+}
+
+// AsNodeAffinity returns a class with the nodes of c, whose injection adds only required node affinity.
+func (c *Class) AsNodeAffinity() *Class {
+	return classOfTerms(c.name, c.scheduling.NodeAffinity.Required)
+}
+
+func classOfTerms(name string, selector *corev1.NodeSelector) *Class {
 	nodes := nodeset.Of(nil, selector).Compile()
 	return &Class{
-		name: c.name, selector: selector, matcher: nodeaffinity.NewLazyErrorNodeSelector(selector), terms: &nodes, nodes: nodes,
+		name: name, selector: selector, matcher: nodeaffinity.NewLazyErrorNodeSelector(selector), terms: &nodes, nodes: nodes,
 		scheduling: Scheduling{NodeAffinity: NodeAffinity{Required: selector}},
 	}
 }

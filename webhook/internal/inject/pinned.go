@@ -54,6 +54,11 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 		}
 	}
 
+	if !d.Injects { // some controllers, such as Longhorn's, delete a Pod whose nodeSelector differs from their own
+		for i, class := range proof {
+			proof[i] = class.AsNodeAffinity()
+		}
+	}
 	all, err := d.Additions(proof)
 	if err != nil {
 		return nil, err
