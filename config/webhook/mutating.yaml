@@ -582,6 +582,7 @@ webhooks:
         expression: >-
           request.resource.resource == 'daemonsets'
           ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
           || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
           : (request.operation == 'CREATE'
           || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
@@ -740,6 +741,7 @@ webhooks:
         expression: >-
           request.resource.resource == 'daemonsets'
           ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
           || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
           : (request.operation == 'CREATE'
           || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()
@@ -851,6 +853,7 @@ webhooks:
         expression: >-
           request.resource.resource == 'daemonsets'
           ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+          || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
           || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
           : (request.operation == 'CREATE'
           || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()

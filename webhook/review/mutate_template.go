@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
@@ -29,19 +28,20 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 		}
 		before, stored = existing.as(gather.PodTemplate), &existing.Pod
 	}
-	req.Manifest = manifestOf(req, object, stored, decoded.FieldManager(ctx))
 
 	managedElsewhere := inject.IsManagedElsewhere(req.Template.Owner, object)
 	switch {
 	case managedElsewhere && stored == nil:
 		m.Patch = inject.Remove(&req.Pod) // Kueue's webhook may have set managedBy after our first call
 	case stored != nil && (managedElsewhere || !inject.TemplateCanChange(req, before, old)):
-		m.Patch = inject.Restore(&req.Pod, stored)
+		m.Patch = inject.RecoverRecord(&req.Pod, stored)
+		m.Patch = append(m.Patch, inject.Restore(&req.Pod, stored)...)
 	default:
-		// Without a manifest, the update may be a replacement whose author has written those constraints.
-		if stored != nil && req.Manifest != nil {
+		manager := decoded.FieldManager(ctx)
+		if stored != nil && !inject.ReplacesTemplate(req, before, manager) {
 			m.Patch = inject.RecoverRecord(&req.Pod, stored)
 		}
+		req.Manifest = inject.ManifestOf(req, before, manager, object)
 		d, plan := planInjection(r.pods.Begin(ctx, namespace), req)
 		ops, result := inject.TemplatePatch(d, &plan, stored)
 		m.Patch, m.Warnings = append(m.Patch, ops...), advise.TemplateWarnings(d, &plan, result)
@@ -50,15 +50,4 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 		m.Patch[i].Path = "/spec/template" + m.Patch[i].Path
 	}
 	return m, nil
-}
-
-// manifestOf returns the fields of a template that its author is known to set, or nil. stored is nil for a create.
-func manifestOf(req *gather.Request, object []byte, stored *Pod, fieldManager string) *Spec {
-	// The API server calls us more than once. After our first change, the fields no longer show the manifest.
-	const record = affinityclass.InjectedAnnotation
-	isFirstCall := stored != nil && req.Pod.Metadata.Annotations[record] == stored.Metadata.Annotations[record]
-	if applied := decoded.Applied(object, fieldManager, &req.Pod); applied != nil && isFirstCall {
-		return applied
-	}
-	return decoded.LastApplied(req.Template)
 }

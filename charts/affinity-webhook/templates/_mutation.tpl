@@ -83,6 +83,7 @@ because Kueue's webhook may add the queue label later, and only a webhook that w
   expression: >-
     request.resource.resource == 'daemonsets'
     ? (object.metadata.?annotations[?'affinity.cozystack.io/class'].hasValue()
+    || (request.operation == 'UPDATE' && oldObject.spec.template.?metadata.?annotations[?'affinity.cozystack.io/injected'].hasValue())
     || ['affinity.cozystack.io/class', 'affinity.cozystack.io/injected'].exists(k, object.spec.template.?metadata.?annotations[?k].hasValue()))
     : (request.operation == 'CREATE'
     || (object.metadata.?labels[?'kueue.x-k8s.io/queue-name'].hasValue()

@@ -14,8 +14,16 @@ import (
 //
 // The author can write all of this. It only keeps constraints that would otherwise be removed.
 
+// Manifest holds the fields of a template that its author is known to set.
+type Manifest struct {
+	Spec
+	// MayBeInjected is set if the values come from the submitted object. The API server calls the webhook more
+	// than once, so they may include what an earlier call has put back.
+	MayBeInjected bool
+}
+
 // LastApplied returns the template's spec in the manifest of the last client-side apply, or nil.
-func LastApplied(template *Template) *Spec {
+func LastApplied(template *Template) *Manifest {
 	text, found := template.Owner.Annotations[corev1.LastAppliedConfigAnnotation]
 	if !found {
 		return nil
@@ -31,7 +39,7 @@ func LastApplied(template *Template) *Spec {
 	// A manifest that was exported from a cluster has an injection, which is not its author's.
 	applied := &manifest.Spec.Template
 	Edit(applied, affinityclass.RecordedInjection(applied.Metadata.Annotations).Revert)
-	return &applied.Spec
+	return &Manifest{Spec: applied.Spec}
 }
 
 type fieldManagerKey struct{}
@@ -45,6 +53,14 @@ func WithFieldManager(ctx context.Context, manager string) context.Context {
 func FieldManager(ctx context.Context) string {
 	manager, _ := ctx.Value(fieldManagerKey{}).(string)
 	return manager
+}
+
+// managedFields is an entry of metadata.managedFields.
+type managedFields struct {
+	Manager   string        `json:"manager"`
+	Operation string        `json:"operation"`
+	Time      string        `json:"time"` // in UTC, so it sorts as text
+	Fields    appliedFields `json:"fieldsV1"`
 }
 
 // appliedFields holds the ownership of the scheduling fields in an entry of metadata.managedFields.
@@ -67,35 +83,36 @@ type appliedFields struct {
 // Applied returns the fields of a submitted template that a field manager sets with server-side apply, or nil
 // if it does not apply the workload. Each of these fields is atomic, so in a request of that manager it has
 // exactly the value of the manifest. object is the JSON of the workload.
-func Applied(object []byte, manager string, submitted *Pod) *Spec {
+func Applied(object []byte, manager string, submitted *Pod) *Manifest {
 	var workload struct {
 		Metadata struct {
-			ManagedFields []struct {
-				Manager   string        `json:"manager"`
-				Operation string        `json:"operation"`
-				Fields    appliedFields `json:"fieldsV1"`
-			} `json:"managedFields"`
+			ManagedFields []managedFields `json:"managedFields"`
 		} `json:"metadata"`
 		Spec bounded.Unread `json:"spec"`
 	}
 	if manager == "" || bounded.Unmarshal(object, &workload, 0) != nil {
 		return nil
 	}
+	// Helm has an entry for each operation after it has returned to client-side updates.
+	entries := map[string]managedFields{}
 	for _, entry := range workload.Metadata.ManagedFields {
-		if entry.Manager != manager || entry.Operation != "Apply" {
-			continue
+		if entry.Manager == manager {
+			entries[entry.Operation] = entry
 		}
-		owned, manifest := entry.Fields.Spec.Template.Spec, &Spec{}
-		if owned.NodeSelector != nil {
-			manifest.NodeSelector = submitted.Spec.NodeSelector
-		}
-		if owned.Tolerations != nil {
-			manifest.Tolerations = submitted.Spec.Tolerations
-		}
-		if owned.Affinity.NodeAffinity.Required != nil {
-			manifest.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: Required(submitted)}}
-		}
-		return manifest
 	}
-	return nil
+	applied, found := entries["Apply"]
+	if !found || applied.Time != "" && entries["Update"].Time > applied.Time {
+		return nil
+	}
+	owned, manifest := applied.Fields.Spec.Template.Spec, &Manifest{MayBeInjected: true}
+	if owned.NodeSelector != nil {
+		manifest.NodeSelector = submitted.Spec.NodeSelector
+	}
+	if owned.Tolerations != nil {
+		manifest.Tolerations = submitted.Spec.Tolerations
+	}
+	if owned.Affinity.NodeAffinity.Required != nil {
+		manifest.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: Required(submitted)}}
+	}
+	return manifest
 }

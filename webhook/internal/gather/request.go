@@ -51,7 +51,7 @@ type Request struct {
 	DryRun    bool
 	Devices   func() []string
 	// Manifest holds the fields that the author of a TemplateWrite is known to set, or nil.
-	Manifest *decoded.Spec
+	Manifest *decoded.Manifest
 	// Defaulted is set if a template has the tolerations that built-in admission adds to its Pods.
 	Defaulted bool
 	// RuntimeClass is set by Gatherer.MergeRuntimeClass.

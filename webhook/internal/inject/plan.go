@@ -43,10 +43,13 @@ func Classes(d *gather.Description) Plan {
 	}
 	earlier := earlierInjection(d)
 	plan := replace(d, earlier)
-	// The manifest matters only if the injection changes. Otherwise the record would change for nothing, which
-	// starts a rollout.
-	if d.Manifest != nil && !sameRecord(&d.Pod, &plan.Pod) {
-		return replace(d, withoutManifest(earlier, &d.Pod, d.Manifest))
+	// A manifest that may include our injection matters only if that injection changes.
+	if d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod)) {
+		earlier = withoutManifest(earlier, &d.Pod, d.Manifest)
+		plan = replace(d, earlier)
+	}
+	if changesSelectableLabel(d, &plan.Pod) {
+		return replace(d, withoutLabel(earlier))
 	}
 	return plan
 }

@@ -14,11 +14,18 @@ import (
 
 // This file decides what is removed from a Pod before its classes are injected again.
 
-// earlierInjection returns the Pod's record, or nil. A record of the second format does not say which
-// requirements were added, which is needed if the terms were edited since. Injecting its classes again gives
-// that information, unless they have changed.
+// earlierInjection returns the part of the Pod's record that may be removed, or nil.
+//
+// A record of the second format does not say which requirements were added, which is needed if the terms were
+// edited since. Injecting its classes again gives that information, unless they have changed.
 func earlierInjection(d *gather.Description) *affinityclass.Injection {
 	record := d.Record
+	if hasRecordOfDaemonSet(d) {
+		// The controller has replaced the terms with the name of a node, which it chose with these tolerations.
+		removable := *record
+		removable.NodeAffinity, removable.Tolerations = nil, nil
+		return &removable
+	}
 	if record == nil || record.NodeAffinity == nil || record.Requirements != nil {
 		return record
 	}
@@ -34,13 +41,45 @@ func earlierInjection(d *gather.Description) *affinityclass.Injection {
 	return &completed
 }
 
+// hasRecordOfDaemonSet reports whether the Pod of a DaemonSet still has the record of its template. The Pod's
+// own record names its node, or is of the first format.
+func hasRecordOfDaemonSet(d *gather.Description) bool {
+	isPinnedPod := d.Template == nil && d.IsDaemonSetPod() && d.PinnedNode != ""
+	if !isPinnedPod || d.Record == nil || d.Record.Node != "" {
+		return false
+	}
+	return d.Kind != gather.StoredPod || d.Record.Sources != nil
+}
+
+// changesSelectableLabel reports whether a new Pod would lose a workload label on which its controller may
+// select. That happens if the template was copied from an injected Pod. A controller that does not see its
+// Pods creates more without end.
+func changesSelectableLabel(d *gather.Description, planned *decoded.Pod) bool {
+	hasController := d.Template != nil || d.Controller() != nil
+	if !hasController || d.Kind == gather.StoredPod {
+		return false
+	}
+	value, labelled := d.Pod.Metadata.Labels[affinityclass.WorkloadLabel]
+	return labelled && planned.Metadata.Labels[affinityclass.WorkloadLabel] != value
+}
+
+// withoutLabel returns an injection whose removal keeps the workload label.
+func withoutLabel(record *affinityclass.Injection) *affinityclass.Injection {
+	if record == nil {
+		return nil
+	}
+	rest := *record
+	rest.Workload = ""
+	return &rest
+}
+
 func setRequired(pod *corev1.Pod, terms *corev1.NodeSelector) {
 	change := affinityclass.Injection{NodeAffinity: &affinityclass.AffinityChange{After: terms}}
 	change.Apply(pod)
 }
 
 // withoutManifest returns the part of an earlier injection that the manifest of a template does not set itself.
-func withoutManifest(record *affinityclass.Injection, submitted *decoded.Pod, manifest *decoded.Spec) *affinityclass.Injection {
+func withoutManifest(record *affinityclass.Injection, submitted *decoded.Pod, manifest *decoded.Manifest) *affinityclass.Injection {
 	if record == nil || manifest == nil {
 		return record
 	}
@@ -57,8 +96,9 @@ func withoutManifest(record *affinityclass.Injection, submitted *decoded.Pod, ma
 
 	reverted := *submitted
 	decoded.Edit(&reverted, record.Revert)
-	own := decoded.Required(&decoded.Pod{Spec: *manifest})
-	if extends(decoded.Required(submitted), own) && !extends(decoded.Required(&reverted), own) {
+	own := decoded.Required(&decoded.Pod{Spec: manifest.Spec})
+	losesOwn := extends(decoded.Required(submitted), own) && !extends(decoded.Required(&reverted), own)
+	if losesOwn || decoded.SameTerms(decoded.Required(submitted), own) {
 		ours.NodeAffinity = nil
 	}
 	return &ours

@@ -98,11 +98,11 @@ func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]pa
 	return removalPatch(&d.Pod, withoutManifest(earlierInjection(d), &d.Pod, d.Manifest)), Removed
 }
 
-// RecoverRecord gives a submitted template the stored record, if it has lost that but not the injection. An
-// apply that drops the manifest's last annotation deletes all annotations. It returns the patch for that.
+// RecoverRecord gives a submitted template the stored record if it has none, and returns the patch for that.
+// An apply deletes all annotations if its manifest drops the last one, or has an empty annotations key.
 func RecoverRecord(submitted, stored *decoded.Pod) []patch.Op {
-	record := affinityclass.RecordedInjection(stored.Metadata.Annotations)
-	if _, has := submitted.Metadata.Annotations[affinityclass.InjectedAnnotation]; has || record == nil || len(removalPatch(submitted, record)) == 0 {
+	_, hasRecord := submitted.Metadata.Annotations[affinityclass.InjectedAnnotation]
+	if hasRecord || affinityclass.RecordedInjection(stored.Metadata.Annotations) == nil {
 		return nil
 	}
 	before := *submitted
@@ -139,7 +139,7 @@ func Remove(template *decoded.Pod) []patch.Op {
 
 func removalPatch(template *decoded.Pod, injection *affinityclass.Injection) []patch.Op {
 	original := *template
-	decoded.Edit(&original, injection.Revert)
+	decoded.Edit(&original, withoutLabel(injection).Revert)
 	setRecord(&original, nil)
 	return schedulingPatch(template, &original)
 }
