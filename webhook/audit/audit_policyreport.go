@@ -88,7 +88,7 @@ func addReleaseResults(r *policyreport.Report, release *Release, result policyre
 	for i := range release.Problems {
 		problem, found := &release.Problems[i], result
 		found.Rule, found.Result, found.Message = problem.Reason, "fail", problem.Message
-		if problem.Reason == ClassChangeRunning || problem.Reason == PodsMissing || problem.Reason == NotSpread {
+		if problem.Reason == ClassChangeRunning || problem.Reason == PodsMissing || problem.Reason == NotSpread || problem.Reason == TemplateOutdated {
 			found.Result = "warn"
 		}
 		for _, object := range problem.Objects {

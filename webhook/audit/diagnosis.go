@@ -65,6 +65,8 @@ const (
 	// BlocksRecovery means that deny mode makes a workload depend on the server, which may itself need that
 	// workload in order to start.
 	BlocksRecovery review.Reason = "BlocksRecovery"
+	// TemplateOutdated means that a class was edited after it was injected into the template of a DaemonSet.
+	TemplateOutdated review.Reason = "TemplateOutdated"
 )
 
 // Severity says how much attention a finding needs.

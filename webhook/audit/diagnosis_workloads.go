@@ -102,7 +102,7 @@ func (s *scan) fixesFor(ctx context.Context, p *Problem, st *Standing) []fix.Fix
 	case p.Reason == ForeignPod && p.Fixes[0].Kind != fix.TaintNodes:
 		settings, _ := s.scanner.state.Policy().Namespace(record.Object.Namespace)
 		return record.intruderFixes(p.Fixes, settings.Mode == policy.Deny || s.scanner.Adopting)
-	case p.Reason == NotSpread:
+	case p.Reason == NotSpread, p.Reason == TemplateOutdated:
 		return p.Fixes
 	case p.Reason != JobBlocked && p.Fixes[0].Kind == fix.Recreate && record.Object.Kind != state.Pod.Kind:
 		found := p.Fixes[0]

@@ -62,8 +62,8 @@ func (s *scan) buildPod(r replica, with variant) (*corev1.Pod, podmodel.Result) 
 		}
 	default:
 		pod = podrequest.Pod(request, from.subject.needs).DeepCopy()
-		// The node of a DaemonSet's Pod was chosen with the injection in its template, so the policy is to
-		// blame if the Pod loses that.
+		// The node of a DaemonSet's Pod was chosen with the injection in its template, so the Pod keeps
+		// that even without the policy.
 		if mutated && (with == withPolicy || !podrequest.IsDaemonTemplate(from.subject.request)) {
 			v.Facts.Reverted.Revert(pod)
 		}

@@ -313,6 +313,7 @@ func (s *scan) diagnose(ctx context.Context) {
 	for _, record := range s.Workloads {
 		s.addNotSpread(record)
 		s.addBlocksRecovery(record)
+		s.addOutdatedTemplate(record)
 	}
 	s.mergeByWorkload(ctx)
 }
