@@ -42,7 +42,7 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		}
 		return verdict, nil
 	}
-	evaluate := withReporting(&config, podResource.Resource, decide)
+	evaluate := withReporting(&config, podResource.Resource, withDebugCopyHint(decide))
 	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, evaluate, podDraft))
 }
 

@@ -99,7 +99,7 @@ func (w *writer) explainFinding() verdict.Verdict {
 	finding := &w.decision.Finding
 	switch {
 	case finding.Reason == verdict.ContractKept:
-		return verdict.Verdict{Facts: w.facts(), Warnings: missingTolerationWarnings(w.Description)}
+		return verdict.Verdict{Facts: w.facts(), Warnings: append(hostnameWarnings(w.Description), missingTolerationWarnings(w.Description)...)}
 	case finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned:
 		return verdict.Verdict{Facts: w.facts()}
 	case w.decision.Waiver == decide.Exempted:

@@ -1,0 +1,59 @@
+package webhook
+
+import (
+	"context"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+const debugCopyHint = "; with kubectl debug --copy-to, add --keep-annotations instead, so that the copy keeps its class"
+
+type podDecider = func(context.Context, *request[review.Pod]) (review.Verdict, error)
+
+// withDebugCopyHint adds a hint to the denial of a Pod from "kubectl debug --copy-to". The copy has the
+// constraints of the original's class, but has lost the owner or the annotation that named it.
+func withDebugCopyHint(decide podDecider) podDecider {
+	return func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
+		v, err := decide(ctx, req)
+		violates := v.Reason == review.ContractBroken || v.Reason == review.FenceBroken
+		if violates && !v.Admits() && isDebugCopyWithoutAnnotations(req) {
+			v.Message += debugCopyHint
+		}
+		return v, err
+	}
+}
+
+// podManagers decodes who has written a Pod, and whether they set annotations.
+type podManagers struct {
+	Metadata struct {
+		ManagedFields []struct {
+			Manager string `json:"manager"`
+			Fields  struct {
+				Metadata struct {
+					Annotations *bounded.Unread `json:"f:annotations"`
+				} `json:"f:metadata"`
+				Spec bounded.Unread `json:"f:spec"`
+			} `json:"fieldsV1"`
+		} `json:"managedFields"`
+	} `json:"metadata"`
+	Spec bounded.Unread `json:"spec"`
+}
+
+// isDebugCopyWithoutAnnotations recognizes "kubectl debug" by its field manager. Unlike run, create and apply,
+// it names none, so the API server records the name of the program.
+func isDebugCopyWithoutAnnotations(req *request[review.Pod]) bool {
+	meta := &req.Object.Metadata
+	createsBarePod := req.Operation == opCreate && len(meta.OwnerReferences) == 0
+	debugsNode := strings.HasPrefix(meta.Name, "node-debugger-")
+	if !createsBarePod || debugsNode || req.Options.FieldManager != "" {
+		return false
+	}
+	written, err := decodeRequest[podManagers](req.body)
+	if err != nil || written.Object == nil || len(written.Object.Metadata.ManagedFields) != 1 {
+		return false
+	}
+	entry := written.Object.Metadata.ManagedFields[0]
+	return strings.HasPrefix(entry.Manager, "kubectl") && entry.Fields.Metadata.Annotations == nil
+}
