@@ -203,6 +203,10 @@ func TestCopy_KeepsNamedClassAndFollowsDefault(t *testing.T) {
 		t.Error("a copy was admitted into a class that its namespace does not allow")
 	}
 	name := mustRun(t, "", "kubectl", "get", "pods", "-n", source, "-l", "app=named", "-o", "name")
+	out, err := run(t, "", "kubectl", "debug", "-n", source, strings.TrimSpace(name), "--copy-to=copy", "--image=x", "--profile=general")
+	if err == nil || !strings.Contains(out, "--keep-annotations") {
+		t.Errorf("want a denial that names --keep-annotations, got: %s", out)
+	}
 	mustRun(t, "", "kubectl", "debug", "-n", source, strings.TrimSpace(name), "--copy-to=copy", "--keep-annotations", "--image=x", "--profile=general")
 	awaitPlacement(t, source, nil, zone, map[string]int{"z2": 2, "dc1": 1})
 }
