@@ -71,7 +71,7 @@ help:
 	@sed -n 's/^## \([^:]*\): /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{ printf "  make %-17s %s\n", $$1, $$2 }'
 
 TOUR ?= short
-tour_needs_short := bin/kwok-stages
+tour_needs_short := bin/kwok-stages bin/helm
 tour_needs_long := bin/kwok-stages bin/fluxlike bin/helm bin/pgop
 
 ## demo: start a local control plane and run a tour; TOUR=long shows Flux, tenants and binary affinity

@@ -25,10 +25,7 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate && req.OldObject == nil {
 			return review.Verdict{}, errNotPod
 		}
-		reviewRequest := &review.Request{
-			Namespace: req.Namespace, Pod: withHostVolumes(req), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
-			Now: req.Object.Metadata.NotBefore(time.Now()), Devices: func() []string { return requestedDevices(req.body) },
-		}
+		reviewRequest := podRequest(req, mode)
 		_, old := req.objects()
 		switch {
 		case req.Operation != opCreate && req.Operation != opUpdate:
@@ -44,6 +41,14 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 	}
 	evaluate := withReporting(&config, podResource.Resource, withDebugCopyHint(decide))
 	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, evaluate, podDraft))
+}
+
+// podRequest converts a request to validate a Pod.
+func podRequest(req *request[review.Pod], mode review.Mode) *review.Request {
+	return &review.Request{
+		Namespace: req.Namespace, Pod: withHostVolumes(req), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
+		Now: req.Object.Metadata.NotBefore(time.Now()), Devices: func() []string { return requestedDevices(req.body) },
+	}
 }
 
 // requestedDevices returns the extended resources that the Pod in an AdmissionReview requests.

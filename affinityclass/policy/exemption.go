@@ -42,11 +42,11 @@ func (s *Snapshot) Exemptions() []*affinityclass.Exemption {
 }
 
 // Exempt returns the first exemption, by name, that covers the creation of a Pod at the given time.
-// A ServiceAccount in a governed namespace is never covered: any Pod there can run as it, so it
-// does not prove that a platform controller made the request.
+// A ServiceAccount in a namespace that a label governs is never covered: any Pod there can run as it,
+// so it does not prove that a platform controller made the request.
 func (s *Snapshot) Exempt(c affinityclass.Creation, now time.Time) (*affinityclass.Exemption, bool) {
 	if namespace, _, ok := affinityclass.ServiceAccount(c.Username); ok {
-		if _, governed := s.Namespace(namespace); governed {
+		if settings, governed := s.Namespace(namespace); governed && !settings.Unlabelled {
 			return nil, false
 		}
 	}

@@ -55,19 +55,30 @@ func (m Mode) Milder(action v1alpha1.EnforcementAction) v1alpha1.EnforcementActi
 func (m Mode) rank() int { return slices.Index(Modes(), m) }
 
 // Scope selects the governed namespaces in the same way as the webhook configurations: by
-// EnforceLabel, or else by a label that the platform sets. The zero Scope has no platform label.
+// EnforceLabel, or else by a label that the platform sets, or else by AllMode. The zero Scope selects
+// only by EnforceLabel.
 type Scope struct {
 	Excluded       []string // names of namespaces that are never governed
 	PlatformKey    string
 	PlatformValues []string // empty matches any value
 	PlatformMode   Mode
-	PlatformInject bool // turns on injection in the namespaces that have the platform label
+	PlatformInject bool // turns on injection in the namespaces that the platform label or AllMode selects
+
+	// AllMode is the mode of the namespaces that have neither label. If it is empty, they are not governed.
+	AllMode Mode
+	// ReservedNodes is Warn or Deny if the nodes of exclusive classes are also protected from the
+	// namespaces that are not in deny mode, whether or not they are governed. Otherwise it is empty.
+	ReservedNodes Mode
 }
 
-// ModeOf returns the mode of a namespace. It returns false if the namespace has neither label, is
-// excluded, or is a platform namespace.
+// Excludes reports whether no label or setting can send the Pods of a namespace to the webhook.
+func (s Scope) Excludes(name string, labels map[string]string) bool {
+	return labels[systemLabel] == "true" || slices.Contains(s.Excluded, name)
+}
+
+// ModeOf returns the mode of a namespace. It returns false if the namespace is not governed.
 func (s Scope) ModeOf(name string, labels map[string]string) (Mode, bool) {
-	if labels[systemLabel] == "true" || slices.Contains(s.Excluded, name) {
+	if s.Excludes(name, labels) {
 		return "", false
 	}
 	if word, opted := labels[EnforceLabel]; opted {
@@ -77,7 +88,7 @@ func (s Scope) ModeOf(name string, labels map[string]string) (Mode, bool) {
 		return Deny, true
 	}
 	if !s.isPlatformNamespace(labels) {
-		return "", false
+		return s.AllMode, s.AllMode != ""
 	}
 	return s.PlatformMode, true
 }
@@ -100,6 +111,11 @@ type Namespace struct {
 	// Restricted is true if the namespace has AllowedClassesAnnotation, and AllowedClasses is its value.
 	Restricted     bool   `json:",omitempty"`
 	AllowedClasses string `json:",omitempty"`
+	// NoClusterDefault is true if DefaultClassAnnotation is present and empty.
+	NoClusterDefault bool `json:",omitempty"`
+	// Unlabelled is true if only Scope.AllMode governs the namespace. Its node agents are then not sent to
+	// the webhook, and its ServiceAccounts keep their exemptions.
+	Unlabelled bool `json:",omitempty"`
 }
 
 // Read returns the settings in a namespace's labels, and reports whether it is governed.
@@ -107,7 +123,10 @@ type Namespace struct {
 func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
 	mode, governed := s.ModeOf(name, labels)
 	word, opted := labels[EnforceLabel]
-	return Namespace{Mode: mode, Tenant: labels[TenantLabel] == "true", Unknown: governed && opted && Mode(word) != mode, Inject: s.injects(labels)}, governed
+	return Namespace{
+		Mode: mode, Tenant: labels[TenantLabel] == "true", Unknown: governed && opted && Mode(word) != mode,
+		Inject: s.injects(name, labels), Unlabelled: governed && !opted && !s.isPlatformNamespace(labels),
+	}, governed
 }
 
 // UnknownModes returns the sorted names of the governed namespaces whose EnforceLabel is not a

@@ -9,7 +9,8 @@ import (
 // The Namespace keys that select classes and turn on injection. An admission policy restricts who
 // may change them.
 const (
-	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none.
+	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none. An empty value
+	// opts out of the default class of the cluster.
 	DefaultClassAnnotation = "affinity.cozystack.io/default-class"
 	// AllowedClassesAnnotation lists the classes that make up the namespace's fence, separated by
 	// commas. An empty value allows no class.
@@ -23,17 +24,19 @@ const (
 // namespace is governed.
 func (s Scope) ReadMetadata(name string, labels, annotations map[string]string) (Namespace, bool) {
 	namespace, governed := s.Read(name, labels)
-	namespace.DefaultClass = annotations[DefaultClassAnnotation]
+	class, annotated := annotations[DefaultClassAnnotation]
+	namespace.DefaultClass, namespace.NoClusterDefault = class, annotated && class == ""
 	namespace.AllowedClasses, namespace.Restricted = annotations[AllowedClassesAnnotation]
 	return namespace, governed
 }
 
 // injects reports whether a namespace's labels turn on injection.
-func (s Scope) injects(labels map[string]string) bool {
+func (s Scope) injects(name string, labels map[string]string) bool {
 	if value, ok := labels[InjectLabel]; ok {
 		return value == "true"
 	}
-	return s.PlatformInject && s.isPlatformNamespace(labels)
+	selectedByAll := s.AllMode != "" && !s.Excludes(name, labels)
+	return s.PlatformInject && (selectedByAll || s.isPlatformNamespace(labels))
 }
 
 // Allowed returns the classes in AllowedClassesAnnotation. It returns nil if the annotation is
@@ -78,11 +81,11 @@ type namespaceTenancy struct {
 }
 
 // Tenancy returns the classes that a namespace may use and its default class, according to its
-// Tenants, its own annotations and its ancestors' allow-lists. The result is shared and must not be
-// modified.
+// Tenants, its own annotations, its ancestors' allow-lists and the default class of the cluster. The
+// result is shared and must not be modified.
 func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 	own, ok := s.governed.get(namespace)
-	if !ok || !own.Restricted && own.DefaultClass == "" {
+	if !ok || !own.Restricted && own.DefaultClass == "" && !s.takesClusterDefault(&own.Namespace) {
 		return s.tenantsTenancy(namespace)
 	}
 	if known := own.cached.Load(); known != nil && known.validAt == s.version {
@@ -99,6 +102,9 @@ func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 		t.Default, t.DefaultByNamespace = own.DefaultClass, true
 	case !t.Allows(t.Default):
 		t.Default = ""
+	}
+	if t.Default == "" && s.takesClusterDefault(&own.Namespace) {
+		s.applyClusterDefault(&t)
 	}
 	own.cached.Store(&namespaceTenancy{&t, s.version})
 	return &t

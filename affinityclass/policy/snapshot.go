@@ -11,6 +11,8 @@ import (
 	"errors"
 	"reflect"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
@@ -38,6 +40,7 @@ type Snapshot struct {
 	tenants    immutableMap[*tenantEntry]    // by the namespace that they govern
 
 	exclusive *[]*affinityclass.Class // see Exclusive; a pointer keeps Snapshot comparable
+	defaults  *[]string               // see DefaultClasses
 
 	version *version // replaced whenever classes, tenants or their Namespaces' allow-lists change
 }
@@ -53,13 +56,16 @@ type classEntry struct {
 	spec  v1alpha1.AffinityClassSpec
 
 	terminating bool
+	isDefault   bool
+	created     metav1.Time
 }
 
 // matches reports whether the entry is up to date with class, as it is after a status update. It
 // compares specs because the generation is unreliable: a recreated class, or one edited in a file,
 // can have the same generation as before.
 func (e *classEntry) matches(class *v1alpha1.AffinityClass) bool {
-	return reflect.DeepEqual(&e.spec, &class.Spec) && e.terminating == (class.DeletionTimestamp != nil)
+	sameDefault := e.isDefault == isMarkedDefault(class) && (!e.isDefault || e.created.Equal(&class.CreationTimestamp))
+	return sameDefault && reflect.DeepEqual(&e.spec, &class.Spec) && e.terminating == (class.DeletionTimestamp != nil)
 }
 
 // New returns a snapshot of the given classes. If two have the same name, the later one wins.
@@ -68,6 +74,7 @@ func New(classes ...*v1alpha1.AffinityClass) *Snapshot {
 	for _, class := range classes {
 		s.classes = s.classes.with(class.Name, compileClass(class))
 		s.indexExclusive(class.Name)
+		s.indexDefault(class.Name)
 	}
 	return s
 }
@@ -80,6 +87,7 @@ func (s *Snapshot) With(class *v1alpha1.AffinityClass) *Snapshot {
 	next := s.withNewVersion()
 	next.classes = s.classes.with(class.Name, compileClass(class))
 	next.indexExclusive(class.Name)
+	next.indexDefault(class.Name)
 	return next
 }
 
@@ -92,6 +100,7 @@ func (s *Snapshot) Without(name string) *Snapshot {
 	next := s.withNewVersion()
 	next.classes = classes
 	next.indexExclusive(name)
+	next.indexDefault(name)
 	return next
 }
 
@@ -131,5 +140,8 @@ func (s *Snapshot) Names() []string { return s.classes.names("") }
 
 func compileClass(class *v1alpha1.AffinityClass) *classEntry {
 	compiled, err := affinityclass.Compile(class)
-	return &classEntry{class: compiled, err: err, spec: *class.Spec.DeepCopy(), terminating: class.DeletionTimestamp != nil}
+	return &classEntry{
+		class: compiled, err: err, spec: *class.Spec.DeepCopy(),
+		terminating: class.DeletionTimestamp != nil, isDefault: isMarkedDefault(class), created: class.CreationTimestamp,
+	}
 }

@@ -28,11 +28,16 @@ func (s *Snapshot) Governed() iter.Seq2[string, Namespace] {
 	}
 }
 
-// Basis returns the serializable form of the snapshot. Objects keep only their names and specs.
+// Basis returns the serializable form of the snapshot. Objects keep only their names and specs, and
+// what makes a class the default.
 func (s *Snapshot) Basis() *Basis {
 	b := &Basis{Namespaces: maps.Collect(s.Governed())}
 	for name, entry := range s.classes.withPrefix("") {
-		b.Classes = append(b.Classes, v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: entry.spec})
+		class := v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: entry.spec}
+		if entry.isDefault {
+			class.Annotations, class.CreationTimestamp = map[string]string{IsDefaultClassAnnotation: "true"}, entry.created
+		}
+		b.Classes = append(b.Classes, class)
 	}
 	for name, exemption := range s.exemptions.withPrefix("") {
 		b.Exemptions = append(b.Exemptions, v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: exemption.Spec()})

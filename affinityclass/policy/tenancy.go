@@ -33,6 +33,8 @@ type Tenancy struct {
 	RestrictedByAncestor string
 	// DefaultByNamespace is true if Default comes from the namespace's own annotation.
 	DefaultByNamespace bool
+	// DefaultByCluster is true if Default is the default class of the cluster.
+	DefaultByCluster bool
 }
 
 // Allows reports whether a release in the namespace may use the class.

@@ -178,9 +178,10 @@ func namespaceStatus(now *policy.Snapshot, namespace string, labels policy.Names
 	tenancy := now.Tenancy(namespace)
 	status := v1alpha1.NamespaceAffinityStatus{
 		Mode: string(labels.Mode), Tenant: tenancy.Tenant, Closed: tenancy.Missing, Restricted: tenancy.Restricted,
-		AllowedClasses: tenancy.Allowed, DefaultClass: tenancy.Default, Inject: labels.Inject, Annotations: map[string]string{},
+		AllowedClasses: tenancy.Allowed, DefaultClass: tenancy.Default, DefaultByCluster: tenancy.DefaultByCluster,
+		Inject: labels.Inject, Annotations: map[string]string{},
 	}
-	if labels.DefaultClass != "" {
+	if labels.DefaultClass != "" || labels.NoClusterDefault {
 		status.Annotations[policy.DefaultClassAnnotation] = labels.DefaultClass
 	}
 	if labels.Restricted {

@@ -1,7 +1,9 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -32,8 +34,46 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.Var(&o.Tenants, "tenant-source", "where to read Tenants from: tenants, or helmreleases if the platform's Tenants lack allowedAffinityClasses and defaultAffinityClass")
 	f.Var((*platformLabelFlag)(&o.Scope), "platform-label", "also govern namespaces that have this label: key, or key=value1,value2")
 	f.Var(&o.Scope.PlatformMode, "platform-mode", "mode of the namespaces selected by --platform-label: deny, warn or audit")
-	f.BoolVar(&o.Scope.PlatformInject, "platform-inject", false, "inject classes into the Pods of the namespaces selected by --platform-label")
+	f.BoolVar(&o.Scope.PlatformInject, "platform-inject", false, "inject classes into the Pods of the namespaces selected by --platform-label or --platform-all")
+	f.Var(&optionalModeFlag{&o.Scope.AllMode, policy.Modes()}, "platform-all", "govern all other namespaces that are not excluded, in this mode: off, deny, warn or audit")
+	f.Var(&optionalModeFlag{&o.Scope.ReservedNodes, []policy.Mode{policy.Deny, policy.Warn}}, "reserved-nodes",
+		"how the webhook configurations protect the nodes of exclusive classes from namespaces that are not in deny mode: off, deny or warn")
 	f.StringSliceVar(&o.Scope.Excluded, "excluded-namespaces", []string{"kube-system"}, "namespaces that the webhook configurations exclude by name")
+}
+
+// optionalModeFlag is the pflag.Value of a mode that is empty if the setting is off.
+type optionalModeFlag struct {
+	mode     *policy.Mode
+	accepted []policy.Mode
+}
+
+const modeOff = "off"
+
+// Set accepts one of Values.
+func (f *optionalModeFlag) Set(word string) error {
+	switch {
+	case word == modeOff:
+		*f.mode = ""
+	case slices.Contains(f.accepted, policy.Mode(word)):
+		*f.mode = policy.Mode(word)
+	default:
+		return fmt.Errorf("must be one of %s", strings.Join(f.Values(), ", "))
+	}
+	return nil
+}
+
+func (f *optionalModeFlag) String() string { return cmp.Or(string(*f.mode), modeOff) }
+
+// Type implements pflag.Value.
+func (f *optionalModeFlag) Type() string { return "mode" }
+
+// Values returns the accepted values, for shell completion.
+func (f *optionalModeFlag) Values() []string {
+	values := []string{modeOff}
+	for _, mode := range f.accepted {
+		values = append(values, string(mode))
+	}
+	return values
 }
 
 // platformLabelFlag is the pflag.Value of --platform-label.

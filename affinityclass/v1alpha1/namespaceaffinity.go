@@ -57,9 +57,15 @@ type NamespaceAffinityStatus struct {
 	AllowedClasses []string `json:"allowedClasses,omitempty"`
 
 	// DefaultClass is assigned to an application that is created without a class. It comes
-	// from the Namespace's default-class annotation, or else from the Tenant.
+	// from the Namespace's default-class annotation, or else from the Tenant, or else it is
+	// the default class of the cluster.
 	// +optional
 	DefaultClass string `json:"defaultClass,omitempty"`
+
+	// DefaultByCluster is true if defaultClass is the default class of the cluster, which
+	// does not apply to DaemonSets or to Pods that are pinned to a node.
+	// +optional
+	DefaultByCluster bool `json:"defaultByCluster,omitempty"`
 
 	// Inject is true if the class of each new Pod is added to its scheduling constraints.
 	// +optional

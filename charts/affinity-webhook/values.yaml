@@ -191,15 +191,34 @@ crds:
   # serves tenants.apps.cozystack.io: the two cannot coexist.
   tenants: true
 
-# Govern namespaces by a label that your platform already sets, so that they are governed from
-# their creation. The label affinity.cozystack.io/enforce takes precedence where it is present.
+# Keep the Pods of every namespace that is not excluded off the nodes of exclusive classes, unless
+# the namespace is granted the class. Without this, only namespaces in deny mode are kept off. See
+# docs/guides/whole-cluster.md.
+reservedNodes:
+  # `off`, `warn` or `deny`. With deny, Pods are also denied in namespaces in warn or audit mode.
+  mode: "off"
+  # The taints of your exclusive classes, as a list of {key, effect} with an optional value. The
+  # list matters only while the server is down: with mode deny, a Pod that tolerates one of them
+  # then cannot be created in a namespace without the enforce label, unless it has hostNetwork or a
+  # hostPath volume.
+  taints: []
+
+# Govern all namespaces, or those with a label that your platform already sets, so that they are
+# governed from their creation. The label affinity.cozystack.io/enforce takes precedence where it is
+# present.
 platformNamespaces:
-  # Key of the platform's label. Empty means that only affinity.cozystack.io/enforce counts.
+  # Govern every namespace that is not excluded. Set inject too, so that Pods get the default class.
+  # Where no label governs a namespace, its node agents are not sent to the server. See
+  # docs/guides/whole-cluster.md.
+  all: false
+  # Key of the platform's label. Empty means that there is none.
   labelKey: ""
   # Values of the label that select a namespace. Empty means any value.
   labelValues: []
-  # Mode of the selected namespaces: deny, warn or audit.
-  mode: deny
+  # Mode of the selected namespaces: deny, warn or audit. Empty means deny for labelKey, and warn
+  # for all. If both are set, deny applies only to the namespaces with the label, and the others are
+  # in warn.
+  mode: ""
   # Inject classes into the Pods of the selected namespaces, including those that have the label
   # affinity.cozystack.io/enforce. The label affinity.cozystack.io/inject takes precedence where it
   # is present.

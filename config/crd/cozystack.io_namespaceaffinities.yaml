@@ -81,10 +81,16 @@ spec:
                   Closed is true if the Tenant of this namespace, or one of its ancestors, is missing.
                   No class is allowed in that case.
                 type: boolean
+              defaultByCluster:
+                description: |-
+                  DefaultByCluster is true if defaultClass is the default class of the cluster, which
+                  does not apply to DaemonSets or to Pods that are pinned to a node.
+                type: boolean
               defaultClass:
                 description: |-
                   DefaultClass is assigned to an application that is created without a class. It comes
-                  from the Namespace's default-class annotation, or else from the Tenant.
+                  from the Namespace's default-class annotation, or else from the Tenant, or else it is
+                  the default class of the cluster.
                 type: string
               exemptions:
                 description: Exemptions lists the AffinityExemptions that can apply

@@ -41,7 +41,7 @@ spec:
         has(object.metadata.labels) ? object.metadata.labels : {}
     - name: changed
       expression: >-
-        ["affinity.cozystack.io/enforce","affinity.cozystack.io/inject","affinity.cozystack.io/tenant","cozystack.io/system"].filter(k,
+        (oldObject == null ? ["affinity.cozystack.io/enforce","affinity.cozystack.io/inject","affinity.cozystack.io/tenant","cozystack.io/system"] : ["affinity.cozystack.io/enforce","affinity.cozystack.io/inject","affinity.cozystack.io/tenant","cozystack.io/system"]).filter(k,
         (k in variables.before) != (k in variables.after)
         || (k in variables.before && variables.before[k] != variables.after[k]))
     - name: changedAnnotations

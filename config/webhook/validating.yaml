@@ -957,6 +957,11 @@ webhooks:
     matchPolicy: Equivalent
     sideEffects: NoneOnDryRun
     timeoutSeconds: 1
+    matchConditions:
+      - name: created-or-default-changed
+        expression: >-
+          request.operation == 'CREATE' || object.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
+          != oldObject.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
     rules:
       - apiGroups:
         - cozystack.io
@@ -964,6 +969,7 @@ webhooks:
         - v1alpha1
         operations:
         - CREATE
+        - UPDATE
         resources:
         - affinityclasses
         scope: Cluster
@@ -1150,7 +1156,7 @@ webhooks:
         expression: >-
           request.dryRun && (request.operation != 'UPDATE'
           || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels
-          || ['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes']
+          || (['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes'] + ['affinity.cozystack.io/is-default-class'])
           .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
     rules:
       - apiGroups:

@@ -96,6 +96,7 @@ func TestInstallation_ChangesUnderLoad(t *testing.T) {
 	step(t, "failStatic off", c.lossless(upgrade("--set=failStatic=false")))
 	step(t, "failStatic on again", c.lossless(upgrade("--set=failStatic=true")))
 	step(t, "outage", c.outage)
+	step(t, "cluster-wide settings", c.changeClusterWideSettings)
 	step(t, "failStatic off again", c.lossless(upgrade("--set=failStatic=false")))
 	step(t, "new certificate", c.lossless(func(t *testing.T) {
 		c.kubectl(t, "delete", "secret", release+"-helm-tls", "--namespace", namespace)

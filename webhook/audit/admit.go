@@ -13,8 +13,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -84,6 +86,22 @@ func (s *scan) evaluatorFor(of *subject) *Evaluator {
 		}
 	}
 	return s.evaluator
+}
+
+// withTemplatePin returns an existing Pod as a pinned one if its template sets its spec.nodeName. The Pod
+// alone does not show whether the scheduler chose its node.
+func (sc *Scanner) withTemplatePin(pod *subject) *subject {
+	if !pod.request.Stored || pod.node == "" || pod.request.Pod.Spec.NodeName != "" || decoded.Required(&pod.request.Pod) != nil {
+		return pod
+	}
+	pins := func(t *Templates) bool { return len(t.requests) == 1 && t.requests[0].Pod.Spec.NodeName == pod.node }
+	if !slices.ContainsFunc(sc.controllersOf(pod), pins) {
+		return pod
+	}
+	pinned := *pod
+	pinned.request = new(*pod.request)
+	pinned.request.Pod.Spec.Affinity = constraints.PinnedTo(pod.node, podrequest.Pod(pod.request, nil))
+	return &pinned
 }
 
 // isCreatorOpen reports whether the creator of the request's Pods cannot be inferred.

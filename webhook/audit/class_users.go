@@ -4,6 +4,11 @@ import (
 	"context"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -58,6 +63,14 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 		return 0, 0, errUnsynced
 	}
 	known := r.State.Fork()
+	// A Pod that has the class only as the cluster's default can be replaced without it.
+	if stored, ok := state.Object[*v1alpha1.AffinityClass](known, state.AffinityClass, types.NamespacedName{Name: class}); ok {
+		unmarked := stored.DeepCopy()
+		delete(unmarked.Annotations, policy.IsDefaultClassAnnotation)
+		if err := known.Set(state.AffinityClass, unmarked); err != nil {
+			return 0, 0, err
+		}
+	}
 	evaluator := r.newEvaluator(known)
 	scanner := NewScanner(known, evaluator.Kinds)
 	scanner.maxBytes = maxPodBytes

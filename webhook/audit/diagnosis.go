@@ -444,7 +444,8 @@ func (d *Diagnosis) addStranded(ctx context.Context, object Object, v *review.Ve
 // use that class. Otherwise it returns "".
 func (e *Evaluator) reservedFor(namespace, node string, v *review.Verdict) string {
 	policies := e.state.Policy()
-	if len(policies.Exclusive()) == 0 || v.Reason == review.Exempt || v.Reason == review.MirrorPod || unreadTenants(e.state, namespace) != nil {
+	mayRunAnywhere := v.Reason == review.Exempt || v.Reason == review.MirrorPod || v.Reason == review.NodeAgent
+	if len(policies.Exclusive()) == 0 || mayRunAnywhere || unreadTenants(e.state, namespace) != nil {
 		return ""
 	}
 	object := nodeNamed(e.state, node)

@@ -87,6 +87,9 @@ func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Opti
 		reviewing.Admission = s
 	}
 	build := func(policies review.Policies, without *Evaluator) *Evaluator {
+		if options.Mode != "" {
+			policies = assumed.Labelled{Policies: policies, Mode: options.Mode, Excluded: func(namespace string) bool { return isExcluded(s, namespace) }}
+		}
 		return &Evaluator{
 			Kinds: kinds, reviewer: review.New(begin, policies, reviewing), exemptAllReviewer: review.New(begin, assumed.ExemptAll{Policies: policies}, reviewing),
 			tenantless: without, state: s, options: options, begin: begin, volumes: bound, nodes: nodes,
@@ -124,16 +127,11 @@ func (e *Evaluator) Mode(namespace string) (mode policy.Mode, governed bool) {
 
 // Never reports whether a namespace is excluded from the webhook's scope, so that no label can make
 // it governed.
-func (e *Evaluator) Never(namespace string) bool {
-	object, ok := state.Object[*corev1.Namespace](e.state, state.Namespace, types.NamespacedName{Name: namespace})
-	if !ok {
-		return false
-	}
-	labels := map[string]string{}
-	maps.Copy(labels, object.Labels)
-	labels[policy.EnforceLabel] = string(policy.Deny)
-	_, could := e.state.Options().Scope.ModeOf(namespace, labels)
-	return !could
+func (e *Evaluator) Never(namespace string) bool { return isExcluded(e.state, namespace) }
+
+func isExcluded(s *state.State, namespace string) bool {
+	object, ok := state.Object[*corev1.Namespace](s, state.Namespace, types.NamespacedName{Name: namespace})
+	return ok && s.Options().Scope.Excludes(namespace, object.Labels)
 }
 
 // Verdict returns the verdict that admission would give in the namespace's mode. If a read fails,
@@ -144,10 +142,14 @@ func (e *Evaluator) Never(namespace string) bool {
 // replacement, which does not inherit what was injected earlier. The exception is an existing Pod with
 // scheduling gates: it is evaluated as it is, as the server will when the last gate is removed.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
+	return e.applyClusterSettings(ctx, request, e.verdictInMode(ctx, request))
+}
+
+func (e *Evaluator) verdictInMode(ctx context.Context, request *review.Request) review.Verdict {
 	if !podrequest.IsGated(request) {
 		return e.verdictOnCreation(ctx, request)
 	}
-	request.Mode, _ = e.Mode(request.Namespace)
+	request.Mode = e.modeOf(request)
 	ungated := *request
 	ungated.Now, ungated.BeforeMutation, ungated.Pod.Spec.SchedulingGates = e.options.Now, false, nil
 	return e.localVerdict(e.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Update(ctx, &ungated, &request.Pod) }))
@@ -174,7 +176,7 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 	if v, ok := e.verdictWithoutTenants(request.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }); ok {
 		return v
 	}
-	request.Mode, _ = e.Mode(request.Namespace)
+	request.Mode = e.modeOf(request)
 	request.BeforeMutation = true
 	request.Now, request.Creator.Username = e.options.Now, e.options.Creator
 	if request.Creator.Groups != nil && e.state.Policy().Tenancy(request.Namespace).Restricted {

@@ -25,7 +25,7 @@ func (s *Standing) RefusedOwner() string {
 // request for a Pod of that template. Otherwise the owner walk would start at the workload and skip
 // the read that fails on the server. Other requests are returned unchanged.
 func (e *Evaluator) requestSeenByServer(request *review.Request) *review.Request {
-	if request.Template == nil || e.options.Refusal == nil || e.options.Refusal(request.Template.Owner.GroupKind) == nil {
+	if request.Template == nil || request.ReservedNodesOnly || e.options.Refusal == nil || e.options.Refusal(request.Template.Owner.GroupKind) == nil {
 		return request
 	}
 	of := request.Template.Owner

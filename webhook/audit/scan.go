@@ -187,7 +187,7 @@ func (s *scan) admitAll(ctx context.Context) {
 		for at := starts[n]; at < starts[n+1]; at++ {
 			st, e := &s.all[at], shared.evaluation
 			if e == nil || e.request.Pod.Metadata.GenerateName == "" && (e.verdict.Wrong() || len(e.verdict.Warnings) > 0) {
-				shared = s.standingOf(st.subject, s.evaluatorFor(st.subject).admit(ctx, st.subject))
+				shared = s.standingOf(st.subject, s.evaluatorFor(st.subject).admit(ctx, s.scanner.withTemplatePin(st.subject)))
 				outside = outsideChecker(s.scanner.state, st.Object.Namespace, &shared.evaluation.verdict)
 			}
 			shared.Object, shared.Node, shared.subject = st.Object, st.Node, st.subject
@@ -204,7 +204,9 @@ func (s *scan) standingOf(of *subject, e *evaluation) Standing {
 	} else if e.request.Stored {
 		st.Outdated, st.Gated = s.evaluator.PredatesInjection(&e.request.Pod, &e.verdict), podrequest.IsGated(e.request)
 	}
-	if instead, ungoverned := s.evaluator.ungovernedVerdict(of.object.Namespace); ungoverned {
+	instead, ungoverned := s.evaluator.ungovernedVerdict(of.object.Namespace)
+	reachesReserved := e.verdict.Facts.ReservedNodesOnly && e.verdict.Wrong()
+	if ungoverned && !reachesReserved || e.verdict.Reason == review.NodeAgent {
 		st.Verdict, st.Reason, st.Code, st.Message, st.Injected = instead.Kind, "", 0, instead.Message, false
 	}
 	return st

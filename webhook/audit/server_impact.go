@@ -60,7 +60,7 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 	}
 	totalBytes, bytesByNamespace := 0, map[string]int{}
 	add := func(pod Pod) error {
-		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled {
+		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled && !evaluator.reservesNodes(pod.Namespace) {
 			return nil
 		}
 		const maxNamespaceBytes = maxPodBytes / 2 // leave memory for the other namespaces

@@ -14,6 +14,9 @@ import (
 // It first uses cached data. Before it denies, it reads the owners, releases and classes again live.
 // The binary-affinity annotation is validated for every Pod, whether or not a class applies.
 func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
+	if req.ReservedNodesOnly {
+		return reviewReservedNodes(ctx, &r.pods, req, nil)
+	}
 	kind := req.kind()
 	if kind == gather.UnmutatedPod && !req.BeforeMutation {
 		kind = gather.MutatedPod
@@ -122,6 +125,9 @@ func decideTemplate(reads *gather.Reads, req *gather.Request, evaluate evaluator
 // Update evaluates an update of a Pod. Only three changes matter: a new binary-affinity value, added
 // tolerations, and the removal of the last scheduling gate.
 func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
+	if req.ReservedNodesOnly {
+		return reviewReservedNodes(ctx, &r.pods, req, old)
+	}
 	v := Verdict{Kind: NotGoverned, Reason: Unchanged}
 	if changesBinaryValue(&req.Pod, old) {
 		v = reviewBinaryChange(r.pods.Begin(ctx, req.Namespace), req, old)

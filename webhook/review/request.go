@@ -41,6 +41,9 @@ type Request struct {
 	// BeforeMutation is set if the Pod has not passed the mutating webhook. It is then evaluated as
 	// it would be after injection.
 	BeforeMutation bool
+	// ReservedNodesOnly makes Pod and Update apply only the rule for reserved nodes, and exemptions. Mode is
+	// then the mode of that rule, and the namespace need not be governed.
+	ReservedNodesOnly bool
 	// Devices, if set, returns the extended resources that the Pod requests. It is called only to choose
 	// a fix, so the containers of a valid Pod are never decoded.
 	Devices func() []string

@@ -88,7 +88,7 @@ func New(begin Begin, policies Policies, options Options) *Reviewer {
 		},
 		releases: helmrelease.Reviewer{Begin: begin, Policies: policies, Values: options.Values, Deliveries: options.Deliveries, Inject: options.Inject},
 		tenants:  tenant.Reviewer{Policies: policies, Subtenants: options.Subtenants},
-		classes:  class.Reviewer{Referrers: options.Referrers, Nodes: options.Nodes},
+		classes:  class.Reviewer{Referrers: options.Referrers, Policies: policies, Nodes: options.Nodes},
 	}
 	if _, off := options.State.(NotAsked); !off {
 		r.pods.State = options.State

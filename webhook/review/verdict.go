@@ -33,6 +33,7 @@ type Reason = policy.Reason
 // reasons are also Warned in deny mode if no owner could change the verdict.
 const (
 	MirrorPod       = verdict.MirrorPod       // NotGoverned
+	NodeAgent       = verdict.NodeAgent       // NotGoverned: the API server does not send it to the webhook
 	NoRelease       = verdict.NoRelease       // NotGoverned
 	NoClass         = verdict.NoClass         // NotGoverned
 	Unchanged       = verdict.Unchanged       // NotGoverned: the update changes nothing relevant

@@ -66,10 +66,10 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 // Current returns the watched policy. It reads the namespace and its Tenants live in two cases: if
 // the policy does not list the namespace, which may be a new tenant's, and if the Tenant watch has
 // not synced, because a replica can get requests before it is ready. Until the class watch has
-// synced it also reads the exclusive classes, which apply to Pods that name no class.
+// synced it also reads the exclusive and default classes, which apply to Pods that name no class.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	complete := p.hasSynced(p.source().Kind().GroupKind()) // check first: an earlier snapshot may be incomplete
-	known, err := p.policyWithExclusive(ctx)
+	known, err := p.policyWithUnnamedClasses(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -88,6 +88,15 @@ func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snaps
 	return fresh, err
 }
 
+// Watched is like Current, but takes a namespace that the policy does not list to be ungoverned, without
+// reading it.
+func (p *Policies) Watched(ctx context.Context, namespace string) (*policy.Snapshot, error) {
+	if _, governed := p.state.Policy().Namespace(namespace); governed {
+		return p.Current(ctx, namespace)
+	}
+	return p.policyWithUnnamedClasses(ctx)
+}
+
 var errNotSynced = errors.New("the watch has not synced yet")
 
 // cachedPolicy returns the watched policy, or an error until all namespaces are known. Exemptions
@@ -99,19 +108,19 @@ func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
 	return p.state.Policy(), nil
 }
 
-// policyWithExclusive returns the watched policy, completed with the exclusive classes if the class
-// watch has not synced.
-func (p *Policies) policyWithExclusive(ctx context.Context) (*policy.Snapshot, error) {
+// policyWithUnnamedClasses returns the watched policy, completed with the exclusive and default classes if
+// the class watch has not synced.
+func (p *Policies) policyWithUnnamedClasses(ctx context.Context) (*policy.Snapshot, error) {
 	complete := p.hasSynced(state.AffinityClass) // check first, as in Current
 	known, err := p.cachedPolicy()
 	if err != nil || complete {
 		return known, err
 	}
-	exclusive, err := p.liveClasses(ctx, lineagecluster.Now(), nil)
+	classes, err := p.liveClasses(ctx, lineagecluster.Now(), nil)
 	if err != nil && !Absent(err) && !meta.IsNoMatchError(err) {
 		return nil, err
 	}
-	for _, class := range exclusive {
+	for _, class := range classes {
 		known = known.With(class)
 	}
 	return known, nil
@@ -131,8 +140,8 @@ func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 }
 
 // Live returns a policy that was read after the call began. It contains the named classes, the
-// namespace's Tenants, the classes that it allows, the exclusive classes, and all exemptions. Only
-// the settings of namespaces other than this one and its ancestors come from the watch. An object
+// namespace's Tenants, the classes that it allows, the exclusive and default classes, and all exemptions.
+// Only the settings of namespaces other than this one and its ancestors come from the watch. An object
 // that does not exist is left out of the snapshot; any other API error is returned.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
@@ -140,7 +149,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if err != nil {
 		return nil, err
 	}
-	known, err := p.policyWithExclusive(ctx)
+	known, err := p.policyWithUnnamedClasses(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -156,11 +165,12 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 		}
 	}
 	tenancy := governed.Only(nil, nil, tenants).Tenancy(namespace)
-	if len(names) == 0 && !tenancy.Tenant && !tenancy.Restricted && tenancy.Default == "" && len(known.Exclusive()) == 0 {
+	needed := neededClasses(names, tenancy, known)
+	if len(needed) == 0 && !tenancy.Tenant && !tenancy.Restricted {
 		return governed.Only(nil, nil, tenants), nil // no class or fence applies, so exemptions do not matter
 	}
 	var classes []*v1alpha1.AffinityClass
-	if needed := neededClasses(names, tenancy, known); len(needed) > 0 {
+	if len(needed) > 0 {
 		if classes, err = p.liveClasses(ctx, since, needed); err != nil {
 			return nil, err
 		}
@@ -173,9 +183,9 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 }
 
 // neededClasses returns the named classes, those that the tenancy refers to and those that are known
-// to be exclusive, sorted.
+// to be exclusive or a default, sorted.
 func neededClasses(names []string, tenancy *policy.Tenancy, known *policy.Snapshot) []string {
-	all := slices.Concat(names, tenancy.Allowed)
+	all := slices.Concat(names, tenancy.Allowed, known.DefaultClasses())
 	for _, class := range known.Exclusive() {
 		all = append(all, class.Name())
 	}
@@ -186,8 +196,8 @@ func neededClasses(names []string, tenancy *policy.Tenancy, known *policy.Snapsh
 	return slices.Compact(all)
 }
 
-// liveClasses lists all classes and returns the exclusive ones and those in names, which must be
-// sorted.
+// liveClasses lists all classes and returns the exclusive ones, the default ones and those in names,
+// which must be sorted.
 func (p *Policies) liveClasses(ctx context.Context, since lineagecluster.Ticket, names []string) ([]*v1alpha1.AffinityClass, error) {
 	all, err := p.classes.Do(ctx, struct{}{}, since, func(ctx context.Context) ([]v1alpha1.AffinityClass, error) {
 		list := &v1alpha1.AffinityClassList{}
@@ -198,7 +208,8 @@ func (p *Policies) liveClasses(ctx context.Context, since lineagecluster.Ticket,
 	})
 	var found []*v1alpha1.AffinityClass
 	for i := range all {
-		if _, asked := slices.BinarySearch(names, all[i].Name); asked || all[i].Spec.Exclusive != nil {
+		_, asked := slices.BinarySearch(names, all[i].Name)
+		if asked || all[i].Annotations[policy.IsDefaultClassAnnotation] != "" || all[i].Spec.Exclusive != nil {
 			found = append(found, &all[i])
 		}
 	}

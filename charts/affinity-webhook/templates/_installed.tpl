@@ -4,7 +4,7 @@ nothing offline (helm template, Argo CD). docs/adr/0010-fail-static.md explains 
 */}}
 
 {{/*
-The server's Pods that serve or may still start, as a JSON list of name, marksPods, certificateSecret
+The server's Pods that serve or may still start, as a JSON list of name, args, marksPods, reservesNodes, certificateSecret
 and certificateChecksum. A terminating Pod counts, because it still answers on open connections.
 */}}
 {{- define "affinity-webhook.installedReplicas" -}}
@@ -17,7 +17,10 @@ and certificateChecksum. A terminating Pod counts, because it still answers on o
 {{- $annotations := .metadata.annotations | default dict }}
 {{- $secret := "" }}
 {{- range .spec.volumes }}{{ if eq .name "certs" }}{{ $secret = .secret.secretName }}{{ end }}{{ end }}
-{{- $replicas = append $replicas (dict "name" .metadata.name "marksPods" (hasKey $annotations "affinity-webhook/marks-pods")
+{{- $args := list }}
+{{- range .spec.containers }}{{ $args = concat $args (.args | default list) }}{{ end }}
+{{- $replicas = append $replicas (dict "name" .metadata.name "args" $args "reservesNodes" (hasKey $annotations "affinity-webhook/reserves-nodes")
+  "marksPods" (hasKey $annotations "affinity-webhook/marks-pods")
   "certificateSecret" $secret "certificateChecksum" (get $annotations "checksum/certificate")) }}
 {{- end }}
 {{- end }}
@@ -48,6 +51,28 @@ policy never change at the same instant, and in between an unmarked Pod is eithe
 {{- end }}
 {{- if and $on (not .status.readyReplicas) }}
 {{- fail "failStatic cannot be turned on while no replica of the server is ready: Pods would not be validated until the API server has loaded the policy. Take two steps: first repair the server with failStatic=false, then upgrade with failStatic=true" }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Fails if this upgrade adds a webhook entry that fails closed, and a running replica would make it reject
+valid Pods. A replica of release 0.5.0 lacks the paths of reservedNodes. A replica that does not govern all
+namespaces would not inject their classes, and a new replica would then deny their Pods.
+*/}}
+{{- define "affinity-webhook.checkClusterWideChange" -}}
+{{- $reserves := eq (include "affinity-webhook.reservedNodesMode" .) "deny" }}
+{{- $deniesAll := eq (include "affinity-webhook.allMode" .) "deny" }}
+{{- if or $reserves $deniesAll }}
+{{- range include "affinity-webhook.installedReplicas" . | fromJsonArray }}
+{{- if and $reserves (not .reservesNodes) }}
+{{- fail (printf "reservedNodes.mode cannot be deny while Pod %s of an older release runs. Take two steps: first upgrade with reservedNodes.mode=warn and wait until the old Pods are gone, then upgrade with reservedNodes.mode=deny" .name) }}
+{{- end }}
+{{- $governsAll := contains " --platform-all=" (join " " .args) }}
+{{- $injects := or (has "--platform-inject" .args) (not $.Values.platformNamespaces.inject) }}
+{{- if and $deniesAll (not (and $governsAll $injects)) }}
+{{- fail (printf "platformNamespaces.all cannot be in deny mode while Pod %s runs with other settings. Upgrade with platformNamespaces.mode=warn. If you want every namespace in deny mode, wait until the old Pods are gone, and then upgrade with platformNamespaces.mode=deny" .name) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -41,15 +41,18 @@ mutator replaced the node selector or the affinity.
   (dict "suffix" "-pinned" "selector" (include "affinity-webhook.narrowed" (list $scope.selector (dict "key" $key "operator" "NotIn" "values" (list "true"))))
     "only" (dict "name" "names-a-node" "expression" (include "affinity-webhook.namesANode" $root))) }}
 {{- if $root.Values.platformNamespaces.inject }}
-{{- $platform := include "affinity-webhook.platformLabel" $root | fromYamlArray | first }}
+{{- $selected := $scope.selector }}
+{{- if not $root.Values.platformNamespaces.all }}
+{{- $selected = include "affinity-webhook.narrowed" (list $selected (include "affinity-webhook.platformLabel" $root | fromYamlArray | first)) }}
+{{- end }}
 {{- $entries = append $entries (dict "suffix" "-inject-by-platform"
-  "selector" (include "affinity-webhook.narrowed" (list $scope.selector $platform (dict "key" $key "operator" "DoesNotExist")))) }}
+  "selector" (include "affinity-webhook.narrowed" (list $selected (dict "key" $key "operator" "DoesNotExist")))) }}
 {{- end }}
 {{- end }}
 {{- $rules := list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE") "resources" (list "pods") "scope" "Namespaced") }}
 {{- range $entries }}
 {{ include "affinity-webhook.entry" (dict "root" $root "name" (print "mutate-pod" $scope.name .suffix) "path" (print "/mutate-pod" $scope.path)
-  "rules" $rules "selector" .selector "conditions" (include "affinity-webhook.notAMirror" $root) "only" .only
+  "rules" $rules "selector" .selector "conditions" (include "affinity-webhook.notAMirror" $root) "only" .only "agent" $scope.agentPod
   "onFailure" (ternary "Fail" "Ignore" (and $scope.enforces (not $root.Values.failStatic)))) }}
   reinvocationPolicy: IfNeeded
 {{- end }}

@@ -49,13 +49,19 @@ helm.sh/chart: {{ include "affinity-webhook.labelValue" (printf "%s-%s" .Chart.N
 {{- with .Values.platformNamespaces }}
 {{- if .labelKey }}
 - --platform-label={{ .labelKey }}{{ with .labelValues }}={{ join "," . }}{{ end }}
-- --platform-mode={{ .mode }}
-{{- if .inject }}
+- --platform-mode={{ include "affinity-webhook.platformMode" $ }}
+{{- end }}
+{{- if .all }}
+- --platform-all={{ include "affinity-webhook.allMode" $ }}
+{{- end }}
+{{- if and .inject (or .labelKey .all) }}
 - --platform-inject
-{{- end }}
 {{- else if .inject }}
-{{- fail "platformNamespaces.inject needs platformNamespaces.labelKey; to inject in one namespace, label it affinity.cozystack.io/inject=true" }}
+{{- fail "platformNamespaces.inject needs platformNamespaces.labelKey or platformNamespaces.all; to inject in one namespace, label it affinity.cozystack.io/inject=true" }}
 {{- end }}
+{{- end }}
+{{- with include "affinity-webhook.reservedNodesMode" . }}
+- --reserved-nodes={{ . }}
 {{- end }}
 - --unsatisfiable-require={{ .Values.binaryAffinity.unsatisfiableRequire }}
 {{- if .Values.binaryAffinity.refuseWeights }}

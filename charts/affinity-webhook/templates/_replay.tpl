@@ -68,6 +68,9 @@ format serves as all three.
   expression: >-
     !variables.current || variables.owners.size() == 0 || has(object.spec.nodeName)
     || 'affinity.cozystack.io/binary' in variables.annotations || 'kubernetes.io/config.mirror' in variables.annotations
+    {{- if eq (include "affinity-webhook.allMode" .) "deny" }}
+    || {{ include "affinity-webhook.isSkippedNodeAgent" . }}
+    {{- end }}
     ? []
     : (variables.inlineCandidates + variables.compactCandidates).filter(c,
     variables.annotations[?'affinity.cozystack.io/class'].orValue('') == c.decision.?class.orValue('')

@@ -80,11 +80,13 @@ namespaceSelector:
   {{- . | nindent 2 }}
 {{- end }}
 
-{{/* A CEL expression for admission policies: the object's namespace has the platform's label. */}}
+{{/* A CEL expression for admission policies: platformNamespaces selects the object's namespace. */}}
 {{- define "affinity-webhook.hasPlatformLabel" -}}
 {{- with .Values.platformNamespaces -}}
+{{- if .all }}true{{ else -}}
 {{ toJson .labelKey }} in namespaceObject.metadata.labels
 {{- if .labelValues }} && namespaceObject.metadata.labels[{{ toJson .labelKey }}] in {{ toJson .labelValues }}{{ end }}
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -101,9 +103,10 @@ namespaceSelector:
 {{- end }}
 
 {{/*
-The governed namespaces, as a list of disjoint scopes: one for each mode, and one for
-platformNamespaces. A scope has a suffix for the webhook's name, a suffix for its path, a
-namespaceSelector, and whether it enforces. Only scopes that enforce fail closed.
+The governed namespaces, as a list of disjoint scopes: one for each mode, one for the platform's label,
+and one for platformNamespaces.all. A scope has a suffix for the webhook's name, a suffix for its path, a
+namespaceSelector, whether it enforces, and whether its mode is a value. Only scopes that enforce fail
+closed. The last scope also has CEL expressions for the Pods and workloads that it skips.
 */}}
 {{- define "affinity-webhook.scopes" -}}
 {{- $scopes := list }}
@@ -112,9 +115,15 @@ namespaceSelector, and whether it enforces. Only scopes that enforce fail closed
   "selector" (include "affinity-webhook.inMode" (dict "root" $ "mode" $mode)) "enforces" (eq $mode "deny")) }}
 {{- end }}
 {{- if .Values.platformNamespaces.labelKey }}
-{{- $mode := .Values.platformNamespaces.mode }}
+{{- $mode := include "affinity-webhook.platformMode" . }}
 {{- $scopes = append $scopes (dict "name" "-platform" "path" (include "affinity-webhook.modePath" $mode)
-  "selector" (include "affinity-webhook.platform" .) "enforces" (eq $mode "deny")) }}
+  "selector" (include "affinity-webhook.platform" .) "enforces" (eq $mode "deny") "byValue" true) }}
+{{- end }}
+{{- with $mode := include "affinity-webhook.allMode" . }}
+{{- $scopes = append $scopes (dict "name" "-all" "path" (include "affinity-webhook.modePath" $mode)
+  "selector" (include "affinity-webhook.unlabelled" $) "enforces" (eq $mode "deny") "byValue" true
+  "agentPod" (include "affinity-webhook.isNodeAgent" $)
+  "agentWorkload" (printf "(request.resource.resource == 'daemonsets' && %s)" (include "affinity-webhook.isHostPod" "object.spec.template.spec"))) }}
 {{- end }}
 {{- toJson $scopes }}
 {{- end }}
@@ -307,8 +316,16 @@ wait for the preview.
   expression: >-
     request.dryRun && (request.operation != 'UPDATE'
     || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels
-    || {{ include "affinity-webhook.namespaceClassKeys" . }}
+    || ({{ include "affinity-webhook.namespaceClassKeys" . }} + ['affinity.cozystack.io/is-default-class'])
     .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+{{- end }}
+
+{{/* Matches a new class, and a change of whether a class is the default. */}}
+{{- define "affinity-webhook.newOrDefaultClass" -}}
+- name: created-or-default-changed
+  expression: >-
+    request.operation == 'CREATE' || object.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
+    != oldObject.metadata.?annotations[?'affinity.cozystack.io/is-default-class']
 {{- end }}
 
 {{/* The Namespace annotations that name classes, as a CEL list. */}}
@@ -388,8 +405,8 @@ that is created from it is validated too, which is why this entry can fail open.
 
 {{/*
 One webhook entry. The argument is a dict of root, name, path and rules, and optionally selector
-and conditions (both rendered), only (one more match condition), onFailure and timeout. There is
-no objectSelector, because the author of an object chooses its labels.
+and conditions (both rendered), only (one more match condition), agent (a CEL expression for the node
+agents to skip), onFailure and timeout. There is no objectSelector, because the author of an object chooses its labels.
 */}}
 {{- define "affinity-webhook.entry" -}}
 - name: {{ .name }}.affinity.cozystack.io
@@ -415,6 +432,9 @@ no objectSelector, because the author of an object chooses its labels.
   {{- with .conditions }}
   matchConditions:
     {{- . | nindent 4 }}
+    {{- with $.agent }}
+    {{- list (dict "name" "not-a-node-agent" "expression" (print "!" .)) | toYaml | nindent 4 }}
+    {{- end }}
     {{- with $.only }}
     {{- list . | toYaml | nindent 4 }}
     {{- end }}
@@ -428,7 +448,7 @@ no objectSelector, because the author of an object chooses its labels.
 {{- /* The fail-static policy covers deny namespaces only. */}}
 {{- $conditions := include "affinity-webhook.finalPod" (dict "Values" (dict "failStatic" (and .enforces .root.Values.failStatic))) }}
 {{- include "affinity-webhook.entry" (dict "root" .root "name" .name "path" .path "selector" .selector "rules" $rules
-  "conditions" $conditions "onFailure" .onFailure "only" .only) }}
+  "conditions" $conditions "onFailure" .onFailure "only" .only "agent" .agent) }}
 {{- end }}
 
 {{- define "affinity-webhook.validateWorkload" -}}
@@ -436,5 +456,5 @@ no objectSelector, because the author of an object chooses its labels.
   (dict "apiGroups" (list "apps") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE") "resources" (list "daemonsets" "deployments" "replicasets" "statefulsets") "scope" "Namespaced")
   (dict "apiGroups" (list "batch") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE") "resources" (list "cronjobs" "jobs") "scope" "Namespaced") }}
 {{- include "affinity-webhook.entry" (dict "root" .root "name" .name "path" .path "selector" .selector "rules" $rules
-  "conditions" (include "affinity-webhook.changedTemplate" .root) "onFailure" "Ignore" "timeout" 1) }}
+  "conditions" (include "affinity-webhook.changedTemplate" .root) "agent" .agent "onFailure" "Ignore" "timeout" 1) }}
 {{- end }}

@@ -51,6 +51,7 @@ type Settings struct {
 
 	TenantSource         state.TenantSource         `json:"tenantSource"`
 	Platform             Platform                   `json:"platform"`
+	ReservedNodes        ReservedNodes              `json:"reservedNodes,omitzero"`
 	ExcludedNamespaces   []string                   `json:"excludedNamespaces"`
 	UnsatisfiableRequire v1alpha1.EnforcementAction `json:"unsatisfiableRequire"`
 	RefuseWeights        bool                       `json:"refuseWeights"`
@@ -82,12 +83,20 @@ type Settings struct {
 	CertificateNotAfter time.Time `json:"certificateNotAfter,omitzero"`
 }
 
-// Platform describes the namespaces that are governed by a platform's label.
+// Platform describes the namespaces that are governed without the enforce label.
 type Platform struct {
 	LabelKey    string      `json:"labelKey,omitempty"`
 	LabelValues []string    `json:"labelValues,omitempty"`
 	Mode        policy.Mode `json:"mode"`
 	Inject      bool        `json:"inject"`
+	// AllMode is the mode of the namespaces that lack the platform's label, if they are governed.
+	AllMode policy.Mode `json:"allMode,omitempty"`
+}
+
+// ReservedNodes holds the chart value reservedNodes. Mode is empty if that is off.
+type ReservedNodes struct {
+	Mode   policy.Mode `json:"mode,omitempty"`
+	Taints []string    `json:"taints,omitempty"` // each as key[=value]:effect
 }
 
 // FromRules returns the settings that the flags of state.Options.AddRules define.
@@ -95,7 +104,8 @@ func FromRules(o *state.Options) Settings {
 	return Settings{
 		TenantSource: o.Tenants, ExcludedNamespaces: o.Scope.Excluded,
 		UnsatisfiableRequire: o.Binary.UnsatisfiableRequire, RefuseWeights: o.Binary.RefuseWeights,
-		Platform: Platform{LabelKey: o.Scope.PlatformKey, LabelValues: o.Scope.PlatformValues, Mode: o.Scope.PlatformMode, Inject: o.Scope.PlatformInject},
+		Platform:      Platform{LabelKey: o.Scope.PlatformKey, LabelValues: o.Scope.PlatformValues, Mode: o.Scope.PlatformMode, Inject: o.Scope.PlatformInject, AllMode: o.Scope.AllMode},
+		ReservedNodes: ReservedNodes{Mode: o.Scope.ReservedNodes},
 	}
 }
 
@@ -106,6 +116,8 @@ func (s *Settings) Apply(o *state.Options, overridden func(flag string) bool) {
 		"platform-label":        func() { o.Scope.PlatformKey, o.Scope.PlatformValues = s.Platform.LabelKey, s.Platform.LabelValues },
 		"platform-mode":         func() { o.Scope.PlatformMode = s.Platform.Mode },
 		"platform-inject":       func() { o.Scope.PlatformInject = s.Platform.Inject },
+		"platform-all":          func() { o.Scope.AllMode = s.Platform.AllMode },
+		"reserved-nodes":        func() { o.Scope.ReservedNodes = s.ReservedNodes.Mode },
 		"excluded-namespaces":   func() { o.Scope.Excluded = s.ExcludedNamespaces },
 		"unsatisfiable-require": func() { o.Binary.UnsatisfiableRequire = s.UnsatisfiableRequire },
 		"refuse-weights":        func() { o.Binary.RefuseWeights = s.RefuseWeights },
@@ -179,6 +191,11 @@ func (s *Settings) validate() error {
 	}
 	if err := new(policy.Mode).Set(string(s.Platform.Mode)); err != nil {
 		return fmt.Errorf("platform.mode: %w", err)
+	}
+	for field, mode := range map[string]policy.Mode{"platform.allMode": s.Platform.AllMode, "reservedNodes.mode": s.ReservedNodes.Mode} {
+		if err := new(policy.Mode).Set(string(mode)); err != nil && mode != "" {
+			return fmt.Errorf("%s: %w", field, err)
+		}
 	}
 	if s.UnsatisfiableRequire != v1alpha1.Deny && s.UnsatisfiableRequire != v1alpha1.Warn {
 		return fmt.Errorf("unsatisfiableRequire: must be %s or %s", v1alpha1.Deny, v1alpha1.Warn)

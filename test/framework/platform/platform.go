@@ -43,6 +43,9 @@ type Options struct {
 	// URL, if set, replaces the server's address in the webhook configurations, for example to put a
 	// proxy in between.
 	URL string
+	// Values are chart values, in the syntax of helm's --set. Install takes the policies, the webhook
+	// configurations and the flags that select namespaces from the chart with these values.
+	Values []string
 }
 
 // Platform is an installed affinity webhook.
@@ -61,6 +64,9 @@ func Install(ctx context.Context, cp *controlplane.ControlPlane, options Options
 	p, err := Prepare(ctx, cp)
 	if err != nil {
 		return nil, err
+	}
+	if len(options.Values) > 0 {
+		return p, p.installValues(ctx, options)
 	}
 	if err := p.Serve(ctx, options); err != nil {
 		return nil, err

@@ -81,23 +81,26 @@ func measurePodCreation(ctx context.Context, o options) (err error) {
 		if err := c.grow(ctx, size); err != nil {
 			return err
 		}
-		if _, err := c.timeCreations(ctx, o.pods/10+1); err != nil { // warm up connections and caches
+		if _, err := c.timeCreations(ctx, creationSetups, o.pods/10+1); err != nil { // warm up connections and caches
 			return err
 		}
-		medians, err := c.timeCreations(ctx, o.pods)
+		medians, err := c.timeCreations(ctx, creationSetups, o.pods)
 		if err != nil {
 			return err
 		}
 		fmt.Printf("time to create a Pod with %d more namespaces, %d classes and %d cached owners, medians of %d\n", size.namespaces, size.classes, size.owners, o.pods)
 		printCreationTimes(medians)
 	}
-	return c.printAPICalls(ctx, o.pods)
+	if err := c.printAPICalls(ctx, o.pods); err != nil {
+		return err
+	}
+	return c.measureReservedNodes(ctx, o.pods)
 }
 
 // timeCreations creates count Pods for each setup, in a new random order in each round, and returns
 // the median times.
-func (c *creationCluster) timeCreations(ctx context.Context, count int) (map[string]time.Duration, error) {
-	times, order := map[string][]time.Duration{}, slices.Clone(creationSetups)
+func (c *creationCluster) timeCreations(ctx context.Context, setups []creationSetup, count int) (map[string]time.Duration, error) {
+	times, order := map[string][]time.Duration{}, slices.Clone(setups)
 	for range count {
 		rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 		for _, setup := range order {

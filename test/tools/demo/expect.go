@@ -35,3 +35,13 @@ func rows(count int, texts ...string) outputCheck {
 		return nil
 	}
 }
+
+// lacks checks that the output does not contain the text.
+func lacks(text string) outputCheck {
+	return func(output string) error {
+		if strings.Contains(output, text) {
+			return fmt.Errorf("%q is present", text)
+		}
+		return nil
+	}
+}

@@ -94,7 +94,7 @@ func (d *demo) installOrStop(ctx context.Context, cp *controlplane.ControlPlane,
 }
 
 func install(ctx context.Context, cp *controlplane.ControlPlane, t tour) error {
-	installed, err := platform.Install(ctx, cp, platform.Options{})
+	installed, err := platform.Install(ctx, cp, platform.Options{Values: t.values})
 	if err != nil {
 		return fmt.Errorf("install the affinity webhook: %w", err)
 	}

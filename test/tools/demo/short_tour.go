@@ -1,11 +1,16 @@
 package main
 
-import corev1 "k8s.io/api/core/v1"
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
 
 // shortTour shows the main features with only kubectl and affinityctl.
 func shortTour() tour {
 	return tour{
 		nodes:       nodes(corev1.Taint{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}),
+		values:      platform.ReservedNodes("gpu"),
 		steps:       []step{injectionStep(), conflictStep(), adoptStep(), reserveStep(), spreadStep(), previewStep(), statusStep()},
 		suggestions: "The manifests are in " + manifests + ".\nFor Flux and tenants, run: make demo-down demo TOUR=long",
 	}
@@ -45,7 +50,7 @@ func reserveStep() step {
 		change("The class gpu is exclusive, and only namespace ml may use it.",
 			"kubectl apply -f gpu.yaml", shows("train created")),
 		observe("", "kubectl get pods -n ml -o custom-columns-file=where.columns", rows(1, "train-", "Running", " dc1-c")),
-		observe("Another namespace cannot get there by tolerating the node's taint.",
+		observe("With reservedNodes, a toleration fails even in an unlabelled namespace.",
 			"kubectl apply --dry-run=server -f pod-tolerant.yaml", shows("(Forbidden)", `"gpu"`, "reserve")).exits(1),
 	}}
 }
@@ -73,6 +78,6 @@ func previewStep() step {
 
 func statusStep() step {
 	return step{"Check that everything works", []action{
-		observe("", "affinityctl status", shows("No problems found")),
+		observe("", "affinityctl status", shows("No problems found"), lacks("warning")),
 	}}
 }

@@ -16,12 +16,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/sources"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
 // Reviewer validates AffinityClasses.
 type Reviewer struct {
 	Referrers Referrers
+	Policies  sources.Policies
 	Nodes     func() []*corev1.Node // nil if no nodes are known
 }
 
@@ -48,7 +50,7 @@ func (r *Reviewer) Class(ctx context.Context, req *Request) verdict.Verdict {
 	if req.Object != nil {
 		v := req.verdict(verdict.Allowed, verdict.ClassWellFormed)
 		if class, err := affinityclass.Compile(req.Object); err == nil {
-			v.Warnings = append(r.warnIfNoNodes(class), warnIfNotTolerated(class)...)
+			v.Warnings = slices.Concat(r.warnIfNoNodes(class), warnIfNotTolerated(class), r.defaultWarnings(ctx, req.Object))
 		}
 		return v
 	}
@@ -73,6 +75,7 @@ func (r *Reviewer) classDeletion(ctx context.Context, req *Request) verdict.Verd
 		return verdict.Deny(v, &verdict.Denial{Kind: verdict.Unknown, Reason: verdict.ClassUnreadable, Code: http.StatusServiceUnavailable, Err: err,
 			Problem: "could not list the objects that use it", Fixes: verdict.Retry()})
 	case total == 0:
+		v.Warnings = r.warnIfDefaultIsDeleted(ctx, req.Old)
 		return v
 	}
 	d := &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassInUse, Code: http.StatusConflict,

@@ -217,11 +217,16 @@ func reservedClasses(policies *policy.Snapshot, tenancy *policy.Tenancy) (reserv
 
 // defaultClass returns the class of a Pod that names none, and where it is set. A Tenant's default
 // applies only to Pods of no release, and only where it is injected: releases take it when they are
-// created.
+// created. The cluster's default leaves out the Pods that are meant for particular nodes.
 func defaultClass(d *Description, tenancy *policy.Tenancy) (name, source string) {
 	switch {
 	case tenancy.DefaultByNamespace:
 		return tenancy.Default, "annotation " + policy.DefaultClassAnnotation + " of the namespace"
+	case tenancy.DefaultByCluster:
+		isPerNode := d.IsDaemonSetPod() || d.IsDaemonSetTemplate() || d.IsPerNodeTemplate()
+		if !isPerNode && d.PinnedNode == "" {
+			return tenancy.Default, "the cluster's default"
+		}
 	case len(d.Owners.Branches) == 0 && d.Injects:
 		return tenancy.Default, "the Tenant's default"
 	}

@@ -39,6 +39,9 @@ type Description struct {
 
 	Lookups Lookups
 	Caches  Caches
+
+	// exemptionLabels is set if Classes lacks the class from which ExemptionLabels would derive them.
+	exemptionLabels map[string]string
 }
 
 // Settings are the server's options that affect Pods. review.Options documents them.

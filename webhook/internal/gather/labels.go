@@ -50,6 +50,9 @@ func (d *Description) DerivedKeys() []string {
 // labels that its controller gave it, so the class and application labels may be forged. They are replaced
 // here by the values that the lineage gives.
 func (d *Description) ExemptionLabels() map[string]string {
+	if d.exemptionLabels != nil {
+		return d.exemptionLabels
+	}
 	trusted, derived := map[string]string{}, d.DerivedLabels()
 	if d.Classes.Origins[derived[policy.ClassLabel]] != FromRelease {
 		delete(derived, policy.ClassLabel) // an annotation is only a request

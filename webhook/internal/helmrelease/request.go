@@ -51,7 +51,7 @@ func (req *Request) classRef() classref.Ref {
 func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Choice {
 	own, _ := req.Object.readValues()
 	ref := req.classRef()
-	c := policy.Choice{Named: ref.Class, Taken: req.Object.classRef(&own).Class == "", Unread: ref.Unread != "", Remote: req.Object.remote(), Child: parent.child, Parent: parent.class, Default: tenancy.Default}
+	c := policy.Choice{Named: ref.Class, Taken: req.Object.classRef(&own).Class == "", Unread: ref.Unread != "", Remote: req.Object.remote(), Child: parent.child, Parent: parent.class, Default: tenancy.ReleaseDefault()}
 	if req.Old != nil {
 		before := req.Old.storedClass()
 		c.Before, c.Settled = &before, req.Old.object(req.Namespace).Release.Settled()

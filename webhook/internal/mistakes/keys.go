@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -43,8 +44,9 @@ const (
 	onRelease
 	onPod      // or a Pod template
 	onWorkload // a built-in one
-	onOther    // any other kind, which may be the top-level owner of Pods
-	onAnyKind  = onNamespace | onRelease | onPod | onWorkload | onOther
+	onClass
+	onOther   // any other kind, which may be the top-level owner of Pods
+	onAnyKind = onNamespace | onRelease | onPod | onWorkload | onClass | onOther
 )
 
 func holderOf(kind schema.GroupKind) keyHolder {
@@ -53,6 +55,8 @@ func holderOf(kind schema.GroupKind) keyHolder {
 		return onNamespace
 	case kind == lineage.HelmRelease:
 		return onRelease
+	case kind == schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityClass"}:
+		return onClass
 	case kind == decoded.PodKind:
 		return onPod
 	case workload.Path(kind) != "":
@@ -76,7 +80,8 @@ var ownKeys = []ownKey{
 	{name: policy.InjectLabel, typ: labelKey, on: onNamespace},
 	{name: policy.DefaultClassAnnotation, typ: annotationKey, on: onNamespace},
 	{name: policy.AllowedClassesAnnotation, typ: annotationKey, on: onNamespace},
-	{name: policy.ClassAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace},
+	{name: policy.IsDefaultClassAnnotation, typ: annotationKey, on: onClass},
+	{name: policy.ClassAnnotation, typ: annotationKey, on: onAnyKind &^ (onNamespace | onClass)},
 	{name: delivery.FormAnnotation, typ: annotationKey, on: onRelease},
 	{name: delivery.ValuesAnnotation, typ: annotationKey, on: onRelease},
 	{name: policy.ResolveAnnotation, typ: annotationKey, on: onRelease},
@@ -159,7 +164,7 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		Problem: fmt.Sprintf("%s %s", typ, message.Quoted(name)),
 		Fix:     fix.Fix{Kind: fix.CorrectKey, Actor: fix.User},
 	}
-	if m.holder == onNamespace {
+	if m.holder == onNamespace || m.holder == onClass {
 		found.Fix.Actor = fix.Admin
 	}
 	if m.template != "" {
@@ -175,7 +180,7 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 	case known >= 0 && ownKeys[known].on&m.holder != 0:
 		meant = ownKeys[known]
 	case known >= 0 && !ownKeys[known].hidden && name != policy.ClassAnnotation:
-		place := map[keyHolder]string{onNamespace: "the Namespace", onRelease: "the HelmRelease", onPod: "the Pod template"}[ownKeys[known].on]
+		place := map[keyHolder]string{onNamespace: "the Namespace", onRelease: "the HelmRelease", onPod: "the Pod template", onClass: "the AffinityClass"}[ownKeys[known].on]
 		found.Problem += " has no effect here"
 		found.Fix.Text = fmt.Sprintf("set it as %s of %s", ownKeys[known].typ.withArticle(), place)
 		return found

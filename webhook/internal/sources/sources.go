@@ -30,6 +30,18 @@ type Policies interface {
 	Live(ctx context.Context, namespace string, classes []string) (*policy.Snapshot, error)
 }
 
+// Watched returns the cached policy without reading the namespace, if the Policies can do that. A
+// namespace that is not cached then counts as ungoverned.
+func Watched(ctx context.Context, policies Policies, namespace string) (*policy.Snapshot, error) {
+	type watcher interface {
+		Watched(ctx context.Context, namespace string) (*policy.Snapshot, error)
+	}
+	if w, ok := policies.(watcher); ok {
+		return w.Watched(ctx, namespace)
+	}
+	return policies.Current(ctx, namespace)
+}
+
 // Deployers lists the HelmReleases that deploy into a namespace: those in the namespace, and
 // those that name it as their target. The list may come from a cache.
 type Deployers interface {

@@ -37,10 +37,13 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 	}
 	if !governed && (settings.Inject || settings.Restricted || settings.DefaultClass != "") {
 		why := fmt.Sprintf("until it is governed; label it %s=deny, warn or audit", policy.EnforceLabel)
-		if _, couldBe := scope.ModeOf(meta.Name, decoded.WithEntry(meta.Labels, policy.EnforceLabel, string(policy.Deny))); !couldBe {
+		if scope.Excludes(meta.Name, meta.Labels) {
 			why = "because it is a system namespace or in the chart value excludedNamespaces"
 		}
 		warnings = append(warnings, "its class settings have no effect "+why)
+	}
+	if settings.Unlabelled && settings.Restricted {
+		warnings = append(warnings, fmt.Sprintf("only the label %s=deny makes its allow-list a fence; platformNamespaces.all does not", policy.EnforceLabel))
 	}
 	warnings = append(warnings, r.namespaceClassWarnings(ctx, meta.Name, settings)...)
 	warnings = warnings[:min(len(warnings), message.MaxWarnings)]

@@ -42,6 +42,7 @@ type Reason = policy.Reason
 // reasons are also Warned in deny mode if no owner could change the verdict.
 const (
 	MirrorPod       Reason = "MirrorPod"       // NotGoverned
+	NodeAgent       Reason = "NodeAgent"       // NotGoverned: the API server does not send it to the webhook
 	NoRelease       Reason = "NoRelease"       // NotGoverned
 	NoClass         Reason = "NoClass"         // NotGoverned
 	Unchanged       Reason = "Unchanged"       // NotGoverned: the update changes nothing relevant
@@ -138,6 +139,9 @@ type Facts struct {
 	Weighted *Weighted
 	Hops     int
 	DryRun   bool
+	// ReservedNodesOnly is set if the verdict comes from the rule for reserved nodes alone, which also
+	// applies in namespaces that are not governed.
+	ReservedNodesOnly bool
 	// Tolerated is the reason for which required binary affinity would have denied the Pod, if it
 	// was admitted with a warning instead.
 	Tolerated Reason
@@ -242,7 +246,7 @@ type Weighted struct {
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
 	classless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited // the fence can be checked without a class
 	tenancy := policies.Tenancy(namespace)
-	if v.Kind == Unknown && (!classless || tenancy.Missing) {
+	if v.Reason == NodeAgent || v.Kind == Unknown && (!classless || tenancy.Missing) {
 		return func(*corev1.Node) bool { return false }
 	}
 	var allowed, own []*affinityclass.Class

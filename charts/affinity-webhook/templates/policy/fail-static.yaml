@@ -17,7 +17,8 @@ The last field of an entry holds the annotations from that time.
 {{- /*
 A variable: the chart no longer puts the Pod's namespace in deny mode. When a value takes a namespace
 out, the webhooks stop marking its Pods about a second before the API server reloads the bindings. Helm
-updates the ConfigMap before both, so the policy reads the new scope from its annotations.
+updates the ConfigMap before both, so the policy reads the new scope from its annotations. The variable is
+also true for the node agents that platformNamespaces.all skips.
 */}}
 {{- define "affinity-webhook.namespaceLeftScope" -}}
 - name: leftScope
@@ -26,11 +27,16 @@ updates the ConfigMap before both, so the policy reads the new scope from its an
     || (!('affinity.cozystack.io/enforce' in namespaceObject.metadata.labels)
     && params.metadata.?annotations[?'affinity-webhook/platform-deny-labels'].optMap(selected,
     !namespaceObject.metadata.labels.exists(k, k in selected.split(',') || k + '=' + namespaceObject.metadata.labels[k] in selected.split(','))).orValue(false))
+    {{- if and .Values.platformNamespaces.all (not .Values.platformNamespaces.labelKey) }}
+    || {{ include "affinity-webhook.isSkippedNodeAgent" . }}
+    {{- end }}
 {{- end }}
 {{- /* The labels that put a namespace in deny mode through platformNamespaces: "key" or "key=a,key=b". */}}
 {{- define "affinity-webhook.platformDenyLabels" -}}
 {{- $platform := .Values.platformNamespaces }}
-{{- if and $platform.labelKey (eq $platform.mode "deny") }}
+{{- if eq (include "affinity-webhook.allMode" .) "deny" }}
+{{- "kubernetes.io/metadata.name" }}
+{{- else if and $platform.labelKey (eq (include "affinity-webhook.platformMode" .) "deny") }}
 {{- $pairs := list }}
 {{- range $platform.labelValues }}{{ $pairs = append $pairs (printf "%s=%s" $platform.labelKey .) }}{{ end }}
 {{- join "," $pairs | default $platform.labelKey }}

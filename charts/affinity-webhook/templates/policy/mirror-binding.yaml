@@ -1,7 +1,7 @@
 {{/*
 Closes three ways to occupy a node outside a Pod's class without a Pod admission request. It
 applies to namespaces in deny mode. A namespace with its own list of allowed classes counts as a
-tenant's.
+tenant's. With reservedNodes.mode: deny, it applies to every namespace that is not excluded, as to a tenant's.
 1. The API server copies a Binding's annotations to the Pod, and the kubelet does not check the
    constraints of a mirror Pod. So no Binding may carry the mirror annotation.
 2. Nothing checks a Binding against the Pod's constraints. The Pod uses the node's capacity until
@@ -9,6 +9,11 @@ tenant's.
 3. kube-scheduler reserves capacity on a Pod's nominated node. So tenants may not nominate.
 */}}
 {{- $name := printf "%s-mirror-binding" (include "affinity-webhook.fullname" .) -}}
+{{- $scopes := include "affinity-webhook.denyScopes" . | fromJson -}}
+{{- $everywhere := eq (include "affinity-webhook.reservedNodesMode" .) "deny" -}}
+{{- if $everywhere -}}
+{{- $_ := set $scopes "" (dict "matchExpressions" (include "affinity-webhook.exclusions" . | fromYamlArray) | toYaml) -}}
+{{- end -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -40,9 +45,13 @@ spec:
         && dyn(object).status.?nominatedNodeName != dyn(oldObject).status.?nominatedNodeName)
   variables:
     - name: tenant
+      {{- if $everywhere }}
+      expression: "true"
+      {{- else }}
       expression: >-
         request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels
         || namespaceObject.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].hasValue()
+      {{- end }}
   validations:
     - expression: "!object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue()"
       reason: Forbidden
@@ -59,7 +68,7 @@ spec:
         || authorizer.group('').resource('pods').subresource('status').check('update').allowed()
       reason: Forbidden
       message: setting status.nominatedNodeName on a tenant's Pod requires cluster-wide permission to update pods/status, as a scheduler has
-{{- range $suffix, $selector := include "affinity-webhook.denyScopes" . | fromJson }}
+{{- range $suffix, $selector := $scopes }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

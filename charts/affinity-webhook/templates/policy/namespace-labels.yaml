@@ -6,14 +6,18 @@ down. The status and finalize subresources are included because they can change 
 The users and groups in the value namespaceLabels are exempt. For everyone else:
 1. Changing a protected key requires permission to create AffinityClasses. The check has no
    namespace, so a RoleBinding cannot satisfy it. cozystack.io/system is protected even on a
-   namespace that is not governed yet, because it would cancel a mode that is set later.
+   namespace that is not governed yet, because it would cancel a mode that is set later. A new
+   namespace may have the platform's label, which platforms add within the user's own request.
 2. Creating a namespace requires cluster-wide permission. An administrator of a namespace can
    delete it without its finalizer, which leaves its RoleBindings behind, and could then use them
    to recreate the namespace without labels.
 3. The number of labels is limited, because every replica caches the labels of all namespaces.
+4. While reservedNodes or platformNamespaces.all is on, some names need the same permission as a protected
+   key: an excluded name would opt out of both, and a Tenant's name would gain its classes.
 */}}
 {{- $name := printf "%s-namespace-labels" (include "affinity-webhook.fullname" .) -}}
 {{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/inject" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}
+{{- $keysAtCreation := $keys -}}
 {{- with .Values.platformNamespaces.labelKey }}{{ $keys = append $keys . | uniq }}{{ end -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -55,7 +59,7 @@ spec:
         has(object.metadata.labels) ? object.metadata.labels : {}
     - name: changed
       expression: >-
-        {{ toJson $keys }}.filter(k,
+        (oldObject == null ? {{ toJson $keysAtCreation }} : {{ toJson $keys }}).filter(k,
         (k in variables.before) != (k in variables.after)
         || (k in variables.before && variables.before[k] != variables.after[k]))
     - name: changedAnnotations
@@ -92,6 +96,16 @@ spec:
     - expression: variables.after.size() <= 1024 || variables.after.size() <= variables.before.size()
       reason: Forbidden
       message: a namespace may not have more than 1,024 labels
+    {{- if or .Values.platformNamespaces.all (include "affinity-webhook.reservedNodesMode" .) }}
+    - expression: >-
+        request.operation != 'CREATE'
+        || !(object.metadata.name.startsWith('tenant-') || object.metadata.name in {{ toJson .Values.excludedNamespaces }})
+        || authorizer.group('cozystack.io').resource('affinityclasses').check('create').allowed()
+      reason: Forbidden
+      message: >-
+        a name that starts with tenant-, or is in the chart value excludedNamespaces, decides where Pods may run; choose another
+        name, or get permission to create AffinityClasses, or an entry in the chart value namespaceLabels
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

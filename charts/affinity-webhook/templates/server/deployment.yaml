@@ -5,6 +5,7 @@
 {{- if ne (list $port $metricsPort $probePort | uniq | len) 3 }}
 {{- fail (printf "server.port (%d), server.metricsPort (%d) and server.probePort (%d) must be three different ports" $port $metricsPort $probePort) }}
 {{- end }}
+{{- include "affinity-webhook.checkClusterWideChange" . }}
 {{- include "affinity-webhook.checkFailStaticChange" . -}}
 apiVersion: apps/v1
 kind: Deployment
@@ -43,6 +44,8 @@ spec:
         {{- end }}
         # This replica marks Pods whatever its flags, so a later upgrade may change failStatic.
         affinity-webhook/marks-pods: "true"
+        # This replica serves the paths of reservedNodes whatever its flags.
+        affinity-webhook/reserves-nodes: "true"
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -106,6 +109,11 @@ spec:
             - --leader-elect
             - --owner-kinds-role={{ include "affinity-webhook.fullname" . }}-owner-kinds
             {{- include "affinity-webhook.rules" . | nindent 12 }}
+            {{- if include "affinity-webhook.reservedNodesMode" . }}
+            {{- range .Values.reservedNodes.taints }}
+            - --reserved-taints={{ .key }}{{ with .value }}={{ . }}{{ end }}:{{ .effect }}
+            {{- end }}
+            {{- end }}
             - --lineage-labels={{ .Values.server.lineageLabels }}
             {{- if not (include "affinity-webhook.labelsPods" .) }}
             - --pod-labels=false

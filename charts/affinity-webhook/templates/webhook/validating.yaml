@@ -13,26 +13,26 @@ webhooks:
   {{- $path := print "/validate-pod" .path }}
   {{- if .enforces }}
   {{- /* The platform's mode is a value, so its entries have the same conditions in every mode. */}}
-  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector "enforces" true
-    "only" (ternary (dict "name" "no-binary-affinity" "expression" "true") dict (eq .name "-platform"))) | nindent 2 }}
+  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector "agent" .agentPod "enforces" true
+    "only" (ternary (dict "name" "no-binary-affinity" "expression" "true") dict (hasKey . "byValue"))) | nindent 2 }}
   {{- else }}
   {{- /* Warn and audit fail open, except for a Pod that asks for the binary-affinity check. */}}
-  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector "onFailure" "Ignore"
+  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector "agent" .agentPod "onFailure" "Ignore"
     "only" (dict "name" "no-binary-affinity" "expression" (printf "!(%s)" $binary))) | nindent 2 }}
-  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" (print $name "-binary") "path" $path "selector" .selector
+  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" (print $name "-binary") "path" $path "selector" .selector "agent" .agentPod
     "only" (dict "name" "binary-affinity" "expression" $binary)) | nindent 2 }}
   {{- end }}
   {{- end }}
   {{- range $scopes }}
   {{- include "affinity-webhook.validateWorkload" (dict "root" $ "name" (print "validate-workload" .name)
-    "path" (print "/validate-workload" .path) "selector" .selector) | nindent 2 }}
+    "path" (print "/validate-workload" .path) "selector" .selector "agent" .agentWorkload) | nindent 2 }}
   {{- end }}
   {{- $named := include "affinity-webhook.releaseNamesClass" . | replace "\n" " " }}
   {{- range $scopes }}
   {{- $name := print "validate-helmrelease" .name }}
   {{- if .enforces }}
   {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" $name "selector" .selector
-    "only" (ternary (dict "name" "names-no-class" "expression" "true") dict (eq .name "-platform"))) | nindent 2 }}
+    "only" (ternary (dict "name" "names-no-class" "expression" "true") dict (hasKey . "byValue"))) | nindent 2 }}
   {{- else }}
   {{- /* Warn and audit fail open, except for a release that names a class. */}}
   {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" $name "path" (print "/validate-helmrelease" .path) "selector" .selector
@@ -43,8 +43,10 @@ webhooks:
   {{- end }}
   {{- if not .Values.gkeAutopilot }}
   {{- include "affinity-webhook.validateApplication" (dict "root" . "name" "validate-application" "selector" (include "affinity-webhook.optedIn" .)) | nindent 2 }}
-  {{- if .Values.platformNamespaces.labelKey }}
-  {{- include "affinity-webhook.validateApplication" (dict "root" . "name" "validate-application-platform" "selector" (include "affinity-webhook.platform" .)) | nindent 2 }}
+  {{- range $scopes }}
+  {{- if .byValue }}
+  {{- include "affinity-webhook.validateApplication" (dict "root" $ "name" (print "validate-application" .name) "selector" .selector) | nindent 2 }}
+  {{- end }}
   {{- end }}
   {{- end }}
   {{- $tenantOperations := list "CREATE" "UPDATE" }}
@@ -56,10 +58,11 @@ webhooks:
   {{- include "affinity-webhook.entry" (dict "root" . "name" "validate-affinityclass" "path" "/validate-affinityclass"
     "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "DELETE")
     "resources" (list "affinityclasses") "scope" "Cluster"))) | nindent 2 }}
-  {{- /* Only warns about a class that matches no node, so it fails open. */}}
+  {{- /* Only warns about a class that matches no node or will not work as the default, so it fails open. */}}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-affinityclass" "path" "/validate-affinityclass"
-    "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE")
-    "resources" (list "affinityclasses") "scope" "Cluster")) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
+    "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE" "UPDATE")
+    "resources" (list "affinityclasses") "scope" "Cluster"))
+    "conditions" (include "affinity-webhook.newOrDefaultClass" .) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
   {{- /* Only warns, for example about a missing class. The admission policies reject invalid values. */}}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-namespace" "path" "/validate-namespace"
     "rules" (list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE")
@@ -67,8 +70,10 @@ webhooks:
     "conditions" (include "affinity-webhook.changedNamespace" .) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
   {{- if not .Values.gkeAutopilot }}
   {{- include "affinity-webhook.warnMetadata" (dict "root" . "name" "warn-metadata" "selector" (include "affinity-webhook.optedIn" .)) | nindent 2 }}
-  {{- if .Values.platformNamespaces.labelKey }}
-  {{- include "affinity-webhook.warnMetadata" (dict "root" . "name" "warn-metadata-platform" "selector" (include "affinity-webhook.platform" .)) | nindent 2 }}
+  {{- range $scopes }}
+  {{- if .byValue }}
+  {{- include "affinity-webhook.warnMetadata" (dict "root" $ "name" (print "warn-metadata" .name) "selector" .selector) | nindent 2 }}
+  {{- end }}
   {{- end }}
   {{- end }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-policy" "path" "/validate-metadata"
@@ -79,4 +84,7 @@ webhooks:
   {{- include "affinity-webhook.entry" (dict "root" . "name" "preview-impact" "path" "/preview-impact"
     "rules" (include "affinity-webhook.policyRules" . | fromYamlArray) "conditions" (include "affinity-webhook.triedPolicy" .)
     "onFailure" "Ignore" "timeout" 10) | nindent 2 }}
+  {{- end }}
+  {{- if include "affinity-webhook.reservedNodesMode" . }}
+  {{- include "affinity-webhook.reservedNodesEntries" . | trim | nindent 2 }}
   {{- end }}

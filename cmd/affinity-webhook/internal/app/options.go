@@ -30,6 +30,7 @@ type options struct {
 
 	rules               state.Options
 	name                string
+	reservedTaints      []string
 	podLabels           bool
 	lineageLabels       bool
 	ownerKindsRole      string
@@ -83,6 +84,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.ownerKindsRole, "owner-kinds-role", "affinity-webhook-owner-kinds",
 		"`name` of the ClusterRole that lets the server read Pod owners; used only in messages")
 	o.rules.AddRules(f)
+	f.StringSliceVar(&o.reservedTaints, "reserved-taints", nil,
+		"comma-separated `taints`, as key[=value]:effect, that the webhook configurations protect while the server is down; used only in the published settings")
 	f.StringVar(&o.configFile, "config", "",
 		"configuration `file` that says how to deliver a class to charts that do not read the _scheduling value")
 	f.BoolVar(&o.previews, "previews", true,
@@ -142,8 +145,8 @@ func (o *options) validate() error {
 	if o.failStaticReplay && (!o.failStatic.isSet() || !o.leaderElect) {
 		errs = append(errs, errors.New("--fail-static-replay needs --fail-static and --leader-elect"))
 	}
-	if o.rules.Scope.PlatformInject && o.rules.Scope.PlatformKey == "" {
-		errs = append(errs, errors.New("--platform-inject needs --platform-label"))
+	if o.rules.Scope.PlatformInject && o.rules.Scope.PlatformKey == "" && o.rules.Scope.AllMode == "" {
+		errs = append(errs, errors.New("--platform-inject needs --platform-label or --platform-all"))
 	}
 	return errors.Join(errs...)
 }

@@ -77,7 +77,7 @@ func (s *server) configuredSettings() *settings.Settings {
 	published.Delivery, published.OwnerKindsRole = s.deliveries, o.ownerKindsRole
 	published.PodLabels, published.LineageLabels = o.podLabels, o.lineageLabels
 	published.Previews, published.FailStatic, published.PolicyReports = o.previews, o.failStatic.isSet(), o.reportsInterval > 0
-	published.FailStaticReplay = o.failStaticReplay
+	published.FailStaticReplay, published.ReservedNodes.Taints = o.failStaticReplay, o.reservedTaints
 	if o.recordsRetention > 0 {
 		published.PlacementRecordsNamespace = o.recordsNamespace
 	}

@@ -77,6 +77,9 @@ func (s *server) setUpWebhooks() error {
 		register("/mutate-helmrelease"+suffix, webhook.MutateReleaseInMode(config, mode))
 		register("/validate-helmrelease"+suffix, webhook.ValidateReleaseInMode(config, mode))
 	}
+	register("/validate-reserved-nodes", webhook.ValidateReservedNodes(config, policy.Deny))
+	register("/validate-reserved-nodes/warn", webhook.ValidateReservedNodes(config, policy.Warn))
+	register("/validate-reserved-nodes/closed", webhook.ValidateReservedNodesClosed(config))
 	register("/restore-pod", webhook.RestorePod(config))
 	register("/mutate-workload", webhook.MutateWorkload(config))
 	register("/refuse-touch", webhook.RefuseTouch(config))

@@ -103,7 +103,11 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 		loader.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
-	c := &checker{in: in, state: read, noteNamespace: audit.LackTenants(read)}
+	assumed, err := assumeNamespaces(read, known)
+	if err != nil {
+		return nil, nil, err
+	}
+	c := &checker{in: in, state: read, assumed: assumed, noteNamespace: audit.LackTenants(read)}
 	c.Evaluator = audit.NewEvaluator(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options)
 	if in.ChartClass != "" {
 		options.Class = in.ChartClass

@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -27,6 +28,7 @@ type checker struct {
 	in            *Input
 	state         *state.State
 	noteNamespace func(namespace string)        // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
+	assumed       map[string]bool               // the result of assumeNamespaces
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
 }
 
@@ -80,6 +82,9 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 // applied as Input.Class would be, with a warning that a cluster would not do so.
 func (c *checker) verdict(ctx context.Context, report *Report, request *review.Request) review.Verdict {
 	v := c.Verdict(ctx, request)
+	if c.in.Class+c.in.ChartClass == "" && c.Never(request.Namespace) { // the API server does not call the webhook
+		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, Sources: v.Facts.Sources}}
+	}
 	if c.chartClass == nil || slices.Contains(v.Facts.Classes, c.in.ChartClass) {
 		return v
 	}
@@ -125,6 +130,9 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 
 	for _, text := range verdict.Facts.Ignored {
 		report.Warn(objectTitle(&result) + ": " + text)
+	}
+	if c.assumed[request.Namespace] {
+		report.Warn(fmt.Sprintf("Namespace %s is not in the input, so it is checked as a new namespace without labels", request.Namespace))
 	}
 	_, inInput := state.Object[*corev1.Namespace](c.state, state.Namespace, types.NamespacedName{Name: request.Namespace})
 	if _, governed := c.state.Policy().Namespace(request.Namespace); inInput && !governed {

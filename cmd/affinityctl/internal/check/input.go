@@ -35,7 +35,7 @@ func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
 	return class, nil
 }
 
-// Default returns the class that a release in the namespace gets if it names none, or "".
+// Default returns the class that the Pods of a release in the namespace get if it names none, or "".
 func (in *Input) Default(namespace string) (string, error) {
 	read, _, err := in.loadState(in.allDocuments())
 	if err != nil {
@@ -62,7 +62,8 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 
 // Injects reports whether injection is on in the namespace.
 func (in *Input) Injects(namespace string) bool {
-	injects := false
+	unlabelled, _ := in.Rules.Scope.Read(namespace, nil)
+	injects := unlabelled.Inject
 	for _, document := range in.allDocuments() {
 		if object := document.Object; object.GroupKind == state.Namespace && object.Name == namespace {
 			settings, governed := in.Rules.Scope.Read(namespace, object.Labels)

@@ -5,12 +5,16 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -61,6 +65,27 @@ func validateNamespaceMetadata(path *field.Path, object *lineage.Object) (broken
 		broken = append(broken, field.Invalid(at, allowed[bad], "it is not a class name; list names separated by commas, such as dc1,dc2"))
 	}
 	return broken
+}
+
+// assumeNamespaces adds a Namespace without labels for each one that the documents use but lack, and returns
+// their names. It does so only under a setting that applies to such namespaces.
+func assumeNamespaces(into *state.State, documents []manifest.Document) (map[string]bool, error) {
+	assumed := map[string]bool{}
+	if scope := into.Options().Scope; scope.AllMode == "" && scope.ReservedNodes == "" {
+		return assumed, nil
+	}
+	for i := range documents {
+		name := documents[i].Object.Namespace
+		_, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name})
+		if known || name == "" || tenantv1.Path(name) != nil { // a tenant's namespace has labels
+			continue
+		}
+		assumed[name] = true
+		if err := into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
+			return nil, err
+		}
+	}
+	return assumed, nil
 }
 
 // ungovernedWarning describes a namespace in which class annotations have no effect.

@@ -167,6 +167,13 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result pod
 			verdict = m.evaluate(request)
 			return verdict
 		}
+	} else if m.state.Options().Scope.ReservedNodes != "" && !m.lacksNamespace(pod.Namespace) {
+		evaluate = func(request *review.Request) review.Verdict {
+			if v := m.evaluate(request); v.Facts.ReservedNodesOnly || m.loaded[pod.Namespace] != nil {
+				verdict = v // any other verdict only says what governing the namespace would do
+			}
+			return verdict
+		}
 	} else if m.lacksNamespace(pod.Namespace) && namesClass(pod, template) {
 		evaluate = func(*review.Request) review.Verdict {
 			return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))

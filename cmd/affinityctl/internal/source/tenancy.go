@@ -143,7 +143,10 @@ func synthesizeNamespace(into *state.State, published *v1alpha1.NamespaceAffinit
 }
 
 func tenantSpecFromStatus(published *v1alpha1.NamespaceAffinityStatus) tenantv1.TenantSpec {
-	spec := tenantv1.TenantSpec{DefaultAffinityClass: published.DefaultClass}
+	var spec tenantv1.TenantSpec
+	if !published.DefaultByCluster {
+		spec.DefaultAffinityClass = published.DefaultClass
+	}
 	if published.Restricted {
 		spec.AllowedAffinityClasses = append([]string{}, published.AllowedClasses...)
 	}

@@ -70,6 +70,14 @@ func Selecting(namespace string) Probe { return newProbe("selecting", true, name
 // Injected returns a valid Pod that only the server can admit, because it needs injection.
 func Injected(namespace string) Probe { return newProbe("injected", true, namespace, "") }
 
+// Tolerating returns a Pod that tolerates every taint, and selects the nodes of an operating system. It
+// is valid for linux, and violating for one whose nodes are reserved.
+func Tolerating(namespace, os string) Probe {
+	probe := newProbe("tolerating-"+os, os == "linux", namespace, os)
+	probe.pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+	return probe
+}
+
 // Violating returns Pods outside the fence: a plain one, and one with each half of the server's mark.
 func Violating() []Probe {
 	label, annotation := newProbe("forged-label", false, Fenced, "windows"), newProbe("forged-annotation", false, Fenced, "windows")

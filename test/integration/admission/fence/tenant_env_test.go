@@ -99,7 +99,7 @@ func (a *tenantEnv) checkUsable() error {
 // user.
 func (a *tenantEnv) as(user string) *tenantEnv {
 	a.t.Helper()
-	must(a.t, a.user.Create(a.ctx, adminBinding(a.namespace, "as-another", user)))
+	must(a.t, client.IgnoreAlreadyExists(a.user.Create(a.ctx, adminBinding(a.namespace, "as-"+user, user))))
 	other := *a
 	config, err := cp.ConfigFor(user, "system:authenticated")
 	must(a.t, err)

@@ -2,6 +2,7 @@ package advice_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
@@ -57,7 +58,10 @@ func TestStatus_ReportsOpenReservation(t *testing.T) {
 	if len(found) == 0 || !n.reaches("vault") {
 		t.Fatalf("an ungoverned namespace must reach the reserved node and be reported; got %+v", found)
 	}
-	n.run(admin, found[0].Fixes[0].Command, "")
+	if advice := found[0].Fixes[0]; !strings.Contains(advice.Text, "reservedNodes.mode") || advice.Command != "" {
+		t.Errorf("got the advice %+v, want the chart value, which package clusterwide tests", advice)
+	}
+	n.run(admin, "affinityctl adopt $NS --apply", "")
 	harness.Holds(t, "the reservation is enforced", func() bool { return !n.reaches("vault") })
 	if found := isOpen(); len(found) > 0 {
 		t.Errorf("status still reports %+v", found)

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: tolerant
-  namespace: team
+  namespace: default
 spec:
   tolerations:
     - {key: gpu, operator: Exists}

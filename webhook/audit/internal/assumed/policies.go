@@ -63,3 +63,31 @@ func (o Tenantless) Current(_ context.Context, namespace string) (*policy.Snapsh
 func (o Tenantless) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return o.Current(ctx, namespace)
 }
+
+// Labelled serves the policy as it would be if a namespace had the enforce label. The namespace then gets
+// the default class of the cluster, and its grants count for reservedNodes.
+type Labelled struct {
+	review.Policies
+	Mode     policy.Mode
+	Excluded func(namespace string) bool
+}
+
+// Current returns the wrapped policy with the namespace governed.
+func (l Labelled) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
+	known, err := l.Policies.Current(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	own, listed := known.Namespace(namespace)
+	isLabelled := own.Mode != "" && !own.Unlabelled
+	if isLabelled || !listed && len(known.DefaultClasses()) == 0 || l.Excluded(namespace) {
+		return known, nil
+	}
+	own.Mode, own.Unlabelled = l.Mode, false
+	return known.WithNamespace(namespace, own), nil
+}
+
+// Live is the same as Current.
+func (l Labelled) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
+	return l.Current(ctx, namespace)
+}

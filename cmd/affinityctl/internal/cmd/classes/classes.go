@@ -270,7 +270,7 @@ func (c *Class) addNodes(class *affinityclass.Class, nodes []*corev1.Node) {
 // describeForNamespace sets the NamespaceView of each class.
 func describeForNamespace(read *state.State, namespace *tenants.Namespace, found []Class) {
 	tenancy := read.Policy().Tenancy(namespace.Name)
-	reserved := source.ReservedForOthers(read.Policy(), namespace.Name, state.Objects[*corev1.Node](read, state.Node))
+	reserved := source.ReservedForOthers(read, namespace.Name, state.Objects[*corev1.Node](read, state.Node))
 	for i := range found {
 		c := &found[i]
 		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c.Name, c.Nodes, reserved)}

@@ -74,7 +74,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		}
 		item := &report.Items[i]
 		if pod := requests[p.Index].Pod; o.Explain && pod != nil {
-			item.omitFixes(source.ReservedForOthers(loaded.Policy(), pod.Namespace, loaded.Placement().NodeObjects()))
+			item.omitFixes(source.ReservedForOthers(loaded.State, pod.Namespace, loaded.Placement().NodeObjects()))
 		}
 		if item.Rejected = requests[p.Index].Admission.Rejected; item.Rejected != "" {
 			item.Advice = loaded.model.Rejection(requests[p.Index])

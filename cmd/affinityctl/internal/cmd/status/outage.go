@@ -101,7 +101,11 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 
 	active := slices.DeleteFunc(slices.Clone(scan.Workloads), func(workload *audit.WorkloadRecord) bool {
 		namespace, _ := f.policies.Namespace(workload.Object.Namespace)
-		return namespace.Mode != policy.Deny || workload.Observed.Idle
+		isSkipped := slices.ContainsFunc(workload.Standings, func(s *audit.Standing) bool {
+			_, v := s.Review()
+			return v.Reason == review.NodeAgent
+		})
+		return namespace.Mode != policy.Deny || workload.Observed.Idle || isSkipped
 	})
 	if len(active) == 0 {
 		return newCheck(name, NotChecked, "there is no active workload in deny mode")
@@ -173,6 +177,9 @@ func readPolicies(ctx context.Context, reader client.Reader, server *settings.Se
 		wanted := []audit.Object{{Kind: kind, Name: name}, {Kind: kind + "Binding", Name: name}}
 		if each.scoped && server.Platform.LabelKey != "" && server.Platform.Mode == policy.Deny {
 			wanted = append(wanted, audit.Object{Kind: kind + "Binding", Name: name + "-platform"})
+		}
+		if each.scoped && server.Platform.AllMode == policy.Deny {
+			wanted = append(wanted, audit.Object{Kind: kind + "Binding", Name: name + "-all"})
 		}
 		for _, want := range wanted {
 			object := &unstructured.Unstructured{}

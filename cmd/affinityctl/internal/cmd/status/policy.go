@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -20,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -52,6 +52,10 @@ func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, sc
 	c.Summary = strings.Join(counts, ", ")
 	if len(counts) > 0 {
 		c.leadWithFindings()
+		return c
+	}
+	if st.Options().Scope.ReservedNodes != "" {
+		c.Summary = "none is governed, so only reservedNodes applies"
 		return c
 	}
 	c.Summary = "none is governed, so nothing is enforced"
@@ -129,6 +133,8 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 		notEnforced(Problem, "is restricted (allowed: %s), but it is not governed, so nothing is enforced", n.AllowedText())
 	case n.HasRules() && !n.Governed():
 		notEnforced(Warning, "has a default class or injection, but it is not governed, so they have no effect")
+	case n.Restricted && own.Unlabelled:
+		notEnforced(Warning, "is restricted (allowed: %s), but only the label %s=deny makes that a fence", n.AllowedText(), policy.EnforceLabel)
 	case n.Restricted && n.Mode != string(policy.Deny):
 		notEnforced(Warning, "is restricted (allowed: %s), but %s mode admits Pods outside these classes", n.AllowedText(), n.Mode)
 	}
@@ -158,7 +164,7 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 
 // checkClasses checks that each class has usable nodes. For one namespace it checks only the classes
 // that the namespace refers to.
-func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, standings []*audit.Standing) Check {
+func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, standings []*audit.Standing, server *settings.Settings) Check {
 	if missing := st.Unread("", state.AffinityClass); missing != nil {
 		return failedCheck("classes", Unknown, "Unread", missing.Error(), "add the AffinityClasses to the snapshot")
 	}
@@ -194,7 +200,9 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 	}
 	for _, class := range st.Policy().Exclusive() {
 		r.checkReservation(&c, st, evaluator, class)
+		checkListedTaints(&c, server, class)
 	}
+	r.checkDefaultClass(&c, st)
 	if len(uncounted) > 0 {
 		result, missing := NotChecked, st.Unread("", state.Node)
 		if !apierrors.IsForbidden(missing) && !errors.Is(missing, state.ErrNotInFiles) {
@@ -205,32 +213,6 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 	c.Summary = cmp.Or(output.JoinShort(counts), "none in use")
 	c.leadWithFindings()
 	return c
-}
-
-// checkReservation reports the namespaces in which a toleration takes a Pod to the nodes of an exclusive class.
-// It leaves out those that no label can govern, the server's own, and those that Kubernetes keeps for other
-// objects than Pods.
-func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Evaluator, class *affinityclass.Class) {
-	var open []string
-	for _, namespace := range state.Objects[*corev1.Namespace](st, state.Namespace) {
-		name := namespace.Name
-		settings, _ := st.Policy().Namespace(name)
-		isSystem := name == metav1.NamespacePublic || name == corev1.NamespaceNodeLease || r.Server != nil && name == r.Server.Namespace
-		isReported := (r.Namespace == "" || r.Namespace == name) && !isSystem
-		if isReported && settings.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
-			open = append(open, name)
-		}
-	}
-	if len(open) == 0 {
-		return
-	}
-	slices.Sort(open)
-	f := advisedFinding(Warning, "ReservationOpen", "class "+class.Name()+" ", audit.Advice{
-		Problem: fmt.Sprintf("is exclusive, but a Pod that tolerates its taint can use its nodes from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
-		Fixes:   []review.Fix{{Kind: fix.Govern, Actor: fix.Admin, Text: "adopt each of them", Command: "affinityctl adopt " + open[0] + " --apply"}},
-	})
-	f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name()}
-	c.add(f)
 }
 
 // poolsOf returns the node pools that can add a node to a class, whatever their taints.

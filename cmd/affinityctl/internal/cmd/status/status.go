@@ -102,6 +102,8 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, o Options
 	switch {
 	case !policyRead:
 		webhook.Summary = "a dry run needs a namespace that is known to be governed"
+	case src.Overrides["platform-all"]:
+		webhook.Summary = "no dry run was sent, because --platform-all overrides which namespaces are governed"
 	case !o.NoDryRun:
 		webhook = r.probeWebhook(ctx, cluster, found)
 	}
@@ -128,7 +130,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 		}
 	}
 	owners, workloads := r.checkWorkloads(scan, loaded.PodsUnread(), src)
-	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan.Standings), owners, workloads}
+	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan.Standings, src.Settings), owners, workloads}
 	switch {
 	case loaded.Cluster == nil || src.Settings == nil || !src.Settings.FailStatic:
 	case loaded.PodsUnread():

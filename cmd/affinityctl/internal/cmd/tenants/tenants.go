@@ -103,7 +103,7 @@ func describeTenants(read *state.State) []Tenant {
 			if ok && tenant.Allowed != nil || above != namespace && settings.Restricted && settings.Mode != "" {
 				t.AllowedFrom = append(t.AllowedFrom, above)
 			}
-			if ok && !t.DefaultByAnnotation && tenant.Default != "" && tenant.Default == tenancy.Default {
+			if ok && !t.DefaultByAnnotation && !tenancy.DefaultByCluster && tenant.Default != "" && tenant.Default == tenancy.Default {
 				t.DefaultFrom = above // the nearest Tenant is last in the path, and wins
 			}
 		}

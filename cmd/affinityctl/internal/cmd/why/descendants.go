@@ -160,7 +160,8 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 		item.setLabelChanges(e.inventory.Evaluator.Labels(e.ctx, request))
 	}
 	item.Node, item.Outdated, item.Outside = s.Node, s.Outdated, s.Outside
-	if item.Governed {
+	item.ReservedNodes = v.Facts.ReservedNodesOnly
+	if item.Governed || item.ReservedNodes {
 		item.Advice = s.Advice()
 	}
 	item.nodeUnread = len(v.Facts.Classes) > 0 && e.inventory.State().Unread("", state.Node) != nil

@@ -55,7 +55,9 @@ func (i *Item) text(b *strings.Builder, width int) {
 	}
 	line(head, 2)
 	switch {
-	case i.Governed:
+	case i.ReservedNodes:
+		line(fmt.Sprintf("  the cluster reserves nodes in every namespace (reservedNodes), so this holds whatever the mode of %s:", o.Namespace), 4)
+	case i.Governed, i.Reason == review.NodeAgent:
 	case i.namespaceUnread:
 		line(fmt.Sprintf("  Namespace %s was not read, so it may or may not be governed; in %s mode the result would be:", o.Namespace, i.Mode), 4)
 	default:
@@ -89,6 +91,10 @@ func (i *Item) summary() string {
 		return "could not determine the verdict: " + i.Problem
 	case i.Message != "":
 		return i.Problem
+	case i.Reason == review.NodeAgent:
+		return "it is a node agent, which the webhook checks only where a label governs the namespace"
+	case i.Verdict == review.NotGoverned && i.ReservedNodes:
+		return "it stays off the reserved nodes"
 	case i.Verdict == review.NotGoverned:
 		return "no requirements apply: it has no class, and its namespace has no list of allowed classes"
 	case i.Reason == review.Exempt:

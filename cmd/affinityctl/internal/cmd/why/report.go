@@ -43,26 +43,28 @@ func (r *Report) addMistakes(st *state.State) {
 
 // Item is the verdict on one Pod or Pod template.
 type Item struct {
-	Object          lineagecmd.ObjectName     `json:"object"`
-	Path            string                    `json:"path"` // path of the Pod template; empty for a Pod
-	Verdict         review.Kind               `json:"verdict"`
-	Reason          review.Reason             `json:"reason"`
-	Code            int32                     `json:"code"` // 0 when allowed
-	Mode            policy.Mode               `json:"mode"` // the mode used for the evaluation
-	Governed        bool                      `json:"governed"`
-	namespaceUnread bool                      // Governed is false because the Namespace was not read
-	Class           string                    `json:"class"`
-	Selector        string                    `json:"selector,omitempty"` // the node selector of the class, as text
-	Release         string                    `json:"release"`
-	Message         string                    `json:"message,omitempty"`
-	Violations      []affinityclass.Violation `json:"violations"`
-	Warnings        []string                  `json:"warnings"`
-	repeated        int                       // the number of trailing Warnings that repeat Message or Violations
-	Labels          []string                  `json:"labels"` // label changes that admission would make: key=value, or key- for a removal
-	Lineage         *lineagecmd.Report        `json:"lineage"`
-	Scheduling      string                    `json:"scheduling,omitempty"` // why a pending Pod has no node
-	Placed          string                    `json:"placed,omitempty"`     // how the Pod was placed, if the server recorded it
-	Next            string                    `json:"next,omitempty"`       // a command that shows more detail
+	Object          lineagecmd.ObjectName `json:"object"`
+	Path            string                `json:"path"` // path of the Pod template; empty for a Pod
+	Verdict         review.Kind           `json:"verdict"`
+	Reason          review.Reason         `json:"reason"`
+	Code            int32                 `json:"code"` // 0 when allowed
+	Mode            policy.Mode           `json:"mode"` // the mode used for the evaluation
+	Governed        bool                  `json:"governed"`
+	namespaceUnread bool                  // Governed is false because the Namespace was not read
+	// ReservedNodes is true if the verdict comes from the chart value reservedNodes, and so holds in any namespace.
+	ReservedNodes bool                      `json:"reservedNodes,omitempty"`
+	Class         string                    `json:"class"`
+	Selector      string                    `json:"selector,omitempty"` // the node selector of the class, as text
+	Release       string                    `json:"release"`
+	Message       string                    `json:"message,omitempty"`
+	Violations    []affinityclass.Violation `json:"violations"`
+	Warnings      []string                  `json:"warnings"`
+	repeated      int                       // the number of trailing Warnings that repeat Message or Violations
+	Labels        []string                  `json:"labels"` // label changes that admission would make: key=value, or key- for a removal
+	Lineage       *lineagecmd.Report        `json:"lineage"`
+	Scheduling    string                    `json:"scheduling,omitempty"` // why a pending Pod has no node
+	Placed        string                    `json:"placed,omitempty"`     // how the Pod was placed, if the server recorded it
+	Next          string                    `json:"next,omitempty"`       // a command that shows more detail
 
 	audit.Advice
 	// ClassSource says where the classes come from that are not the release's own.
@@ -128,7 +130,7 @@ func (r *Report) Worst() review.Kind {
 		switch i := &r.Items[n]; {
 		case i.Verdict == review.Unknown:
 			return review.Unknown
-		case i.Verdict == review.Denied && i.Governed:
+		case i.Verdict == review.Denied && (i.Governed || i.ReservedNodes):
 			worst = review.Denied
 		}
 	}

@@ -1,0 +1,63 @@
+{{/* The parts of platformNamespaces.all, which governs the namespaces that no label selects. */}}
+
+{{/* The mode of the namespaces that have the platform's label. */}}
+{{- define "affinity-webhook.platformMode" -}}
+{{- .Values.platformNamespaces.mode | default "deny" }}
+{{- end }}
+
+{{/*
+The mode of the namespaces that only platformNamespaces.all governs, or nothing if it is off. With a
+labelKey, mode: deny was chosen for the platform's namespaces, so it does not extend to the others.
+*/}}
+{{- define "affinity-webhook.allMode" -}}
+{{- with .Values.platformNamespaces }}
+{{- if .all }}
+{{- $mode := .mode | default "warn" }}
+{{- if and .labelKey (eq $mode "deny") }}warn{{ else }}{{ $mode }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The namespaces that lack the enforce label and are not excluded. */}}
+{{- define "affinity-webhook.notOptedIn" -}}
+matchExpressions:
+  - key: affinity.cozystack.io/enforce
+    operator: DoesNotExist
+  {{- include "affinity-webhook.exclusions" . | nindent 2 }}
+{{- end }}
+
+{{/* Those of them that lack the platform's label too. */}}
+{{- define "affinity-webhook.unlabelled" -}}
+{{ include "affinity-webhook.notOptedIn" . }}
+{{- with .Values.platformNamespaces }}
+{{- if .labelKey }}
+  - key: {{ .labelKey }}
+    {{- if .labelValues }}
+    operator: NotIn
+    values:
+      {{- toYaml .labelValues | nindent 6 }}
+    {{- else }}
+    operator: DoesNotExist
+    {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A CEL expression that agrees with affinityclass.IsHostPod. Takes the path of a PodSpec. */}}
+{{- define "affinity-webhook.isHostPod" -}}
+({{ . }}.?hostNetwork.orValue(false) || {{ . }}.?volumes.orValue([]).exists(v, has(v.hostPath)))
+{{- end }}
+
+{{/* A CEL expression: the DaemonSet controller is writing a host Pod. Anyone can write the owner reference. */}}
+{{- define "affinity-webhook.isNodeAgent" -}}
+(request.userInfo.username in ['system:serviceaccount:kube-system:daemon-set-controller', 'system:kube-controller-manager']
+{{- "" }} && object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'DaemonSet') && {{ include "affinity-webhook.isHostPod" "object.spec" }})
+{{- end }}
+
+{{/*
+A CEL expression for the policies of failStatic: the webhooks skip the Pod, so it is never marked. In deny
+mode, platformNamespaces.all has no labelKey beside it.
+*/}}
+{{- define "affinity-webhook.isSkippedNodeAgent" -}}
+(!('affinity.cozystack.io/enforce' in namespaceObject.metadata.labels) && {{ include "affinity-webhook.isNodeAgent" . }})
+{{- end }}

@@ -1,0 +1,62 @@
+suite: reserved nodes and all namespaces
+release:
+  name: affinity-webhook
+  namespace: affinity-system
+templates:
+  - server/deployment.yaml
+  - webhook/mutating.yaml
+  - webhook/validating.yaml
+tests:
+  - it: takes an unquoted off, which YAML reads as false
+    template: webhook/validating.yaml
+    set:
+      reservedNodes: {mode: false}
+    asserts:
+      - notExists: {path: 'webhooks[?(@.name == "reserved-nodes.affinity.cozystack.io")]'}
+
+  - it: has no entry that fails closed in warn mode
+    template: webhook/validating.yaml
+    set:
+      reservedNodes: {mode: warn}
+    asserts:
+      - equal: {path: 'webhooks[?(@.name == "reserved-nodes.affinity.cozystack.io")].clientConfig.service.path', value: /validate-reserved-nodes/warn}
+      - equal: {path: 'webhooks[?(@.name == "reserved-nodes.affinity.cozystack.io")].failurePolicy', value: Ignore}
+      - notExists: {path: 'webhooks[?(@.name == "reserved-nodes-closed.affinity.cozystack.io")]'}
+
+  - it: keeps a platform's deny mode from the other namespaces
+    template: webhook/validating.yaml
+    set:
+      platformNamespaces: {all: true, labelKey: team, labelValues: [a], mode: deny}
+    asserts:
+      - equal: {path: 'webhooks[?(@.name == "validate-pod-platform.affinity.cozystack.io")].failurePolicy', value: Fail}
+      - equal: {path: 'webhooks[?(@.name == "validate-pod-all.affinity.cozystack.io")].clientConfig.service.path', value: /validate-pod/warn}
+      - contains:
+          path: 'webhooks[?(@.name == "validate-pod-all.affinity.cozystack.io")].namespaceSelector.matchExpressions'
+          content: {key: team, operator: NotIn, values: [a]}
+
+  - it: injects in all namespaces without Pod labels
+    template: webhook/mutating.yaml
+    set:
+      podLabels: false
+      platformNamespaces: {all: true, inject: true}
+    asserts:
+      - equal: {path: 'webhooks[?(@.name == "mutate-pod-all-inject-by-platform.affinity.cozystack.io")].matchConditions[1].name', value: not-a-node-agent}
+
+  - it: refuses deny mode for reserved nodes beside a replica that lacks the path
+    template: server/deployment.yaml
+    set:
+      reservedNodes: {mode: deny}
+    kubernetesProvider:
+      scheme:
+        v1/Pod: {gvr: {version: v1, resource: pods}, namespaced: true}
+      objects:
+        - apiVersion: v1
+          kind: Pod
+          metadata:
+            name: old
+            namespace: affinity-system
+            labels: {app.kubernetes.io/name: affinity-webhook, app.kubernetes.io/instance: affinity-webhook}
+          spec: {containers: [{name: server}]}
+          status: {phase: Running}
+    asserts:
+      - failedTemplate: {errorPattern: while Pod old of an older release runs}

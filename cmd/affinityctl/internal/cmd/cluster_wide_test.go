@@ -1,0 +1,46 @@
+package cmd_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+func TestCommands_PreviewClusterWideSettings(t *testing.T) {
+	const (
+		general = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: general, annotations: {affinity.cozystack.io/is-default-class: "true"}}, spec: {nodeSelector: {zone: dc1}}}`
+		all     = " --platform-all=warn --platform-inject"
+	)
+	gpu := clitest.Class("gpu", "nodeSelector: {pool: gpu}, tolerations: [{key: gpu}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
+	workload := func(kind, spec string) string {
+		return clitest.Object("apps/v1", kind, "web", "", "spec: {selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}, spec: {containers: [{name: c, image: i}], "+spec+"}}}")
+	}
+	tolerant, elsewhere := workload("Deployment", "tolerations: [{operator: Exists}]"), workload("Deployment", "nodeSelector: {zone: dc2}")
+	running := clitest.Object("v1", "Pod", "web", "", "spec: {nodeName: n2, containers: [{name: c, image: i}]}")
+	for _, tc := range []struct {
+		object, command string
+		code            int
+		want            string
+	}{
+		{tolerant, "status --snapshot -", 0, "set the chart value reservedNodes.mode to deny"},
+		{tolerant, "status --snapshot - --reserved-nodes=warn", 0, "shop/web is admitted despite a violation"},
+		{tolerant, "status --snapshot - --reserved-nodes=deny", 1, "shop/web is missing 1 Pod: it tolerates the taint"},
+		{tolerant, "status --snapshot - --reserved-nodes=deny --excluded-namespaces=shop", 0, "No problems found"},
+		{running, "status --snapshot -" + all, 0, "shop/web runs on a node outside its class"},
+		{running, "status --snapshot - --platform-all=warn", 0, "Pods do not get it where injection is off: shop"},
+		{elsewhere, "check -f -", 0, ""},
+		{elsewhere, "check -f - --platform-all=deny", 1, `conflicts with default class "general"`},
+		{strings.Replace(elsewhere, "shop", "new", 1), "check -f - --platform-all=deny", 1, "Namespace new is not in the input"},
+		{elsewhere, "audit -A --snapshot - --mode deny", 1, `conflicts with default class "general"`},
+		{workload("DaemonSet", "hostNetwork: true, tolerations: [{operator: Exists}]"), "check -f - --platform-all=deny", 0, ""},
+		{workload("DaemonSet", "tolerations: [{operator: Exists}]"), "check -f - --platform-all=deny", 1, "reserved for other"},
+		{tolerant, "status --snapshot - --reserved-nodes=audit", 2, "must be one of off, deny, warn"},
+	} {
+		input := strings.ReplaceAll(clitest.TwoZones("", "", general, gpu, tc.object), "kind: Node,", `kind: Node, status: {conditions: [{type: Ready, status: "True"}]},`)
+		code, out, errs := clitest.Invoke(t, input, strings.Fields(tc.command)...)
+		if code != tc.code || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), tc.want) {
+			t.Errorf("%s: got exit code %d, want %d and %q:\n%s%s", tc.command, code, tc.code, tc.want, out, errs)
+		}
+	}
+}

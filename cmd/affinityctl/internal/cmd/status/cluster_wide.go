@@ -1,0 +1,94 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file checks the settings that apply to the whole cluster: reserved nodes and the default class.
+
+// addClassWarning adds a warning about a class, with a fix for an admin.
+func (c *Check) addClassWarning(class, reason, problem, advice string) {
+	f := advisedFinding(Warning, reason, "class "+class+" ", audit.Advice{Problem: problem, Fixes: []review.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: advice}}})
+	f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class}
+	c.add(f)
+}
+
+// checkReservation reports the namespaces in which a toleration takes a Pod to the nodes of an exclusive class.
+// It leaves out those that no label can govern, the server's own, and those that Kubernetes keeps for other
+// objects than Pods.
+func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Evaluator, class *affinityclass.Class) {
+	if st.Options().Scope.ReservedNodes == policy.Deny {
+		return
+	}
+	var open []string
+	for _, namespace := range state.Objects[*corev1.Namespace](st, state.Namespace) {
+		name := namespace.Name
+		own, _ := st.Policy().Namespace(name)
+		isSystem := name == metav1.NamespacePublic || name == corev1.NamespaceNodeLease || r.Server != nil && name == r.Server.Namespace
+		isReported := (r.Namespace == "" || r.Namespace == name) && !isSystem
+		if isReported && own.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
+			open = append(open, name)
+		}
+	}
+	if len(open) > 0 {
+		c.addClassWarning(class.Name(), "ReservationOpen",
+			fmt.Sprintf("is exclusive, but a Pod that tolerates its taint can use its nodes from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
+			"set the chart value reservedNodes.mode to deny; affinityctl status --reserved-nodes=deny shows beforehand what that would deny")
+	}
+}
+
+// checkListedTaints reports the taints of an exclusive class that reservedNodes.taints lacks. server may be nil.
+func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass.Class) {
+	if server == nil || server.ReservedNodes.Mode != policy.Deny {
+		return
+	}
+	for _, taint := range class.ExclusiveTaints() {
+		anyValue := v1alpha1.ExclusiveTaint{Key: taint.Key, Effect: taint.Effect}
+		if slices.Contains(server.ReservedNodes.Taints, taint.String()) || slices.Contains(server.ReservedNodes.Taints, anyValue.String()) {
+			continue
+		}
+		entry := "key: " + taint.Key
+		if taint.Value != "" {
+			entry += fmt.Sprintf(", value: %q", taint.Value)
+		}
+		c.addClassWarning(class.Name(), "TaintNotListed",
+			fmt.Sprintf("has the taint %s, which reservedNodes.taints lacks, so its nodes are not reserved while the server is down", taint),
+			fmt.Sprintf("add {%s, effect: %s} to the chart value reservedNodes.taints", entry, taint.Effect))
+	}
+}
+
+// checkDefaultClass reports a default class that loses to a newer one, or that nothing adds to Pods.
+func (r *Report) checkDefaultClass(c *Check, st *state.State) {
+	defaults := st.Policy().DefaultClasses()
+	if len(defaults) == 0 {
+		return
+	}
+	for _, older := range defaults[1:] {
+		c.addClassWarning(older, "SeveralDefaults", "is marked as the default, but the newer class "+defaults[0]+" is too, and only that one applies",
+			"remove the annotation "+policy.IsDefaultClassAnnotation+" from one of them")
+	}
+	var uninjected []string
+	for _, n := range r.Namespaces {
+		if st.Policy().Tenancy(n.Name).DefaultByCluster && !n.Inject {
+			uninjected = append(uninjected, n.Name)
+		}
+	}
+	if len(uninjected) > 0 {
+		c.addClassWarning(defaults[0], "DefaultNotInjected", "is the default, but Pods do not get it where injection is off: "+output.JoinShort(uninjected),
+			"turn on injection with the chart value platformNamespaces.inject or the label "+policy.InjectLabel+", or opt out with an empty annotation "+policy.DefaultClassAnnotation)
+	}
+}

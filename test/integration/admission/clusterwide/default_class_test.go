@@ -1,0 +1,97 @@
+package clusterwide_test
+
+import (
+	"fmt"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+// governAll also turns previews off, so that a dry run has no other warnings than a real request.
+const governAll = "platformNamespaces.all=true,platformNamespaces.inject=true,previews.enabled=false"
+
+func TestDefaultClass_InEveryNamespace(t *testing.T) {
+	c := start(t, append(platform.ReservedNodes("gpu"), governAll)...)
+	c.createNamespace(t, "system", "")
+	c.await(t, 0, "^pool=<general>", pod("system", "p", ""), selector)
+
+	t.Run("node agents and pinned Pods keep their nodes", func(t *testing.T) {
+		c.expect(t, 0, "^daemonset.apps/agent created$", workload("DaemonSet", "system", "agent", toleratesAll+"hostNetwork: true"), create)
+		c.expect(t, 0, "^daemonset.apps/logs created$", workload("DaemonSet", "system", "logs", ""), create)
+		c.expect(t, 0, "^deployment.apps/pinned created$", workload("Deployment", "system", "pinned", "nodeName: spare"), create)
+		c.expect(t, 0, "^pod/bare created$", pod("system", "bare", "nodeName: spare"), create)
+		c.awaitNodes(t, "system", "agent", "general", "gpu", "spare")
+		c.awaitNodes(t, "system", "logs", "general", "spare")
+		c.awaitNodes(t, "system", "pinned", "spare")
+		c.await(t, 0, "No problems found[^,]*$", "", "affinityctl status")
+	})
+	t.Run("the first Pod of a namespace", func(t *testing.T) {
+		for i := range 30 {
+			name := fmt.Sprint("new-", i)
+			c.createNamespace(t, name, "")
+			first := decode[corev1.Pod](t, pod(name, "first", ""))
+			must(t, c.Client.Create(t.Context(), first))
+			if got := first.Spec.NodeSelector["pool"]; got != "general" {
+				t.Errorf("the first Pod of %s selects the pool %q, want general", name, got)
+			}
+		}
+		c.await(t, 0, "defaultByCluster: true defaultClass: general", "", "kubectl get nsaff -n new-0 -o yaml")
+		c.expect(t, 0, "the cluster's default", "", "affinityctl why -n new-0 pod/first")
+	})
+	t.Run("the default is not a fence", func(t *testing.T) {
+		c.expect(t, 0, "Warning: .*pool=<spare>", pod("system", "p", "nodeSelector: {pool: spare}"), selector)
+		c.expect(t, 0, "only the label affinity.cozystack.io/enforce=deny", namespace("listed", "annotations: {affinity.cozystack.io/allowed-classes: spare}"), dryRun)
+		c.createNamespace(t, "free", `annotations: {affinity.cozystack.io/default-class: ""}`)
+		c.expect(t, 0, "^pool=<>", pod("free", "p", ""), selector)
+		for _, command := range []string{dryRun, "affinityctl why -f -", c.checkCommand(t, "--platform-all=warn --platform-inject")} {
+			c.expect(t, 0, "", pod("system", "p", toleratesAll), command) // the default keeps it off the reserved node
+			c.expect(t, 1, "reserved for other", pod("free", "p", toleratesAll), command)
+		}
+	})
+	t.Run("a ServiceAccount keeps its exemption", func(t *testing.T) {
+		c.createNamespace(t, "storage", "")
+		c.expect(t, 0, "^pod/helper created", pod("storage", "helper", "nodeName: gpu"), dryRun+" --as=system:serviceaccount:storage:provisioner")
+	})
+	t.Run("a release is left alone, and its Pods get the default", func(t *testing.T) {
+		const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {namespace: system, name: web}, spec: {interval: 1m, chartRef: {kind: OCIRepository, name: web}}}"
+		c.expect(t, 0, "^<>$", release, create+" -o jsonpath=<{.metadata.labels}{.metadata.annotations}{.spec.values}>")
+		c.expect(t, 0, "^pool=<general>", pod("system", "p, labels: {helm.toolkit.fluxcd.io/name: web, helm.toolkit.fluxcd.io/namespace: system}", ""), selector)
+	})
+	t.Run("a newer default, and its deletion", func(t *testing.T) {
+		const newer = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: newer, annotations: {affinity.cozystack.io/is-default-class: "true"}}, spec: {nodeSelector: {pool: spare}}}`
+		c.expect(t, 1, "general -> newer", newer, "affinityctl impact -n new-0 -f -")
+		c.expect(t, 0, "only the newest, newer, applies", newer, create)
+		c.await(t, 0, "^pool=<spare>", pod("system", "p", ""), selector)
+		c.expect(t, 0, "the newer class newer is too", "", "affinityctl status -n free")
+		c.expect(t, 0, "will get class general affinityclass.* deleted", newer, "kubectl delete -f -")
+		c.await(t, 0, "^pool=<general>", pod("system", "p", ""), selector)
+		c.expect(t, 0, "unless its value", "", "kubectl annotate affinityclass spare affinity.cozystack.io/is-default-class=yes")
+	})
+	t.Run("outage", c.checkOutage)
+}
+
+func TestDefaultClass_InDenyModeWithFailStatic(t *testing.T) {
+	c := start(t, append(platform.ReservedNodes("gpu"), governAll, "platformNamespaces.mode=deny", "failStatic=true,failStaticReplay=true")...)
+	c.createNamespace(t, "system", "")
+	c.createNamespace(t, "fenced", "labels: {affinity.cozystack.io/enforce: deny}")
+	c.await(t, 1, `default class "general"`, pod("system", "p", "nodeSelector: {pool: spare}"), dryRun)
+	c.expect(t, 0, "created", workload("DaemonSet", "system", "agent", toleratesAll+hostPath), create)
+	c.expect(t, 0, "created", workload("Deployment", "system", "web", ""), create)
+	c.awaitNodes(t, "system", "agent", "general", "gpu", "spare")
+	c.awaitNodes(t, "system", "web", "general")
+	c.await(t, 0, `"name": "web" }, "covered": true`, "", "affinityctl status -n system -o json")
+
+	must(t, c.ControlPlane.Terminate(platform.Server))
+	c.expect(t, 0, "scaled", "", "kubectl scale -n system deployment/web --replicas=3")
+	c.awaitNodes(t, "system", "web", "general", "general", "general")
+	must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("new", "gpu")}))
+	c.awaitNodes(t, "system", "agent", "general", "gpu", "new", "spare")
+
+	// Only the DaemonSet controller creates a node agent, and the enforce label governs those too.
+	const owned = "p, ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: agent, uid: any}]"
+	c.expect(t, 1, "did not answer", pod("system", owned, toleratesAll+hostPath), dryRun)
+	c.expect(t, 1, "did not answer", pod("fenced", owned, toleratesAll+hostPath), dryRun+" --as=system:serviceaccount:kube-system:daemon-set-controller")
+}

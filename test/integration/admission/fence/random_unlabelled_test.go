@@ -1,0 +1,35 @@
+package fence_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
+
+// With reservedNodes, no program reaches the reserved node from a namespace that is not in deny mode. Without
+// the enforce label, that holds while the server is down too. A program must reach the node from the excluded
+// namespace, or the programs would prove nothing.
+func TestReservedNodes_HoldAgainstRandomPrograms(t *testing.T) {
+	sharedPlane, sharedEnv := cp, env
+	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
+	cp = controlplane.ForTest(t, clusterOptions)
+	var err error
+	env, err = platform.Install(t.Context(), cp, platform.Options{Values: append(platform.ReservedNodes(gpu),
+		"excludedNamespaces={excluded}", "platformNamespaces.labelKey=platform,platformNamespaces.mode=warn,platformNamespaces.inject=true")})
+	must(t, err)
+	must(t, createPolicyAndNodes(t.Context()))
+	reserveNode(t)
+
+	labelled := func(name string, labels map[string]string) target {
+		return target{tenantEnv: newNamespace(t, name, name, labels, nil), entitled: name == "excluded"}
+	}
+	withoutEnforceLabel := []target{labelled("excluded", nil), labelled("unlabelled", nil), labelled("platform", map[string]string{"platform": "a"})}
+	notEnforcing := []target{labelled("warn", map[string]string{policy.EnforceLabel: "warn"}), labelled("audit", map[string]string{policy.EnforceLabel: "audit"})}
+
+	t.Run("server up", func(t *testing.T) { runRandomPrograms(t, slices.Concat(withoutEnforceLabel, notEnforcing), nil) })
+	must(t, cp.Kill(platform.Server))
+	t.Run("server down", func(t *testing.T) { runRandomPrograms(t, withoutEnforceLabel, nil) })
+}

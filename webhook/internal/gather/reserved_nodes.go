@@ -1,0 +1,75 @@
+package gather
+
+import (
+	"context"
+	"time"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/sources"
+)
+
+// This file describes a Pod for the rule for reserved nodes alone. The description has no class, no fence
+// and no injection.
+
+// ownerTimeout limits an owner walk for that rule. The webhook entry that applies it fails open, so a Pod's
+// author must not be able to use up the request's time with slow owners.
+const ownerTimeout = 300 * time.Millisecond
+
+// Reservations describes a Pod under the cached policy, without its owners.
+func (r *Reads) Reservations(req *Request) *Description {
+	d := Describe(req, &r.from.Settings, nil)
+	d.Classes, d.Caches, d.Lookups.Node = Classes{}, r.from.caches(), r.nodeLookup(fromCache)
+	policies, err := sources.Watched(r.ctx, r.from.Policies, r.namespace)
+	d.Caches.Policy = policies
+	return withReservations(d, policies, err)
+}
+
+// ReservationsWithOwners adds the cached owners to a description from Reservations. Only exemptions, advice
+// and Events need them.
+func (r *Reads) ReservationsWithOwners(d *Description) *Description {
+	return r.withOwners(d, r.cachedOwners())
+}
+
+// LiveReservations describes the Pod again, with its owners, the policy and its pinned node read from the
+// API server.
+func (r *Reads) LiveReservations(cached *Description) *Description {
+	d := r.withOwners(cached, r.liveOwners())
+	d.Lookups.Node = r.nodeLookup(fromAPIServer)
+	policies, err := r.from.Policies.Live(r.ctx, r.namespace, nil)
+	return withReservations(d, policies, err)
+}
+
+func (r *Reads) withOwners(d *Description, get lineage.Getter) *Description {
+	if d.Kind == TolerationChange { // no exemption covers an update
+		return new(*d)
+	}
+	ctx := r.ctx
+	if _, isAdmission := ctx.Deadline(); isAdmission {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, ownerTimeout)
+		defer cancel()
+	}
+	owned := Describe(d.Request, d.Settings, lineage.Trace(ctx, d.Subject(), get))
+	result := *d
+	result.Owners, result.exemptionLabels = owned.Owners, owned.ExemptionLabels()
+	result.Owners.Assumed = owned.Owners.Unresolved
+	return &result
+}
+
+// withReservations returns the description with the classes whose nodes are closed to the Pod. A grant
+// counts only in a governed namespace.
+func withReservations(d *Description, policies *policy.Snapshot, err error) *Description {
+	result := *d
+	result.Policy, result.PolicyErr, result.Tenancy = policies, err, &policy.Tenancy{}
+	if err != nil {
+		return &result
+	}
+	if namespace, _ := policies.Namespace(d.Namespace); namespace.Mode == "" {
+		result.Policy = policies.WithoutNamespace(d.Namespace) // a scan also lists namespaces that are not governed yet
+		result.Reserved = policies.Exclusive()
+	} else {
+		result.Reserved = reservedClasses(policies, policies.Tenancy(d.Namespace))
+	}
+	return &result
+}

@@ -1,0 +1,53 @@
+package webhook
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file holds the handlers that keep the Pods of every namespace off the nodes of exclusive classes.
+
+// openEntryDeadline is shorter than the timeout of the webhook entry that fails open.
+const openEntryDeadline = 1800 * time.Millisecond
+
+// ValidateReservedNodes returns a handler that applies only the rule for reserved nodes and exemptions, in
+// deny or warn mode. It admits, with a warning, a Pod that it cannot evaluate.
+func ValidateReservedNodes(config Config, mode review.Mode) http.Handler {
+	config.Limits.Deadline = min(config.Limits.Deadline, openEntryDeadline)
+	decide := func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
+		v, err := reviewReservedNodes(ctx, config.Reviewer, req, mode)
+		if v.Kind == review.Unknown {
+			v = verdict.AdmitWithWarning(v, "it was not checked against reserved nodes")
+		}
+		return v, err
+	}
+	return newHandler(&config, alwaysFailOpen, newEndpoint(withReporting(&config, podResource.Resource, decide)))
+}
+
+// ValidateReservedNodesClosed is like ValidateReservedNodes in deny mode, but denies a Pod that it cannot
+// evaluate. It reports only those Pods, because the API server sends each of its requests to that handler too.
+func ValidateReservedNodesClosed(config Config) http.Handler {
+	return newHandler(&config, nil, newEndpoint(func(ctx context.Context, req *request[review.Pod]) (response, error) {
+		v, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Deny)
+		if v.Kind != review.Unknown {
+			return verdictResponse(req.UID, &v), err
+		}
+		decided := func(context.Context, *request[review.Pod]) (review.Verdict, error) { return v, nil }
+		return withReporting(&config, podResource.Resource, decided)(ctx, req)
+	}))
+}
+
+func reviewReservedNodes(ctx context.Context, reviewer *review.Reviewer, req *request[review.Pod], mode review.Mode) (review.Verdict, error) {
+	if !req.isFor(podResource) || !req.isCreateOrUpdate() {
+		return review.Verdict{}, errNotPod
+	}
+	pod := podRequest(req, mode)
+	pod.ReservedNodesOnly = true
+	_, old := req.objects()
+	return reviewer.Judge(ctx, pod, old), nil
+}

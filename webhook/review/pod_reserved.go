@@ -1,0 +1,55 @@
+package review
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/webhook/internal/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/gather"
+)
+
+// reviewReservedNodes evaluates a request that is ReservedNodesOnly. old is nil unless it is an update.
+func reviewReservedNodes(ctx context.Context, g *gather.Gatherer, req *Request, old *Pod) Verdict {
+	kind := req.kind()
+	if old != nil {
+		kind = gather.TolerationChange
+		if removesLastGate(&req.Pod, old) {
+			kind = gather.GateRemoval
+		}
+	}
+	o := decideRequest(ctx, g, req, req.as(kind), func(reads *gather.Reads, pod *gather.Request, _ evaluator) *advise.Outcome {
+		if kind == gather.TolerationChange {
+			return decideReservedNodes(reads, pod, addedTolerations(&pod.Pod, old))
+		}
+		return decideReservedNodes(reads, pod, pod.Pod.Spec.Tolerations)
+	})
+	return withDecision(advise.OnReservedNodes(o), o)
+}
+
+func decideReservedNodes(reads *gather.Reads, req *gather.Request, tolerations []corev1.Toleration) *advise.Outcome {
+	evaluate := func(d *gather.Description) *advise.Outcome {
+		return &advise.Outcome{Pod: d, Decision: decide.ReservedNodesOnly(d, tolerations)}
+	}
+
+	// 1. A node's mirror of a static Pod is not governed.
+	if req.IsMirrorPod() {
+		return &advise.Outcome{Pod: &gather.Description{Request: req}, Decision: decide.Mirror()}
+	}
+
+	// 2. Most Pods stay off reserved nodes, which the cached policy shows without their owners.
+	o := evaluate(reads.Reservations(req))
+	if len(o.Decision.Finding.Violations) == 0 {
+		return o
+	}
+
+	// 3. Walk the owners, because an exemption may select the Pod by its application.
+	o = evaluate(reads.ReservationsWithOwners(o.Pod))
+
+	// 4. A denial never rests on a cache.
+	if o.Decision.NeedsLiveRead() {
+		o = evaluate(reads.LiveReservations(o.Pod))
+	}
+	return o
+}
