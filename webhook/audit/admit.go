@@ -91,7 +91,8 @@ func (s *scan) evaluatorFor(of *subject) *Evaluator {
 // withTemplatePin returns an existing Pod as a pinned one if its template sets its spec.nodeName. The Pod
 // alone does not show whether the scheduler chose its node.
 func (sc *Scanner) withTemplatePin(pod *subject) *subject {
-	if !pod.request.Stored || pod.node == "" || pod.request.Pod.Spec.NodeName != "" || decoded.Required(&pod.request.Pod) != nil {
+	isScheduledPod := pod.request.Stored && pod.request.Template == nil && pod.node != ""
+	if !isScheduledPod || pod.request.Pod.Spec.NodeName != "" || decoded.Required(&pod.request.Pod) != nil {
 		return pod
 	}
 	pins := func(t *Templates) bool { return len(t.requests) == 1 && t.requests[0].Pod.Spec.NodeName == pod.node }

@@ -35,8 +35,7 @@ func (s *scan) addBlocksRecovery(record *WorkloadRecord) {
 
 // isNodeAgent reports whether a Pod or template is a host Pod of a DaemonSet, and is sent to the server.
 func (s *Standing) isNodeAgent() bool {
-	controller := podrequest.ControllerKind(s.subject.request)
-	return s.subject.request.Pod.Spec.Host && controller != nil && *controller == daemonSetKind && s.Reason != ""
+	return podrequest.IsNodeAgent(s.subject.request) && s.Reason != ""
 }
 
 // isCertManager reports whether a Pod or template has the name label of cert-manager's controller. Its webhook

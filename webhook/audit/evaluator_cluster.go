@@ -19,8 +19,7 @@ import (
 func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	mode, governed := e.Mode(request.Namespace)
 	namespace, _ := e.state.Policy().Namespace(request.Namespace)
-	controller := podrequest.ControllerKind(request)
-	isNodeAgent := request.Pod.Spec.Host && controller != nil && *controller == daemonSetKind
+	isNodeAgent := podrequest.IsNodeAgent(request)
 	skipped := review.Verdict{Kind: review.NotGoverned, Reason: review.NodeAgent, Facts: review.Facts{Subject: v.Facts.Subject, Release: v.Facts.Release}}
 
 	if isNodeAgent && namespace.Unlabelled && e.options.Mode == "" {

@@ -110,7 +110,7 @@ func TestKeyMistakes_AcceptEveryDocumentedKey(t *testing.T) {
 	}
 	for _, row := range rows {
 		entries := map[string]string{row[2]: "@" + row[1] + "=a"}
-		kind := strings.Replace(row[3], "HelmRelease", lineage.HelmRelease.String(), 1)
+		kind := strings.NewReplacer("HelmRelease", lineage.HelmRelease.String(), "AffinityClass", "AffinityClass.cozystack.io").Replace(row[3])
 		if found := review.KeyMistakes(keyed(kind, entries["label"], entries["annotation"])); len(found) > 0 {
 			t.Errorf("add the key to ownKeys: %s", found[0].Warning())
 		}

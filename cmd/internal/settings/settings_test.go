@@ -35,7 +35,7 @@ func parseText(text string) (*Settings, error) {
 // The test fails for a new shared flag until the settings carry it.
 func TestApply_CarriesEveryRuleUnlessOverridden(t *testing.T) {
 	server, serverFlags := parseRules(t, "--tenant-source=helmreleases", "--platform-label=team=a,b", "--platform-mode=warn", "--platform-inject",
-		"--excluded-namespaces=x,y", "--unsatisfiable-require=Warn", "--refuse-weights")
+		"--platform-all=audit", "--reserved-nodes=warn", "--excluded-namespaces=x,y", "--unsatisfiable-require=Warn", "--refuse-weights")
 	text, err := json.Marshal(FromRules(server))
 	if err != nil {
 		t.Fatal(err)

@@ -115,6 +115,7 @@ func uncoveredReasons() map[string]string {
 		"ClassInUse":    "a deletion",
 		"TenantInUse":   "a deletion",
 
+		"NodeAgent":          "the server never receives such a Pod; test/integration/admission/clusterwide compares the commands with the API server",
 		"RuntimeClassUnread": "the server never returns it for a Pod, which already has its RuntimeClass applied",
 	}
 }

@@ -15,7 +15,9 @@ import (
 // gets one even without a class, because its owner may be given one before the Pod is validated.
 func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityclass.Injection {
 	isOwnedPod := d.Template == nil && len(d.Pod.Metadata.OwnerReferences) > 0
-	if added == nil && len(d.Classes.Names) == 0 && !isOwnedPod {
+	// A stored Pod does not show that its author set spec.nodeName, so a scan would expect it to have the default.
+	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.Tenancy.DefaultByCluster
+	if added == nil && len(d.Classes.Names) == 0 && !isOwnedPod && !skipsDefault {
 		return nil
 	}
 	record := affinityclass.Injection{}

@@ -82,7 +82,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 // applied as Input.Class would be, with a warning that a cluster would not do so.
 func (c *checker) verdict(ctx context.Context, report *Report, request *review.Request) review.Verdict {
 	v := c.Verdict(ctx, request)
-	if c.in.Class+c.in.ChartClass == "" && c.Never(request.Namespace) { // the API server does not call the webhook
+	if c.in.Class+c.in.ChartClass == "" && coversCluster(c.in.Rules.Scope) && c.Never(request.Namespace) { // the API server does not call the webhook
 		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, Sources: v.Facts.Sources}}
 	}
 	if c.chartClass == nil || slices.Contains(v.Facts.Classes, c.in.ChartClass) {

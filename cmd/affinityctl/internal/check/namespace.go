@@ -67,11 +67,14 @@ func validateNamespaceMetadata(path *field.Path, object *lineage.Object) (broken
 	return broken
 }
 
+// coversCluster reports whether a setting applies to every namespace that is not excluded.
+func coversCluster(scope policy.Scope) bool { return scope.AllMode != "" || scope.ReservedNodes != "" }
+
 // assumeNamespaces adds a Namespace without labels for each one that the documents use but lack, and returns
 // their names. It does so only under a setting that applies to such namespaces.
 func assumeNamespaces(into *state.State, documents []manifest.Document) (map[string]bool, error) {
 	assumed := map[string]bool{}
-	if scope := into.Options().Scope; scope.AllMode == "" && scope.ReservedNodes == "" {
+	if !coversCluster(into.Options().Scope) {
 		return assumed, nil
 	}
 	for i := range documents {

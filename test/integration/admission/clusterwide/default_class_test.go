@@ -54,6 +54,8 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 	t.Run("a ServiceAccount keeps its exemption", func(t *testing.T) {
 		c.createNamespace(t, "storage", "")
 		c.expect(t, 0, "^pod/helper created", pod("storage", "helper", "nodeName: gpu"), dryRun+" --as=system:serviceaccount:storage:provisioner")
+		c.expect(t, 1, "AffinityExemption provisioner", "", "affinityctl adopt storage --apply")
+		c.expect(t, 0, "^$", "", `kubectl get namespace storage -o jsonpath={.metadata.labels.affinity\.cozystack\.io/enforce}`)
 	})
 	t.Run("a release is left alone, and its Pods get the default", func(t *testing.T) {
 		const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {namespace: system, name: web}, spec: {interval: 1m, chartRef: {kind: OCIRepository, name: web}}}"
@@ -76,13 +78,14 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 func TestDefaultClass_InDenyModeWithFailStatic(t *testing.T) {
 	c := start(t, append(platform.ReservedNodes("gpu"), governAll, "platformNamespaces.mode=deny", "failStatic=true,failStaticReplay=true")...)
 	c.createNamespace(t, "system", "")
-	c.createNamespace(t, "fenced", "labels: {affinity.cozystack.io/enforce: deny}")
+	c.createNamespace(t, "fenced", "")
 	c.await(t, 1, `default class "general"`, pod("system", "p", "nodeSelector: {pool: spare}"), dryRun)
 	c.expect(t, 0, "created", workload("DaemonSet", "system", "agent", toleratesAll+hostPath), create)
 	c.expect(t, 0, "created", workload("Deployment", "system", "web", ""), create)
 	c.awaitNodes(t, "system", "agent", "general", "gpu", "spare")
 	c.awaitNodes(t, "system", "web", "general")
 	c.await(t, 0, `"name": "web" }, "covered": true`, "", "affinityctl status -n system -o json")
+	c.expect(t, 0, "", "", "affinityctl adopt fenced --apply")
 
 	must(t, c.ControlPlane.Terminate(platform.Server))
 	c.expect(t, 0, "scaled", "", "kubectl scale -n system deployment/web --replicas=3")

@@ -118,3 +118,9 @@ func WithoutPastInjection(request *review.Request) *review.Request {
 func IsDaemonTemplate(request *review.Request) bool {
 	return request.Template != nil && request.Template.Owner.GroupKind == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 }
+
+// IsNodeAgent reports whether a request is for a host Pod of a DaemonSet, or for its template.
+func IsNodeAgent(request *review.Request) bool {
+	controller := ControllerKind(request)
+	return request.Pod.Spec.Host && controller != nil && *controller == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
+}

@@ -80,9 +80,11 @@ func (o *Options) assess(ctx context.Context, src *source.Source, cluster *sourc
 		a := &Report{Audit: audits[i], Exempt: exemptionCandidates(audits[i]), allowEmptyClass: o.AllowEmptyClass, force: o.Force}
 		reports[i] = a
 		if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
-			a.Mode, a.Injecting = settings.Mode, settings.Inject
+			a.Mode, a.Injecting, a.unlabelled = settings.Mode, settings.Inject, settings.Unlabelled
 			a.Awaited, _ = pendingReleases(read, namespace)
-			continue
+			if !a.unlabelled {
+				continue
+			}
 		}
 		if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
 			return nil, err
@@ -138,11 +140,13 @@ func (o *Options) findDeniedInAuditMode(ctx context.Context, src *source.Source,
 // has no nodes or cannot reach its volume.
 func (a *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 	switch {
-	case a.Mode == "" && len(a.Ends) == 0 && !deniedInAuditMode && !a.mayStrandPods():
+	case len(a.Ends) > 0:
+		return ""
+	case a.Mode == "" && !deniedInAuditMode && !a.mayStrandPods():
 		return policy.Audit
 	case a.Mode == policy.Audit && !a.blocked():
 		return policy.Warn
-	case a.Mode == policy.Warn && !a.blocked() && !a.mayBlockRecovery():
+	case (a.Mode == policy.Warn || a.Mode == policy.Deny && a.unlabelled) && !a.blocked() && !a.mayBlockRecovery():
 		return policy.Deny
 	}
 	return ""

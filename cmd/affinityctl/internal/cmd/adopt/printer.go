@@ -85,7 +85,7 @@ func (a *Report) nextStep() string {
 	case a.hasRiskyRestart():
 		return "A restart of the workloads listed above is not known to be safe. Fix that first, or go on anyway with --force"
 	case len(a.Ends) > 0:
-		return "Exemptions do not apply to the service accounts of a governed namespace. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
+		return "Exemptions do not apply to the service accounts of a namespace with the enforce label. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
 	case a.Mode == "":
 		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit -n " + a.Audit.Namespace + " --mode audit lists it"
 	case len(lost) > 0:

@@ -35,6 +35,7 @@ type Report struct {
 	BlockedBy []string `json:"blockedBy,omitempty"`
 
 	injectBlocked   bool // injection was asked for, but something must be fixed first
+	unlabelled      bool // only platformNamespaces.all governs the namespace, so it is not a fence yet
 	allowEmptyClass bool
 	force           bool
 }
@@ -53,7 +54,7 @@ func (a *Report) nextLabels() map[string]*string {
 
 // failed reports whether something must be fixed before adoption can go on or count as finished.
 func (a *Report) failed() bool {
-	return len(a.nextLabels()) == 0 && (a.Mode != policy.Deny || a.blocked() || a.injectBlocked)
+	return len(a.nextLabels()) == 0 && (a.Mode != policy.Deny || a.unlabelled || a.blocked() || a.injectBlocked)
 }
 
 func (a *Report) namespace() string { return a.Audit.Namespace }

@@ -41,8 +41,8 @@ const webhookExitTimeout = 15 * time.Second
 // platformAdvice is the way to ungovern a namespace that has no enforce label.
 const platformAdvice = "add it to the chart value excludedNamespaces, or uninstall the chart first"
 
-// platformWebhook is the chart's Pod webhook for the namespaces that platformNamespaces selects.
-const platformWebhook = "mutate-pod-platform.affinity.cozystack.io"
+// platformWebhooks are the chart's Pod webhooks for the namespaces that platformNamespaces selects.
+var platformWebhooks = []string{"mutate-pod-platform.affinity.cozystack.io", "mutate-pod-all.affinity.cozystack.io"}
 
 // Undo reports the fields that the server derived in a namespace. With Apply it removes the
 // namespace's enforce and inject labels, then those fields, and then its annotations. With Inject it only turns off
@@ -62,7 +62,12 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespace *corev1.
 	}
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.EnforceLabel)
-	if _, governed := src.Rules.Scope.ModeOf(namespace.Name, others); governed {
+	rest, governed := src.Rules.Scope.Read(namespace.Name, others)
+	if rest.Unlabelled {
+		return nil, fmt.Errorf("platformNamespaces.all governs namespace %s in %s mode even without the label %s; to go back to that, remove the label; to stop governing it, %s",
+			namespace.Name, rest.Mode, policy.EnforceLabel, platformAdvice)
+	}
+	if governed {
 		return nil, fmt.Errorf("namespace %s is governed through the platform label %s; %s", namespace.Name, src.Rules.Scope.PlatformKey, platformAdvice)
 	}
 	if err := checkNoWebhookSelects(ctx, c, namespace.Name, others); err != nil {
@@ -205,7 +210,7 @@ func checkNoWebhookSelects(ctx context.Context, c client.Client, namespace strin
 	}
 	for _, configuration := range configurations.Items {
 		for _, webhook := range configuration.Webhooks {
-			if webhook.Name != platformWebhook {
+			if !slices.Contains(platformWebhooks, webhook.Name) {
 				continue
 			}
 			selector, err := metav1.LabelSelectorAsSelector(webhook.NamespaceSelector)
