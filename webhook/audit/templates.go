@@ -62,6 +62,9 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 			t.storage = requests[0]
 		}
 	}
+	if t.err != nil {
+		t.requests = nil // it may hold a nil request
+	}
 	// Clearing JSON would not be enough: a Document also refers to the text that it was parsed from.
 	t.Owner = manifest.Document{
 		File: d.File, Index: d.Index, Line: d.Line, End: d.End, Twice: d.Twice,

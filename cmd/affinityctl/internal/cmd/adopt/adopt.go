@@ -146,10 +146,15 @@ func (a *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 		return policy.Audit
 	case a.Mode == policy.Audit && !a.blocked():
 		return policy.Warn
-	case (a.Mode == policy.Warn || a.Mode == policy.Deny && a.unlabelled) && !a.blocked() && !a.mayBlockRecovery():
+	case a.precedesFence() && !a.blocked() && !a.mayBlockRecovery():
 		return policy.Deny
 	}
 	return ""
+}
+
+// precedesFence reports whether the only step left is the enforce label deny.
+func (a *Report) precedesFence() bool {
+	return a.Mode == policy.Warn || a.Mode == policy.Deny && a.unlabelled
 }
 
 // postponeMoves cancels the steps that move Pods if the Pods of some namespace cannot move. The namespaces were

@@ -96,7 +96,7 @@ func (a *Report) nextStep() string {
 		return "A release in another namespace is changing the class of these Pods; run this again when it is ready"
 	case a.blocked() || a.injectBlocked:
 		return "First fix the problems listed above"
-	case a.Mode == policy.Warn && a.mayBlockRecovery():
+	case a.precedesFence() && a.mayBlockRecovery():
 		return "Keep it there: in deny mode, the admission server may be unable to recover from an outage. If the server does not need the workloads listed above, go on with --force"
 	case summary.Outside > 0:
 		return output.Plural(summary.Outside, "Pod") + " listed above can run outside the class until recreated; restart the workloads to move them"
