@@ -133,6 +133,9 @@ func New(options Options) (*Reader, error) {
 	return r, nil
 }
 
+// ClearCache removes all cached owners, so that each is read again when it is next needed.
+func (r *Reader) ClearCache() { r.cache.entries.Purge() }
+
 // withSharedRateLimiter returns a copy of config whose clients all share one rate limiter.
 func withSharedRateLimiter(config *rest.Config) *rest.Config {
 	config = rest.CopyConfig(config)

@@ -26,6 +26,10 @@ type Watch struct {
 	// Ready is an optional check, to be set before Start, that the API server has finished
 	// starting. Until then, a kind that is not served may still appear.
 	Ready func(context.Context) error
+	// Relisted is an optional callback, to be set before Start. It is called when the Namespaces have
+	// been listed again, as they are after each lost connection. etcd may have been restored
+	// meanwhile, so the caller should drop the objects that it caches without a watch.
+	Relisted func()
 
 	state       *state.State
 	log         logr.Logger
@@ -86,8 +90,8 @@ func (w *Watch) recordPolicyChange() {
 }
 
 // Age returns how stale the placement snapshot may be: the longest time since any kind in Placed
-// had a list, a resumed watch, an event or a bookmark. It returns 0 until every kind has been read.
-// A healthy watch is restarted at least every ten minutes.
+// had a list, an event or a bookmark. It returns 0 until every kind has been read.
+// A kind whose watch is silent is listed again within ten minutes.
 func (w *Watch) Age() time.Duration {
 	age := time.Duration(0)
 	for _, kind := range Placed() {

@@ -31,7 +31,7 @@ func (s *watchStore) packPod(pod *corev1.Pod) (*packedPod, error) {
 }
 
 // listPackedPods reads all pages of the most recent list of Pods. It does not use the reflector's
-// resourceVersion, with which the API server may return every Pod in one response.
+// options, with which the API server may return every Pod in one response.
 func (s *watchStore) listPackedPods(ctx context.Context) (runtime.Object, error) {
 	all := &internalversion.List{}
 	for first := true; first || all.Continue != ""; first = false {
@@ -52,5 +52,6 @@ func (s *watchStore) listPackedPods(ctx context.Context) (runtime.Object, error)
 			all.Items = append(all.Items, packed)
 		}
 	}
+	s.justListed = true
 	return all, nil
 }

@@ -32,12 +32,13 @@ type watchStore struct {
 	client  client.WithWatch
 	options state.Options
 
-	known       map[types.NamespacedName]fingerprint
-	seed        maphash.Seed
-	justListed  bool        // no watch has been requested since the last list
-	absent      atomic.Bool // the kind is optional and not served
-	synced      atomic.Bool
-	lastContact atomic.Int64 // the last list, event or bookmark, in Unix nanoseconds, or 0
+	known         map[types.NamespacedName]fingerprint
+	seed          maphash.Seed
+	justListed    bool        // no watch has been requested since the last list
+	watchDeadline time.Time   // when the last requested watch times out
+	absent        atomic.Bool // the kind is optional and not served
+	synced        atomic.Bool
+	lastContact   atomic.Int64 // the last list, event or bookmark, in Unix nanoseconds, or 0
 	// resourceVersion is the version up to which the State has every change of the kind. It is
 	// empty when that is unknown, such as during Replace.
 	resourceVersion atomic.Value
@@ -64,13 +65,8 @@ func (s *watchStore) run(ctx context.Context, log logr.Logger) {
 		return
 	}
 	list := cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}, s)
-	cache.NewReflectorWithOptions(list, s.kind.New(), s, cache.ReflectorOptions{Logger: &log, Name: "state"}).RunWithContext(ctx)
+	cache.NewReflectorWithOptions(list, s.kind.New(), s, cache.ReflectorOptions{Logger: &log, Name: "state", Backoff: &relistBackoff}).RunWithContext(ctx)
 }
-
-// mustRelist reports whether every watch of the kind must follow a new list. An aggregated API
-// server may serve Tenants. Cozystack's starts each watch from the current state, whatever the
-// resourceVersion, so a resumed watch never reports a deletion that happened in between.
-func (s *watchStore) mustRelist() bool { return s.kind.GroupKind() == state.Tenant }
 
 // IsWatchListSemanticsUnSupported makes the reflector use a plain list for Tenants. Cozystack's API
 // server can take a minute to end a streamed list, and the reflector applies no event until then.
@@ -79,6 +75,7 @@ func (s *watchStore) IsWatchListSemanticsUnSupported() bool { return s.mustRelis
 // list reads one page and strips it immediately, because the reflector holds all pages in memory
 // when the API server does not stream lists.
 func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+	options = s.beginList(options)
 	if s.kind.GroupKind() == state.Pod {
 		return s.listPackedPods(ctx)
 	}
@@ -98,24 +95,27 @@ func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runt
 	})
 }
 
+// watch opens a watch, or a streamed list that continues as a watch.
 func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+	isList := options.SendInitialEvents != nil
+	if isList {
+		options = s.beginList(options)
+	}
 	list, asked, err := s.buildListRequest(options)
 	if err != nil {
 		return nil, err
 	}
 	var w watch.Interface
 	err = s.retryWhileNotServed(ctx, func() error {
-		if s.mustRelist() && !s.justListed {
+		if !isList && !s.canResume() {
+			s.resourceVersion.Store("")
 			return apierrors.NewResourceExpired("the watch cannot be resumed") // makes the reflector list again
 		}
-		s.justListed = false
+		s.recordWatchRequest(options)
 		var err error
 		w, err = s.client.Watch(ctx, list, asked)
 		return err
 	})
-	if err == nil && options.SendInitialEvents == nil { // a streamed list counts only once it is complete
-		s.recordContact()
-	}
 	return w, err
 }
 
@@ -251,7 +251,10 @@ func (s *watchStore) Replace(objects []any, version string) error {
 	s.resourceVersion.Store(version)
 	s.recordContact()
 	s.owner.state.SetUnread(s.kind.GroupKind(), "", nil)
-	s.synced.Store(true)
+	listedBefore := s.synced.Swap(true)
+	if listedBefore && s.kind.GroupKind() == state.Namespace && s.owner.Relisted != nil {
+		s.owner.Relisted()
+	}
 	return nil
 }
 
@@ -278,7 +281,8 @@ func (s *watchStore) UpdateResourceVersion(version string) {
 	s.recordContact()
 }
 
-// recordContact records that the API server has just responded for this kind.
+// recordContact records that the API server has just sent a list, an event or a bookmark. Opening a
+// watch does not count, because the API server also accepts a watch to which it will send nothing.
 func (s *watchStore) recordContact() { s.lastContact.Store(time.Now().UnixNano()) }
 
 func (s *watchStore) drop(key types.NamespacedName) {

@@ -70,7 +70,7 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 	if !s.options.failStaticReplay {
 		return nil, nil
 	}
-	owners, err := cluster.New(cluster.Options{Config: s.config, Releases: s.state.Releases(), Share: cluster.Share{Holder: tenantv1.Top}})
+	owners, err := s.newOwnerReader(cluster.Options{Share: cluster.Share{Holder: tenantv1.Top}})
 	if err != nil {
 		return nil, err
 	}

@@ -73,6 +73,8 @@ type server struct {
 	places   *feed.Places
 	owners   *cluster.Reader
 	live     liveReader
+	// ownerReaders holds owners, and the readers of the background tasks.
+	ownerReaders []*cluster.Reader
 
 	reviewer *review.Reviewer
 	auditor  *audit.Replica
@@ -121,9 +123,9 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 // setUpReaders creates the readers that reviews use. They serve from the cache where they can,
 // and confirm a denial against the API server.
 func (s *server) setUpReaders() (err error) {
-	s.owners, err = cluster.New(cluster.Options{
-		Config: s.config, Releases: s.state.Releases(), Observer: telemetry.NewLineageMetrics(metrics.Registry),
-		Share: cluster.Share{Holder: tenantv1.Top},
+	s.owners, err = s.newOwnerReader(cluster.Options{
+		Observer: telemetry.NewLineageMetrics(metrics.Registry),
+		Share:    cluster.Share{Holder: tenantv1.Top},
 	})
 	if err != nil {
 		return err
@@ -137,9 +139,9 @@ func (s *server) setUpReaders() (err error) {
 // setUpAuditor creates the evaluator of existing Pods, which serves impact previews and
 // PolicyReports. It has its own owner reader, so that it does not use up the rate limit of reviews.
 func (s *server) setUpAuditor() error {
-	owners, err := cluster.New(cluster.Options{
-		Config: s.config, Releases: s.state.Releases(), MemoAge: time.Minute,
-		Share: cluster.Share{QPS: float64(s.options.qps), Burst: s.options.burst},
+	owners, err := s.newOwnerReader(cluster.Options{
+		MemoAge: time.Minute,
+		Share:   cluster.Share{QPS: float64(s.options.qps), Burst: s.options.burst},
 	})
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/cluster"
 )
 
 // setUpState creates the cache of the cluster state and the watch that keeps it current. Without
@@ -42,7 +43,27 @@ func (s *server) setUpState() error {
 	s.checks = &reconcile.ReleaseChecks{Releases: releases, Policy: s.state.Policy, Deliveries: s.deliveries}
 
 	s.watch = feed.NewWatch(watchClient, s.state, s.manager.GetLogger().WithName("state"))
+	s.watch.Relisted = s.clearOwnerCaches
 	return s.manager.Add(s.watch)
+}
+
+// newOwnerReader returns a reader of owners that takes HelmReleases from the cached state. It must be
+// called before the watch starts.
+func (s *server) newOwnerReader(options cluster.Options) (*cluster.Reader, error) {
+	options.Config, options.Releases = s.config, s.state.Releases()
+	reader, err := cluster.New(options)
+	if err != nil {
+		return nil, err
+	}
+	s.ownerReaders = append(s.ownerReaders, reader)
+	return reader, nil
+}
+
+// clearOwnerCaches drops the cached owners, which a restore of etcd may have changed or removed.
+func (s *server) clearOwnerCaches() {
+	for _, reader := range s.ownerReaders {
+		reader.ClearCache()
+	}
 }
 
 // onObject handles an object that was created or updated.

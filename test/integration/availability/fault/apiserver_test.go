@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness"
 )
 
 // The API server hangs for longer than the lease duration. The leader loses its lease but keeps
@@ -220,6 +221,7 @@ func TestWatch_ResourceVersionExpired(t *testing.T) {
 		return true
 	})
 	f.CloseClientConnections()
+	harness.Holds(t, "a watch is refused", func() bool { return refusedWatches.Load() > 0 })
 	l.waitUntilHealthy(t)
 	fresh := newClass("dc-compacted")
 	mustCreate(t, fresh)
@@ -230,9 +232,6 @@ func TestWatch_ResourceVersionExpired(t *testing.T) {
 		l.waitUntilHealthy(t)
 		l.stop()
 		l.checkInvariants(t, denied(http.StatusServiceUnavailable))
-	}
-	if refusedWatches.Load() == 0 {
-		t.Error("no watch was refused")
 	}
 	s.waitUntilCached(t, a) // The watches have recovered.
 }
