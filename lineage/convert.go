@@ -54,7 +54,10 @@ func ReadRelease(content map[string]any) *Release {
 	}
 	release.TargetNamespace, _ = spec["targetNamespace"].(string)
 	release.Class = classFromValue(nestedMap(spec, "values")["affinityClass"])
-	release.Closed = !release.Ready && IsClosedSchemaMessage(readyCondition(status["conditions"])["message"])
+	if !release.Ready {
+		message := readyCondition(status["conditions"])["message"]
+		release.Closed, release.RejectedValues = IsClosedSchemaMessage(message), findRejectedValues(message)
+	}
 	return release
 }
 

@@ -50,6 +50,25 @@ func TestReadRelease(t *testing.T) {
 			content: `{"metadata":7,"spec":{"targetNamespace":7},"status":{"conditions":{"type":"Ready"},"observedGeneration":"x"}}`,
 		},
 		{
+			name:    "a schema rejects several values",
+			content: `{"status":{"conditions":[{"type":"Ready","status":"False","message":"- at '': additional properties '_namespace', 'typo', 'affinityClass' not allowed"}]}}`,
+			want:    lineage.Release{RejectedValues: []string{"affinityClass", "_namespace"}},
+		},
+		{
+			name:    "a schema rejects a value in an older Helm 3",
+			content: `{"status":{"conditions":[{"type":"Ready","status":"False","message":"- (root): Additional property affinityClass is not allowed"}]}}`,
+			want:    lineage.Release{RejectedValues: []string{"affinityClass"}},
+		},
+		{
+			name:    "a schema rejects a key below _scheduling",
+			content: `{"status":{"conditions":[{"type":"Ready","status":"False","message":"- at '/_scheduling': additional properties 'affinityClass' not allowed"}]}}`,
+			want:    lineage.Release{Closed: true, RejectedValues: []string{"_scheduling"}},
+		},
+		{
+			name:    "a schema rejects only other values",
+			content: `{"status":{"conditions":[{"type":"Ready","status":"False","message":"- at '': additional properties 'watch_namespace' not allowed"}]}}`,
+		},
+		{
 			name:    "a Ready condition that is not True is not ready",
 			content: `{"status":{"conditions":[{"type":"Ready","status":"Unknown"}]}}`,
 		},

@@ -70,6 +70,9 @@ type Release struct {
 	// Closed reports whether the Ready condition shows that the chart's values schema rejected
 	// the _scheduling key.
 	Closed bool
+	// RejectedValues lists which of the keys affinityClass, _scheduling and _namespace the chart's
+	// values schema rejected, according to the Ready condition.
+	RejectedValues []string `json:",omitempty"`
 }
 
 // NoClassName replaces a class value that cannot be the name of any class.

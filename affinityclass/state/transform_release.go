@@ -69,8 +69,8 @@ func readyCondition(of *lineage.Release) map[string]any {
 	switch {
 	case of.Ready:
 		return map[string]any{"type": "Ready", "status": "True"}
-	case of.Closed:
-		return map[string]any{"type": "Ready", "message": "additional properties '_scheduling' not allowed"}
+	case len(of.RejectedValues) > 0:
+		return map[string]any{"type": "Ready", "message": "at '': additional properties '" + strings.Join(of.RejectedValues, "', '") + "' not allowed"}
 	}
 	return map[string]any{}
 }

@@ -44,6 +44,8 @@ const (
 	ClassChangeRunning review.Reason = "ClassChangeRunning"
 	// ClassChangeStuck means that the upgrade to a new class failed, was rolled back or is suspended.
 	ClassChangeStuck review.Reason = "ClassChangeStuck"
+	// SchemaClosed means that a chart's values schema rejects the values that carry a release's class.
+	SchemaClosed review.Reason = "SchemaClosed"
 	// JobBlocked means that a Job's Pods are denied, and that its template cannot be changed.
 	JobBlocked review.Reason = "JobBlocked"
 	// ClassIgnored means that a class annotation or label has no effect.
@@ -81,7 +83,7 @@ const (
 
 func severityOf(reason review.Reason) Severity {
 	switch reason {
-	case PendingInClass, VolumeOutsideClass, ClassChangeStuck, JobBlocked, PodsDenied:
+	case PendingInClass, VolumeOutsideClass, ClassChangeStuck, SchemaClosed, JobBlocked, PodsDenied:
 		return SeverityProblem
 	case PendingAnyway, AwaitingNodePool:
 		return SeverityNote

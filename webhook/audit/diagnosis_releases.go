@@ -39,6 +39,8 @@ func (d *Diagnosis) AddRelease(ctx context.Context, release *lineage.Object, com
 		}
 	case isChangingClass(release):
 		d.addClassChange(ctx, group, release, complete)
+	case len(release.Release.RejectedValues) > 0:
+		d.addClosedSchema(group, release)
 	case complete && !d.partial && !d.reached[group.release] && !policy.Underived(release):
 		d.addUnreached(ctx, group, release)
 	}

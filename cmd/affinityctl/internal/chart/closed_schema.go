@@ -17,10 +17,6 @@ import (
 
 // This file detects a chart whose values schema rejects the values that carry the AffinityClass.
 
-// SchemaClosed is the reason reported for a chart whose values schema rejects the delivered class,
-// so that the release cannot be installed.
-const SchemaClosed review.Reason = "SchemaClosed"
-
 // closedSchemaError means that the values schema rejected the delivered class.
 type closedSchemaError struct {
 	chart *Chart
@@ -54,7 +50,7 @@ func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	said := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
 	object := audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
 	result := check.Result{
-		Object: object, Verdict: review.Denied, Reason: SchemaClosed, Violations: []affinityclass.Violation{},
+		Object: object, Verdict: review.Denied, Reason: audit.SchemaClosed, Violations: []affinityclass.Violation{},
 		Source:  check.Source{File: file, Document: 1, Line: line, End: line},
 		Problem: fmt.Sprintf("the chart's values schema %s rejects the class (%s), so the release cannot be installed", file, said),
 	}

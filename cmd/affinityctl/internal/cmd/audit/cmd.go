@@ -45,7 +45,8 @@ that name a class but have not received it, and these problems (by --fail-on val
 
   pending      Pods that are Pending because of their class, or would be if recreated,
                and bound volumes that their Pod's class cannot reach
-  stuck        failed or suspended class changes, and Jobs whose Pods are denied
+  stuck        failed or suspended class changes, releases whose chart rejects the class
+               in its values schema, and Jobs whose Pods are denied
   ineffective  class annotations without effect, releases with a class to which no Pod
                leads, and Helm hooks without a Flux label
   foreign      Pods on the nodes of an exclusive class that their namespace may not use

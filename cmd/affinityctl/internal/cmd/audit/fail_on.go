@@ -16,7 +16,7 @@ type failOn []string
 // problemReasons maps the values that stand for problems to their reasons.
 var problemReasons = map[string][]review.Reason{
 	"pending":     {audit.PendingInClass, audit.VolumeOutsideClass},
-	"stuck":       {audit.ClassChangeStuck, audit.JobBlocked},
+	"stuck":       {audit.ClassChangeStuck, audit.SchemaClosed, audit.JobBlocked},
 	"missing":     {audit.PodsDenied},
 	"unknown":     {audit.SchedulingUnknown},
 	"ineffective": {audit.ClassIgnored, audit.NoPodInRelease, audit.HookWithoutRelease},
