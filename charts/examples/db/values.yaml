@@ -1,5 +1,8 @@
 instances: 3
 
+# The AffinityClass of the application. Empty means the tenant's default.
+affinityClass: ""
+
 # The scheduling constraints of the release's class. The webhook or the platform writes this value.
 # Do not set it yourself.
 _scheduling:
