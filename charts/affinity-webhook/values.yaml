@@ -242,16 +242,17 @@ namespaceLabels:
     - system:masters
     - kubeadm:cluster-admins
 
-# Groups that may read AffinityClasses. Everyone who deploys applications needs this to choose a
-# class. The status of a class counts HelmReleases but does not name them.
+# Groups that may read AffinityClasses and the published settings. Everyone who deploys applications
+# needs this to choose a class. The status of a class counts HelmReleases but does not name them. On
+# GKE, system:authenticated includes every Google account, so name your own groups there.
 classReaders: ["system:authenticated"]
 # Extra labels for the ClusterRole that lets users read NamespaceAffinities, Tenants and classes, to
 # aggregate it into a platform's own roles.
 viewRoleLabels: {}
 
-# Publish the server's settings in the ConfigMap kube-public/affinity-webhook-settings, which every
-# authenticated user may read. affinityctl then needs no flags to decide as the server does. Turn
-# this off if the chart may not create objects in kube-public.
+# Publish the server's settings in the ConfigMap kube-public/affinity-webhook-settings, which the
+# classReaders may read. affinityctl then needs no flags to decide as the server does. Turn this off
+# if the chart may not create objects in kube-public.
 publishSettings: true
 
 # Deny the deletion of a Tenant that has child Tenants. Turn this off if the platform deletes the

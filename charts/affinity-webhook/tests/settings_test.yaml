@@ -15,6 +15,21 @@ tests:
       - equal: {path: "subjects[0].name", value: system:authenticated}
         documentIndex: 2
 
+  - it: binds only the classReaders
+    template: readers/settings.yaml
+    documentIndex: 2
+    set:
+      classReaders: [developers]
+    asserts:
+      - equal: {path: subjects, value: [{apiGroup: rbac.authorization.k8s.io, kind: Group, name: developers}]}
+
+  - it: creates no binding when classReaders is empty
+    template: readers/settings.yaml
+    set:
+      classReaders: []
+    asserts:
+      - hasDocuments: {count: 2}
+
   - it: creates nothing in kube-public without publishSettings
     set:
       publishSettings: false

@@ -29,6 +29,7 @@ rules:
       - affinity-webhook-settings
     verbs:
       - get
+{{- if .Values.classReaders }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -42,7 +43,10 @@ roleRef:
   kind: Role
   name: {{ $name }}
 subjects:
+  {{- range .Values.classReaders }}
   - apiGroup: rbac.authorization.k8s.io
     kind: Group
-    name: system:authenticated
+    name: {{ . | quote }}
+  {{- end }}
+{{- end }}
 {{- end }}
