@@ -92,34 +92,32 @@ The result is cached in the root context, so that all templates see the same one
 {{- if $inUse }}true{{ end }}
 {{- end }}
 
+{{/* The PEM certificates of the CAs that new replicas need. With the helm provider, that includes the next one. */}}
+{{- define "affinity-webhook.currentCAs" -}}
+{{- include "affinity-webhook.caBundle" . | b64dec }}
+{{- if eq (include "affinity-webhook.certificateProvider" .) "helm" }}
+{{- get (include "affinity-webhook.helmCertificates" . | fromJsonArray | last) "ca.crt" | b64dec }}
+{{- end }}
+{{- end }}
+
 {{/*
 The base64-encoded caBundle of every webhook, cached in the root context. It keeps the installed CAs
 until an upgrade finds no replica that needs them. They are read from the release-touch configuration,
 which stays when an admin deletes the other two.
 
-cert-manager adds its CA to the bundle that it finds. A bundle with several CAs is then rendered again
-as it is, because Helm 3 would remove the whole field if the chart stopped rendering it.
+It is always empty with cert-manager, whose injector owns the field. A rendered copy would become
+outdated, and a rollback or Flux's drift correction would then remove the current CA.
 */}}
 {{- define "affinity-webhook.trustedCAs" -}}
 {{- if not (hasKey . "trustedCAs") }}
-{{- $provider := include "affinity-webhook.certificateProvider" . }}
-{{- $bundle := include "affinity-webhook.caBundle" . | b64dec }}
-{{- if eq $provider "helm" }}
-{{- $next := include "affinity-webhook.helmCertificates" . | fromJsonArray | last }}
-{{- $bundle = print $bundle (get $next "ca.crt" | b64dec) }}
-{{- end }}
+{{- $bundle := include "affinity-webhook.currentCAs" . }}
+{{- if and $bundle (include "affinity-webhook.oldCertificateInUse" .) }}
 {{- $name := printf "0-%s-release-touch" (include "affinity-webhook.fullname" .) }}
-{{- $installed := "" }}
 {{- range (lookup "admissionregistration.k8s.io/v1" "MutatingWebhookConfiguration" "" $name).webhooks }}
-{{- $installed = .clientConfig.caBundle | default "" | b64dec }}
-{{- end }}
-{{- $installedCAs := regexFindAll "(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----" $installed -1 }}
-{{- $inUse := include "affinity-webhook.oldCertificateInUse" . }}
-{{- if eq $provider "cert-manager" }}
-{{- if or $inUse (gt (len $installedCAs) 1) }}{{ $bundle = $installed }}{{ end }}
-{{- else if $inUse }}
-{{- range $installedCAs }}
+{{- $installed := .clientConfig.caBundle | default "" | b64dec }}
+{{- range regexFindAll "(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----" $installed -1 }}
 {{- if not (contains . $bundle) }}{{ $bundle = printf "%s\n%s\n" (trim $bundle) . }}{{ end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- $_ := set . "trustedCAs" (b64enc $bundle) }}

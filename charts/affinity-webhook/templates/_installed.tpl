@@ -77,3 +77,17 @@ namespaces would not inject their classes, and a new replica would then deny the
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{/*
+Fails if cert-manager would take over the caBundle while a replica serves a certificate from another
+Secret, whose CA it does not inject. Without the leader's Lease no replica has ever run, so a first
+installation that did not start can change its provider directly.
+*/}}
+{{- define "affinity-webhook.checkSwitchToCertManager" -}}
+{{- $secret := include "affinity-webhook.certificateSecret" . }}
+{{- range include "affinity-webhook.installedReplicas" . | fromJsonArray }}
+{{- if and $.Release.IsUpgrade (ne .certificateSecret $secret) (lookup "coordination.k8s.io/v1" "Lease" $.Release.Namespace "affinity-webhook.cozystack.io") }}
+{{- fail (printf "certificates.provider cannot be cert-manager while Pod %s serves another certificate, which the API server would stop trusting. Take two steps: first serve cert-manager's Secret %s with certificates.provider=existing and wait until the old Pods are gone, then upgrade with certificates.provider=cert-manager. docs/install/certificates.md has the commands" .name $secret) }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -13,17 +13,24 @@ import (
 // OutageCommands returns the shell commands between a heading of docs/operations/outages.md and the next one.
 func OutageCommands(t *testing.T, heading string) []string {
 	t.Helper()
+	return DocumentedCommands(t, "docs/operations/outages.md", heading)
+}
+
+// DocumentedCommands returns the shell commands between a heading of a page and the next one. The page's
+// path is relative to the repository root.
+func DocumentedCommands(t *testing.T, page, heading string) []string {
+	t.Helper()
 	root, err := controlplane.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(root, "docs/operations/outages.md"))
+	text, err := os.ReadFile(filepath.Join(root, page))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, found := strings.Cut(string(text), "\n"+heading)
 	if !found {
-		t.Fatalf("docs/operations/outages.md has no heading %s", heading)
+		t.Fatalf("%s has no heading %s", page, heading)
 	}
 	section, _, _ = strings.Cut(section, "\n#")
 	var commands []string
@@ -31,7 +38,7 @@ func OutageCommands(t *testing.T, heading string) []string {
 		commands = append(commands, strings.Split(block[1], "\n")...)
 	}
 	if len(commands) == 0 {
-		t.Fatalf("docs/operations/outages.md has no command under %s", heading)
+		t.Fatalf("%s has no command under %s", page, heading)
 	}
 	return commands
 }

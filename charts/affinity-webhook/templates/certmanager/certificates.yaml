@@ -10,6 +10,7 @@ admission request in between would fail.
 {{- fail "cert-manager is not installed: the cluster does not serve cert-manager.io/v1. Install cert-manager, or set certificates.provider=helm for a self-signed certificate, or certificates.provider=existing for your own" }}
 {{- end }}
 {{- end }}
+{{- include "affinity-webhook.checkSwitchToCertManager" . }}
 {{- $name := include "affinity-webhook.fullname" . -}}
 apiVersion: cert-manager.io/v1
 kind: Issuer

@@ -99,6 +99,24 @@ func TestInstall_PlatformSettings(t *testing.T) {
 	u.kubectl("label", "namespace", "platform-system", "cozystack.io/system=true")
 }
 
+// A published chart has its registry in its default values. The runbook must keep that image, even for
+// an admin who has only a checkout at hand.
+func TestOutage_DocumentedUpgradeKeepsReleasedImage(t *testing.T) {
+	const repository = "registry.example/team/affinity-webhook"
+	u, published := newInstaller(t), t.TempDir()
+	must(t, os.CopyFS(published, os.DirFS(currentChart)))
+	file := filepath.Join(published, "values.yaml")
+	values, err := os.ReadFile(file)
+	must(t, err)
+	must(t, os.WriteFile(file, []byte(strings.Replace(string(values), "cozystack/affinity-webhook", repository, 1)), 0o600))
+	u.install(published, helmProvider)
+
+	u.shell(harness.OutageCommands(t, "## Restore enforcement")[0])
+	if image := get(t, platform.Server, &appsv1.Deployment{}).Spec.Template.Spec.Containers[0].Image; !strings.HasPrefix(image, repository) {
+		t.Errorf("got image %s, want one from %s", image, repository)
+	}
+}
+
 // changedSinceRelease ignores the parts of the Deployment in which the two charts differ on purpose.
 var changedSinceRelease = cmp.Options{
 	cmpopts.IgnoreFields(corev1.TopologySpreadConstraint{}, "MatchLabelKeys"),

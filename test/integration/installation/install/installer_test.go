@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,6 +52,25 @@ func (u *installer) kubectl(args ...string) {
 	u.t.Helper()
 	_, err := u.try("", "kubectl", args...)
 	must(u.t, err)
+}
+
+// shell runs commands of the manual with the current chart, and returns their output. Helm ignores the
+// version of a chart in a directory.
+func (u *installer) shell(script string) string {
+	u.t.Helper()
+	path := os.Getenv("PATH")
+	for _, program := range []string{"helm", "kubectl"} {
+		binary, err := controlplane.Binary(program)
+		must(u.t, err)
+		path = filepath.Dir(binary) + string(os.PathListSeparator) + path
+	}
+	command := exec.CommandContext(u.t.Context(), "bash", "-euo", "pipefail", "-c", script)
+	command.Env = slices.Concat(u.env, []string{"PATH=" + path, "CHART=" + currentChart, "VERSION=0.0.0"})
+	out, err := command.CombinedOutput()
+	if err != nil {
+		u.t.Fatalf("%s: %v\n%s", script, err, out)
+	}
+	return string(out)
 }
 
 // install installs a chart until the test ends, and returns Helm's output.

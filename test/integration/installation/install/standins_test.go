@@ -1,6 +1,7 @@
 package install
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -137,8 +138,8 @@ func installCertManagerCRDs(t *testing.T, u *installer) {
 }
 
 // issueCertificate stands in for cert-manager's controllers: it issues the chart's serving
-// Certificate and injects the CA into the webhook configurations that ask for it.
-func issueCertificate(t *testing.T) {
+// Certificate and injects the CA into the webhook configurations that ask for it. It returns the CA.
+func issueCertificate(t *testing.T) []byte {
 	t.Helper()
 	certificate := get(t, platform.Server, &unstructured.Unstructured{Object: map[string]any{"apiVersion": "cert-manager.io/v1", "kind": "Certificate"}})
 	secretName, _, err := unstructured.NestedString(certificate.Object, "spec", "secretName")
@@ -146,30 +147,53 @@ func issueCertificate(t *testing.T) {
 	hosts, _, err := unstructured.NestedStringSlice(certificate.Object, "spec", "dnsNames")
 	must(t, err)
 	ca := createTLSSecret(t, secretName, hosts...)
+	injectCA(t, ca)
+	return ca
+}
 
-	wantsCA := func(o client.Object) bool {
-		return o.GetAnnotations()["cert-manager.io/inject-ca-from"] == platform.Namespace+"/"+certificate.GetName()
+// injectCA stands in for the injector of cert-manager 1.19 and later, which adds its CA to the stored ones.
+func injectCA(t *testing.T, ca []byte) {
+	t.Helper()
+	for _, configuration := range listWebhookConfigurations(t) {
+		if configuration.object.GetAnnotations()["cert-manager.io/inject-ca-from"] != platform.Namespace+"/"+platform.Server {
+			continue
+		}
+		for _, config := range configuration.clients {
+			if !bytes.Contains(config.CABundle, ca) {
+				config.CABundle = slices.Concat(config.CABundle, ca)
+			}
+		}
+		must(t, cluster.Client.Update(t.Context(), configuration.object, client.FieldOwner("cert-manager-cainjector")))
 	}
+}
+
+// webhookConfiguration is a mutating or validating configuration, and its clientConfigs by webhook name.
+type webhookConfiguration struct {
+	object  client.Object
+	clients map[string]*admissionv1.WebhookClientConfig
+}
+
+func listWebhookConfigurations(t *testing.T) (all []webhookConfiguration) {
+	t.Helper()
 	var mutating admissionv1.MutatingWebhookConfigurationList
 	must(t, cluster.Client.List(t.Context(), &mutating))
 	for _, config := range mutating.Items {
-		if wantsCA(&config) {
-			for i := range config.Webhooks {
-				config.Webhooks[i].ClientConfig.CABundle = ca
-			}
-			must(t, cluster.Client.Update(t.Context(), &config, client.FieldOwner("cert-manager-cainjector")))
+		clients := map[string]*admissionv1.WebhookClientConfig{}
+		for i, webhook := range config.Webhooks {
+			clients[webhook.Name] = &config.Webhooks[i].ClientConfig
 		}
+		all = append(all, webhookConfiguration{&config, clients})
 	}
 	var validating admissionv1.ValidatingWebhookConfigurationList
 	must(t, cluster.Client.List(t.Context(), &validating))
 	for _, config := range validating.Items {
-		if wantsCA(&config) {
-			for i := range config.Webhooks {
-				config.Webhooks[i].ClientConfig.CABundle = ca
-			}
-			must(t, cluster.Client.Update(t.Context(), &config, client.FieldOwner("cert-manager-cainjector")))
+		clients := map[string]*admissionv1.WebhookClientConfig{}
+		for i, webhook := range config.Webhooks {
+			clients[webhook.Name] = &config.Webhooks[i].ClientConfig
 		}
+		all = append(all, webhookConfiguration{&config, clients})
 	}
+	return all
 }
 
 // createTLSSecret creates a Secret with a certificate for the hosts, signed by a new CA, until the
@@ -182,7 +206,7 @@ func createTLSSecret(t *testing.T, name string, hosts ...string) []byte {
 	must(t, err)
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: platform.Namespace, Name: name},
-		Data:       map[string][]byte{corev1.TLSCertKey: pair.Cert, corev1.TLSPrivateKeyKey: pair.Key},
+		Data:       map[string][]byte{corev1.TLSCertKey: pair.Cert, corev1.TLSPrivateKeyKey: pair.Key, "ca.crt": ca.CertPEM()},
 	}
 	must(t, cluster.Client.Create(t.Context(), secret))
 	t.Cleanup(func() { must(t, cluster.Client.Delete(context.Background(), secret)) })

@@ -161,9 +161,7 @@ func TestFailStatic_Transitions(t *testing.T) {
 				return cluster.Client.Create(t.Context(), podInZone(namespace, "dc1", nil), client.DryRunAll)
 			})
 		}
-		restore := strings.Replace(harness.OutageCommands(t, "## Restore enforcement")[0], "charts/"+platform.Server, currentChart, 1)
-		_, err := u.try("", "helm", strings.Fields(restore)[1:]...)
-		must(t, err)
+		u.shell(harness.OutageCommands(t, "## Restore enforcement")[0])
 		podstream.WaitUntilEnforced(t, cluster.Client, append(podstream.Violating(), podstream.Selecting(podstream.Fenced)))
 	})
 }
@@ -237,8 +235,5 @@ func TestCertificates_OldCAIsTrustedUntilItsReplicasAreGone(t *testing.T) {
 	if trusts(firstCA) || !trusts(ownCA) {
 		t.Errorf("after the rollout the old CA is trusted: %t, and the new one: %t", trusts(firstCA), trusts(ownCA))
 	}
-	t.Run("with a replica of the existing provider", func(t *testing.T) {
-		startServer(t)
-		checkUnderLoad(t, "cert-manager, before it injects its CA", podstream.All(), upgradeWith("--set=certificates.provider=cert-manager"))
-	})
+	t.Run("the switch to cert-manager", switchToCertManager)
 }
