@@ -58,8 +58,10 @@ tests:
       - notExists: {path: spec.template.spec.nodeSelector}
       - notExists: {path: spec.template.spec.affinity}
 
-  - it: has no affinityClass value, so a HelmRelease must use the annotation
+  - it: accepts affinityClass and the values of the tenant's Secret
     set:
       affinityClass: dc1
+      _cluster: {root-host: example.org}
+      _namespace: {defaultAffinityClass: dc1}
     asserts:
-      - failedTemplate: {errorPattern: "additional properties 'affinityClass' not allowed"}
+      - notFailedTemplate: {}
