@@ -31,6 +31,8 @@ type Config struct {
 	// Mark adds an annotation and a label to each new Pod to show that the server has seen it. The
 	// fail-static admission policy validates the Pods that lack them.
 	Mark bool
+	// ReservedNodes is the mode in which the API server calls ValidateReservedNodes, or "" if it does not.
+	ReservedNodes review.Mode
 	// Load is shared by all handlers of a server. If it is nil, each handler has its own.
 	Load *Load
 	Log  logr.Logger

@@ -39,7 +39,7 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		}
 		return verdict, nil
 	}
-	evaluate := withReporting(&config, podResource.Resource, withDebugCopyHint(decide))
+	evaluate := withReporting(&config, podResource.Resource, withDebugCopyHint(withoutSecondReport(&config, mode, decide)))
 	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, evaluate, podDraft))
 }
 

@@ -3,9 +3,12 @@ package webhook
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -50,4 +53,25 @@ func reviewReservedNodes(ctx context.Context, reviewer *review.Reviewer, req *re
 	pod.ReservedNodesOnly = true
 	_, old := req.objects()
 	return reviewer.Judge(ctx, pod, old), nil
+}
+
+// withoutSecondReport admits a violating Pod silently in warn and audit mode if ValidateReservedNodes reports the
+// same request. Otherwise one request would count twice, and a denied Pod would also be reported as admitted.
+func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) podDecider {
+	if config.ReservedNodes == "" || lookup.Enforces(mode) {
+		return decide
+	}
+	return func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
+		v, err := decide(ctx, req)
+		mayRepeat := v.Admits() && v.Wrong() && (v.Reason == review.ClassReserved || config.ReservedNodes == policy.Deny)
+		if err != nil || !mayRepeat {
+			return v, err
+		}
+		isNodeAgent := slices.Contains(review.Creators(decoded.DaemonSetKind), req.UserInfo.Username) && withHostVolumes(req).Spec.Host
+		reserved, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
+		if isNodeAgent || reserved.Reason != review.ClassReserved {
+			return v, err
+		}
+		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, DryRun: v.Facts.DryRun}}, nil
+	}
 }

@@ -36,7 +36,7 @@ type AffinityExemption struct {
 type AffinityExemptionSpec struct {
 	// Usernames lists the users whose Pods are exempt. An entry is an exact user name, or
 	// "system:serviceaccount:NAMESPACE:*" for every ServiceAccount in a namespace.
-	// ServiceAccounts from a governed namespace are ignored, because any Pod in that
+	// ServiceAccounts from a namespace that a label governs are ignored, because any Pod in that
 	// namespace can run as them.
 	// +required
 	// +listType=set

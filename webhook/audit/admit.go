@@ -88,15 +88,18 @@ func (s *scan) evaluatorFor(of *subject) *Evaluator {
 	return s.evaluator
 }
 
-// withTemplatePin returns an existing Pod as a pinned one if its template sets its spec.nodeName. The Pod
-// alone does not show whether the scheduler chose its node.
-func (sc *Scanner) withTemplatePin(pod *subject) *subject {
+// withLikelyPin returns an existing Pod as a pinned one if its template sets its spec.nodeName, or if it is a
+// host Pod without an owner on a reserved node, as the helper of a volume provisioner is. The Pod alone does
+// not show whether the scheduler chose its node.
+func (s *scan) withLikelyPin(pod *subject) *subject {
 	isScheduledPod := pod.request.Stored && pod.request.Template == nil && pod.node != ""
 	if !isScheduledPod || pod.request.Pod.Spec.NodeName != "" || decoded.Required(&pod.request.Pod) != nil {
 		return pod
 	}
 	pins := func(t *Templates) bool { return len(t.requests) == 1 && t.requests[0].Pod.Spec.NodeName == pod.node }
-	if !slices.ContainsFunc(sc.controllersOf(pod), pins) {
+	isHelper := pod.request.Pod.Spec.Host && len(pod.request.Pod.Metadata.OwnerReferences) == 0 &&
+		s.evaluator.reservedFor(pod.object.Namespace, pod.node, &review.Verdict{}) != ""
+	if !isHelper && !slices.ContainsFunc(s.scanner.controllersOf(pod), pins) {
 		return pod
 	}
 	pinned := *pod

@@ -138,15 +138,14 @@ func (s *Standing) previewFix() fix.Fix {
 }
 
 // intruderFixes returns the fixes for a workload that runs on nodes which are reserved for others, and whose
-// new Pods could too. The first takes it off those nodes and has the reservation enforced. fixes are those of
-// its verdict.
-func (r *WorkloadRecord) intruderFixes(fixes []fix.Fix, enforced bool) []fix.Fix {
+// new Pods could too. The first takes it off those nodes. fixes are those of its verdict.
+func (r *WorkloadRecord) intruderFixes(fixes []fix.Fix) []fix.Fix {
 	if fixes[0].Kind == fix.Exempt { // a node agent belongs on those nodes
 		return fixes
 	}
 	first, w := r.withCommand(fixes[0]), r.target()
 	needsNodes := first.Kind == fix.AllowClass || first.Kind == fix.SeparateNamespace
-	switch t := r.template(); {
+	switch {
 	case needsNodes:
 		first = fix.Fix{Kind: fix.RemoveWorkload, Actor: fix.Admin, Object: w.Object, Text: fmt.Sprintf("delete %s %s, which can run only on those nodes", w.Kind, w.Name)}
 		switch {
@@ -159,15 +158,9 @@ func (r *WorkloadRecord) intruderFixes(fixes []fix.Fix, enforced bool) []fix.Fix
 		}
 	case w.Kind == state.Pod.Kind:
 		first.Text += ", and create the Pod again"
-	case !enforced && t != nil && t.subject.templates.status.RollsOut:
-		first.Command = fixbuilder.Sequence(first.Command, w.Kubectl("rollout status --timeout=10m"))
 	}
 	if !needsNodes {
 		fixes = fixes[1:]
-	}
-	if !enforced {
-		govern := governFix(w.Namespace, false)
-		first.Actor, first.Text, first.Command = fix.Admin, first.Text+"; then "+govern.Text, fixbuilder.Sequence(first.Command, govern.Command)
 	}
 	return append([]fix.Fix{first}, fixes...)
 }

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -100,8 +99,7 @@ func (s *scan) fixesFor(ctx context.Context, p *Problem, st *Standing) []fix.Fix
 	case p.Reason == ForeignPod && p.Fixes[0].Kind == fix.Recreate:
 		return []fix.Fix{record.recreate(func(*Standing) bool { return true })}
 	case p.Reason == ForeignPod && p.Fixes[0].Kind != fix.TaintNodes:
-		settings, _ := s.scanner.state.Policy().Namespace(record.Object.Namespace)
-		return record.intruderFixes(p.Fixes, settings.Mode == policy.Deny || s.scanner.Adopting)
+		return record.intruderFixes(p.Fixes)
 	case p.Reason == NotSpread, p.Reason == TemplateOutdated:
 		return p.Fixes
 	case p.Reason != JobBlocked && p.Fixes[0].Kind == fix.Recreate && record.Object.Kind != state.Pod.Kind:

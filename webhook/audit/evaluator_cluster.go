@@ -26,6 +26,9 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 		if v.Reason == review.ContractKept && request.Template != nil {
 			return v // a class that the DaemonSet names still reaches its template
 		}
+		if v.Reason == review.ClassNotFound || v.Reason == review.ClassMalformed {
+			skipped.Warnings = []string{v.Problem}
+		}
 		return skipped
 	}
 	if !e.reservesNodes(request.Namespace) || governed && mode == policy.Deny {
@@ -65,10 +68,12 @@ func (e *Evaluator) reservesNodes(namespace string) bool {
 func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Request, v *review.Verdict, governed bool) review.Verdict {
 	sent := *request
 	sent.ReservedNodesOnly = true
-	if governed {
+	if governed && v.Facts.Injection != nil {
 		decoded.Edit(&sent.Pod, v.Facts.Reverted.Revert)
 		decoded.Edit(&sent.Pod, v.Facts.Injection.Apply)
-	} else if e.tenantless != nil {
+		return e.evaluate(ctx, &sent) // verdictInMode would also try a stored Pod without its injection
+	}
+	if !governed && e.tenantless != nil {
 		e = e.tenantless // no Tenant grants a class here
 	}
 	return e.verdictInMode(ctx, &sent)

@@ -187,7 +187,7 @@ func (s *scan) admitAll(ctx context.Context) {
 		for at := starts[n]; at < starts[n+1]; at++ {
 			st, e := &s.all[at], shared.evaluation
 			if e == nil || e.request.Pod.Metadata.GenerateName == "" && (e.verdict.Wrong() || len(e.verdict.Warnings) > 0) {
-				shared = s.standingOf(st.subject, s.evaluatorFor(st.subject).admit(ctx, s.scanner.withTemplatePin(st.subject)))
+				shared = s.standingOf(st.subject, s.evaluatorFor(st.subject).admit(ctx, s.withLikelyPin(st.subject)))
 				outside = outsideChecker(s.scanner.state, st.Object.Namespace, &shared.evaluation.verdict)
 			}
 			shared.Object, shared.Node, shared.subject = st.Object, st.Node, st.subject

@@ -61,3 +61,9 @@ mode, platformNamespaces.all has no labelKey beside it.
 {{- define "affinity-webhook.isSkippedNodeAgent" -}}
 (!('affinity.cozystack.io/enforce' in namespaceObject.metadata.labels) && {{ include "affinity-webhook.isNodeAgent" . }})
 {{- end }}
+
+{{/* A CEL expression: the workload is a DaemonSet of node agents. One that names a class needs the warnings about it. */}}
+{{- define "affinity-webhook.isClasslessAgentSet" -}}
+(request.resource.resource == 'daemonsets' && {{ include "affinity-webhook.isHostPod" "object.spec.template.spec" }}
+{{- range list "object" "object.spec.template" }} && !{{ . }}.?metadata.?annotations[?'affinity.cozystack.io/class'].hasValue(){{ end }})
+{{- end }}

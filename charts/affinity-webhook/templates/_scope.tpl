@@ -123,7 +123,7 @@ closed. The last scope also has CEL expressions for the Pods and workloads that 
 {{- $scopes = append $scopes (dict "name" "-all" "path" (include "affinity-webhook.modePath" $mode)
   "selector" (include "affinity-webhook.unlabelled" $) "enforces" (eq $mode "deny") "byValue" true
   "agentPod" (include "affinity-webhook.isNodeAgent" $)
-  "agentWorkload" (printf "(request.resource.resource == 'daemonsets' && %s)" (include "affinity-webhook.isHostPod" "object.spec.template.spec"))) }}
+  "agentWorkload" (include "affinity-webhook.isClasslessAgentSet" $)) }}
 {{- end }}
 {{- toJson $scopes }}
 {{- end }}

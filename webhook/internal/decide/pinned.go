@@ -92,7 +92,7 @@ func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
 		return nil
 	case violatesOnAnyNode(d):
 		return nil
-	case proven && hasNodeName && d.Kind == gather.StoredPod:
+	case proven && hasNodeName && d.Kind == gather.StoredPod && !isOnReservedNode(d):
 		return nil // it runs there, so the kubelet has checked its constraints
 	case proven && !hasNodeName && slices.ContainsFunc(d.Compiled, pinsItsPods):
 		return nil // the class chose the node
@@ -108,6 +108,14 @@ func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
 		}
 	}
 	return &wrongNode{fit, err}
+}
+
+// isOnReservedNode reports whether the node of a pinned Pod is known to be reserved for other namespaces.
+func isOnReservedNode(d *gather.Description) bool {
+	return slices.ContainsFunc(d.Reserved, func(class *affinityclass.Class) bool {
+		node, _ := d.Lookups.Node(d.PinnedNode)
+		return node != nil && class.Has(node)
+	})
 }
 
 // finding reports only the wrong node. Its reason depends on the Pod and the policy alone, so that a tenant

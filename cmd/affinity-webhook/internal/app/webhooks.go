@@ -39,6 +39,8 @@ func (s *server) setUpWebhooks() error {
 		Limits:   o.limits,
 		Load:     webhook.NewLoad(o.limits),
 		Log:      s.manager.GetLogger().WithName("webhook"),
+
+		ReservedNodes: o.rules.Scope.ReservedNodes,
 	}
 	if o.previews {
 		clients, err := kubernetes.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())

@@ -18,6 +18,10 @@ func TestCommands_PreviewClusterWideSettings(t *testing.T) {
 	}
 	tolerant, elsewhere := workload("Deployment", "tolerations: [{operator: Exists}]"), workload("Deployment", "nodeSelector: {zone: dc2}")
 	running := clitest.Object("v1", "Pod", "web", "", "spec: {nodeName: n2, containers: [{name: c, image: i}]}")
+	helper := func(metadata string) string {
+		return "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}\n---\n" +
+			clitest.Object("v1", "Pod", "helper", metadata, "spec: {nodeName: n3, hostNetwork: true, containers: [{name: c, image: i}]}")
+	}
 	for _, tc := range []struct {
 		object, command string
 		code            int
@@ -29,6 +33,8 @@ func TestCommands_PreviewClusterWideSettings(t *testing.T) {
 		{tolerant, "status --snapshot - --reserved-nodes=deny --excluded-namespaces=shop", 0, "No problems found"},
 		{running, "status --snapshot -" + all, 0, "shop/web runs on a node outside its class"},
 		{running, "status --snapshot - --platform-all=warn", 0, "Pods do not get it where injection is off: shop"},
+		{helper(""), "status --snapshot - --reserved-nodes=warn" + all, 0, "create an AffinityExemption"},
+		{helper(`annotations: {affinity.cozystack.io/injected: '{"node":"n3","sources":{}}'}`), "audit -A --snapshot -" + all, 1, "1 denied"},
 		{elsewhere, "check -f -", 0, ""},
 		{elsewhere, "check -f - --platform-all=deny", 1, `conflicts with default class "general"`},
 		{strings.Replace(elsewhere, "shop", "new", 1), "check -f - --platform-all=deny", 1, "Namespace new is not in the input"},

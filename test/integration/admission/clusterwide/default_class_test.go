@@ -51,6 +51,20 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 			c.expect(t, 1, "reserved for other", pod("free", "p", toleratesAll), command)
 		}
 	})
+	t.Run("an injected Pod that tolerates everything stays valid", func(t *testing.T) {
+		c.expect(t, 0, "created", workload("Deployment", "system", "tolerant", toleratesAll), create)
+		c.awaitNodes(t, "system", "tolerant", "general")
+		c.expect(t, 0, "No problems found[^,]*$", "", "affinityctl status -n system")
+	})
+	t.Run("a denial is not also a warning", func(t *testing.T) {
+		c.expect(t, 1, "^Error from server .*reserved for other", pod("new-1", "helper", hostPath+"nodeName: gpu"), create)
+		c.await(t, 0, "Denied", "", "affinityctl denials -n new-1")
+	})
+	t.Run("a node agent with a misspelt class gets a warning", func(t *testing.T) {
+		agent := workload("DaemonSet", "system, annotations: {affinity.cozystack.io/class: nosuch}", "typo", hostPath)
+		c.expect(t, 0, "Warning: .*nosuch", agent, dryRun)
+		c.expect(t, 0, "warning: .*nosuch", agent, "affinityctl why -f -")
+	})
 	t.Run("a ServiceAccount keeps its exemption", func(t *testing.T) {
 		c.createNamespace(t, "storage", "")
 		c.expect(t, 0, "^pod/helper created", pod("storage", "helper", "nodeName: gpu"), dryRun+" --as=system:serviceaccount:storage:provisioner")

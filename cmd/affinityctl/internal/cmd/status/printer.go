@@ -34,7 +34,7 @@ func (r *Report) Text(width int) string {
 	var findings strings.Builder
 	worstFirst := slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return rank(b.Result) - rank(a.Result) })
 	for _, c := range worstFirst {
-		c.writeFindings(&findings, width)
+		c.writeFindings(&findings, width, r.assumesSettings)
 		for _, group := range c.findingsByWorkload() {
 			counts[group[0].Result]++
 		}
@@ -72,10 +72,10 @@ func (c *Check) findingsByWorkload() (groups [][]Finding) {
 }
 
 // writeFindings prints the worst finding of each workload, and only names its others.
-func (c *Check) writeFindings(b *strings.Builder, width int) {
+func (c *Check) writeFindings(b *strings.Builder, width int, all bool) {
 	groups := c.findingsByWorkload()
 	for i, group := range groups {
-		if i == maxFindingsPerCheck {
+		if i == maxFindingsPerCheck && !all {
 			fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", len(groups)-i, c.Name)
 			break
 		}
@@ -101,6 +101,9 @@ func (r *Report) conclusion(counts map[Result]int) string {
 	}
 	if counts[Warning] > 0 {
 		text += ", " + output.Plural(counts[Warning], "warning")
+	}
+	if r.assumesSettings {
+		text += " with the settings in the flags"
 	}
 	if r.Namespace != "" {
 		text += "; only namespace " + r.Namespace + " was read"

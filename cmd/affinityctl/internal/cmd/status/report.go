@@ -31,6 +31,9 @@ type Report struct {
 
 	// WorkloadsByVerdict counts the workloads as "affinityctl workloads" lists them, for the web UI.
 	WorkloadsByVerdict map[review.Kind]int `json:"-"`
+
+	// assumesSettings is true if flags ask what a setting for the whole cluster would do. The text then lists every finding.
+	assumesSettings bool
 }
 
 // Result is the outcome of a check: OK, NotChecked, Warning, Unknown or Problem.
