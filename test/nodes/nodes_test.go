@@ -110,9 +110,15 @@ func TestInstallation_ChangesUnderLoad(t *testing.T) {
 		c.helm(t, "install", previousChart, helmProvider, previousImage, "--set="+value)
 		podstream.WaitUntilEnforced(t, c, podstream.All())
 
-		_, err := output(c.command("bin/helm", "upgrade", release, chart, "--reset-then-reuse-values", image, fmt.Sprint("--set=failStatic=", !failStatic)))
-		if err == nil || !strings.Contains(err.Error(), "Take two steps") {
-			t.Fatalf("an upgrade that also changes %s: got %v, want a refusal", value, err)
+		// Each of these changes needs replicas that have an annotation.
+		for annotation, change := range map[string]string{"marks-pods": fmt.Sprint("failStatic=", !failStatic), "reserves-nodes": "reservedNodes.mode=deny"} {
+			if c.pods(t, namespace)[0].Annotations["affinity-webhook/"+annotation] != "" {
+				continue
+			}
+			_, err := output(c.command("bin/helm", "upgrade", release, chart, "--reset-then-reuse-values", image, "--set="+change))
+			if err == nil || !strings.Contains(err.Error(), "Take two steps") {
+				t.Fatalf("an upgrade that also sets %s: got %v, want a refusal", change, err)
+			}
 		}
 		step(t, "upgrade with "+value, c.lossless(upgrade(image)))
 		step(t, "rollback with "+value, c.lossless(rollBack))

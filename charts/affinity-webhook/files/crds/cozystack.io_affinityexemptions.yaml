@@ -210,7 +210,7 @@ spec:
                 description: |-
                   Usernames lists the users whose Pods are exempt. An entry is an exact user name, or
                   "system:serviceaccount:NAMESPACE:*" for every ServiceAccount in a namespace.
-                  ServiceAccounts from a governed namespace are ignored, because any Pod in that
+                  ServiceAccounts from a namespace that a label governs are ignored, because any Pod in that
                   namespace can run as them.
                 items:
                   maxLength: 512
