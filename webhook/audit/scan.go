@@ -386,7 +386,9 @@ func (s *scan) setOutcome(record *WorkloadRecord) {
 			record.Outcome, record.Worst = outcome, st
 		}
 	}
-	if seen := &record.Observed; record.Worst != nil && record.Worst.Reason != "" && seen.Missing+seen.Gated > 0 {
+	// A gated Pod without an owner is evaluated exactly as the server will, so an earlier denial adds nothing.
+	isBarePod := record.Object.Kind == state.Pod.Kind
+	if seen := &record.Observed; !isBarePod && record.Worst != nil && record.Worst.Reason != "" && seen.Missing+seen.Gated > 0 {
 		seen.Denial = s.scanner.denials[Object{Kind: record.Object.Kind, Namespace: record.Object.Namespace, Name: record.Object.Name}]
 		if seen.Denial != nil && record.Outcome != OutcomeDenied && !record.Worst.isRefused() {
 			record.Outcome = OutcomeDenied
