@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,7 +29,7 @@ func TestDenial_ReportedInEventsAuditLogAndMetrics(t *testing.T) {
 			c.start(t, w)
 			expectDenialReported(t, log, c, w)
 			for _, pod := range podsOf(t, lost, w.name) {
-				if c.kind != "DaemonSet" || pod.Spec.NodeSelector[zone] != "dc1" { // a DaemonSet gets those on the class's nodes
+				if c.kind != "DaemonSet" || !requiresZone(pod.Spec.Affinity, "dc1") { // a DaemonSet gets those on the class's nodes
 					t.Errorf("Pod %s was admitted", pod.Name)
 				}
 			}
@@ -46,6 +47,16 @@ func TestDenial_ReportedInEventsAuditLogAndMetrics(t *testing.T) {
 	} {
 		remove(t, object)
 	}
+}
+
+// requiresZone reports whether every required node affinity term of a pinned Pod selects only this zone.
+func requiresZone(affinity *corev1.Affinity, name string) bool {
+	selectsZone := func(r corev1.NodeSelectorRequirement) bool {
+		return r.Key == zone && r.Operator == corev1.NodeSelectorOpIn && slices.Equal(r.Values, []string{name})
+	}
+	return !slices.ContainsFunc(affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms, func(term corev1.NodeSelectorTerm) bool {
+		return !slices.ContainsFunc(term.MatchExpressions, selectsZone)
+	})
 }
 
 const dc1DenialSeries = `affinity_review_total{action="Deny",class="dc1",reason="ContractBroken",resource="pods",verdict="Denied"}`
