@@ -1,6 +1,7 @@
 package affinityclass
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -230,7 +231,7 @@ func describeConstraints(selector map[string]string, terms *corev1.NodeSelector)
 			for _, r := range slices.Concat(term.MatchExpressions, term.MatchFields) {
 				text := r.Key + " " + string(r.Operator)
 				if len(r.Values) > 0 {
-					text += " [" + strings.Join(r.Values, ",") + "]"
+					text += " [" + cmp.Or(strings.Join(r.Values, ","), `""`) + "]"
 				}
 				requirements = append(requirements, text)
 			}

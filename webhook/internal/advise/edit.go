@@ -183,7 +183,10 @@ func (e *podEdit) conflict() string {
 func describeRequirements(requirements []corev1.NodeSelectorRequirement) string {
 	var texts []string
 	for _, r := range requirements {
-		text := strings.TrimSuffix(r.Key+" "+string(r.Operator)+" ["+strings.Join(r.Values, ",")+"]", " []")
+		text := r.Key + " " + string(r.Operator)
+		if len(r.Values) > 0 {
+			text += " [" + cmp.Or(strings.Join(r.Values, ","), `""`) + "]"
+		}
 		if !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
