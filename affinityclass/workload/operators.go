@@ -108,7 +108,9 @@ func operators() []Entry {
 			strimzi("spec", "kafka.template.pod"), strimzi("spec.zookeeper"), strimzi("spec.entityOperator"),
 			strimzi("spec.cruiseControl"), strimzi("spec.kafkaExporter"),
 		}},
-		{Group: "kafka.strimzi.io", Kind: "KafkaNodePool", Roles: []Role{strimzi("spec.template", "pod")}}, // without a template it inherits the Kafka's
+		{Group: "kafka.strimzi.io", Kind: "KafkaNodePool", Roles: []Role{ // without a Pod template it inherits the Kafka's
+			{At: "spec.template.pod", NodeAffinity: []string{nodeAffinity}, Tolerations: []string{tolerations}},
+		}},
 		{Group: "databases.spotahome.com", Kind: "RedisFailover", Roles: []Role{podSpec("spec", "redis"), podSpec("spec", "sentinel")}},
 		// The operator ignores the scheduling fields in spec.replication.replica.bootstrapFrom.restoreJob,
 		// and gives that Job the ones in spec.

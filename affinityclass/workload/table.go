@@ -115,6 +115,7 @@ func (t *Table) Find(kind schema.GroupKind, object []byte) ([]Fragments, bool, e
 		}
 		found = append(found, pods...)
 	}
+	addClassAnnotations(found, object)
 	return found, true, nil
 }
 
