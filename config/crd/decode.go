@@ -30,6 +30,16 @@ func findValidator(apiVersion, name string) (*kindValidator, bool) {
 	return nil, false
 }
 
+// Default decodes an object of one of the project's kinds. Like the API server, it drops unknown fields
+// and applies defaults.
+func Default(text []byte) (map[string]any, error) {
+	_, o, err := decodeObject(text)
+	if err != nil {
+		return nil, err
+	}
+	return o.content, nil
+}
+
 func decodeObject(text []byte) (*kindValidator, *object, error) {
 	o := &object{}
 	if err := json.UnmarshalCaseSensitivePreserveInts(text, &o.content); err != nil {

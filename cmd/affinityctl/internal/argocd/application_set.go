@@ -1,30 +1,74 @@
 package argocd
 
 import (
+	"bytes"
 	"cmp"
-	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	jsonpatch "github.com/evanphx/json-patch/v5"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kjson "sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
 )
 
 // This file recognizes the Applications that argocd appset generate has made from an ApplicationSet.
-// They need not name their set, so they are compared with its template.
+// Those in --charts are found by the name of their file. Others need not name their set, so they are
+// compared with its template.
 
 // NotGenerated returns the Omission for an ApplicationSet whose Applications are not in the input.
 func (r *Renderer) NotGenerated(set *manifest.Document) error {
-	file := filepath.Join(r.Downloads(), "appset+"+url.PathEscape(set.Object.Name)+".yaml")
-	command := check.Command("argocd", "appset", "generate", "-o", "yaml", "--", set.File) + " > " + check.Command(file)
-	omission := r.NeedsDownload(check.ToolNotRun, "generators are not run", command)
-	omission.Fix = "run these commands, and pass each file that they write with -f"
-	return omission
+	saved := filepath.Join(r.Downloads(), savedName(set))
+	input, prepare := set.File, ""
+	if !isWholeFile(set) {
+		input = saved + ".input"
+		prepare = check.Command("printf", "%s", urlPassword.ReplaceAllString(string(set.JSON), "://")) + " > " + check.Command(input) + " && "
+	}
+	generate := check.Command("argocd", "appset", "generate", "-o", "yaml", "--", input) + " > " + check.Command(saved)
+	return r.NeedsDownload(check.ToolNotRun, "generators are not run, and argocd needs a login to run them", prepare+generate)
+}
+
+var urlPassword = regexp.MustCompile(`://[^/"\s:@]*:[^/"\s@]*@`)
+
+// savedName returns the name of the file in --charts for the Applications of a set as it is now.
+func savedName(set *manifest.Document) string {
+	return checkout.DownloadName("appset+"+set.Object.Name, string(set.JSON)) + ".yaml"
+}
+
+// isWholeFile reports whether an object's file holds just that object, as it is deployed.
+func isWholeFile(d *manifest.Document) bool {
+	if !checkout.IsRegular(d.File) {
+		return false
+	}
+	stored, err := files.Source{}.Read([]string{d.File})
+	return err == nil && len(stored) == 1 && jsonpatch.Equal(stored[0].JSON, d.JSON)
+}
+
+// ReadGenerated returns the Applications that the command of NotGenerated has saved, if it has run.
+func (r *Renderer) ReadGenerated(set *manifest.Document) (applications []manifest.Document, found bool, err error) {
+	file := r.FindDownload(savedName(set))
+	if file == "" {
+		return nil, false, nil
+	}
+	text, err := r.ReadFile(file)
+	if err != nil {
+		return nil, true, err
+	}
+	if len(text) == 0 { // the command failed
+		return nil, false, nil
+	}
+	r.SavedOutput.Insert(file)
+	if string(bytes.TrimSpace(text)) == "[]" { // the set generates nothing
+		return nil, true, nil
+	}
+	applications, err = manifest.Read(file, bytes.NewReader(text), manifest.DefaultNamespace(set.Object.Namespace))
+	return applications, true, err
 }
 
 // FindGenerated returns, for each set, the file with its Applications, or "". applications are those in

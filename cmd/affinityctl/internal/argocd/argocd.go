@@ -25,6 +25,7 @@ type Renderer struct {
 	// KubeVersion and APIVersions are the capabilities for charts; see chart.Options.
 	KubeVersion string
 	APIVersions []string
+	CustomAPIs  *check.CustomAPIs
 }
 
 // Rendered is what an Application deploys.

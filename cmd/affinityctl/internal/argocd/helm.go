@@ -64,7 +64,7 @@ func (r *Renderer) renderChart(a *application, s *source, root, dir string) ([]m
 		Dir: dir, Release: cmp.Or(h.ReleaseName, a.name), Namespace: cmp.Or(h.Namespace, r.namespaceOf(a)),
 		KubeVersion: cmp.Or(h.KubeVersion, r.KubeVersion), APIVersions: slices.Concat(h.APIVersions, r.APIVersions),
 	}
-	options.FindDependency = chart.DependenciesIn(r.Checkout)
+	options.FindDependency, options.CustomAPIs = chart.DependenciesIn(r.Checkout), r.CustomAPIs
 	var err error
 	if options.Values, err = r.findValueFiles(a, s, root, dir); err != nil {
 		return nil, err

@@ -112,6 +112,7 @@ func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) (al
 			return fmt.Errorf("%s: %w", dir, err)
 		case entry.IsDir() && name != "." && (!o.Recurse || entry.Name() == ".git"):
 			return fs.SkipDir
+		case r.IsDownload(filepath.Join(dir, name)) && !r.IsDownload(dir): // it is not in Git
 		case entry.IsDir() || !slices.Contains([]string{".yaml", ".yml", ".json", ".jsonnet"}, extension):
 		case !include.Match(name) || exclude.Match(name):
 			r.LeaveOut(filepath.Join(dir, name))

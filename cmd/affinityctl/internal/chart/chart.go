@@ -6,6 +6,7 @@
 package chart
 
 import (
+	"bytes"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -19,6 +20,8 @@ import (
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
 
 // Options control how a chart is rendered.
@@ -32,12 +35,15 @@ type Options struct {
 	// version and its built-in APIs.
 	KubeVersion string
 	APIVersions []string
+	CustomAPIs  *check.CustomAPIs // more APIs, if set; the chart adds those of its crds/
 
 	// FindDependency, if set, returns the directory or archive of a dependency that the chart in parent
 	// does not have in charts/.
 	FindDependency func(parent string, wanted Reference) (string, error)
 
 	defaults   defaultValues
+	isIgnored  func(file string) bool // if set, it reports the files that the source leaves out
+	isUpgrade  bool
 	skipSchema bool
 	number     int // distinguishes several installations of one chart
 }
@@ -53,6 +59,7 @@ type Chart struct {
 	delivery      delivery.Form // how the release passes the class to the chart
 	injected      bool          // the class is injected into the chart's Pods
 	plainHelm     bool          // nothing in the input shows that a HelmRelease installs the chart
+	runsAllHooks  bool          // no HelmRelease says which hooks are run
 	skippedSchema bool          // a values schema refers to another document, and was not applied
 }
 
@@ -91,7 +98,7 @@ func capabilities(o Options) (*common.Capabilities, error) {
 		}
 		c.KubeVersion = *version
 	}
-	c.APIVersions = append(slices.Clone(c.APIVersions), o.APIVersions...)
+	c.APIVersions = slices.Concat(check.BuiltInAPIs(), o.APIVersions)
 	return c, nil
 }
 
@@ -109,10 +116,11 @@ func (c *Chart) ClassNamed() (string, error) {
 
 // Template is one file of the chart and its rendered text.
 type Template struct {
-	File string // path on disk, unless the chart or subchart is an archive
-	Text string
-	Sub  bool // the file belongs to a subchart
-	name string
+	File  string // path on disk, unless the chart or subchart is an archive
+	Text  string
+	Sub   bool // the file belongs to a subchart
+	name  string
+	isCRD bool // the file is in crds/
 }
 
 // Render returns the files of crds/, followed by the rendered templates sorted by name. An error
@@ -121,7 +129,13 @@ func (c *Chart) Render() ([]Template, error) {
 	if wanted := c.chart.Metadata.KubeVersion; wanted != "" && !chartutil.IsCompatibleRange(wanted, c.capabilities.KubeVersion.String()) {
 		return nil, fmt.Errorf("chart %s requires Kubernetes %s but would be rendered for %s; set --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
 	}
+	if custom := c.options.CustomAPIs; custom != nil && c.mentions("APIVersions") {
+		c.capabilities.APIVersions = slices.Concat(c.capabilities.APIVersions, custom.List())
+	}
 	rendered, err := c.render(nil)
+	if err != nil {
+		c.addOwnAPIs()
+	}
 	if err != nil && !c.options.skipSchema && c.schemaRejectsClass() {
 		return nil, &closedSchemaError{c, err}
 	}
@@ -130,13 +144,46 @@ func (c *Chart) Render() ([]Template, error) {
 	}
 	var templates []Template
 	for _, crd := range c.chart.CRDObjects() {
-		templates = append(templates, Template{File: c.filePath(path.Join(c.chart.Name(), crd.Name)), Text: string(crd.File.Data), name: crd.Filename})
+		templates = append(templates, Template{File: c.filePath(path.Join(c.chart.Name(), crd.Name)), Text: string(crd.File.Data), name: crd.Filename, isCRD: true})
 	}
 	for _, name := range sortedNames(rendered) {
 		sub := strings.Contains(strings.TrimPrefix(name, c.chart.Name()+"/"), "charts/")
 		templates = append(templates, Template{File: c.filePath(name), Text: normalizeSeparators(rendered[name]), Sub: sub, name: name})
 	}
 	return templates, nil
+}
+
+// addOwnAPIs records the definitions in crds/ of a chart that did not render, because it may need them.
+func (c *Chart) addOwnAPIs() {
+	if c.options.CustomAPIs == nil {
+		return
+	}
+	for _, crd := range c.chart.CRDObjects() {
+		documents, _ := manifest.Read(crd.Filename, bytes.NewReader(crd.File.Data)) // an invalid file defines nothing
+		for i := range documents {
+			c.options.CustomAPIs.Add(&documents[i])
+		}
+	}
+}
+
+// mentions reports whether one of the words is in the chart's template text.
+func (c *Chart) mentions(words ...string) bool {
+	return slices.ContainsFunc(c.templateTexts(), func(text []byte) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return bytes.Contains(text, []byte(word)) })
+	})
+}
+
+// templateTexts returns the templates of the chart and its subcharts, and the files and values that tpl
+// could render.
+func (c *Chart) templateTexts() [][]byte {
+	texts := [][]byte{fmt.Append(nil, c.values)}
+	for queue := []*helmchart.Chart{c.chart}; len(queue) > 0; queue = append(queue[1:], queue[0].Dependencies()...) {
+		texts = append(texts, fmt.Append(nil, queue[0].Values))
+		for _, file := range slices.Concat(queue[0].Templates, queue[0].Files) {
+			texts = append(texts, file.Data)
+		}
+	}
+	return slices.DeleteFunc(texts, func(text []byte) bool { return !bytes.Contains(text, []byte("{{")) })
 }
 
 // sortedNames returns the names of the non-empty rendered files, except NOTES.txt.
@@ -176,6 +223,9 @@ func (c *Chart) renderValues(of *helmchart.Chart) (common.Values, error) {
 		return nil, fmt.Errorf("chart %s: dependencies: %w", c.options.Dir, err)
 	}
 	release := common.ReleaseOptions{Name: c.options.Release, Namespace: c.options.Namespace, Revision: 1, IsInstall: true}
+	if c.options.isUpgrade {
+		release.Revision, release.IsInstall, release.IsUpgrade = 2, false, true
+	}
 	if !c.options.skipSchema {
 		skipped, err := dropExternalSchemas(of)
 		if err != nil {

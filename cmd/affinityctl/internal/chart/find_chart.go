@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,6 +27,7 @@ type Reference struct {
 	Name       string
 	Version    string // a range, or a tag or digest of an OCI artifact; empty for any
 	Repository string // a URL; empty if it is not known
+	Insecure   bool   // the registry uses plain HTTP
 }
 
 // OCIReference returns the reference to the chart at a URL of a registry.
@@ -55,15 +57,46 @@ func (r Reference) accepts(version string) bool {
 // siblings returns the directories in which a chart keeps the charts of its nested releases.
 func siblings(parent string) []string { return []string{parent, filepath.Dir(parent)} }
 
+// address returns the URL of the repository in a form that may be printed and compared.
+func (r Reference) address() string {
+	return strings.TrimRight(checkout.WithoutCredentials(r.Repository), "/")
+}
+
+// downloadName returns the subdirectory of --charts into which the chart is pulled. Each repository and
+// version range has its own, because an archive shows neither.
+func (r Reference) downloadName() string {
+	return checkout.DownloadName(r.Name, r.address(), r.Name, r.Version)
+}
+
 // Find returns the directory or archive of a chart in the wanted version. It tries a NAME=DIR entry of
-// --charts, then the other directories of --charts, then the fallbacks. Among the archives of one
-// directory it picks the newest.
+// --charts, then the download for this reference, then any copy in --charts or in the fallbacks.
 func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, error) {
 	if wanted.Name == "" {
 		return "", check.Omit(check.InvalidInput, "it names no chart; if it is a patch, list it in a kustomization or leave it out with --exclude")
 	}
-	var others []string
-	for _, candidates := range findCandidates(c, wanted, fallbacks) {
+	found, problem := pickNewest(wanted, findCandidates(c, wanted, fallbacks))
+	if _, named := c.NamedChart[wanted.Name]; !named && wanted.Repository != "" {
+		if found != "" && !c.ClaimChart(found, wanted.address()) {
+			found, problem = "", found+" may be the chart of that name from another repository"
+		}
+		if dir := c.FindDownload(wanted.downloadName()); dir != "" {
+			found, _ = pickNewest(Reference{}, [][]string{c.ListByPrefix(dir, "")})
+		}
+	}
+	if found != "" {
+		return found, nil
+	}
+	detail := "the chart " + wanted.String() + " was not found"
+	if problem != "" {
+		detail += " (" + problem + ")"
+	}
+	return "", missingChart(c, wanted, detail)
+}
+
+// pickNewest returns the newest acceptable chart of the first group that has one. Otherwise it describes
+// a copy of another version, if there is one.
+func pickNewest(wanted Reference, groups [][]string) (found, problem string) {
+	for _, candidates := range groups {
 		var best string
 		var newest *semver.Version
 		for _, candidate := range candidates {
@@ -72,26 +105,25 @@ func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, 
 			case version == nil: // loading it reports the error
 				best = cmp.Or(best, candidate)
 			case !wanted.accepts(version.Original()):
-				others = append(others, fmt.Sprintf("%s has version %s", candidate, version.Original()))
+				problem = cmp.Or(problem, fmt.Sprintf("%s has version %s", candidate, version.Original()))
 			case newest == nil || version.GreaterThan(newest):
 				best, newest = candidate, version
 			}
 		}
 		if best != "" {
-			return best, nil
+			return best, ""
 		}
 	}
-	detail := "the chart " + wanted.String() + " was not found"
-	if len(others) > 0 {
-		detail += " (" + others[0] + ")"
-	}
-	return "", missingChart(c, wanted, detail)
+	return "", problem
 }
 
 // findCandidates returns the copies of a chart in any version, in groups of decreasing precedence.
 func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) (groups [][]string) {
 	if dir, named := c.NamedChart[wanted.Name]; named {
 		return [][]string{{dir}}
+	}
+	if wanted.Repository != "" && !slices.ContainsFunc(fallbacks, checkout.IsChart) {
+		fallbacks = nil // a directory beside a release's file is not the chart of a remote repository
 	}
 	base := chartBaseName(wanted.Name)
 	for _, folder := range slices.Concat(c.ChartDirs, fallbacks) {
@@ -101,7 +133,7 @@ func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) 
 			if checkout.IsChart(prefix) {
 				groups = append(groups, []string{prefix})
 			}
-			archives, _ := filepath.Glob(prefix + "*.tgz") // an invalid pattern matches nothing
+			archives := c.ListByPrefix(filepath.Dir(prefix), base)
 			groups = append(groups, slices.DeleteFunc(archives, func(file string) bool { return !isArchiveOf(file, base) }))
 		}
 	}
@@ -113,7 +145,7 @@ func isArchiveOf(file, name string) bool {
 	rest := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), name), ".tgz")
 	version, versioned := strings.CutPrefix(rest, "-")
 	_, err := semver.NewVersion(strings.ReplaceAll(version, "_", "+"))
-	return rest == "" || versioned && err == nil
+	return strings.HasSuffix(file, ".tgz") && (rest == "" || versioned && err == nil)
 }
 
 // readVersion returns the version of a chart, or nil if it cannot be read.
@@ -132,17 +164,25 @@ func readVersion(chart string) *semver.Version {
 	return version
 }
 
+var repositoryURL = regexp.MustCompile(`^[a-z][a-z0-9+]*://`)
+
 func missingChart(c *checkout.Checkout, wanted Reference, detail string) error {
-	repository := checkout.WithoutCredentials(wanted.Repository)
+	repository := wanted.address()
+	dir := filepath.Join(c.Downloads(), wanted.downloadName())
+	isOCI := strings.HasPrefix(repository, "oci://")
 	switch {
 	case strings.Contains(wanted.String()+repository, "${"):
 		return &check.Omission{Cause: check.MissingVariable, Detail: "the chart " + wanted.String() + " or its repository has a variable without a value", Fix: check.VariableFix}
-	case !strings.Contains(repository, "://") || strings.HasPrefix(wanted.Name, "-"):
+	case !repositoryURL.MatchString(repository):
 		return check.Omit(check.MissingChart, "%s, and its repository is not in the input; pass a copy with --charts %s=DIR", detail, wanted.Name)
+	case strings.HasPrefix(wanted.Name, "-"), strings.HasPrefix(wanted.Version, "-"), !isOCI && wanted.pinnedDir() != "":
+		return check.Omit(check.MissingChart, "%s, and Helm cannot pull a chart with this name or version; correct it", detail)
+	case wanted.pinnedDir() != "" && !strings.Contains(wanted.Version, ":"):
+		return check.Omit(check.MissingChart, "%s, and Helm cannot pull a tag that is not a version; name a version or a digest, or save the chart in %s", detail, dir)
 	}
 	words, version := []string{"helm", "pull", wanted.Name, "--repo", repository}, wanted.versionRange()
-	if strings.HasPrefix(repository, "oci://") {
-		words = []string{"helm", "pull", strings.TrimRight(repository, "/") + "/" + wanted.Name}
+	if isOCI {
+		words = []string{"helm", "pull", repository + "/" + wanted.Name}
 	}
 	switch {
 	case strings.Contains(version, ":"):
@@ -150,12 +190,10 @@ func missingChart(c *checkout.Checkout, wanted Reference, detail string) error {
 	case version != "":
 		words = append(words, "--version", version)
 	}
-	if pinned := wanted.pinnedDir(); pinned != "" {
-		words = append(words, "--untar", "--untardir", filepath.Join(c.Downloads(), pinned))
-	} else {
-		words = append(words, "-d", c.Downloads())
+	if isOCI && wanted.Insecure {
+		words = append(words, "--plain-http")
 	}
-	return c.NeedsDownload(check.MissingChart, detail, check.Command(words...))
+	return c.NeedsDownload(check.MissingChart, detail, check.Command("mkdir", "-p", dir)+" && "+check.Command(append(words, "-d", dir)...))
 }
 
 // DependenciesIn returns an Options.FindDependency that looks in a checkout.
@@ -208,12 +246,22 @@ func (l locator) byReference(ref flux.Reference, namespace string) (o Options, e
 	source, err := flux.ReadSource(l.lookup, ref, namespace)
 	switch _, named := l.NamedChart[ref.Name]; {
 	case err != nil:
+	case source.Unsupported != nil:
+		err = source.Unsupported
 	case source.Found && ref.Kind == "HelmChart":
 		return l.bySpec(&source.Spec.ChartSpec, source.Namespace)
 	case source.Found && ref.Kind == "OCIRepository":
-		o.Dir, err = Find(l.Checkout, OCIReference(source.Spec.URL, cmp.Or(source.Revision(), "latest")), l.fallbacks...)
+		wanted := OCIReference(source.Spec.URL, cmp.Or(source.Revision(), "latest"))
+		wanted.Insecure = source.Spec.Insecure
+		o.Dir, err = Find(l.Checkout, wanted, l.fallbacks...)
 	case named || ref.Kind == "":
 		o.Dir, err = Find(l.Checkout, Reference{Name: ref.Name}, l.fallbacks...)
+	case source.Generator(l.lookup) != nil:
+		artifact, err := source.Open(l.Checkout, l.lookup, ".", l.file)
+		if err != nil {
+			return o, err
+		}
+		return Options{Dir: artifact.Dir, isIgnored: artifact.Lacks}, artifact.Unsupported
 	default:
 		err = check.Omit(check.MissingChart, "the URL of %s %s/%s in spec.chartRef is not in the input; add its manifest, or pass the chart with --charts %[3]s=DIR",
 			ref.Kind, source.Namespace, ref.Name)
@@ -226,16 +274,19 @@ func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (o Options, err 
 	if err != nil {
 		return o, err
 	}
+	if source.Unsupported != nil {
+		return o, source.Unsupported
+	}
 	o.defaults = defaultValues{files: spec.ValuesFiles, ignoreMissing: spec.IgnoreMissingFiles}
 	if isPath := source.Kind == "GitRepository" || source.Kind == "Bucket"; !isPath || spec.Chart == "" {
-		o.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart, Version: spec.Version, Repository: source.Spec.URL}, l.fallbacks...)
+		o.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart, Version: spec.Version, Repository: source.Spec.URL, Insecure: source.Spec.Insecure}, l.fallbacks...)
 		return o, err
 	}
 	// The chart and its values files are paths in the source, and Flux ignores the version.
-	root, notLocal := source.FindRoot(l.Checkout, l.lookup, spec.Chart, l.file)
+	artifact, notLocal := source.Open(l.Checkout, l.lookup, spec.Chart, l.file)
 	if _, named := l.NamedChart[spec.Chart]; notLocal == nil && !named {
-		o.Dir = filepath.Join(root, spec.Chart)
-		o.defaults.read = func(name string) ([]byte, error) { return l.ReadFile(filepath.Join(root, name)) }
+		o.Dir, o.isIgnored = artifact.Dir, artifact.Lacks
+		o.defaults.read = func(name string) ([]byte, error) { return l.ReadFile(filepath.Join(artifact.Root, name)) }
 		return o, nil
 	}
 	o.defaults.chartPath = spec.Chart

@@ -19,10 +19,12 @@ import (
 // Trace rewrites the source positions of this chart's results from rendered lines to template lines.
 // For each result with violations it also sets a hint on how to fix the chart. It renders the chart
 // once more.
-func (c *Chart) Trace(templates []Template, results []check.Result) {
+func (c *Chart) Trace(templates []Template, results []*check.Result) {
+	if len(results) == 0 {
+		return
+	}
 	lines := c.Lines(templates)
-	for i := range results {
-		r := &results[i]
+	for _, r := range results {
 		at := slices.IndexFunc(templates, func(t Template) bool { return t.File == r.Source.File })
 		if at < 0 {
 			continue

@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Platform simulates installing charts with Flux. Each HelmRelease is first mutated as admission would
@@ -32,7 +31,9 @@ type Platform struct {
 	origin        check.Origin // of the release from a file that is being installed
 	rendered      []rendered
 	items         []check.Item
-	results       []check.Result // results that are not about a rendered object
+	admitter      *check.ReleaseAdmitter
+	sources       flux.Index
+	remarks       check.Report // the results and notes that are not about a rendered object
 }
 
 type rendered struct {
@@ -40,9 +41,21 @@ type rendered struct {
 	templates []Template
 }
 
+// loadInput indexes the input once for all releases.
+func (p *Platform) loadInput(ctx context.Context) (err error) {
+	p.sources = flux.Index{}
+	p.sources.Add(p.Input.Context)
+	p.admitter, err = p.Input.NewReleaseAdmitter(ctx)
+	return err
+}
+
 // Check installs the chart with the release and evaluates all resulting objects.
 func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Document) (*check.Report, error) {
-	verdict, err := p.Input.Admit(ctx, release)
+	if err := p.loadInput(ctx); err != nil {
+		return nil, err
+	}
+	p.origin.FromRelease = true
+	verdict, err := p.admitter.Admit(ctx, release)
 	if err != nil {
 		return nil, err
 	}
@@ -58,21 +71,21 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 		item.MarkRendered()
 		p.items = slices.Insert(p.items, 0, item)
 	}
-	report, err := p.evaluate(ctx, c.options.Dir)
-	if err == nil && len(p.rendered) > 0 {
-		report.AddSource(audit.ObjectOf(release), c.options.Dir, nil) // for the coverage
-	}
-	return report, err
+	return p.evaluate(ctx, c.options.Dir)
 }
 
 // CheckReleases installs the charts of HelmReleases and applications from files, and evaluates all
 // resulting objects. If class is set, a release that has another class is reported as not checked.
 func (p *Platform) CheckReleases(ctx context.Context, releases []check.Item, class string) (*check.Report, error) {
 	p.Lookup.addValuesSources(slices.DeleteFunc(slices.Clone(p.Input.Context), func(d manifest.Document) bool { return d.JSON == nil }))
+	if err := p.loadInput(ctx); err != nil {
+		return nil, err
+	}
 	p.requiredClass = class
 	for i := range releases {
 		release := *releases[i].Document()
 		p.origin = releases[i].Origin
+		p.origin.Deployers, p.origin.FromRelease = p.origin.DeployersThrough(&release), true
 		p.origin.Discovered = true            // an invalid object of one chart does not end the check
 		release.Object = new(*release.Object) // admission changes it
 		if err := p.addObject(ctx, &release, []string{release.File}); err != nil {
@@ -98,19 +111,27 @@ func (p *Platform) evaluate(ctx context.Context, origin string) (*check.Report, 
 	if err != nil {
 		return nil, p.withTemplateLine(err)
 	}
+	byFile := map[string][]*check.Result{}
+	for i := range report.Results {
+		r := &report.Results[i]
+		byFile[r.Source.File] = append(byFile[r.Source.File], r)
+	}
 	for i := range p.rendered {
 		c := p.rendered[i].chart
-		c.Trace(p.rendered[i].templates, report.Results)
+		var results []*check.Result
+		for _, t := range p.rendered[i].templates {
+			results = append(results, byFile[t.File]...)
+			delete(byFile, t.File)
+		}
+		c.Trace(p.rendered[i].templates, results)
 		if c.skippedSchema {
 			report.NoteSkippedSchema(c.chart.Name())
 		}
 	}
-	for i := range report.Results {
-		if r := &report.Results[i]; r.Reason == review.NoRelease {
-			report.Warn(check.OutsideReleaseWarning(r.Object.Kind, r.Object.Namespace, r.Object.Name))
-		}
+	for _, object := range p.Lookup.absent {
+		report.NoteAbsentLookup(object)
 	}
-	report.Add(p.results...)
+	report.Append(&p.remarks)
 	report.Add(p.Lookup.unanswered(origin)...)
 	return report, nil
 }
@@ -125,37 +146,39 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 	if err := p.mergeValues(c, spec, release.Object.Namespace); err != nil {
 		return err
 	}
-	c.options.number, c.lookup = len(p.rendered), p.Lookup.templateFunc()
+	c.options.CustomAPIs, c.lookup = &p.Input.Kinds.APIs, p.Lookup.templateFunc()
 	target := delivery.Target{
 		Chart: spec.chart(), Annotations: release.Object.Annotations,
-		Injected: p.Input.Injects(c.options.Namespace), Given: spec.Values[delivery.SchedulingKey] != nil,
+		Injected: p.admitter.Injects(c.options.Namespace), Given: spec.Values[delivery.SchedulingKey] != nil,
 	}
 	if how, err := p.Input.Deliveries.Select(target); err == nil {
 		c.delivery, c.injected = how.Form, how.Form == delivery.Pod || target.Injected
 	}
-	asked := len(p.Lookup.unknown)
-	templates, err := c.Render()
+	skippedHooks, rendersUpgrade := "", c.mayChangeOnUpgrade()
+	if rendersUpgrade {
+		skippedHooks = "upgrade"
+	}
+	documents, err := p.render(c, release, spec, skippedHooks)
 	if closed := (*closedSchemaError)(nil); errors.As(err, &closed) {
-		p.results = append(p.results, closed.result(release))
+		result := closed.result(release)
+		if p.Checkout.IsDownload(result.Source.File) {
+			result.Source = check.SourceOf(release)
+			result.Source.File = stripInstallNumber(release.File)
+		}
+		p.remarks.Add(result)
 		return nil
 	}
 	if err != nil {
-		return p.Lookup.explainRenderError(err, asked)
+		return err
 	}
-	p.rendered = append(p.rendered, rendered{c, templates})
-	documents, err := p.renderedObjects(c, templates, release, spec)
-	if err != nil {
-		return p.withTemplateLine(err)
+	var incomplete error
+	if rendersUpgrade {
+		var upgraded []manifest.Document
+		upgraded, incomplete = p.renderUpgrade(c, release, spec, documents)
+		documents = append(documents, upgraded...)
 	}
-	if err := p.Input.Kinds.Define(documents); err != nil {
-		return p.withTemplateLine(err)
-	}
-	p.Input.Context = append(slices.Clone(p.Input.Context), p.Lookup.addValuesSources(documents)...)
-	for i := range documents {
-		if check.IsFluxSource(documents[i].Object.GroupKind) {
-			p.Input.Context = append(p.Input.Context, documents[i])
-		}
-	}
+	p.admitter.AddValuesSources(p.Lookup.addValuesSources(documents))
+	p.sources.Add(documents)
 	for i := range documents {
 		at := len(p.items)
 		if err := p.addObject(ctx, &documents[i], append(ancestors, c.options.Dir)); err != nil {
@@ -165,29 +188,45 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 			p.items[at].Omit(check.Omit(check.InvalidInput, "%s is duplicated, so Flux's helm-controller rejects the chart (mapping key already defined)", twice[0]))
 		}
 	}
-	if len(ancestors) == 1 { // the release is from a file
-		return flux.FindConsumed(p.origin.Variables, documents)
+	incomplete = errors.Join(incomplete, c.findUnknownValue(p.origin.Variables, documents))
+	switch {
+	case len(ancestors) == 1: // the release is from a file
+		return errors.Join(incomplete, flux.FindConsumed(p.origin.Variables, documents))
+	case len(ancestors) == 0 && p.Lookup.Failed == nil: // the release of --chart has no item to report it
+		p.remarks.AddSource(audit.ObjectOf(release), c.options.Dir, incomplete)
+		return nil
 	}
-	return nil
+	return incomplete
 }
 
-// renderedObjects parses the templates and applies the release's post renderers and Flux labels.
-func (p *Platform) renderedObjects(c *Chart, templates []Template, release *manifest.Document, spec *releaseSpec) ([]manifest.Document, error) {
-	var all []manifest.Document
-	for i := range templates {
-		documents, err := manifest.Read(templates[i].File, strings.NewReader(templates[i].Text), manifest.DefaultNamespace(c.options.Namespace))
-		if err != nil {
-			return nil, err
-		}
-		for d := range documents {
-			document, err := spec.finish(&documents[d], release.Object, c.options.Namespace)
-			if err != nil {
-				return nil, &manifest.Error{File: documents[d].File, Index: documents[d].Index, Line: documents[d].Line, Err: err}
-			}
-			all = append(all, *document)
+// render returns the objects that the release creates from the chart, with its post renderers and Flux
+// labels applied. For skippedHooks, see releaseSpec.creates.
+func (p *Platform) render(c *Chart, release *manifest.Document, spec *releaseSpec, skippedHooks string) ([]manifest.Document, error) {
+	c.options.number = len(p.rendered)
+	asked := len(p.Lookup.unknown)
+	templates, err := c.Render()
+	if err != nil {
+		return nil, p.Lookup.explainRenderError(err, asked)
+	}
+	p.rendered = append(p.rendered, rendered{c, templates})
+	var definitions, objects []manifest.Document
+	for _, t := range templates {
+		documents, err := manifest.Read(t.File, strings.NewReader(t.Text), manifest.DefaultNamespace(c.options.Namespace))
+		switch {
+		case err != nil:
+			return nil, p.withTemplateLine(err)
+		case t.isCRD: // Helm installs these as they are
+			definitions = append(definitions, documents...)
+		default:
+			objects = append(objects, documents...)
 		}
 	}
-	return all, nil
+	if objects, err = spec.finish(objects, release.Object, c.options.Namespace); err != nil {
+		return nil, p.withTemplateLine(err)
+	}
+	objects = slices.DeleteFunc(objects, func(d manifest.Document) bool { return !spec.creates(&d, skippedHooks, c.runsAllHooks) })
+	objects = append(definitions, objects...)
+	return objects, p.withTemplateLine(p.Input.Kinds.Define(objects))
 }
 
 // addObject adds an object for evaluation. For a HelmRelease it also installs the chart.
@@ -195,7 +234,7 @@ func (p *Platform) addObject(ctx context.Context, document *manifest.Document, a
 	if document.Object.GroupKind != lineage.HelmRelease {
 		return p.addNonRelease(ctx, document, ancestors)
 	}
-	verdict, err := p.Input.Admit(ctx, document)
+	verdict, err := p.admitter.Admit(ctx, document)
 	if err != nil {
 		return err
 	}
@@ -247,7 +286,7 @@ func (p *Platform) installChild(ctx context.Context, release *manifest.Document,
 	if err != nil || spec.KubeConfig != nil {
 		return err
 	}
-	options, err := Locate(p.Checkout, flux.LookupIn(p.Input.Context), release, siblings(ancestors[len(ancestors)-1])...)
+	options, err := Locate(p.Checkout, p.sources.Find, release, siblings(ancestors[len(ancestors)-1])...)
 	if err != nil {
 		return err
 	}
@@ -260,11 +299,7 @@ func (p *Platform) installChild(ctx context.Context, release *manifest.Document,
 	if err != nil {
 		return err
 	}
-	known := p.Input.Context
-	p.Input.Context = append(slices.Clone(known), *release)
-	err = p.install(ctx, c, release, ancestors)
-	p.Input.Context = known
-	return err
+	return p.install(ctx, c, release, ancestors)
 }
 
 // withTemplateLine changes the position in a manifest error from the rendered line to the template line.
@@ -274,8 +309,8 @@ func (p *Platform) withTemplateLine(err error) error {
 		return err
 	}
 	for i := range p.rendered {
-		if lines, ok := p.rendered[i].chart.Lines(p.rendered[i].templates)[where.File]; ok {
-			where.Line, _ = lines.Region(where.Line, where.Line)
+		if r := p.rendered[i]; slices.ContainsFunc(r.templates, func(t Template) bool { return t.File == where.File }) {
+			where.Line, _ = r.chart.Lines(r.templates)[where.File].Region(where.Line, where.Line)
 			break
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
 )
 
 // This file loads a chart with its dependencies and default values, without using the network.
@@ -25,6 +27,9 @@ func (o *Options) loadChart() (*helmchart.Chart, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.isIgnored != nil {
+		c.Templates = slices.DeleteFunc(c.Templates, func(file *common.File) bool { return o.isIgnored(filepath.Join(kustomize.Resolve(o.Dir), file.Name)) })
+	}
 	return c, o.defaults.applyTo(c)
 }
 
@@ -32,6 +37,11 @@ func (o *Options) loadChart() (*helmchart.Chart, error) {
 func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart.Chart, error) {
 	if slices.Contains(parents, dir) {
 		return nil, fmt.Errorf("%s depends on itself", dir)
+	}
+	for _, file := range []string{dir, filepath.Join(dir, ".helmignore"), filepath.Join(dir, "Chart.yaml")} { // Helm checks the others itself
+		if info, err := os.Stat(file); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
+			return nil, check.Omit(check.InvalidInput, "%s is not a regular file, and was not read", file)
+		}
 	}
 	c, err := loader.Load(dir)
 	if err != nil {

@@ -27,12 +27,23 @@ type Lookup struct {
 	// Failed is the error of the last cluster query, if it failed.
 	Failed error
 
-	objects []manifest.Document
+	objects map[check.Key][]manifest.Document // by kind and name, and by kind alone
 	unknown []audit.Object
+	absent  []string // the objects that templates did not find among the complete given ones
 }
 
 // Give adds objects for lookups to find.
-func (l *Lookup) Give(documents []manifest.Document) { l.objects = append(l.objects, documents...) }
+func (l *Lookup) Give(documents []manifest.Document) {
+	if l.objects == nil {
+		l.objects = map[check.Key][]manifest.Document{}
+	}
+	for _, d := range documents {
+		for _, name := range slices.Compact([]string{"", d.Object.Name}) {
+			key := check.Key{GroupKind: d.Object.GroupKind, Name: name}
+			l.objects[key] = append(l.objects[key], d)
+		}
+	}
+}
 
 // addValuesSources adds the ConfigMaps and Secrets among a chart's objects and returns them. Nested
 // releases may refer to them in spec.valuesFrom.
@@ -43,7 +54,7 @@ func (l *Lookup) addValuesSources(documents []manifest.Document) []manifest.Docu
 			added = append(added, documents[i])
 		}
 	}
-	l.objects = append(l.objects, added...)
+	l.Give(added)
 	return added
 }
 
@@ -51,6 +62,9 @@ func (l *Lookup) addValuesSources(documents []manifest.Document) []manifest.Docu
 func (l *Lookup) templateFunc() Finder {
 	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
 		found, err := l.find(apiVersion, kind, namespace, name)
+		if err == nil && len(found) == 0 && l.Known {
+			l.absent = append(l.absent, describeLookup(kind, namespace, name))
+		}
 		if asked := (audit.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name}); err == nil &&
 			len(found) == 0 && !l.Known && l.Cluster == nil && !slices.Contains(l.unknown, asked) {
 			l.unknown = append(l.unknown, asked)
@@ -69,12 +83,11 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 	}
 	wanted := schema.FromAPIVersionAndKind(apiVersion, kind).GroupKind()
 	var items []any
-	for i := range l.objects {
-		object := l.objects[i].Object
-		if object.GroupKind != wanted || namespace != "" && object.Namespace != namespace || name != "" && object.Name != name {
+	for _, d := range l.objects[check.Key{GroupKind: wanted, Name: name}] {
+		if namespace != "" && d.Object.Namespace != namespace {
 			continue
 		}
-		content, err := l.objects[i].Content()
+		content, err := d.Content()
 		if err != nil || name != "" {
 			return content, err
 		}
@@ -101,15 +114,18 @@ func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text
 		if text, found = data[key].(string); !found {
 			continue
 		}
+		if isEncoded := from.Kind == "Secret" && field == "data" || field == "binaryData"; isEncoded && !check.IsEncrypted(text) {
+			decoded, err := base64.StdEncoding.DecodeString(text)
+			if err != nil {
+				return "", false, err
+			}
+			text = string(decoded)
+		}
 		if check.IsEncrypted(text) {
 			return "", false, &check.Omission{
 				Cause: check.MissingVariable, Detail: "spec.valuesFrom refers to " + from.Kind + " " + from.Name + ", which is encrypted",
-				Fix: "pass the output of sops decrypt with --lookup",
+				Fix: "pass the output of sops decrypt with --classes",
 			}
-		}
-		if from.Kind == "Secret" && field == "data" || field == "binaryData" {
-			decoded, err := base64.StdEncoding.DecodeString(text)
-			return string(decoded), err == nil, err
 		}
 		return text, true, nil
 	}
@@ -139,7 +155,11 @@ func (l *Lookup) explainRenderError(err error, first int) error {
 	}
 	var names []string
 	for _, object := range l.unknown[first:] {
-		names = append(names, strings.TrimSpace(object.Kind+" "+strings.Trim(object.Namespace+"/"+object.Name, "/")))
+		names = append(names, describeLookup(object.Kind, object.Namespace, object.Name))
 	}
 	return fmt.Errorf("%w; the cause may be lookups that had no data source (%s): pass the objects with --lookup, or use --live", err, strings.Join(names, ", "))
+}
+
+func describeLookup(kind, namespace, name string) string {
+	return strings.TrimSpace(kind + " " + strings.Trim(namespace+"/"+name, "/"))
 }

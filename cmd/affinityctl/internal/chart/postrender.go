@@ -3,10 +3,11 @@ package chart
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"slices"
 
 	"sigs.k8s.io/kustomize/api/krusty"
+	"sigs.k8s.io/kustomize/api/resource"
 	"sigs.k8s.io/kustomize/api/types"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 
@@ -29,35 +30,60 @@ type patch struct {
 	Target *types.Selector `json:"target"`
 }
 
-// applyPostRenderers runs a release's post renderers on one object, using kustomize. Objects are
-// processed one at a time so that each keeps its position in the templates.
-func applyPostRenderers(document *manifest.Document, renderers []kustomization, namespace string) (*manifest.Document, error) {
-	for i := range renderers {
-		text, err := renderers[i].apply(document.JSON)
+// applyPostRenderers runs a release's post renderers on all objects at once, as a patch without a target
+// requires. Each object keeps its position in the templates.
+func applyPostRenderers(documents []manifest.Document, renderers []kustomization, namespace string) ([]manifest.Document, error) {
+	for i := 0; i < len(renderers) && len(documents) > 0; i++ {
+		made, err := renderers[i].apply(documents)
+		if err == nil {
+			documents, err = withPositions(made, documents, namespace)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("spec.postRenderers[%d]: %w", i, err)
 		}
-		made, err := manifest.Read(document.File, bytes.NewReader(text), manifest.DefaultNamespace(namespace)) // a patch may change the kind or namespace
-		if err != nil || len(made) != 1 {
-			return nil, errors.Join(fmt.Errorf("spec.postRenderers[%d]: one object was turned into %d objects", i, len(made)), err)
-		}
-		changed := *document
-		changed.JSON, changed.APIVersion, changed.Object, changed.Defaulted = made[0].JSON, made[0].APIVersion, made[0].Object, made[0].Defaulted
-		document = &changed
 	}
-	return document, nil
+	return documents, nil
 }
 
-func (k *kustomization) apply(object []byte) ([]byte, error) {
+// withPositions converts the output of kustomize, which has the order of its input but may lack some objects.
+func withPositions(made []*resource.Resource, input []manifest.Document, namespace string) (documents []manifest.Document, _ error) {
+	for i, object := range made {
+		if len(made) != len(input) {
+			i = max(0, slices.IndexFunc(input, func(d manifest.Document) bool {
+				return d.Object.Kind == object.GetKind() && d.Object.Name == object.GetName()
+			}))
+		}
+		text, err := object.MarshalJSON()
+		if err != nil {
+			return nil, err
+		}
+		read, err := manifest.Read(input[i].File, bytes.NewReader(text), manifest.DefaultNamespace(namespace)) // a patch may change the kind or namespace
+		if err != nil {
+			return nil, err
+		}
+		for _, d := range read {
+			changed := input[i]
+			changed.JSON, changed.APIVersion, changed.Object, changed.Defaulted = d.JSON, d.APIVersion, d.Object, d.Defaulted
+			documents = append(documents, changed)
+		}
+	}
+	return documents, nil
+}
+
+func (k *kustomization) apply(documents []manifest.Document) ([]*resource.Resource, error) {
+	var objects []byte
+	for i := range documents {
+		objects = fmt.Appendf(objects, "---\n%s\n", documents[i].JSON)
+	}
 	files := filesys.MakeFsInMemory()
 	settings, err := json.Marshal(map[string]any{
 		"apiVersion": types.KustomizationVersion, "kind": types.KustomizationKind,
-		"resources": []string{"object.json"}, "patches": k.Kustomize.Patches, "images": k.Kustomize.Images,
+		"resources": []string{"objects.yaml"}, "patches": k.Kustomize.Patches, "images": k.Kustomize.Images,
 	})
 	if err != nil {
 		return nil, err
 	}
-	for name, text := range map[string][]byte{"kustomization.yaml": settings, "object.json": object} {
+	for name, text := range map[string][]byte{"kustomization.yaml": settings, "objects.yaml": objects} {
 		if err := files.WriteFile(name, text); err != nil {
 			return nil, err
 		}
@@ -66,8 +92,5 @@ func (k *kustomization) apply(object []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if made.Size() != 1 {
-		return nil, fmt.Errorf("one object was turned into %d objects", made.Size())
-	}
-	return made.Resources()[0].MarshalJSON()
+	return made.Resources(), nil
 }

@@ -9,17 +9,19 @@ import (
 	"path"
 
 	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
 // Release returns a HelmRelease that installs the chart with the given class and extra annotations.
 func (c *Chart) Release(class string, annotations map[string]string) (*manifest.Document, error) {
-	c.plainHelm = len(annotations) == 0
+	c.plainHelm, c.runsAllHooks = len(annotations) == 0, true
 	noted := map[string]string{}
 	if class != "" {
 		noted[policy.ClassAnnotation] = class
@@ -47,10 +49,12 @@ type releaseSpec struct {
 	Chart struct {
 		Spec flux.ChartSpec `json:"spec"`
 	} `json:"chart"`
-	ChartRef flux.Reference `json:"chartRef"`
-	Install  struct {
-		SkipSchema bool `json:"disableSchemaValidation"`
-	} `json:"install"`
+	ChartRef           flux.Reference    `json:"chartRef"`
+	Install            helmAction        `json:"install"`
+	Upgrade            helmAction        `json:"upgrade"`
+	Rollback           helmAction        `json:"rollback"`
+	Uninstall          helmAction        `json:"uninstall"`
+	Test               helmTests         `json:"test"`
 	CommonMetadata     flux.Metadata     `json:"commonMetadata"`
 	PostRenderStrategy string            `json:"postRenderStrategy"`
 	ReleaseName        string            `json:"releaseName"`
@@ -128,19 +132,42 @@ func (s *releaseSpec) namespace(release *manifest.Document) string {
 	return release.Object.Namespace
 }
 
-// finish applies the post renderers to a rendered object, and adds the metadata that helm-controller adds.
-func (s *releaseSpec) finish(document *manifest.Document, release *lineage.Object, namespace string) (_ *manifest.Document, err error) {
-	skipsPostRenderers := s.PostRenderStrategy == "nohooks" && document.Object.Annotations["helm.sh/hook"] != ""
-	if !skipsPostRenderers {
-		if document, err = applyPostRenderers(document, s.PostRenderers, namespace); err != nil {
-			return nil, err
-		}
-		if document, err = s.CommonMetadata.AddTo(document); err != nil {
-			return nil, err
+// finish applies the post renderers to a chart's objects, and adds the metadata that helm-controller adds.
+// A post renderer adds that metadata too, so the hooks that skip post rendering do not belong to the release.
+func (s *releaseSpec) finish(documents []manifest.Document, release *lineage.Object, namespace string) ([]manifest.Document, error) {
+	counts := map[check.Key]int{}
+	for i := range documents {
+		counts[check.KeyOf(documents[i].Object)]++
+	}
+	var together, separate, untouched, finished []manifest.Document
+	for _, d := range documents {
+		sharesName := counts[check.KeyOf(d.Object)] > 1 // kustomize rejects that within one run
+		switch {
+		case isHook(&d) && s.PostRenderStrategy == "nohooks":
+			untouched = append(untouched, d)
+		case isHook(&d) && (s.PostRenderStrategy == "separate" || sharesName):
+			separate = append(separate, d)
+			counts[check.KeyOf(d.Object)]--
+		default:
+			together = append(together, d)
 		}
 	}
-	origin := flux.Metadata{Labels: map[string]string{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace}}
-	return origin.AddTo(document)
+	metadata := s.CommonMetadata
+	metadata.Labels = labels.Merge(metadata.Labels, labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace})
+	for _, batch := range [][]manifest.Document{together, separate} {
+		batch, err := applyPostRenderers(batch, s.PostRenderers, namespace)
+		if err != nil {
+			return nil, err
+		}
+		for i := range batch {
+			labelled, err := metadata.AddTo(&batch[i])
+			if err != nil {
+				return nil, batch[i].WrapError(err)
+			}
+			finished = append(finished, *labelled)
+		}
+	}
+	return append(finished, untouched...), nil
 }
 
 // chartBaseName returns the last element of a chart name, which may be a path.

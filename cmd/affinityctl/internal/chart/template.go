@@ -22,6 +22,7 @@ type Overrides struct {
 
 // Objects loads and renders a chart, and returns its objects with the positions of their templates.
 // Lookups find nothing. The values schema is ignored, because it does not change the objects.
+// If an encrypted value may change them, it returns them with an error.
 func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Document, error) {
 	o.skipSchema = true
 	c, err := Load(o)
@@ -52,7 +53,7 @@ func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Docum
 			})
 		}
 	}
-	return all, nil
+	return all, c.findUnknownValue(nil, all)
 }
 
 func (c *Chart) override(o Overrides) error {

@@ -90,7 +90,10 @@ func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (e
 			return err
 		case found:
 			sources = append(sources, valuesSource{from, text})
-		case !from.Optional && (from.Name != platformSecret || p.Values == nil):
+		case from.Name == platformSecret && p.Values != nil:
+		case from.Optional:
+			p.remarks.NoteAbsentValues(from.Kind + " " + namespace + "/" + from.Name)
+		default:
 			return &check.Omission{
 				Cause: check.MissingObject, Detail: "spec.valuesFrom refers to " + from.Kind + " " + from.Name + ", which is not available",
 				Fix: "pass it with --lookup, or its values with --platform-values",

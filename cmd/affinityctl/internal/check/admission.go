@@ -47,7 +47,7 @@ func (c *checker) evaluateResource(ctx context.Context, document *manifest.Docum
 		if err != nil {
 			return nil, false, err
 		}
-		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return evaluateRelease(ctx, r, req) })
+		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return c.evaluateRelease(ctx, r, req) })
 	default:
 		if !IsApplication(document.Object.GroupKind) {
 			return nil, false, nil
@@ -83,8 +83,11 @@ func (c *checker) releaseRequest(document *manifest.Document) (*review.ReleaseRe
 // evaluateRelease returns the verdict on a HelmRelease. In warn and audit mode the server admits a
 // release that it cannot evaluate. Here that means that something is missing from the input, which
 // must not be reported as a success, so the Unknown verdict of deny mode is returned instead.
-func evaluateRelease(ctx context.Context, reviewer *review.Reviewer, req *review.ReleaseRequest) review.Verdict {
+func (c *checker) evaluateRelease(ctx context.Context, reviewer *review.Reviewer, req *review.ReleaseRequest) review.Verdict {
 	verdict := reviewer.Release(ctx, req)
+	if !verdict.Admits() && c.isExcluded(req.Namespace) {
+		return notGoverned(&verdict)
+	}
 	if verdict.Kind != review.Warned || verdict.Facts.Err == nil {
 		return verdict
 	}

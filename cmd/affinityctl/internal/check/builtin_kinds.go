@@ -21,11 +21,9 @@ import (
 // This file identifies the kinds that belong to Kubernetes or to this project.
 
 // extraBuiltInKinds are the Kubernetes kinds that client-go has no types for, and this project's own.
-var extraBuiltInKinds = []schema.GroupKind{
-	{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"},
-	{Group: "apiregistration.k8s.io", Kind: "APIService"},
-	state.AffinityClass, state.AffinityExemption,
-}
+var extraBuiltInKinds = []schema.GroupKind{definitionKind, apiServiceKind, state.AffinityClass, state.AffinityExemption}
+
+var apiServiceKind = schema.GroupKind{Group: "apiregistration.k8s.io", Kind: "APIService"}
 
 // removedGroup still has types in client-go, but has not been served since Kubernetes 1.22.
 const removedGroup = "extensions"

@@ -27,6 +27,7 @@ import (
 type Input struct {
 	Items   []Item              // objects to evaluate, in report order
 	Context []manifest.Document // objects that inform the verdicts but are not evaluated
+	Given   []manifest.Document // the part of Context that describes the cluster as it is
 	Kinds   *Kinds
 	Class   string        // when set, it governs every Pod
 	Rules   state.Options // how namespaces and Tenants are read
@@ -87,7 +88,7 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 }
 
 // newChecker loads the documents and applies the admission mutations to the releases among them.
-func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*checker, *files.Loader, error) {
+func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*checker, *stateLoader, error) {
 	read, loader, err := in.loadState(known)
 	if err != nil {
 		return nil, nil, err
@@ -95,7 +96,9 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 	options := audit.Options{Creator: in.Creator, Now: in.Now}
 	options.Class, options.Releases, options.State, options.Deliveries = in.Class, read.Releases(), review.NotAsked{}, in.Deliveries
 	options.Inject, options.Deployers = in.Inject, state.Fixed{State: read}
-	options.Values = newValuesSources(known)
+	values, owners := valuesSources{}, newOwnerIndex(known)
+	values.add(known)
+	options.Values = values
 	isSnapshot := slices.ContainsFunc(in.Context, func(d manifest.Document) bool {
 		return d.JSON != nil && (d.Object.GroupKind == state.Node || d.Object.GroupKind == state.Pod)
 	})
@@ -103,12 +106,16 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 		loader.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
+	granted, err := grantExclusiveClass(read, in.ChartClass, known)
+	if err != nil {
+		return nil, nil, err
+	}
 	assumed, err := assumeNamespaces(read, known)
 	if err != nil {
 		return nil, nil, err
 	}
-	c := &checker{in: in, state: read, assumed: assumed, noteNamespace: audit.LackTenants(read)}
-	c.Evaluator = audit.NewEvaluator(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options)
+	c := &checker{in: in, state: read, assumed: assumed, granted: granted, values: values, owners: owners, noteNamespace: audit.LackTenants(read)}
+	c.Evaluator = audit.NewEvaluator(read, review.Files(owners), &in.Kinds.Kinds, options)
 	if in.ChartClass != "" {
 		options.Class = in.ChartClass
 		c.chartClass = audit.NewEvaluator(read, review.Files(manifest.NewIndex()), &in.Kinds.Kinds, options).WithoutTenants()
@@ -121,10 +128,10 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 
 // loadState builds a State from the classes, exemptions, Tenants, namespaces, releases, nodes
 // and RuntimeClasses among the documents.
-func (in *Input) loadState(known []manifest.Document) (*state.State, *files.Loader, error) {
+func (in *Input) loadState(known []manifest.Document) (*state.State, *stateLoader, error) {
 	in.Rules.Whole, in.Rules.Tentative = []schema.GroupKind{state.Namespace, state.Node}, true
 	read := state.New(in.Rules)
-	loader := files.NewLoader(read)
+	loader := &stateLoader{Loader: files.NewLoader(read), state: read, texts: map[Key][]byte{}}
 	loader.Strict = in.Strict
 	for i := range known {
 		document := &known[i]

@@ -32,6 +32,12 @@ const (
 	gapInjectedKinds   gap = "the Pods of NAMES were not checked, because their templates are unknown; injection will add the class to them"
 	gapSoftConstraints gap = "the preferences or the topology spread of the class do not reach NAMES; they are not enforced, and need injection or the cozy-lib helpers"
 	gapSchemas         gap = "the values schemas of the charts NAMES refer to other documents, which are not read, so the values were not validated"
+	gapExcluded        gap = "the server does not check Pods in these excluded namespaces: NAMES"
+	gapGranted         gap = "the class of --class is exclusive, and the allow-lists of these namespaces are assumed to grant it: NAMES"
+	gapKept            gap = "these objects are assumed to keep the labels and annotations that only their copies in --classes have: NAMES"
+	gapRemote          gap = "these releases were not evaluated, because spec.kubeConfig deploys them to another cluster: NAMES"
+	gapOptionalValues  gap = "these optional sources of values are not in the input, and are assumed not to exist: NAMES; if one exists, pass it with --classes"
+	gapLookups         gap = "charts look up these objects, which are not in --lookup and are assumed not to exist: NAMES"
 	gapExclusive       gap = "--class with manifests ignores allow-lists, so the nodes that NAMES reserves were not checked; name the class in an annotation instead"
 )
 
@@ -50,6 +56,12 @@ func (r *Report) addGap(kind gap, name string) {
 
 // NoteSkippedSchema records that the values schema of a chart was not applied.
 func (r *Report) NoteSkippedSchema(chart string) { r.addGap(gapSchemas, chart) }
+
+// NoteAbsentValues records that an optional source in spec.valuesFrom was not found.
+func (r *Report) NoteAbsentValues(source string) { r.addGap(gapOptionalValues, source) }
+
+// NoteAbsentLookup records that a template did not find an object in the files of --lookup.
+func (r *Report) NoteAbsentLookup(object string) { r.addGap(gapLookups, object) }
 
 // Coverage counts the objects that can cause Pods. Objects of the same kind, namespace and name count
 // once, even if several clusters have them.
@@ -213,6 +225,9 @@ func (r *Report) HasGovernedObject() bool {
 // was checked. wantsPods is true if the user asked about a class or a chart.
 func (r *Report) Finish(input string, wantsPods, strict bool) {
 	r.countCoverage()
+	for i := range r.Results {
+		r.Downloads = appendNew(r.Downloads, r.Results[i].omission.Commands...)
+	}
 	for _, kind := range slices.Sorted(maps.Keys(r.gaps)) {
 		r.Notes = append(r.Notes, strings.Replace(string(kind), "NAMES", output.Some(slices.Sorted(maps.Keys(r.gaps[kind])), maxGapNames), 1))
 	}

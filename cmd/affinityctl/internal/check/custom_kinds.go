@@ -43,7 +43,7 @@ func ReadPaths(text []byte) ([]workload.Entry, error) {
 // already has its kind or the kind creates no Pods.
 func (k *Kinds) Define(documents []manifest.Document) error {
 	for i := range documents {
-		if documents[i].Object.GroupKind != (schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}) {
+		if documents[i].Object.GroupKind != definitionKind {
 			continue
 		}
 		entry, err := workload.OfDefinition(documents[i].JSON)

@@ -74,18 +74,17 @@ var deployerFields = map[schema.GroupKind]map[string]fieldUse{
 	lineage.HelmRelease: indexFields([]fieldRow{
 		{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "status"},
 		{
-			at: "spec", applied: "kubeConfig postRenderStrategy releaseName targetNamespace values",
-			irrelevant: "dependsOn driftDetection healthCheckExprs interval maxHistory persistentClient rollback serviceAccountName " +
-				"storageNamespace suspend test timeout uninstall waitStrategy",
+			at: "spec", applied: "kubeConfig postRenderStrategy releaseName rollback targetNamespace test uninstall values",
+			irrelevant: "dependsOn driftDetection healthCheckExprs interval maxHistory persistentClient serviceAccountName " +
+				"storageNamespace suspend timeout waitStrategy",
 		},
 		{at: "spec.chart", irrelevant: "metadata", unsupported: "kind"},
 		{at: "spec.chart.spec", applied: "chart ignoreMissingValuesFiles valuesFiles version", irrelevant: "interval reconcileStrategy verify", unsupported: "valuesFile"},
 		{at: "spec.chart.spec.sourceRef spec.chartRef", applied: "kind name namespace", irrelevant: "apiVersion"},
 		{at: "spec.commonMetadata", applied: "annotations labels"},
-		{ // Hooks are evaluated even if they are disabled.
-			at: "spec.install spec.upgrade",
-			irrelevant: "crds disableHooks disableOpenAPIValidation disableTakeOwnership disableWait disableWaitForJobs remediation " +
-				"serverSideApply strategy timeout",
+		{
+			at: "spec.install spec.upgrade", applied: "disableHooks remediation",
+			irrelevant: "crds disableOpenAPIValidation disableTakeOwnership disableWait disableWaitForJobs serverSideApply strategy timeout",
 		},
 		{at: "spec.install", applied: "disableSchemaValidation", irrelevant: "createNamespace replace skipCRDs"},
 		{at: "spec.upgrade", irrelevant: "chartNameChangeStrategy cleanupOnFail disableSchemaValidation force", unsupported: "preserveValues"},
@@ -112,6 +111,46 @@ var deployerFields = map[schema.GroupKind]map[string]fieldUse{
 	}),
 }
 
+// sourceFields is the table for Flux's sources. A source makes only the objects that use it Unknown.
+var sourceFields = map[string]map[string]fieldUse{
+	"GitRepository": indexSourceFields(
+		fieldRow{at: "spec", applied: "ignore sparseCheckout url", irrelevant: "gitImplementation", unsupported: "include recurseSubmodules"},
+		fieldRow{at: "spec.ref", applied: "branch commit name semver tag"},
+	),
+	"OCIRepository": indexSourceFields(
+		fieldRow{at: "spec", applied: "ignore insecure layerSelector url"},
+		fieldRow{at: "spec.ref", applied: "digest semver tag", unsupported: "semverFilter"},
+	),
+	"Bucket":         indexSourceFields(fieldRow{at: "spec", applied: "ignore", irrelevant: "bucketName endpoint insecure region sts", unsupported: "prefix"}),
+	"HelmRepository": indexSourceFields(fieldRow{at: "spec", applied: "insecure type url", irrelevant: "passCredentials"}),
+	"HelmChart": indexSourceFields(
+		fieldRow{at: "spec", applied: "chart ignoreMissingValuesFiles sourceRef valuesFiles version", irrelevant: "reconcileStrategy", unsupported: "valuesFile"},
+	),
+	"ExternalArtifact": indexSourceFields(fieldRow{at: "spec", irrelevant: "sourceRef"}),
+	"ArtifactGenerator": indexSourceFields(
+		fieldRow{at: "spec", irrelevant: "commonMetadata"},
+		fieldRow{at: "spec.sources", applied: "alias kind name namespace"},
+		fieldRow{at: "spec.artifacts", applied: "name", irrelevant: "originRevision revision"},
+		fieldRow{at: "spec.artifacts.copy", applied: "exclude from strategy to"},
+	),
+}
+
+func indexSourceFields(rows ...fieldRow) map[string]fieldUse {
+	return indexFields(append(rows,
+		fieldRow{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "sops status"},
+		fieldRow{at: "spec", irrelevant: "accessFrom certSecretRef interval provider proxySecretRef secretRef serviceAccountName suspend timeout verify"},
+	))
+}
+
+// ValidateSource is like ValidateFields for one of Flux's sources.
+func ValidateSource(d *manifest.Document) error {
+	content, err := d.Content()
+	if err != nil {
+		return err
+	}
+	return omitFields(d.Object.Kind+" "+d.Object.Name+": ", findUnsupported(sourceFields[d.Object.Kind], "", content))
+}
+
 const patchTargetFields = "annotationSelector group kind labelSelector name namespace version"
 
 // indexFields returns the use of each field by its path.
@@ -135,12 +174,15 @@ func indexFields(rows []fieldRow) map[string]fieldUse {
 // ValidateFields returns an Omission that names the unknown and unsupported fields of an Application, a
 // HelmRelease or a Flux Kustomization, or nil if it has none.
 func ValidateFields(kind schema.GroupKind, content map[string]any) error {
-	problems := findUnsupported(deployerFields[kind], "", content)
+	return omitFields("", findUnsupported(deployerFields[kind], "", content))
+}
+
+func omitFields(prefix string, problems []string) error {
 	if len(problems) == 0 {
 		return nil
 	}
 	return &Omission{
-		Cause: UnsupportedField, Detail: strings.Join(problems, ", "),
+		Cause: UnsupportedField, Detail: prefix + strings.Join(problems, ", "),
 		Fix: "correct or remove the field; if it is needed, pass the rendered objects with -f, and leave this file out with --exclude",
 	}
 }

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
@@ -27,8 +29,11 @@ type checker struct {
 	chartClass    *audit.Evaluator // applies Input.ChartClass; nil if that is empty
 	in            *Input
 	state         *state.State
-	noteNamespace func(namespace string)        // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
-	assumed       map[string]bool               // the result of assumeNamespaces
+	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
+	assumed       map[string]bool        // the result of assumeNamespaces
+	granted       map[string]bool        // the result of grantExclusiveClass
+	values        valuesSources
+	owners        *ownerIndex
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
 }
 
@@ -61,8 +66,15 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 		c.addUnrendered(report, item, verdict)
 	case ok:
 		report.Add(item.result(nil, verdict))
-	case item.unknownKind:
+	case item.unknownKind && !c.isExcluded(object.Namespace):
 		c.addUnknownKind(ctx, report, item)
+	}
+	if object.Release != nil && object.Release.Remote {
+		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
+		report.cover(audit.ObjectOf(&item.document), releases, false)
+	}
+	if item.keepsGiven {
+		report.addGap(gapKept, object.Kind+" "+object.Name)
 	}
 	if len(item.requests) == 0 && len(object.Owners) == 0 && object.GroupKind != state.Namespace { // the others are reported with their verdict
 		for _, mistake := range review.KeyMistakes(object) {
@@ -80,31 +92,53 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 
 // verdict returns the verdict on a Pod. If its release does not give it Input.ChartClass, that class is
 // applied as Input.Class would be, with a warning that a cluster would not do so.
-func (c *checker) verdict(ctx context.Context, report *Report, request *review.Request) review.Verdict {
+func (c *checker) verdict(ctx context.Context, report *Report, item *Item, request *review.Request) review.Verdict {
 	v := c.Verdict(ctx, request)
-	if c.in.Class+c.in.ChartClass == "" && coversCluster(c.in.Rules.Scope) && c.Never(request.Namespace) { // the API server does not call the webhook
-		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, Sources: v.Facts.Sources}}
+	if c.isExcluded(request.Namespace) {
+		report.addGap(gapExcluded, request.Namespace)
+		return notGoverned(&v)
+	}
+	if c.granted[request.Namespace] {
+		report.addGap(gapGranted, request.Namespace)
+	}
+	missesRelease := v.Reason == review.NoRelease || c.chartClass != nil && v.Facts.Release == nil && !slices.Contains(v.Facts.Classes, c.in.ChartClass)
+	if item.FromRelease && missesRelease {
+		report.Warn(outsideReleaseWarning(&item.document))
 	}
 	if c.chartClass == nil || slices.Contains(v.Facts.Classes, c.in.ChartClass) {
 		return v
 	}
-	if subject := v.Facts.Subject; v.Facts.Release == nil {
-		report.Warn(OutsideReleaseWarning(subject.Kind, subject.Namespace, subject.Name))
-	}
 	return c.chartClass.Verdict(ctx, request)
 }
 
-// OutsideReleaseWarning describes an object of a chart that the class of its release does not reach.
-func OutsideReleaseWarning(kind, namespace, name string) string {
-	return kind + " " + namespace + "/" + name + " is outside the namespace of its release, so in a cluster the release's class does not apply to it; " +
+// isExcluded reports whether the API server never calls the webhook for a namespace, which need not be in
+// the input.
+func (c *checker) isExcluded(namespace string) bool {
+	return c.Never(namespace) || c.in.Rules.Scope.Excludes(namespace, nil)
+}
+
+func notGoverned(v *review.Verdict) review.Verdict {
+	return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, Sources: v.Facts.Sources}}
+}
+
+// outsideReleaseWarning describes an object of a chart that the class of its release does not reach.
+func outsideReleaseWarning(d *manifest.Document) string {
+	title := objectTitle(&Result{Object: audit.ObjectOf(d)})
+	if d.Object.Labels[lineage.LabelFluxName] == "" {
+		return title + " is a hook, so with postRenderStrategy nohooks the release's class does not apply to it; annotate the hook, or use another strategy"
+	}
+	return title + " is outside the namespace of its release, so in a cluster the release's class does not apply to it; " +
 		"set the release's namespace with -n, or annotate the object"
 }
 
 // addPod adds the verdict on one Pod or Pod template.
 func (c *checker) addPod(ctx context.Context, report *Report, item *Item, request *review.Request) {
-	verdict := c.verdict(ctx, report, request)
+	verdict := c.verdict(ctx, report, item, request)
 	c.checkOS(item, request, &verdict)
 	result := item.result(request.Template, &verdict)
+	if verdict.Admits() {
+		result = *cmp.Or(c.findDeniedTolerations(ctx, report, item, request), &result)
+	}
 	if c.in.Class+c.in.ChartClass == "" && verdict.Admits() && strings.ContainsAny(request.Namespace, "${") {
 		result = item.notChecked("metadata.namespace", &Omission{
 			Cause: MissingVariable, Detail: "metadata.namespace is a placeholder, so the rules of its namespace are unknown", Fix: VariableFix,
@@ -135,7 +169,7 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 		report.Warn(fmt.Sprintf("Namespace %s is not in the input, so it is checked as a new namespace without labels", request.Namespace))
 	}
 	_, inInput := state.Object[*corev1.Namespace](c.state, state.Namespace, types.NamespacedName{Name: request.Namespace})
-	if _, governed := c.state.Policy().Namespace(request.Namespace); inInput && !governed {
+	if _, governed := c.state.Policy().Namespace(request.Namespace); inInput && !governed && !c.isExcluded(request.Namespace) {
 		if len(verdict.Facts.Sources) > 0 {
 			report.Warn(ungovernedWarning(request.Namespace))
 		} else if verdict.Facts.Injection != nil && !c.in.Inject {
@@ -179,7 +213,13 @@ func (c *checker) isUnrendered(item *Item) bool {
 // the user asked about the Pods of a class, or for strictness.
 func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verdict) {
 	result := item.result(nil, verdict)
-	governed := result.Class != "" || c.state.Policy().Tenancy(item.document.Object.Namespace).Restricted
+	object := item.document.Object
+	target := object.Namespace
+	if object.Release != nil {
+		target = cmp.Or(object.Release.TargetNamespace, target)
+	}
+	tenancy := c.state.Policy().Tenancy(target)
+	governed := result.Class != "" || tenancy.Restricted || tenancy.Default != "" || c.state.Policy().Tenancy(object.Namespace).Restricted
 	switch {
 	case c.in.Class != "" || governed && c.in.Strict:
 		why := item.missingChart
@@ -231,8 +271,9 @@ func (r *Report) addOmissions(item *Item, omissions []Omission) {
 // to create Pods that could be denied. A Pod without constraints stands in for them.
 func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item) {
 	object := item.document.Object
-	if field := item.podField; field.certain || field.path != "" {
-		blank := c.verdict(ctx, report, &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}})
+	field, note := item.podField, gapUnknownKinds
+	if field.certain || field.path != "" {
+		blank := c.verdict(ctx, report, item, &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}})
 		injected := blank.Admits() && blank.Facts.Injection != nil
 		noClassToInject := c.in.Inject && blank.Kind == review.NotGoverned
 		if field.selectsNodes || !injected && !noClassToInject && (field.certain || blank.Wrong() || !blank.Admits()) {
@@ -241,11 +282,14 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 		}
 		report.cover(audit.ObjectOf(&item.document), workloads, false)
 		if injected {
-			report.addGap(gapInjectedKinds, object.GroupKind.String())
-			return
+			note = gapInjectedKinds
 		}
 	}
-	report.addGap(gapUnknownKinds, object.GroupKind.String())
+	if denied := c.findDeniedSetting(ctx, report, item); denied != nil {
+		report.Add(*denied)
+		return
+	}
+	report.addGap(note, object.GroupKind.String())
 }
 
 // installedReleases returns the releases that the Flux labels of the items name.

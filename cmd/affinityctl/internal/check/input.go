@@ -1,7 +1,6 @@
 package check
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,15 +8,13 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file looks up AffinityClasses and evaluates single objects in the input manifests.
+// This file looks up AffinityClasses and releases in the input manifests.
 
 // Compiled returns the named class from the input, compiled as the server would compile it.
 func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
@@ -42,35 +39,6 @@ func (in *Input) Default(namespace string) (string, error) {
 		return "", err
 	}
 	return read.Policy().Tenancy(namespace).Default, nil
-}
-
-// Admit mutates a HelmRelease in place as admission would, given the input, and returns its verdict. If
-// Tenants could not be read, their restrictions are ignored.
-func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.Verdict, error) {
-	known := append(slices.Clone(in.allDocuments()), *release)
-	c, _, err := in.newChecker(ctx, known)
-	if err != nil {
-		return review.Verdict{}, err
-	}
-	*release = known[len(known)-1]
-	req, err := c.releaseRequest(release)
-	if err != nil {
-		return review.Verdict{}, err
-	}
-	return evaluateRelease(ctx, c.Able(req.Namespace), req), nil
-}
-
-// Injects reports whether injection is on in the namespace.
-func (in *Input) Injects(namespace string) bool {
-	unlabelled, _ := in.Rules.Scope.Read(namespace, nil)
-	injects := unlabelled.Inject
-	for _, document := range in.allDocuments() {
-		if object := document.Object; object.GroupKind == state.Namespace && object.Name == namespace {
-			settings, governed := in.Rules.Scope.Read(namespace, object.Labels)
-			injects = governed && settings.Inject
-		}
-	}
-	return injects || in.Inject
 }
 
 // TakeReleases moves the HelmReleases and applications for which take is true from the items to the

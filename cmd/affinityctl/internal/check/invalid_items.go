@@ -1,15 +1,12 @@
 package check
 
 import (
-	"errors"
-	"reflect"
 	"slices"
 
 	"github.com/go-json-experiment/json"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -27,6 +24,15 @@ type Origin struct {
 	Application, Kustomization string
 	// Variables are the variables in the object for which Flux's substitution had no value.
 	Variables []string
+	// Deployers are the positions of the objects that deploy this one, the nearest first.
+	Deployers []Source
+	// FromRelease is true if the chart of a HelmRelease rendered the object.
+	FromRelease bool
+}
+
+// DeployersThrough returns the Deployers of the objects that an object of this origin deploys.
+func (o *Origin) DeployersThrough(d *manifest.Document) []Source {
+	return append([]Source{SourceOf(d)}, o.Deployers...)
 }
 
 // ItemFrom is like Item for an object of the given origin.
@@ -57,9 +63,10 @@ func invalidInput(err error) *Omission {
 	return &Omission{Cause: InvalidInput, Detail: output.Line(err.Error()), Fix: "correct the file, or leave it out with --exclude"}
 }
 
-// RejectInvalid invalidates the discovered items that the State would reject. It drops a discovered
-// policy object that repeats an earlier one, such as a class that is also in --classes.
+// RejectInvalid invalidates the discovered items that the State would reject. It first completes the items
+// that are also in Given.
 func (in *Input) RejectInvalid() error {
+	in.keepGivenMetadata()
 	if !slices.ContainsFunc(in.Items, func(item Item) bool { return item.Discovered }) {
 		return nil
 	}
@@ -73,40 +80,23 @@ func (in *Input) RejectInvalid() error {
 	if err != nil {
 		return err
 	}
-	var kept []Item
-	for _, item := range in.Items {
-		if item.Discovered && item.document.JSON != nil {
-			err := loadItem(loader, &item.document)
-			if errors.Is(err, files.ErrDuplicate) && slices.ContainsFunc(known, func(d manifest.Document) bool { return hasSameSpec(&d, &item.document) }) {
-				continue
-			}
-			if err != nil {
+	for i := range in.Items {
+		if item := &in.Items[i]; item.Discovered && item.document.JSON != nil {
+			if err := loadItem(loader, &item.document); err != nil {
 				item.invalidate(err)
 			}
-			known = append(known, item.document)
 		}
-		kept = append(kept, item)
 	}
-	in.Items = kept
 	return nil
 }
 
-func loadItem(loader *files.Loader, document *manifest.Document) error {
+func loadItem(loader *stateLoader, document *manifest.Document) error {
 	if document.Object.GroupKind == lineage.HelmRelease {
 		if err := json.Unmarshal(document.JSON, &review.HelmRelease{}); err != nil {
 			return errorAt(document, err)
 		}
 	}
 	return loader.Add(document)
-}
-
-func hasSameSpec(a, b *manifest.Document) bool {
-	if KeyOf(a.Object) != KeyOf(b.Object) || a.JSON == nil {
-		return false
-	}
-	first, errFirst := a.Content()
-	second, errSecond := b.Content()
-	return errFirst == nil && errSecond == nil && reflect.DeepEqual(first["spec"], second["spec"])
 }
 
 // Key identifies an object within a cluster.

@@ -1,7 +1,9 @@
 package check
 
 import (
+	"bytes"
 	"errors"
+	"reflect"
 	"slices"
 
 	"github.com/go-json-experiment/json"
@@ -22,9 +24,10 @@ type Item struct {
 	Origin
 	document    manifest.Document // JSON is kept only if it is needed later
 	requests    []*review.Request
-	unknownKind bool        // it is a custom resource whose Pod templates are unknown
-	podField    podField    // a field that suggests that the unknown kind creates Pods
-	workloadRef workloadRef // the object that has the Pod template, if it is another one
+	unknownKind bool         // it is a custom resource whose Pod templates are unknown
+	podField    podField     // a field that suggests that the unknown kind creates Pods
+	podSettings []podSetting // of a custom resource; see findPodSettings
+	workloadRef workloadRef  // the object that has the Pod template, if it is another one
 	findings    []files.LocatedFinding
 	osNames     map[string]string // see findOSNames
 	argo        *argoItem         // set for an Argo CD Application or ApplicationSet
@@ -33,6 +36,7 @@ type Item struct {
 	missingChart []Omission // why a release's chart is not available, if no charts were given
 	rendered     bool       // the objects that it deploys are checked too, apart from the omissions
 	derived      bool       // the object is not in a file, and gets no result
+	keepsGiven   bool       // it got labels or annotations of this project from Input.Given
 	invalid      bool       // the object could not be read; see invalidate
 }
 
@@ -42,7 +46,9 @@ type Kinds struct {
 	// KeepValues keeps all ConfigMaps, which may hold the values of a HelmRelease or the variables of a
 	// Flux Kustomization.
 	KeepValues bool
-	strict     bool
+	// APIs holds the CustomResourceDefinitions of all Items.
+	APIs   CustomAPIs
+	strict bool
 }
 
 // NewKinds returns Kinds for the built-in workloads and the custom resources in the table. If strict
@@ -54,6 +60,7 @@ func NewKinds(custom *workload.Table, strict bool) *Kinds {
 // Item reduces a document to an Item. An error gives the position of the invalid object.
 func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	document = withoutSOPSMetadata(document)
+	k.APIs.Add(document)
 	item := Item{document: *document}
 	item.Omit(checkDocumentFields(document))
 	switch kind := document.Object.GroupKind; {
@@ -107,7 +114,32 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do"
 		}
 	}
+	if item.unknownKind || len(item.requests) > 0 && !isBuiltIn(document.Object.GroupKind) {
+		item.podSettings = findPodSettings(document.JSON)
+	}
 	return item, nil
+}
+
+// SamePlacement reports whether two renderings of one object get the same verdicts.
+func (k *Kinds) SamePlacement(a, b *manifest.Document) bool {
+	if bytes.Equal(a.JSON, b.JSON) {
+		return true
+	}
+	first, errFirst := k.Item(a)
+	second, errSecond := k.Item(b)
+	if errFirst != nil || errSecond != nil || first.InstallsChart() {
+		return false
+	}
+	return reflect.DeepEqual(first.placement(), second.placement())
+}
+
+// placement returns the parts of an item that decide its verdicts.
+func (i *Item) placement() []any {
+	parts := []any{i.podField, i.podSettings, i.osNames, OwnMetadata(i.document.Object.Annotations)}
+	for _, request := range i.requests {
+		parts = append(parts, request.Pod.Spec.PodSpec(), request.Pod.Spec.Host, OwnMetadata(request.Pod.Metadata.Annotations))
+	}
+	return parts
 }
 
 const kustomizeGroup = "kustomize.config.k8s.io"

@@ -91,6 +91,32 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 	return assumed, nil
 }
 
+// grantExclusiveClass gives an allow-list with an exclusive class to each namespace of the documents that
+// the input does not govern, and returns their names. Without it, no chart could be checked in that class.
+func grantExclusiveClass(into *state.State, class string, documents []manifest.Document) (map[string]bool, error) {
+	granted := map[string]bool{}
+	if compiled, err := into.Policy().Class(class); err != nil || len(compiled.ExclusiveTaints()) == 0 {
+		return granted, nil
+	}
+	for i := range documents {
+		name := documents[i].Object.Namespace
+		if _, governed := into.Policy().Namespace(name); governed || name == "" || tenantv1.Path(name) != nil {
+			continue
+		}
+		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		if stored, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name}); known {
+			namespace = stored.DeepCopy()
+		}
+		metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Deny))
+		metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, policy.AllowedClassesAnnotation, class)
+		granted[name] = true
+		if err := into.Set(state.Namespace, namespace); err != nil {
+			return nil, err
+		}
+	}
+	return granted, nil
+}
+
 // ungovernedWarning describes a namespace in which class annotations have no effect.
 func ungovernedWarning(namespace string) string {
 	return fmt.Sprintf("annotation %s has no effect in namespace %s, which is not governed; label the Namespace %s=deny, warn or audit",

@@ -109,6 +109,8 @@ func mergeOmissions(all []Omission) (merged []Omission) {
 			merged = append(merged, o)
 		case !slices.ContainsFunc(all[:i], func(earlier Omission) bool { return earlier.Detail == o.Detail }):
 			merged[at].Detail += "; " + o.Detail
+		}
+		if at >= 0 {
 			merged[at].Commands = appendNew(slices.Clone(merged[at].Commands), o.Commands...)
 		}
 	}

@@ -22,8 +22,8 @@ const encryptedPrefix = "ENC[AES256_GCM,"
 
 var placeholder = regexp.MustCompile(`\$\{[^{}"]*\}|` + regexp.QuoteMeta(encryptedPrefix))
 
-// IsEncrypted reports whether SOPS has encrypted a value.
-func IsEncrypted(value string) bool { return strings.HasPrefix(value, encryptedPrefix) }
+// IsEncrypted reports whether SOPS has encrypted a value, or a part of it.
+func IsEncrypted(value string) bool { return strings.Contains(value, encryptedPrefix) }
 
 // VariableFix is the advice for the cause MissingVariable.
 const VariableFix = "pass the ConfigMaps and Secrets of postBuild.substituteFrom, decrypted, with --classes, or substitute the variables first"

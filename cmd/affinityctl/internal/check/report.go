@@ -2,8 +2,11 @@ package check
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -18,6 +21,8 @@ type Report struct {
 	// Warnings report likely mistakes in the input, such as misspelled fields and class annotations that
 	// have no effect.
 	Warnings []string `json:"warnings,omitempty"`
+	// Downloads are the shell commands that save the missing input of all results, in order. Finish sets them.
+	Downloads []string `json:"downloads,omitempty"`
 
 	warned  map[string]bool         // the Warnings, as a set
 	gaps    map[gap]map[string]bool // the subjects of each note; see Finish
@@ -59,6 +64,7 @@ type Result struct {
 	isPod, installsChart bool
 	details              []string // lines for the text format, which do not repeat Message
 	omission             Omission
+	deployers            []Source // see Origin.Deployers
 }
 
 // Source is the position of an object in a file or, for a chart, in its template.
@@ -87,10 +93,10 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
 		Object: audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
 		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Problem: cmp.Or(v.Problem, v.Message), Fixes: v.Fixes,
-		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: i.source(),
+		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: SourceOf(&i.document),
 		ClassSources: v.Facts.Sources, Patch: v.Facts.InjectionPatch, installsChart: i.InstallsChart(), details: detailsOf(v),
 	}
-	result.Application, result.Kustomization = i.Application, i.Kustomization
+	result.Application, result.Kustomization, result.deployers = i.Application, i.Kustomization, i.Deployers
 	if i.Application != "" && !v.Admits() {
 		result.details = append(result.details, "deployed by Application "+i.Application)
 	}
@@ -113,8 +119,30 @@ func (r *Result) PreferFix(text string) {
 	r.Message = objectTitle(r) + ": " + r.Problem + "; " + text
 }
 
-func (i *Item) source() Source {
-	return Source{File: i.document.File, Document: i.document.Index, Line: i.document.Line, End: i.document.End}
+// SourceOf returns the position of a document.
+func SourceOf(d *manifest.Document) Source {
+	return Source{File: d.File, Document: d.Index, Line: d.Line, End: d.End}
+}
+
+// PointAtDeployers moves each result in a downloaded file to the nearest object in the repository that
+// deploys it, because a pull request can annotate only its own files.
+func (r *Report) PointAtDeployers(isDownload func(file string) bool) {
+	for i := range r.Results {
+		result := &r.Results[i]
+		deployers := result.deployers
+		result.deployers = nil // Merge must not tell clusters apart by them
+		if len(deployers) == 0 || !isDownload(result.Source.File) {
+			continue
+		}
+		at := slices.IndexFunc(deployers, func(s Source) bool { return !isDownload(s.File) })
+		if at < 0 {
+			continue
+		}
+		if !result.isAdmitted() {
+			result.details = append(result.details, fmt.Sprintf("rendered from %s:%d", result.Source.File, result.Source.Line))
+		}
+		result.Source = deployers[at]
+	}
 }
 
 // Add adds results to the report.

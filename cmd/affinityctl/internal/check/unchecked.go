@@ -167,7 +167,8 @@ func (i *Item) unknownWorkload() *Omission {
 }
 
 func (i *Item) notChecked(path string, omission *Omission) Result {
-	result := omission.Result(audit.ObjectOf(&i.document), i.source())
+	result := omission.Result(audit.ObjectOf(&i.document), SourceOf(&i.document))
+	result.deployers = i.Deployers
 	result.Path, result.Application, result.Kustomization = path, i.Application, i.Kustomization
 	return result
 }

@@ -19,17 +19,15 @@ type valuesSources map[valuesSourceKey][]byte
 
 type valuesSourceKey struct{ kind, namespace, name string }
 
-// newValuesSources indexes the documents of the core API group. The first of a name is used.
-func newValuesSources(documents []manifest.Document) valuesSources {
-	sources := valuesSources{}
+// add indexes the documents of the core API group. The first of a name is used.
+func (s valuesSources) add(documents []manifest.Document) {
 	for i := range documents {
 		object := documents[i].Object
 		key := valuesSourceKey{object.Kind, object.Namespace, object.Name}
-		if _, seen := sources[key]; !seen && object.Group == "" {
-			sources[key] = documents[i].JSON
+		if _, seen := s[key]; !seen && object.Group == "" {
+			s[key] = documents[i].JSON
 		}
 	}
-	return sources
 }
 
 func (s valuesSources) Values(_ context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
@@ -44,7 +42,11 @@ func (s valuesSources) Values(_ context.Context, namespace string, from review.V
 	case bytes.Contains(object, []byte(encryptedPrefix)):
 		return nil, errEncrypted
 	}
-	return readDataKey(object, from.Kind, from.Key())
+	text, err := readDataKey(object, from.Kind, from.Key())
+	if IsEncrypted(string(text)) { // a secretGenerator has encoded an encrypted file
+		return nil, errEncrypted
+	}
+	return text, err
 }
 
 // errNotInInput is returned for a required source that is not in the input. It is assumed to exist in

@@ -27,18 +27,22 @@ type Checkout struct {
 	NamedChart map[string]string // single charts, by name
 	// Usage records the files that are used from now on. The caller may replace it.
 	Usage *Usage
+	// SavedOutput holds the files of --charts that were used in place of running a tool.
+	SavedOutput sets.Set[string]
 
 	allowed    []string // all of the above, resolved
 	builder    kustomize.Builder
 	builds     map[buildKey]*build
 	references map[string][]string // by resolved kustomization file
+	listings   map[string][]string // the sorted names in each directory
+	chartClaims
 	identity
 }
 
 // Usage holds the resolved paths of the files, charts and source directories that rendering has used.
 type Usage struct {
 	Used    sets.Set[string]
-	LeftOut sets.Set[string] // the files that an Application's include or exclude rules out
+	LeftOut sets.Set[string] // the files that the include, exclude or ignore rules of a source leave out
 }
 
 // NewUsage returns an empty Usage.
@@ -59,7 +63,7 @@ func New(dirs, charts []string) *Checkout {
 		}
 		c.allowed = append(c.allowed, kustomize.Resolve(dir))
 	}
-	c.builder.Saved = c.findSavedBuild
+	c.SavedOutput, c.listings, c.chartRepositories = sets.New[string](), map[string][]string{}, map[string]sets.Set[string]{}
 	c.readRemotes()
 	return c
 }
@@ -158,35 +162,6 @@ func (c *Checkout) confineTree(dir string, seen sets.Set[string]) error {
 		}
 		return c.confineTree(path, seen)
 	})
-}
-
-// defaultDownloads is hidden, so that a directory walk skips it.
-const defaultDownloads = ".charts"
-
-// Downloads returns the directory in which the suggested commands save their output.
-func (c *Checkout) Downloads() string {
-	if len(c.ChartDirs) > 0 {
-		return c.ChartDirs[0]
-	}
-	return defaultDownloads
-}
-
-// NeedsDownload returns an Omission whose commands save the missing input below Downloads.
-func (c *Checkout) NeedsDownload(cause check.Cause, detail string, commands ...string) *check.Omission {
-	return &check.Omission{
-		Cause: cause, Detail: detail, Fix: "run these commands, and check with --charts " + c.Downloads(),
-		Commands: append([]string{check.Command("mkdir", "-p", c.Downloads())}, commands...),
-	}
-}
-
-// findDownload returns the path of an entry of a directory of --charts, or "".
-func (c *Checkout) findDownload(name string) string {
-	for _, dir := range c.ChartDirs {
-		if path := filepath.Join(dir, name); Exists(path) {
-			return path
-		}
-	}
-	return ""
 }
 
 // IsWithin reports whether a path is in or below a directory, without following links.

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -20,6 +21,10 @@ import (
 type Repository struct {
 	URL      string // empty if it is not known
 	Revision string
+	IsRange  bool // Revision is a version range, even if it looks like a tag
+	Insecure bool // the registry uses plain HTTP
+	// OtherRevision is true if the working tree is known to stand for another revision.
+	OtherRevision bool
 }
 
 // name returns the last element of the URL. Forks and SSH URLs share it, and it holds no credentials.
@@ -27,6 +32,9 @@ func (r Repository) name() string {
 	address := strings.TrimSuffix(strings.TrimRight(strings.ToLower(r.URL), "/"), ".git")
 	return address[strings.LastIndexAny(address, "/:")+1:]
 }
+
+// IsSame reports whether two URLs name the same repository.
+func (r Repository) IsSame(other Repository) bool { return r.URL != "" && r.name() == other.name() }
 
 // identity is what is known about the names of the checked repository.
 type identity struct {
@@ -99,7 +107,7 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 	if !filepath.IsLocal(filepath.Join(".", path)) {
 		return "", outside("path " + path)
 	}
-	if clone := c.findDownload(r.cloneName()); clone != "" && r.URL != "" {
+	if clone := c.FindDownload(r.cloneName()); clone != "" && r.URL != "" {
 		if !Exists(filepath.Join(clone, path)) {
 			return "", check.Omit(check.InvalidInput, "path %s does not exist in %s", path, clone)
 		}
@@ -111,6 +119,8 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 	switch {
 	case len(c.Dirs) == 0:
 		return "", check.Omit(check.RemoteSource, "no directory was given; pass the root of the repository with -f DIR")
+	case r.OtherRevision:
+		return "", c.needsRevision(r, path)
 	case c.isForeign(r) || mayBeOtherRoot:
 		return "", c.needsClone(r, fmt.Sprintf("path %s is in the remote repository %s, which is not fetched", cmp.Or(path, "."), r.name()))
 	}
@@ -121,6 +131,9 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 				return root, nil
 			}
 		}
+	}
+	if known && r.URL != "" && !slices.Contains([]string{"", "HEAD", "main", "master"}, r.Revision) {
+		return "", c.needsRevision(r, path)
 	}
 	if known || r.URL == "" {
 		return "", check.Omit(check.RemoteSource, "path %s is not in the checked directory; correct it, or check the whole repository", path)
@@ -162,24 +175,50 @@ func (r Repository) cloneName() string {
 	return owner + url.PathEscape(r.name()) + "@" + url.PathEscape(cmp.Or(r.Revision, "HEAD"))
 }
 
+func (c *Checkout) needsRevision(r Repository, path string) error {
+	return c.needsClone(r, fmt.Sprintf("path %s is in revision %s of repository %s, which is not fetched", cmp.Or(path, "."), r.Revision, r.name()))
+}
+
+var (
+	// remoteAddress leaves out local paths and Git's remote helpers, which can run commands.
+	remoteAddress = regexp.MustCompile(`^((https?|ssh|git|oci)://[\w\[]|\w[\w.-]*@\w[\w.-]*:)`)
+	// notOneRevision matches version ranges, and other text that cannot be the name of a branch or tag.
+	notOneRevision = regexp.MustCompile(`^[-=]|[\s*^~<>|?\[\\]|\.\.|^v?\d+(\.\d+)?(\.[xX])+$`)
+	shortCommit    = regexp.MustCompile(`^[0-9a-f]{7,40}$`)
+)
+
 func (c *Checkout) needsClone(r Repository, detail string) error {
 	dir, address := filepath.Join(c.Downloads(), r.cloneName()), WithoutCredentials(r.URL)
-	var command string
+	var steps [][]string
 	switch {
+	case !remoteAddress.MatchString(address):
+		return check.Omit(check.RemoteSource, "%s; its URL is not that of a remote repository, so correct it", detail)
+	case r.IsRange || notOneRevision.MatchString(r.Revision):
+		return check.Omit(check.RemoteSource, "%s; %q does not name one revision, so save the deployed one in %s, and check with --charts %s", detail, r.Revision, dir, c.Downloads())
 	case strings.HasPrefix(r.URL, "oci://"):
 		separator := ":"
 		if strings.Contains(r.Revision, ":") { // a digest
 			separator = "@"
 		}
-		command = check.Command("mkdir", dir) + " && " + check.Command("flux", "pull", "artifact", address+separator+cmp.Or(r.Revision, "latest"), "--output", dir)
-	case IsCommit(r.Revision):
-		command = check.Command("git", "clone", "--", address, dir) + " && " + check.Command("git", "-C", dir, "checkout", r.Revision)
+		pull := []string{"flux", "pull", "artifact", address + separator + cmp.Or(r.Revision, "latest"), "--output", dir}
+		if r.Insecure {
+			pull = append(pull, "--insecure-registry")
+		}
+		steps = [][]string{{"mkdir", "-p", dir}, pull}
+	case shortCommit.MatchString(r.Revision):
+		steps = [][]string{{"git", "clone", "--no-checkout", "--", address, dir}, {"git", "-C", dir, "checkout", r.Revision}}
+	case strings.HasPrefix(r.Revision, "refs/"):
+		steps = [][]string{{"git", "init", dir}, {"git", "-C", dir, "fetch", "--depth=1", "--", address, r.Revision}, {"git", "-C", dir, "checkout", "FETCH_HEAD"}}
 	case r.Revision == "" || r.Revision == "HEAD":
-		command = check.Command("git", "clone", "--depth=1", "--", address, dir)
+		steps = [][]string{{"git", "clone", "--depth=1", "--", address, dir}}
 	default:
-		command = check.Command("git", "clone", "--depth=1", "--branch="+r.Revision, "--", address, dir)
+		steps = [][]string{{"git", "clone", "--depth=1", "--branch=" + r.Revision, "--", address, dir}}
 	}
-	return c.NeedsDownload(check.RemoteSource, detail, command)
+	var commands []string
+	for _, words := range steps {
+		commands = append(commands, check.Command(words...))
+	}
+	return c.NeedsDownload(check.RemoteSource, detail, strings.Join(commands, " && "))
 }
 
 // WithoutCredentials returns a URL that may be printed.

@@ -9,7 +9,8 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
+	"slices"
+	"strings"
 
 	fluxkustomize "github.com/fluxcd/pkg/kustomize"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -19,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // Kustomization is a Flux Kustomization. Flux's generator reads the fields that are not here.
@@ -49,33 +51,36 @@ func Read(d *manifest.Document) (*Kustomization, error) {
 	return k, nil
 }
 
-// FindDir returns the directory of spec.path.
-func (k *Kustomization) FindDir(c *checkout.Checkout, lookup Lookup) (string, error) {
+// Open finds spec.path in the artifact of the Kustomization's source.
+func (k *Kustomization) Open(c *checkout.Checkout, lookup Lookup) (*Artifact, error) {
 	source, err := ReadSource(lookup, k.Spec.SourceRef, k.document.Object.Namespace)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	root, err := source.FindRoot(c, lookup, k.Spec.Path, k.document.File)
+	artifact, err := source.Open(c, lookup, k.Spec.Path, k.document.File)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	dir := filepath.Join(root, k.Spec.Path)
-	return dir, c.Confine(dir)
+	return artifact, c.Confine(artifact.Dir)
 }
 
 // Build returns the objects that the Kustomization deploys, and the sources of its variables that are
 // not in the input. Objects without a namespace get the given one. With an error, it may return some.
 func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace string) (objects []Object, missing []string, err error) {
-	dir, err := k.FindDir(c, lookup)
+	artifact, err := k.Open(c, lookup)
 	if err != nil {
 		return nil, nil, err
 	}
-	c.UseSource(dir)
-	generated, err := k.generate(c, dir)
+	c.UseSource(artifact.Dir)
+	generated, err := k.generate(c, artifact.Dir, artifact.leaveOutIgnored())
 	if err != nil {
 		return nil, nil, err
 	}
-	documents, failed := c.Build(dir, namespace, kustomize.Options{Generated: generated})
+	documents, read, failed := c.BuildAndList(artifact.Dir, namespace, kustomize.Options{Generated: generated})
+	if at := slices.IndexFunc(read, artifact.Lacks); at >= 0 {
+		name, _ := artifact.nameOf(read[at])
+		failed = errors.Join(failed, fmt.Errorf("the build needs %s, which %s %s leaves out of its artifact", name, k.Spec.SourceRef.Kind, k.Spec.SourceRef.Name))
+	}
 	variables := k.Spec.PostBuild.load(lookup, k.document.Object.Namespace)
 	for i := range documents {
 		object := variables.substitute(&documents[i], namespace)
@@ -84,13 +89,27 @@ func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace str
 			return nil, nil, err
 		}
 		object.Document = *labelled
-		objects = append(objects, object)
+		if !isNeverApplied(object.Object) {
+			objects = append(objects, object)
+		}
 	}
-	return objects, variables.missing, failed
+	return objects, slices.Concat(variables.missing, variables.absent), errors.Join(failed, artifact.Unsupported)
+}
+
+// isNeverApplied reports whether an object tells Flux to skip it. An object that others depend on is kept,
+// because someone has usually applied it by hand.
+func isNeverApplied(object *lineage.Object) bool {
+	if kind := object.GroupKind; check.IsPolicy(kind) || check.IsFluxSource(kind) || kind == check.FluxKustomization {
+		return false
+	}
+	has := func(key, value string) bool {
+		return strings.EqualFold(object.Annotations[key], value) || strings.EqualFold(object.Labels[key], value)
+	}
+	return has("kustomize.toolkit.fluxcd.io/ssa", "Ignore") || has("kustomize.toolkit.fluxcd.io/reconcile", "disabled")
 }
 
 // generate returns the kustomization that Flux would write to the directory.
-func (k *Kustomization) generate(c *checkout.Checkout, dir string) ([]byte, error) {
+func (k *Kustomization) generate(c *checkout.Checkout, dir, ignore string) ([]byte, error) {
 	content, err := k.document.Content()
 	if err != nil {
 		return nil, err
@@ -103,8 +122,8 @@ func (k *Kustomization) generate(c *checkout.Checkout, dir string) ([]byte, erro
 	if file := kustomize.FindFile(dir); file != "" {
 		err = c.Confine(file)
 	} else {
-		// The generator lists all manifests below the directory. Any pattern turns on the default exclusions.
-		generator, err = fluxkustomize.NewGeneratorWithIgnore("", ".git/", object), c.ConfineTree(dir)
+		// The generator lists all manifests below the directory.
+		generator, err = fluxkustomize.NewGeneratorWithIgnore("", ignore, object), c.ConfineTree(dir)
 	}
 	if err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package flux
 
 import (
 	"cmp"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,16 +21,26 @@ import (
 // that of one of its artifacts.
 type Lookup func(check.Key) *manifest.Document
 
+// Index holds the objects that a Lookup finds.
+type Index map[check.Key]*manifest.Document
+
+// Add adds documents. A later one replaces an earlier one with the same key.
+func (x Index) Add(documents []manifest.Document) {
+	for i := range documents {
+		for _, key := range KeysOf(&documents[i]) {
+			x[key] = &documents[i]
+		}
+	}
+}
+
+// Find is a Lookup.
+func (x Index) Find(key check.Key) *manifest.Document { return x[key] }
+
 // LookupIn returns a Lookup that finds the last matching document.
 func LookupIn(documents []manifest.Document) Lookup {
-	return func(key check.Key) *manifest.Document {
-		for i := range slices.Backward(documents) {
-			if documents[i].Object.GroupKind == key.GroupKind && slices.Contains(KeysOf(&documents[i]), key) {
-				return &documents[i]
-			}
-		}
-		return nil
-	}
+	x := Index{}
+	x.Add(documents)
+	return x.Find
 }
 
 // KeysOf returns the keys under which a Lookup finds an object. It is empty for the kinds that are never
@@ -70,9 +79,17 @@ type ChartSpec struct {
 type Source struct {
 	Reference `json:"-"`
 	Found     bool `json:"-"`
-	Spec      struct {
+	// Unsupported names the fields that may change the artifact, but are not applied.
+	Unsupported error `json:"-"`
+	Spec        struct {
 		ChartSpec
-		URL string `json:"url"`
+		URL            string   `json:"url"`
+		Insecure       bool     `json:"insecure"`
+		Ignore         string   `json:"ignore"`
+		SparseCheckout []string `json:"sparseCheckout"`
+		LayerSelector  struct {
+			MediaType string `json:"mediaType"`
+		} `json:"layerSelector"`
 		Ref struct {
 			Branch string `json:"branch"`
 			Tag    string `json:"tag"`
@@ -92,7 +109,7 @@ func ReadSource(lookup Lookup, ref Reference, namespace string) (*Source, error)
 	if d == nil {
 		return s, nil
 	}
-	s.Found = true
+	s.Found, s.Unsupported = true, check.ValidateSource(d)
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, s); err != nil {
 		return nil, check.Omit(check.InvalidInput, "%v", d.WrapError(err))
 	}
@@ -109,27 +126,24 @@ func (s *Source) Revision() string {
 // bootstrapName is the name that Flux gives the source from which it manages a cluster.
 const bootstrapName = "flux-system"
 
-// FindRoot returns the directory that stands for the source's artifact, in which a path exists. file is
+// findRoot returns the directory that stands for the source's artifact, in which a path exists. file is
 // the file of the object that refers to the source. A source that is not in the input is taken for the
 // checked repository, because Flux's installer usually creates that one.
-func (s *Source) FindRoot(c *checkout.Checkout, lookup Lookup, path, file string) (string, error) {
+func (s *Source) findRoot(c *checkout.Checkout, lookup Lookup, path, file string) (string, error) {
 	if strings.Contains(path+s.Spec.URL+s.Revision(), "${") {
 		return "", &check.Omission{Cause: check.MissingVariable, Detail: "the path " + path + " or its source has a variable without a value", Fix: check.VariableFix}
 	}
-	if s.Kind == "ExternalArtifact" {
-		origin, err := s.generatedFrom(lookup, path)
-		if err != nil {
-			return "", err
-		}
-		s = origin
-	}
-	repository := checkout.Repository{URL: s.Spec.URL, Revision: s.Revision()}
+	repository := s.repository()
 	isBootstrap := s.Name == bootstrapName
 	if isBootstrap {
 		c.Claim(repository)
 	}
 	c.Mention(repository, ".")
 	if s.Kind == "GitRepository" {
+		bootstrap, err := ReadSource(lookup, Reference{Kind: s.Kind, Name: bootstrapName}, bootstrapName)
+		if err == nil && !isBootstrap && repository.IsSame(bootstrap.repository()) {
+			repository.OtherRevision = s.Revision() != "" && bootstrap.Revision() != "" && s.Revision() != bootstrap.Revision()
+		}
 		return c.FindRoot(repository, path)
 	}
 	if s.Found && !isBootstrap && repository.URL == "" {
@@ -142,60 +156,7 @@ func (s *Source) FindRoot(c *checkout.Checkout, lookup Lookup, path, file string
 	return c.FindRoot(repository, path, roots...)
 }
 
-var generatorKind = schema.GroupKind{Group: check.FluxGeneratorGroup, Kind: "ArtifactGenerator"}
-
-type generator struct {
-	Spec struct {
-		Sources []struct {
-			Reference
-			Alias string `json:"alias"`
-		} `json:"sources"`
-		Artifacts []struct {
-			Name string           `json:"name"`
-			Copy []map[string]any `json:"copy"`
-		} `json:"artifacts"`
-	} `json:"spec"`
-}
-
-func readGenerator(d *manifest.Document) (g generator) {
-	_ = kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &g) // an invalid generator makes no artifacts
-	return g
-}
-
-// generatedFrom returns the source whose files an ExternalArtifact has at the same paths. It returns s
-// if no ArtifactGenerator in the input makes the artifact.
-func (s *Source) generatedFrom(lookup Lookup, wanted string) (*Source, error) {
-	d := lookup(check.Key{GroupKind: generatorKind, Namespace: s.Namespace, Name: s.Name})
-	if d == nil {
-		return s, nil
-	}
-	g, aliases := readGenerator(d), map[string]bool{}
-	for _, artifact := range g.Spec.Artifacts {
-		if artifact.Name == s.Name {
-			for _, operation := range artifact.Copy {
-				aliases[copiedInPlace(operation)] = true
-			}
-		}
-	}
-	for _, origin := range g.Spec.Sources {
-		if len(aliases) == 1 && aliases["@"+origin.Alias] {
-			return ReadSource(lookup, origin.Reference, s.Namespace)
-		}
-	}
-	return nil, check.Omit(check.UnsupportedField, "ArtifactGenerator %s moves, merges or combines the files of path %s, which is not supported; "+
-		"pass the rendered objects with -f, and leave this file out with --exclude", d.Object.Name, wanted)
-}
-
-// copiedInPlace returns the alias of the source, with its @, if a copy operation keeps the paths and the
-// content of its files. Otherwise it returns "".
-func copiedInPlace(operation map[string]any) string {
-	from, _ := operation["from"].(string)
-	to, _ := operation["to"].(string)
-	alias, from, _ := strings.Cut(strings.TrimSuffix(from, "**"), "/")
-	_, to, _ = strings.Cut(to, "/")
-	overwrites := operation["strategy"] == nil || operation["strategy"] == "Overwrite"
-	if path.Clean(from) != path.Clean(to) || !overwrites {
-		return ""
-	}
-	return alias
+func (s *Source) repository() checkout.Repository {
+	revision := s.Revision()
+	return checkout.Repository{URL: s.Spec.URL, Revision: revision, IsRange: revision != "" && revision == s.Spec.Ref.SemVer, Insecure: s.Spec.Insecure}
 }

@@ -36,6 +36,7 @@ type postBuild struct {
 type variables struct {
 	values  map[string]string // an encrypted value is its placeholder
 	missing []string          // the required sources that are not in the input
+	absent  []string          // the optional ones
 	enabled bool
 }
 
@@ -52,6 +53,7 @@ func (p *postBuild) load(lookup Lookup, namespace string) *variables {
 		}
 		d := lookup(check.Key{GroupKind: schema.GroupKind{Kind: from.Kind}, Namespace: namespace, Name: from.Name})
 		if d == nil && from.Optional {
+			v.absent = append(v.absent, "optional "+from.Kind+" "+namespace+"/"+from.Name)
 			continue
 		}
 		if d == nil || json.Unmarshal(d.JSON, &object) != nil {
@@ -71,7 +73,7 @@ func (v *variables) add(values map[string]string, encoded bool) {
 		known := !check.IsEncrypted(value)
 		if known && encoded {
 			decoded, err := base64.StdEncoding.DecodeString(value)
-			value, known = string(decoded), err == nil
+			value, known = string(decoded), err == nil && !check.IsEncrypted(string(decoded))
 		}
 		if !known {
 			value = placeholderOf(name)

@@ -161,8 +161,9 @@ func (e *expander) itemsOf(x *Expansion, c *cluster, context []manifest.Document
 		item.Omit(o.err)
 		if o.followed {
 			item.MarkRendered()
+		} else {
+			e.markApplicationSet(&item, generated)
 		}
-		e.markApplicationSet(&item, generated)
 		if d.Object.GroupKind == state.Namespace {
 			namespaces[d.Object.Name] = d.Object
 		}

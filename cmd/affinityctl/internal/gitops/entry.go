@@ -35,9 +35,10 @@ type entry struct {
 	deployers []*check.Item
 }
 
-// isDeployer reports whether an object is a valid Application or Flux Kustomization.
-func isDeployer(d *manifest.Document) bool {
-	return d.JSON != nil && (d.Object.GroupKind == check.ArgoApplication || d.Object.GroupKind == check.FluxKustomization)
+// IsDeployer reports whether an object is a valid Application, ApplicationSet or Flux Kustomization.
+func IsDeployer(d *manifest.Document) bool {
+	kind := d.Object.GroupKind
+	return d.JSON != nil && (kind == check.ArgoApplication || kind == check.ArgoApplicationSet || kind == check.FluxKustomization)
 }
 
 // findEntries returns all entries, those first that are least likely to be used by another one. The
@@ -46,7 +47,7 @@ func (e *expander) findEntries() (entries []*entry) {
 	byFile := map[string]*entry{}
 	for i := range e.in.Items {
 		d := e.in.Items[i].Document()
-		if !isDeployer(d) {
+		if !IsDeployer(d) {
 			continue
 		}
 		key := e.resolve(d.File)
@@ -89,7 +90,7 @@ func (e *expander) identify(entries []*entry) {
 			if d.Object.GroupKind == check.ArgoApplication {
 				e.Identify(d)
 			} else if k, err := flux.Read(d); err == nil && filepath.Join(".", k.Spec.Path) != "." {
-				_, _ = k.FindDir(e.Checkout, e.lookups.near(n.key)) // rendering reports the error
+				_, _ = k.Open(e.Checkout, e.lookups.near(n.key)) // rendering reports the error
 			}
 		}
 	}

@@ -39,7 +39,7 @@ type Expansion struct {
 	OtherClusters   []check.Input
 	Sources         []Source
 	Warnings, Notes []string
-	// Undeployed are the files of the input that Applications only leave out.
+	// Undeployed are the files of the input that sources only leave out.
 	Undeployed []string
 
 	usage *checkout.Usage
@@ -55,7 +55,7 @@ type Source struct {
 // HasUsed reports whether a file or a chart is evaluated through something that deploys it.
 func (x *Expansion) HasUsed(path string) bool { return x.usage.Used.Has(kustomize.Resolve(path)) }
 
-// HasLeftOut reports whether the include or exclude of an Application rules a file out.
+// HasLeftOut reports whether the include, exclude or ignore rules of a source leave a file out.
 func (x *Expansion) HasLeftOut(file string) bool { return x.usage.LeftOut.Has(kustomize.Resolve(file)) }
 
 // expander holds the state of Expand.
@@ -67,7 +67,7 @@ type expander struct {
 }
 
 // maxPasses limits how often the trees are rendered. A pass is repeated if a Kustomization needed a
-// source or a ConfigMap that the same pass deployed later.
+// source or a ConfigMap that the same pass deployed later, or if a chart may now render differently.
 const maxPasses = 4
 
 // Expand renders all entries. Their objects replace the items that were read from the same files. The
@@ -91,7 +91,8 @@ func Expand(in *check.Input, o Options) (*Expansion, error) {
 			x.usage.LeftOut.Insert(t.deployed.LeftOut.UnsortedList()...)
 		}
 		clusters = mergeTrees(trees)
-		if changed := e.lookups.update(trees, clusters, x.usage.Used); !changed {
+		newObjects, newAPIs, ambiguousChart := e.lookups.update(trees, clusters, x.usage.Used), e.CustomAPIs.EndPass(), e.EndPass()
+		if !newObjects && !newAPIs && !ambiguousChart {
 			break
 		}
 	}
@@ -163,6 +164,7 @@ func (e *expander) describe(x *Expansion, trees []*tree) {
 	note("nothing in the input deploys these kustomizations, so they were built as they are", undeployed[foundKustomization])
 	note("nothing in the input deploys these charts, so they were rendered with their default values", undeployed[foundChart])
 	note("these sources of Flux variables are not in the input, and are assumed not to override other sources", sets.List(missing))
+	note("these saved builds and Applications were used instead of running kustomize or argocd", sets.List(e.SavedOutput))
 	if warning := e.Ambiguity(); warning != "" {
 		x.Warnings = append(x.Warnings, warning)
 	}
@@ -174,7 +176,7 @@ func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
 	generated := e.findGenerated(x, clusters)
 	in.Items = slices.DeleteFunc(in.Items, func(item check.Item) bool {
 		d := item.Document()
-		if isDeployer(d) || x.usage.Used.Has(e.resolve(d.File)) {
+		if IsDeployer(d) || x.usage.Used.Has(e.resolve(d.File)) {
 			return true
 		}
 		undeployed := x.usage.LeftOut.Has(e.resolve(d.File)) && !check.IsPolicy(d.Object.GroupKind) // policy objects still apply
@@ -183,9 +185,6 @@ func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
 		}
 		return undeployed
 	})
-	for i := range in.Items {
-		e.markApplicationSet(&in.Items[i], generated)
-	}
 	if err := in.RejectInvalid(); err != nil {
 		return err
 	}
@@ -229,14 +228,15 @@ func (e *expander) findGenerated(x *Expansion, clusters []*cluster) sets.Set[str
 	}
 	for i := range e.in.Items {
 		d := e.in.Items[i].Document()
-		addSet(d)
 		if d.Object.GroupKind == check.ArgoApplication && !e.in.Items[i].Discovered {
 			applications = append(applications, d)
 		}
 	}
 	for _, c := range clusters {
 		for _, o := range c.objects {
-			addSet(&o.Document)
+			if !o.followed {
+				addSet(&o.Document)
+			}
 		}
 	}
 	for i, file := range argocd.FindGenerated(all, applications) {

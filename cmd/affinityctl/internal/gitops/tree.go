@@ -96,8 +96,9 @@ func (e *expander) render(n *entry) (*tree, error) {
 		return managed, nil
 	}
 	e.Usage = t.deployed
+	origin := check.Origin{Discovered: n.kind != namedKustomization, Deployers: []check.Source{{File: n.source(nil).File, Document: 1, Line: 1}}}
 	for i := range documents {
-		e.deploy(t, &object{Document: documents[i], origin: check.Origin{Discovered: n.kind != namedKustomization}}, "", 0)
+		e.deploy(t, &object{Document: documents[i], origin: origin}, "", 0)
 	}
 	e.follow(t)
 	return t, nil
@@ -116,6 +117,7 @@ func (e *expander) buildFound(t *tree) ([]manifest.Document, error) {
 // renderSelfManaged returns the tree of the Flux Kustomization that deploys the kustomization in which
 // it is defined, or nil if there is none. Only that tree has the variables and patches of the cluster.
 func (e *expander) renderSelfManaged(n *entry, documents []manifest.Document) *tree {
+	lookup := flux.LookupIn(documents)
 	for i := range documents {
 		if documents[i].Object.GroupKind != check.FluxKustomization {
 			continue
@@ -124,8 +126,8 @@ func (e *expander) renderSelfManaged(n *entry, documents []manifest.Document) *t
 		if err != nil {
 			continue
 		}
-		dir, err := k.FindDir(e.Checkout, flux.LookupIn(documents))
-		if err != nil || !checkout.IsWithin(kustomize.Resolve(dir), n.key) {
+		artifact, err := k.Open(e.Checkout, lookup)
+		if err != nil || !checkout.IsWithin(kustomize.Resolve(artifact.Dir), n.key) {
 			continue
 		}
 		t := newTree(n)
@@ -165,9 +167,10 @@ func (e *expander) renderFoundChart(t *tree) ([]manifest.Document, error) {
 	}
 	documents, err := chart.Objects(chart.Options{
 		Dir: dir, Namespace: e.Namespace, KubeVersion: e.KubeVersion, APIVersions: e.APIVersions, FindDependency: chart.DependenciesIn(e.Checkout),
+		CustomAPIs: e.CustomAPIs,
 	}, chart.Overrides{}, e.Namespace)
 	if _, explained := errors.AsType[*check.Omission](err); explained {
-		return nil, err
+		return documents, err
 	}
 	if err != nil {
 		return nil, &check.Omission{Cause: check.RenderFailed, Detail: "with its default values: " + strings.Join(strings.Fields(err.Error()), " "), Fix: unusedChartFix}
@@ -182,15 +185,16 @@ func (e *expander) renderFoundChart(t *tree) ([]manifest.Document, error) {
 // deploy adds a rendered object, unless it deploys others and --exclude names its file.
 func (e *expander) deploy(t *tree, o *object, cluster string, depth int) {
 	kind := o.Object.GroupKind
-	if (isDeployer(&o.Document) || kind == lineage.HelmRelease || kind == check.ArgoApplicationSet) && e.Directories.Excludes(o.File) {
+	if (IsDeployer(&o.Document) || kind == lineage.HelmRelease) && e.Directories.Excludes(o.File) {
 		return
 	}
+	e.CustomAPIs.Add(&o.Document)
 	t.add(o, cluster, depth)
 }
 
 // add adds an object to a cluster, and queues a deployer unless the tree already has it.
 func (t *tree) add(o *object, destination string, depth int) {
-	if isDeployer(&o.Document) && o.err == nil {
+	if IsDeployer(&o.Document) && o.err == nil {
 		content, _ := o.Content()                // following it reports the error
 		spec, _ := json.Marshal(content["spec"]) // it was decoded from JSON
 		key := fmt.Sprint(destination, o.Object.Kind, o.Object.Name, string(spec))
@@ -226,6 +230,8 @@ func (e *expander) follow(t *tree) {
 			next.err = fmt.Errorf("deployers are nested more than %d levels deep, or there are more than %d", maxDepth, maxDeployers)
 		case next.Object.GroupKind == check.ArgoApplication:
 			e.followApplication(t, next)
+		case next.Object.GroupKind == check.ArgoApplicationSet:
+			e.followApplicationSet(t, next)
 		case len(e.Dirs)+len(e.ChartDirs) > 0:
 			e.followKustomization(t, next)
 		}
@@ -245,8 +251,17 @@ func (e *expander) followApplication(t *tree, p pending) {
 	destination := t.part(rendered.Cluster)
 	destination.applications = append(destination.applications, application{p.object, rendered.Documents})
 	for i := range rendered.Documents {
-		origin := check.Origin{Discovered: true, Application: p.Object.Name}
+		origin := check.Origin{Discovered: true, Application: p.Object.Name, Deployers: p.origin.DeployersThrough(&p.Document)}
 		e.deploy(t, &object{Document: rendered.Documents[i], origin: origin}, rendered.Cluster, p.depth+1)
+	}
+}
+
+func (e *expander) followApplicationSet(t *tree, p pending) {
+	var applications []manifest.Document
+	applications, p.followed, p.err = e.ReadGenerated(&p.Document)
+	for i := range applications {
+		origin := check.Origin{Discovered: true, Deployers: p.origin.DeployersThrough(&p.Document)}
+		e.deploy(t, &object{Document: applications[i], origin: origin}, p.cluster, p.depth+1)
 	}
 }
 
@@ -265,6 +280,7 @@ func (e *expander) followKustomization(t *tree, p pending) {
 	}
 	for _, built := range objects {
 		origin := check.Origin{Discovered: true, Kustomization: p.Object.Namespace + "/" + p.Object.Name, Variables: built.Variables}
+		origin.Deployers = p.origin.DeployersThrough(&p.Document)
 		e.deploy(t, &object{Document: built.Document, origin: origin, err: built.Err}, destination, p.depth+1)
 	}
 }

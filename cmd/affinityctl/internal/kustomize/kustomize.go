@@ -26,8 +26,7 @@ import (
 type RemoteError struct {
 	File, Reference string
 	// Dir is the kustomization whose saved output would resolve the error, or empty if there is none.
-	Dir  string
-	Helm bool // building Dir needs --enable-helm
+	Dir string
 }
 
 const helmChartsField = "helmCharts"
@@ -100,6 +99,7 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 }
 
 func run(disk *localFiles) (built resmap.ResMap, err error) {
+	defer disk.warnings.stop()
 	defer func() {
 		if cause := recover(); cause != nil { // kustomize panics on some invalid objects
 			err = fmt.Errorf("kustomize failed: %v", cause)

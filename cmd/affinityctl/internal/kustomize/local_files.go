@@ -35,6 +35,7 @@ type localFiles struct {
 	resources sets.Set[string] // the paths that the kustomizations list as resources
 	remote    []*RemoteError
 	refused   error
+	warnings  warningFilter
 }
 
 func (f *localFiles) ReadFile(path string) ([]byte, error) {
@@ -162,6 +163,7 @@ func (f *localFiles) rewrite(path string, text []byte, isRoot bool) ([]byte, err
 		return nil, &remote
 	}
 	f.noteResources(filepath.Dir(path), settings)
+	f.warnings.startIfDeprecated(settings)
 	return json.Marshal(settings)
 }
 
@@ -239,9 +241,7 @@ func removeRemote(settings map[string]any) (removed []string) {
 }
 
 func (f *localFiles) remoteErrors() (joined error) {
-	needsHelm := slices.ContainsFunc(f.remote, func(e *RemoteError) bool { return e.Reference == helmChartsField })
 	for _, remote := range f.remote {
-		remote.Helm = needsHelm
 		joined = errors.Join(joined, remote)
 	}
 	return joined

@@ -37,6 +37,14 @@ func References(file string) (listed []string, isComponent bool) {
 // remoteReference matches what kustomize downloads: a URL, or the address of a Git repository.
 var remoteReference = regexp.MustCompile(`(?i)^(git::|[a-z][a-z0-9+]*://|https?:|[a-z][a-z0-9-]*@|github\.com[/:])`)
 
+// AsLocal returns the path of a directory in a form that kustomize does not take for a Git repository.
+func AsLocal(dir string) string {
+	if remoteReference.MatchString(dir) {
+		return "./" + dir
+	}
+	return dir
+}
+
 // pathFields are the fields, in lower case, whose values kustomize and its built-in plugins load.
 var pathFields = []string{
 	"bases", "components", "configurations", "crds", "env", "envs", "files", "generators", "patches", "patchesstrategicmerge",

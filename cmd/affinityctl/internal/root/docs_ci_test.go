@@ -36,10 +36,10 @@ func ciSnippets(t *testing.T) []map[string]any {
 	return found
 }
 
-// snippetWith returns the first snippet that has the top-level field.
+// snippetWith returns the last snippet that has the top-level field.
 func snippetWith(t *testing.T, field string) map[string]any {
 	t.Helper()
-	for _, snippet := range ciSnippets(t) {
+	for _, snippet := range slices.Backward(ciSnippets(t)) {
 		if _, ok := snippet[field]; ok {
 			return snippet
 		}

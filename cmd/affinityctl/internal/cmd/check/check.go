@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
@@ -61,7 +62,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 		classes = []string{""}
 	}
 	for _, class := range classes {
-		part, err := r.checkClass(ctx, class)
+		part, err := r.checkUntilStable(ctx, class)
 		if err != nil {
 			return nil, err
 		}
@@ -71,6 +72,25 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	paths := append(slices.Concat(src.Files, o.Kustomizations), o.Chart.Dir)
 	report.Finish(paths[0], len(o.Classes) > 0 || o.Chart.Dir != "", o.Strict)
 	return report, nil
+}
+
+// maxPasses limits how often the charts of the releases are rendered.
+const maxPasses = 4
+
+// checkUntilStable repeats checkClass if a later release changes how an earlier one is rendered. It may
+// define an API, or use a chart of the same name from another repository.
+func (r *run) checkUntilStable(ctx context.Context, class string) (report *check.Report, err error) {
+	kinds := r.inputs.Kinds
+	table := kinds.Custom
+	for range maxPasses {
+		kinds.Custom = table
+		report, err = r.checkClass(ctx, class)
+		newAPIs, ambiguousChart := kinds.APIs.EndPass(), r.inputs.checkout.EndPass()
+		if !newAPIs && !ambiguousChart {
+			break
+		}
+	}
+	return report, err
 }
 
 // checkClass evaluates the input against a class or, if it is empty, against the classes that the
@@ -117,5 +137,8 @@ func (r *run) checkItems(ctx context.Context, in *check.Input, report *check.Rep
 	}
 	report.Append(manifests)
 	report.Append(releases)
+	report.PointAtDeployers(func(file string) bool {
+		return !checkout.Exists(file) || r.inputs.checkout.IsDownload(file) // a file in an archive does not exist
+	})
 	return nil
 }

@@ -54,7 +54,7 @@ For the custom resources of known operators, the fields that become the Pods' sc
 constraints are evaluated. Use --paths to add kinds. An unknown kind that appears to
 create Pods is reported as not checked, and counts as unknown.
 
-A chart is rendered as Flux would install it in the class, including hooks and
+A chart is rendered as Flux would install and upgrade it in the class, with hooks and
 subcharts. Results point to lines in the templates. A chart that knows nothing about
 classes needs --inject, or a --delivery that matches its HelmRelease. The charts of
 HelmReleases are rendered if they are in --charts or next to the parent chart.

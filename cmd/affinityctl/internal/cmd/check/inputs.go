@@ -68,6 +68,10 @@ func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, 
 	if in.lookups, err = reader.Read(o.LookupFiles); err != nil {
 		return nil, err
 	}
+	in.Given = slices.Clone(in.Context)
+	for _, d := range slices.Concat(definitions, in.Given, in.lookups) {
+		in.Kinds.APIs.Add(&d)
+	}
 	if err := in.readManifests(ctx, reader, src.Files); err != nil {
 		return nil, o.explainReadError(err)
 	}
@@ -77,7 +81,7 @@ func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, 
 // expand renders the kustomizations, charts, Applications and Flux Kustomizations of the input.
 func (in *inputs) expand(o *Options, src *source.Source) (err error) {
 	options := gitops.Options{
-		Renderer: argocd.Renderer{Checkout: in.checkout, Namespace: *src.Namespace, KubeVersion: o.Chart.KubeVersion, APIVersions: o.Chart.APIVersions},
+		Renderer: argocd.Renderer{Checkout: in.checkout, Namespace: *src.Namespace, KubeVersion: o.Chart.KubeVersion, APIVersions: o.Chart.APIVersions, CustomAPIs: &in.Kinds.APIs},
 		Given:    slices.Concat(in.Context, in.lookups), Directories: files.DirectoryOptions{Exclude: src.Exclude},
 	}
 	for _, dir := range in.kustomizations {
@@ -132,7 +136,7 @@ func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
 		}
 	}
 	for _, file := range in.Undeployed {
-		others = append(others, files.Skipped{Path: file, Reason: "files that an Application's include or exclude leaves out"})
+		others = append(others, files.Skipped{Path: file, Reason: "files that a source's include, exclude or ignore leaves out"})
 	}
 	for _, text := range in.Warnings {
 		report.Warn(text)

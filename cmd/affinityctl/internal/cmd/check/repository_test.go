@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,7 +30,7 @@ func (f repoFiles) with(more repoFiles) repoFiles {
 	return all
 }
 
-func (f repoFiles) write(t *testing.T) {
+func (f repoFiles) write(t testing.TB) {
 	t.Helper()
 	for file, text := range f {
 		err := os.MkdirAll(filepath.Dir(file), 0o700)
@@ -48,7 +49,7 @@ func (f repoFiles) write(t *testing.T) {
 }
 
 // enterRepo makes a new repository the working directory.
-func enterRepo(t *testing.T, files repoFiles) {
+func enterRepo(t testing.TB, files repoFiles) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	repoFiles{
@@ -191,12 +192,12 @@ func TestCheck_Repository(t *testing.T) {
 		}, want: "flux/other RemoteSource, own/web Allowed", message: "git clone --depth=1 --branch=v1 -- https://example.com/a/other .charts/a+other@v1",
 			advised: repoFiles{".charts/a+other@v1/apps/pod.yaml": podIn("web", "dc2")}, args: []string{"--charts", ".charts"}, wantAfter: "default/web Denied, own/web Allowed"},
 		"remote base": {files: apps("", "dc1").with(repoFiles{"apps/kustomization.yaml": "namePrefix: a-\nresources: [pod.yaml, '" + server.URL + "/b.yaml']"}),
-			want: "flux/apps ToolNotRun, shop/a-web Allowed", message: "-o .charts/kustomize+apps.yaml -- apps",
-			advised: repoFiles{".charts/kustomize+apps.yaml": podIn("a-web", "dc1") + "---\n" + podIn("a-b", "dc2")}, args: []string{"--charts", ".charts"},
+			want: "flux/apps ToolNotRun, shop/a-web Allowed", message: "-o .charts/kustomize+apps@DIGEST.yaml -- apps",
+			advised: repoFiles{".charts/kustomize+apps@DIGEST.yaml": podIn("a-web", "dc1") + "---\n" + podIn("a-b", "dc2")}, args: []string{"--charts", ".charts"},
 			wantAfter: "shop/a-b Denied, shop/a-web Allowed"},
 		"helmCharts in a base": {files: repoFiles{"base/kustomization.yaml": "helmCharts: [{name: web}]", "prod/kustomization.yaml": "namespace: shop\nresources: [../base]"},
-			want: "prod ToolNotRun", message: "--enable-helm -o .charts/kustomize+base.yaml -- base",
-			advised: repoFiles{".charts/kustomize+base.yaml": podIn("web", "dc1")}, args: []string{"--charts", ".charts"}, wantAfter: "shop/web Allowed"},
+			want: "prod ToolNotRun", message: "--enable-helm -o .charts/kustomize+base@DIGEST.yaml -- base",
+			advised: repoFiles{".charts/kustomize+base@DIGEST.yaml": podIn("web", "dc1")}, args: []string{"--charts", ".charts"}, wantAfter: "shop/web Allowed"},
 		"the output of one set does not clear another": {files: repoFiles{"a.yaml": set("a"), "b.yaml": set("b"), "web/pod.yaml": podIn("web", "dc1")},
 			want: "default/a ToolNotRun, default/b ToolNotRun, default/web Allowed", message: "argocd appset generate -o yaml -- a.yaml",
 			advised: repoFiles{".charts/appset+a.yaml": fmt.Sprintf(generated, "x") + fmt.Sprintf(generated, "z")}, args: []string{"-f", ".charts/appset+a.yaml"},
@@ -217,7 +218,9 @@ func TestCheck_Repository(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			enterRepo(t, tt.files)
 			before := listFiles(t)
-			if got, out := checkRepo(t); got != tt.want || !strings.Contains(out, tt.message) || strings.Contains(out, "hunter2") {
+			got, out := checkRepo(t)
+			withDigest := strings.NewReplacer("@DIGEST", regexp.MustCompile(`@[0-9a-f]{12}`).FindString(out)).Replace
+			if got != tt.want || !strings.Contains(out, withDigest(tt.message)) || strings.Contains(out, "hunter2") {
 				t.Fatalf("got %q, want %q and the text %q in %s", got, tt.want, tt.message, out)
 			}
 			if after := listFiles(t); !slices.Equal(before, after) {
@@ -226,7 +229,9 @@ func TestCheck_Repository(t *testing.T) {
 			if tt.advised == nil {
 				return
 			}
-			tt.advised.write(t)
+			for file, text := range tt.advised {
+				repoFiles{withDigest(file): text}.write(t)
+			}
 			if got, out := checkRepo(t, tt.args...); got != tt.wantAfter {
 				t.Errorf("after the advice: got %q, want %q in %s", got, tt.wantAfter, out)
 			}
@@ -244,7 +249,7 @@ func TestCheck_TextGroupsByCauseAndEndsWithCoverage(t *testing.T) {
   HelmRelease flux/app0 and 19 more: the chart web 1.0.0 was not found
   fix: run these commands, and check with --charts .charts
     mkdir -p .charts
-    helm pull oci://example.com/web --version 1.0.0 -d .charts
+    mkdir -p .charts/web@1e35708eb87d && helm pull oci://example.com/web --version 1.0.0 -d .charts/web@1e35708eb87d
 1 allowed, 0 denied, 0 warned, 0 not governed, 20 unknown
 evaluated: 1 workload, 0 releases; not evaluated: 0 workloads, 20 releases
 `

@@ -10,12 +10,15 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/gitops"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
 )
 
 // This file reads the paths of -f. An error in a file that the user names ends the check, and one in a
@@ -49,7 +52,37 @@ func (in *inputs) readManifests(ctx context.Context, reader files.Source, paths 
 			return err
 		}
 	}
+	in.readBootstrapFiles(reader)
 	return nil
+}
+
+// readBootstrapFiles reads the files with deployers or Flux sources that are beside a kustomization, but
+// that none lists. Someone applies such a file by hand to start the deployment.
+func (in *inputs) readBootstrapFiles(reader files.Source) {
+	listed := sets.New[string]()
+	for _, entry := range in.skipped {
+		if entry.Reason == files.SkippedKustomization {
+			listed.Insert(in.checkout.References(kustomize.Resolve(entry.Path))...)
+		}
+	}
+	in.skipped = slices.DeleteFunc(in.skipped, func(entry files.Skipped) bool {
+		if entry.Reason != files.SkippedKustomized || listed.Has(kustomize.Resolve(entry.Path)) || in.checkout.Confine(entry.Path) != nil {
+			return false
+		}
+		var items []check.Item
+		err := in.readFile(reader, entry.Path, check.Origin{Discovered: true}, &items)
+		isBootstrap := slices.ContainsFunc(items, func(item check.Item) bool {
+			return gitops.IsDeployer(item.Document()) || check.IsFluxSource(item.Document().Object.GroupKind)
+		})
+		if !isBootstrap {
+			return false
+		}
+		in.Items = append(in.Items, items...)
+		if err != nil {
+			in.badFiles = append(in.badFiles, badFile{entry.Path, err})
+		}
+		return true
+	})
 }
 
 // readFile appends the objects of a file to items, up to an error.

@@ -1,0 +1,86 @@
+package check
+
+import (
+	"encoding/json"
+	"errors"
+	"reflect"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/config/crd"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file handles the objects that are both in a repository and in an export from the cluster.
+
+// stateLoader is a files.Loader that accepts a second copy of a policy object if it has the same spec.
+type stateLoader struct {
+	*files.Loader
+	state *state.State
+	texts map[Key][]byte // of the policy objects
+}
+
+// Add stores an object in the State. Of two copies, the later one counts.
+func (l *stateLoader) Add(d *manifest.Document) error {
+	key, err := KeyOf(d.Object), l.Loader.Add(d)
+	if errors.Is(err, files.ErrDuplicate) && hasSameSpec(l.texts[key], d.JSON) {
+		return files.NewLoader(l.state).Add(d)
+	}
+	if err == nil && (IsPolicy(key.GroupKind) || key.GroupKind == lineage.HelmRelease) {
+		l.texts[key] = d.JSON
+	}
+	return err
+}
+
+// hasSameSpec reports whether the API server would store the same spec for two objects.
+func hasSameSpec(a, b []byte) bool {
+	first, second := storedSpec(a), storedSpec(b)
+	return first != nil && reflect.DeepEqual(first, second)
+}
+
+// storedSpec returns the spec of an object, with its defaults if the kind is one of this project.
+func storedSpec(text []byte) any {
+	content, err := crd.Default(text)
+	if err != nil && json.Unmarshal(text, &content) != nil {
+		return nil
+	}
+	return content["spec"]
+}
+
+// keepGivenMetadata gives each Namespace and class the labels and annotations that only its copy in Given
+// has. Applying a manifest does not remove those that an administrator has set.
+func (in *Input) keepGivenMetadata() {
+	given := map[Key]*lineage.Object{}
+	for i := range in.Given {
+		if object := in.Given[i].Object; object.GroupKind == state.Namespace || object.GroupKind == state.AffinityClass {
+			given[KeyOf(object)] = object
+		}
+	}
+	for i := range in.Items {
+		item := &in.Items[i]
+		if stored := given[KeyOf(item.document.Object)]; stored != nil && !item.invalid {
+			item.keepMetadataOf(stored)
+		}
+	}
+}
+
+func (i *Item) keepMetadataOf(stored *lineage.Object) {
+	own, merged := i.document.Object, *i.document.Object
+	merged.Labels, merged.Annotations = labels.Merge(stored.Labels, own.Labels), labels.Merge(OwnMetadata(stored.Annotations), own.Annotations)
+	text, err := audit.Patched(i.document.JSON, []review.PatchOp{
+		{Op: "add", Path: "/metadata/labels", Value: merged.Labels}, {Op: "add", Path: "/metadata/annotations", Value: merged.Annotations},
+	})
+	if err != nil {
+		i.invalidate(err)
+		return
+	}
+	if len(OwnMetadata(merged.Labels)) > len(OwnMetadata(own.Labels)) || len(merged.Annotations) > len(own.Annotations) {
+		i.keepsGiven = true
+	}
+	i.document.JSON, i.document.Object = text, &merged
+}

@@ -1,0 +1,102 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file evaluates the settings of a custom resource that can get its Pods denied even with injection:
+// class annotations and tolerations.
+
+// podSetting is a class annotation or a list of tolerations in the spec of a custom resource.
+type podSetting struct {
+	path        string
+	class       string
+	tolerations []corev1.Toleration
+}
+
+func findPodSettings(object []byte) (settings []podSetting) {
+	var fields map[string]any
+	if json.Unmarshal(object, &fields) != nil {
+		return nil
+	}
+	delete(fields, "metadata")
+	delete(fields, "status")
+	walkFields(fields, "", func(path, name string, value any) bool {
+		setting := podSetting{path: path}
+		if name == policy.ClassAnnotation {
+			setting.class, _ = value.(string)
+		} else if strings.HasSuffix(strings.ToLower(name), "tolerations") {
+			text, _ := json.Marshal(value) // it was decoded from JSON
+			if json.Unmarshal(text, &setting.tolerations) != nil {
+				return false
+			}
+		}
+		if setting.class != "" || len(setting.tolerations) > 0 {
+			settings = append(settings, setting)
+		}
+		return false
+	})
+	return settings
+}
+
+// findDeniedSetting returns an Unknown result if a Pod with one of the settings of an unknown kind would
+// be denied, or nil.
+func (c *checker) findDeniedSetting(ctx context.Context, report *Report, item *Item) *Result {
+	object, settings := item.document.Object, item.podSettings
+	if class := object.Annotations[policy.ClassAnnotation]; class != "" {
+		if _, err := c.state.Policy().Class(class); err != nil {
+			settings = append([]podSetting{{path: "metadata.annotations", class: class}}, settings...)
+		}
+	}
+	for _, setting := range settings {
+		request := &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}}
+		request.Pod.Spec.Tolerations = setting.tolerations
+		if setting.class != "" {
+			request.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: setting.class}
+		}
+		if verdict := c.verdict(ctx, report, item, request); !verdict.Admits() {
+			return setting.denied(item, &verdict)
+		}
+	}
+	return nil
+}
+
+// findDeniedTolerations is like findDeniedSetting for one admitted role of a known operator, whose request
+// has no tolerations.
+func (c *checker) findDeniedTolerations(ctx context.Context, report *Report, item *Item, role *review.Request) *Result {
+	for _, setting := range item.podSettings {
+		if len(setting.tolerations) == 0 || !item.isInRole(setting.path, role) {
+			continue
+		}
+		request := *role
+		request.Pod.Spec.Tolerations = setting.tolerations
+		if verdict := c.verdict(ctx, report, item, &request); !verdict.Admits() {
+			return setting.denied(item, &verdict)
+		}
+	}
+	return nil
+}
+
+// isInRole reports whether a role is the innermost one that contains a field.
+func (i *Item) isInRole(field string, role *review.Request) bool {
+	contains := func(r *review.Request) bool { return strings.HasPrefix(field, r.Template.Path+".") }
+	return contains(role) && !slices.ContainsFunc(i.requests, func(other *review.Request) bool {
+		return contains(other) && len(other.Template.Path) > len(role.Template.Path)
+	})
+}
+
+func (s *podSetting) denied(item *Item, verdict *review.Verdict) *Result {
+	return new(item.notChecked(s.path, &Omission{
+		Cause: UnknownKind, Detail: "a Pod that gets " + s.path + " would be denied: " + cmp.Or(verdict.Problem, verdict.Message),
+		Fix: "correct the field, or describe the kind's Pods in a --paths file",
+	}))
+}
