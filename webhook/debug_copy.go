@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-const debugCopyHint = "; with kubectl debug --copy-to, add --keep-annotations instead, so that the copy keeps its class"
+const debugCopyHint = "; if you make a debug copy with --copy-to, add --keep-annotations instead, so that the copy keeps its class"
 
 type podDecider = func(context.Context, *request[review.Pod]) (review.Verdict, error)
 
