@@ -96,8 +96,8 @@ func TestViews_InstalledServer(t *testing.T) {
 
 		kubectl(t, p.ControlPlane.Kubeconfig(), "patch", "deployment", "crawler", "-n", "analytics", "--type=json", "-p", `[{"op":"remove","path":"/spec/template/spec/nodeSelector"}]`)
 		harness.Holds(t, "the overview drops the fixed Deployment", func() bool {
-			text := pageText(t, tab)
-			return strings.Contains(text, "· live") && !strings.Contains(text, "analytics/crawler")
+			text, err := chromedp.Run(tab, chromedp.Evaluate[string]("document.body.innerText")) // fails while the page reloads itself
+			return err == nil && strings.Contains(strings.Join(strings.Fields(text), " "), "· live") && !strings.Contains(text, "analytics/crawler")
 		})
 
 		do(t, tab, chromedp.Navigate(base+"/nodes"))
