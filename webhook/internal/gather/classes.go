@@ -244,7 +244,7 @@ func withClassesAtMutation(d *Description, fallback string) map[string][]string 
 	}
 	var before []string
 	for name, origin := range d.Record.Sources {
-		if origin != FromRelease && policy.MalformedName(name) == "" && len(before) < maxRecordedClasses {
+		if origin != FromRelease && policy.MalformedName(name) == "" {
 			before = append(before, name)
 		}
 	}
@@ -252,6 +252,7 @@ func withClassesAtMutation(d *Description, fallback string) map[string][]string 
 	switch {
 	case len(before) > 0:
 		slices.Sort(before)
+		before = before[:min(len(before), maxRecordedClasses)]
 	case fallback == "" || hasReleaseClass:
 		before = []string{policy.NoneBefore}
 	default:
