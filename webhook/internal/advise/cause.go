@@ -159,8 +159,8 @@ func (a *adviser) isPinned() bool {
 	return a.written.Spec.NodeName != a.unpinned.Spec.NodeName || !decoded.SameTerms(decoded.Required(&a.written), decoded.Required(&a.unpinned))
 }
 
-func (a *adviser) planEdit(classes []*affinityclass.Class, injected bool) *podEdit {
-	e := planEdit(a.unpinned, classes, a.Reserved, injected)
+func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
+	e := planEdit(a.unpinned, classes, a.Reserved, assumeInjection)
 	e.before = a.written
 	return e
 }
@@ -204,7 +204,7 @@ func (a *adviser) explainContradiction() (string, []fix.Fix) {
 func (a *adviser) explainIntrusion(intrusion affinityclass.Violation) (string, []fix.Fix) {
 	grant := classref.Grant(a.Namespace, intrusion.Class, a.Policy)
 	nodes := reservedNodes(intrusion.Class)
-	e := a.planEdit(a.Compiled, a.injectsClasses())
+	e := a.planEdit(a.Compiled, a.getsClassesByInjection())
 	runtimeClass := a.runtimeClassBehind(e)
 	switch {
 	case a.admittedByKueue():
@@ -234,50 +234,66 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 	class := a.Compiled[max(0, slices.IndexFunc(a.Compiled, func(c *affinityclass.Class) bool {
 		return avoidsAny(a.unpinned.Spec.Constraints, []*affinityclass.Class{c})
 	}))]
-	byHand, injected := a.planEdit(a.Compiled, false), a.planEdit(a.Compiled, true)
 	selector := "the class's selector"
 	if len(a.Compiled) > 1 || a.isPinned() {
 		selector = describeClasses(a.Compiled)
 	}
-	if byHand.err != nil {
-		return byHand.err.Error(), a.editFixes(byHand, selector)
+	// fullEdit satisfies the classes without injection, and remainingEdit is what injection would leave to the author.
+	fullEdit, remainingEdit := a.planEdit(a.Compiled, false), a.planEdit(a.Compiled, true)
+	fixes := a.editFixes(fullEdit, selector)
+	if fullEdit.err != nil {
+		return fullEdit.err.Error(), fixes
 	}
-	injects := a.injectsClasses()
-	fixes, needsEdit := a.editFixes(byHand, selector), len(injected.fields()) > 0
-	if injects && needsEdit {
-		fixes = a.editFixes(injected, selector)
+	injectionSuffices := len(remainingEdit.fields()) == 0
+	needsBoth := !injectionSuffices && a.getsClassesByInjection()
+	if needsBoth {
+		fixes = a.editFixes(remainingEdit, selector)
 	}
-	if byHand.conflict() != "" {
-		return a.explainConflict(byHand, fmt.Sprintf("%s (%s)", a.className(class.Name()), message.Quoted(class.String())), fixes)
+	if fullEdit.conflict() != "" {
+		return a.explainConflict(fullEdit, fmt.Sprintf("%s (%s)", a.className(class.Name()), message.Quoted(class.String())), fixes)
 	}
-
-	problem := a.describeMissing()
 	intrusions := decide.ReachedReservations(a.Description, a.written.Spec.Tolerations)
+	neverInjected := a.isPerNode() && !a.isDaemonSet()
 	switch {
-	case needsEdit && injects && len(intrusions) > 0: // injection adds the constraints that it lacks
+	case needsBoth && len(intrusions) > 0: // injection adds the constraints that it lacks
 		return "it tolerates the taint of " + reservedNodes(intrusions[0].Class), fixes
-	case needsEdit, a.isPerNode() && !a.isDaemonSet():
-		return problem, fixes
-	case injects && a.isDaemonSet() && a.keepsOtherClass(class):
+	case !injectionSuffices || neverInjected:
+		return a.describeMissing(), fixes
+	case a.Injects:
+		return a.explainMissedInjection(class, fixes)
+	}
+	return a.describeMissing(), a.withAutomaticFix(fixes)
+}
+
+// explainMissedInjection explains why a Pod lacks a class although injection is on in its namespace. edits add
+// the class by hand.
+func (a *adviser) explainMissedInjection(class *affinityclass.Class, edits []fix.Fix) (string, []fix.Fix) {
+	templateGetsClass := a.isDaemonSet() && a.getsClassesByInjection()
+	switch {
+	case templateGetsClass && a.keepsOtherClass(class):
 		restart := a.recreate()
 		restart.Text, restart.Command = "remove any constraint that conflicts with the class from its manifest, and then "+restart.Text, ""
 		return fmt.Sprintf("it keeps the constraints of an earlier class, because %s was not injected", a.className(class.Name())), []fix.Fix{restart}
-	case a.Injects && a.Kind == gather.GateRemoval, injects && a.isDaemonSet():
+	case templateGetsClass, a.Kind == gather.GateRemoval:
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
-	case a.Injects && a.isDaemonSet():
-		return problem, append([]fix.Fix{a.workload.NameClass(class.Name(), false, false)}, fixes...)
-	case a.Injects:
-		return problem + ", because injection failed or another webhook undid it", append(verdict.Retry(), fixes...)
-	case a.isDaemonSet() || a.Kind == gather.GateRemoval || a.Settings.Class != "":
-		return problem, fixes
+	case a.isDaemonSet(): // it gets only a class that it names
+		return a.describeMissing(), append([]fix.Fix{a.workload.NameClass(class.Name(), false, false)}, edits...)
+	}
+	return a.describeMissing() + ", because injection failed or another webhook undid it", append(verdict.Retry(), edits...)
+}
+
+// withAutomaticFix adds delivery or injection to the edits of a Pod in a namespace where injection is off.
+func (a *adviser) withAutomaticFix(edits []fix.Fix) []fix.Fix {
+	if a.isDaemonSet() || a.Kind == gather.GateRemoval || a.Settings.Class != "" {
+		return edits
 	}
 	if deliver, ok := a.deliverToPods(); ok {
-		return problem, append([]fix.Fix{deliver}, fixes...)
+		return append([]fix.Fix{deliver}, edits...)
 	}
 	if a.Tenancy.Tenant { // a tenant cannot label its namespace, and the Tenant's default would move other Pods
-		return problem, append(fixes, a.enableInjection())
+		return append(edits, a.enableInjection())
 	}
-	return problem, append([]fix.Fix{a.enableInjection()}, fixes...)
+	return append([]fix.Fix{a.enableInjection()}, edits...)
 }
 
 // describeMissing names the constraints that the Pod lacks for the first class that it violates.
@@ -349,17 +365,17 @@ func describeClasses(classes []*affinityclass.Class) string {
 	return strings.Join(texts, ", ")
 }
 
-// injectsClasses reports whether injection gives the workload its classes. A DaemonSet must name one, and
+// getsClassesByInjection reports whether injection gives the workload its classes. A DaemonSet must name one, and
 // the templates of other per-node controllers get none.
-func (a *adviser) injectsClasses() bool {
+func (a *adviser) getsClassesByInjection() bool {
 	if a.isDaemonSet() {
 		return a.Injects && a.namesOwnClass()
 	}
 	return a.Injects && !a.isPerNode()
 }
 
-// injectsNamedClass reports whether injection would apply a class that the workload starts to name.
-func (a *adviser) injectsNamedClass() bool {
+// wouldGetNamedClass reports whether injection would apply a class that the workload starts to name.
+func (a *adviser) wouldGetNamedClass() bool {
 	neverInjected := a.Kind == gather.GateRemoval || a.isPerNode() && !a.isDaemonSet()
 	return a.Injects && !neverInjected
 }

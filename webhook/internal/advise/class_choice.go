@@ -90,7 +90,7 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 	for _, class := range classes {
 		names, selectors = append(names, class.Name()), append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
 	}
-	if old == "" && !a.injectsNamedClass() && !a.isOfApplication() { // nothing would apply a class that it names
+	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() { // nothing would apply a class that it names
 		field := a.workload.Path(affinityclass.NodeSelectorField)
 		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field,
 			Text: "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)}, nil)

@@ -151,7 +151,7 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	if a.isLarge() {
 		return []fix.Fix{name}
 	}
-	injects := a.injectsNamedClass()
+	injects := a.wouldGetNamedClass()
 	e := a.planEdit([]*affinityclass.Class{class}, injects)
 	if len(e.fields()) == 0 {
 		return []fix.Fix{name}
