@@ -17,7 +17,7 @@ const (
 )
 
 // Mistake is a setting that has no effect, or a wider one than intended. It causes a warning and
-// never a denial.
+// never a denial. Its fields include Reason, Field, Problem and Fix.
 type Mistake = verdict.Mistake
 
 // KeyMistakes returns the labels and annotations under affinity.cozystack.io/ that have no effect on

@@ -91,13 +91,18 @@ func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 }
 
 // Template locates a Pod template: the object that holds it, and its path in that object.
+// Those are its fields Owner and Path. Use NewTemplate to build the Request for a workload.
 type Template = decoded.Template
 
 // Creator is the authenticated user who sent the request. For an update, that is not the Pod's
-// creator.
+// creator. Set its fields Username and Groups.
 type Creator = decoded.Creator
 
-// Pod holds the Pod fields that are evaluated. It decodes from the JSON of a Pod.
+// Pod holds the Pod fields that are evaluated. It decodes from the JSON of a Pod into its
+// fields Metadata and Spec:
+//
+//	request := &review.Request{Namespace: "shop"}
+//	err := json.Unmarshal(podJSON, &request.Pod)
 type Pod = decoded.Pod
 
 // Metadata holds the metadata fields that are evaluated.

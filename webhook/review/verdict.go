@@ -98,19 +98,49 @@ const (
 	CauseOfLineage = verdict.CauseOfLineage
 )
 
-// Verdict is the result of a review.
+// Verdict is the result of a review. Its main fields are:
+//
+//	Kind       Kind     // Allowed, Warned, Denied, NotGoverned or Unknown
+//	Reason     Reason
+//	Code       int32    // the HTTP status code of a denial
+//	Problem    string   // the cause; empty if there is no problem
+//	Fixes      []Fix    // the best one first
+//	Message    string   // the object, Problem and the first of Fixes
+//	Warnings   []string // for the user who sent the request
+//	Violations []affinityclass.Violation
+//	Facts      Facts
+//
+// Its method Admits reports whether the request is admitted, and Wrong whether it has a problem, even a
+// tolerated one:
+//
+//	v := reviewer.Pod(ctx, request)
+//	if !v.Admits() {
+//		return fmt.Errorf("%s: %s", v.Reason, v.Message)
+//	}
+//	if v.Wrong() {
+//		fmt.Println("admitted, although", v.Problem)
+//	}
 type Verdict = verdict.Verdict
 
 // Fix is one change that resolves a problem: its kind, who can make it, and a command or a field.
 type Fix = fix.Fix
 
-// Facts holds what a verdict is based on, for logs, metrics, audit annotations and Events.
+// Facts holds what a verdict is based on, for logs, metrics, audit annotations and Events. Its main fields are:
+//
+//	Subject   Subject
+//	Classes   []string                 // the method Class joins them with commas
+//	Release   *lineage.Object          // nil if the Pod has none
+//	Top       *Owner                   // the top-level owner, if the verdict has a Message
+//	Exempt    string                   // the exemption that admitted the Pod
+//	Injection *affinityclass.Injection // what would be injected, or nil
+//	Err       error                    // a read that failed; do not show it to a tenant
 type Facts = verdict.Facts
 
-// Owner is an object that was reached through an owner reference.
+// Owner is an object that was reached through an owner reference. Its fields are APIVersion and Object,
+// a *lineage.Object.
 type Owner = verdict.Owner
 
-// Subject identifies the reviewed object.
+// Subject identifies the reviewed object by its fields Kind, Namespace and Name.
 type Subject = verdict.Subject
 
 // Weighted describes a deprecated binary-affinity value with weights that was accepted.
