@@ -112,6 +112,71 @@ linters:
           deny:
             - {pkg: fmt, desc: return a typed value and write the text in advise}
             - {pkg: github.com/cozystack/affinityclass/webhook/internal/message, desc: return a typed value and write the text in advise}
+        # The stages of a scan are inventory, admit (with evaluate), restart, diagnose and advise. The same order applies.
+        scan-order-inventory:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/**"
+            - "!${base-path}/webhook/audit/internal/{inventory,evaluate,admit,restart,diagnose,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/inventory, desc: only later stages and webhook/audit use a stage}
+        scan-order-evaluate:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/**"
+            - "!${base-path}/webhook/audit/internal/{evaluate,admit,restart,diagnose,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/evaluate, desc: only later stages and webhook/audit use a stage}
+        scan-order-admit:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/**"
+            - "!${base-path}/webhook/audit/internal/{admit,restart,diagnose,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/admit, desc: only later stages and webhook/audit use a stage}
+        scan-order-restart:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/**"
+            - "!${base-path}/webhook/audit/internal/{restart,diagnose,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/restart, desc: only later stages and webhook/audit use a stage}
+        scan-order-diagnose:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/**"
+            - "!${base-path}/webhook/audit/internal/{diagnose,advise}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/diagnose, desc: only later stages and webhook/audit use a stage}
+        scan-order-advise:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/advise, desc: only later stages and webhook/audit use a stage}
+        scan-reads:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair}/**"
+            - "!$test"
+          deny:
+            - {pkg: context, desc: this stage does not read; add a method to its Lookups or Trials}
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/evaluate, desc: this stage does not read; add a method to its Lookups or Trials}
+            - {pkg: github.com/cozystack/affinityclass/affinityclass/state/feed, desc: this stage does not read; add a method to its Lookups or Trials}
+        scan-text:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/diagnose/**"
+            - "!$test"
+          deny:
+            - {pkg: fmt, desc: add a field to the Fact and write the text in advise}
+            - {pkg: github.com/cozystack/affinityclass/webhook/fix, desc: add a field to the Fact and write the text in advise}
         # Pure packages return the same result for the same input, so the server and
         # affinityctl agree. Keep this list in step with the forbidigo exclusions below.
         pure:
@@ -120,6 +185,8 @@ linters:
             - "${base-path}/affinityclass/**"
             - "${base-path}/config/crd/**"
             - "${base-path}/lineage/**"
+            - "${base-path}/internal/**"
+            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair}/**"
             - "${base-path}/webhook/fix/**"
             - "${base-path}/webhook/internal/**"
             - "${base-path}/webhook/review/**"
@@ -203,7 +270,7 @@ linters:
       - std-error-handling
     rules:
       # forbidigo applies to the pure packages only.
-      - path-except: ^(affinityclass|config/crd|lineage|webhook/(fix|internal|review))/
+      - path-except: ^(affinityclass|config/crd|internal|lineage|webhook/(audit/internal/(restart|diagnose|advise|repair)|fix|internal|review))/
         linters:
           - forbidigo
       - path: ^(affinityclass/(reconcile|state/feed|state/files)|lineage/cluster|webhook/internal/inflight)/

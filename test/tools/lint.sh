@@ -6,6 +6,7 @@ set -euo pipefail
 
 module=github.com/cozystack/affinityclass
 internal=$module/webhook/internal
+scan=webhook/audit/internal
 
 # Each line is a file, the package that it imports, and the rule that must reject the
 # import ("-" if the import is allowed).
@@ -30,6 +31,16 @@ webhook/internal/inject/b/a.go        $internal/decide        -
 webhook/internal/advise/a/a.go        $internal/inject        -
 webhook/internal/advise/b/a.go        context                 stage-reads
 webhook/internal/decide/d/a.go        fmt                     stage-text
+$scan/owners/a/a.go                   $module/$scan/inventory scan-order-inventory
+$scan/inventory/a/a.go                $module/$scan/evaluate  scan-order-evaluate
+$scan/evaluate/a/a.go                 $module/$scan/admit     scan-order-admit
+$scan/admit/a/a.go                    $module/$scan/restart   scan-order-restart
+$scan/restart/a/a.go                  $module/$scan/diagnose  scan-order-diagnose
+$scan/diagnose/a/a.go                 $module/$scan/advise    scan-order-advise
+$scan/advise/a/a.go                   $module/$scan/diagnose  -
+$scan/restart/b/a.go                  context                 scan-reads
+$scan/diagnose/b/a.go                 fmt                     scan-text
+$scan/advise/b/a.go                   os                      pure
 affinityclass/state/feed/a.go         log                     -
 cmd/affinityctl/internal/cmd/a/run.go github.com/spf13/cobra  cobra
 cmd/affinityctl/internal/cmd/b/cmd.go github.com/spf13/cobra  -
@@ -51,7 +62,7 @@ check_rules() (
 	mkdir "$scratch/affinityclass" && cd "$scratch/affinityclass"
 	cp "$root/.golangci.yml" .
 	printf 'module %s\ngo 1.26.0\nrequire github.com/spf13/cobra v1.0.0\nreplace github.com/spf13/cobra => ./cobra\n' $module >go.mod
-	for dir in affinityclass webhook cmd test cobra webhook/internal/{gather,decide,inject,advise}; do write_package $dir/p.go ''; done
+	for dir in affinityclass webhook cmd test cobra webhook/internal/{gather,decide,inject,advise} $scan/{inventory,evaluate,admit,restart,diagnose,advise}; do write_package $dir/p.go ''; done
 	echo 'module github.com/spf13/cobra' >cobra/go.mod
 
 	want=$'lineage/clock/a.go forbidigo\nwebhook/internal/clock/a.go forbidigo'

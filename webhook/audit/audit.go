@@ -12,6 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -21,25 +25,20 @@ import (
 type Audit struct {
 	// Adopting and RequireClassNodes set the fields of the Scanner.
 	Adopting, RequireClassNodes bool
+	// Inject, if set, assumes that injection is on or off in the audited namespaces. It changes their labels in the State.
+	Inject *bool
 
 	evaluator *Evaluator
 	state     *state.State
 	summary   Summary
-	groups    map[groupKey]*Release
+	groups    map[diagnose.Group]*Release
 	notes     []string
 	exempt    map[string]int // number of admitted Pods per exemption
 }
 
-// groupKey identifies an entry of a Report.
-type groupKey struct{ namespace, release, class, source string }
-
-func groupOf(namespace string, v *review.Verdict) groupKey {
-	return groupKey{namespace, ReleaseOf(v), v.Facts.Class(), SourceOf(v)}
-}
-
 // New returns an Audit. The State must keep complete Node objects.
 func New(evaluator *Evaluator, s *state.State) *Audit {
-	return &Audit{evaluator: evaluator, state: s, groups: map[groupKey]*Release{}, exempt: map[string]int{}}
+	return &Audit{evaluator: evaluator, state: s, groups: map[diagnose.Group]*Release{}, exempt: map[string]int{}}
 }
 
 // Note adds a note to the report.
@@ -71,58 +70,65 @@ func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) 
 	if err != nil {
 		return nil, err
 	}
-	return a.reportOn(found, scanner.Releases(), namespace), nil
+	return a.reportOn(found, found.advice.Findings, scanner.Releases(), namespace), nil
 }
 
 // scan scans the objects and releases of the namespaces. A single "" selects all namespaces.
-func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string) (*Scan, error) {
+func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string) (*stages, error) {
 	scanner.Adopting, scanner.RequireClassNodes = a.Adopting, a.RequireClassNodes
 	scanner.listed = nil
 	for _, namespace := range namespaces {
 		scanner.ListedIn(namespace)
 	}
 	scanner.only = slices.Sorted(slices.Values(scanner.listed))
-	return scanner.Scan(ctx, a.evaluator)
+	scenario := scanner.scenario(a.evaluator)
+	if a.Inject != nil {
+		if err := scenario.AssumeInjection(a.state, *a.Inject); err != nil {
+			return nil, err
+		}
+	}
+	return scanner.run(ctx, a.evaluator, scanner.inventory, scenario)
 }
 
 // reportOn turns the scan of a namespace, or of all namespaces, into a Report.
-func (a *Audit) reportOn(found *Scan, releases []*lineage.Object, namespace string) *Report {
-	refused, outdated := map[*WorkloadRecord]bool{}, 0 // workloads that have a Pod that is not admitted
-	for _, st := range found.Standings {
-		if st.isPod() {
-			v := a.addPod(st)
-			refused[st.Workload] = refused[st.Workload] || !v.Admits()
-			if v.Admits() && st.evaluation.verdict.Kind == review.Denied && st.Outdated {
-				outdated++
-			}
+func (a *Audit) reportOn(found *stages, findings []*advise.Finding, releases []*lineage.Object, namespace string) *Report {
+	isReported := func(name string) bool { return namespace == "" || name == namespace }
+	hasDeniedPod, outdated := map[*admit.Workload]bool{}, 0
+	for _, it := range found.admitted.Items {
+		if !it.IsPod() || !isReported(it.Object.Namespace) {
+			continue
+		}
+		if v := a.addPod(found, it); !v.Admits() {
+			hasDeniedPod[it.Workload] = true
+		} else if it.Review.Verdict.Kind == review.Denied && it.Outdated {
+			outdated++
 		}
 	}
-	for at := range found.all {
-		st := &found.all[at]
-		isReported := namespace == "" || st.Object.Namespace == namespace
-		if isReported && !st.isPod() && a.needsEntry(st, refused[st.Workload]) {
-			a.addWorkload(st)
+	for _, it := range found.admitted.Items {
+		if !it.IsPod() && isReported(it.Object.Namespace) && a.needsEntry(found, it, hasDeniedPod[it.Workload]) {
+			a.addWorkload(found, it)
 		}
 	}
-	for _, u := range found.unread {
-		a.NoteUnread(u.namespace, u.err.Error())
+	for _, u := range found.unread() {
+		if u.Namespace == "" || isReported(u.Namespace) {
+			a.NoteUnread(u.Namespace, u.Err.Error())
+		}
 	}
-	a.addReleases(releases, namespace)
+	a.addReleases(found.admitted.Cluster, releases, namespace)
 	if outdated > 0 {
 		a.Note(fmt.Sprintf("%d Pods were created from an older template; their replacements will satisfy their class", outdated))
 	}
-	return a.buildReport(found, namespace)
+	return a.buildReport(findings, namespace)
 }
 
 // addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns its verdict.
-func (a *Audit) addPod(st *Standing) *review.Verdict {
-	request, v := st.Review()
-	outside := st.Outside
+func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
+	v, outside := it.Review.Verdict, it.Outside
 	switch {
-	case a.evaluator.Never(st.Object.Namespace):
+	case a.evaluator.Never(it.Object.Namespace):
 		v, outside = &review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}, false
-	case st.Outdated && st.Verdict == review.Allowed && v.Kind == review.Denied:
-		v = &review.Verdict{Kind: st.Verdict, Reason: st.Reason, Facts: v.Facts}
+	case it.Outdated && it.Kind == review.Allowed && v.Kind == review.Denied:
+		v = &review.Verdict{Kind: it.Kind, Reason: it.Reason, Facts: v.Facts}
 	}
 	a.summary.Pods++
 	a.summary.Count(v.Kind)
@@ -132,12 +138,17 @@ func (a *Audit) addPod(st *Standing) *review.Verdict {
 	if v.Reason == review.Exempt {
 		a.exempt[v.Facts.Exempt]++
 	}
-	group := a.groupFor(groupOf(st.Object.Namespace, v))
-	if group.Pods++; hasProblem(v) || outside {
+	group := a.groupFor(diagnose.GroupOf(it.Object.Namespace, v))
+	group.Pods++
+	if hasProblem(v) || outside {
+		controllerKind := ""
+		if kind := podrequest.ControllerKind(it.Request); kind != nil {
+			controllerKind = kind.String()
+		}
 		group.Findings = append(group.Findings, Finding{
-			Pod: st.Object.Name, Controller: formatKind(podrequest.ControllerKind(request)), Node: st.Node, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
-			Outside: outside, Message: v.Message, Violations: ViolationsOf(nil, v), Outdated: st.Outdated, Stranded: st.Stranded,
-			Workload: st.Workload.Object, Advice: a.adviceOn(st, v),
+			Pod: it.Object.Name, Controller: controllerKind, Node: it.Node, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
+			Outside: outside, Message: v.Message, Violations: ViolationsOf(nil, v), Outdated: it.Outdated, Stranded: found.diagnosis.IsStranded(it),
+			Workload: it.Workload.Object, Advice: Advice(found.advice.OnAuditEntry(it, v)),
 		})
 	}
 	return v
@@ -145,56 +156,44 @@ func (a *Audit) addPod(st *Standing) *review.Verdict {
 
 // needsEntry reports whether a template is not admitted, and neither its Pods nor its controller show
 // that. A denied Pod is never stored, so only its template shows the problem.
-func (a *Audit) needsEntry(st *Standing, podsRefused bool) bool {
-	t, v, worst := st.subject.templates, &st.evaluation.verdict, st.Workload.Worst
-	switch kind := t.Owner.Object.GroupKind; {
-	case v.Admits() || a.evaluator.Never(st.Object.Namespace):
+func (a *Audit) needsEntry(found *stages, it *admit.Item, hasDeniedPod bool) bool {
+	t, v := it.Templates, it.Review.Verdict
+	switch kind := t.Owner.GroupKind; {
+	case v.Admits() || a.evaluator.Never(it.Object.Namespace):
 		return false
-	case kind == replicaSetKind && t.controlled:
-		return worst == nil || worst == st || worst.isPod() || worst.Missing == 0 || worst.evaluation.verdict.Admits()
-	case t.status.Missing > 0:
+	case kind == inventory.ReplicaSet && t.Controlled:
+		worst := found.diagnosis.Summaries[it.Workload].Worst
+		isOtherTemplate := worst != nil && worst != it && !worst.IsPod()
+		controllerShowsIt := isOtherTemplate && worst.Missing() > 0 && !worst.Review.Verdict.Admits()
+		return !controllerShowsIt
+	case t.Status.Missing > 0:
 		return true
 	case v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread && workload.Path(kind) != "" && kind.Kind != "CronJob":
 		return false // it has all its Pods, and their verdicts are unknown for the same reason
 	}
-	return !t.status.Finished && !podsRefused
+	return !t.Status.Finished && !hasDeniedPod
 }
 
-func (a *Audit) addWorkload(st *Standing) {
-	v := &st.evaluation.verdict
-	if !st.Idle || a.evaluator.options.Mode != "" { // an idle workload is only a warning, unless a change would deny it
-		a.summary.Missing += max(1, st.Missing)
+func (a *Audit) addWorkload(found *stages, it *admit.Item) {
+	v := it.Review.Verdict
+	if !it.IsIdle() || a.evaluator.options.Mode != "" { // an idle workload is only a warning, unless a change would deny it
+		a.summary.Missing += max(1, it.Missing())
 	}
-	group := a.groupFor(groupOf(st.Object.Namespace, v))
+	group := a.groupFor(diagnose.GroupOf(it.Object.Namespace, v))
 	group.Workloads = append(group.Workloads, Workload{
-		Kind: st.Object.Kind, Name: st.Object.Name, Missing: st.Missing, Idle: st.Idle, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
-		Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...), Advice: a.adviceOn(st, v),
+		Kind: it.Object.Kind, Name: it.Object.Name, Missing: it.Missing(), Idle: it.IsIdle(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
+		Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...), Advice: Advice(found.advice.OnAuditEntry(it, v)),
 	})
 }
 
 // groupFor returns an entry of the report, creating it if needed.
-func (a *Audit) groupFor(k groupKey) *Release {
+func (a *Audit) groupFor(k diagnose.Group) *Release {
 	if a.groups[k] == nil {
-		settings, _ := a.state.Policy().Namespace(k.namespace)
-		a.groups[k] = &Release{Namespace: k.namespace, Release: k.release, Class: k.class, ClassSource: k.source, Mode: settings.Mode}
+		settings, _ := a.state.Policy().Namespace(k.Namespace)
+		a.groups[k] = &Release{Namespace: k.Namespace, Release: k.Release, Class: k.Class, ClassSource: k.Source, Mode: settings.Mode}
 	}
 	return a.groups[k]
 }
 
-// Outside reports whether a node is outside the class or fence of a Pod with this verdict.
-func (e *Evaluator) Outside(namespace, node string, v *review.Verdict) bool {
-	return outsideChecker(e.state, namespace, v)(node)
-}
-
-// outsideChecker returns a function that reports whether a node is outside the verdict's class. For
-// a Pod without a class, it reports whether the node is outside every class that the tenant allows.
-func outsideChecker(s *state.State, namespace string, v *review.Verdict) func(node string) bool {
-	if (v.Reason == Unread || v.Reason == review.BinaryLost || v.Reason == CreatorUnknown) && unreadTenants(s, namespace) == nil {
-		v = &review.Verdict{Facts: v.Facts} // the allowed nodes are known even though the verdict is not
-	}
-	beyond := v.Outside(s.Policy(), namespace)
-	return func(node string) bool { return beyond(nodeNamed(s, node)) }
-}
-
 // Unread is the verdict reason, and the PolicyReport rule, for something that could not be read.
-const Unread review.Reason = "Unread"
+const Unread review.Reason = inventory.ReasonUnread

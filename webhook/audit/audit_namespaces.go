@@ -3,6 +3,9 @@ package audit
 import (
 	"context"
 	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
 )
 
 // ReportEach is like Report for several namespaces, whose workloads are restarted together. It returns one
@@ -15,29 +18,23 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
 		one := New(a.evaluator, a.state)
-		one.Adopting, one.notes, one.summary.unread = a.Adopting, slices.Clone(a.notes), slices.Clone(a.summary.unread)
-		reports[i] = one.reportOn(found.partOf(namespace), a.state.Releases().Releases([]string{namespace}), namespace)
+		one.notes, one.summary.unread = slices.Clone(a.notes), slices.Clone(a.summary.unread)
+		reports[i] = one.reportOn(found, findingsIn(found, namespace), a.state.Releases().Releases([]string{namespace}), namespace)
 	}
 	return reports, nil
 }
 
-// partOf returns the Standings, the problems and the unread input that concern one namespace.
-func (s *Scan) partOf(namespace string) *Scan {
-	part := &Scan{all: s.all}
+// findingsIn returns the findings that concern one namespace.
+func findingsIn(found *stages, namespace string) []*advise.Finding {
 	releases := map[string]bool{} // those that deploy into the namespace, wherever they are stored
-	for _, st := range s.Standings {
-		if st.Object.Namespace == namespace {
-			part.Standings = append(part.Standings, st)
-			releases[releaseName(st.Release)] = true
+	for _, it := range found.admitted.Items {
+		if it.Object.Namespace == namespace {
+			releases[ReleaseOf(it.Review.Verdict)] = true
 		}
 	}
-	isUnrelated := func(p Problem) bool {
-		changesClass := p.Reason == ClassChangeRunning || p.Reason == ClassChangeStuck
-		movesOwnPods := changesClass && releases[p.group.release]
-		return p.group.namespace != namespace && !movesOwnPods
-	}
-	part.Problems = slices.DeleteFunc(slices.Clone(s.Problems), isUnrelated)
-	part.Notes = slices.DeleteFunc(slices.Clone(s.Notes), isUnrelated)
-	part.unread = slices.DeleteFunc(slices.Clone(s.unread), func(u unreadInput) bool { return u.namespace != "" && u.namespace != namespace })
-	return part
+	return slices.DeleteFunc(slices.Clone(found.advice.Findings), func(f *advise.Finding) bool {
+		changesClass := f.Kind == diagnose.ClassChanging || f.Kind == diagnose.ClassChangeStuck
+		movesOwnPods := changesClass && releases[f.Group.Release]
+		return f.Group.Namespace != namespace && !movesOwnPods
+	})
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -26,7 +28,7 @@ var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind:
 
 // addReleases adds the notes about unread kinds, exemptions and unknown modes, and the releases
 // that name a class but have not received it.
-func (a *Audit) addReleases(releases []*lineage.Object, namespace string) {
+func (a *Audit) addReleases(c *inventory.Cluster, releases []*lineage.Object, namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
 	}
@@ -40,10 +42,10 @@ func (a *Audit) addReleases(releases []*lineage.Object, namespace string) {
 		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
 	}
 	for _, release := range releases {
-		if !policy.Underived(release) || !a.evaluator.isGoverned(release.Namespace, a.Adopting) {
+		if !policy.Underived(release) || !c.IsGoverned(release.Namespace) {
 			continue
 		}
-		group := a.groupFor(groupKey{namespace: release.Namespace, release: releaseName(release), class: policy.OfRelease(release).Class})
+		group := a.groupFor(diagnose.Group{Namespace: release.Namespace, Release: inventory.ReleaseName(release), Class: policy.OfRelease(release).Class})
 		group.Underived, group.Lost = Underived(a.state, release)
 		a.summary.Underived++
 	}
@@ -79,8 +81,8 @@ func classProblem(s *state.State, release *lineage.Object) (why string, lost boo
 		return fmt.Sprintf("AffinityClass %q not found", class), true
 	case err != nil:
 		return fmt.Sprintf("AffinityClass %q is invalid: %v", class, err), true
-	case unreadTenants(s, release.Namespace) != nil:
-		return "cannot determine whether its tenant allows its class: " + unreadTenants(s, release.Namespace).Error(), false
+	case inventory.UnreadTenants(s, release.Namespace) != nil:
+		return "cannot determine whether its tenant allows its class: " + inventory.UnreadTenants(s, release.Namespace).Error(), false
 	case !policies.Tenancy(release.Namespace).Allows(class) && policies.Tenancy(release.Namespace).RestrictedByNamespace:
 		return fmt.Sprintf("AffinityClass %q is not allowed in its namespace", class), false
 	case !policies.Tenancy(release.Namespace).Allows(class):

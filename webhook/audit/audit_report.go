@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -99,16 +101,17 @@ type Finding struct {
 }
 
 // buildReport returns the sorted findings.
-func (a *Audit) buildReport(found *Scan, namespace string) *Report {
-	for _, note := range found.Notes {
-		first := note.Objects[0]
-		a.Note(fmt.Sprintf("%s %s/%s: %s", first.Kind, first.Namespace, first.Name, note.Message))
-	}
-	for _, problem := range found.Problems {
+func (a *Audit) buildReport(findings []*advise.Finding, namespace string) *Report {
+	for _, f := range findings {
+		problem, first := newProblem(f), f.Objects[0]
+		if f.Severity == diagnose.Note {
+			a.Note(fmt.Sprintf("%s %s/%s: %s", first.Kind, first.Namespace, first.Name, problem.Message))
+			continue
+		}
 		if a.summary.Problems == nil {
 			a.summary.Problems = map[review.Reason]int{}
 		}
-		group := a.groupFor(problem.group)
+		group := a.groupFor(f.Group)
 		group.Problems = append(group.Problems, problem)
 		a.summary.Problems[problem.Reason]++
 	}
@@ -136,15 +139,10 @@ func (a *Audit) buildReport(found *Scan, namespace string) *Report {
 
 // Lacks describes how many Pods the workload is missing.
 func (w *Workload) Lacks() string {
-	switch {
-	case w.Idle:
+	if w.Idle {
 		return "is idle, and could not create Pods"
-	case w.Missing == 0:
-		return "cannot create Pods"
-	case w.Missing == 1:
-		return "is missing 1 Pod"
 	}
-	return fmt.Sprintf("is missing %d Pods", w.Missing)
+	return advise.DescribeMissing(w.Missing)
 }
 
 // Sentence describes the Pod's problem.

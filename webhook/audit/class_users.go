@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -21,32 +22,30 @@ type ClassUser struct {
 }
 
 // ClassUsers returns the users of each class in the governed namespaces, and the number of workloads
-// whose classes could not be determined. It runs a scan without its scheduling step, and fails only if
+// whose classes could not be determined. It runs only the admit stage of a scan, and fails only if
 // ctx ends.
 func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *Evaluator) (users map[string][]ClassUser, unknown int, err error) {
-	s := sc.newScan(evaluator)
-	s.selectSubjects(sc.subjects)
-	if s.admitAll(ctx); ctx.Err() != nil {
-		return nil, 0, ctx.Err()
+	admitted, err := admit.Run(ctx, evaluator.core.WithScenario(sc.scenario(evaluator)), sc.inventory)
+	if err != nil {
+		return nil, 0, err
 	}
-	s.groupByWorkload()
 	users = map[string][]ClassUser{}
-	for _, record := range s.Workloads {
-		if instead, ungoverned := evaluator.ungovernedVerdict(record.Object.Namespace); ungoverned && instead.Kind == review.NotGoverned {
+	for _, w := range admitted.Workloads {
+		if effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace); effect != nil && effect.Kind == review.NotGoverned {
 			continue
 		}
 		pods, failed := map[string]int{}, false
-		for _, st := range record.Standings {
-			_, v := st.Review()
+		for _, it := range w.Items {
+			v := it.Review.Verdict
 			failed = failed || len(v.Facts.Classes) == 0 && (v.Kind == review.Unknown || v.Facts.Err != nil)
-			if st.isPod() {
+			if it.IsPod() {
 				for _, class := range v.Facts.Classes {
 					pods[class]++
 				}
 			}
 		}
-		for _, class := range record.Classes {
-			users[class] = append(users[class], ClassUser{record.Object, pods[class]})
+		for _, class := range w.Classes {
+			users[class] = append(users[class], ClassUser{w.Object, pods[class]})
 		}
 		if failed {
 			unknown++
@@ -73,7 +72,7 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 	}
 	evaluator := r.newEvaluator(known)
 	scanner := NewScanner(known, evaluator.Kinds)
-	scanner.maxBytes = maxPodBytes
+	scanner.inventory.MaxBytes = maxPodBytes
 	err = Pods(ctx, r.Config, "", func(pod Pod) error {
 		if _, governed := evaluator.Mode(pod.Namespace); !governed {
 			return nil

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -64,7 +66,10 @@ func (sc *Scanner) Standings(ctx context.Context, evaluator *Evaluator) ([]Stand
 	if err != nil {
 		return nil, err
 	}
-	sc.problems, sc.unread = found.Problems, found.unread
+	sc.problems = found.Problems
+	for _, err := range found.Unread {
+		sc.inventory.NoteUnread("", err)
+	}
 	standings := make([]Standing, len(found.Standings))
 	for i, st := range found.Standings {
 		standings[i] = *st
@@ -90,21 +95,21 @@ func (sc *Scanner) NoteUnreadObjects(kind schema.GroupKind, unread string) {
 //
 // Deprecated: Use Standing.Outdated, which also compares revisions.
 func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) bool {
-	top := topKey(v)
-	if pod.Node == "" || !violatesClass(v.Kind, v.Reason) || !e.producesPods(top.GroupKind) {
+	top := admit.TopKey(v)
+	if pod.Node == "" || !admit.ViolatesClass(v.Kind, v.Reason) || !inventory.Kinds(*e.Kinds).ProducesPods(top.GroupKind) {
 		return false
 	}
 	document, _ := e.Objects().Get(ctx, top.GroupKind, top.Namespace, top.Name) // without the owner, the denial stands
 	if document == nil {
 		return false
 	}
-	t := e.Templates(document)
-	for _, request := range t.requests {
+	t := e.Templates(document).compact
+	for _, request := range t.Requests {
 		if template := e.Verdict(ctx, new(*request)); !template.Admits() {
 			return false
 		}
 	}
-	if len(t.requests) == 0 || t.KeepsRevision(pod.Metadata.Name) || !isOlder(&review.Request{Pod: pod.Pod}, nil, t) {
+	if len(t.Requests) == 0 || t.KeepsRevision(pod.Metadata.Name) || !inventory.IsOlder(&review.Request{Pod: pod.Pod}, nil, t) {
 		return false
 	}
 	*v = review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: v.Facts}

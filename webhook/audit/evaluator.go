@@ -1,50 +1,42 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
-	"sync"
+	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file defines Evaluator, which runs the admission logic on an existing object or a manifest.
-
 // CreatorUnknown is the reason for a verdict that would be a denial unless the Pod's creator is
 // named in an AffinityExemption. Neither files nor a cluster record who creates a Pod, and an
 // exemption that could not be read might name any user.
-const CreatorUnknown review.Reason = "CreatorUnknown"
+const CreatorUnknown review.Reason = evaluate.CreatorUnknown
+
+// InvalidLabel is the reason for a Pod whose nodeSelector, node affinity or tolerations have a key or
+// value that is not a valid label, such as an unsubstituted variable. The API server would reject the Pod.
+const InvalidLabel review.Reason = evaluate.InvalidLabel
 
 // Evaluator runs the admission logic of package review on objects from files or from a cluster,
 // outside an admission request. It is safe for concurrent use.
 type Evaluator struct {
 	*Kinds
-	reviewer          *review.Reviewer
-	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of assumed.AnyUser
-	tenantless        *Evaluator       // ignores Tenants; nil if this Evaluator already does
-	state             *state.State
-	options           Options
-	begin             review.Begin
-	volumes           *volumes.Cache
-	otherCreator      string                // creates the Pods whose creator cannot be inferred, if set
-	nodes             func() []*corev1.Node // the State's nodes at the time of the first call
+	core    *evaluate.Evaluator
+	options Options
+	begin   review.Begin
+	volumes *volumes.Cache
 }
 
 // Options configures an Evaluator.
@@ -73,29 +65,15 @@ type Options struct {
 // NewEvaluator returns an Evaluator that reads policy from s and owners through begin. It uses the
 // binary affinity rules that s was created with. The State must not change during an evaluation.
 func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
-	known := state.Fixed{State: s}
-	options.Binary, begin = s.Options().Binary, owners.WithServerPermissions(begin, options.Refusal)
-	bound, nodes := &volumes.Cache{}, sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](s, state.Node) })
-	reviewing := options.Options
-	if reviewing.Nodes == nil {
-		reviewing.Nodes = nodes
+	e := &Evaluator{Kinds: kinds, options: options, begin: begin, volumes: &volumes.Cache{}}
+	if options.BoundVolumes == nil && options.Objects != nil {
+		options.BoundVolumes = e.volumes.BoundVolumesFrom(volumeLister(options.Objects))
 	}
-	if reviewing.BoundVolumes == nil && options.Objects != nil {
-		reviewing.BoundVolumes = bound.BoundVolumesFrom(volumeLister(options.Objects))
-	}
-	if reviewing.Admission == nil {
-		reviewing.Admission = s
-	}
-	build := func(policies review.Policies, without *Evaluator) *Evaluator {
-		if options.Mode != "" {
-			policies = assumed.Labelled{Policies: policies, Mode: options.Mode, Excluded: func(namespace string) bool { return isExcluded(s, namespace) }}
-		}
-		return &Evaluator{
-			Kinds: kinds, reviewer: review.New(begin, policies, reviewing), exemptAllReviewer: review.New(begin, assumed.ExemptAll{Policies: policies}, reviewing),
-			tenantless: without, state: s, options: options, begin: begin, volumes: bound, nodes: nodes,
-		}
-	}
-	return build(known, build(assumed.Tenantless{Fixed: known}, nil))
+	scenario := inventory.Scenario{Mode: options.Mode, InServer: options.serverCredentials}
+	e.core = evaluate.New(inventory.NewCluster(s, scenario, options.Now), begin, evaluate.Options{
+		Options: options.Options, Creator: options.Creator, Running: options.Running, AssumeNoCreator: options.AssumeNoCreator, Refusal: options.Refusal,
+	})
+	return e
 }
 
 // Objects returns the source of complete objects.
@@ -108,31 +86,18 @@ func (e *Evaluator) Objects() Objects {
 
 // Lineage walks the owners of an object.
 func (e *Evaluator) Lineage(ctx context.Context, from *lineage.Object) lineage.Outcome {
-	return lineage.Trace(ctx, from, e.begin(from.Namespace))
+	return e.core.Lineage(ctx, from)
 }
 
 // Mode returns the mode in which a namespace is evaluated, and whether the namespace is governed. An
 // ungoverned namespace is evaluated in deny mode, to show what governing it would do.
 func (e *Evaluator) Mode(namespace string) (mode policy.Mode, governed bool) {
-	known, governed := e.state.Policy().Namespace(namespace)
-	switch {
-	case e.options.Mode != "":
-		return e.options.Mode, !e.Never(namespace)
-	case governed && known.Mode != "":
-		return known.Mode, true
-	default:
-		return policy.Deny, false
-	}
+	return e.core.ModeOf(namespace)
 }
 
 // Never reports whether a namespace is excluded from the webhook's scope, so that no label can make
 // it governed.
-func (e *Evaluator) Never(namespace string) bool { return isExcluded(e.state, namespace) }
-
-func isExcluded(s *state.State, namespace string) bool {
-	object, ok := state.Object[*corev1.Namespace](s, state.Namespace, types.NamespacedName{Name: namespace})
-	return ok && s.Options().Scope.Excludes(namespace, object.Labels)
-}
+func (e *Evaluator) Never(namespace string) bool { return e.core.IsExcluded(namespace) }
 
 // Verdict returns the verdict that admission would give in the namespace's mode. If a read fails,
 // the verdict is Unknown and its message is the API server's error, because the cause is usually the
@@ -142,121 +107,29 @@ func isExcluded(s *state.State, namespace string) bool {
 // replacement, which does not inherit what was injected earlier. The exception is an existing Pod with
 // scheduling gates: it is evaluated as it is, as the server will when the last gate is removed.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
-	return e.applyClusterSettings(ctx, request, e.verdictInMode(ctx, request))
+	return e.core.Verdict(ctx, request)
 }
 
-func (e *Evaluator) verdictInMode(ctx context.Context, request *review.Request) review.Verdict {
-	if !podrequest.IsGated(request) {
-		return e.verdictOnCreation(ctx, request)
-	}
-	request.Mode = e.modeOf(request)
-	ungated := *request
-	ungated.Now, ungated.BeforeMutation, ungated.Pod.Spec.SchedulingGates = e.options.Now, false, nil
-	return e.localVerdict(e.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Update(ctx, &ungated, &request.Pod) }))
+// Outside reports whether a node is outside the class or fence of a Pod with this verdict.
+func (e *Evaluator) Outside(namespace, node string, v *review.Verdict) bool {
+	return admit.OutsideChecker(e.core.Cluster, namespace, v)(node)
 }
 
-func (e *Evaluator) verdictOnCreation(ctx context.Context, request *review.Request) review.Verdict {
-	v := e.evaluate(ctx, request)
-	if unknown, found := e.findInvalidLabel(request, &v); found {
-		return unknown
-	}
-	e.warnOfNamespaceSelector(request, &v)
-	if v.Facts.Injection != nil {
-		return e.checkInjectionExemptions(ctx, request, v)
-	}
-	if original := podrequest.WithoutPastInjection(request); original != nil && v.Admits() {
-		if again := e.evaluate(ctx, original); review.RankOf(again.Kind, again.Message) > review.RankOf(v.Kind, v.Message) {
-			return again
-		}
-	}
-	return v
-}
-
-func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) review.Verdict {
-	if v, ok := e.verdictWithoutTenants(request.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }); ok {
-		return v
-	}
-	request.Mode = e.modeOf(request)
-	request.BeforeMutation = true
-	request.Now, request.Creator.Username = e.options.Now, e.options.Creator
-	if request.Creator.Groups != nil && e.state.Policy().Tenancy(request.Namespace).Restricted {
-		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod
-	}
-	v := e.localVerdict(e.reviewer.Pod(ctx, e.requestSeenByServer(request)))
-	if v.Kind == review.Denied {
-		return e.checkExemptions(ctx, request, v)
-	}
-	if e.options.Creator == "" {
-		v, _ = e.applyRunningExemption(request, v) // exempt Pods get no warning in warn or audit mode either
-	}
-	return v
-}
-
-// localVerdict makes a verdict report a read that failed with the caller's credentials.
-func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
-	if e.failedLocally(&v) {
-		v.Kind, v.Warnings, v.Repeated = review.Unknown, v.Warnings[:len(v.Warnings)-v.Repeated], 0
-	}
-	if v.Kind == review.Unknown && v.Facts.Err != nil {
-		v.Message, v.Problem = v.Facts.Err.Error(), v.Facts.Err.Error()
-		if _, refused := errors.AsType[owners.RefusalError](v.Facts.Err); !refused && !e.options.serverCredentials {
-			v.Fixes = nil // they assume that the server's read failed
-		}
-	}
-	return v
-}
-
-// failedLocally reports whether a verdict admits a Pod despite a read that failed here but may
-// succeed on the server. The Pod was not evaluated, so the verdict must not be reported as the server's.
-func (e *Evaluator) failedLocally(v *review.Verdict) bool {
-	if v.Kind != review.Warned || v.Facts.Err == nil {
-		return false
-	}
-	switch v.Reason {
-	case review.OwnerForbidden:
-		_, refused := errors.AsType[owners.RefusalError](v.Facts.Err)
-		return !refused && !e.options.serverCredentials && !errors.Is(v.Facts.Err, lineage.ErrNoKind)
-	case review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable:
-		return true
-	}
-	return false
-}
-
-// withCreator returns a copy of the Evaluator that assumes that account creates the Pods.
-func (e *Evaluator) withCreator(account string) *Evaluator {
-	copied := *e
-	copied.options.Creator = account
-	if e.tenantless != nil {
-		copied.tenantless = e.tenantless.withCreator(account)
-	}
-	return &copied
+// PredatesInjection reports whether an existing Pod lacks a class that its replacement would get by
+// injection.
+func (e *Evaluator) PredatesInjection(pod *review.Pod, v *review.Verdict) bool {
+	return admit.PredatesInjection(e.core.Cluster, pod, v)
 }
 
 // Anew returns the verdict that admission would give if the release were created now with its
 // current class.
 func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
-	if v, ok := e.verdictWithoutTenants(release.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.Anew(ctx, release) }); ok {
-		return v
-	}
-	written := &review.HelmRelease{}
-	written.Metadata.Metadata = review.Metadata{Name: release.Name, UID: release.UID, OwnerReferences: release.Owners, Labels: maps.Clone(release.Labels)}
-	delete(written.Metadata.Labels, policy.ClassLabel)
-	if class := policy.OfRelease(release); class.Source != policy.Parent {
-		written.Spec.Values = fmt.Appendf(nil, `{"affinityClass":%q}`, class.Class)
-	}
-	request := &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true}
-	if release.Release != nil && release.Release.Class == "" { // the class is in the values only for this evaluation
-		source := map[policy.Source]string{policy.Default: "the default when the release was created", policy.Taken: "spec.valuesFrom"}[policy.OfRelease(release).Source]
-		request.ClassOrigin = cmp.Or(source, "annotation "+policy.ClassAnnotation)
-	}
-	v := e.reviewer.Release(ctx, request)
-	v.Facts.Release = release
-	return v
+	return e.core.Anew(ctx, release)
 }
 
 // Labels returns the patch that admission would apply to the Pod's derived labels.
 func (e *Evaluator) Labels(ctx context.Context, request *review.Request) []review.PatchOp {
-	return e.reviewer.Labels(ctx, request, slices.Concat(review.ApplicationLabels(), review.ClassLabels()))
+	return e.core.Reviewer.Labels(ctx, request, slices.Concat(review.ApplicationLabels(), review.ClassLabels()))
 }
 
 // ErrNoPod is returned for an object that is not a Pod and has no Pod template.
@@ -269,4 +142,38 @@ func (e *Evaluator) Asked(document *manifest.Document) ([]*review.Request, error
 		err = ErrNoPod
 	}
 	return requests, err
+}
+
+// WithoutTenants returns an Evaluator that ignores Tenants.
+func (e *Evaluator) WithoutTenants() *Evaluator {
+	if e.core.Tenantless == nil {
+		return nil
+	}
+	without := *e
+	without.core = e.core.Tenantless
+	return &without
+}
+
+// Reviewer returns the underlying Reviewer.
+func (e *Evaluator) Reviewer() *review.Reviewer { return e.core.Reviewer }
+
+// Able returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
+// could not be read, the Reviewer ignores Tenants.
+func (e *Evaluator) Able(namespace string) *review.Reviewer { return e.core.Able(namespace) }
+
+// Told calls ask with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
+// not be read, a verdict that admits the object becomes Unknown.
+func (e *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
+	return e.core.Told(namespace, ask)
+}
+
+// ExemptionsOf returns the names of the exemptions that list a ServiceAccount of the namespace. Once
+// the namespace is governed, its ServiceAccounts are no longer exempt anywhere.
+func ExemptionsOf(known *policy.Snapshot, namespace string) (names []string) {
+	for _, exemption := range known.Exemptions() {
+		if slices.ContainsFunc(exemption.Usernames(), func(account string) bool { return strings.HasPrefix(account, "system:serviceaccount:"+namespace+":") }) {
+			names = append(names, exemption.Name())
+		}
+	}
+	return names
 }

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -16,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/internal/walk"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -25,7 +25,7 @@ import (
 
 type appliedObject struct {
 	stored, applied *manifest.Document
-	templates       *Templates // of the applied object; nil for a release
+	templates       *inventory.Templates // of the applied object; nil for a release
 }
 
 // Apply adds a HelmRelease or workload to the change that Foretell evaluates. stored is the current
@@ -33,73 +33,34 @@ type appliedObject struct {
 func (sc *Scanner) Apply(stored, applied *manifest.Document) error {
 	object := appliedObject{stored: stored, applied: applied}
 	if applied.Object.GroupKind != state.HelmRelease {
-		if object.templates = sc.kinds.Templates(applied); object.templates.err != nil {
-			return object.templates.err
+		if object.templates = sc.inventory.Kinds.Templates(applied); object.templates.Err != nil {
+			return object.templates.Err
 		}
 	}
 	sc.applied = append(sc.applied, object)
 	return nil
 }
 
-// addAppliedSubjects adds the templates that exist only after the change.
-func (sc *Scanner) addAppliedSubjects() {
-	for _, a := range sc.applied {
-		if a.templates == nil {
-			continue
-		}
-		for _, request := range a.templates.requests {
-			if sc.subjectOf(a.templates, request) == nil {
-				added := templateSubject(a.templates, request)
-				added.absent, sc.subjects = true, append(sc.subjects, added)
-			}
-		}
-	}
-}
-
-// subjectOf returns the subject for a template of a workload, or nil.
-func (sc *Scanner) subjectOf(t *Templates, request *review.Request) *subject {
-	for _, s := range sc.subjects {
-		if s.templates != nil && s.templates.key() == t.key() && s.request.Template.Path == request.Template.Path {
-			return s
-		}
-	}
-	return nil
-}
-
-// replaceAppliedSubjects makes the applied templates replace the current ones and their Pods.
-func (sc *Scanner) replaceAppliedSubjects(ctx context.Context, evaluator *Evaluator) error {
+// applyWorkloads returns the Inventory in which the applied templates replace the current ones and their Pods.
+func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory) (*inventory.Inventory, error) {
 	for _, a := range sc.applied {
 		if a.templates == nil {
 			continue
 		}
 		t, err := sc.admittedTemplates(ctx, evaluator, a)
 		if err != nil {
-			return fmt.Errorf("%s: %w", a.applied.Object, err)
+			return nil, fmt.Errorf("%s: %w", a.applied.Object, err)
 		}
-		before := sc.workloads[t.key()]
-		sc.workloads[t.key()] = t
-		for _, request := range t.requests {
-			current := sc.subjectOf(t, request)
-			keepsPods := current.absent || len(t.requests) > 1 || reflect.DeepEqual(current.request.Pod, request.Pod) && reflect.DeepEqual(current.needs, t.needs)
-			if *current = *templateSubject(t, request); keepsPods {
-				t.keepRevision(before)
-				continue
-			}
-			t.applied = true
-			for _, s := range sc.subjects {
-				if s.templates == nil && s.object.Namespace == t.Owner.Object.Namespace && passesThrough(evaluator.Lineage(ctx, s.request.Subject()), t.Owner.Object) {
-					s.stored = cmp.Or(s.stored, new(*s))
-					s.request, s.needs, s.unschedulable = request, cmp.Or(t.needs, s.needs), ""
-				}
-			}
-		}
+		in = in.WithApplied(*t, func(pod *inventory.Subject) bool {
+			return passesThrough(evaluator.Lineage(ctx, pod.Request.Subject()), t.Owner)
+		})
 	}
-	return nil
+	return in, nil
 }
 
 // admittedTemplates returns the templates of an applied workload after the mutating webhook, which
 // injects the class of some DaemonSets and Jobs.
-func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, a appliedObject) (*Templates, error) {
+func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, a appliedObject) (*inventory.Templates, error) {
 	object := a.applied.Object
 	if _, governed := evaluator.Mode(object.Namespace); !governed || workload.Path(object.GroupKind) == "" {
 		return a.templates, nil
@@ -116,8 +77,8 @@ func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, 
 	if mutated.JSON, err = Patched(mutated.JSON, mutation.Patch); err != nil {
 		return nil, err
 	}
-	t := sc.kinds.Templates(&mutated)
-	return t, t.err
+	t := sc.inventory.Kinds.Templates(&mutated)
+	return t, t.Err
 }
 
 // passesThrough reports whether an owner walk includes an object.
@@ -148,12 +109,12 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 		reads := evaluator.begin(namespace)
 		return changedReads{reads, reads, applied}
 	}
-	changed := NewEvaluator(sc.state, begin, sc.kinds, evaluator.options)
+	changed := NewEvaluator(sc.state, begin, evaluator.Kinds, evaluator.options)
 	changed.volumes = evaluator.volumes
 	for _, a := range sc.applied {
 		object := a.applied.Object
 		if a.templates != nil {
-			applied[owners.KeyOf(object)] = a.templates.Owner.Object
+			applied[owners.KeyOf(object)] = a.templates.Owner
 			continue
 		}
 		if err := sc.applyRelease(ctx, changed, a); err != nil {
@@ -239,11 +200,4 @@ func (c changedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object
 		return c.owners[owners.KeyOf(object)], nil
 	}
 	return object, err
-}
-
-// keepRevision records that an applied workload has the same template as before, which may be nil.
-func (t *Templates) keepRevision(before *Templates) {
-	if before != nil {
-		t.status.Digest = before.status.Digest
-	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -70,14 +71,14 @@ type Stand struct {
 	Reserved string `json:"reserved,omitempty"`
 
 	Release  *lineage.Object `json:"-"` // the release that the object belongs to, or nil
-	hints    classHints
-	workload *Object
-	// advice explains Message, pendingAdvice Pending, and unsafeAdvice Preempts or Unknown. They are
-	// pointers to keep the type comparable.
-	advice, pendingAdvice, unsafeAdvice *Advice
-	doubted                             [32]byte // identifies the new Pod, if Unknown is set
-	waiting                             string   // why a new Pod would have to wait for an autoscaler
-	absent                              bool     // the object is new, or is a release without a class
+	compared *standDetails   // set only for a predicted change
+}
+
+func (s *Stand) details() standDetails {
+	if s.compared == nil {
+		return standDetails{}
+	}
+	return *s.compared
 }
 
 func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
@@ -85,22 +86,26 @@ func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) 
 // equivalent reports whether two results have the same effect. Reasons are ignored for objects that
 // are admitted without a message.
 func (s *Stand) equivalent(after *Stand) bool {
-	return s.rank() == after.rank() && s.Outside == after.Outside && (s.rank() == review.Clean || s.Reason == after.Reason) &&
-		s.Injected == after.Injected && s.Reserved == after.Reserved && (s.Pending == "") == (after.Pending == "") && (s.waiting == "") == (after.waiting == "") &&
-		(s.Preempts == "") == (after.Preempts == "") && s.doubted == after.doubted && !s.changesClass(after) && s.changedHints(after) == ""
+	was, is := s.details(), after.details()
+	sameVerdict := s.rank() == after.rank() && (s.rank() == review.Clean || s.Reason == after.Reason) && s.Injected == after.Injected
+	sameClass := !s.changesClass(after) && s.changedHints(after) == ""
+	sameNode := s.Outside == after.Outside && s.Reserved == after.Reserved
+	sameRestart := (s.Pending == "") == (after.Pending == "") && (was.Waiting == "") == (is.Waiting == "") &&
+		(s.Preempts == "") == (after.Preempts == "") && was.doubted == is.doubted
+	return sameVerdict && sameClass && sameNode && sameRestart
 }
 
 // changesClass reports whether an object gets another class, other than by becoming governed.
 func (s *Stand) changesClass(after *Stand) bool {
-	return after.Reason != "" && (s.Reason != "" || s.absent) && s.Class != after.Class
+	return after.Reason != "" && (s.Reason != "" || s.details().absent) && s.Class != after.Class
 }
 
 // changedHints names the settings outside the contract that change in an object's class.
 func (s *Stand) changedHints(after *Stand) string {
-	if s.Class == "" || s.Class != after.Class || s.hints == (classHints{}) || after.hints == (classHints{}) {
+	if s.Class == "" || s.Class != after.Class || s.details().hints == (classHints{}) || after.details().hints == (classHints{}) {
 		return ""
 	}
-	return s.hints.diff(after.hints)
+	return s.details().hints.diff(after.details().hints)
 }
 
 // isWorse reports whether the change makes the object's result worse.
@@ -116,7 +121,7 @@ func (c *ImpactChange) isUnknown() bool {
 // newlyUnknown reports whether it is not known if a new Pod is scheduled after the change, and the change
 // may be what decides that.
 func (c *ImpactChange) newlyUnknown() bool {
-	return c.After.Unknown != "" && c.Before.Pending == "" && (c.Before.Unknown == "" || c.Before.doubted != c.After.doubted)
+	return c.After.Unknown != "" && c.Before.Pending == "" && (c.Before.Unknown == "" || c.Before.details().doubted != c.After.details().doubted)
 }
 
 // changesByCreator returns the changes for one object: first the change for an arbitrary creator,
@@ -148,15 +153,16 @@ func changesByCreator(accounts []string, before, after []Stand) (found []ImpactC
 func (c *ImpactChange) mayDiffer() bool { return !c.Before.equivalent(&c.After) || c.isUnknown() }
 
 func (r *ImpactReport) add(change ImpactChange) {
+	after := change.After.details()
+	advice := cmp.Or(after.verdict, after.Preempts, after.Unknown)
 	if change.newlyPending() != "" {
-		change.Advice = *change.After.pendingAdvice
-	} else if change.After.advice != nil {
-		change.Advice = *change.After.advice
-	} else if change.After.unsafeAdvice != nil {
-		change.Advice = *change.After.unsafeAdvice
+		advice = after.Pending
 	}
-	if change.After.workload != nil {
-		change.Workload = *change.After.workload
+	if advice != nil {
+		change.Advice = Advice(*advice)
+	}
+	if after.workload != nil {
+		change.Workload = *after.workload
 	}
 	switch {
 	case change.isUnknown():
@@ -169,13 +175,37 @@ func (r *ImpactReport) add(change ImpactChange) {
 	r.Changes = append(r.Changes, change)
 }
 
+// Stranded returns the part of the report that is about Pods which could no longer be scheduled, or nil if there
+// are none. With risks, it includes those that would preempt others or could not be predicted.
+func (r *ImpactReport) Stranded(risks bool) *ImpactReport {
+	part := *r
+	part.Changes, part.Summary = nil, ImpactSummary{Judged: r.Summary.Judged}
+	for _, c := range r.Changes {
+		isPending := c.newlyPending() != ""
+		isRisk := c.Before.Pending == "" && c.After.Unknown != "" || c.Before.Preempts == "" && c.After.Preempts != ""
+		switch {
+		case isPending, risks && isRisk && c.After.Preempts != "":
+			part.Summary.Worse++
+		case risks && isRisk:
+			part.Summary.Unknown++
+		default:
+			continue
+		}
+		part.Changes = append(part.Changes, c)
+	}
+	if part.Changes == nil {
+		return nil
+	}
+	return &part
+}
+
 // OK reports whether everything was evaluated, the change is accepted and nothing gets worse.
 func (r *ImpactReport) OK() bool {
 	return r.Summary.Worse+r.Summary.Unknown+len(r.Notes)+len(r.Rejected) == 0
 }
 
 // Shown is the maximum number of names that a message lists before it is truncated.
-const Shown = 8
+const Shown = advise.MaxNames
 
 // Sentence describes the change. It ends with the message of the new verdict, or of the old one if
 // the new verdict has none.

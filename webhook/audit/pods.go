@@ -2,28 +2,15 @@ package audit
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
-	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -32,181 +19,24 @@ type Pod struct {
 	review.Pod
 	Namespace, Node string
 	Ends            time.Time // the deletionTimestamp; zero unless the Pod is being deleted
-	unread          error     // set if only the name, namespace and node could be decoded
-	podDetails
-	resizing *corev1.PodStatus // set while a resize makes it use other resources than it requests
+
+	read inventory.Pod // also has the fields that only a scan needs
 }
 
-// podDetails holds the fields of a Pod that a scan needs and a review does not.
-type podDetails struct {
-	claims        []string // names of its PersistentVolumeClaims
-	unschedulable string   // the scheduler's message, if it found no node
-	hook          bool     // it is a Helm hook
-	ends          time.Time
-	// needs is the result of controller.NeedsOf. It is nil for the template of an operator's resource,
-	// which is incomplete, and for a Pod that is too large to decode.
-	needs      *corev1.PodSpec
-	generation int64
-	autoscaled bool // the Vertical Pod Autoscaler sets its requests
-}
+func newPod(read inventory.Pod) Pod { return Pod{read.Pod, read.Namespace, read.Node, read.Ends, read} }
 
-// autoscalerAnnotation marks the Pods that the Vertical Pod Autoscaler has admitted.
-const autoscalerAnnotation = "vpaObservedContainers"
-
-// readIdentity sets the fields in which the Pods of one template differ.
-func (p *Pod) readIdentity(whole *corev1.Pod) {
-	p.Metadata.Name, p.Metadata.UID, p.Node, p.generation = whole.Name, whole.UID, whole.Spec.NodeName, whole.Generation
-	p.unschedulable, p.ends, p.resizing = "", time.Time{}, nil
-	if whole.DeletionTimestamp != nil {
-		p.ends = whole.DeletionTimestamp.Time
-	}
-	p.Ends = p.ends
-	for i := range whole.Status.Conditions {
-		if c := &whole.Status.Conditions[i]; c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
-			p.unschedulable = bounded.Shorten(c.Message, 512)
-		}
-	}
-	if podIsResizing(whole) {
-		p.resizing = &whole.Status
-	}
-}
-
-func podIsResizing(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodResizePending || c.Type == corev1.PodResizeInProgress
-	})
-}
-
-func (p *Pod) object() Object { return Object{"v1", state.Pod.Kind, p.Namespace, p.Metadata.Name} }
-
-// runsOnEveryNode reports whether a DaemonSet controls the Pod.
-func (p *Pod) runsOnEveryNode() bool {
-	kind := podrequest.ControllerKind(&review.Request{Pod: p.Pod})
-	return kind != nil && *kind == daemonSetKind
-}
-
-// request returns the request that evaluates the Pod as if it were created again.
-func (p *Pod) request() (request *review.Request, err error) {
-	request = &review.Request{Namespace: p.Namespace, Creator: p.creator(), Stored: true}
-	request.Pod, err = Completed(p.Pod)
-	return request, err
+// forInventory returns the Pod with any changes that the caller has made.
+func (p *Pod) forInventory() inventory.Pod {
+	pod := p.read
+	pod.Pod, pod.Namespace, pod.Node = p.Pod, p.Namespace, p.Node
+	return pod
 }
 
 // ReadPod decodes the document of an existing Pod, and reports whether the Pod has finished.
 func ReadPod(d *manifest.Document) (pod Pod, finished bool, err error) {
-	pod, finished, err = readPod(d.JSON)
-	pod.Namespace = d.Object.Namespace
-	return pod, finished, err
-}
-
-// podItem holds the fields of a Pod that a scan decodes.
-type podItem[Spec any] struct {
-	Metadata struct {
-		review.Metadata
-		Namespace         string       `json:"namespace"`
-		Generation        int64        `json:"generation"`
-		DeletionTimestamp *metav1.Time `json:"deletionTimestamp"`
-	} `json:"metadata"`
-	Spec   Spec `json:"spec"`
-	Status struct {
-		Phase      corev1.PodPhase `json:"phase"`
-		Conditions []struct {
-			Type    corev1.PodConditionType `json:"type"`
-			Reason  string                  `json:"reason"`
-			Message string                  `json:"message"`
-		} `json:"conditions"`
-	} `json:"status"`
-}
-
-// endsSoon reports whether the Pod's deletion time is within ten minutes of now. Being deleted is
-// not enough, because a user can choose a grace period of a year or keep the Pod with a finalizer.
-func (d *podDetails) endsSoon(now time.Time) bool {
-	return !d.ends.IsZero() && d.ends.Sub(now).Abs() <= 10*time.Minute
-}
-
-// object returns the Pod with the given spec.
-func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
-	meta := &i.Metadata
-	pod := &corev1.Pod{Spec: *spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: meta.Namespace, Name: meta.Name, GenerateName: meta.GenerateName, UID: meta.UID, Generation: meta.Generation,
-		Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences, DeletionTimestamp: meta.DeletionTimestamp,
-	}}
-	for _, c := range i.Status.Conditions {
-		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: c.Type, Reason: c.Reason, Message: c.Message})
-	}
-	return pod
-}
-
-// readPod decodes a Pod from JSON and reports whether it has finished. If only admission can decode
-// the Pod, it has no needs. If admission cannot either, it is returned with its unread field set.
-func readPod(text []byte) (Pod, bool, error) {
-	var item podItem[corev1.PodSpec]
-	if bounded.Unmarshal(text, &item, 0) == nil {
-		whole := item.object(&item.Spec)
-		if podIsResizing(whole) {
-			var rest struct {
-				Status *corev1.PodStatus `json:"status"`
-			}
-			rest.Status = &whole.Status
-			_ = bounded.Unmarshal(text, &rest, 0) // without the status, the Pod counts with its requests
-		}
-		state.ClampQuantities(whole)
-		return podFromObject(whole), finished(item.Status.Phase), nil
-	}
-	var reviewed podItem[review.Spec]
-	unread := bounded.Unmarshal(text, &reviewed, 0)
-	if unread == nil {
-		pod := podFromObject(reviewed.object(&corev1.PodSpec{NodeName: reviewed.Spec.NodeName}))
-		pod.Spec, pod.needs = reviewed.Spec, nil
-		pod.Spec.NodeName = ""
-		return pod, finished(reviewed.Status.Phase), nil
-	}
-	var head struct {
-		Metadata struct{ Name, Namespace string }
-		Spec     struct{ NodeName string }
-	}
-	err := json.Unmarshal(text, &head, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
-	pod := Pod{Namespace: head.Metadata.Namespace, Node: head.Spec.NodeName}
-	pod.Metadata.Name, pod.unread = head.Metadata.Name, fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, unread.Error())
-	return pod, false, err
-}
-
-// estimateSize returns the approximate memory use of a Pod and its verdict in bytes. A typical Pod
-// takes 4 KiB.
-func estimateSize(pod *review.Pod, details *podDetails) int {
-	const each, value = 1 << 10, 96
-	text, _ := json.Marshal([]any{pod, details.needs}, json.OmitZeroStructFields(true)) // cannot fail: the Pod was decoded from JSON
-	size := each + len(text) + value*bounded.Values(text)
-	for _, claim := range details.claims {
-		size += value + len(claim)
-	}
-	return size
-}
-
-func finished(phase corev1.PodPhase) bool {
-	return phase == corev1.PodSucceeded || phase == corev1.PodFailed
-}
-
-// podFromObject converts a decoded Pod for a Scanner. The result shares maps and slices with it.
-func podFromObject(whole *corev1.Pod) Pod {
-	pod := Pod{Namespace: whole.Namespace}
-	pod.Metadata = review.Metadata{GenerateName: whole.GenerateName, Labels: whole.Labels,
-		Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
-	pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.Tolerations, whole.Spec.SchedulingGates
-	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
-	_, pod.hook = whole.Annotations[helmHookAnnotation]
-	pod.readIdentity(whole)
-	pod.Spec.Constraints, pod.needs, pod.claims = affinityclass.ConstraintsOf(&whole.Spec), controller.NeedsOf(&whole.Spec), controller.ClaimsOf(&whole.Spec)
-	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
-	if name := whole.Spec.RuntimeClassName; name != nil {
-		pod.Spec.RuntimeClassName = *name
-	}
-	mayBePinned := strings.Contains(whole.Annotations[affinityclass.InjectedAnnotation], `"node":`)
-	if mayBePinned {
-		pod.Spec.NodeName = whole.Spec.NodeName // the review compares it with the record
-	}
-	decoded.SetTies(&pod.Spec, &whole.Spec) // they relax an injected spread
-	return pod
+	read, finished, err := inventory.ReadPod(d.JSON)
+	read.Namespace = d.Object.Namespace
+	return newPod(read), finished, err
 }
 
 // Pods calls visit for each unfinished Pod in a namespace, or in all namespaces if it is empty. It
@@ -214,30 +44,20 @@ func podFromObject(whole *corev1.Pod) Pod {
 func Pods(ctx context.Context, config *rest.Config, namespace string, visit func(Pod) error) error {
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
 	_, err := feed.Items(ctx, config, pods, namespace, func(text []byte) error {
-		pod, _, err := readPod(text)
+		pod, _, err := inventory.ReadPod(text)
 		if err != nil {
 			return err
 		}
-		return visit(pod)
+		return visit(newPod(pod))
 	})
 	return err
 }
 
-// requiresNeighbours reports whether the Pod has a required binary affinity. It returns false for an
-// invalid value, which can be reported without knowing any other Pod.
-func (p *Pod) requiresNeighbours() bool {
-	parsed, errs := binaryaffinity.Of(p.Metadata.Annotations, nil)
-	return len(errs) == 0 && parsed.Value.Requires()
-}
+// Completed returns the Pod with the affinity terms that the server derives from its binary affinity
+// annotation on creation.
+func Completed(pod review.Pod) (review.Pod, error) { return podrequest.Completed(pod) }
 
-// creator returns what the Pod itself reveals about its creator. A mirror Pod is owned by its Node
-// and was created by a kubelet.
-func (p *Pod) creator() review.Creator {
-	_, mirror := p.Metadata.Annotations[lineage.AnnotationMirrorPod]
-	for _, owner := range p.Metadata.OwnerReferences {
-		if mirror && schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind) == corev1.SchemeGroupVersion.WithKind("Node") {
-			return review.Creator{Groups: []string{"system:nodes"}}
-		}
-	}
-	return review.Creator{}
+// Patched applies the server's JSON patch operations to an object in JSON.
+func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
+	return podrequest.Patched(object, ops)
 }

@@ -1,9 +1,13 @@
 package audit
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -21,9 +25,6 @@ type Scan struct {
 	Problems, Notes []Problem
 	// Unread lists what could not be read, so that a problem may have been missed.
 	Unread []error
-
-	all    []Standing // includes the templates that Standings leaves out
-	unread []unreadInput
 }
 
 // Outcome says what would happen to the Pods of a workload if they were created again now.
@@ -60,14 +61,35 @@ type WorkloadRecord struct {
 	// the severity from here.
 	Findings []*Problem
 
-	workloads []*Templates    // itself, and those that it controls and that lack Pods
-	members   map[Object]bool // only those that a finding names
-	unsaved   bool            // it comes from a manifest, so no command can fix it
+	workload *admit.Workload
+	advice   *advise.Result
 }
 
 // Includes reports whether an object that one of the Problems names is the workload, one of its
 // Pods, or a workload that it controls.
-func (r *WorkloadRecord) Includes(object Object) bool { return r.members[object] }
+func (r *WorkloadRecord) Includes(object Object) bool {
+	return r.advice != nil && r.advice.Owners[object] == r.workload
+}
+
+// Advice returns the most urgent problem of the workload and its fixes.
+func (r *WorkloadRecord) Advice() Advice {
+	// A problem of its release is not among the Findings.
+	var worst *Problem
+	for _, p := range slices.Concat(r.Findings, r.Problems) {
+		if worst == nil || p.Severity.rank() > worst.Severity.rank() {
+			worst = p
+		}
+	}
+	if worst == nil || worst.Severity == SeverityNote {
+		if at := slices.IndexFunc(r.Standings, func(st *Standing) bool { return st.Message != "" && st.Reason != review.Gated }); at >= 0 {
+			return r.Standings[at].Advice() // its verdict is unknown
+		}
+	}
+	if worst == nil {
+		return Advice{}
+	}
+	return worst.Advice
+}
 
 // Observed is the present state of a workload.
 type Observed struct {
@@ -100,24 +122,19 @@ type Standing struct {
 	Gated    bool
 	Workload *WorkloadRecord
 
-	subject    *subject
-	evaluation *evaluation
-	// replacement is the Pod or template from which a new Pod would be built. It is nil if that is
-	// not known well enough to schedule it.
-	replacement *Standing
-	older       bool // it is a Pod of an older revision than its replacement
-	deleted     bool // it is a Pod that its DaemonSet would delete and not replace
-
-	// The results of step 4. A workload's victims and doubt are set on each of its Pods and templates.
-	unfit   *unfit // set if no node fits the new Pod
-	victims string // names the Pods that would be preempted
-	doubt   string // why it could not be determined whether the new Pod fits
+	item *admit.Item
 }
 
 // Review returns the request that was evaluated, and the verdict that it gets if its namespace is
 // governed. Similar Pods share both, so the request may have the name of another Pod.
 func (s *Standing) Review() (*review.Request, *review.Verdict) {
-	return s.evaluation.request, &s.evaluation.verdict
+	return s.item.Review.Request, s.item.Review.Verdict
 }
 
-func (s *Standing) isPod() bool { return s.subject.templates == nil }
+// Advice explains the verdict on a Pod or template, or else why a Pod is outside its class. A Pod gets
+// the advice of its template if both have the same reason, so the Pods of a workload agree.
+func (s *Standing) Advice() Advice { return Advice(s.Workload.advice.OnItem(s.item)) }
+
+// RefusedOwner returns the kind of owner that the server may not read, if that is behind the verdict.
+// It returns "" if there is another cause, such as the caller's own RBAC permissions.
+func (s *Standing) RefusedOwner() string { return s.item.ForbiddenOwner() }

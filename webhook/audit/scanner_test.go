@@ -24,8 +24,8 @@ func TestAddHeld_OnlyAdjacentPodsShareARequest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if s := impact.subjects; s[1].request != s[0].request || s[3].request == s[0].request {
-		t.Errorf("the requests are %p, %p, %p and %p", s[0].request, s[1].request, s[2].request, s[3].request)
+	if s := impact.inventory.Subjects; s[1].Request != s[0].Request || s[3].Request == s[0].Request {
+		t.Errorf("the requests are %p, %p, %p and %p", s[0].Request, s[1].Request, s[2].Request, s[3].Request)
 	}
 }
 
@@ -42,8 +42,8 @@ func TestAdd_CapsHugeQuantities(t *testing.T) {
 		if err := scanner.Add(&documents[i]); err != nil {
 			t.Fatal(err)
 		}
-		if s := scanner.subjects[i]; podrequest.Pod(s.request, s.needs).Spec.Containers[0].Resources.Requests.Cpu().AsApproximateFloat64() > 2e30 {
-			t.Errorf("the request of the %s is not capped", s.object.Kind)
+		if s := scanner.inventory.Subjects[i]; podrequest.Pod(s.Request, s.Needs).Spec.Containers[0].Resources.Requests.Cpu().AsApproximateFloat64() > 2e30 {
+			t.Errorf("the request of the %s is not capped", s.Object.Kind)
 		}
 	}
 }

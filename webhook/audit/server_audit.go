@@ -92,8 +92,8 @@ func (r *Replica) auditNamespace(ctx context.Context, known *state.State, operat
 	defer stop()
 	evaluator := r.newEvaluator(known)
 	scanner := NewScanner(known, evaluator.Kinds)
-	scanner.maxBytes = maxPodBytes
-	defer scanner.removePods()
+	scanner.inventory.MaxBytes = maxPodBytes
+	defer scanner.inventory.RemovePods()
 	if err := scanner.Load(ctx, ClusterObjects{Config: r.Config, Custom: operatorResources}, nil, namespace); err != nil {
 		scanner.noteUnreadObjects(state.Pod, namespace, err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 )
 
 // This file predicts, inside the admission server, which verdicts a policy change would alter.
@@ -60,22 +61,22 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 	}
 	totalBytes, bytesByNamespace := 0, map[string]int{}
 	add := func(pod Pod) error {
-		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled && !evaluator.reservesNodes(pod.Namespace) {
+		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled && !evaluator.core.ReservesNodes(pod.Namespace) {
 			return nil
 		}
 		const maxNamespaceBytes = maxPodBytes / 2 // leave memory for the other namespaces
-		size := estimateSize(&pod.Pod, &pod.podDetails)
+		size := inventory.EstimateSize(&pod.Pod, &pod.read.PodDetails)
 		wasWithinLimit := bytesByNamespace[pod.Namespace] <= maxNamespaceBytes
 		bytesByNamespace[pod.Namespace] += size
 		if bytesByNamespace[pod.Namespace] > maxNamespaceBytes {
 			if wasWithinLimit {
-				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, errMemoryLimit))
+				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, inventory.ErrMemoryLimit))
 			}
 			return nil
 		}
 		totalBytes += size
 		if totalBytes > maxPodBytes {
-			return errMemoryLimit
+			return inventory.ErrMemoryLimit
 		}
 		return impact.addPod(pod)
 	}

@@ -1,101 +1,64 @@
 package audit
 
 import (
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-var (
-	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
-	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
-	statefulSetKind = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
-	daemonSetKind   = schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
-	cronJobKind     = schema.GroupKind{Group: "batch", Kind: "CronJob"}
-	jobKind         = schema.GroupKind{Group: "batch", Kind: "Job"}
-)
+// Kinds extracts Pod templates from built-in workloads and custom resources. Its Custom field lists
+// the supported custom kinds and the paths of their scheduling fields. It is safe for concurrent use.
+type Kinds struct{ Custom *workload.Table }
 
-// helmHookAnnotation marks an object that Helm creates as a hook.
-const helmHookAnnotation = "helm.sh/hook"
+// KnownKinds returns Kinds with the built-in table of operators.
+func KnownKinds() *Kinds { return &Kinds{workload.Operators()} }
+
+// WorkloadKinds returns the kinds that create Pods. ReplicaSets and Jobs come last, after the kinds
+// that usually control them.
+func (k *Kinds) WorkloadKinds() []schema.GroupKind { return inventory.Kinds(*k).WorkloadKinds() }
+
+// Requests returns the admission requests for an object: one for a Pod or a built-in workload, one
+// per role for a custom resource, and none for an object that produces no Pods.
+func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error) {
+	return inventory.Kinds(*k).Requests(document)
+}
 
 // Templates is the compact form of a workload: its Pod templates, the progress of its controller and
 // the fields that the owner walk needs. A cache can store it to serve many evaluations.
 type Templates struct {
-	Owner    manifest.Document // without its JSON
-	requests []*review.Request
-	err      error
-
-	controlled bool // another known workload controls it
-	applied    bool // it is part of a change, and has no Pods yet
-	status     controller.Status
-	// podDetails describes the Pods of a built-in workload. Its claims are those of all replicas.
-	podDetails
-	// storage stands in for omitted requests, to find the class that applies to the claims.
-	storage *review.Request
+	Owner   manifest.Document // without its JSON
+	compact *inventory.Templates
 }
 
 // Templates reduces a document to its compact form. An object that another known workload controls
-// is evaluated through that workload, so its templates are omitted unless it is missing Pods. Those
-// Pods come from its own template, which may be older than that of its controller.
+// is evaluated through that workload, so its templates are omitted unless it is missing Pods.
 func (k *Kinds) Templates(d *manifest.Document) *Templates {
-	owner := *d.Object
-	t := &Templates{Owner: *d, controlled: k.hasWorkloadController(&owner)}
-	_, t.hook = owner.Annotations[helmHookAnnotation]
-	if workload.Path(owner.GroupKind) != "" || k.Custom.Has(owner.GroupKind) {
-		t.status, t.err = controller.Read(&owner, d.JSON, t.controlled)
-		t.needs, t.claims, t.status.Needs = t.status.Needs, t.status.Claims, nil // a Scanner replaces the needs with an equal value
-	}
-	owner.Annotations, t.Owner.Object = keptAnnotations(owner.Annotations), &owner
-	switch {
-	case t.err != nil:
-	case !t.controlled || t.status.Missing > 0 || workload.Path(owner.GroupKind) == "":
-		t.requests, t.err = k.Requests(&t.Owner)
-	case len(t.claims) > 0 && owner.GroupKind != replicaSetKind: // an old ReplicaSet names claims that are no longer used
-		var requests []*review.Request
-		if requests, t.err = k.Requests(&t.Owner); len(requests) > 0 {
-			t.storage = requests[0]
-		}
-	}
-	if t.err != nil {
-		t.requests = nil // it may hold a nil request
-	}
+	compact := inventory.Kinds(*k).Templates(d)
 	// Clearing JSON would not be enough: a Document also refers to the text that it was parsed from.
-	t.Owner = manifest.Document{
+	return &Templates{compact: compact, Owner: manifest.Document{
 		File: d.File, Index: d.Index, Line: d.Line, End: d.End, Twice: d.Twice,
-		APIVersion: d.APIVersion, Object: &owner, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
-	}
-	return t
-}
-
-// keptAnnotations returns the annotations that affect a verdict or name the tool that deployed a workload.
-func keptAnnotations(all map[string]string) map[string]string {
-	kept := review.RelevantAnnotations(all)
-	ofOwner := lineage.OwnerAnnotations(all)
-	if len(ofOwner) == 0 {
-		return kept
-	}
-	return labels.Merge(ofOwner, kept)
+		APIVersion: d.APIVersion, Object: compact.Owner, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
+	}}
 }
 
 // Requests returns a copy of the admission request for each Pod template.
 func (t *Templates) Requests() ([]*review.Request, error) {
-	if t.err != nil {
-		return nil, t.err
+	if t.compact.Err != nil {
+		return nil, t.compact.Err
 	}
-	requests := make([]*review.Request, len(t.requests))
-	for i, request := range t.requests {
+	requests := make([]*review.Request, len(t.compact.Requests))
+	for i, request := range t.compact.Requests {
 		requests[i] = new(*request) // the Evaluator writes to it
 	}
 	return requests, nil
 }
 
 // Controlled reports whether another known workload controls this one.
-func (t *Templates) Controlled() bool { return t.controlled }
+func (t *Templates) Controlled() bool { return t.compact.Controlled }
 
-func (t *Templates) key() owners.Key { return owners.KeyOf(t.Owner.Object) }
+// KeepsRevision reports whether the controller may create the named Pod again from an older template:
+// the rollout is paused or stuck, or the Pod is below the partition of a StatefulSet.
+func (t *Templates) KeepsRevision(pod string) bool { return t.compact.KeepsRevision(pod) }

@@ -1,29 +1,22 @@
 package audit
 
 import (
-	"strings"
-
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file holds helpers that count verdicts and identify the objects that they apply to.
 
-// Object identifies an evaluated object.
-type Object struct {
-	APIVersion string `json:"apiVersion"`
-	Kind       string `json:"kind"`
-	Namespace  string `json:"namespace"`
-	Name       string `json:"name"`
-}
+// Object identifies an evaluated object. It is a comparable struct without methods:
+//
+//	audit.Object{APIVersion: "apps/v1", Kind: "Deployment", Namespace: "shop", Name: "web"}
+type Object = inventory.Object
 
 // ObjectOf returns the identity of a document's object.
-func ObjectOf(document *manifest.Document) Object {
-	object := document.Object
-	return Object{document.APIVersion, object.Kind, object.Namespace, document.DisplayName()}
-}
+func ObjectOf(document *manifest.Document) Object { return inventory.ObjectOf(document) }
 
 // Verdicts counts verdicts by kind.
 type Verdicts struct {
@@ -51,26 +44,11 @@ func (s *Verdicts) Count(kind review.Kind) {
 }
 
 // ReleaseOf returns the verdict's release as namespace/name, or "" if it has none.
-func ReleaseOf(v *review.Verdict) string { return releaseName(v.Facts.Release) }
+func ReleaseOf(v *review.Verdict) string { return inventory.ReleaseName(v.Facts.Release) }
 
 // SourceOf says where the verdict's classes come from, apart from those of its release. It returns ""
 // if there are no others.
-func SourceOf(v *review.Verdict) string {
-	var sources []string
-	for _, class := range v.Facts.Classes {
-		if source := v.Facts.Sources[class]; source != "" {
-			sources = append(sources, source)
-		}
-	}
-	return strings.Join(sources, ", ")
-}
-
-func releaseName(release *lineage.Object) string {
-	if release != nil {
-		return release.Namespace + "/" + release.Name
-	}
-	return ""
-}
+func SourceOf(v *review.Verdict) string { return admit.SourceOf(v) }
 
 // ViolationsOf returns a copy of the verdict's violations. If template is not nil, their field paths
 // are relative to the object that contains the template.

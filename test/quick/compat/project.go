@@ -19,8 +19,11 @@ type project struct {
 }
 
 func loadProject(dir string) (*project, error) {
-	loaded, err := loadPackages(dir, packages.NeedSyntax|packages.NeedTypesInfo,
-		"./affinityclass/...", "./cmd/...", "./config/...", "./lineage/...", "./webhook/...")
+	patterns := []string{"./affinityclass/...", "./cmd/...", "./config/...", "./lineage/...", "./webhook/..."}
+	if _, err := os.Stat(filepath.Join(dir, "internal")); err == nil { // earlier releases lack it
+		patterns = append(patterns, "./internal/...")
+	}
+	loaded, err := loadPackages(dir, packages.NeedSyntax|packages.NeedTypesInfo, patterns...)
 	return &project{dir: dir, packages: loaded}, err
 }
 

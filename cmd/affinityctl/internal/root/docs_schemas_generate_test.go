@@ -34,6 +34,9 @@ func (w *schemaWriter) of(t reflect.Type) map[string]any {
 		return map[string]any{"type": "object", "additionalProperties": w.of(t.Elem())}
 	case reflect.Struct:
 		name := path.Base(t.PkgPath()) + "." + t.Name()
+		if name == "inventory.Object" {
+			name = "audit.Object" // the schemas use the name of its public alias
+		}
 		if _, known := w.defs[name]; !known {
 			w.defs[name] = nil // it may hold itself
 			w.defs[name] = w.object(t)

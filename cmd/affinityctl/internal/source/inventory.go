@@ -32,14 +32,20 @@ type Inventory struct {
 	// Reads reads owners with the user's own permissions. The Evaluator also applies the server's.
 	Reads review.Begin
 
-	source       *Source
-	policies     *policyLoader // nil for a snapshot
-	hypothetical bool
-	allPods      bool // the Pods of all namespaces were loaded
+	source   *Source
+	policies *policyLoader // nil for a snapshot
+	options  InventoryOptions
+	allPods  bool // the Pods of all namespaces were loaded
 }
 
-// InventoryOptions select what LoadInventory reads. The source selects the namespace.
+// InventoryOptions select what LoadInventory reads.
 type InventoryOptions struct {
+	Namespace      *string            // replaces the namespace of the source; "" means all
+	Whole          []schema.GroupKind // further kinds of which the State keeps complete objects
+	FromTenants    bool               // read Tenants, whatever the server reads
+	AssumeGoverned []string           // namespaces in which a release may name its class through valuesFrom, even if they are not governed
+	Kueue          bool               // name the Kueue flavor of a workload that cannot run inside its class
+
 	Mode   policy.Mode        // evaluate as if every namespace had this mode
 	Needed []schema.GroupKind // kinds that must be readable in a cluster
 	// Hypothetical leaves out the server's Events, which describe the present policy.
@@ -56,16 +62,18 @@ func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Invent
 	if err != nil || in.Snapshot != nil {
 		return in, err
 	}
-	if *s.Namespace != "" {
+	namespace := in.Selected()
+	if namespace != "" {
+		in.Cluster.Namespace = namespace
 		err = in.Cluster.CheckNamespace(ctx)
 	}
 	if err == nil {
-		err = in.policies.loadStrictly(ctx, *s.Namespace, o.Needed)
+		err = in.policies.loadStrictly(ctx, namespace, o.Needed)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := in.LoadWorkloads(ctx, *s.Namespace); err != nil {
+	if err := in.LoadWorkloads(ctx, namespace); err != nil {
 		return nil, exit.Unavailable(err)
 	}
 	return in, nil
@@ -75,8 +83,13 @@ func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Invent
 // later which namespaces it needs, and calls LoadPolicy and LoadWorkloads for each. options says who
 // creates the Pods.
 func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options audit.Options) (in *Inventory, err error) {
-	in, options.Mode = &Inventory{source: s, hypothetical: o.Hypothetical}, o.Mode
-	s.Rules.Whole = append(slices.Clip(s.Rules.Whole), state.NodePool)
+	s = new(*s) // the rules apply only to this Inventory
+	s.Rules.Whole = slices.Concat(s.Rules.Whole, o.Whole, []schema.GroupKind{state.NodePool})
+	if o.FromTenants {
+		s.Rules.Tenants = state.FromTenants
+	}
+	o.Namespace = cmp.Or(o.Namespace, s.Namespace)
+	in, options.Mode = &Inventory{source: s, options: o}, o.Mode
 	if len(s.Files) > 0 {
 		if in.Snapshot, err = s.loadSnapshot(o, true); err != nil {
 			return nil, err
@@ -84,6 +97,9 @@ func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options 
 		in.Scanner, in.Evaluator, in.Reads = in.Snapshot.scanner, in.Snapshot.NewEvaluator(options), review.Files(in.Snapshot)
 	} else if err = in.openCluster(ctx, options); err != nil {
 		return nil, err
+	}
+	if o.Kueue {
+		in.KueueFlavors = kueueFlavors(in.Cluster)
 	}
 	in.NodePools = func(pod *corev1.Pod) []string { return MatchingNodePools(in.State(), pod) }
 	return in, nil
@@ -96,6 +112,7 @@ func (in *Inventory) openCluster(ctx context.Context, options audit.Options) (er
 	if in.policies, err = in.source.newPolicyLoader(ctx, in.Cluster, state.Everything); err != nil {
 		return err
 	}
+	in.policies.valuesFrom.AssumeGoverned = slices.Clip(in.options.AssumeGoverned)
 	st := in.policies.state
 	// Pools that cannot be read count as absent, which only makes a finding more severe.
 	if err := in.Cluster.List(ctx, st, "", state.NodePool); err != nil {
@@ -155,7 +172,7 @@ func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error 
 	}
 	err := in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
 	in.allPods = in.allPods || namespace == ""
-	if err != nil || in.hypothetical {
+	if err != nil || in.options.Hypothetical {
 		return err
 	}
 	add := DenialsTo(in.Scanner)
@@ -183,12 +200,15 @@ func (t trackedPods) Pods(ctx context.Context, namespace string, visit func(audi
 	return err
 }
 
+// Selected returns the namespace that was asked for, or "" for all.
+func (in *Inventory) Selected() string { return *in.options.Namespace }
+
 // Namespace returns the namespace of an object that names none.
 func (in *Inventory) Namespace() string {
 	if in.Snapshot == nil {
 		return in.Cluster.Namespace
 	}
-	return cmp.Or(*in.source.Namespace, metav1.NamespaceDefault)
+	return cmp.Or(in.Selected(), metav1.NamespaceDefault)
 }
 
 // GetObject returns an object of that namespace.
@@ -199,10 +219,9 @@ func (in *Inventory) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Do
 	return in.Snapshot.GetObject(ref, in.Namespace())
 }
 
-// NoteGaps limits the scan to the selected namespace, and records the parts of the policy and of the
+// NoteGaps limits the scan to a namespace, and records the parts of the policy and of the
 // input that could not be read.
-func (in *Inventory) NoteGaps() {
-	namespace := *in.source.Namespace
+func (in *Inventory) NoteGaps(namespace string) {
 	if in.Snapshot == nil {
 		in.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap, audit.NamespaceAffinity)
 		for _, release := range in.State().Releases().Releases([]string{namespace}) {
@@ -213,7 +232,7 @@ func (in *Inventory) NoteGaps() {
 		return
 	}
 	in.Only(namespace)
-	for _, assumed := range in.source.AssumeGoverned {
+	for _, assumed := range in.options.AssumeGoverned {
 		in.NoteTaken(assumed)
 	}
 	in.Unread("", in.Snapshot.Kinds...)
@@ -223,12 +242,12 @@ func (in *Inventory) NoteGaps() {
 }
 
 // Scan loads the selected namespace, or all namespaces, and scans it under the present policy.
-func (s *Source) Scan(ctx context.Context) (*Inventory, *audit.Scan, error) {
-	in, err := s.LoadInventory(ctx, InventoryOptions{})
+func (s *Source) Scan(ctx context.Context, o InventoryOptions) (*Inventory, *audit.Scan, error) {
+	in, err := s.LoadInventory(ctx, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	in.NoteGaps()
+	in.NoteGaps(in.Selected())
 	found, err := in.Scan(ctx, in.Evaluator)
 	if err != nil {
 		return nil, nil, exit.Unavailable(err)

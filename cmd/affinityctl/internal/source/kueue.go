@@ -1,12 +1,9 @@
 package source
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,15 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
-
-// This file names the Kueue flavor of a workload that cannot run inside its class. Kueue adds a
-// flavor's node labels and tolerations to the Pods, so the user finds them in no manifest.
-
-// KueueFlavor is the reason of that finding.
-const KueueFlavor review.Reason = "KueueFlavor"
 
 // kueueWorkload holds the fields of Kueue's Workload that name its job and its flavors.
 type kueueWorkload struct {
@@ -37,65 +26,20 @@ type kueueWorkload struct {
 	} `json:"status"`
 }
 
-// ExplainKueue adds a finding for each queued workload whose node constraints keep it from running.
-// The cluster is nil for a snapshot. If Kueue's Workloads cannot be read, the finding names no flavor.
-func ExplainKueue(ctx context.Context, cluster *Cluster, scan *audit.Scan) {
+// kueueFlavors returns the Scanner's KueueFlavors. The cluster is nil for a snapshot. If Kueue's Workloads cannot be
+// read, the finding names no flavor.
+func kueueFlavors(cluster *Cluster) func(context.Context, []audit.Object) ([]string, bool) {
 	byNamespace := map[string][]kueueWorkload{}
-	for _, record := range scan.Workloads {
-		if !failsOnNodeConstraints(record) {
-			continue
-		}
-		queue := kueueQueue(record)
-		if queue == "" {
-			continue
-		}
-		workloads, listed := byNamespace[record.Object.Namespace]
+	return func(ctx context.Context, members []audit.Object) ([]string, bool) {
+		namespace := members[0].Namespace
+		workloads, listed := byNamespace[namespace]
 		if !listed && cluster != nil {
-			workloads = cluster.kueueWorkloads(ctx, record.Object.Namespace)
-			byNamespace[record.Object.Namespace] = workloads
+			workloads = cluster.kueueWorkloads(ctx, namespace)
+			byNamespace[namespace] = workloads
 		}
-		cause := fmt.Sprintf("Kueue adds the node labels and tolerations of a flavor of queue %s, which may be outside its class", queue)
-		if flavors := flavorsOf(record, workloads); len(flavors) > 0 {
-			cause = fmt.Sprintf("Kueue admitted it to flavor %s of queue %s, which constrains its Pods, and it holds that quota", strings.Join(flavors, ", "), queue)
-		} else if len(workloads) > 0 {
-			continue // Kueue has not chosen a flavor
-		}
-		objects := []audit.Object{record.Object}
-		for _, s := range record.Standings {
-			if s.Object != record.Object && s.Object != objects[len(objects)-1] {
-				objects = append(objects, s.Object)
-			}
-		}
-		change := review.Fix{Kind: fix.ChangeQueue, Actor: fix.User, Text: "use a queue whose flavors are inside its class, or add the class's nodeSelector to each Pod template that lacks it and recreate the workload"}
-		scan.Problems = append(scan.Problems, audit.Problem{
-			Reason: KueueFlavor, Severity: audit.SeverityProblem, Objects: objects,
-			Workload: record.Object, Message: cause + "; " + change.Text, Advice: audit.Advice{Problem: cause, Fixes: []review.Fix{change}},
-		})
+		flavors := flavorsOf(members, workloads)
+		return flavors, len(flavors) > 0 || len(workloads) == 0
 	}
-}
-
-// kueueQueue returns the workload's LocalQueue, or "". The scan does not keep the labels of an owner
-// of unknown kind, but Kueue also labels the Pod templates when it admits one.
-func kueueQueue(record *audit.WorkloadRecord) (queue string) {
-	if record.Owner != nil {
-		queue = record.Owner.Labels["kueue.x-k8s.io/queue-name"]
-	}
-	for _, s := range record.Standings {
-		request, _ := s.Review()
-		queue = cmp.Or(queue, request.Pod.Metadata.Labels["kueue.x-k8s.io/local-queue-name"])
-	}
-	return queue
-}
-
-// failsOnNodeConstraints reports whether the workload is denied or Pending for a reason that a
-// flavor can cause.
-func failsOnNodeConstraints(record *audit.WorkloadRecord) bool {
-	denied := slices.ContainsFunc(record.Standings, func(s *audit.Standing) bool {
-		return s.Verdict == review.Denied && !s.Idle && slices.Contains([]review.Reason{review.ContractBroken, review.FenceBroken, review.ClassReserved}, s.Reason)
-	})
-	return denied || slices.ContainsFunc(record.Problems, func(p *audit.Problem) bool {
-		return p.Reason == audit.PodsDenied || p.Reason == audit.PendingInClass && p.Cause != nil && p.Cause.Kind == audit.CauseSelector
-	})
 }
 
 // kueueWorkloads returns the Workloads of a namespace, or nil if they cannot be read.
@@ -116,10 +60,9 @@ func (c *Cluster) kueueWorkloads(ctx context.Context, namespace string) []kueueW
 }
 
 // flavorsOf returns the flavors that Kueue assigned to the workload or to its Pods, sorted.
-func flavorsOf(record *audit.WorkloadRecord, workloads []kueueWorkload) (flavors []string) {
+func flavorsOf(members []audit.Object, workloads []kueueWorkload) (flavors []string) {
 	isMember := func(owner metav1.OwnerReference) bool {
-		is := func(o audit.Object) bool { return o.Kind == owner.Kind && o.Name == owner.Name }
-		return is(record.Object) || slices.ContainsFunc(record.Standings, func(s *audit.Standing) bool { return is(s.Object) })
+		return slices.ContainsFunc(members, func(o audit.Object) bool { return o.Kind == owner.Kind && o.Name == owner.Name })
 	}
 	for _, workload := range workloads {
 		if slices.ContainsFunc(workload.Metadata.OwnerReferences, isMember) {

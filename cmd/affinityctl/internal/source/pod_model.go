@@ -12,13 +12,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/internal/nextpod"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -87,15 +87,9 @@ func (m *PodModel) Apply(kind schema.GroupKind, object client.Object) error {
 	return m.state.Set(kind, object)
 }
 
-// Sample is a running Pod of a workload, which shows what other webhooks add to its Pods. Pod may be nil.
-type Sample struct {
-	Pod          *corev1.Pod
-	SameTemplate bool // the Pod was built from the workload's template as it is now
-}
-
 // Requests is like placement.FromObject for a document. A Pod that has a UID exists already, so
 // admission does not apply to it.
-func (m *PodModel) Requests(d *manifest.Document, sample Sample, copies placement.Copies) ([]*placement.Request, bool, error) {
+func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies placement.Copies) ([]*placement.Request, bool, error) {
 	var template *review.Template
 	if path := workload.Path(d.Object.GroupKind); path != "" {
 		template = &review.Template{Owner: d.Object, Path: path}
@@ -103,11 +97,8 @@ func (m *PodModel) Requests(d *manifest.Document, sample Sample, copies placemen
 	var denial *audit.Advice
 	if template != nil || d.Object.UID == "" {
 		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
-			if sample.Pod != nil {
-				running := sample.Pod.DeepCopy()
-				affinityclass.RecordedInjection(running.Annotations).Revert(running)
-				podmodel.KeepMutations(pod, running, sample.SameTemplate, m.state)
-			}
+			running := nextpod.Sample{Pod: nextpod.WithoutInjection(sample.Pod), SameTemplate: sample.SameTemplate}
+			nextpod.Build(pod, nextpod.Spec{Sample: running}, m.state) // FromObject sets the controller's fields
 			result, denied := m.admit(pod, template)
 			denial = cmp.Or(denial, denied)
 			return result

@@ -39,7 +39,7 @@ type policyLoader struct {
 
 // newPolicyLoader reads the kinds that apply to all namespaces.
 func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster, extent state.Extent) (*policyLoader, error) {
-	l := &policyLoader{cluster: cluster, valuesFrom: &ValuesFromResolver{Cluster: cluster, AssumeGoverned: slices.Clip(s.AssumeGoverned)}}
+	l := &policyLoader{cluster: cluster, valuesFrom: &ValuesFromResolver{Cluster: cluster}}
 	rules := s.Rules
 	rules.Extent, rules.Tentative, rules.Observe.Object = extent, true, l.valuesFrom.Observe
 	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)

@@ -47,7 +47,7 @@ type Snapshot struct {
 
 // LoadSnapshot reads the source's files. It fails if they have Namespaces, but not the selected one.
 func (s *Source) LoadSnapshot() (*Snapshot, error) {
-	return s.loadSnapshot(InventoryOptions{Keep: func(*lineage.Object) bool { return true }}, false)
+	return s.loadSnapshot(InventoryOptions{Namespace: s.Namespace, Keep: func(*lineage.Object) bool { return true }}, false)
 }
 
 // loadSnapshot implements LoadSnapshot. With scan, it passes the objects to a Scanner as it reads them.
@@ -101,7 +101,7 @@ func (s *Source) loadSnapshot(o InventoryOptions, scan bool) (*Snapshot, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := snapshot.CheckNamespace(*s.Namespace); err != nil {
+	if err := snapshot.CheckNamespace(*o.Namespace); err != nil {
 		return nil, err
 	}
 	snapshot.Kinds = []schema.GroupKind{state.AffinityClass, state.Namespace}

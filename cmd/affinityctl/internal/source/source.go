@@ -24,17 +24,16 @@ import (
 )
 
 // Source is where a command reads cluster state: the files that the user named, or else the cluster.
-// A value serves one invocation, and a command may modify it.
+// A value serves one invocation. A scan takes InventoryOptions, and does not change it.
 type Source struct {
 	// ConfigFlags select the cluster and the namespace, as in kubectl.
 	*genericclioptions.ConfigFlags
 
-	Files          []string      // to read instead of a cluster; "-" is Stdin
-	Recursive      bool          // also read the subdirectories of a directory
-	Exclude        []string      // glob patterns of directory entries to leave out
-	Rules          state.Options // the server's settings that affect verdicts
-	AssumeGoverned []string      // namespaces to evaluate as if they were governed
-	Cache          Cache         // objects that are already loaded; optional
+	Files     []string      // to read instead of a cluster; "-" is Stdin
+	Recursive bool          // also read the subdirectories of a directory
+	Exclude   []string      // glob patterns of directory entries to leave out
+	Rules     state.Options // the server's settings that affect verdicts
+	Cache     Cache         // objects that are already loaded; optional
 
 	// Settings are those that the server publishes, or nil if LoadSettings found none. SettingsErr is
 	// set if there may be some that could not be read.

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/internal/nextpod"
 )
 
 // Equal reports whether two Pods select, tolerate and spread alike.
@@ -110,10 +110,7 @@ func Describe(pod *corev1.Pod) string {
 
 // PinnedTo returns the affinity of a template with its required node terms replaced by the name of one node.
 func PinnedTo(node string, template *corev1.Pod) *affinityclass.Affinity {
-	spec := corev1.PodSpec{Affinity: template.Spec.Affinity.DeepCopy()}
-	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
-		spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
-	}
-	podmodel.MakeDaemonPod(&spec, node)
+	spec := corev1.PodSpec{Affinity: template.Spec.Affinity}
+	nextpod.PinToNode(&spec, node)
 	return affinityclass.ConstraintsOf(&spec).Affinity
 }

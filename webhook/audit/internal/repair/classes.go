@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -30,11 +29,11 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 
 // OtherClass finds the other classes in which the Pods would run. It chooses one only if the namespace's
 // allow-list leaves no other.
-func (f *Search) OtherClass(ctx context.Context) (found []fix.Fix) {
+func (f *Search) OtherClass() (found []fix.Fix) {
 	var names []string
 	others := f.otherClasses()
 	for _, class := range others[:min(len(others), maxTrials)] {
-		if fixes := f.nameClass(ctx, class); fixes != nil {
+		if fixes := f.nameClass(class); fixes != nil {
 			names, found = append(names, class.Name()), fixes
 		}
 	}
@@ -79,7 +78,7 @@ func (f *Search) chooseAmong(names []string, caveat string) []fix.Fix {
 }
 
 // nameClass returns the fix that moves the workload to a class, if its Pods would run there.
-func (f *Search) nameClass(ctx context.Context, class *affinityclass.Class) []fix.Fix {
+func (f *Search) nameClass(class *affinityclass.Class) []fix.Fix {
 	pod, text := f.Own.DeepCopy(), fmt.Sprintf("use class %q", class.Name())
 	onOwner := pod.Annotations[policy.ClassAnnotation] == "" && f.Target.Kind != state.Pod.Kind
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name())
@@ -102,7 +101,7 @@ func (f *Search) nameClass(ctx context.Context, class *affinityclass.Class) []fi
 			return nil
 		}
 	}
-	found := f.edit(ctx, fix.NameClass, text, pod)
+	found := f.edit(fix.NameClass, text, pod)
 	if found != nil && onOwner { // this restarts no running Pod
 		return []fix.Fix{f.ThenReplacePending(f.Target.NameClass(class.Name(), false, f.ownerNamesClass()))}
 	}

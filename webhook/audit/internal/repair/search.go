@@ -4,7 +4,6 @@
 package repair
 
 import (
-	"context"
 	"maps"
 	"reflect"
 	"slices"
@@ -39,7 +38,7 @@ type Search struct {
 	Policy *policy.Snapshot
 
 	// Runs reports whether all replicas would be admitted and scheduled if they were created like the Pod.
-	Runs func(context.Context, *corev1.Pod) bool
+	Runs func(*corev1.Pod) bool
 	// WithCommand adds the command that applies the patch of a fix.
 	WithCommand func(fix.Fix) fix.Fix
 	// ThenReplacePending extends a fix that reaches only new Pods.
@@ -48,11 +47,11 @@ type Search struct {
 
 // ClassOrConstraint resolves a conflict between the Pod's own node constraints and its class. The author chose
 // the constraint, so it outranks a class that is only a default.
-func (f *Search) ClassOrConstraint(ctx context.Context) []fix.Fix {
+func (f *Search) ClassOrConstraint() []fix.Fix {
 	if f.Own.Annotations[policy.ClassAnnotation] == "" && !f.ownerNamesClass() {
-		return slices.Concat(f.OtherClass(ctx), f.removeConstraint(ctx))
+		return slices.Concat(f.OtherClass(), f.removeConstraint())
 	}
-	return slices.Concat(f.removeConstraint(ctx), f.OtherClass(ctx))
+	return slices.Concat(f.removeConstraint(), f.OtherClass())
 }
 
 // maxTrials limits the changes of one kind that are tried for one workload.
@@ -63,9 +62,9 @@ func (f *Search) ownerNamesClass() bool {
 }
 
 // edit returns the fix that changes the workload's Pods into pod, if they would then run.
-func (f *Search) edit(ctx context.Context, kind fix.Kind, text string, pod *corev1.Pod) []fix.Fix {
+func (f *Search) edit(kind fix.Kind, text string, pod *corev1.Pod) []fix.Fix {
 	fields, w := changedFields(f.Own, pod), f.Target
-	if len(fields) == 0 || !f.Runs(ctx, pod) {
+	if len(fields) == 0 || !f.Runs(pod) {
 		return nil
 	}
 	found := w.Edit(fix.Fix{Kind: kind, Actor: fix.User, Text: text, Field: w.Path(slices.Min(slices.Collect(maps.Keys(fields))))}, fields)

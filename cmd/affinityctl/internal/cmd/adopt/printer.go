@@ -162,3 +162,7 @@ func (r *UndoReport) Text(width int) string {
 	}
 	return b.String()
 }
+
+func isNewlyPending(c audit.ImpactChange) bool {
+	return c.After.Pending != "" && c.Before.Pending == ""
+}

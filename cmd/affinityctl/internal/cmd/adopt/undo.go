@@ -29,7 +29,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file turns off enforcement in a namespace, reversing "affinityctl adopt".
@@ -48,7 +47,6 @@ var platformWebhooks = []string{"mutate-pod-platform.affinity.cozystack.io", "mu
 // namespace's enforce and inject labels, then those fields, and then its annotations. With Inject it only turns off
 // injection. It needs no running server.
 func Undo(ctx context.Context, src *source.Source, o Options, namespace *corev1.Namespace) (*UndoReport, error) {
-	*src.Namespace = namespace.Name
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
@@ -91,7 +89,7 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespace *corev1.
 		}
 	}
 	report.Annotations = removableAnnotations(namespace)
-	if report.Remaining, err = findRemaining(ctx, src); err != nil {
+	if report.Remaining, err = findRemaining(ctx, src, namespace.Name); err != nil {
 		return nil, err
 	}
 	if !o.Apply {
@@ -128,7 +126,7 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 		return report, nil
 	}
 	if governed && settings.Mode == policy.Deny {
-		without, err := auditcmd.Run(ctx, src, auditcmd.Options{Mode: policy.Deny, Inject: new(false)})
+		without, err := auditcmd.Run(ctx, src, auditcmd.Options{Namespace: namespace.Name, Mode: policy.Deny, Inject: new(false)})
 		if err != nil {
 			return nil, err
 		}
@@ -157,7 +155,7 @@ func (o *Options) undoInjection(ctx context.Context, src *source.Source, c clien
 // Pods and templates that could no longer be scheduled, or nil if there are none. Without Force, that
 // includes those that would preempt others or could not be predicted. A nil value removes a label.
 func (o *Options) findStranded(ctx context.Context, src *source.Source, namespace *corev1.Namespace, labels map[string]*string) (*audit.ImpactReport, error) {
-	in, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace.Name, Hypothetical: true})
 	if err != nil {
 		if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil { // undoing must work after the CRDs are gone
 			fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(err.Error()))
@@ -179,26 +177,8 @@ func (o *Options) findStranded(ctx context.Context, src *source.Source, namespac
 	for _, note := range report.Notes {
 		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(note))
 	}
-	report.Changes = slices.DeleteFunc(report.Changes, func(c audit.ImpactChange) bool {
-		risky := c.Before.Pending == "" && c.After.Unknown != "" || c.Before.Preempts == "" && c.After.Preempts != ""
-		return !isNewlyPending(c) && (!risky || o.Force)
-	})
-	if len(report.Changes) == 0 {
-		return nil, nil
-	}
-	report.Namespace, report.Summary = namespace.Name, audit.ImpactSummary{Judged: report.Summary.Judged}
-	for _, c := range report.Changes {
-		if isNewlyPending(c) || c.After.Preempts != "" {
-			report.Summary.Worse++
-		} else {
-			report.Summary.Unknown++
-		}
-	}
-	return report, nil
-}
-
-func isNewlyPending(c audit.ImpactChange) bool {
-	return c.After.Pending != "" && c.Before.Pending == ""
+	report.Namespace = namespace.Name
+	return report.Stranded(!o.Force), nil
 }
 
 // checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these
@@ -340,21 +320,11 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 }
 
 // onlyDenials reduces the audit of a namespace without injection to its denials. findStranded reports the
-// Pods that the change would leave Pending. Injection is still on, so turning it on is no fix.
+// Pods that the change would leave Pending.
 func onlyDenials(report *audit.Report) *audit.Report {
-	dropInjection := func(advice *audit.Advice) {
-		advice.Fixes = slices.DeleteFunc(slices.Clone(advice.Fixes), func(f fix.Fix) bool { return f.Kind == fix.EnableInjection })
-	}
 	report.Summary.Problems, report.ProblemCounts = nil, nil
 	for i := range report.Releases {
-		release := &report.Releases[i]
-		release.Problems = nil
-		for j := range release.Findings {
-			dropInjection(&release.Findings[j].Advice)
-		}
-		for j := range release.Workloads {
-			dropInjection(&release.Workloads[j].Advice)
-		}
+		report.Releases[i].Problems = nil
 	}
 	return report
 }

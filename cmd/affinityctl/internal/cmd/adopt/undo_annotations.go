@@ -54,10 +54,10 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 	return nil
 }
 
-// findRemaining returns the changes that remove the class from the workloads of the source's namespace. We do not
+// findRemaining returns the changes that remove the class from the workloads of a namespace. We do not
 // make them, because those annotations come from the authors' manifests.
-func findRemaining(ctx context.Context, src *source.Source) (fixes []fix.Fix, _ error) {
-	in, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+func findRemaining(ctx context.Context, src *source.Source, namespace string) (fixes []fix.Fix, _ error) {
+	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, Hypothetical: true})
 	var scan *audit.Scan
 	if err == nil {
 		scan, err = in.Scan(ctx, in.Evaluator)
@@ -70,7 +70,7 @@ func findRemaining(ctx context.Context, src *source.Source) (fixes []fix.Fix, _ 
 		return nil, err
 	}
 	for _, record := range scan.Workloads {
-		if record.Object.Namespace == *src.Namespace {
+		if record.Object.Namespace == namespace {
 			fixes = append(fixes, classRemovals(record)...)
 		}
 	}

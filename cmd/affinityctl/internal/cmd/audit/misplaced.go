@@ -34,7 +34,7 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 	if err != nil {
 		return nil, err
 	}
-	namespace := *src.Namespace
+	namespace := in.Selected()
 	var all []scheduledObject
 	var convertErr error
 	options := state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
@@ -55,7 +55,7 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 	if convertErr != nil {
 		return nil, exit.Unavailable(convertErr)
 	}
-	report, err := o.evaluate(ctx, src, in) // a Pod's class comes from its lineage, not from its labels
+	report, err := o.evaluate(ctx, in) // a Pod's class comes from its lineage, not from its labels
 	if err != nil {
 		return nil, err
 	}

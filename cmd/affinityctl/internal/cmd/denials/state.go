@@ -15,7 +15,7 @@ import (
 
 // setStates evaluates the objects of the denials again. If that fails, their states stay unknown.
 func (r *Report) setStates(ctx context.Context, src *source.Source) error {
-	_, found, err := src.Scan(ctx)
+	_, found, err := src.Scan(ctx, source.InventoryOptions{})
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/internal/disruption"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -76,10 +77,12 @@ func (s *autoscalerSet) doubtAbout(evicted, replacement *corev1.Pod) string {
 	if s.err != nil && metav1.HasAnnotation(evicted.ObjectMeta, "vpaObservedContainers") {
 		return "the requests that its VerticalPodAutoscaler would set, which could not be read"
 	}
-	direct, _ := controllerKey(evicted)
-	deployment, _ := deploymentOf(direct)
+	direct, _ := disruption.ControllerKey(evicted)
+	deployment, _ := disruption.DeploymentOf(direct)
 	for _, a := range s.byNamespace[evicted.Namespace] {
-		isTarget := func(key ownerKey) bool { return key.Kind == a.Spec.TargetRef.Kind && key.Name == a.Spec.TargetRef.Name }
+		isTarget := func(key disruption.Key) bool {
+			return key.Kind == a.Spec.TargetRef.Kind && key.Name == a.Spec.TargetRef.Name
+		}
 		if (isTarget(direct) || isTarget(deployment)) && a.raises(replacement) {
 			return fmt.Sprintf("the larger requests that VerticalPodAutoscaler %s recommends", a.Metadata.Name)
 		}

@@ -1,7 +1,6 @@
 package drain
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/internal/disruption"
+	"github.com/cozystack/affinityclass/internal/nextpod"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Predictor predicts the Pods that are created because of a drain: the replacements of the evicted
@@ -29,8 +31,9 @@ type Predictor struct {
 	Unreplaced []Unreplaced
 
 	state   *state.State
+	kinds   *audit.Kinds
 	model   *source.PodModel
-	owners  *ownerSet
+	owners  *disruption.Owners
 	evicted []*corev1.Pod
 	absent  sets.Set[string] // controllers that were not found
 	errors  sets.Set[string]
@@ -40,7 +43,7 @@ type Predictor struct {
 
 // NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
 // Replacements. snapshot is the result of src.CollectOwners, and replicas has observed all Pods.
-func NewPredictor(ctx context.Context, src *source.Source, read *state.State, snapshot *source.SnapshotOwners, replicas *Replicas, nodes ...*surge.Candidate) (*Predictor, error) {
+func NewPredictor(ctx context.Context, src *source.Source, read *state.State, snapshot *source.SnapshotOwners, replicas *disruption.Replicas, nodes ...*surge.Candidate) (*Predictor, error) {
 	var evicted []*corev1.Pod
 	for _, node := range nodes {
 		evicted = append(evicted, node.Reschedulable()...)
@@ -49,23 +52,23 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	if err != nil {
 		return nil, err
 	}
-	p := &Predictor{Replacements: surge.Replacements{}, state: read, model: src.NewPodModel(ctx, read), owners: owners, absent: sets.New[string](), errors: sets.New[string]()}
+	p := &Predictor{Replacements: surge.Replacements{}, state: read, kinds: audit.KnownKinds(), model: src.NewPodModel(ctx, read), owners: owners, absent: sets.New[string](), errors: sets.New[string]()}
 	p.model.Owners, p.evicted = snapshot, evicted
 	autoscalers := readAutoscalers(ctx, src, snapshot)
-	outcomes := owners.predictOutcomes(evicted, replicas)
+	outcomes := owners.Predict(evicted, replicas)
 	for _, pod := range evicted {
-		if outcomes[pod].unreplaced != "" {
+		if outcomes[pod].Unreplaced != "" {
 			p.Replacements[client.ObjectKeyFromObject(pod)] = nil
 			continue
 		}
-		if metav1.GetControllerOfNoCopy(pod) == nil {
+		if outcomes[pod].Unmanaged {
 			continue
 		}
 		request, err := p.replace(pod)
 		if err != nil {
 			return nil, err
 		}
-		for _, doubt := range []string{outcomes[pod].doubt, autoscalers.doubtAbout(pod, request.Pod)} {
+		for _, doubt := range []string{outcomes[pod].Doubt, autoscalers.doubtAbout(pod, request.Pod)} {
 			if doubt != "" {
 				request.Unmodelled = append(slices.Clip(request.Unmodelled), doubt)
 			}
@@ -75,7 +78,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	for _, node := range nodes {
 		node.Replacements = p.Replacements
 		for _, pod := range node.Unreplaced() {
-			p.Unreplaced = append(p.Unreplaced, newUnreplaced(pod, cmp.Or(outcomes[pod], outcome{unreplaced: "it runs only on this node"})))
+			p.Unreplaced = append(p.Unreplaced, newUnreplaced(pod, outcomes[pod]))
 		}
 	}
 	return p, ctx.Err()
@@ -116,21 +119,21 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
 	original := unscheduledCopy(evicted)
 	if _, governed := p.state.Policy().Namespace(evicted.Namespace); governed { // otherwise nothing is known to replace the classes
-		revertInjection(original)
+		original = nextpod.WithoutInjection(original)
 	}
 	// The generation counts changes of the spec, such as a resize, and the start of deletion.
 	modified := evicted.Generation > 2 || evicted.Generation == 2 && evicted.DeletionTimestamp == nil
 	ref := metav1.GetControllerOfNoCopy(evicted)
 	name := fmt.Sprintf("%s %s/%s", ref.Kind, evicted.Namespace, ref.Name)
-	if key, ok := controllerKey(evicted); ok {
-		workload, err := p.owners.get(key, evicted)
+	if key, ok := disruption.ControllerKey(evicted); ok {
+		workload, err := p.owners.Get(key, evicted)
 		switch {
-		case errors.Is(err, errOwnerAbsent):
+		case errors.Is(err, disruption.ErrOwnerAbsent):
 			p.absent.Insert(name)
 		case err != nil:
 			p.errors.Insert(err.Error())
 			return original, "the template of " + name
-		case !workload.templates.KeepsRevision(evicted.Name):
+		case !p.kinds.Templates(workload.Document).KeepsRevision(evicted.Name):
 			return p.fromTemplate(workload, evicted, original), ""
 		}
 	}
@@ -142,10 +145,17 @@ func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string)
 
 // fromTemplate returns the workload's next Pod, with what other admission plugins added to the
 // evicted one. original is the evicted Pod without the injected classes.
-func (p *Predictor) fromTemplate(workload *owner, evicted, original *corev1.Pod) *corev1.Pod {
-	pod := workload.newPod(original)
+func (p *Predictor) fromTemplate(workload *disruption.Owner, evicted, original *corev1.Pod) *corev1.Pod {
+	template, ref := workload.Spec.Template.DeepCopy(), metav1.GetControllerOfNoCopy(evicted)
+	pod := &corev1.Pod{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: evicted.Namespace, Labels: template.Labels, Annotations: template.Annotations}}
 	state.ClampQuantities(pod)
-	podmodel.KeepMutations(pod, original, !workload.hasNewRevision(evicted), p.state)
+	current := nextpod.Template{Kind: ref.Kind, Revision: workload.Status.UpdateRevision}
+	nextpod.Build(pod, nextpod.Spec{
+		Name:       evicted.Name,
+		Controller: &podmodel.Controller{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, Revision: current.Revision, ClaimTemplates: workload.Spec.VolumeClaimTemplates},
+		Sample:     nextpod.Sample{Pod: original, SameTemplate: current.OriginOf(evicted.Labels) != nextpod.Older},
+	}, p.state)
+	pod.OwnerReferences = evicted.OwnerReferences
 	return pod
 }
 
@@ -164,4 +174,16 @@ func (p *Predictor) Notes() []string {
 		notes = append(notes, "some replacements could not be predicted: "+output.Some(sets.List(p.errors), 2))
 	}
 	return notes
+}
+
+// unscheduledCopy returns a copy of a running Pod without its node and status. The copy keeps the
+// UID, which tells package podmodel that it has already passed admission.
+func unscheduledCopy(running *corev1.Pod) *corev1.Pod {
+	running = running.DeepCopy()
+	pod := &corev1.Pod{Spec: running.Spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: running.Namespace, Name: running.Name, UID: running.UID, Generation: running.Generation,
+		Labels: running.Labels, Annotations: running.Annotations, OwnerReferences: running.OwnerReferences,
+	}}
+	pod.Spec.NodeName, pod.Spec.EphemeralContainers = "", nil
+	return pod
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/internal/disruption"
 )
 
 // SnapshotHelp is the part of the help that says how to take a snapshot.
@@ -41,7 +42,7 @@ type drainState struct {
 	*state.State
 	Survey   *surge.Survey
 	coverage *source.Coverage
-	replicas Replicas
+	replicas disruption.Replicas
 
 	candidate string
 }

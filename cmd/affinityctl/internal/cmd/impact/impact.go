@@ -38,22 +38,25 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if len(change) == 0 {
 		return nil, errors.New("no objects to change: specify them with -f")
 	}
-	if slices.ContainsFunc(change, func(d manifest.Document) bool { return d.Object.GroupKind == state.Tenant }) {
-		src.Rules.Tenants = state.FromTenants // a cluster in which a Tenant can be applied serves them, whatever the server reads
+	tenants := src.Rules.Tenants
+	changesTenant := slices.ContainsFunc(change, func(d manifest.Document) bool { return d.Object.GroupKind == state.Tenant })
+	if changesTenant {
+		tenants = state.FromTenants // a cluster in which a Tenant can be applied serves them, whatever the server reads
 	}
-	policies, applications := splitChange(change, src.Rules.Tenants)
-	kinds, err := check.Deciding(policies, src.Rules.Tenants)
+	policies, applications := splitChange(change, tenants)
+	kinds, err := check.Deciding(policies, tenants)
 	for i := range applications {
 		err = cmp.Or(err, o.checkApplication(&applications[i], *src.Namespace))
 	}
 	if err != nil {
 		return nil, err
 	}
-	src.Rules.Whole, src.AssumeGoverned = kinds, namespaceNames(change)
 	isApplied := func(stored *lineage.Object) bool {
 		return slices.ContainsFunc(applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
 	}
-	in, err := load(ctx, src, kinds, source.InventoryOptions{Needed: kinds, Hypothetical: true, Keep: isApplied})
+	in, err := load(ctx, src, kinds, source.InventoryOptions{
+		Needed: kinds, Whole: kinds, FromTenants: changesTenant, AssumeGoverned: namespaceNames(change), Hypothetical: true, Keep: isApplied,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -101,17 +104,17 @@ func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, o
 		if err != nil {
 			return nil, err
 		}
-		onlyOwn := len(changed) == 1 && slices.Equal(src.AssumeGoverned, []string{namespace})
+		onlyOwn := len(changed) == 1 && slices.Equal(options.AssumeGoverned, []string{namespace})
 		if !onlyOwn && cluster.MayReadAllNamespaces(ctx) {
-			*src.Namespace = ""
+			options.Namespace = new("")
 		}
 	}
 	in, err := src.LoadInventory(ctx, options)
-	if *src.Namespace = namespace; err != nil {
+	if err != nil {
 		return nil, err
 	}
 	in.Only(namespace)
-	in.NoteGaps()
+	in.NoteGaps(namespace)
 	return in, nil
 }
 

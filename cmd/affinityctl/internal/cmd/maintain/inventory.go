@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/internal/disruption"
 )
 
 // This file collects the input of a node maintenance plan: the Pods and Kairon Machines (virtual
@@ -34,7 +35,7 @@ type inventory struct {
 	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 
 	read     int
-	replicas drain.Replicas
+	replicas disruption.Replicas
 	pods     map[types.NamespacedName]*corev1.Pod
 	machines map[types.NamespacedName]*placement.Request
 	waiting  map[types.NamespacedName]*placement.Request // Pods that have no node

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/internal/nextpod"
 )
 
 // This file expands a manifest into one placement request for each of its replicas.
@@ -30,7 +31,7 @@ func maxPods(evaluations, nodes int, object []byte) int {
 
 // placementRequests returns the requests for an object, or false if its kind has no Pod spec. A
 // Pod that does not exist is new, even if it was exported with its UID.
-func placementRequests(model *source.PodModel, d *manifest.Document, sample source.Sample, copies placement.Copies, exists bool) ([]*placement.Request, bool, error) {
+func placementRequests(model *source.PodModel, d *manifest.Document, sample nextpod.Sample, copies placement.Copies, exists bool) ([]*placement.Request, bool, error) {
 	names := []string{d.Object.Name}
 	if single := d.Object.GroupKind == state.Pod || d.Object.GroupKind == state.Machine; single && copies.Replicas != nil {
 		if err := copies.Bound(*copies.Replicas); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/internal/nextpod"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -41,29 +41,32 @@ func (s podSamples) observe(object client.Object) {
 }
 
 // findSample returns a running Pod of the stored workload that has a document's name.
-func (w *previewState) findSample(ctx context.Context, d *manifest.Document, update *placement.Update) source.Sample {
+func (w *previewState) findSample(ctx context.Context, d *manifest.Document, update *placement.Update) nextpod.Sample {
 	object := d.Object
 	if object.GroupKind == deploymentKind {
 		return w.findDeploymentSample(ctx, object, update)
 	}
 	pod := w.samples[controllerName{object.Namespace, object.Kind, object.Name}]
 	if pod == nil || object.Group != appsv1.GroupName || object.Kind != "StatefulSet" {
-		return source.Sample{Pod: pod}
+		return nextpod.Sample{Pod: pod}
 	}
 	// Without the stored StatefulSet, the Pod still shows its sidecars.
 	stored, _ := w.findStored(ctx, workloadList{object.GroupKind, object.Namespace}, func(o *lineage.Object) bool {
 		return o.GroupKind == object.GroupKind && o.Namespace == object.Namespace && o.Name == object.Name
 	})
 	var set appsv1.StatefulSet
-	if len(stored) == 0 || json.Unmarshal(stored[0].JSON, &set) != nil || set.Status.UpdateRevision != pod.Labels[appsv1.ControllerRevisionHashLabelKey] {
-		return source.Sample{Pod: pod}
+	if len(stored) == 0 || json.Unmarshal(stored[0].JSON, &set) != nil {
+		return nextpod.Sample{Pod: pod}
+	}
+	if (nextpod.Template{Kind: object.Kind, Revision: set.Status.UpdateRevision}).OriginOf(pod.Labels) != nextpod.Current {
+		return nextpod.Sample{Pod: pod}
 	}
 	applied, _, appliedErr := workload.Find(object.GroupKind, d.JSON)
 	current, _, currentErr := workload.Find(object.GroupKind, stored[0].JSON)
-	return source.Sample{Pod: pod, SameTemplate: appliedErr == nil && currentErr == nil && podmodel.SameTemplate(applied.JSON, current.JSON)}
+	return nextpod.Sample{Pod: pod, SameTemplate: appliedErr == nil && currentErr == nil && podmodel.SameTemplate(applied.JSON, current.JSON)}
 }
 
-func (w *previewState) findDeploymentSample(ctx context.Context, deployment *lineage.Object, update *placement.Update) (sample source.Sample) {
+func (w *previewState) findDeploymentSample(ctx context.Context, deployment *lineage.Object, update *placement.Update) (sample nextpod.Sample) {
 	sets, _ := w.findStored(ctx, workloadList{replicaSetKind, deployment.Namespace}, func(o *lineage.Object) bool { // update has reported an error
 		owner := controllerOf(o)
 		return o.GroupKind == replicaSetKind && o.Namespace == deployment.Namespace && owner != nil && owner.Kind == deployment.Kind && owner.Name == deployment.Name
@@ -71,7 +74,7 @@ func (w *previewState) findDeploymentSample(ctx context.Context, deployment *lin
 	for _, set := range sets {
 		pod := w.samples[controllerName{deployment.Namespace, replicaSetKind.Kind, set.Object.Name}]
 		if pod != nil && !sample.SameTemplate {
-			sample = source.Sample{Pod: pod, SameTemplate: update.Unchanged && pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey] == update.Revision}
+			sample = nextpod.Sample{Pod: pod, SameTemplate: update.Unchanged && pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey] == update.Revision}
 		}
 	}
 	return sample

@@ -40,7 +40,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	} else if name != "" && *src.Namespace == "" {
 		*src.Namespace = metav1.NamespaceDefault
 	}
-	loaded, scan, err := src.Scan(ctx)
+	loaded, scan, err := src.Scan(ctx, source.InventoryOptions{})
 	if err != nil {
 		return nil, err
 	}

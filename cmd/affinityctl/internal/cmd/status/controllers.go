@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/internal/nextpod"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -33,13 +34,9 @@ var controllerResources = map[schema.GroupVersionKind]string{
 
 // controller holds the fields that say which Pod a built-in controller creates next.
 type controller struct {
-	kind        string
+	nextpod.Template
 	template    *review.Pod // nil if it is too large to decode
 	hostNetwork bool
-	generation  int64
-	controlled  bool
-	// revision is the value of the revision label on the Pods of the current template.
-	revision string
 	// A StatefulSet creates the Pods with an ordinal below partition from keptRevision.
 	partition    int
 	keptRevision string
@@ -61,12 +58,12 @@ type controllerFields struct {
 
 func newController(kind string, fields *controllerFields, text []byte) *controller {
 	meta, spec, status := &fields.Metadata, &fields.Spec, &fields.Status
-	c := &controller{
-		kind: kind, hostNetwork: spec.Template.Spec.HostNetwork, generation: meta.Generation,
-		controlled: metav1.GetControllerOfNoCopy(meta) != nil, revision: meta.Annotations[appsv1.DeprecatedTemplateGeneration],
-	}
+	c := &controller{hostNetwork: spec.Template.Spec.HostNetwork, Template: nextpod.Template{
+		Kind: kind, Revision: meta.Annotations[appsv1.DeprecatedTemplateGeneration],
+		NeverEdited: metav1.GetControllerOfNoCopy(meta) != nil || meta.Generation == 1,
+	}}
 	if kind == "StatefulSet" && status.ObservedGeneration == meta.Generation {
-		c.revision, c.keptRevision = status.UpdateRevision, status.CurrentRevision
+		c.Revision, c.keptRevision = status.UpdateRevision, status.CurrentRevision
 		c.partition = spec.Ordinals.Start + spec.UpdateStrategy.RollingUpdate.Partition
 	}
 	var object struct {
@@ -80,25 +77,12 @@ func newController(kind string, fields *controllerFields, text []byte) *controll
 	return c
 }
 
-// isTemplateOf reports whether the Pod with these labels is known to come from the current template.
-func (c *controller) isTemplateOf(labels map[string]string) bool {
-	switch c.kind {
-	case "StatefulSet":
-		return c.revision != "" && c.revision == labels[appsv1.ControllerRevisionHashLabelKey]
-	case "DaemonSet":
-		return c.revision != "" && c.revision == labels["pod-template-generation"]
-	case "Job":
-		return true // its template cannot change while it has Pods
-	}
-	return c.controlled || c.generation == 1 // a Deployment makes a new ReplicaSet for each template
-}
-
 // keepsRevision reports whether a partition makes a StatefulSet create the Pod again from the Pod's own
 // revision, which is not that of its template.
 func (c *controller) keepsRevision(pod string, labels map[string]string) bool {
 	ordinal, err := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:])
 	belowPartition := err == nil && ordinal < c.partition
-	return belowPartition && c.keptRevision != c.revision && c.keptRevision == labels[appsv1.ControllerRevisionHashLabelKey]
+	return belowPartition && c.keptRevision != c.Revision && c.keptRevision == labels[appsv1.ControllerRevisionHashLabelKey]
 }
 
 // controllerReader lists each kind once, when it is first needed.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/internal/nextpod"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -82,7 +83,7 @@ func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.S
 	request, _ := standing.Review()
 	running := corePod(request.Namespace, &request.Pod)
 	running.Spec.NodeName = "" // the scheduler has set it, unless the template says otherwise
-	original, r := withoutInjection(running), replacement{running: &request.Pod}
+	original, r := nextpod.WithoutInjection(running), replacement{running: &request.Pod}
 	ref := metav1.GetControllerOfNoCopy(running)
 	owner, err := p.controllers.get(ctx, ref)
 	if err != nil {
@@ -104,17 +105,18 @@ func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.S
 	sent.OwnerReferences, r.source.controller = []metav1.OwnerReference{*ref}, ref.UID
 	if pinned := affinityclass.PinnedNodes(&running.Spec); ref.Kind == "DaemonSet" && len(pinned) > 0 {
 		r.source.node = pinned[0]
-		pinDaemonPod(sent, pinned[0], owner.hostNetwork)
+		sent.Spec.HostNetwork = owner.hostNetwork
+		nextpod.PinToNode(&sent.Spec, pinned[0])
 	}
 	r.next = sent.DeepCopy()
 	podmodel.Admit(r.next, p.admission)
-	if sameScheduling(withoutInjection(r.next), original) {
+	if sameScheduling(nextpod.WithoutInjection(r.next), original) {
 		r.confirmed = true
 		return r, nil
 	}
 
 	// The difference is the work of other webhooks only if nothing else explains it.
-	if !owner.isTemplateOf(running.Labels) || hidesInjection(standing, running, original) {
+	if owner.OriginOf(running.Labels) != nextpod.Current || hidesInjection(standing, running, original) {
 		return r, nil
 	}
 	edited, err := p.controllers.wasEdited(ctx, request.Namespace, standing.Object.Name)
@@ -137,13 +139,6 @@ func corePod(namespace string, from *review.Pod) *corev1.Pod {
 		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
 	}
 	return pod
-}
-
-func withoutInjection(pod *corev1.Pod) *corev1.Pod {
-	original := pod.DeepCopy()
-	affinityclass.RecordedInjection(pod.Annotations).Revert(original)
-	delete(original.Annotations, affinityclass.InjectedAnnotation)
-	return original
 }
 
 func nodeAffinityOf(pod *corev1.Pod) corev1.NodeAffinity {
@@ -177,7 +172,7 @@ func sameScheduling(a, b *corev1.Pod) bool {
 func copyScheduling(next, original, sent *corev1.Pod) {
 	next.Spec.NodeSelector, next.Spec.Tolerations = original.Spec.NodeSelector, original.Spec.Tolerations
 	next.Spec.TopologySpreadConstraints = original.Spec.TopologySpreadConstraints
-	if !equality.Semantic.DeepEqual(nodeAffinityOf(withoutInjection(sent)), nodeAffinityOf(original)) {
+	if !equality.Semantic.DeepEqual(nodeAffinityOf(nextpod.WithoutInjection(sent)), nodeAffinityOf(original)) {
 		next.Spec.Affinity = original.Spec.Affinity
 	}
 	if affinityclass.RecordedInjection(sent.Annotations) != nil {
@@ -215,32 +210,4 @@ func followsOperator(workload *audit.WorkloadRecord, controller *metav1.OwnerRef
 		hasRoles = true
 	}
 	return !hasRoles
-}
-
-// pinDaemonPod changes a Pod as the DaemonSet controller does for a node.
-func pinDaemonPod(pod *corev1.Pod, node string, hostNetwork bool) {
-	affinity := nodeAffinityOf(pod)
-	affinity.RequiredDuringSchedulingIgnoredDuringExecution = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-		MatchFields: []corev1.NodeSelectorRequirement{{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}},
-	}}}
-	pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &affinity}
-
-	taints := []corev1.Taint{
-		{Key: corev1.TaintNodeNotReady, Effect: corev1.TaintEffectNoExecute},
-		{Key: corev1.TaintNodeUnreachable, Effect: corev1.TaintEffectNoExecute},
-		{Key: corev1.TaintNodeDiskPressure, Effect: corev1.TaintEffectNoSchedule},
-		{Key: corev1.TaintNodeMemoryPressure, Effect: corev1.TaintEffectNoSchedule},
-		{Key: corev1.TaintNodePIDPressure, Effect: corev1.TaintEffectNoSchedule},
-		{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule},
-	}
-	if hostNetwork {
-		taints = append(taints, corev1.Taint{Key: corev1.TaintNodeNetworkUnavailable, Effect: corev1.TaintEffectNoSchedule})
-	}
-	tolerations := slices.Clone(pod.Spec.Tolerations)
-	for _, taint := range taints {
-		added := corev1.Toleration{Key: taint.Key, Operator: corev1.TolerationOpExists, Effect: taint.Effect}
-		tolerations = slices.DeleteFunc(tolerations, func(own corev1.Toleration) bool { return added.MatchToleration(&own) })
-		tolerations = append(tolerations, added)
-	}
-	pod.Spec.Tolerations = tolerations
 }

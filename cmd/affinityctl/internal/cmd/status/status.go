@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -33,14 +34,15 @@ type Options struct {
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	r := &Report{Blocked: []Blocked{}, Namespaces: []tenants.Namespace{}, Classes: []classes.Class{}}
 	r.assumesSettings = src.Overrides["reserved-nodes"] || src.Overrides["platform-all"]
+	namespace := *src.Namespace
 	if o.AllNamespaces {
-		*src.Namespace = ""
+		namespace = ""
 	}
 	var err error
 	if len(src.Files) > 0 {
-		err = r.checkSnapshot(ctx, src)
+		err = r.checkSnapshot(ctx, src, namespace)
 	} else {
-		err = r.checkCluster(ctx, src, o)
+		err = r.checkCluster(ctx, src, namespace, o)
 	}
 	if err != nil {
 		return nil, err
@@ -58,11 +60,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return r, nil
 }
 
-func (r *Report) checkSnapshot(ctx context.Context, src *source.Source) error {
+func (r *Report) checkSnapshot(ctx context.Context, src *source.Source, namespace string) error {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return err
 	}
-	r.Namespace = *src.Namespace
+	r.Namespace = namespace
 	for _, name := range []string{"server", "certificate", "webhook"} {
 		r.Checks = append(r.Checks, newCheck(name, NotChecked, "a snapshot does not show it"))
 	}
@@ -71,10 +73,8 @@ func (r *Report) checkSnapshot(ctx context.Context, src *source.Source) error {
 	return err
 }
 
-func (r *Report) checkCluster(ctx context.Context, src *source.Source, o Options) error {
-	fork := src.Fork() // src would cache its namespace, which may be about to change
-	fork.Namespace, fork.Stderr = new(*src.Namespace), src.Stderr
-	cluster, err := fork.Connect()
+func (r *Report) checkCluster(ctx context.Context, src *source.Source, namespace string, o Options) error {
+	cluster, err := src.Connect()
 	if err != nil {
 		return err
 	}
@@ -87,10 +87,10 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, o Options
 		r.Checks = append([]Check{notInstalled(found, len(served) > 0)}, checkPrerequisites(ctx, cluster)...)
 		return nil
 	}
-	if *src.Namespace == "" && !o.AllNamespaces && !cluster.MayReadAllNamespaces(ctx) {
-		*src.Namespace = cluster.Namespace
+	if namespace == "" && !o.AllNamespaces && !cluster.MayReadAllNamespaces(ctx) {
+		namespace = cluster.Namespace
 	}
-	r.Namespace, r.Server = *src.Namespace, found.server()
+	r.Namespace, r.Server = namespace, found.server()
 	policyChecks, err := r.checkPolicy(ctx, src)
 	policyRead := err == nil
 	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil {
@@ -116,12 +116,10 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, o Options
 // checkPolicy reads the policy and the workloads, fills the lists of the report, and returns the
 // checks on them.
 func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, error) {
-	src.Rules.Whole = append(slices.Clip(src.Rules.Whole), state.AffinityClass)
-	loaded, scan, err := src.Scan(ctx)
+	loaded, scan, err := src.Scan(ctx, source.InventoryOptions{Namespace: &r.Namespace, Whole: []schema.GroupKind{state.AffinityClass}, Kueue: true})
 	if err != nil {
 		return nil, err
 	}
-	source.ExplainKueue(ctx, loaded.Cluster, scan)
 	st := loaded.State()
 	r.Classes = classes.DescribeAll(st)
 	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {

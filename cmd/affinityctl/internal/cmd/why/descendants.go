@@ -14,7 +14,6 @@ import (
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -57,7 +56,6 @@ func (e *explainer) scan() (*audit.Scan, error) {
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	source.ExplainKueue(e.ctx, e.inventory.Cluster, scan)
 	return scan, nil
 }
 

@@ -34,7 +34,7 @@ type explainer struct {
 
 func (o *Options) newExplainer(ctx context.Context, src *source.Source) (*explainer, error) {
 	ref, _ := source.ParseObjectRef(o.Object) // explainObject reports the error
-	in, err := src.OpenInventory(ctx, source.InventoryOptions{Mode: o.Mode, Keep: ref.Matches, Hypothetical: o.Object == ""},
+	in, err := src.OpenInventory(ctx, source.InventoryOptions{Mode: o.Mode, Kueue: true, Keep: ref.Matches, Hypothetical: o.Object == ""},
 		audit.Options{Creator: o.Creator, Running: o.Object != "", AssumeNoCreator: true})
 	return &explainer{ctx: ctx, inventory: in, loaded: map[string]bool{}, assumesGoverned: o.Mode != ""}, err
 }

@@ -1,0 +1,115 @@
+package disruption
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	kjson "sigs.k8s.io/json"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+)
+
+var (
+	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
+	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
+	statefulSetKind = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
+	jobKind         = schema.GroupKind{Group: "batch", Kind: "Job"}
+
+	// templateKinds are the controllers that create a Pod from their spec.template.
+	templateKinds = []schema.GroupKind{replicaSetKind, statefulSetKind, jobKind, {Kind: "ReplicationController"}}
+)
+
+// ErrOwnerAbsent means that the snapshot or the cluster does not have a Pod's controller.
+var ErrOwnerAbsent = errors.New("the controller was not found")
+
+// Key identifies a controller.
+type Key struct {
+	schema.GroupKind
+	types.NamespacedName
+}
+
+func (k Key) String() string { return k.Kind + " " + k.NamespacedName.String() }
+
+// ControllerKey identifies the Pod's controller. It returns false unless that is one of the
+// templateKinds.
+func ControllerKey(pod *corev1.Pod) (Key, bool) {
+	ref := metav1.GetControllerOfNoCopy(pod)
+	if ref == nil {
+		return Key{}, false
+	}
+	kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind()
+	return Key{kind, types.NamespacedName{Namespace: pod.Namespace, Name: ref.Name}}, slices.Contains(templateKinds, kind)
+}
+
+// Owners holds the workloads that control evicted Pods.
+type Owners struct {
+	Objects map[Key]*manifest.Document
+	Failed  map[Key]error // the reads that failed
+}
+
+// Owner holds the fields of a workload that determine its next Pod.
+type Owner struct {
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     struct {
+		Replicas             *int                           `json:"replicas"`
+		Template             corev1.PodTemplateSpec         `json:"template"`
+		VolumeClaimTemplates []corev1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
+		Ordinals             struct {
+			Start int `json:"start"`
+		} `json:"ordinals"`
+		Paused bool `json:"paused"`
+	} `json:"spec"`
+	Status struct {
+		UpdateRevision  string `json:"updateRevision"`
+		Replicas        int    `json:"replicas"`
+		UpdatedReplicas int    `json:"updatedReplicas"`
+	} `json:"status"`
+
+	Document *manifest.Document `json:"-"`
+}
+
+// Get returns the controller of a Pod, or ErrOwnerAbsent. If a snapshot has a Deployment but not its
+// ReplicaSet, it returns the Deployment, provided that all of its Pods have its current template.
+func (o *Owners) Get(key Key, pod *corev1.Pod) (*Owner, error) {
+	found, err := o.decode(key)
+	name, hashed := strings.CutSuffix(key.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
+	if !errors.Is(err, ErrOwnerAbsent) || key.GroupKind != replicaSetKind || !hashed {
+		return found, err
+	}
+	key.GroupKind, key.Name = deploymentKind, name
+	if found, err = o.decode(key); err == nil && (found.Spec.Paused || found.Status.UpdatedReplicas != found.Status.Replicas) {
+		return nil, ErrOwnerAbsent
+	}
+	return found, err
+}
+
+func (o *Owners) decode(key Key) (*Owner, error) {
+	if err := o.Failed[key]; err != nil {
+		return nil, err
+	}
+	d := o.Objects[key]
+	if d == nil {
+		return nil, ErrOwnerAbsent
+	}
+	if d.JSON == nil {
+		return nil, fmt.Errorf("the template of %s %s is not cached", key.Kind, key.NamespacedName)
+	}
+	found := Owner{Document: d}
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &found); err != nil {
+		return nil, fmt.Errorf("read %s %s: %w", key.Kind, key.NamespacedName, err)
+	}
+	if len(found.Spec.Template.Spec.Containers) == 0 { // a snapshot with only the metadata of workloads
+		return nil, ErrOwnerAbsent
+	}
+	return &found, nil
+}
+
+// IsJob reports whether the controller is a Job.
+func (k Key) IsJob() bool { return k.GroupKind == jobKind }

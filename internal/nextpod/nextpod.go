@@ -1,0 +1,61 @@
+// Package nextpod builds the Pod that a workload's controller creates next, and decides whether a running Pod
+// comes from the current template. The scan, drain, maintain, preview and status all use it.
+package nextpod
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+)
+
+// Spec says which Pod to build from a template. Every field is optional.
+type Spec struct {
+	Controller *podmodel.Controller // sets the name, the owner, the controller's labels and the claims
+	Name       string
+	Sample     Sample
+}
+
+// Sample is a running Pod of the workload, which shows what other mutating webhooks add.
+type Sample struct {
+	Pod          *corev1.Pod // without its injected classes
+	SameTemplate bool        // it was built from the template as it is now
+}
+
+// Build turns a copy of a template into the next Pod. The caller then applies admission to it.
+func Build(pod *corev1.Pod, spec Spec, admission podmodel.Source) {
+	if spec.Controller != nil {
+		spec.Controller.SetFields(pod, spec.Name)
+	}
+	if spec.Sample.Pod != nil {
+		podmodel.KeepMutations(pod, spec.Sample.Pod, spec.Sample.SameTemplate, admission)
+	}
+}
+
+// PinToNode changes a Pod as the DaemonSet controller does. The controller replaces the required node affinity,
+// and any toleration that matches one of its own.
+func PinToNode(spec *corev1.PodSpec, node string) {
+	added := corev1.PodSpec{HostNetwork: spec.HostNetwork}
+	podmodel.MakeDaemonPod(&added, "")
+	spec.Tolerations = slices.DeleteFunc(slices.Clone(spec.Tolerations), func(own corev1.Toleration) bool {
+		return slices.ContainsFunc(added.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&own) })
+	})
+	spec.Affinity = spec.Affinity.DeepCopy()
+	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
+		spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
+	}
+	podmodel.MakeDaemonPod(spec, node)
+}
+
+// WithoutInjection returns a copy of a Pod without the injected classes and their record. It returns nil for nil.
+func WithoutInjection(pod *corev1.Pod) *corev1.Pod {
+	if pod == nil {
+		return nil
+	}
+	original := pod.DeepCopy()
+	affinityclass.RecordedInjection(pod.Annotations).Revert(original)
+	delete(original.Annotations, affinityclass.InjectedAnnotation)
+	return original
+}

@@ -1,0 +1,147 @@
+// Package evaluate runs the admission logic of package review on one object, outside an admission request.
+// The admit stage and audit.Evaluator use it.
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// The reasons that only an Evaluator gives. Package audit documents them.
+const (
+	CreatorUnknown review.Reason = "CreatorUnknown"
+	InvalidLabel   review.Reason = "InvalidLabel"
+)
+
+// Evaluator evaluates objects against a Cluster. It is safe for concurrent use.
+type Evaluator struct {
+	*inventory.Cluster
+	Options    Options
+	Reviewer   *review.Reviewer
+	Tenantless *Evaluator // ignores Tenants; nil if this Evaluator already does
+
+	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of assumed.AnyUser
+	begin             review.Begin
+}
+
+// Options has the fields of audit.Options that a Cluster lacks.
+type Options struct {
+	review.Options
+	Creator                  string
+	Running, AssumeNoCreator bool
+	Refusal                  func(schema.GroupKind) error
+}
+
+// New returns an Evaluator that reads owners through begin.
+func New(c *inventory.Cluster, begin review.Begin, options Options) *Evaluator {
+	options.Binary, begin = c.State.Options().Binary, owners.WithServerPermissions(begin, options.Refusal)
+	if options.Nodes == nil {
+		options.Nodes = c.Nodes
+	}
+	if options.Admission == nil {
+		options.Admission = c.State
+	}
+	build := func(policies review.Policies, tenantless *Evaluator) *Evaluator {
+		if c.Mode != "" {
+			policies = assumed.Labelled{Policies: policies, Mode: c.Mode, Excluded: c.IsExcluded}
+		}
+		return &Evaluator{
+			Cluster: c, Options: options, Tenantless: tenantless, begin: begin,
+			Reviewer: review.New(begin, policies, options.Options), exemptAllReviewer: review.New(begin, assumed.ExemptAll{Policies: policies}, options.Options),
+		}
+	}
+	known := state.Fixed{State: c.State}
+	return build(known, build(assumed.Tenantless{Fixed: known}, nil))
+}
+
+// WithScenario returns a copy of the Evaluator for a scan. The Scenario must have the Evaluator's mode, unless
+// all its namespaces are governed already.
+func (e *Evaluator) WithScenario(scenario inventory.Scenario) *Evaluator {
+	copied := *e
+	copied.Cluster = new(*e.Cluster)
+	copied.Scenario = scenario
+	return &copied
+}
+
+// WithCreator returns a copy of the Evaluator that assumes that account creates the Pods.
+func (e *Evaluator) WithCreator(account string) *Evaluator {
+	copied := *e
+	copied.Options.Creator = account
+	if e.Tenantless != nil {
+		copied.Tenantless = e.Tenantless.WithCreator(account)
+	}
+	return &copied
+}
+
+// Lineage walks the owners of an object.
+func (e *Evaluator) Lineage(ctx context.Context, from *lineage.Object) lineage.Outcome {
+	return lineage.Trace(ctx, from, e.begin(from.Namespace))
+}
+
+// Anew returns the verdict that admission would give if the release were created now with its
+// current class.
+func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
+	if v, ok := e.verdictWithoutTenants(release.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.Anew(ctx, release) }); ok {
+		return v
+	}
+	written := &review.HelmRelease{}
+	written.Metadata.Metadata = review.Metadata{Name: release.Name, UID: release.UID, OwnerReferences: release.Owners, Labels: maps.Clone(release.Labels)}
+	delete(written.Metadata.Labels, policy.ClassLabel)
+	if class := policy.OfRelease(release); class.Source != policy.Parent {
+		written.Spec.Values = fmt.Appendf(nil, `{"affinityClass":%q}`, class.Class)
+	}
+	request := &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true}
+	if release.Release != nil && release.Release.Class == "" { // the class is in the values only for this evaluation
+		source := map[policy.Source]string{policy.Default: "the default when the release was created", policy.Taken: "spec.valuesFrom"}[policy.OfRelease(release).Source]
+		request.ClassOrigin = cmp.Or(source, "annotation "+policy.ClassAnnotation)
+	}
+	v := e.Reviewer.Release(ctx, request)
+	v.Facts.Release = release
+	return v
+}
+
+// Able returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
+// could not be read, the Reviewer ignores Tenants.
+func (e *Evaluator) Able(namespace string) *review.Reviewer {
+	if e.Tenantless != nil && inventory.UnreadTenants(e.State, namespace) != nil {
+		return e.Tenantless.Reviewer
+	}
+	return e.Reviewer
+}
+
+// Told calls ask with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
+// not be read, a verdict that admits the object becomes Unknown.
+func (e *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
+	if v, unread := e.verdictWithoutTenants(namespace, func(tenantless *Evaluator) review.Verdict { return ask(tenantless.Reviewer) }); unread {
+		return v
+	}
+	return ask(e.Reviewer)
+}
+
+// verdictWithoutTenants handles a namespace whose Tenants could not be read. It evaluates without
+// them, keeps a denial, and turns an admission into Unknown. It returns false if the Tenants were
+// read, or if classes or namespaces are unread too.
+func (e *Evaluator) verdictWithoutTenants(namespace string, ask func(*Evaluator) review.Verdict) (review.Verdict, bool) {
+	missing := inventory.UnreadTenants(e.State, namespace)
+	if e.Tenantless == nil || missing == nil || e.State.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
+		return review.Verdict{}, false
+	}
+	v := ask(e.Tenantless)
+	if v.Admits() {
+		v.Kind, v.Reason, v.Facts.Err = review.Unknown, review.ClassUnreadable, fmt.Errorf("it passes every other check, but its tenant may deny it: %w", missing)
+		v.Message, v.Problem, v.Fixes = v.Facts.Err.Error(), v.Facts.Err.Error(), nil
+	}
+	return v, true
+}

@@ -1,0 +1,50 @@
+package evaluate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file reports where a manifest may differ from the Pod that the webhook will receive.
+
+// findInvalidLabel returns an Unknown verdict if an admitted Pod has an invalid label whose final value
+// could change the verdict.
+func findInvalidLabel(s *state.State, request *review.Request, v *review.Verdict) (review.Verdict, bool) {
+	if request.Stored || !v.Admits() || v.Reason == review.Exempt {
+		return review.Verdict{}, false
+	}
+	spec := &request.Pod.Spec
+	// Tolerations matter only for exclusive classes, which also apply to a Pod without a class.
+	mayReachReserved := len(spec.Tolerations) > 0 && len(s.Policy().Exclusive()) > 0
+	var invalid *affinityclass.Violation
+	if v.Kind != review.NotGoverned || mayReachReserved {
+		invalid = spec.InvalidLabel()
+	}
+	if invalid == nil && mayReachReserved {
+		invalid = affinityclass.InvalidToleration(spec.Tolerations)
+	}
+	if invalid == nil {
+		return review.Verdict{}, false
+	}
+	field, subject := invalid.Field, v.Facts.Subject
+	if request.Template != nil {
+		field = request.Template.Field(field)
+	}
+	message := fmt.Sprintf("%s %s/%s: %s: %s", subject.Kind, subject.Namespace, subject.Name, field, invalid.Message)
+	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Problem: field + ": " + invalid.Message, Facts: v.Facts}, true
+}
+
+// warnOfNamespaceSelector adds a warning for each annotation of the namespace with which an optional
+// admission plugin may change the Pod.
+func warnOfNamespaceSelector(s *state.State, request *review.Request, v *review.Verdict) {
+	if request.Stored || v.Kind == review.NotGoverned {
+		return
+	}
+	if notes := s.AdmissionNotes(request.Namespace); len(notes) > 0 {
+		v.Warnings = slices.Concat(notes, v.Warnings)
+	}
+}

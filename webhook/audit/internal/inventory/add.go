@@ -1,0 +1,171 @@
+package inventory
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// NoteUnread records something that could not be read.
+func (in *Inventory) NoteUnread(namespace string, err error) {
+	if !slices.ContainsFunc(in.Unread, func(u Unread) bool { return u.Err.Error() == err.Error() }) {
+		in.Unread = append(in.Unread, Unread{namespace, err})
+	}
+}
+
+// AddEvent adds a denial by the server, or a controller's failure to create a Pod.
+func (in *Inventory) AddEvent(event *corev1.Event) {
+	latest := in.Denials
+	if event.Reason == "FailedCreate" {
+		latest = in.Failures
+	}
+	key := Object{Kind: event.InvolvedObject.Kind, Namespace: event.Namespace, Name: event.InvolvedObject.Name}
+	if known := latest[key]; !event.LastTimestamp.IsZero() && (known == nil || known.LastTimestamp.Before(&event.LastTimestamp)) {
+		latest[key] = event
+	}
+}
+
+// AddWorkload adds the Pod templates of a document.
+func (in *Inventory) AddWorkload(d *manifest.Document) error {
+	t := in.Kinds.Templates(d)
+	t.Needs = in.internNeeds(t.Needs)
+	return in.AddTemplates(t)
+}
+
+// AddTemplates adds a workload, which may be shared with a cache.
+func (in *Inventory) AddTemplates(t *Templates) error {
+	in.kin = nil
+	owner := t.Owner
+	if known := in.Workloads[t.Key()]; known != nil && owner.UID != "" && known.Owner.UID == owner.UID {
+		return nil // it was listed twice
+	}
+	in.Workloads[t.Key()], in.Owners[t.Key()] = t, owner
+	if t.Err != nil { // one bad object must not stop the evaluation of the others
+		in.Partial = true
+		in.NoteUnread(owner.Namespace, fmt.Errorf("cannot determine whether the Pods of %s would be denied: %w", owner, t.Err))
+		return nil
+	}
+	if t.Storage != nil {
+		in.Storage = append(in.Storage, t)
+	}
+	for _, request := range t.Requests {
+		in.Subjects = append(in.Subjects, TemplateSubject(t, request))
+		if err := in.reserveMemory(&request.Pod, &t.PodDetails); err != nil {
+			return err
+		}
+	}
+	return in.reserveMemory(&review.Pod{Metadata: review.Metadata{Labels: owner.Labels, Annotations: owner.Annotations, OwnerReferences: owner.Owners}}, &t.PodDetails)
+}
+
+// AddCachedPod adds a decoded Pod, unless it has finished. kin is its group in the cache, or nil.
+func (in *Inventory) AddCachedPod(whole *corev1.Pod, kin *feed.Kin) error {
+	if finished(whole.Status.Phase) {
+		return nil
+	}
+	if kin != nil && kin == in.kin {
+		in.last.readIdentity(whole)
+		in.addSibling()
+		return nil
+	}
+	in.kin = nil
+	err := in.AddPod(podFromObject(whole))
+	if err == nil && !in.last.requiresNeighbours() {
+		in.kin = kin
+	}
+	return err
+}
+
+// AddPod adds a Pod. If it is equivalent to the previous one, as the Pods of one template are, the
+// two share their memory and are evaluated once.
+func (in *Inventory) AddPod(pod Pod) error {
+	in.last = pod
+	if err := in.reserveMemory(&in.last.Pod, &in.last.PodDetails); err != nil {
+		return err
+	}
+	if len(in.Subjects) > 0 && in.last.isSiblingOf(in.Subjects[len(in.Subjects)-1]) {
+		in.addSibling()
+		return nil
+	}
+	s := PodSubject(&in.last)
+	s.Needs = in.internNeeds(s.Needs)
+	in.placePod(s)
+	return nil
+}
+
+// addSibling adds in.last with the request and the needs of the previous subject.
+func (in *Inventory) addSibling() {
+	previous := in.Subjects[len(in.Subjects)-1]
+	s := newPodSubject(&in.last, previous.Request)
+	s.Needs, s.Failure = previous.Needs, previous.Failure
+	in.placePod(s)
+}
+
+// placePod adds the subject of in.last, and puts it on its node.
+func (in *Inventory) placePod(s *Subject) {
+	in.Subjects = append(in.Subjects, s)
+	in.placesPods = in.placesPods || in.state.Options().Extent != state.Everything || in.state.Held(state.Pod) == 0
+	if !in.placesPods {
+		return
+	}
+	placed := s.ExistingPod()
+	if in.last.resizing != nil {
+		placed.Status = *in.last.resizing
+	}
+	if s.Needs == nil {
+		placed.Labels = labels.Merge(placed.Labels, labels.Set{placement.PartlyRead: ""})
+	}
+	if tolerations, _ := podmodel.Evidence(placed); tolerations != nil {
+		_ = in.state.Set(state.Pod, placed) // it shows which admission plugins run; a typed Pod is always valid
+	}
+	in.state.Placement().SetPod(placed)
+}
+
+// RemovePods takes the added Pods out of the State, so that it can serve another Scanner.
+func (in *Inventory) RemovePods() {
+	for _, s := range in.Subjects {
+		if s.Node != "" {
+			in.state.Placement().RemovePod(types.NamespacedName{Namespace: s.Object.Namespace, Name: s.Object.Name})
+		}
+	}
+}
+
+// internNeeds returns an equal value that was seen before, or else needs. Resource lists are large, and
+// a Deployment, its ReplicaSets and its Pods usually have the same.
+func (in *Inventory) internNeeds(needs *corev1.PodSpec) *corev1.PodSpec {
+	if needs == nil {
+		return nil
+	}
+	key, err := needs.Marshal()
+	if err != nil {
+		return needs
+	}
+	if in.needs[string(key)] == nil {
+		in.needs[string(key)] = needs
+	}
+	return in.needs[string(key)]
+}
+
+// ErrMemoryLimit is returned when an Inventory exceeds its MaxBytes.
+var ErrMemoryLimit = errors.New("the Pods exceed the server's memory limit for one audit or preview")
+
+// reserveMemory counts a Pod against the memory limit.
+func (in *Inventory) reserveMemory(pod *review.Pod, details *PodDetails) error {
+	if in.MaxBytes == 0 {
+		return nil
+	}
+	if in.usedBytes += EstimateSize(pod, details); in.usedBytes > in.MaxBytes {
+		return ErrMemoryLimit
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package inventory
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Cluster is the policy and the nodes as they are in a Scenario. All of it is in memory.
+type Cluster struct {
+	Scenario
+	State *state.State
+	Nodes func() []*corev1.Node // the State's nodes at the time of the first call
+	Now   time.Time
+}
+
+// NewCluster returns the Cluster of a State.
+func NewCluster(s *state.State, scenario Scenario, now time.Time) *Cluster {
+	nodes := sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](s, state.Node) })
+	return &Cluster{Scenario: scenario, State: s, Nodes: nodes, Now: now}
+}
+
+// Node returns a node, or nil.
+func (c *Cluster) Node(name string) *corev1.Node {
+	node, _ := state.Object[*corev1.Node](c.State, state.Node, types.NamespacedName{Name: name})
+	return node
+}
+
+// UnreadNodes returns why the nodes were not read, or nil.
+func (c *Cluster) UnreadNodes() *state.Unread { return c.State.Unread("", state.Node) }
+
+// UnreadTenants returns why the Tenants of a namespace were not read, or nil.
+func UnreadTenants(s *state.State, namespace string) *state.Unread {
+	return s.Unread(namespace, s.Options().Tenants.Kind().GroupKind())
+}
+
+// Namespace returns a Namespace, or nil if it was not read.
+func (c *Cluster) Namespace(name string) *corev1.Namespace {
+	object, _ := state.Object[*corev1.Namespace](c.State, state.Namespace, types.NamespacedName{Name: name})
+	return object
+}
+
+// Settings returns what the labels and annotations of a namespace say.
+func (c *Cluster) Settings(namespace string) policy.Namespace {
+	settings, _ := c.State.Policy().Namespace(namespace)
+	return settings
+}
+
+// IsExcluded reports whether a namespace is outside the webhook's scope, so that no label can make it governed.
+func (c *Cluster) IsExcluded(namespace string) bool {
+	object := c.Namespace(namespace)
+	return object != nil && c.State.Options().Scope.Excludes(namespace, object.Labels)
+}
+
+// IsGoverned reports whether a namespace is governed now, or is being adopted.
+func (c *Cluster) IsGoverned(namespace string) bool {
+	return c.Settings(namespace).Mode != "" || c.Adoption && !c.IsExcluded(namespace)
+}
+
+// ModeOf returns the mode in which a namespace is evaluated, and whether its verdicts count. An ungoverned
+// namespace is evaluated in deny mode, to show what governing it would do.
+func (c *Cluster) ModeOf(namespace string) (mode policy.Mode, counts bool) {
+	if c.Mode != "" {
+		return c.Mode, !c.IsExcluded(namespace)
+	}
+	own := c.Settings(namespace).Mode
+	return cmp.Or(own, policy.Deny), own != ""
+}
+
+// LimitOf returns the nodes to check a Pod against. A release that has received its class applies it
+// even in a namespace that is not governed.
+func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
+	if c.Mode == "" && !c.IsGoverned(namespace) && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
+		return nodelimit.Limit{}
+	}
+	return nodelimit.Of(c.State.Policy(), namespace, v)
+}
+
+// LacksNodes reports whether a limit is known to contain no node.
+func (c *Cluster) LacksNodes(limit nodelimit.Limit) bool {
+	return !limit.IsEmpty() && c.UnreadNodes() == nil && !slices.ContainsFunc(c.Nodes(), limit.Has)
+}
+
+// ClassOfRelease returns the class that a release passes to its chart, now or once the server has
+// processed the release. It returns nil if there is none.
+func (c *Cluster) ClassOfRelease(release *lineage.Object) *affinityclass.Class {
+	if release == nil {
+		return nil
+	}
+	if _, governed := c.ModeOf(release.Namespace); policy.Underived(release) && !governed {
+		return nil
+	}
+	class, _ := c.State.Policy().Class(policy.OfRelease(release).Class)
+	return class
+}
+
+// ReservedFor returns the exclusive class of a Pod's node, if the Pod's namespace may not use it, or nil.
+func (c *Cluster) ReservedFor(pod *Subject) *affinityclass.Class {
+	policies, namespace := c.State.Policy(), pod.Object.Namespace
+	if len(policies.Exclusive()) == 0 || UnreadTenants(c.State, namespace) != nil {
+		return nil
+	}
+	node := c.Node(pod.Node)
+	for _, class := range policies.Exclusive() {
+		if node != nil && class.Has(node) && !policies.Tenancy(namespace).Entitles(class.Name()) {
+			return class
+		}
+	}
+	return nil
+}

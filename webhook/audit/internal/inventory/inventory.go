@@ -1,0 +1,92 @@
+// Package inventory is the first stage of a scan. It holds the Pods, workloads and Events in a compact form, what
+// could not be read, and the Scenario that the scan assumes.
+package inventory
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+)
+
+// Inventory is the input of a scan. The later stages do not change it.
+type Inventory struct {
+	Kinds     Kinds
+	Subjects  []*Subject
+	Workloads map[owners.Key]*Templates
+	Owners    map[owners.Key]*lineage.Object // the workloads as they are stored, for owner walks
+	Storage   []*Templates                   // workloads of which only the volumes are checked
+	// Denials has the server's latest Event for each object, and Failures the controller's latest FailedCreate.
+	Denials, Failures Events
+
+	Unread []Unread
+	// Partial is true if some Pods or workloads were not read, so a release may have Pods that were not seen.
+	Partial  bool
+	MaxBytes int // limits the sum of EstimateSize; 0 means no limit
+
+	state      *state.State
+	needs      map[string]*corev1.PodSpec // by their encoding
+	last       Pod                        // the Pod added last; a field so that comparing Pods does not allocate
+	kin        *feed.Kin                  // group of the last subject, if similar Pods may share its request
+	placesPods bool                       // the State lacks the added Pods, so they are added to its placement snapshot
+	usedBytes  int
+}
+
+// Unread is something that could not be read. Its namespace is empty if it concerns all.
+type Unread struct {
+	Namespace string
+	Err       error
+}
+
+// Events holds the latest Event of each object.
+type Events map[Object]*corev1.Event
+
+// Of returns the Event of an object in any API version, or nil.
+func (e Events) Of(o Object) *corev1.Event {
+	o.APIVersion = ""
+	return e[o]
+}
+
+// New returns an empty Inventory, which adds its Pods to the placement snapshot of the State.
+func New(s *state.State, kinds Kinds) *Inventory {
+	return &Inventory{
+		state: s, Kinds: kinds, Workloads: map[owners.Key]*Templates{}, Owners: map[owners.Key]*lineage.Object{},
+		Denials: Events{}, Failures: Events{}, needs: map[string]*corev1.PodSpec{},
+	}
+}
+
+// ControllersOf returns the workloads that control a Pod, from its direct controller upwards.
+func (in *Inventory) ControllersOf(pod *Subject) []*Templates {
+	if template := pod.Request.Template; template != nil { // an applied template has replaced the Pod
+		return []*Templates{in.Workloads[owners.KeyOf(template.Owner)]}
+	}
+	return in.ControllersAbove(pod.Object.Namespace, pod.Request.Pod.Metadata.OwnerReferences)
+}
+
+// ControllersAbove is like ControllersOf for an object with the given owners.
+func (in *Inventory) ControllersAbove(namespace string, refs []metav1.OwnerReference) (controllers []*Templates) {
+	for ref := owners.Controller(refs); ref != nil; {
+		t := in.Workloads[KeyOf(Object{ref.APIVersion, ref.Kind, namespace, ref.Name})]
+		if t == nil || slices.Contains(controllers, t) {
+			break
+		}
+		controllers, ref = append(controllers, t), owners.Controller(t.Owner.Owners)
+	}
+	return controllers
+}
+
+// PodsOf returns the Pods that an object controls, or the object itself if it is a Pod.
+func (in *Inventory) PodsOf(object Object) (pods []*Subject) {
+	t := in.Workloads[KeyOf(object)]
+	for _, s := range in.Subjects {
+		if s.IsPod() && s.Object.Namespace == object.Namespace && (s.Object == object || slices.Contains(in.ControllersOf(s), t)) {
+			pods = append(pods, s)
+		}
+	}
+	return pods
+}

@@ -1,0 +1,212 @@
+package inventory
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Pod holds the fields of an existing Pod that a scan needs.
+type Pod struct {
+	review.Pod
+	PodDetails
+	Namespace, Node string
+
+	unread   error             // set if only the name, namespace and node could be decoded
+	resizing *corev1.PodStatus // set while a resize makes it use other resources than it requests
+}
+
+// PodDetails holds the fields of a Pod that a scan needs and a review does not.
+type PodDetails struct {
+	Claims        []string  // names of its PersistentVolumeClaims
+	Unschedulable string    // the scheduler's message, if it found no node
+	Ends          time.Time // the deletionTimestamp
+	// Needs is the result of controller.NeedsOf. It is nil for the template of an operator's resource,
+	// which is incomplete, and for a Pod that is too large to decode.
+	Needs      *corev1.PodSpec
+	Generation int64
+	Hook       bool // it is a Helm hook
+	autoscaled bool // the Vertical Pod Autoscaler sets its requests
+}
+
+// autoscalerAnnotation marks the Pods that the Vertical Pod Autoscaler has admitted.
+const autoscalerAnnotation = "vpaObservedContainers"
+
+// EndsSoon reports whether the Pod's deletion time is within ten minutes of now. Being deleted is
+// not enough, because a user can choose a grace period of a year or keep the Pod with a finalizer.
+func (d *PodDetails) EndsSoon(now time.Time) bool {
+	return !d.Ends.IsZero() && d.Ends.Sub(now).Abs() <= 10*time.Minute
+}
+
+// readIdentity sets the fields in which the Pods of one template differ.
+func (p *Pod) readIdentity(whole *corev1.Pod) {
+	p.Metadata.Name, p.Metadata.UID, p.Node, p.Generation = whole.Name, whole.UID, whole.Spec.NodeName, whole.Generation
+	p.Unschedulable, p.Ends, p.resizing = "", time.Time{}, nil
+	if whole.DeletionTimestamp != nil {
+		p.Ends = whole.DeletionTimestamp.Time
+	}
+	for i := range whole.Status.Conditions {
+		if c := &whole.Status.Conditions[i]; c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
+			p.Unschedulable = bounded.Shorten(c.Message, 512)
+		}
+	}
+	if podIsResizing(whole) {
+		p.resizing = &whole.Status
+	}
+}
+
+func podIsResizing(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodResizePending || c.Type == corev1.PodResizeInProgress
+	})
+}
+
+// podItem holds the fields of a Pod that a scan decodes.
+type podItem[Spec any] struct {
+	Metadata struct {
+		review.Metadata
+		Namespace         string       `json:"namespace"`
+		Generation        int64        `json:"generation"`
+		DeletionTimestamp *metav1.Time `json:"deletionTimestamp"`
+	} `json:"metadata"`
+	Spec   Spec `json:"spec"`
+	Status struct {
+		Phase      corev1.PodPhase `json:"phase"`
+		Conditions []struct {
+			Type    corev1.PodConditionType `json:"type"`
+			Reason  string                  `json:"reason"`
+			Message string                  `json:"message"`
+		} `json:"conditions"`
+	} `json:"status"`
+}
+
+// object returns the Pod with the given spec.
+func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
+	meta := &i.Metadata
+	pod := &corev1.Pod{Spec: *spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: meta.Namespace, Name: meta.Name, GenerateName: meta.GenerateName, UID: meta.UID, Generation: meta.Generation,
+		Labels: meta.Labels, Annotations: meta.Annotations, OwnerReferences: meta.OwnerReferences, DeletionTimestamp: meta.DeletionTimestamp,
+	}}
+	for _, c := range i.Status.Conditions {
+		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: c.Type, Reason: c.Reason, Message: c.Message})
+	}
+	return pod
+}
+
+// ReadPod decodes a Pod from JSON and reports whether it has finished. If only admission can decode
+// the Pod, it has no needs. If admission cannot either, it is returned with its unread field set.
+func ReadPod(text []byte) (Pod, bool, error) {
+	var item podItem[corev1.PodSpec]
+	if bounded.Unmarshal(text, &item, 0) == nil {
+		whole := item.object(&item.Spec)
+		if podIsResizing(whole) {
+			var rest struct {
+				Status *corev1.PodStatus `json:"status"`
+			}
+			rest.Status = &whole.Status
+			_ = bounded.Unmarshal(text, &rest, 0) // without the status, the Pod counts with its requests
+		}
+		state.ClampQuantities(whole)
+		return podFromObject(whole), finished(item.Status.Phase), nil
+	}
+	var reviewed podItem[review.Spec]
+	unread := bounded.Unmarshal(text, &reviewed, 0)
+	if unread == nil {
+		pod := podFromObject(reviewed.object(&corev1.PodSpec{NodeName: reviewed.Spec.NodeName}))
+		pod.Spec, pod.Needs = reviewed.Spec, nil
+		pod.Spec.NodeName = ""
+		return pod, finished(reviewed.Status.Phase), nil
+	}
+	var head struct {
+		Metadata struct{ Name, Namespace string }
+		Spec     struct{ NodeName string }
+	}
+	err := json.Unmarshal(text, &head, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
+	pod := Pod{Namespace: head.Metadata.Namespace, Node: head.Spec.NodeName}
+	pod.Metadata.Name, pod.unread = head.Metadata.Name, fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, unread.Error())
+	return pod, false, err
+}
+
+// EstimateSize returns the approximate memory use of a Pod and its verdict in bytes. A typical Pod
+// takes 4 KiB.
+func EstimateSize(pod *review.Pod, details *PodDetails) int {
+	const each, value = 1 << 10, 96
+	text, _ := json.Marshal([]any{pod, details.Needs}, json.OmitZeroStructFields(true)) // cannot fail: the Pod was decoded from JSON
+	size := each + len(text) + value*bounded.Values(text)
+	for _, claim := range details.Claims {
+		size += value + len(claim)
+	}
+	return size
+}
+
+func finished(phase corev1.PodPhase) bool {
+	return phase == corev1.PodSucceeded || phase == corev1.PodFailed
+}
+
+// podFromObject converts a decoded Pod for a Scanner. The result shares maps and slices with it.
+func podFromObject(whole *corev1.Pod) Pod {
+	pod := Pod{Namespace: whole.Namespace}
+	pod.Metadata = review.Metadata{GenerateName: whole.GenerateName, Labels: whole.Labels,
+		Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
+	pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.Tolerations, whole.Spec.SchedulingGates
+	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
+	_, pod.Hook = whole.Annotations[helmHookAnnotation]
+	pod.readIdentity(whole)
+	pod.Spec.Constraints, pod.Needs, pod.Claims = affinityclass.ConstraintsOf(&whole.Spec), controller.NeedsOf(&whole.Spec), controller.ClaimsOf(&whole.Spec)
+	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
+	if name := whole.Spec.RuntimeClassName; name != nil {
+		pod.Spec.RuntimeClassName = *name
+	}
+	mayBePinned := strings.Contains(whole.Annotations[affinityclass.InjectedAnnotation], `"node":`)
+	if mayBePinned {
+		pod.Spec.NodeName = whole.Spec.NodeName // the review compares it with the record
+	}
+	decoded.SetTies(&pod.Spec, &whole.Spec) // they relax an injected spread
+	return pod
+}
+
+// requiresNeighbours reports whether the Pod has a required binary affinity. It returns false for an
+// invalid value, which can be reported without knowing any other Pod.
+func (p *Pod) requiresNeighbours() bool {
+	parsed, errs := binaryaffinity.Of(p.Metadata.Annotations, nil)
+	return len(errs) == 0 && parsed.Value.Requires()
+}
+
+// creator returns what the Pod itself reveals about its creator. A mirror Pod is owned by its Node
+// and was created by a kubelet.
+func (p *Pod) creator() review.Creator {
+	_, mirror := p.Metadata.Annotations[lineage.AnnotationMirrorPod]
+	for _, owner := range p.Metadata.OwnerReferences {
+		if mirror && schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind) == corev1.SchemeGroupVersion.WithKind("Node") {
+			return review.Creator{Groups: []string{"system:nodes"}}
+		}
+	}
+	return review.Creator{}
+}
+
+// isSiblingOf reports whether the Pod differs from another only in identity, node and status.
+// Identity matters for required binary affinity.
+func (p *Pod) isSiblingOf(other *Subject) bool {
+	own, theirs := &p.Metadata, &other.Request.Pod.Metadata
+	return other.Templates == nil && other.Failure == nil && p.unread == nil && own.GenerateName == theirs.GenerateName && p.Namespace == other.Object.Namespace &&
+		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && !p.requiresNeighbours() &&
+		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) && reflect.DeepEqual(&p.Spec, &other.Request.Pod.Spec) && reflect.DeepEqual(p.Needs, other.Needs)
+}

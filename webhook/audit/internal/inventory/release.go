@@ -1,0 +1,64 @@
+package inventory
+
+import (
+	"cmp"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// ReleaseName returns namespace/name, or "" for nil.
+func ReleaseName(release *lineage.Object) string {
+	if release != nil {
+		return release.Namespace + "/" + release.Name
+	}
+	return ""
+}
+
+// ReleaseObject returns the identity of a release.
+func ReleaseObject(release *lineage.Object) Object {
+	return Object{state.Lookup(state.HelmRelease).GroupVersion().String(), state.HelmRelease.Kind, release.Namespace, release.Name}
+}
+
+// TargetNamespace returns the namespace that a release deploys into.
+func TargetNamespace(release *lineage.Object) string {
+	return cmp.Or(release.Release.TargetNamespace, release.Namespace)
+}
+
+// IsChangingClass reports whether a release has had another class since it was last ready.
+func IsChangingClass(release *lineage.Object) bool {
+	return !release.Release.Settled() && release.Annotations[policy.PreviousAnnotation] != "" && len(policy.OfRelease(release).Previous) > 0
+}
+
+// Upgrade is the progress of a release that is not ready. The zero value means that it needs only time.
+type Upgrade struct {
+	Suspended, Failed bool
+	Condition         *Condition // reports the failure; nil if the whole release was not read
+}
+
+// Condition is a condition of a HelmRelease.
+type Condition struct{ Type, Status, Reason, Message string }
+
+// ReadUpgrade returns the progress of a release. The State keeps neither its conditions nor spec.suspend, so they
+// come from the whole document, which may be nil.
+func ReadUpgrade(release *lineage.Object, document *manifest.Document) Upgrade {
+	var whole struct {
+		Spec   struct{ Suspend bool }
+		Status struct{ Conditions []Condition }
+	}
+	if document == nil || json.Unmarshal(document.JSON, &whole, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)) != nil {
+		r := release.Release
+		return Upgrade{Failed: !r.Ready && r.ObservedGeneration == r.Generation}
+	}
+	for _, c := range whole.Status.Conditions {
+		if (c.Type == "Ready" || c.Type == "Released") && c.Status == "False" {
+			return Upgrade{Suspended: whole.Spec.Suspend, Failed: true, Condition: &c}
+		}
+	}
+	return Upgrade{Suspended: whole.Spec.Suspend}
+}

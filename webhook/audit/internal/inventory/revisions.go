@@ -1,0 +1,70 @@
+package inventory
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/internal/nextpod"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file extends nextpod.Origin from a Pod's direct controller to the workloads above it.
+
+// KeepsRevision reports whether the controller may create the named Pod again from an older template:
+// the rollout is paused or stuck, or the Pod is below the partition of a StatefulSet.
+func (t *Templates) KeepsRevision(pod string) bool {
+	ordinal, _ := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:]) // only the Pods of a StatefulSet have one
+	return t.Status.Halted || t.Status.Partition > 0 && ordinal < t.Status.FirstOrdinal+t.Status.Partition
+}
+
+func (t *Templates) originOf(pod *review.Request) nextpod.Origin {
+	if workload.Path(t.Owner.GroupKind) == "" {
+		return nextpod.Unknown
+	}
+	template := nextpod.Template{Kind: t.Owner.Kind, Revision: t.Status.Revision, NeverEdited: t.Owner.GroupKind == ReplicaSet && t.Controlled}
+	return template.OriginOf(pod.Pod.Metadata.Labels)
+}
+
+// IsOlder reports whether a Pod comes from an older revision than the current one of the workload t.
+// If its controllers record no revisions, the Pod is older only if it lacks a constraint of the template:
+// a webhook may have added one, but rarely removes one.
+func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
+	origin := nextpod.Unknown
+	if len(controllers) > 1 && controllers[0].Owner.GroupKind == ReplicaSet {
+		origin = nextpod.CompareRevisions(controllers[0].Status.Revision, controllers[1].Status.Revision)
+	} else if len(controllers) > 0 {
+		origin = controllers[0].originOf(pod)
+	}
+	if origin != nextpod.Unknown {
+		return origin == nextpod.Older
+	}
+	have := &cmp.Or(podrequest.WithoutPastInjection(pod), pod).Pod
+	return !slices.ContainsFunc(t.Requests, func(template *review.Request) bool {
+		required := decoded.Required(&template.Pod)
+		hasSelector := labels.SelectorFromValidatedSet(template.Pod.Spec.NodeSelector).Matches(labels.Set(have.Spec.NodeSelector))
+		return hasSelector && (required == nil || reflect.DeepEqual(required, decoded.Required(have)))
+	})
+}
+
+// IsBuiltFrom reports whether a Pod is known to show the current template of the last of its
+// controllers. Unlike IsOlder, it gives no benefit of the doubt.
+func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
+	if len(controllers) == 0 {
+		return false
+	}
+	direct, top := controllers[0], controllers[len(controllers)-1]
+	kind := direct.Owner.GroupKind
+	if kind == DaemonSet || top.applied { // a DaemonSet's Pod shows the constraints for one node only
+		return false
+	}
+	hasTemplateOfTop := direct == top || kind != StatefulSet && direct.Status.Digest == top.Status.Digest
+	return hasTemplateOfTop && direct.originOf(pod.Request) == nextpod.Current
+}

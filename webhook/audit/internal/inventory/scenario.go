@@ -1,0 +1,93 @@
+package inventory
+
+import (
+	"slices"
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+)
+
+// Scenario holds everything that a scan assumes. The zero value is the whole cluster as it is now.
+type Scenario struct {
+	Namespaces []string    // those that are scanned; empty for all
+	Mode       policy.Mode // replaces the mode of every namespace, unless empty
+	// Adoption treats the namespaces as governed, so that their annotations and releases count.
+	Adoption bool
+	// Injection has the namespaces in which injection is assumed to be turned on (true) or off (false). The
+	// State already has those labels.
+	Injection map[string]bool
+	// RequireClassNodes assumes that no autoscaler adds the first node of a class, unless one is known.
+	RequireClassNodes bool
+	// InServer is true for the server's own reports. They list only faults, and say that they do not cover
+	// free capacity.
+	InServer bool
+
+	Change   *Change   // set for both scans that predict the impact of a change
+	Manifest *Manifest // set if the only subjects are those of one document
+}
+
+// Change describes changed objects. The State and the Inventory of the second scan include them.
+type Change struct {
+	Nodes     bool         // it changes Nodes
+	Workloads []owners.Key // the workloads that it applies
+	Applied   bool         // it is true in the second scan
+	// Creator creates the Pods whose creator cannot be inferred.
+	Creator string
+	// Delivered holds the class that each release had before, by namespace/name. It is empty in the first scan.
+	Delivered map[string]*affinityclass.Class
+}
+
+// Manifest describes the one object of a scan.
+type Manifest struct {
+	Unsaved  bool       // it comes from a file
+	Replaces []*Subject // the existing Pods that make way for its Pods
+}
+
+// Includes reports whether a namespace is scanned.
+func (s *Scenario) Includes(namespace string) bool {
+	return len(s.Namespaces) == 0 || slices.Contains(s.Namespaces, namespace)
+}
+
+// RestartsNamespaces reports whether the policy changes, after which users restart whole namespaces.
+func (s *Scenario) RestartsNamespaces() bool { return s.Adoption || s.Change != nil }
+
+// IsUnsaved reports whether a workload comes from a file, so that no command can fix it.
+func (s *Scenario) IsUnsaved(workload Object) bool {
+	return s.Manifest != nil && s.Manifest.Unsaved || s.Change != nil && slices.Contains(s.Change.Workloads, KeyOf(workload))
+}
+
+// Replaced returns the existing Pods that make way for those of a Manifest.
+func (s *Scenario) Replaced() []*Subject {
+	if s.Manifest == nil {
+		return nil
+	}
+	return s.Manifest.Replaces
+}
+
+// AssumeInjection gives the State's copies of the Scenario's namespaces the inject label, and records for which of
+// them that is a change.
+func (s *Scenario) AssumeInjection(st *state.State, on bool) error {
+	s.Injection = map[string]bool{}
+	for _, name := range s.Namespaces {
+		object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
+		if !found {
+			continue
+		}
+		if present, _ := st.Policy().Namespace(name); present.Inject != on {
+			s.Injection[name] = on
+		}
+		object = object.DeepCopy()
+		metav1.SetMetaDataLabel(&object.ObjectMeta, policy.InjectLabel, strconv.FormatBool(on))
+		if err := st.Set(state.Namespace, object); err != nil {
+			return err
+		}
+	}
+	return nil
+}

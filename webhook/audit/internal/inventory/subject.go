@@ -1,0 +1,96 @@
+package inventory
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Subject is a Pod or a Pod template.
+type Subject struct {
+	Object  Object
+	Request *review.Request // shared by adjacent Pods that differ only in identity, node and status
+	Node    string
+	UID     types.UID // set for a Pod
+	PodDetails
+	Templates *Templates      // set for a Pod template
+	Failure   *review.Verdict // set if the Pod could not be decoded
+	// Before is the subject as it is stored, if a change applies another template to its workload.
+	Before *Subject
+}
+
+// ReasonUnread is the reason of the verdict on a Pod that could not be decoded.
+const ReasonUnread review.Reason = "Unread"
+
+// PodSubject returns the subject that evaluates a Pod as if it were created again.
+func PodSubject(pod *Pod) *Subject {
+	completed, err := podrequest.Completed(pod.Pod)
+	s := newPodSubject(pod, &review.Request{Namespace: pod.Namespace, Creator: pod.creator(), Stored: true, Pod: completed})
+	switch {
+	case pod.unread != nil:
+		s.Failure = &review.Verdict{Kind: review.Unknown, Reason: ReasonUnread, Message: pod.unread.Error()}
+	case err != nil:
+		s.Failure = &review.Verdict{Kind: review.Unknown, Reason: review.BinaryLost, Message: err.Error()}
+	}
+	return s
+}
+
+func newPodSubject(pod *Pod, request *review.Request) *Subject {
+	return &Subject{Object: PodObject(pod.Namespace, pod.Metadata.Name), Request: request, Node: pod.Node, UID: pod.Metadata.UID, PodDetails: pod.PodDetails}
+}
+
+// TemplateSubject returns the subject for one template of a workload.
+func TemplateSubject(t *Templates, request *review.Request) *Subject {
+	return &Subject{Object: t.Object, Request: request, Templates: t, PodDetails: t.PodDetails}
+}
+
+// IsPod reports whether the subject is a Pod and not a template.
+func (s *Subject) IsPod() bool { return s.Templates == nil }
+
+// IsUnschedulable reports whether the scheduler has found no node for a Pod.
+func (s *Subject) IsUnschedulable() bool { return s.Node == "" && s.Unschedulable != "" }
+
+// IsDaemonPod reports whether the subject is a Pod that a DaemonSet controls.
+func (s *Subject) IsDaemonPod() bool {
+	kind := podrequest.ControllerKind(s.Request)
+	return s.IsPod() && kind != nil && *kind == DaemonSet
+}
+
+// IsIdle reports whether the subject is the template of a workload that is suspended, finished or scaled to zero.
+func (s *Subject) IsIdle() bool { return !s.IsPod() && s.Templates.Status.Idle }
+
+// Missing returns the number of Pods that the controller of a template wants and does not have.
+func (s *Subject) Missing() int {
+	if s.IsPod() {
+		return 0
+	}
+	return s.Templates.Status.Missing
+}
+
+// Path returns the path of a template in its object, or "" for a Pod.
+func (s *Subject) Path() string {
+	if s.IsPod() {
+		return ""
+	}
+	return s.Request.Template.Path
+}
+
+// ExistingPod returns the fields of a Pod that affect scheduling. It shares memory with the subject.
+func (s *Subject) ExistingPod() *corev1.Pod {
+	s = cmp.Or(s.Before, s)
+	pod := podrequest.Pod(s.Request, s.Needs)
+	pod.Name, pod.UID, pod.Generation, pod.Spec.NodeName = s.Object.Name, s.UID, s.Generation, s.Node
+	if !s.Ends.IsZero() {
+		pod.DeletionTimestamp = &metav1.Time{Time: s.Ends}
+	}
+	if s.autoscaled {
+		pod.Annotations = labels.Merge(pod.Annotations, labels.Set{autoscalerAnnotation: ""})
+	}
+	return pod
+}

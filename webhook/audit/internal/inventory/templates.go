@@ -1,0 +1,142 @@
+package inventory
+
+import (
+	"cmp"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// helmHookAnnotation marks an object that Helm creates as a hook.
+const helmHookAnnotation = "helm.sh/hook"
+
+// Templates is the compact form of a workload: its Pod templates, the progress of its controller and the fields
+// that the owner walk needs.
+type Templates struct {
+	Object     Object
+	Owner      *lineage.Object
+	Requests   []*review.Request
+	Err        error // why the templates could not be read
+	Controlled bool  // another known workload controls it
+	Status     controller.Status
+	// PodDetails describes the Pods of a built-in workload. Its claims are those of all replicas.
+	PodDetails
+	// Storage stands in for omitted Requests, to find the class that applies to the claims.
+	Storage *review.Request
+
+	applied bool // it is part of a change, and has no Pods yet
+}
+
+// Kinds extracts Pod templates from built-in workloads and from the custom resources of a table.
+type Kinds struct{ Custom *workload.Table }
+
+// Has reports whether objects of a kind have Pod templates that can be read.
+func (k Kinds) Has(kind schema.GroupKind) bool {
+	return workload.Path(kind) != "" || k.Custom.Has(kind)
+}
+
+// Templates reduces a document to its compact form. An object that another known workload controls
+// is evaluated through that workload, so its templates are omitted unless it is missing Pods. Those
+// Pods come from its own template, which may be older than that of its controller.
+func (k Kinds) Templates(d *manifest.Document) *Templates {
+	owner, reduced := *d.Object, *d
+	t := &Templates{Object: ObjectOf(d), Owner: &owner, Controlled: k.hasWorkloadController(&owner)}
+	_, t.Hook = owner.Annotations[helmHookAnnotation]
+	if k.Has(owner.GroupKind) {
+		t.Status, t.Err = controller.Read(&owner, d.JSON, t.Controlled)
+		t.Needs, t.Claims, t.Status.Needs = t.Status.Needs, t.Status.Claims, nil // an Inventory replaces the needs with an equal value
+	}
+	owner.Annotations, reduced.Object = keptAnnotations(owner.Annotations), &owner
+	switch {
+	case t.Err != nil:
+	case !t.Controlled || t.Status.Missing > 0 || workload.Path(owner.GroupKind) == "":
+		t.Requests, t.Err = k.Requests(&reduced)
+	case len(t.Claims) > 0 && owner.GroupKind != ReplicaSet: // an old ReplicaSet names claims that are no longer used
+		var requests []*review.Request
+		requests, t.Err = k.Requests(&reduced)
+		t.Storage = cmp.Or(requests...)
+	}
+	if t.Err != nil {
+		t.Requests = nil // it may hold a nil request
+	}
+	return t
+}
+
+// keptAnnotations returns the annotations that affect a verdict or name the tool that deployed a workload.
+func keptAnnotations(all map[string]string) map[string]string {
+	kept := review.RelevantAnnotations(all)
+	ofOwner := lineage.OwnerAnnotations(all)
+	if len(ofOwner) == 0 {
+		return kept
+	}
+	return labels.Merge(ofOwner, kept)
+}
+
+// Requests returns the admission requests for an object: one for a Pod or a built-in workload, one
+// per role for a custom resource, and none for an object that produces no Pods.
+func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) {
+	object := document.Object
+	if object.GroupKind == state.Pod {
+		request, err := podrequest.ForPod(document.Object.Namespace, document.JSON)
+		return []*review.Request{request}, err
+	}
+	if name := document.DisplayName(); name != object.Name {
+		object = new(*object)
+		object.Name = name
+	}
+	if workload.Path(object.GroupKind) != "" {
+		request, err := review.NewTemplate(object.Namespace, object.Group, document.JSON)
+		if err == nil {
+			request.Template.Owner = object // share the object instead of keeping an equal copy
+		}
+		return []*review.Request{request}, err
+	}
+	roles, _, err := k.Custom.Find(object.GroupKind, document.JSON)
+	if err != nil {
+		return nil, err
+	}
+	var requests []*review.Request
+	for i := range roles {
+		request, err := podrequest.ForRole(object, &roles[i])
+		if err != nil {
+			return nil, err
+		}
+		requests = append(requests, request)
+	}
+	return requests, nil
+}
+
+// ProducesPods reports whether a kind is known to create Pods, directly or through other workloads.
+func (k Kinds) ProducesPods(kind schema.GroupKind) bool {
+	return kind.Group == "apps" || kind.Group == "batch" || k.Custom.Has(kind)
+}
+
+// hasWorkloadController reports whether the object's controller is known to produce Pods. Such an
+// object is evaluated through its controller.
+func (k Kinds) hasWorkloadController(object *lineage.Object) bool {
+	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
+		return owner.Controller != nil && *owner.Controller && k.ProducesPods(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
+	})
+}
+
+// WorkloadKinds returns the kinds that create Pods. ReplicaSets and Jobs come last, after the kinds
+// that usually control them.
+func (k Kinds) WorkloadKinds() []schema.GroupKind {
+	last := []schema.GroupKind{ReplicaSet, Job}
+	first := slices.DeleteFunc(workload.BuiltInKinds(), func(kind schema.GroupKind) bool { return slices.Contains(last, kind) })
+	return slices.Concat(first, k.Custom.Kinds(), last)
+}
+
+// Key identifies the workload.
+func (t *Templates) Key() owners.Key { return owners.KeyOf(t.Owner) }

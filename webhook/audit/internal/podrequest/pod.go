@@ -1,0 +1,65 @@
+package podrequest
+
+import (
+	"fmt"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"github.com/go-json-experiment/json"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// ForPod returns the request for a Pod in JSON, with its binary affinity terms added.
+func ForPod(namespace string, object []byte) (*review.Request, error) {
+	request := &review.Request{Namespace: namespace}
+	if err := bounded.Unmarshal(object, &request.Pod, 0); err != nil {
+		return nil, fmt.Errorf("read Pod: %w", err)
+	}
+	var err error
+	request.Pod, err = Completed(request.Pod)
+	request.Pod.Spec.Host = decoded.IsHostPod(object)
+	request.Stored = request.Pod.Metadata.UID != ""
+	if devices := fixbuilder.Devices(object); len(devices) > 0 {
+		request.Devices = func() []string { return devices }
+	}
+	return request, err
+}
+
+// Completed returns the Pod with the affinity terms that the server derives from its binary affinity
+// annotation on creation.
+func Completed(pod review.Pod) (review.Pod, error) {
+	ops := review.Terms(&review.Request{Pod: pod})
+	if len(ops) == 0 {
+		return pod, nil
+	}
+	text, err := json.Marshal(pod)
+	if err == nil {
+		text, err = Patched(text, ops)
+	}
+	var completed review.Pod
+	if err == nil {
+		err = json.Unmarshal(text, &completed)
+	}
+	if err != nil {
+		return pod, fmt.Errorf("add binary affinity terms to the Pod: %w", err)
+	}
+	return completed, nil
+}
+
+// Patched applies the server's JSON patch operations to an object in JSON.
+func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
+	text, err := json.Marshal(ops)
+	if err != nil {
+		return nil, err
+	}
+	patch, err := jsonpatch.DecodePatch(text)
+	if err != nil {
+		return nil, err
+	}
+	options := jsonpatch.NewApplyOptions()
+	options.EscapeHTML = false // keep unchanged strings as they were written
+	return patch.ApplyWithOptions(object, options)
+}

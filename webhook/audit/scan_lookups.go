@@ -1,0 +1,123 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/restart"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
+)
+
+// lookups implements restart.Lookups and diagnose.Lookups. It makes all reads of the stages that have no client.
+type lookups struct {
+	ctx       context.Context
+	scanner   *Scanner
+	evaluator *Evaluator
+	scenario  inventory.Scenario
+}
+
+func (l *lookups) LoadPlacement() error { return l.scanner.loadPlacement(l.ctx) }
+
+// LoadVolumes adds bound claims and their volumes to the placement snapshot, if that
+// lacks the claims of the cluster. The server reads only those of the namespace that it audits.
+func (l *lookups) LoadVolumes(namespace string, claims []string) {
+	snapshot := l.scanner.state.Placement()
+	if l.scanner.state.Options().Extent == state.Everything && l.scanner.state.Unread("", state.PersistentVolumeClaim) == nil {
+		return
+	}
+	for _, name := range claims {
+		volume, _ := l.BoundVolume(namespace, name) // the engine reports an unread claim
+		if volume == nil {
+			continue
+		}
+		claim := &corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{VolumeName: volume.Name}}
+		claim.Namespace, claim.Name, claim.Status.Phase = namespace, name, corev1.ClaimBound
+		snapshot.Set(claim)
+		snapshot.Set(volume)
+		snapshot.SetRead(placement.PersistentVolumeClaims, false)
+		snapshot.SetRead(placement.PersistentVolumes, false)
+	}
+}
+
+func (l *lookups) OtherNamespaces() *admit.Result {
+	inOwnModes := l.evaluator.core.WithScenario(inventory.Scenario{})
+	others := l.scanner.inventory.Filter(func(s *inventory.Subject) bool {
+		return !l.scenario.Includes(s.Object.Namespace) && inOwnModes.IsGoverned(s.Object.Namespace)
+	})
+	others.Storage = nil
+	admitted, err := admit.Run(l.ctx, inOwnModes, others)
+	if err != nil {
+		return &admit.Result{} // the context has ended, which fails the scan
+	}
+	return admitted
+}
+
+func (l *lookups) BoundVolume(namespace, claim string) (*corev1.PersistentVolume, error) {
+	return l.evaluator.volumes.BoundVolume(l.ctx, volumeLister(l.evaluator.Objects()), namespace, claim)
+}
+
+// RetainedClaims returns the claims that an operator's resource owns, and those of a StatefulSet at any ordinal.
+func (l *lookups) RetainedClaims(t *inventory.Templates) ([]string, error) {
+	if len(t.Status.ClaimTemplates) == 0 && workload.Path(t.Owner.GroupKind) != "" {
+		return nil, nil
+	}
+	return l.evaluator.volumes.Retained(l.ctx, volumeLister(l.evaluator.Objects()), t.Owner, t.Status.ClaimPrefixes(t.Owner.Name))
+}
+
+// volumeLister returns the source of claims and volumes. If files hold no claim at all, the claims count as unread.
+func volumeLister(objects Objects) volumes.Lister {
+	return func(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*manifest.Document) error) error {
+		files, isFiles := objects.(FileObjects)
+		if isFiles && kind == state.PersistentVolumeClaim && len(files[kind]) == 0 {
+			return &state.Unread{Kind: kind, Reason: fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)}
+		}
+		return objects.List(ctx, kind, namespace, visit)
+	}
+}
+
+func (l *lookups) NodePools(pod *corev1.Pod) []string {
+	if l.scanner.NodePools == nil {
+		return nil
+	}
+	return l.scanner.NodePools(pod)
+}
+
+func (l *lookups) Upgrade(release *lineage.Object) inventory.Upgrade {
+	document, _ := l.evaluator.Objects().Get(l.ctx, state.HelmRelease, release.Namespace, release.Name) // the State shows a failure too
+	return inventory.ReadUpgrade(release, document)
+}
+
+func (l *lookups) HasParent(release *lineage.Object) bool {
+	found, resolved := l.evaluator.Lineage(l.ctx, release).(lineage.Resolved)
+	return resolved && inventory.ReleaseName(found.Release) != inventory.ReleaseName(release)
+}
+
+func (l *lookups) KueueFlavors(members []Object) ([]string, bool) {
+	if l.scanner.KueueFlavors == nil {
+		return nil, false
+	}
+	return l.scanner.KueueFlavors(l.ctx, members)
+}
+
+// trials implements advise.Trials.
+type trials struct {
+	restart.Simulator
+	ctx       context.Context
+	evaluator *evaluate.Evaluator
+}
+
+func (t trials) RunsEdited(source *admit.Item, pod *corev1.Pod) bool {
+	w, edited := admit.Edited(t.ctx, t.evaluator, source, pod)
+	return w != nil && t.FitsEdited(w, edited)
+}
