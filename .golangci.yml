@@ -185,7 +185,6 @@ linters:
             - "${base-path}/affinityclass/**"
             - "${base-path}/config/crd/**"
             - "${base-path}/lineage/**"
-            - "${base-path}/internal/**"
             - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair}/**"
             - "${base-path}/webhook/fix/**"
             - "${base-path}/webhook/internal/**"
@@ -270,7 +269,7 @@ linters:
       - std-error-handling
     rules:
       # forbidigo applies to the pure packages only.
-      - path-except: ^(affinityclass|config/crd|internal|lineage|webhook/(audit/internal/(restart|diagnose|advise|repair)|fix|internal|review))/
+      - path-except: ^(affinityclass|config/crd|lineage|webhook/(audit/internal/(restart|diagnose|advise|repair)|fix|internal|review))/
         linters:
           - forbidigo
       - path: ^(affinityclass/(reconcile|state/feed|state/files)|lineage/cluster|webhook/internal/inflight)/

@@ -19,11 +19,8 @@ type project struct {
 }
 
 func loadProject(dir string) (*project, error) {
-	patterns := []string{"./affinityclass/...", "./cmd/...", "./config/...", "./lineage/...", "./webhook/..."}
-	if _, err := os.Stat(filepath.Join(dir, "internal")); err == nil { // earlier releases lack it
-		patterns = append(patterns, "./internal/...")
-	}
-	loaded, err := loadPackages(dir, packages.NeedSyntax|packages.NeedTypesInfo, patterns...)
+	loaded, err := loadPackages(dir, packages.NeedSyntax|packages.NeedTypesInfo,
+		"./affinityclass/...", "./cmd/...", "./config/...", "./lineage/...", "./webhook/...")
 	return &project{dir: dir, packages: loaded}, err
 }
 

@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/internal/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"

@@ -114,7 +114,8 @@ func (d *Diagnosis) IsStranded(it *admit.Item) bool {
 	return it.IsPod() && d.Stranded[it.Object] != nil
 }
 
-// RestartOf returns the result of a Pod or template, without a doubt that the Scenario does not report.
+// RestartOf returns a copy of the restart result of a Pod or template. It clears a Doubt that this kind of scan
+// does not report.
 func (d *Diagnosis) RestartOf(it *admit.Item) restart.Result {
 	result := d.Restarts.Of(it)
 	if d.Cluster.InServer && !it.Workload.TooManyDaemonPods {

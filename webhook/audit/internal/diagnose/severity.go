@@ -46,7 +46,7 @@ const (
 	// A Pod is Pending now.
 	LacksResource // it would be without its class too, but another class may have the resource
 	PendingWithoutClass
-	PendingOlderInjection     // as it would be without a class, but its replacement fits
+	PendingOlderInjection     // its injection is outdated; it would be Pending without a class too, and its replacement fits
 	PendingWithoutTolerations // it was never injected, and its replacement gets tolerations
 	PendingBeforeClass
 	PendingBeforeTolerations

@@ -9,8 +9,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/internal/nextpod"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/review"

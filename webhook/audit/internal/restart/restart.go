@@ -33,7 +33,7 @@ func Run(s Simulator) Results {
 		r.doubtMoves(unread)
 		return r.results
 	}
-	r.doubtUnbuilt()
+	r.markUnbuildablePods()
 	r.restartTogether(planner{s.Admitted}.planAll())
 
 	stays := &Result{Outcome: Runs, Trigger: NotSimulated}
@@ -79,8 +79,8 @@ func (r *run) doubtMoves(unread error) {
 	}
 }
 
-// doubtUnbuilt marks the Pods and templates for which no next Pod can be built.
-func (r *run) doubtUnbuilt() {
+// markUnbuildablePods marks the Pods and templates for which no next Pod can be built.
+func (r *run) markUnbuildablePods() {
 	for _, w := range r.Admitted.Workloads {
 		if w.TooManyDaemonPods {
 			r.setDoubt(placement.ErrTooMuch.Error(), w.Items[0])
@@ -144,7 +144,7 @@ func (r *run) checkWithoutOptional(results []placement.RestartResult) {
 		p, result := r.plans[indexes[at]], &results[indexes[at]]
 		switch {
 		case !isSafe(result) || isSafe(&without):
-		case p.workload.Pending > 0 && p.trigger != Moves && p.trigger != Idle: // the scheduler has shown which result holds
+		case p.workload.Pending > 0 && p.trigger != Moves && p.trigger != Idle: // its Pending Pods confirm the result without optional restarts
 			for i, rival := range without.Rivals {
 				without.Rivals[i] = indexes[rival]
 			}

@@ -37,7 +37,7 @@ type Simulator struct {
 
 // FitsEdited reports whether nothing is known against restarting a workload that admit.Edited has returned.
 func (s Simulator) FitsEdited(w *admit.Workload, source *admit.Item) bool {
-	p := planner{s.Admitted}.planRollout(w, RollsOut, everyPod)
+	p := planner{s.Admitted}.planRollout(w, HasOlderPods, everyPod)
 	if len(p.replicas) == 0 { // an idle workload, or a DaemonSet, which needs at least one node
 		p = planIdle(source)
 	}
@@ -47,7 +47,7 @@ func (s Simulator) FitsEdited(w *admit.Workload, source *admit.Item) bool {
 // FitsWithOneUnavailable reports whether a rollout that must keep all replicas available would finish if it could
 // delete one first.
 func (s Simulator) FitsWithOneUnavailable(w *admit.Workload) bool {
-	p := planner{s.Admitted}.planRollout(w, RollsOut, everyPod)
+	p := planner{s.Admitted}.planRollout(w, HasOlderPods, everyPod)
 	if p.strategy.MaxUnavailable > 0 {
 		return false
 	}

@@ -22,7 +22,7 @@ type Trigger int
 const (
 	NotSimulated Trigger = iota // its Pods could return to their nodes as they are
 	Moves                       // the policy gives its next Pods other constraints, so the user restarts it
-	RollsOut                    // it has Pods of an older template, which its controller replaces
+	HasOlderPods                // it has Pods of an older template, which its controller replaces
 	NeedsNodes                  // it has Pods that are missing, Pending, or could not return to their nodes
 	Idle                        // it wants Pods only later, so one Pod stands for them
 	Follows                     // its Pod affinity selects a workload that moves
@@ -90,7 +90,7 @@ func (p planner) planWorkload(w *admit.Workload) *plan {
 		}
 	}
 	if hasOlderPods {
-		return p.planRollout(w, RollsOut, (*admit.Item).IsOlder)
+		return p.planRollout(w, HasOlderPods, (*admit.Item).IsOlder)
 	}
 	own := p.planReplacement(w, NeedsNodes, p.mayLoseNode, "")
 	own.replaceAtOnce()

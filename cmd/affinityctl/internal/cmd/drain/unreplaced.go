@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/internal/disruption"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 )
 
 // Unreplaced is a Pod that a drain evicts and that needs no place on another node.
