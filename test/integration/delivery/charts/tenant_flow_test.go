@@ -70,12 +70,15 @@ func TestExamples_FromTenantToScheduledPod(t *testing.T) {
 		create(t, tenantApplication("app", small+"closed", "dc2"))
 		tenant.awaitReady(t, "False", "additional properties")
 		for _, command := range []string{"status", "why helmrelease/app"} {
-			out := runInTenant(t, command)
-			for _, want := range []string{"schema rejects affinityClass, _scheduling, _namespace", policy.ClassAnnotation + "=dc2", delivery.FormAnnotation + "=pod", "spec.valuesFrom"} {
-				if !strings.Contains(out, want) {
-					t.Errorf("%s does not print %q:\n%s", command, want, out)
+			harness.Eventually(t, func() error { // while the controller retries, the release does not show its failure
+				out := runInTenant(t, command)
+				for _, want := range []string{"schema rejects affinityClass, _scheduling, _namespace", policy.ClassAnnotation + "=dc2", delivery.FormAnnotation + "=pod", "spec.valuesFrom"} {
+					if !strings.Contains(out, want) {
+						return fmt.Errorf("%s does not print %q:\n%s", command, want, out)
+					}
 				}
-			}
+				return nil
+			})
 		}
 		tenant.patch(t, fmt.Sprintf(`{"metadata":{"annotations":{%q:"dc2",%q:"pod"}},"spec":{"values":{"affinityClass":null},"valuesFrom":null}}`,
 			policy.ClassAnnotation, delivery.FormAnnotation))
