@@ -72,7 +72,7 @@ func lifecycleDifferences() []*difference {
 	return []*difference{
 		{"neighbours of templates", []string{routeWorkloadWebhook}, neighbours, free, "the server does not check the neighbours of a template, because its Pods do not exist yet"},
 		{"system namespace", []string{routeAudit}, nil, []string{notListed}, "audit skips namespaces that cannot be governed; why shows the hypothetical verdict"},
-{"system namespace", []string{routeCheck}, nil, []string{"NotGoverned NoClass"}, "this test calls the server directly, but the API server never does so for an excluded namespace"},
+		{"system namespace", []string{routeCheck}, nil, []string{"NotGoverned NoClass"}, "this test calls the server directly, but the API server never does so for an excluded namespace"},
 		{"bare", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Unknown BinaryLost"}, free, "commands apply the Pod mutation themselves"},
 		{"bare", []string{routeAudit}, []string{"Unknown BinaryLost"}, []string{notListed}, "commands apply the Pod mutation themselves"},
 		{"bare", []string{routeCheck}, []string{"Unknown ClassUnderived"}, []string{"Allowed ClassDerived"}, "check applies the release mutation itself"},
