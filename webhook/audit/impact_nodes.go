@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -76,18 +75,15 @@ func describeEviction(pod *corev1.Pod, before, after *corev1.Node) (delayed stri
 		return ""
 	}
 	for _, taint := range after.Spec.Taints {
-		if taint.Effect != corev1.TaintEffectNoExecute || constraints.HasTaint(before, taint.ToString()) {
+		evicts, seconds := constraints.Evicts(&taint, pod.Spec.Tolerations)
+		if !evicts || constraints.HasTaint(before, taint.ToString()) {
 			continue
 		}
 		text := fmt.Sprintf("the taint %s on node %s evicts it", taint.ToString(), after.Name)
-		// The eviction controller uses the first toleration that matches.
-		at := slices.IndexFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.ToleratesTaint(logr.Discard(), &taint, false) })
-		if at < 0 {
+		if seconds == nil {
 			return text
 		}
-		if seconds := pod.Spec.Tolerations[at].TolerationSeconds; seconds != nil {
-			delayed = cmp.Or(delayed, fmt.Sprintf("%s after %d seconds", text, *seconds))
-		}
+		delayed = cmp.Or(delayed, fmt.Sprintf("%s after %d seconds", text, *seconds))
 	}
 	return delayed
 }

@@ -2,6 +2,7 @@ package cmd_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
@@ -39,10 +40,14 @@ func TestImpact_NodeChanges(t *testing.T) {
 		"{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {old: 'yes'}}, spec: {taints: [{key: other, effect: NoSchedule}]}}",
 		clitest.Object("v1", "Pod", "bare", "", "spec: {nodeName: n3, nodeSelector: {old: 'yes'}, "+port+"}"),
 		clitest.Object("batch/v1", "CronJob", "report", "", "spec: {jobTemplate: {spec: {template: {spec: {"+port+", "+other+"}}}}}"))
+	movable := strings.ReplaceAll(crowded, "nodeSelector: {old: 'yes'}", inDC2)
 	// A restart of web would take the CronJob's node, but the CronJob can run today.
 	const prefersDC2 = "affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, preference: {matchExpressions: [{key: zone, operator: In, values: [dc2]}]}}]}}"
 	contested := world(port+", "+prefersDC2, spare,
 		clitest.Object("batch/v1", "CronJob", "report", "", "spec: {jobTemplate: {spec: {template: {spec: {"+port+", "+inDC2+"}}}}}"))
+	// The rollout of cache needs the second node of dc2, which is also the only other node for web.
+	neighbours := world(port, strings.ReplaceAll(spare, "dc1", "dc2"),
+		strings.ReplaceAll(runningDeployment("cache", port+", "+inDC2), "nodeName: n1", "nodeName: n2"))
 	runImpactCases(t, []impactCase{
 		{"the spare node of a rollout", world(apart), taint("n2", "NoSchedule"), "pending", "rollout would stall"},
 		{"a node that no rollout needs", world(""), taint("n2", "NoSchedule"), "", ""},
@@ -52,10 +57,12 @@ func TestImpact_NodeChanges(t *testing.T) {
 		{"a follower of an applied workload", world("", follower), moved, "pending", "Deployment shop/cache: new Pods would stay Pending"},
 		{"an eviction", world(""), taint("n1", "NoExecute"), "missing,pending", "t:NoExecute on node n1 evicts it."},
 		{"an evicted Pod takes the spare node", world(apart), taint("n1", "NoExecute"), "missing,pending,unknown", "once the evicted Pods are replaced"},
-		{"an evicted Pod takes the node of an idle workload", crowded, taint("n1", "NoExecute"), "missing,pending,unknown", "CronJob shop/report: the result could not"},
-		{"a rollout needs the node of a Pod that stays", crowded, taint("n2", "NoSchedule"), "unknown", "Deployment shop/web: the result could not"},
+		{"an evicted Pod takes the node of an idle workload", crowded, taint("n1", "NoExecute"), "missing,pending,unknown", "CronJob shop/report: new Pods would stay Pending"},
+		{"a rollout needs the node of a Pod that stays", crowded, taint("n2", "NoSchedule"), "pending", "Deployment shop/web: new Pods would stay Pending"},
+		{"a rollout needs the node of a Pod that may move", movable, taint("n2", "NoSchedule"), "pending,unknown", "Deployment shop/web: the result could not"},
 		{"an idle workload loses a contested node", contested, taint("n2", "NoSchedule"), "pending", "CronJob shop/report: new Pods would stay Pending"},
 		{"an idle workload keeps a contested node", contested, "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {rack: r1}}}", "", ""},
+		{"a moved Pod takes the spare node of a neighbour", neighbours, taint("n1", "NoSchedule"), "unknown", "Deployment shop/cache: the result could not"},
 		{"a delayed eviction", world("tolerations: [{key: t, operator: Exists, effect: NoExecute, tolerationSeconds: 60}]"), taint("n1", "NoExecute"), "missing,pending", "after 60 seconds"},
 		{"a tolerated taint", world(tolerates), taint("n1", "NoExecute"), "", ""},
 		{"a removed label", world(inDC1, spare), "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: null}}}", "missing", "nodeSelector zone=dc1"},

@@ -42,3 +42,17 @@ func DaemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node
 func HasTaint(node *corev1.Node, taint string) bool {
 	return slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.ToString() == taint })
 }
+
+// Evicts reports whether a taint evicts a running Pod. If the Pod tolerates the taint for a limited time, Evicts also
+// returns that time.
+func Evicts(taint *corev1.Taint, tolerations []corev1.Toleration) (evicts bool, afterSeconds *int64) {
+	if taint.Effect != corev1.TaintEffectNoExecute {
+		return false, nil
+	}
+	for _, toleration := range tolerations { // the eviction controller uses the first that matches
+		if toleration.ToleratesTaint(logr.Discard(), taint, false) {
+			return toleration.TolerationSeconds != nil, toleration.TolerationSeconds
+		}
+	}
+	return true, nil
+}

@@ -4,24 +4,29 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 )
 
 // checkAfterEvictions simulates the restarts again, after replacing the Pods that a change of Nodes evicts. Those
 // replacements can take nodes or volumes that a rollout needs. A safe result becomes unknown if it no longer holds.
 func (r *run) checkAfterEvictions(results []placement.RestartResult) {
-	if !(planner{r.Admitted}).isAfterChange() {
+	if !r.planner.isAfterChange() {
 		return
 	}
-	inputs, evicts := r.inputsWithoutStaying(), false
+	inputs, evicts := slices.Clone(r.inputs), false
 	for i, p := range r.plans {
+		if r.planner.staysInRollouts(p) {
+			inputs[i].Replicas = nil
+			continue
+		}
+		inputs[i].Replicas = slices.Clone(inputs[i].Replicas)
 		for at, each := range p.replicas {
-			if each.Of == nil || !r.isEvicted(each) {
+			if each.Of == nil || !r.planner.isEvicted(each) {
 				continue
 			}
 			each.Revision, each.isInterim = "", true
@@ -51,20 +56,19 @@ func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 
 // isEvicted reports whether the change deletes the node of a replica, or leaves it with a NoExecute taint that the
 // Pod does not tolerate for good.
-func (r *run) isEvicted(each replica) bool {
+func (p planner) isEvicted(each replica) bool {
 	pod := each.old
-	if pod == nil || !(planner{r.Admitted}).isAfterChange() {
+	if pod == nil || !p.isAfterChange() {
 		return false
 	}
 	changesNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == pod.Node }
-	if !slices.ContainsFunc(r.cluster.Change.Nodes, changesNode) {
+	if !slices.ContainsFunc(p.Cluster.Change.Nodes, changesNode) {
 		return false
 	}
-	node, tolerations := r.cluster.Node(pod.Node), pod.ExistingPod().Spec.Tolerations
+	node, tolerations := p.Cluster.Node(pod.Node), pod.ExistingPod().Spec.Tolerations
 	return node == nil || slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool {
-		// The eviction controller uses the first toleration that matches.
-		at := slices.IndexFunc(tolerations, func(t corev1.Toleration) bool { return t.ToleratesTaint(logr.Discard(), &taint, false) })
-		return taint.Effect == corev1.TaintEffectNoExecute && (at < 0 || tolerations[at].TolerationSeconds != nil)
+		evicts, _ := constraints.Evicts(&taint, tolerations)
+		return evicts
 	})
 }
 

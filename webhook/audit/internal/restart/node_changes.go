@@ -15,11 +15,24 @@ import (
 
 // This file finds the workloads that a change of Nodes affects, even if their Pods run on other nodes.
 
+// changesNodes reports whether this is the scan before or after a change of Nodes.
+func (p planner) changesNodes() bool {
+	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
+}
+
+// isUnaffected reports whether a change of Nodes gives the Pods of a plan no reason to move, either because it has
+// not happened yet or because it concerns other nodes.
+func (p planner) isUnaffected(own *plan) bool {
+	if !p.changesNodes() || own.trigger != NeedsNodes || !p.isOptional(own) {
+		return false
+	}
+	return !p.isAfterChange() || !p.nodesChangeFor(own.workload)
+}
+
 // nodesChangeFor reports whether the Scenario changes the nodes that a workload can use, their capacity, or its
 // topology domains.
 func (p planner) nodesChangeFor(w *admit.Workload) bool {
-	change := p.Cluster.Change
-	if change == nil || len(change.Nodes) == 0 || w.Pods == 0 {
+	if !p.changesNodes() || w.Pods == 0 {
 		return false
 	}
 	pod := sampleOf(w).ExistingPod()
@@ -27,7 +40,7 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 	accepts := func(node *corev1.Node) bool {
 		return node != nil && constraints.NodeAccepts(node, pod.Spec.Tolerations, required)
 	}
-	return slices.ContainsFunc(change.Nodes, func(node inventory.NodeChange) bool {
+	return slices.ContainsFunc(p.Cluster.Change.Nodes, func(node inventory.NodeChange) bool {
 		before, after := cmp.Or(node.Before, &corev1.Node{}), cmp.Or(node.After, &corev1.Node{})
 		changesDomain := slices.ContainsFunc(keys, func(key string) bool { return before.Labels[key] != after.Labels[key] })
 		changesCapacity := accepts(node.After) && !equality.Semantic.DeepEqual(before.Status.Allocatable, after.Status.Allocatable)

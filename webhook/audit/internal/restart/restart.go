@@ -21,6 +21,7 @@ import (
 type run struct {
 	Simulator
 	cluster *inventory.Cluster
+	planner planner
 	results Results
 	plans   []*plan             // those that restart together
 	inputs  []placement.Restart // one for each plan
@@ -28,7 +29,7 @@ type run struct {
 
 // Run returns the Result of every Pod and template.
 func Run(s Simulator) Results {
-	r := &run{Simulator: s, cluster: s.Admitted.Cluster, results: Results{}}
+	r := &run{Simulator: s, cluster: s.Admitted.Cluster, planner: planner{s.Admitted}, results: Results{}}
 	for _, w := range s.Admitted.Workloads {
 		if doubt := pluginDoubt(r.cluster, w); doubt != "" {
 			r.setDoubt(doubt, w.Items...)
@@ -39,7 +40,16 @@ func Run(s Simulator) Results {
 		return r.results
 	}
 	r.markUnbuildablePods()
-	r.restartTogether(planner{s.Admitted}.planAll())
+	var unaffected, together []*plan
+	for _, p := range r.planner.planAll() {
+		if r.planner.isUnaffected(p) {
+			unaffected = append(unaffected, p)
+		} else {
+			together = append(together, p)
+		}
+	}
+	r.checkOwnConstraints(unaffected)
+	r.restartTogether(together)
 
 	stays := &Result{Outcome: Runs, Trigger: NotSimulated}
 	for _, it := range s.Admitted.Items {
@@ -78,7 +88,7 @@ func (r *run) doubtMoves(unread error) {
 	if !r.cluster.Adoption {
 		return
 	}
-	for _, p := range (planner{r.Admitted}).planAll() {
+	for _, p := range r.planner.planAll() {
 		if p.trigger == Moves || p.trigger == Idle {
 			r.setDoubt(unread.Error(), p.items()...)
 		}
@@ -103,24 +113,41 @@ func (r *run) markUnbuildablePods() {
 	}
 }
 
-func (r *run) restartTogether(plans []*plan) {
+// buildInputs returns the plans that can be simulated, and the input for each. It marks the others as unknown.
+func (r *run) buildInputs(plans []*plan) (valid []*plan, inputs []placement.Restart) {
 	for _, p := range plans {
 		input, err := r.inputOf(p, admit.WithPolicy)
 		if err != nil {
 			r.setDoubt(err.Error(), p.items()...)
 			continue
 		}
-		r.plans, r.inputs = append(r.plans, p), append(r.inputs, input)
+		valid, inputs = append(valid, p), append(inputs, input)
 	}
+	return valid, inputs
+}
+
+// checkOwnConstraints tests whether Pods that stay on their nodes could be replaced. They take no room from other
+// workloads, because a false failure before a change would hide a real one after it.
+func (r *run) checkOwnConstraints(plans []*plan) {
+	plans, inputs := r.buildInputs(plans)
+	for i, result := range r.simulate(inputs...) {
+		if result.Displaced {
+			result = r.simulate(inputs[i])[0]
+		}
+		r.record(plans[i], &result)
+	}
+}
+
+func (r *run) restartTogether(plans []*plan) {
+	r.plans, r.inputs = r.buildInputs(plans)
 	own := len(r.plans)
 	if r.cluster.Adoption && own > 0 {
 		r.addMovesElsewhere()
 	}
 	results := r.simulate(r.inputs...)
-	r.checkIdleAmongStaying(results)
-	r.checkWithout(r.isOptional, results)
+	r.checkWithout(r.planner.isOptional, results)
 	if slices.ContainsFunc(r.plans, func(p *plan) bool { return p.trigger == NodesChange }) {
-		r.checkWithout(r.staysInRollouts, results)
+		r.checkWithout(r.planner.staysInRollouts, results)
 	}
 	r.checkAfterEvictions(results)
 	displaced := r.findDisplaced(r.plans[own:], results[own:])
@@ -140,41 +167,6 @@ func (r *run) restartTogether(plans []*plan) {
 
 func isSafe(r *placement.RestartResult) bool {
 	return len(r.Reasons)+len(r.Victims)+len(r.Unknown) == 0
-}
-
-// isOptional reports whether the Pods of a plan may never be replaced.
-func (r *run) isOptional(p *plan) bool {
-	return p.optional && !slices.ContainsFunc(p.replicas, r.isEvicted)
-}
-
-// staysInRollouts reports whether the Pods of a plan stay even if every affected workload rolls out.
-func (r *run) staysInRollouts(p *plan) bool { return p.trigger == NeedsNodes && r.isOptional(p) }
-
-// checkIdleAmongStaying corrects the idle workloads that fail only because a Pod that stays has moved in the
-// simulation. For a change of Nodes, such Pods are placed again just to test their own constraints. A false failure
-// before the change would hide a real one after it.
-func (r *run) checkIdleAmongStaying(results []placement.RestartResult) {
-	changesNodes := r.cluster.Change != nil && len(r.cluster.Change.Nodes) > 0
-	if !changesNodes || !slices.ContainsFunc(results, func(result placement.RestartResult) bool { return result.Displaced }) {
-		return
-	}
-	for i, result := range r.simulate(r.inputsWithoutStaying()...) {
-		if r.plans[i].trigger == Idle && results[i].Displaced {
-			results[i] = result
-		}
-	}
-}
-
-// inputsWithoutStaying returns a copy of the inputs in which the plans whose Pods stay have no replicas.
-func (r *run) inputsWithoutStaying() []placement.Restart {
-	inputs := slices.Clone(r.inputs)
-	for i, p := range r.plans {
-		inputs[i].Replicas = nil
-		if !r.staysInRollouts(p) {
-			inputs[i].Replicas = slices.Clone(r.inputs[i].Replicas)
-		}
-	}
-	return inputs
 }
 
 // checkWithout corrects the results that are safe only because the omitted restarts make room.

@@ -55,7 +55,7 @@ func (p planner) planAll() (plans []*plan) {
 	restarted := map[string]bool{}      // namespaces
 	for i := 0; i < len(leaders); i++ { // a follower may have followers
 		leader := leaders[i]
-		if leader.trigger == Moves && p.Cluster.RestartsNamespaces() {
+		if leader.trigger == NodesChange || leader.trigger == Moves && p.Cluster.RestartsNamespaces() {
 			restarted[leader.workload.Object.Namespace] = true
 		}
 		staying = slices.DeleteFunc(staying, func(own *plan) bool {
@@ -70,7 +70,8 @@ func (p planner) planAll() (plans []*plan) {
 	}
 	for _, own := range staying {
 		w := own.workload
-		if restarted[w.Object.Namespace] && w.RollsOut() && len(own.replicas) == 0 {
+		keepsPods := len(own.replicas) == 0 || p.isUnaffected(own)
+		if restarted[w.Object.Namespace] && w.RollsOut() && keepsPods {
 			plans = append(plans, p.planRollout(w, Bystander, everyPod))
 		}
 	}
@@ -79,6 +80,16 @@ func (p planner) planAll() (plans []*plan) {
 
 // isAfterChange reports whether this is the scan after a predicted change.
 func (p planner) isAfterChange() bool { return p.Cluster.Change != nil && p.Cluster.Change.Applied }
+
+// isOptional reports whether the Pods of a plan may never be replaced.
+func (p planner) isOptional(own *plan) bool {
+	return own.optional && !slices.ContainsFunc(own.replicas, p.isEvicted)
+}
+
+// staysInRollouts reports whether the Pods of a plan may stay even if every affected workload rolls out.
+func (p planner) staysInRollouts(own *plan) bool {
+	return (own.trigger == NeedsNodes || own.trigger == Bystander) && p.isOptional(own)
+}
 
 // mayChangeNodes reports whether the policy or the predicted change may move the Pods of a plan, so that those with
 // an affinity to them have to follow.
@@ -135,9 +146,8 @@ func wantsPodsLater(template *admit.Item) bool {
 func (p planner) mayLoseNode(it *admit.Item) bool {
 	spec, node := &it.Request.Pod.Spec, p.Cluster.Node(it.Node)
 	mustSpread := slices.ContainsFunc(spec.TopologySpreadConstraints, func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule })
-	nodesChange := p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
 	dependsOnTopology := mustSpread || len(it.Claims) > 0 || spec.Affinity != nil
-	if node == nil || nodesChange && dependsOnTopology {
+	if node == nil || p.changesNodes() && dependsOnTopology {
 		return true
 	}
 	return !constraints.NodeAccepts(node, spec.Tolerations, nodeaffinity.GetRequiredNodeAffinity(&corev1.Pod{Spec: spec.PodSpec()}))
