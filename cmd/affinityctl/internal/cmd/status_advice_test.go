@@ -61,6 +61,8 @@ func TestStatus_ChoosesFix(t *testing.T) {
 			[]string{"PendingInClass TolerateInClass by command", "OutsideClass TolerateInClass by command"}},
 		"two workloads with the same cause": {tainted("arm", web("a", "", ""), web("b", "", "")),
 			[]string{"PendingInClass TolerateInClass by command", "PendingInClass TolerateInClass by command"}},
+		"a taint that empties the node": {strings.Replace(tainted("maintenance", web("a", "", "")), "NoSchedule", "NoExecute", 1),
+			[]string{"PendingInClass AddToleration by patch"}},
 		"the taint of an unhealthy node": {tainted("node.kubernetes.io/disk-pressure", web("a", "", "")), []string{"PendingInClass AddNodes"}},
 		"the taint of another team's nodes": {tainted("team", web("a", "", ""), clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}")),
 			[]string{"PendingInClass AddNodes"}},

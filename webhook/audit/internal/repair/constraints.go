@@ -152,6 +152,11 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	}
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, added...)
 	found := f.edit(fix.AddToleration, "add "+what, pod)
+	evicts := slices.ContainsFunc(added, func(t corev1.Toleration) bool { return t.Effect == corev1.TaintEffectNoExecute })
+	if found != nil && evicts {
+		cost := fixbuilder.Costs("the Pods then run on nodes that an admin may be emptying")
+		return []fix.Fix{fixbuilder.Offer(found[0], fixbuilder.Step{Pods: cost})}
+	}
 	kind := schema.GroupKind{Group: f.Target.Group, Kind: f.Target.Kind}
 	followsClass := kind != state.Pod && kind != schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 	if found == nil || !f.Injects || f.Limit.Fence || len(f.Limit.Classes) != 1 || !followsClass ||
