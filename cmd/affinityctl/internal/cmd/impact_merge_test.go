@@ -60,6 +60,22 @@ func TestImpact_OmittedFields(t *testing.T) {
 	})
 }
 
+func TestImpact_ScaleDown(t *testing.T) {
+	const port = "containers: [{name: c, ports: [{containerPort: 80, hostPort: 80}]}]"
+	world := clitest.TwoZones(clitest.Injecting, defaultDC1,
+		"{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {zone: dc1}}}",
+		strings.ReplaceAll(clitest.StatefulSet("", port, port, "n1"), "replicas: 1", "replicas: 2"),
+		clitest.Object("v1", "Pod", "db-1", clitest.OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: n3, "+port+"}"))
+	moveToOneNode := func(replicas string) string {
+		moved := appliedDB("annotations: {affinity.cozystack.io/class: dc2}", port)
+		return strings.Replace(moved, "{template:", "{replicas: "+replicas+", template:", 1)
+	}
+	runImpactCases(t, []impactCase{
+		{"both Pods move", world, moveToOneNode("2"), "outside,pending", "new Pods would stay Pending"},
+		{"the second Pod is deleted", world, moveToOneNode("1"), "outside", "moves from class dc1 to dc2"},
+	})
+}
+
 func TestImpact_OtherKinds(t *testing.T) {
 	const (
 		quota    = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: q, namespace: shop}, spec: {hard: {pods: '%d'}}}"

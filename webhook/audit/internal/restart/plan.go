@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 
@@ -123,8 +125,8 @@ func byStatefulSetOrder(a, b replica) int {
 	return ascending
 }
 
-// adjustToWanted adds the Pods that a workload lacks. During a rollout it has more than it wants, and
-// those get no replacement.
+// adjustToWanted adds the Pods that a workload lacks. During a rollout or a scale-down it has more than it
+// wants, and those get no replacement.
 func (p *plan) adjustToWanted(template *admit.Item, revision string) {
 	w, status, sample := p.workload, &template.Templates.Status, sampleOf(p.workload)
 	add := func(of *admit.Item, name string) {
@@ -147,12 +149,26 @@ func (p *plan) adjustToWanted(template *admit.Item, revision string) {
 			missing--
 		}
 	}
-	for i := 0; missing < 0 && i < len(p.replicas) && w.Kind == inventory.Deployment; i++ {
-		if r := &p.replicas[i]; r.Of != nil && r.Of.Node != "" && (r.Of.IsOlder() || revision == restartedRevision) {
+	for i := 0; missing < 0 && i < len(p.replicas); i++ {
+		if r := &p.replicas[i]; r.Of != nil && r.Of.Node != "" && mayBeSurplus(r, template) {
 			r.Of = nil
 			missing++
 		}
 	}
+}
+
+// mayBeSurplus reports whether a controller that has too many Pods may delete this one.
+func mayBeSurplus(r *replica, template *admit.Item) bool {
+	status := &template.Templates.Status
+	switch template.Workload.Kind {
+	case inventory.Deployment:
+		return r.Of.IsOlder() || r.Revision == restartedRevision
+	case inventory.StatefulSet:
+		kept := max(1, status.Wanted) // one Pod stands for a workload that is scaled to zero
+		ordinal, err := strconv.Atoi(strings.TrimPrefix(r.Name, template.Object.Name+"-"))
+		return err == nil && ordinal >= status.FirstOrdinal+kept
+	}
+	return false
 }
 
 // pairWith lets the Pods of a scanned manifest take the place of those of the stored object.
