@@ -86,6 +86,17 @@ func TestStatus_ChoosesFix(t *testing.T) {
 	}
 }
 
+func TestStatus_PendingWithoutNodes(t *testing.T) {
+	t.Parallel()
+	const unschedulable = "{phase: Pending, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: Insufficient cpu}]}"
+	pod := clitest.Object("v1", "Pod", "web", "", "spec: {}, status: "+unschedulable)
+	world := strings.Join([]string{"", shop("labels: {" + clitest.Denying + "}"), clitest.Class("dc1", inDC1), pod}, "\n---\n")
+	code, out, errs := clitest.Invoke(t, world, "status", "--snapshot", "-")
+	if code != 0 || !strings.Contains(out, "1 workload with Pending Pods") || strings.Contains(out, "No problems found") {
+		t.Errorf("exit code %d:\n%s%s", code, out, errs)
+	}
+}
+
 func TestMistakes_SameInStatusAndWhy(t *testing.T) {
 	t.Parallel()
 	database := clitest.StatefulSet("", "", "", "n2")

@@ -94,10 +94,13 @@ func (c *Check) writeFindings(b *strings.Builder, width int, all bool) {
 // conclusion counts the findings, and names the scope and the checks that did not run in full.
 func (r *Report) conclusion(counts map[Result]int) string {
 	text := "No problems found"
-	if counts[Problem] > 0 {
+	switch {
+	case counts[Problem] > 0:
 		text = output.Plural(counts[Problem], "problem")
-	} else if r.Result == Unknown {
+	case r.Result == Unknown:
 		text = "Some checks failed"
+	case r.UnexplainedPending > 0:
+		text = output.Plural(r.UnexplainedPending, "workload") + " with Pending Pods"
 	}
 	if counts[Warning] > 0 {
 		text += ", " + output.Plural(counts[Warning], "warning")

@@ -34,6 +34,8 @@ type Report struct {
 
 	// assumesSettings is true if flags ask what a setting for the whole cluster would do. The text then lists every finding.
 	assumesSettings bool
+	// UnexplainedPending counts the workloads that have Pending Pods, if the cause could not be checked.
+	UnexplainedPending int `json:"-"`
 }
 
 // Result is the outcome of a check: OK, NotChecked, Warning, Unknown or Problem.

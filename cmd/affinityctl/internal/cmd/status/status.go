@@ -130,7 +130,7 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 	}
 	owners, workloads := r.checkWorkloads(scan, loaded.PodsUnread(), src)
 	if st.Unread("", state.Node) != nil {
-		addUnexplainedPending(&workloads, scan)
+		r.addUnexplainedPending(&workloads, scan)
 	}
 	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan.Standings, src.Settings), owners, workloads}
 	switch {

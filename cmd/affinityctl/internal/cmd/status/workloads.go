@@ -170,11 +170,12 @@ func (r *Report) addUnread(c *Check, unknown []*audit.Standing, unread []error, 
 
 // addUnexplainedPending names the workloads that have Pending Pods. Without the nodes, the scan cannot determine
 // whether a class is the cause, so the scheduler's message is all that the user has.
-func addUnexplainedPending(c *Check, scan *audit.Scan) {
+func (r *Report) addUnexplainedPending(c *Check, scan *audit.Scan) {
 	for _, w := range scan.Workloads {
 		if w.Observed.Unschedulable != "" {
+			r.UnexplainedPending++
 			c.add(Finding{Result: NotChecked, Reason: "Unread", Object: &w.Object, Workload: w.Object,
-				Message: fmt.Sprintf("whether %s has Pending Pods because of its class; the scheduler reports: %s", describeObject(w.Object), w.Observed.Unschedulable)})
+				Message: fmt.Sprintf("%s has Pending Pods, and it is not known whether its class is the cause; the scheduler reports: %s", describeObject(w.Object), w.Observed.Unschedulable)})
 		}
 	}
 }
