@@ -121,10 +121,13 @@ func (s *adoptionFixture) checkPrediction(t *testing.T) {
 	harness.Eventually(t, func() error {
 		return s.checkScheduled(t, func(p adoptedWorkload) bool { return !slices.Contains(s.denied, p.name) })
 	})
-	for _, pod := range s.pods(t) {
-		// A denied DaemonSet gets its Pods in the class late, so one may still await the scheduler.
-		awaited := pod.Spec.NodeName == "" && pod.Spec.NodeSelector[zone] == "dc1"
-		if !awaited && !strings.HasPrefix(pod.Spec.NodeName, "dc1-") {
+	var pods []corev1.Pod
+	harness.Holds(t, "every Pod has a node", func() bool { // a denied DaemonSet gets its Pods in the class late
+		pods = s.pods(t)
+		return !slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return pod.Spec.NodeName == "" })
+	})
+	for _, pod := range pods {
+		if !strings.HasPrefix(pod.Spec.NodeName, "dc1-") {
 			t.Errorf("Pod %s was created after the label and runs on %q", pod.Name, pod.Spec.NodeName)
 		}
 	}
