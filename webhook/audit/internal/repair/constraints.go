@@ -130,7 +130,8 @@ func isSystemTaint(t corev1.Taint) bool {
 }
 
 // Tolerate adds the tolerations for a node that has the taint. They belong in the class if it is
-// injected and all its nodes have the taint, because no other workload can run in it either.
+// injected and all its nodes have the taint, because no other workload can run in it either. For a
+// NoExecute taint, the fix changes only the workload and has no command.
 func (f *Search) Tolerate(taint string) []fix.Fix {
 	nodes := f.selectedNodes()
 	at := slices.IndexFunc(nodes, func(node *corev1.Node) bool {

@@ -15,7 +15,7 @@ import (
 
 // This file finds the workloads that a change of Nodes affects, even if their Pods run on other nodes.
 
-// changesNodes reports whether this is the scan before or after a change of Nodes.
+// changesNodes reports whether the predicted change includes Nodes.
 func (p planner) changesNodes() bool {
 	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
 }

@@ -126,7 +126,7 @@ func byStatefulSetOrder(a, b replica) int {
 }
 
 // adjustToWanted adds the Pods that a workload lacks. During a rollout or a scale-down it has more than it
-// wants, and those get no replacement.
+// wants, and the surplus Pods get no replacement.
 func (p *plan) adjustToWanted(template *admit.Item, revision string) {
 	w, status, sample := p.workload, &template.Templates.Status, sampleOf(p.workload)
 	add := func(of *admit.Item, name string) {

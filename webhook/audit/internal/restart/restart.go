@@ -126,8 +126,9 @@ func (r *run) buildInputs(plans []*plan) (valid []*plan, inputs []placement.Rest
 	return valid, inputs
 }
 
-// checkOwnConstraints tests whether Pods that stay on their nodes could be replaced. They take no room from other
-// workloads, because a false failure before a change would hide a real one after it.
+// checkOwnConstraints tests whether Pods that stay on their nodes could be replaced. It keeps them out of
+// the joint restart, where their replacements could make another workload fail. Such a false failure in the scan
+// before a change would hide a real one in the scan after it.
 func (r *run) checkOwnConstraints(plans []*plan) {
 	plans, inputs := r.buildInputs(plans)
 	for i, result := range r.simulate(inputs...) {
