@@ -70,7 +70,12 @@ func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) 
 	if err != nil {
 		return nil, err
 	}
-	return a.reportOn(found, found.advice.Findings, scanner.Releases(), namespace), nil
+
+	report := a.reportOn(found, found.advice.Findings, scanner.Releases(), namespace)
+	if !found.admitted.Cluster.InServer { // PolicyReports list only findings
+		report.Workloads = newScan(found).Workloads
+	}
+	return report, nil
 }
 
 // scan scans the objects and releases of the namespaces. A single "" selects all namespaces.

@@ -15,23 +15,29 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 	if err != nil {
 		return nil, err
 	}
+
+	workloads := newScan(found).Workloads
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
 		one := New(a.evaluator, a.state)
 		one.notes, one.summary.unread = slices.Clone(a.notes), slices.Clone(a.summary.unread)
 		reports[i] = one.reportOn(found, findingsIn(found, namespace), a.state.Releases().Releases([]string{namespace}), namespace)
-		reports[i].countWorkloads(found)
+		reports[i].setWorkloads(workloads)
 	}
 	return reports, nil
 }
 
-func (r *Report) countWorkloads(found *stages) {
+// setWorkloads adds the workloads that are in the report's namespace.
+func (r *Report) setWorkloads(all []*WorkloadRecord) {
 	r.PodsByWorkload = map[Object]int{}
-	for _, w := range found.admitted.Workloads {
+	for _, w := range all {
 		if w.Object.Namespace == r.Namespace {
-			r.PodsByWorkload[w.Object], r.Classes = w.Pods, append(r.Classes, w.Classes...)
+			r.Workloads = append(r.Workloads, w)
+			r.PodsByWorkload[w.Object] = w.Observed.Pods
+			r.Classes = append(r.Classes, w.Classes...)
 		}
 	}
+
 	slices.Sort(r.Classes)
 	r.Classes = slices.Compact(r.Classes)
 }

@@ -26,6 +26,8 @@ type Report struct {
 	ProblemCounts map[review.Reason]int `json:"problemCounts,omitempty"`
 	// Namespaces lists all namespaces, sorted, if the audit covered the whole cluster.
 	Namespaces []string `json:"-"`
+	// Workloads has the result for each workload of the report's namespaces.
+	Workloads []*WorkloadRecord `json:"-"`
 	// PodsByWorkload has the number of Pods of every workload, and Classes their sorted classes. Only ReportEach
 	// sets them.
 	PodsByWorkload map[Object]int `json:"-"`

@@ -112,9 +112,13 @@ type Problem struct {
 	// that has the verdict.
 	Standing *Standing `json:"-"`
 
-	release string
-	private bool // the message names objects of another namespace
+	conclusion Conclusion
+	release    string
+	private    bool // the message names objects of another namespace
 }
+
+// Conclusion says what this finding alone means for its workload.
+func (p *Problem) Conclusion() Conclusion { return p.conclusion }
 
 // Release returns the release that the problem belongs to as namespace/name, or "".
 func (p *Problem) Release() string { return p.release }

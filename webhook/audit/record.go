@@ -49,10 +49,12 @@ type WorkloadRecord struct {
 	Classes []string // of all its Pods and templates
 
 	Observed Observed
-	// Outcome is the prediction, unless an observation shows that it is worse. A pending workload has
+	// Conclusion says whether the workload is all right. Reports print it, and decide nothing themselves.
+	Conclusion Conclusion
+	// Outcome is the part of the Conclusion that says whether new Pods would run. A pending workload has
 	// a finding in Problems only if the policy is a cause.
 	Outcome Outcome
-	// Worst is the Pod or template that decides the Outcome, preferably a template.
+	// Worst is the Pod or template with the worst prediction, preferably a template.
 	Worst     *Standing
 	Standings []*Standing // its templates, then its Pods
 	Problems  []*Problem  // the findings that name it or one of its Pods, including notes

@@ -12,7 +12,7 @@ import (
 
 // This file copies the results of the stages into the public types. It decides nothing.
 
-var outcomes = [...]Outcome{
+var outcomes = map[diagnose.Outcome]Outcome{
 	diagnose.OutcomeRuns: OutcomeRuns, diagnose.OutcomeUnknown: OutcomeUnknown, diagnose.OutcomePending: OutcomePending, diagnose.OutcomeDenied: OutcomeDenied,
 }
 
@@ -35,7 +35,8 @@ func newScan(found *stages) *Scan {
 	for _, w := range found.admitted.Workloads {
 		summary := found.diagnosis.Summaries[w]
 		record := &WorkloadRecord{
-			Object: w.Object, Owner: w.Owner, Release: w.Release, Classes: w.Classes, Outcome: outcomes[summary.Outcome],
+			Object: w.Object, Owner: w.Owner, Release: w.Release, Classes: w.Classes,
+			Conclusion: conclusionOf(found, w), Outcome: outcomes[summary.Conclusion.Outcome],
 			Observed: Observed{Pods: w.Pods, Missing: w.Missing, Pending: w.Pending, Gated: w.Gated, Idle: w.Idle, Denial: summary.Denial},
 			workload: w, advice: found.advice,
 		}
@@ -98,6 +99,7 @@ func newProblem(f *advise.Finding) Problem {
 	p := Problem{
 		Reason: f.Reason, Severity: severities[f.Severity], Message: f.Advice.Sentence(), Advice: Advice(f.Advice), Details: f.Details,
 		Objects: f.Objects, Workload: f.Workload, release: f.Group.Release, private: f.Private,
+		conclusion: newConclusion(f.Finding, f.Advice),
 	}
 	if c := f.Cause; c != nil {
 		p.Cause = &Cause{Kind: CauseKind(c.Kind), Term: c.Term, Detail: c.Detail, Classes: c.Classes, Fence: c.Fence, Rivals: c.Rivals}
@@ -106,4 +108,28 @@ func newProblem(f *advise.Finding) Problem {
 		p.PreviousClasses = f.Release.Previous
 	}
 	return p
+}
+
+func conclusionOf(found *stages, w *admit.Workload) Conclusion {
+	decided := found.diagnosis.Summaries[w].Conclusion
+	if decided.Finding == nil {
+		return Conclusion{Result: ResultRuns}
+	}
+
+	c := newConclusion(decided.Finding, found.advice.OnConclusion(found.diagnosis, w))
+	c.Severity = severities[decided.Severity]
+	return c
+}
+
+func newConclusion(f *diagnose.Finding, advice advise.Advice) Conclusion {
+	return Conclusion{
+		Result:   Result(f.Result()),
+		Reason:   f.SpecificReason(),
+		Severity: severities[f.Severity],
+		ByPolicy: f.ByPolicy(),
+		Observed: f.IsObserved(),
+		Pods:     f.PendingPods(),
+		Err:      f.Err,
+		Advice:   Advice(advice),
+	}
 }

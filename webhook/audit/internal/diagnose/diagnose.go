@@ -1,5 +1,6 @@
 // Package diagnose is the fourth stage of a scan. It turns verdicts, restart results and Events into typed
-// findings. The table in severity.go gives each its severity. It writes no text.
+// findings, and those into one conclusion for each workload. The table in severity.go gives each finding its
+// result and severity. It writes no text.
 package diagnose
 
 import (
@@ -107,6 +108,9 @@ func Run(in Input) *Diagnosis {
 		checkDenialEvents(d)
 		checkKueue(d)
 	}
+
+	// 5. One conclusion for each workload.
+	concludeAll(d)
 	return d
 }
 

@@ -90,7 +90,7 @@ func TestRun(t *testing.T) {
 			for _, f := range d.Findings {
 				got[f.Kind] = f.Severity
 			}
-			if outcome := d.Summaries[in.Workloads[0]].Outcome; outcome != tt.outcome || !maps.Equal(got, tt.want) {
+			if outcome := d.Summaries[in.Workloads[0]].Conclusion.Outcome; outcome != tt.outcome || !maps.Equal(got, tt.want) {
 				t.Errorf("got %v with %v, want %v with %v", outcome, got, tt.outcome, tt.want)
 			}
 		})

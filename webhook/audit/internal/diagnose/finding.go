@@ -42,6 +42,7 @@ type Fact struct {
 	Pools    []string // the node pools that may add a node; empty if the class has scalesFromZero
 
 	Class   *affinityclass.Class // for which the Pod's node is reserved
+	Err     error                // the failed read that makes a prediction unknown
 	Mistake *review.Mistake
 	Source  string // where an ignored class is named, as the verdict describes it
 	Event   *corev1.Event

@@ -97,9 +97,10 @@ func checkFailure(d *Diagnosis, it *admit.Item) {
 }
 
 // isDownInWrongClass reports whether a workload has no running Pod, and another class has the nodes that it asks
-// for. Without any class it may be Pending too, because only that class tolerates their taints.
+// for or that reach its volumes. Without any class it may be Pending too, because only that class tolerates their
+// taints.
 func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
-	lacksNodes := f.Cause.Kind == restart.CauseResource || f.Cause.Kind == restart.CauseSelector
+	lacksNodes := slices.Contains([]restart.CauseKind{restart.CauseResource, restart.CauseSelector, restart.CauseVolume}, f.Cause.Kind)
 	if !lacksNodes || slices.ContainsFunc(f.Item.Workload.Items, func(it *admit.Item) bool { return it.Node != "" }) {
 		return false
 	}
@@ -229,6 +230,8 @@ func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit
 	switch {
 	case d.Restarts.Of(it).NeedsClass && hasOlderInjection:
 		f.Kind = PendingOlderInjection
+	case d.Restarts.Of(it).NeedsClass && gainsTolerations:
+		f.Kind = PendingBeforeTolerations
 	case past == nil && next != nil && len(next.Tolerations) > 0:
 		f.Kind = PendingWithoutTolerations
 	case admit.PredatesInjection(c, pod, it.Review.Verdict):

@@ -1,6 +1,11 @@
 package diagnose
 
 import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -26,6 +31,11 @@ const (
 	Tolerated                   // it is admitted despite a violation
 	Outside                     // an admitted Pod runs outside its class
 
+	// What the earlier stages show, if no other finding explains it. These appear only in a Conclusion.
+	Unschedulable  // it has a Pending Pod, or its new Pod finds no node
+	VerdictUnknown // its verdict could not be determined
+	Unverified     // nothing shows that its new Pod would run
+
 	// A new Pod finds no node.
 	VolumeUnreachable
 	NoFit          // the policy is the cause, and waiting does not help
@@ -48,9 +58,9 @@ const (
 	LacksResource // it would be without its class too, but another class may have the resource
 	PendingWithoutClass
 	PendingOlderInjection     // its injection is outdated; it would be Pending without a class too, and its replacement fits
-	PendingWithoutTolerations // it was never injected, and its replacement gets tolerations
+	PendingWithoutTolerations // it was never injected, and its replacement gets tolerations that it may not need
 	PendingBeforeClass
-	PendingBeforeTolerations
+	PendingBeforeTolerations // it needs the tolerations that its replacement gets
 
 	// Events show that Pods were not created.
 	DeniedDespiteTemplate
@@ -91,73 +101,78 @@ const (
 	ReleaseUnreached
 )
 
-// rules is the only place that gives a finding its reason and severity. Package audit documents the reasons.
+// rules is the only place that gives a finding its result, reason and severity. Package audit documents the reasons.
 // Without one here, a finding has the reason of its verdict or mistake. Some findings are more severe in an
-// adoption, because the user is then about to restart the workload.
+// adoption or another change of the policy, because the user is then about to restart the workload.
 var rules = map[Kind]struct {
-	reason               review.Reason
-	severity, inAdoption Severity
+	result             Result
+	reason             review.Reason
+	severity, inChange Severity
 }{
-	Blocked:     {"", Problem, Problem},
-	DeniedLater: {"WouldBeDenied", Warning, Warning},
-	Tolerated:   {"Tolerated", Warning, Warning},
-	Outside:     {"OutsideClass", Warning, Warning},
+	Blocked:     {ResultDenied, "", Problem, Problem},
+	DeniedLater: {ResultDenied, "WouldBeDenied", Warning, Problem},
+	Tolerated:   {ResultTolerated, "Tolerated", Warning, Warning},
+	Outside:     {ResultOutside, "OutsideClass", Warning, Warning},
 
-	VolumeUnreachable:      {ReasonVolumeOutsideClass, Problem, Problem},
-	NoFit:                  {ReasonPendingInClass, Problem, Problem},
-	ClassFull:              {ReasonMayStayPending, Warning, Problem},
-	OwnConstraints:         {ReasonMayStayPending, Warning, Warning},
-	CannotMove:             {ReasonMayStayPending, Warning, Problem},
-	CannotStart:            {ReasonMayStayPending, Warning, Problem},
-	NeedsReserved:          {ReasonPendingInClass, Problem, Problem},
-	EmptyClass:             {ReasonNoNodeInClass, Warning, Warning}, // an autoscaler that we cannot see may add a node
-	EmptyClassWhileRunning: {ReasonNoNodeInClass, Problem, Problem},
-	AwaitsAutoscaler:       {"AwaitingNodePool", Note, Note},
+	Unschedulable:  {ResultPending, corev1.PodReasonUnschedulable, Note, Note},
+	VerdictUnknown: {ResultUnknown, inventory.ReasonUnread, Warning, Problem},
+	Unverified:     {ResultUnknown, ReasonSchedulingUnknown, Note, Note},
 
-	Displaces:        {ReasonMayStayPending, Problem, Problem},
-	Preempts:         {ReasonWouldPreempt, Warning, Problem},
-	InDoubt:          {"SchedulingUnknown", Warning, Warning},
-	InDoubtWhileIdle: {"SchedulingUnknown", Note, Warning},
+	VolumeUnreachable:      {ResultPending, ReasonVolumeOutsideClass, Problem, Problem},
+	NoFit:                  {ResultPending, ReasonPendingInClass, Problem, Problem},
+	ClassFull:              {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	OwnConstraints:         {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
+	CannotMove:             {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	CannotStart:            {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	NeedsReserved:          {ResultPending, ReasonPendingInClass, Problem, Problem},
+	EmptyClass:             {ResultPending, ReasonNoNodeInClass, Warning, Problem}, // an autoscaler that we cannot see may add a node
+	EmptyClassWhileRunning: {ResultPending, ReasonNoNodeInClass, Problem, Problem},
+	AwaitsAutoscaler:       {ResultMayStayPending, "AwaitingNodePool", Note, Note},
 
-	LacksResource:             {"PendingAnyway", Note, Note},
-	PendingWithoutClass:       {"PendingAnyway", Note, Note},
-	PendingOlderInjection:     {"PendingAnyway", Note, Note},
-	PendingWithoutTolerations: {"PendingAnyway", Note, Note},
-	PendingBeforeClass:        {ReasonPendingInClass, Problem, Problem},
-	PendingBeforeTolerations:  {ReasonPendingInClass, Problem, Problem},
+	Displaces:        {ResultMayStayPending, ReasonMayStayPending, Problem, Problem},
+	Preempts:         {ResultPreempts, ReasonWouldPreempt, Warning, Problem},
+	InDoubt:          {ResultUnknown, ReasonSchedulingUnknown, Warning, Problem},
+	InDoubtWhileIdle: {ResultUnknown, ReasonSchedulingUnknown, Note, Problem},
 
-	DeniedDespiteTemplate: {ReasonPodsDenied, Problem, Problem},
-	DeniedUnknownOwner:    {ReasonPodsDenied, Warning, Warning}, // it may have been fixed since
-	DeniedWithoutOwner:    {ReasonPodsDenied, Note, Note},       // nothing shows whether the Pod is still wanted
-	CreateFailed:          {"PodsMissing", Warning, Warning},
-	CreateFailedEarlier:   {"PodsMissing", Warning, Warning},
+	LacksResource:             {ResultPending, "PendingAnyway", Note, Note},
+	PendingWithoutClass:       {ResultPending, "PendingAnyway", Note, Note},
+	PendingOlderInjection:     {ResultPending, "PendingAnyway", Note, Note},
+	PendingWithoutTolerations: {ResultPending, "PendingAnyway", Note, Note},
+	PendingBeforeClass:        {ResultPending, ReasonPendingInClass, Problem, Problem},
+	PendingBeforeTolerations:  {ResultPending, ReasonPendingInClass, Problem, Problem},
 
-	KeyIgnored:          {"ClassIgnored", Warning, Warning},
-	NamespaceExcluded:   {"ClassIgnored", Warning, Warning},
-	NamespaceUngoverned: {"ClassIgnored", Warning, Warning},
+	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
+	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since
+	DeniedWithoutOwner:    {ResultAttention, ReasonPodsDenied, Note, Note},     // nothing shows whether the Pod is still wanted
+	CreateFailed:          {ResultUnknown, "PodsMissing", Warning, Warning},
+	CreateFailedEarlier:   {ResultUnknown, "PodsMissing", Warning, Warning},
 
-	NeedsAssumedConstraint:   {"ConstraintNotInTemplate", Warning, Problem},
-	NeedsAddedConstraint:     {"ConstraintNotInTemplate", Note, Warning},
-	LimitedByAddedConstraint: {"ConstraintNotInTemplate", Warning, Warning},
-	ConflictsWithInjection:   {"ConstraintNotInTemplate", Warning, Problem},
-	RejectedByPlugin:         {"RejectedByAdmission", Problem, Problem},
-	AnnotationInactive:       {"NamespaceAnnotation", Note, Note},
+	KeyIgnored:          {ResultAttention, "ClassIgnored", Warning, Warning},
+	NamespaceExcluded:   {ResultAttention, "ClassIgnored", Warning, Warning},
+	NamespaceUngoverned: {ResultAttention, "ClassIgnored", Warning, Warning},
 
-	OnReservedNode:    {ReasonForeignPod, Warning, Warning},
-	JobDenied:         {"JobBlocked", Problem, Problem},
-	HookUnlabelled:    {"HookWithoutRelease", Warning, Warning},
-	Skewed:            {"NotSpread", Warning, Warning},
-	NodeAgentInDeny:   {"BlocksRecovery", Warning, Warning},
-	CertManagerInDeny: {"BlocksRecovery", Warning, Warning},
-	TemplateOutdated:  {"TemplateOutdated", Warning, Warning},
-	QueuedByKueue:     {ReasonKueueFlavor, Problem, Problem},
+	NeedsAssumedConstraint:   {ResultUnknown, "ConstraintNotInTemplate", Warning, Problem},
+	NeedsAddedConstraint:     {ResultAttention, "ConstraintNotInTemplate", Note, Warning},
+	LimitedByAddedConstraint: {ResultAttention, "ConstraintNotInTemplate", Warning, Warning},
+	ConflictsWithInjection:   {ResultUnknown, "ConstraintNotInTemplate", Warning, Problem},
+	RejectedByPlugin:         {ResultDenied, "RejectedByAdmission", Problem, Problem},
+	AnnotationInactive:       {ResultAttention, "NamespaceAnnotation", Note, Note},
 
-	ReleaseKeyMistake: {"", Warning, Warning},
-	ReleaseUngoverned: {"ClassIgnored", Warning, Warning},
-	ClassChanging:     {"ClassChangeRunning", Warning, Warning},
-	ClassChangeStuck:  {"ClassChangeStuck", Problem, Problem},
-	SchemaClosed:      {"SchemaClosed", Problem, Problem},
-	ReleaseUnreached:  {"NoPodInRelease", Warning, Warning},
+	OnReservedNode:    {ResultForeign, ReasonForeignPod, Warning, Warning},
+	JobDenied:         {ResultDenied, "JobBlocked", Problem, Problem},
+	HookUnlabelled:    {ResultAttention, "HookWithoutRelease", Warning, Warning},
+	Skewed:            {ResultAttention, "NotSpread", Warning, Warning},
+	NodeAgentInDeny:   {ResultAttention, "BlocksRecovery", Warning, Warning},
+	CertManagerInDeny: {ResultAttention, "BlocksRecovery", Warning, Warning},
+	TemplateOutdated:  {ResultAttention, "TemplateOutdated", Warning, Warning},
+	QueuedByKueue:     {ResultAttention, ReasonKueueFlavor, Problem, Problem},
+
+	ReleaseKeyMistake: {ResultAttention, "", Warning, Warning},
+	ReleaseUngoverned: {ResultAttention, "ClassIgnored", Warning, Warning},
+	ClassChanging:     {ResultAttention, "ClassChangeRunning", Warning, Warning},
+	ClassChangeStuck:  {ResultAttention, "ClassChangeStuck", Problem, Problem},
+	SchemaClosed:      {ResultAttention, "SchemaClosed", Problem, Problem},
+	ReleaseUnreached:  {ResultAttention, "NoPodInRelease", Warning, Warning},
 }
 
 // The reasons that other findings or advice depend on.
@@ -167,6 +182,7 @@ const (
 	ReasonMayStayPending     review.Reason = "MayStayPending"
 	ReasonNoNodeInClass      review.Reason = "NoNodeInClass"
 	ReasonWouldPreempt       review.Reason = "WouldPreempt"
+	ReasonSchedulingUnknown  review.Reason = "SchedulingUnknown"
 	ReasonPodsDenied         review.Reason = "PodsDenied"
 	ReasonForeignPod         review.Reason = "ForeignPod"
 	ReasonKueueFlavor        review.Reason = "KueueFlavor"
@@ -181,8 +197,48 @@ func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 	case ReleaseKeyMistake:
 		rule.reason = f.Mistake.Reason
 	}
-	if scenario.Adoption {
-		return rule.reason, rule.inAdoption
+	if scenario.RestartsNamespaces() {
+		return rule.reason, rule.inChange
 	}
 	return rule.reason, rule.severity
+}
+
+// Result says what the finding means for the Pods of its workload.
+func (f *Finding) Result() Result { return rules[f.Kind].result }
+
+// ByPolicy reports whether the policy is a cause of the finding.
+func (f *Finding) ByPolicy() bool {
+	switch f.Kind {
+	case CannotMove, CannotStart, CreateFailed:
+		return false // the same happens without a class, but it needs attention
+	}
+	return f.Severity > Note
+}
+
+// IsObserved reports whether the finding is about a Pod that is Pending now.
+func (f *Finding) IsObserved() bool {
+	return f.Result() == ResultPending && f.Item != nil && f.Item.IsUnschedulable()
+}
+
+// SpecificReason returns the reason of the verdict that the finding is about, or else its own Reason.
+func (f *Finding) SpecificReason() review.Reason {
+	switch f.Kind {
+	case DeniedLater, Tolerated, VerdictUnknown:
+		return cmp.Or(f.Item.Reason, f.Reason)
+	}
+	return f.Reason
+}
+
+// PendingPods returns the number of existing Pods that find no node, or whose replacements would find none.
+func (f *Finding) PendingPods() (count int) {
+	if f.Result().outcome() != OutcomePending {
+		return 0
+	}
+
+	for _, object := range f.Objects {
+		if object.Kind == state.Pod.Kind {
+			count++
+		}
+	}
+	return count
 }

@@ -10,62 +10,57 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/restart"
 	"github.com/cozystack/affinityclass/webhook/review"
-)
-
-// Outcome says what would happen to the Pods of a workload if they were created again now.
-type Outcome int
-
-// The outcomes, from best to worst. A workload without Items has none.
-const (
-	OutcomeRuns Outcome = iota + 1
-	OutcomeUnknown
-	OutcomePending
-	OutcomeDenied
 )
 
 // Summary is the result for one workload.
 type Summary struct {
-	Outcome Outcome
-	Worst   *admit.Item   // decides the Outcome; preferably a template
-	Denial  *corev1.Event // the latest, if the workload lacks Pods or has gated ones
+	Conclusion Conclusion
+	Worst      *admit.Item   // has the worst prediction; preferably a template
+	Denial     *corev1.Event // the latest, if the workload lacks Pods or has gated ones
 	// Denied, Tolerated and Outside are the findings that its verdicts show. Each may be nil.
 	Denied, Tolerated, Outside *Finding
+
+	prediction *Finding // about Worst; nil if that is shown to run
 }
 
-// summarize finds the worst prediction of a workload, and lets a recent denial outrank it.
+// summarize collects what the verdicts, the restarts and the Events show about a workload.
 func summarize(d *Diagnosis, w *admit.Workload) *Summary {
 	s := summarizeVerdicts(d, w)
-	for _, it := range w.Items {
-		if outcome := outcomeOf(d, it); outcome > s.Outcome {
-			s.Outcome, s.Worst = outcome, it
-		}
-	}
+	s.prediction, s.Worst = predictWorkload(d, w)
+
 	// A gated Pod without an owner is evaluated exactly as the server will, so an earlier denial adds nothing.
 	isBarePod := w.Kind == state.Pod
-	if isBarePod || s.Worst == nil || !s.Worst.Governed || w.Gated == 0 && !triesToCreatePods(w) {
-		return s
-	}
-	add := func(f Fact) {
-		f.Item = s.Worst
-		d.addFinding(f, GroupOf(w.Object.Namespace, s.Worst.Review.Verdict), w.Object).Workload = w.Object
-	}
-	s.Denial = d.Inventory.Denials.Of(w.Object)
-	failure := createFailure(d.Inventory, w)
-	verdictIsUnknown := s.Outcome == OutcomeUnknown && s.Worst.Kind == review.Unknown
-	switch {
-	case s.Outcome == OutcomeDenied:
-	case s.Denial != nil:
-		s.Outcome = OutcomeDenied
-		add(Fact{Kind: DeniedDespiteTemplate, Event: s.Denial})
-	case w.Missing == 0 || failure == "" || verdictIsUnknown:
-	case strings.Contains(failure, ".affinity.cozystack.io"): // the API server names the webhook that failed
-		add(Fact{Kind: CreateFailedEarlier, Failure: failure})
-	default:
-		add(Fact{Kind: CreateFailed, Failure: failure})
+	isGoverned := s.Worst != nil && s.Worst.Governed
+	lacksPods := w.Gated > 0 || triesToCreatePods(w)
+	if isGoverned && lacksPods && !isBarePod {
+		s.Denial = d.Inventory.Denials.Of(w.Object)
+		checkMissingPods(d, w, s)
 	}
 	return s
+}
+
+// checkMissingPods reports what the Events show about the Pods that a workload lacks, unless its verdicts
+// explain them.
+func checkMissingPods(d *Diagnosis, w *admit.Workload, s *Summary) {
+	f := Fact{Item: s.Worst, Event: s.Denial, Failure: createFailure(d.Inventory, w)}
+	verdictIsUnknown := s.prediction != nil && s.prediction.Kind == VerdictUnknown
+
+	switch {
+	case s.Denied != nil:
+		return
+	case s.Denial != nil:
+		f.Kind = DeniedDespiteTemplate
+	case w.Missing == 0 || f.Failure == "" || verdictIsUnknown:
+		return
+	case strings.Contains(f.Failure, ".affinity.cozystack.io"): // the API server names the webhook that failed
+		f.Kind = CreateFailedEarlier
+	default:
+		f.Kind = CreateFailed
+	}
+
+	finding := d.addFinding(f, GroupOf(w.Object.Namespace, s.Worst.Review.Verdict), w.Object)
+	finding.Workload = w.Object
 }
 
 // triesToCreatePods reports whether the workload lacks Pods, and is not just waiting for a rollout.
@@ -82,21 +77,6 @@ func triesToCreatePods(w *admit.Workload) bool {
 		}
 	}
 	return w.Missing > 0 && !waits
-}
-
-func outcomeOf(d *Diagnosis, it *admit.Item) Outcome {
-	result := d.RestartOf(it)
-	switch {
-	case it.IsDenied():
-		return OutcomeDenied
-	case result.Outcome == restart.Pending && result.Failure.NoDaemonNodes && result.Failure.Blame == restart.BlameOther:
-		return OutcomeRuns // it wants no Pods
-	case result.Outcome == restart.Pending || d.IsStranded(it) || it.IsUnschedulable():
-		return OutcomePending
-	case it.Kind == review.Unknown || result.Doubt != "" || it.Governed && it.Plugins().IsAssumed() || d.Cluster.UnreadNodes() != nil:
-		return OutcomeUnknown
-	}
-	return OutcomeRuns // it runs, or no Pod is built from it, as from a finished Job or an operator's resource
 }
 
 // createFailure returns a controller's message about a Pod that it could not create, or "".

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -66,7 +67,7 @@ func (p *Pod) readIdentity(whole *corev1.Pod) {
 	}
 	for i := range whole.Status.Conditions {
 		if c := &whole.Status.Conditions[i]; c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
-			p.Unschedulable = bounded.Shorten(c.Message, 512)
+			p.Unschedulable = bounded.Shorten(cmp.Or(c.Message, c.Reason), 512)
 		}
 	}
 	p.Unready = slices.ContainsFunc(whole.Status.Conditions, func(c corev1.PodCondition) bool {

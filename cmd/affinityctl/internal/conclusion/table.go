@@ -1,0 +1,63 @@
+// Package conclusion prints the scan's conclusions about workloads. Every command takes its phrases, its headline
+// and its exit status from the table in this file, so that no two of them disagree.
+package conclusion
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// row says how the commands treat one result.
+type row struct {
+	phrase string   // about one workload; "{pods}" stands for the Pods that it affects
+	count  string   // follows a number of workloads
+	failOn []string // the values of --fail-on that select it
+	// isFailure is true if it keeps Pods from running. --fail-on then selects it only if it is a problem.
+	isFailure bool
+}
+
+var table = map[audit.Result]row{
+	audit.ResultDenied:         {"new Pods would be denied", "would be denied", []string{"denied"}, true},
+	audit.ResultPending:        {"{pods} would stay Pending", "could not restart", []string{"pending"}, true},
+	audit.ResultEvicted:        {"running Pods would be evicted", "would lose running Pods", []string{"pending", "missing"}, true},
+	audit.ResultPreempts:       {"new Pods would preempt others", "would preempt other Pods", []string{"pending"}, true},
+	audit.ResultMismatched:     {"running Pods would no longer match their nodes", "could lose running Pods", []string{"missing"}, true},
+	audit.ResultMayStayPending: {"{pods} may stay Pending", "may be unable to restart", []string{"pending"}, true},
+	audit.ResultUnknown:        {"the result could not be determined", "could not be evaluated", []string{"unknown"}, false},
+	audit.ResultTolerated:      {"new Pods would be admitted, but violate the policy", "would violate the policy", []string{"warned"}, false},
+	audit.ResultForeign:        {"it has Pods on reserved nodes", "must leave reserved nodes", []string{"foreign"}, false},
+	audit.ResultOutside:        {"it has Pods outside its class", "must restart to move", []string{"outside"}, false},
+	audit.ResultAttention:      {"it needs attention", "may need attention", nil, false},
+	audit.ResultRuns:           {"new Pods would run", "would run", nil, false},
+}
+
+// pendingNow takes the place of the row for ResultPending if the Pods are Pending already.
+var pendingNow = row{"it has Pending Pods", "cannot schedule Pods", []string{"pending"}, true}
+
+func rowOf(c audit.Conclusion) row {
+	if c.Observed {
+		return pendingNow
+	}
+
+	found, listed := table[c.Result]
+	if !listed {
+		return table[audit.ResultUnknown]
+	}
+	return found
+}
+
+// Fails reports whether one of the conclusions is a problem. That is exit status 1, unless --fail-on decides.
+func Fails(all ...audit.Conclusion) bool {
+	return slices.ContainsFunc(all, func(c audit.Conclusion) bool { return c.Severity == audit.SeverityProblem })
+}
+
+// FailOn returns the values of --fail-on that select a conclusion.
+func FailOn(c audit.Conclusion) []string {
+	found := rowOf(c)
+	isPolicyWarning := c.ByPolicy && !found.isFailure
+	if Fails(c) || isPolicyWarning {
+		return found.failOn
+	}
+	return nil
+}

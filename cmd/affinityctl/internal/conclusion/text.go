@@ -1,0 +1,105 @@
+package conclusion
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// Of returns the conclusion about each workload.
+func Of(records []*audit.WorkloadRecord) []audit.Conclusion {
+	return output.MapSlice(records, func(r *audit.WorkloadRecord) audit.Conclusion { return r.Conclusion })
+}
+
+// Points returns the conclusion about a workload, followed by its other findings.
+func Points(record *audit.WorkloadRecord) []audit.Conclusion {
+	points := []audit.Conclusion{record.Conclusion}
+	for _, f := range record.Findings {
+		point := f.Conclusion()
+		isSame := func(c audit.Conclusion) bool { return c.Reason == point.Reason && c.Problem == point.Problem }
+		if !slices.ContainsFunc(points, isSame) {
+			points = append(points, point)
+		}
+	}
+	return points
+}
+
+// Phrase describes a conclusion about one workload, such as "new Pods would be denied (ContractBroken)".
+func Phrase(c audit.Conclusion) string { return phraseFor(c, "new Pods") }
+
+func phraseFor(c audit.Conclusion, pods string) string {
+	text := strings.Replace(rowOf(c).phrase, "{pods}", pods, 1)
+	if c.Reason == "" {
+		return text
+	}
+	return fmt.Sprintf("%s (%s)", text, c.Reason)
+}
+
+// Count says how many workloads have each result, the worst first, such as "1 workload would be denied, 2 workloads
+// could not restart". It leaves out the workloads that run.
+func Count(all []audit.Conclusion) string {
+	var phrases []string
+	counts := map[string]int{}
+	for _, c := range slices.SortedStableFunc(slices.Values(all), audit.Conclusion.Compare) {
+		if c.Result == audit.ResultRuns {
+			continue
+		}
+
+		phrase := rowOf(c).count
+		if counts[phrase] == 0 {
+			phrases = append(phrases, phrase)
+		}
+		counts[phrase]++
+	}
+
+	parts := output.MapSlice(phrases, func(phrase string) string { return output.Plural(counts[phrase], "workload") + " " + phrase })
+	return strings.Join(parts, ", ")
+}
+
+// Headline answers whether the workloads are all right, without a full stop. It says "No problems found" only if
+// every workload is shown to run.
+func Headline(all []audit.Conclusion) string {
+	counts := Count(all)
+	switch {
+	case Fails(all...):
+		return "Problems found: " + counts
+	case counts != "":
+		return "The policy is not known to block any Pod now, but " + counts
+	}
+	return "No problems found"
+}
+
+// Entry formats the points about one workload, each with its cause and its best fix. pods is the number of Pods
+// that the workload has.
+func Entry(title string, pods int, points []audit.Conclusion, width int) string {
+	var b strings.Builder
+	printed := map[string]bool{} // fixes
+	prefix := title + ": "
+	for _, c := range points {
+		b.WriteString(output.Wrap(prefix+phraseFor(c, affectedPods(c.Pods, pods)), width, 4))
+		if c.Problem != "" {
+			b.WriteString(output.Wrap("  "+c.Problem, width, 4))
+		}
+
+		fix := output.Fix(c.Fixes, "  ", width)
+		if !printed[fix] {
+			b.WriteString(fix)
+			printed[fix] = true
+		}
+		prefix = "  also: "
+	}
+	return b.String()
+}
+
+func affectedPods(count, total int) string {
+	switch {
+	case count == 0:
+		return "new Pods"
+	case count >= total:
+		return output.Plural(count, "Pod")
+	}
+	return fmt.Sprintf("%d of %d Pods", count, total)
+}
