@@ -106,9 +106,7 @@ func passesThrough(outcome lineage.Outcome, object *lineage.Object) bool {
 // sees all of them.
 func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, changes []Change, objects []appliedObject) (*Evaluator, error) {
 	for _, change := range changes {
-		if change.Gone {
-			sc.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
-		} else if err := sc.state.Set(change.Kind, change.Object); err != nil {
+		if err := sc.applyChange(ctx, change); err != nil {
 			return nil, err
 		}
 	}
@@ -133,6 +131,21 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 		}
 	}
 	return changed, nil
+}
+
+// applyChange stores one change in the State.
+func (sc *Scanner) applyChange(ctx context.Context, change Change) error {
+	switch {
+	case change.Gone:
+		sc.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
+	case change.Kind == state.PersistentVolumeClaim:
+		// A new claim may get the default StorageClass, so the classes must be read first.
+		_ = sc.loadPlacement(ctx) // the restart stage reports the error
+		sc.state.Placement().Expect(change.Object)
+	default:
+		return sc.state.Set(change.Kind, change.Object)
+	}
+	return nil
 }
 
 // applyRelease sends a release through admission, if its namespace is governed, and stores the result

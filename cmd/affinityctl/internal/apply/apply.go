@@ -37,23 +37,14 @@ type Unclear struct {
 
 // Merge returns the JSON of a stored object after a manifest is applied to it.
 func (m *Merger) Merge(storedJSON []byte, d *manifest.Document) ([]byte, error) {
-	stored, file := &object{}, &object{}
-	if err := json.Unmarshal(storedJSON, &stored.Object); err != nil {
-		return nil, err
-	}
-	if err := file.UnmarshalJSON(d.JSON); err != nil {
-		return nil, err
-	}
-	stored.SetGroupVersionKind(file.GroupVersionKind()) // a typed object from a list has none
-	file.SetNamespace(stored.GetNamespace())
-	results, err := m.possibleResults(stored, file)
+	_, results, err := m.mergeAll(storedJSON, d)
 	if err != nil {
 		return nil, err
 	}
+
 	var distinct []*object
 	var fields []string
 	for _, result := range results {
-		restoreServerFields(result, stored)
 		isRepeated := slices.ContainsFunc(distinct, func(other *object) bool { return differences(other.Object, result.Object, "") == nil })
 		if !isRepeated {
 			distinct = append(distinct, result)
@@ -65,6 +56,29 @@ func (m *Merger) Merge(storedJSON []byte, d *manifest.Document) ([]byte, error) 
 		m.Unclear = append(m.Unclear, Unclear{d.Object, len(distinct), slices.Compact(fields)})
 	}
 	return distinct[min(m.Variant, len(distinct)-1)].MarshalJSON()
+}
+
+// mergeAll returns the decoded stored object, and all its possible versions after a manifest is applied.
+func (m *Merger) mergeAll(storedJSON []byte, d *manifest.Document) (stored *object, results []*object, err error) {
+	stored = &object{}
+	if err := json.Unmarshal(storedJSON, &stored.Object); err != nil {
+		return nil, nil, err
+	}
+	file := &object{}
+	if err := file.UnmarshalJSON(d.JSON); err != nil {
+		return nil, nil, err
+	}
+	stored.SetGroupVersionKind(file.GroupVersionKind()) // a typed object from a list has none
+	file.SetNamespace(stored.GetNamespace())
+
+	results, err = m.possibleResults(stored, file)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, result := range results {
+		restoreServerFields(result, stored)
+	}
+	return stored, results, nil
 }
 
 // possibleResults returns at least one result, and the most likely one first.
@@ -112,6 +126,12 @@ func restoreServerFields(result, stored *object) {
 	}
 	if kind == state.Namespace && stored.GetLabels()[corev1.LabelMetadataName] != "" {
 		_ = unstructured.SetNestedField(result.Object, result.GetName(), "metadata", "labels", corev1.LabelMetadataName) // decoding reports invalid labels
+	}
+	if claim, isBound, _ := unstructured.NestedMap(stored.Object, "spec", "claimRef"); kind == state.PersistentVolume && isBound {
+		written, _, _ := unstructured.NestedString(result.Object, "spec", "claimRef", "name")
+		if written == "" || written == claim["name"] { // the volume controller maintains the reference
+			_ = unstructured.SetNestedMap(result.Object, claim, "spec", "claimRef") // decoding reports an invalid spec
+		}
 	}
 	path := strings.Split(workload.Path(kind), ".")
 	before, hasTemplate, _ := unstructured.NestedFieldNoCopy(stored.Object, path...)

@@ -77,8 +77,8 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 		report.addGap(gapKept, object.Kind+" "+object.Name)
 	}
 	if len(item.requests) == 0 && len(object.Owners) == 0 && object.GroupKind != state.Namespace { // the others are reported with their verdict
-		for _, mistake := range review.KeyMistakes(object) {
-			report.Warn(mistake.Warning())
+		for _, warning := range KeyWarnings(object) {
+			report.Warn(warning)
 		}
 	}
 	for _, request := range item.requests {
@@ -162,8 +162,8 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 	result.isPod, result.Pinned = true, isPerNode || request.Pod.Spec.NodeName != ""
 	report.Add(result)
 
-	for _, text := range verdict.Facts.Ignored {
-		report.Warn(objectTitle(&result) + ": " + text)
+	for _, warning := range podKeyWarnings(result.Object, &verdict) {
+		report.Warn(warning)
 	}
 	if c.assumed[request.Namespace] {
 		report.Warn(fmt.Sprintf("Namespace %s is not in the input, so it is checked as a new namespace without labels", request.Namespace))

@@ -60,9 +60,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	caveats := o.skipOthers(ctx, in, c.others)
+	var caveats []string
 	if len(c.policies) > 0 {
-		caveats = append(caveats, addCustomWorkloads(ctx, in, *src.Namespace)...)
+		caveats = addCustomWorkloads(ctx, in, *src.Namespace)
 	}
 	likely, err := o.addChange(ctx, in, c)
 	if err != nil {
@@ -82,7 +82,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	report.Caveats = append(report.Caveats, caveats...)
+	for _, warning := range likely.keyWarnings(ctx, in.Evaluator, c) {
+		output.Message(src.Stderr, "warning: %s", warning)
+	}
+	report.Caveats = slices.Concat(report.Caveats, likely.caveats, caveats)
 	report.Rejected = append(report.Rejected, rejectDeletions(in.State(), likely.policies)...)
 	report.Namespace = *src.Namespace
 	return &Report{report}, nil

@@ -1,10 +1,8 @@
 package impact
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -12,11 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/apply"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file sorts the documents of a change by how they are evaluated.
@@ -25,7 +19,7 @@ import (
 type change struct {
 	policies     []manifest.Document // classes, exemptions, Namespaces, Nodes, and Tenants or their releases
 	applications []manifest.Document // HelmReleases, Cozystack applications and workloads
-	others       []manifest.Document // these are not evaluated
+	others       []manifest.Document // see addOthers
 }
 
 var policyKinds = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Namespace, state.Node}
@@ -57,44 +51,4 @@ func (o *Options) splitChange(documents []manifest.Document, tenants state.Tenan
 		}
 	}
 	return c, nil
-}
-
-// skipOthers makes the report incomplete for each unevaluated object that may change placement. It returns a
-// caveat that names the rest.
-func (o *Options) skipOthers(ctx context.Context, in *source.Inventory, others []manifest.Document) (caveats []string) {
-	var skipped []string
-	for _, d := range others {
-		name := d.Object.Kind + " " + d.DisplayName()
-		if o.mayAffectPlacement(in, &d) && (o.Delete || !isUnchanged(ctx, in, &d)) {
-			in.Note(name + " can affect placement, but a change of this kind is not evaluated")
-		} else {
-			skipped = append(skipped, name)
-		}
-	}
-	if skipped == nil {
-		return nil
-	}
-	return []string{"skipped objects that do not change placement: " + output.JoinShort(skipped)}
-}
-
-func (o *Options) mayAffectPlacement(in *source.Inventory, d *manifest.Document) bool {
-	object := d.Object
-	switch kind := object.GroupKind; {
-	case kind == state.DisruptionBudget:
-		return false
-	case kind == state.PersistentVolumeClaim: // a stored claim cannot move, and a workload reports one that is yet to be created
-		return o.Delete
-	case kind == state.Pod:
-		return !strings.HasPrefix(object.Annotations["helm.sh/hook"], "test")
-	case kind.Group == "" && (kind.Kind == "ConfigMap" || kind.Kind == "Secret"):
-		return slices.ContainsFunc(in.State().Releases().Releases([]string{object.Namespace}), func(release *lineage.Object) bool {
-			return slices.Contains(release.Release.TakesFrom, kind.Kind) // its values may name a class
-		})
-	}
-	return state.Lookup(object.GroupKind) != nil || check.MayPlacePods(d)
-}
-
-func isUnchanged(ctx context.Context, in *source.Inventory, d *manifest.Document) bool {
-	stored, err := in.Evaluator.Objects().Get(ctx, d.Object.GroupKind, d.Object.Namespace, d.Object.Name)
-	return err == nil && stored != nil && apply.IsUnchanged(stored.JSON, d)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -20,10 +21,11 @@ import (
 
 // merged is one possible result of a change.
 type merged struct {
-	policies     []audit.Change
+	policies     []audit.Change // in the result of addChange, also the new claims and similar objects
 	applications []*manifest.Document
 	unclear      []apply.Unclear
 	warnings     []string
+	caveats      []string
 }
 
 // addChange adds the applications and the alternatives of a change to the Scanner, and returns its most likely result.
@@ -40,6 +42,11 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 	if err != nil {
 		return nil, err
 	}
+
+	created, caveats := o.addOthers(ctx, in, c)
+	likely.policies = append(likely.policies, created...)
+	likely.caveats = caveats
+
 	for i, applied := range likely.applications {
 		if err := in.Apply(stored[i], applied); err != nil {
 			return nil, c.applications[i].WrapError(err)
@@ -92,7 +99,25 @@ func (o *Options) merge(ctx context.Context, s *state.State, c *change, stored [
 			warnings = append(warnings, d.Object.String()+" does not exist and is treated as new")
 		}
 	}
-	return &merged{policies, applications, merger.Unclear, warnings}, nil
+	return &merged{policies: policies, applications: applications, unclear: merger.Unclear, warnings: warnings}, nil
+}
+
+// keyWarnings returns the warnings about labels and annotations that have no effect, as "affinityctl check" gives them.
+func (m *merged) keyWarnings(ctx context.Context, evaluator *audit.Evaluator, c *change) (warnings []string) {
+	for _, change := range m.policies {
+		if !change.Gone {
+			warnings = append(warnings, check.KeyWarnings(lineage.FromMeta(change.Kind, change.Object))...)
+		}
+	}
+	for _, d := range m.applications {
+		warnings = append(warnings, check.DocumentKeyWarnings(ctx, evaluator, d)...)
+	}
+	for _, d := range c.others {
+		warnings = append(warnings, check.KeyWarnings(d.Object)...)
+	}
+
+	slices.Sort(warnings)
+	return slices.Compact(warnings)
 }
 
 func describeUnclear(all []apply.Unclear, isSnapshot bool) string {

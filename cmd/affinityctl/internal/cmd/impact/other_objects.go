@@ -1,0 +1,134 @@
+package impact
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/apply"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file handles the objects of a change that are neither policy nor workloads.
+
+// addOthers returns the new objects that the scan after the change takes into account, and a caveat that names the
+// objects without effect. Each of the remaining objects makes the report incomplete.
+func (o *Options) addOthers(ctx context.Context, in *source.Inventory, c *change) (created []audit.Change, caveats []string) {
+	var skipped []string
+	for i := range c.others {
+		d := &c.others[i]
+		name := d.Object.Kind + " " + d.DisplayName()
+
+		effect, object := o.effectOf(ctx, in, c, d)
+		switch effect {
+		case noEffect:
+			skipped = append(skipped, name)
+		case modelledEffect:
+			created = append(created, audit.Change{Kind: d.Object.GroupKind, Object: object})
+		case unknownEffect:
+			in.Note(name + " can affect placement, but this change to it is not evaluated")
+		}
+	}
+
+	noteDoubtfulClaims(ctx, in, created)
+	if skipped != nil {
+		caveats = []string{"skipped objects that do not change placement: " + output.JoinShort(skipped)}
+	}
+	return created, caveats
+}
+
+// effect says how the change of an object affects placement.
+type effect int
+
+const (
+	unknownEffect  effect = iota
+	noEffect              // the object is unchanged, or placement does not depend on it
+	modelledEffect        // the object is new, and the scan simulates the workloads that it affects
+)
+
+// effectOf classifies the change of one object. For a modelled effect, it also returns the object as it would be stored.
+func (o *Options) effectOf(ctx context.Context, in *source.Inventory, c *change, d *manifest.Document) (effect, client.Object) {
+	if !mayAffectPlacement(in, d) {
+		return noEffect, nil
+	}
+	if o.Delete {
+		return unknownEffect, nil
+	}
+
+	stored, exists, err := findStored(ctx, in, d.Object)
+	switch {
+	case err != nil:
+		return unknownEffect, nil
+	case exists && d.Object.GroupKind == state.PersistentVolumeClaim: // a stored claim cannot move
+		return noEffect, nil
+	case stored != nil && apply.IsUnchanged(stored.JSON, d):
+		return noEffect, nil
+	case exists:
+		return unknownEffect, nil
+	}
+
+	object := asCreated(d)
+	if !isModelled(object, c.createsNamespace(in.State(), d.Object.Namespace)) {
+		return unknownEffect, nil
+	}
+	return modelledEffect, object
+}
+
+func mayAffectPlacement(in *source.Inventory, d *manifest.Document) bool {
+	object := d.Object
+	switch kind := object.GroupKind; {
+	case kind == state.DisruptionBudget:
+		return false
+	case kind == state.Pod:
+		return !strings.HasPrefix(object.Annotations["helm.sh/hook"], "test")
+	case kind.Group == "" && (kind.Kind == "ConfigMap" || kind.Kind == "Secret"):
+		return slices.ContainsFunc(in.State().Releases().Releases([]string{object.Namespace}), func(release *lineage.Object) bool {
+			return slices.Contains(release.Release.TakesFrom, kind.Kind) // its values may name a class
+		})
+	}
+	return state.Lookup(object.GroupKind) != nil || check.MayPlacePods(d)
+}
+
+// findStored returns the current version of an object. The cache of the web UI lacks the documents of most kinds, so
+// stored may be nil for an object that exists.
+func findStored(ctx context.Context, in *source.Inventory, object *lineage.Object) (stored *manifest.Document, exists bool, err error) {
+	kind, namespace := object.GroupKind, object.Namespace
+	entry := state.Lookup(kind)
+	if entry != nil && entry.Cluster { // the reader of files gives the default namespace to some cluster-scoped kinds
+		namespace = ""
+	}
+
+	if in.Snapshot == nil {
+		stored, err = in.Evaluator.Objects().Get(ctx, kind, namespace, object.Name)
+		return stored, stored != nil, err
+	}
+
+	matches := func(otherNamespace, otherName string) bool {
+		return otherName == object.Name && (namespace == "" || otherNamespace == namespace)
+	}
+	for _, d := range slices.Backward(in.Snapshot.Objects[kind]) {
+		if matches(d.Object.Namespace, d.Object.Name) {
+			return d, true, nil
+		}
+	}
+	exists = slices.ContainsFunc(in.Snapshot.Cached, func(cached *feed.CachedObject) bool {
+		return cached.Kind == kind && cached.Object != nil && matches(cached.Object.GetNamespace(), cached.Object.GetName())
+	})
+	return nil, exists, nil
+}
+
+// createsNamespace reports whether a namespace is in the change, and does not exist yet.
+func (c *change) createsNamespace(s *state.State, name string) bool {
+	_, exists := state.Object[*corev1.Namespace](s, state.Namespace, client.ObjectKey{Name: name})
+	return !exists && slices.Contains(namespaceNames(c.policies), name)
+}
