@@ -7,35 +7,46 @@ import (
 
 // removeNewlines replaces the newlines in every exported string of a report with spaces, for printers
 // that join strings before they split them into lines. It modifies the report in place.
-func removeNewlines(v reflect.Value) {
+func removeNewlines(report any) { visitedPointers{}.removeNewlines(reflect.ValueOf(report)) }
+
+// visitedPointers ends the cycles in a report, such as that between a workload and its Pods.
+type visitedPointers map[any]bool
+
+func (visited visitedPointers) removeNewlines(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.String:
 		if v.CanSet() && strings.Contains(v.String(), "\n") {
 			v.SetString(strings.ReplaceAll(v.String(), "\n", " "))
 		}
-	case reflect.Pointer, reflect.Interface:
-		removeNewlines(v.Elem())
+	case reflect.Pointer:
+		key := [2]any{v.Type(), v.UnsafePointer()}
+		if !visited[key] {
+			visited[key] = true
+			visited.removeNewlines(v.Elem())
+		}
+	case reflect.Interface:
+		visited.removeNewlines(v.Elem())
 	case reflect.Slice:
 		for i := range v.Len() {
-			removeNewlines(v.Index(i))
+			visited.removeNewlines(v.Index(i))
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if field := v.Type().Field(i); field.IsExported() || field.Anonymous {
-				removeNewlines(v.Field(i))
+				visited.removeNewlines(v.Field(i))
 			}
 		}
 	case reflect.Map:
-		removeNewlinesInMap(v)
+		visited.removeNewlinesInMap(v)
 	default:
 	}
 }
 
-func removeNewlinesInMap(m reflect.Value) {
+func (visited visitedPointers) removeNewlinesInMap(m reflect.Value) {
 	for key, value := range m.Seq2() {
 		if text := value.String(); value.Kind() == reflect.String && strings.Contains(text, "\n") {
 			m.SetMapIndex(key, reflect.ValueOf(strings.ReplaceAll(text, "\n", " ")).Convert(value.Type()))
 		}
-		removeNewlines(value)
+		visited.removeNewlines(value)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -83,7 +82,7 @@ func (c *Choice) Write(w io.Writer, report Report) error {
 	if c.Format != Text && c.Format != Wide && c.Format != Name {
 		return Object(w, c.Format, report)
 	}
-	removeNewlines(reflect.ValueOf(report))
+	removeNewlines(report)
 	list, isList := report.(List)
 	switch {
 	case c.Format == Name && !isList:
