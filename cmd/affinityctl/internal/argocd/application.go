@@ -17,7 +17,8 @@ import (
 // application holds the fields of an Application that determine its objects.
 // Source: the API types of Argo CD.
 type application struct {
-	name string // without its namespace
+	name, namespace string
+
 	Spec struct {
 		Project     string `json:"project"`
 		Destination struct {
@@ -97,7 +98,7 @@ func (s *source) repository() checkout.Repository {
 }
 
 func readApplication(d *manifest.Document) (*application, error) {
-	a := &application{name: d.Object.Name}
+	a := &application{name: d.Object.Name, namespace: d.Object.Namespace}
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, a); err != nil {
 		return nil, d.WrapError(err)
 	}

@@ -2,7 +2,6 @@ package argocd
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,10 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	jsonpatch "github.com/evanphx/json-patch/v5"
 	"github.com/gobwas/glob"
 
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
@@ -60,36 +57,6 @@ func (r *Renderer) renderSource(a *application, s *source) ([]manifest.Document,
 }
 
 const renderedElsewhereFix = "pass the output of argocd app manifests NAME with -f, and leave the Application's file out with --exclude"
-
-// applyOverrideFiles merges the directory's .argocd-source files into the source.
-func (r *Renderer) applyOverrideFiles(a *application, s *source, dir string) error {
-	for _, name := range []string{".argocd-source.yaml", ".argocd-source-" + filepath.Base(a.name) + ".yaml"} {
-		file := filepath.Join(dir, name)
-		if !checkout.Exists(file) {
-			continue
-		}
-		patch, err := r.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		text, _ := json.Marshal(s.fields) // it was decoded from JSON
-		if patch, err = bounded.YAMLToJSON(patch); err == nil {
-			text, err = jsonpatch.MergePatch(text, patch)
-		}
-		var merged source
-		if err == nil {
-			err = json.Unmarshal(text, &merged)
-		}
-		if err == nil {
-			err = check.ValidateFields(check.ArgoApplication, map[string]any{"spec": map[string]any{"source": merged.fields}})
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
-		}
-		s.Helm, s.Kustomize, s.Directory, s.Plugin, s.fields = merged.Helm, merged.Kustomize, merged.Directory, merged.Plugin, merged.fields
-	}
-	return nil
-}
 
 type directoryOptions struct {
 	Recurse bool   `json:"recurse"`

@@ -19,6 +19,7 @@ import (
 
 // argoItem is what a check knows about an Application or ApplicationSet.
 type argoItem struct {
+	destination   string          // the namespace
 	namespace     *lineage.Object // from managedNamespaceMetadata; nil if that is not set
 	namespacePath *field.Path
 }
@@ -52,6 +53,7 @@ func readArgoItem(document *manifest.Document) (*argoItem, error) {
 	if document.Object.GroupKind == ArgoApplicationSet {
 		spec, path = object.Spec.Template.Spec, path.Child("template", "spec")
 	}
+	item.destination = spec.Destination.Namespace
 	if metadata := spec.SyncPolicy.Metadata; metadata != nil {
 		if document.Object.GroupKind == ArgoApplicationSet {
 			templated := func(key, value string) bool { return strings.Contains(key+value, "{{") }

@@ -26,19 +26,20 @@ import (
 type gap string
 
 const (
-	gapUnrendered      gap = "the Pods of NAMES were not checked; to render the charts, use --charts DIR"
-	gapDeployers       gap = "the sources and patches of NAMES were not followed; check what they deploy with -f, -k or --chart"
-	gapUnknownKinds    gap = "skipped objects of unknown kinds: NAMES; if one creates Pods, describe it with --paths or --crds"
-	gapInjectedKinds   gap = "the Pods of NAMES were not checked, because their templates are unknown; injection will add the class to them"
-	gapSoftConstraints gap = "the preferences or the topology spread of the class do not reach NAMES; they are not enforced, and need injection or the cozy-lib helpers"
-	gapSchemas         gap = "the values schemas of the charts NAMES refer to other documents, which are not read, so the values were not validated"
-	gapExcluded        gap = "the server does not check Pods in these excluded namespaces: NAMES"
-	gapGranted         gap = "the class of --class is exclusive, and the allow-lists of these namespaces are assumed to grant it: NAMES"
-	gapKept            gap = "these objects are assumed to keep the labels and annotations that only their copies in --classes have: NAMES"
-	gapRemote          gap = "these releases were not evaluated, because spec.kubeConfig deploys them to another cluster: NAMES"
-	gapOptionalValues  gap = "these optional sources of values are not in the input, and are assumed not to exist: NAMES; if one exists, pass it with --classes"
-	gapLookups         gap = "charts look up these objects, which are not in --lookup and are assumed not to exist: NAMES"
-	gapExclusive       gap = "--class with manifests ignores allow-lists, so the nodes that NAMES reserves were not checked; name the class in an annotation instead"
+	gapUnrendered       gap = "the Pods of NAMES were not checked; to render the charts, use --charts DIR"
+	gapDeployers        gap = "the sources and patches of NAMES were not followed; check what they deploy with -f, -k or --chart"
+	gapUnknownKinds     gap = "skipped objects of unknown kinds: NAMES; if one creates Pods, describe it with --paths or --crds"
+	gapInjectedKinds    gap = "the Pods of NAMES were not checked, because their templates are unknown; injection will add the class to them"
+	gapSoftConstraints  gap = "the preferences or the topology spread of the class do not reach NAMES; they are not enforced, and need injection or the cozy-lib helpers"
+	gapSchemas          gap = "the values schemas of the charts NAMES refer to other documents, which are not read, so the values were not validated"
+	gapExcluded         gap = "the server does not check Pods in these excluded namespaces: NAMES"
+	gapExcludedReleases gap = "these releases were not checked, but install their charts into excluded namespaces: NAMES"
+	gapGranted          gap = "the class of --class is exclusive, and the allow-lists of these namespaces are assumed to grant it: NAMES"
+	gapKept             gap = "these objects are assumed to keep the labels and annotations that only their copies in --classes have: NAMES"
+	gapRemote           gap = "these releases were not evaluated, because spec.kubeConfig deploys them to another cluster: NAMES"
+	gapOptionalValues   gap = "these optional sources of values are not in the input, and are assumed not to exist: NAMES; if one exists, pass it with --classes"
+	gapLookups          gap = "charts look up these objects, which are not in --lookup and are assumed not to exist: NAMES"
+	gapExclusive        gap = "--class with manifests ignores allow-lists, so the nodes that NAMES reserves were not checked; name the class in an annotation instead"
 )
 
 // maxGapNames is the number of names in one note.

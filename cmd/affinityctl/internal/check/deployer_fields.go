@@ -128,7 +128,7 @@ var sourceFields = map[string]map[string]fieldUse{
 	),
 	"ExternalArtifact": indexSourceFields(fieldRow{at: "spec", irrelevant: "sourceRef"}),
 	"ArtifactGenerator": indexSourceFields(
-		fieldRow{at: "spec", irrelevant: "commonMetadata"},
+		fieldRow{at: "spec", irrelevant: "commonMetadata", unsupported: "pathPattern"},
 		fieldRow{at: "spec.sources", applied: "alias kind name namespace"},
 		fieldRow{at: "spec.artifacts", applied: "name", irrelevant: "originRevision revision"},
 		fieldRow{at: "spec.artifacts.copy", applied: "exclude from strategy to"},
@@ -218,6 +218,43 @@ func findUnsupported(uses map[string]fieldUse, path string, value any) (problems
 		}
 	}
 	return problems
+}
+
+// WithCanonicalNames returns the value at a path of an object, with the listed spelling for each field name that
+// differs from it only in case. Free-form content, such as the values of a chart, stays as it is.
+func WithCanonicalNames(kind schema.GroupKind, path string, value any) any {
+	uses := deployerFields[kind]
+	if uses[path] != container {
+		return value
+	}
+
+	switch value := value.(type) {
+	case []any:
+		elements := make([]any, len(value))
+		for i, element := range value {
+			elements[i] = WithCanonicalNames(kind, path, element)
+		}
+		return elements
+	case map[string]any:
+		fields := map[string]any{}
+		for _, name := range slices.Sorted(maps.Keys(value)) {
+			listed := listedName(uses, path, name)
+			fields[listed] = WithCanonicalNames(kind, path+"."+listed, value[name])
+		}
+		return fields
+	}
+	return value
+}
+
+// listedName returns the table's spelling of a field below a path, or else the name itself.
+func listedName(uses map[string]fieldUse, path, name string) string {
+	for field := range uses {
+		listed, isBelow := strings.CutPrefix(field, path+".")
+		if isBelow && strings.EqualFold(listed, name) {
+			return listed
+		}
+	}
+	return name
 }
 
 // IsEmpty reports whether a decoded JSON value is null, false, or an empty string, list or object.

@@ -69,6 +69,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	case item.unknownKind && !c.isExcluded(object.Namespace):
 		c.addUnknownKind(ctx, report, item)
 	}
+	c.waiveExcluded(report, item)
 	if object.Release != nil && object.Release.Remote {
 		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
 		report.cover(audit.ObjectOf(&item.document), releases, false)

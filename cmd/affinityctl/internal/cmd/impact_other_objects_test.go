@@ -85,6 +85,18 @@ func TestImpact_NewObjects(t *testing.T) {
 	})
 }
 
+func TestImpact_ValuesOfReleases(t *testing.T) {
+	release := strings.Replace(clitest.Release("dc1", "", clitest.Ready), "spec: {chart:", "spec: {valuesFrom: [{kind: ConfigMap, name: values}], chart:", 1)
+	configMap := func(name string) string {
+		return "{apiVersion: v1, kind: ConfigMap, metadata: {name: " + name + ", namespace: shop}, data: {a: b}}"
+	}
+
+	runImpactCases(t, []impactCase{
+		{"a ConfigMap that a release reads", worldWithStorage(release), configMap("values"), "unknown", "ConfigMap values"},
+		{"another ConfigMap", worldWithStorage(release), configMap("settings"), "", "ConfigMap settings"},
+	})
+}
+
 // From a cluster, StorageClasses are read only when they are first needed.
 func TestImpact_NewClaimInCluster(t *testing.T) {
 	t.Parallel()

@@ -38,13 +38,14 @@ type Artifact struct {
 // Open finds a path in the source's artifact. file is the file of the object that refers to the source.
 func (s *Source) Open(c *checkout.Checkout, lookup Lookup, wanted, file string) (a *Artifact, err error) {
 	a = &Artifact{checkout: c, source: s, patterns: map[string][]gitignore.Pattern{}}
-	if d := s.Generator(lookup); d != nil {
-		a.Unsupported = check.ValidateSource(d)
-		if wanted, err = a.followGenerator(d, lookup, wanted); err != nil {
+	if s.Kind == externalArtifact {
+		wanted, err = a.followGenerator(lookup, wanted)
+		if err != nil {
 			return nil, err
 		}
 	}
-	a.Unsupported = errors.Join(a.Unsupported, a.source.Unsupported)
+
+	a.Unsupported = a.source.Unsupported
 	if layer := a.source.Spec.LayerSelector.MediaType; layer != "" && layer != fluxLayer {
 		a.Unsupported = errors.Join(a.Unsupported, check.Omit(check.UnsupportedField, "%s %s: spec.layerSelector is supported only for charts", a.source.Kind, a.source.Name))
 	}

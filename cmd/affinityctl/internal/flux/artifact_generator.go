@@ -19,6 +19,8 @@ import (
 // This file maps the paths of a generated artifact to those of its source. That works if the generator
 // copies from one source, and all files keep their positions relative to each other.
 
+const externalArtifact = "ExternalArtifact"
+
 var generatorKind = schema.GroupKind{Group: check.FluxGeneratorGroup, Kind: "ArtifactGenerator"}
 
 type generator struct {
@@ -46,17 +48,46 @@ func readGenerator(d *manifest.Document) (g generator) {
 	return g
 }
 
-// Generator returns the ArtifactGenerator that makes the source, or nil.
+// anyArtifact is the name under which a Lookup finds a generator with unsupported fields. Such a field may change
+// the names of the artifacts, so the generator may make any artifact of its namespace.
+const anyArtifact = "*"
+
+// artifactNames returns the names under which a Lookup finds a generator.
+func artifactNames(d *manifest.Document) (names []string) {
+	for _, artifact := range readGenerator(d).Spec.Artifacts {
+		names = append(names, artifact.Name)
+	}
+	if check.ValidateSource(d) != nil {
+		names = append(names, anyArtifact)
+	}
+	return names
+}
+
+// Generator returns the ArtifactGenerator that makes or may make the source, or nil.
 func (s *Source) Generator(lookup Lookup) *manifest.Document {
-	if s.Kind != "ExternalArtifact" {
+	if s.Kind != externalArtifact {
 		return nil
 	}
-	return lookup(check.Key{GroupKind: generatorKind, Namespace: s.Namespace, Name: s.Name})
+	for _, name := range []string{s.Name, anyArtifact} {
+		if d := lookup(check.Key{GroupKind: generatorKind, Namespace: s.Namespace, Name: name}); d != nil {
+			return d
+		}
+	}
+	return nil
 }
 
 // followGenerator replaces the artifact's source by the one from which a generator copies it, and returns
 // the path that wanted has there.
-func (a *Artifact) followGenerator(d *manifest.Document, lookup Lookup, wanted string) (_ string, err error) {
+func (a *Artifact) followGenerator(lookup Lookup, wanted string) (_ string, err error) {
+	d := a.source.Generator(lookup)
+	if d == nil {
+		return "", check.Omit(check.MissingObject, "no ArtifactGenerator in the input makes ExternalArtifact %s/%s; "+
+			"add the generator, or pass the rendered objects with -f and leave this file out with --exclude", a.source.Namespace, a.source.Name)
+	}
+	if err := check.ValidateSource(d); err != nil {
+		return "", err
+	}
+
 	g, moves := readGenerator(d), sets.New[move]()
 	for _, artifact := range g.Spec.Artifacts {
 		if artifact.Name == a.source.Name {

@@ -49,8 +49,8 @@ func KeysOf(d *manifest.Document) (keys []check.Key) {
 	switch key := check.KeyOf(d.Object); {
 	case d.JSON == nil:
 	case key.GroupKind == generatorKind:
-		for _, artifact := range readGenerator(d).Spec.Artifacts {
-			key.Name = artifact.Name
+		for _, name := range artifactNames(d) {
+			key.Name = name
 			keys = append(keys, key)
 		}
 	case check.IsFluxSource(key.GroupKind), key.Group == "" && (key.Kind == "ConfigMap" || key.Kind == "Secret"):

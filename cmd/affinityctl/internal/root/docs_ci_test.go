@@ -112,6 +112,49 @@ func TestCIGuide_GitHubWorkflowRuns(t *testing.T) {
 	runPipeline(t, commands, uploaded)
 }
 
+// repositoryJob returns the script of the job that gates a repository.
+func repositoryJob(t *testing.T) string {
+	t.Helper()
+	var workflow struct {
+		Jobs struct {
+			Repository struct{ Steps []struct{ Run string } }
+		}
+	}
+	decode(t, ciSnippets(t)[0], &workflow)
+
+	steps := workflow.Jobs.Repository.Steps
+	if len(steps) == 0 {
+		t.Fatal("the first snippet of docs/guides/ci.md has no job named repository")
+	}
+	return steps[len(steps)-1].Run
+}
+
+func TestCIGuide_RepositoryJobSurvivesFailedDownload(t *testing.T) {
+	// This stand-in for helm pull has only the chart web, which it copies to the directory after -d.
+	const helm = "#!/bin/sh\n[ \"$2\" = web ] || exit 1\nfor last; do :; done\ncp -R .remote/web \"$last\"\n"
+	bin := program(t)
+	if err := os.WriteFile(filepath.Join(bin, "helm"), []byte(helm), 0o700); err != nil {
+		t.Fatal(err)
+	}
+
+	code, out := try(t, bin, copyOf(t, "testdata/failed-download"), repositoryJob(t))
+
+	var annotations []string
+	for line := range strings.Lines(out) {
+		if strings.HasPrefix(line, "::error") {
+			annotations = append(annotations, line)
+		}
+	}
+	if code != 1 || len(annotations) != 2 {
+		t.Fatalf("exit code %d, want 1 and two errors:\n%s", code, out)
+	}
+	for i, want := range []string{"HelmRelease shop/gone", "Pod shop/web"} {
+		if !strings.Contains(annotations[i], want) {
+			t.Errorf("error %d is not about %s:\n%s", i+1, want, out)
+		}
+	}
+}
+
 func TestCIGuide_GitLabPipelineRuns(t *testing.T) {
 	var pipeline struct {
 		Affinity struct {

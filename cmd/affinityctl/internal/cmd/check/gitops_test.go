@@ -100,6 +100,11 @@ func TestCheck_FluxSources(t *testing.T) {
 		}
 	}
 	const copyApps = "{from: '@r/team/apps/**', to: '@artifact/apps/'}"
+	withGenerator := func(artifactName, field string) repoFiles {
+		files := generated(copyApps)
+		files["sync.yaml"] = strings.Replace(files["sync.yaml"], "artifacts: [{name: flux-system", field+", artifacts: [{"+artifactName, 1)
+		return files
+	}
 	runRepoCases(t, map[string]repoCase{
 		".sourceignore":                  {source("").with(repoFiles{".sourceignore": "old/", "apps/old/bad.yaml": "kind: ["}), passes, "apps/old/pod.yaml"},
 		"ignored kustomization":          {source("ignore: /apps/old").with(repoFiles{"apps/old/kustomization.yaml": "resources: [pod.yaml]"}), passes, ""},
@@ -112,6 +117,10 @@ func TestCheck_FluxSources(t *testing.T) {
 		"two directories":    {generated(copyApps + ", {from: '@r/team/base/', to: '@artifact/'}"), passes, ""},
 		"base is not copied": {generated(copyApps), "flux/apps RenderFailed, " + passes, "needs team/base/pod.yaml"},
 		"rearranged":         {generated(copyApps + ", {from: '@r/other/**', to: '@artifact/base/'}"), "default/web Allowed, flux/apps UnsupportedField", ""},
+		"generator with an unknown field": {
+			withGenerator("name: '{app}'", "forEach: team"), "default/web Allowed, flux/apps UnsupportedField", "unknown field spec.forEach",
+		},
+		"artifact without a generator": {withGenerator("name: other", "interval: 1m"), "default/web Allowed, flux/apps MissingObject", "ExternalArtifact flux/flux-system"},
 		"downloads are not deployed": {repoFiles{
 			"sync.yaml": fluxKustomization("all", "path: ./"), "pod.yaml": podIn("web", "dc1"), ".charts/a+b@c/pod.yaml": podIn("bad", "dc2"),
 		}, "default/web Allowed", ""},

@@ -2,6 +2,7 @@ package impact
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -58,7 +59,7 @@ const (
 
 // effectOf classifies the change of one object. For a modelled effect, it also returns the object as it would be stored.
 func (o *Options) effectOf(ctx context.Context, in *source.Inventory, c *change, d *manifest.Document) (effect, client.Object) {
-	if !mayAffectPlacement(in, d) {
+	if !mayAffectPlacement(ctx, in, d) {
 		return noEffect, nil
 	}
 	if o.Delete {
@@ -84,7 +85,7 @@ func (o *Options) effectOf(ctx context.Context, in *source.Inventory, c *change,
 	return modelledEffect, object
 }
 
-func mayAffectPlacement(in *source.Inventory, d *manifest.Document) bool {
+func mayAffectPlacement(ctx context.Context, in *source.Inventory, d *manifest.Document) bool {
 	object := d.Object
 	switch kind := object.GroupKind; {
 	case kind == state.DisruptionBudget:
@@ -93,10 +94,28 @@ func mayAffectPlacement(in *source.Inventory, d *manifest.Document) bool {
 		return !strings.HasPrefix(object.Annotations["helm.sh/hook"], "test")
 	case kind.Group == "" && (kind.Kind == "ConfigMap" || kind.Kind == "Secret"):
 		return slices.ContainsFunc(in.State().Releases().Releases([]string{object.Namespace}), func(release *lineage.Object) bool {
-			return slices.Contains(release.Release.TakesFrom, kind.Kind) // its values may name a class
+			return mayTakeClassFrom(ctx, in, release, object)
 		})
 	}
 	return state.Lookup(object.GroupKind) != nil || check.MayPlacePods(d)
+}
+
+// mayTakeClassFrom reports whether a release may read its class from a ConfigMap or Secret.
+func mayTakeClassFrom(ctx context.Context, in *source.Inventory, release, values *lineage.Object) bool {
+	if !slices.Contains(release.Release.TakesFrom, values.Kind) {
+		return false
+	}
+
+	// The State keeps the kinds of a release's references, but not their names.
+	type reference struct{ Kind, Name string }
+	var whole struct {
+		Spec struct{ ValuesFrom []reference }
+	}
+	stored, _, _ := findStored(ctx, in, release)
+	if stored == nil || json.Unmarshal(stored.JSON, &whole) != nil {
+		return true
+	}
+	return slices.Contains(whole.Spec.ValuesFrom, reference{values.Kind, values.Name})
 }
 
 // findStored returns the current version of an object. The cache of the web UI lacks the documents of most kinds, so

@@ -1,0 +1,5 @@
+helm:
+  parameters:
+  - name: podAnnotations.affinity\.cozystack\.io/class
+    value: cheap
+    forcestring: true

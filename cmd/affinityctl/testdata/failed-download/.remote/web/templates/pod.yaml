@@ -1,0 +1,6 @@
+apiVersion: v1
+kind: Pod
+metadata: {name: web, namespace: shop}
+spec:
+  nodeSelector: {zone: west}
+  containers: [{name: main, image: app}]
