@@ -7,7 +7,7 @@
 // false "safe"), or report one that runs (a false alarm).
 //
 // Its nodes have room for everything. TestRestarts_MatchReality covers small nodes, neighbours, rollouts,
-// changes to workloads and Nodes, and the commands that affinityctl prints.
+// changes to workloads, Nodes and the whole cluster, and the commands that affinityctl prints.
 // TestRestarts_WrittenCases runs cases from files in the same way.
 package differential_test
 

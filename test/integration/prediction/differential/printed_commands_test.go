@@ -91,6 +91,12 @@ type printedCommand struct {
 	readOnly   bool   // it is offered to show more detail
 }
 
+// changesCluster reports whether the command does more than read or predict.
+func (p printedCommand) changesCluster() bool {
+	onlyPredicts := strings.Contains(p.line, "affinityctl ") && !strings.Contains(p.line, "--apply")
+	return !p.readOnly && !onlyPredicts
+}
+
 // ask runs affinityctl as a user, decodes its output into report, and adds the commands in it to the scenario.
 // It reports whether the exit status is other than 0.
 func (c *cluster) ask(s *scenario, user string, report any, args ...string) (failed bool) {
@@ -177,6 +183,8 @@ func (c *cluster) followAdvice(all []*scenario) {
 			found = append(found, harm{objectName{w.object.GetNamespace(), w.object.GetName()}, "a rollout stalled", w.broken})
 		}
 	}
+	found = append(found, c.restartNeighbours(advised)...)
+
 	for _, h := range found {
 		at := slices.IndexFunc(all, func(s *scenario) bool { return s.hasNamespace(h.object.Namespace) })
 		s := all[max(at, 0)] // a written case runs alone, and its nodes name no scenario
@@ -199,10 +207,11 @@ func (c *cluster) paste(s *scenario, command printedCommand) {
 		c.fault(s, "failed command", fmt.Sprintf("%v: %+v", command, result))
 	}
 	switch {
-	case command.readOnly:
+	case !command.changesCluster():
 	case strings.HasPrefix(command.line, "kubectl rollout restart "):
 		c.counts["commands that restart"]++
 	default:
 		s.repaired = true
+		s.repairs = append(s.repairs, command)
 	}
 }

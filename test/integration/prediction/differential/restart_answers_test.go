@@ -87,10 +87,19 @@ func (a *answer) addChanges(report *changesReport) {
 	}
 }
 
-// predictScenario asks impact, and adopt if the change is one that it makes.
+// statusWithSettings names the answer of status about settings that are not installed yet.
+const statusWithSettings = "status with assumed settings"
+
+// predictScenario asks impact, and adopt if the change is one that it makes. Only status predicts a change of
+// the settings.
 func (c *cluster) predictScenario(s *scenario) {
 	c.t.Helper()
 	s.answers = map[string]*answer{}
+	if s.changesSettings() {
+		c.readStatus(s, statusWithSettings, s.settings.flags()...)
+		return
+	}
+
 	c.writeChange(s)
 	args := []string{"impact", "-f", s.changeFile}
 	if len(s.namespaces) == 1 {
@@ -159,6 +168,9 @@ func (c *cluster) adoptionArgs(s *scenario) []string {
 // isGoverned reports whether a namespace of a scenario is governed now.
 func (c *cluster) isGoverned(s *scenario) bool {
 	c.t.Helper()
+	if s.settings != nil {
+		return true
+	}
 	return slices.ContainsFunc(s.namespaces, func(name string) bool {
 		stored := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		c.refresh(stored)
@@ -178,6 +190,12 @@ func (c *cluster) askStatus(s *scenario) {
 		c.ask(s, admin, nil, "status", "-n", s.namespaces[0])
 		return
 	}
+	c.readStatus(s, "status")
+}
+
+// readStatus runs status for the namespace of a scenario, and stores its answer under a name.
+func (c *cluster) readStatus(s *scenario, name string, flags ...string) {
+	c.t.Helper()
 	var report struct {
 		Blocked []struct {
 			Object  objectName
@@ -190,8 +208,8 @@ func (c *cluster) askStatus(s *scenario) {
 			}
 		}
 	}
-	a := s.answerOf("status")
-	a.failed = c.ask(s, admin, &report, "status", "-n", s.namespaces[0])
+	a := s.answerOf(name)
+	a.failed = c.ask(s, admin, &report, append([]string{"status", "-n", s.namespaces[0]}, flags...)...)
 	for _, b := range report.Blocked {
 		note(a.denied, b.Object, b.Message)
 	}

@@ -98,10 +98,14 @@ func (c *cluster) makeChanges(all []*scenario) {
 	c.t.Helper()
 	files := map[string]string{}
 	for _, s := range all {
-		if s.command != "" {
+		switch {
+		case s.changesSettings():
+			c.counts["changes of the cluster-wide settings"]++
+			c.installSettings(s, s.settings.after)
+		case s.command != "":
 			c.counts["changes by kubectl label or taint"]++
 			c.kubectl(s.command)
-		} else {
+		default:
 			c.counts["changes by kubectl "+s.apply]++
 			files[s.apply] += " -f " + s.changeFile
 		}

@@ -15,6 +15,9 @@ import (
 
 // This file generates changes to workloads and to Nodes.
 
+// maintenanceKey is the key of the taint that a change adds.
+const maintenanceKey = "example.com/maintenance"
+
 // changeWorkloads moves every workload from the class a to b, which is the default, as a new version of a
 // chart would.
 func (b *scenarioBuilder) changeWorkloads() {
@@ -89,7 +92,7 @@ func (b *scenarioBuilder) changeNodes(effect corev1.TaintEffect) {
 		pod.Spec.NodeSelector[corev1.LabelHostname], pod.Spec.Containers[0].Resources.Requests = b.name+"-a0", cpu("0")
 		b.add(pod)
 	}
-	added := corev1.Taint{Key: "example.com/maintenance", Value: "true", Effect: effect}
+	added := corev1.Taint{Key: maintenanceKey, Value: "true", Effect: effect}
 	switch {
 	case b.oneIn(3):
 		for _, spec := range b.nodeSpecs {

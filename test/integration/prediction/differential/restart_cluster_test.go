@@ -34,7 +34,8 @@ type restarted struct {
 	broken  string // why it does not have all its new Pods
 	// brokenBefore is true if it was started before the change, and did not run.
 	brokenBefore bool
-	template     any // its Pod template before the change
+	wasSafe      bool // every answer said so, before any printed command ran
+	template     any  // its Pod template before the change
 }
 
 func (w *restarted) key() string { return w.object.GetNamespace() + "/" + w.object.GetName() }
@@ -74,7 +75,11 @@ func (c *cluster) setUp(all []*scenario) {
 	for _, s := range all {
 		nodes, objects = append(nodes, s.nodeSpecs...), append(objects, s.before...)
 	}
-	must(c.t, c.platform.Webhooks(c.t.Context(), c.platform.URL))
+	if s := all[0]; s.settings != nil {
+		c.installSettings(s, s.settings.before)
+	} else {
+		must(c.t, c.platform.Webhooks(c.t.Context(), c.platform.URL))
+	}
 	must(c.t, c.cp.AddNodes(c.t.Context(), nodes))
 	for _, s := range all {
 		if slices.ContainsFunc(s.before, hasKind("CSIDriver")) {
@@ -106,9 +111,9 @@ func (c *cluster) setUp(all []*scenario) {
 	c.awaitRest(workloadsOf(all))
 	c.dropBroken(all)
 
-	// A change to Nodes leaves the workloads in their class, so their restart may fail for a reason that has
-	// nothing to do with the change. A rehearsal finds those workloads.
-	rehearsed := slices.DeleteFunc(slices.Clone(all), func(s *scenario) bool { return !s.changesNodes() })
+	// A change to Nodes or to the whole cluster leaves some workloads as they are, so their restart may fail
+	// for a reason that has nothing to do with the change. A rehearsal finds those workloads.
+	rehearsed := slices.DeleteFunc(slices.Clone(all), func(s *scenario) bool { return !s.changesNodes() && s.settings == nil })
 	if len(rehearsed) > 0 {
 		c.recordTemplates(rehearsed)
 		c.restartWorkloads(rehearsed)

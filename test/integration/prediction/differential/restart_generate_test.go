@@ -85,6 +85,7 @@ func (g generator) scenario(t *testing.T, name string, kind scenarioKind) *scena
 	governed.Labels = map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "true"}
 	b.addNeighbours()
 	b.addHazards(kind, ungoverned, governed)
+	b.addNeighbourDatabase()
 	for range 4 + g.IntN(2) {
 		b.addWorkload()
 	}
@@ -208,7 +209,7 @@ var hostPort = []corev1.ContainerPort{{ContainerPort: 443, HostPort: 443}}
 // addNeighbours puts Pods of another namespace on some of the small nodes. Sometimes they fill all,
 // except those of the class a if the workloads start there.
 func (b *scenarioBuilder) addNeighbours() {
-	namespace, crowded := b.name+"-other", b.oneIn(7) || b.hasUrgency && b.oneIn(2)
+	namespace, crowded := neighbourNamespace(b.name), b.oneIn(7) || b.hasUrgency && b.oneIn(2)
 	b.add(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	for _, node := range b.nodeSpecs {
 		if !slices.Contains(b.small, node.Name) || !crowded && !b.oneIn(3) {
@@ -291,6 +292,9 @@ func (b *scenarioBuilder) newWorkload() (metav1.ObjectMeta, *metav1.LabelSelecto
 	b.workloadCount++
 	meta, selector := metav1.ObjectMeta{Namespace: b.name, Name: name}, &metav1.LabelSelector{MatchLabels: map[string]string{workloadKey: name}}
 	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{workloadKey: name}}, Spec: b.podSpec()}
+	if b.settings != nil {
+		b.choosePlacement(&meta, &template.Spec)
+	}
 	return meta, selector, template
 }
 
@@ -350,7 +354,7 @@ func (b *scenarioBuilder) addNeeds(spec *corev1.PodSpec, own *metav1.LabelSelect
 		spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: term(corev1.LabelHostname, own)}}
 	case need == 2:
 		neighbours := &metav1.LabelSelector{MatchLabels: map[string]string{"role": "neighbour"}}
-		spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: term(corev1.LabelHostname, neighbours, b.name+"-other")}}
+		spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: term(corev1.LabelHostname, neighbours, neighbourNamespace(b.name))}}
 	case need <= 4 && len(b.running) > 0 && !idle:
 		target := &metav1.LabelSelector{MatchLabels: map[string]string{workloadKey: pick(b.generator, b.running...)}}
 		spec.Affinity = &corev1.Affinity{PodAffinity: &corev1.PodAffinity{RequiredDuringSchedulingIgnoredDuringExecution: term(pick(b.generator, corev1.LabelHostname, zoneKey), target)}}

@@ -125,10 +125,10 @@ func (b *scenarioBuilder) addReservedNodes(namespaces []*corev1.Namespace) {
 		namespace.Annotations[policy.AllowedClassesAnnotation] = b.name + "-a," + class.Name
 	}
 	b.nodeSpecs = append(b.nodeSpecs, controlplane.NodeSpec{
-		Name: class.Name, Labels: map[string]string{scenarioKey: b.name, poolKey: reservedClass, zoneKey: "z0", rackKey: "general", key: "true"},
+		Name: class.Name, Labels: map[string]string{scenarioKey: b.name, poolKey: reservedClass, zoneKey: "z0", rackKey: "general", key: "true", corev1.LabelHostname: class.Name},
 		Taints: []corev1.Taint{{Key: key, Value: "present", Effect: corev1.TaintEffectNoSchedule}},
 	})
-	foreign := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: b.name + "-other", Name: "foreign"}, Spec: b.podSpec()}
+	foreign := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: neighbourNamespace(b.name), Name: "foreign"}, Spec: b.podSpec()}
 	foreign.Spec.NodeName, b.foreignNamespace = class.Name, foreign.Namespace
 
 	meta, selector, template := b.newHazard()

@@ -39,6 +39,8 @@ type scenario struct {
 	changeText string
 	apply      string // clientSideApply or serverSideApply
 	command    string
+	// settings is nil unless the scenario is cluster-wide. If the settings differ, they are the change.
+	settings *settingsChange
 
 	editor           string // the user with the role edit
 	foreignNamespace string // the admin audits it too
@@ -47,11 +49,15 @@ type scenario struct {
 
 	namespaces []string // those that are governed before or after the change
 	workloads  []*restarted
+	neighbours []*restarted       // workloads of another namespace, which the change does not affect
 	answers    map[string]*answer // by command
 	changeFile string
 	printed    []printedCommand // not yet run
 	repaired   bool             // a printed command has changed what the answers were about
-	logged     bool
+	repairs    []printedCommand // all such commands
+	// wasRestarted is true once the test has restarted the workloads after the change.
+	wasRestarted bool
+	logged       bool
 }
 
 func (s *scenario) changesNodes() bool {
@@ -67,7 +73,8 @@ func TestRestarts_MatchReality(t *testing.T) {
 	seed := draws.Seed(t)
 	// Every report reads all nodes and Pods, so several small clusters cost less than a large one.
 	clusters, scenarios := draws.Size(1, 12), draws.Size(scenarioKinds, 2*scenarioKinds)
-	results := make([]map[string]int, clusters)
+	clusterWide := draws.Size(2, 12*clusterWideKinds)
+	results := make([]map[string]int, clusters+int(clusterWide))
 	t.Cleanup(func() { checkTotals(t, sumCounts(t, results)) })
 	for i := range clusters {
 		t.Run(fmt.Sprint("cluster", i), func(t *testing.T) {
@@ -82,6 +89,17 @@ func TestRestarts_MatchReality(t *testing.T) {
 			c.runScenarios(all)
 		})
 	}
+	for i := range clusterWide {
+		t.Run(fmt.Sprint("wide", i), func(t *testing.T) {
+			t.Parallel()
+			index := clusters + int(i)
+			g := generator{rand.New(rand.NewPCG(seed, uint64(index)))}
+			s := g.clusterWideScenario(t, "s", i%clusterWideKinds)
+			c := startCluster(t, false)
+			results[index] = c.counts
+			c.runScenarios([]*scenario{s})
+		})
+	}
 }
 
 // checkTotals fails a run that has not tested enough.
@@ -89,7 +107,7 @@ func checkTotals(t *testing.T, counts map[string]int) {
 	t.Helper()
 	for _, what := range []string{
 		"workloads that run", "workloads that break", "workloads with a Multi-Attach error", "evicted workloads",
-		"commands that restart", "outages in the test's own restarts",
+		"commands that restart", "outages in the test's own restarts", "neighbours that were restarted",
 	} {
 		if counts[what] == 0 {
 			t.Errorf("there were no %s", what)
@@ -198,6 +216,9 @@ func (c *cluster) runScenarios(all []*scenario) {
 		for _, s := range unanswered {
 			s.repaired = false
 			c.predictScenario(s)
+			if round == 0 {
+				s.recordSafeWorkloads()
+			}
 		}
 		c.followAdvice(all)
 		unanswered = slices.DeleteFunc(slices.Clone(all), func(s *scenario) bool { return !s.repaired })
@@ -235,6 +256,10 @@ func (c *cluster) runScenarios(all []*scenario) {
 	victims := c.preemptions()
 	maps.DeleteFunc(victims, func(uid types.UID, _ string) bool { return preemptions[uid] != "" })
 	for _, s := range all {
+		s.wasRestarted = true
+		if len(s.repairs) > 0 {
+			c.checkSafeWorkloads(s)
+		}
 		if s.repaired {
 			c.counts["workloads that were not compared, because a printed command changed their scenario"] += len(s.workloads)
 			continue
@@ -261,7 +286,7 @@ func (c *cluster) fault(s *scenario, what, detail string) {
 	c.t.Errorf("%s: %s: %s", s.name, what, detail)
 	if !s.logged {
 		s.logged = true
-		text, err := json.Marshal([]any{s.nodeSpecs, s.before, s.change, cmp.Or(s.command, s.apply)})
+		text, err := json.Marshal([]any{s.nodeSpecs, s.before, s.change, cmp.Or(s.command, s.apply), fmt.Sprintf("%+v", s.settings)})
 		must(c.t, err)
 		c.t.Logf("%s: nodes, objects and change: %s", s.name, text)
 	}
@@ -274,7 +299,7 @@ func (c *cluster) checkEvictions(s *scenario, evicted sets.Set[objectName]) {
 			continue
 		}
 		c.counts["evicted workloads"]++
-		if a := s.answers["impact"]; !a.failed || a.evicted[name.key()] == "" {
+		if a := s.answerOf("impact"); !a.failed || a.evicted[name.key()] == "" {
 			c.fault(s, `false "safe"`, "impact for "+name.key()+": a taint evicted its Pod")
 		}
 	}
@@ -347,7 +372,7 @@ func (a *answer) hasRightExitStatus(command string) bool {
 		mustFail = mustFail || !a.pendingBefore[key]
 	}
 	switch command {
-	case "status":
+	case "status", statusWithSettings:
 		return true // its other checks decide too
 	case "adopt --inject": // its first step is audit mode, which denies nothing
 		return a.failed == mustFail || a.failed && len(a.denied) > 0

@@ -1,0 +1,141 @@
+package differential_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// This file finds the harm that a printed command does to a workload that it is not about. Such harm shows only
+// at the next restart of that workload.
+
+const harmStranded = "a neighbour cannot restart"
+
+func neighbourNamespace(scenario string) string { return scenario + "-other" }
+
+// addNeighbourDatabase adds a StatefulSet of another namespace, with a local disk on one node of each pool. It
+// requests no resources and tolerates the taints that the scenario has or adds, so only a printed command can
+// keep it from restarting.
+func (b *scenarioBuilder) addNeighbourDatabase() {
+	meta := metav1.ObjectMeta{Namespace: neighbourNamespace(b.name), Name: "database"}
+	podLabels := map[string]string{"role": "database"}
+	spec := b.podSpec()
+	spec.Containers[0].Resources.Requests = cpu("0")
+	spec.Tolerations = []corev1.Toleration{{Key: maintenanceKey, Operator: corev1.TolerationOpExists}}
+
+	var pools []string
+	for _, node := range b.nodeSpecs {
+		if slices.Contains(pools, node.Labels[poolKey]) {
+			continue
+		}
+		b.addLocalDisk(meta.Namespace, fmt.Sprint("data-database-", len(pools)), node.Name)
+		pools = append(pools, node.Labels[poolKey])
+
+		for _, taint := range node.Taints {
+			spec.Tolerations = append(spec.Tolerations, corev1.Toleration{Key: taint.Key, Value: taint.Value, Effect: taint.Effect})
+		}
+	}
+
+	database := b.toUnstructured(&appsv1.StatefulSet{ObjectMeta: meta, Spec: appsv1.StatefulSetSpec{
+		Replicas:             new(int32(len(pools))),
+		Selector:             &metav1.LabelSelector{MatchLabels: podLabels},
+		Template:             corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: podLabels}, Spec: spec},
+		PodManagementPolicy:  appsv1.ParallelPodManagement,
+		VolumeClaimTemplates: []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data"}, Spec: claimSpec("")}},
+	}})
+	b.before = append(b.before, database)
+	b.neighbours = append(b.neighbours, newRestarted(database))
+}
+
+// addLocalDisk adds a claim that is bound to a volume on one node.
+func (b *scenarioBuilder) addLocalDisk(namespace, claim, node string) {
+	name := namespace + "-" + claim
+	wanted := claimSpec(name)
+	nodes := &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{nodeTerm(corev1.LabelHostname, node)}}
+	b.add(
+		&corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.PersistentVolumeSpec{
+			Capacity: wanted.Resources.Requests, AccessModes: wanted.AccessModes, ClaimRef: &corev1.ObjectReference{Namespace: namespace, Name: claim},
+			PersistentVolumeSource: corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: "/data"}},
+			NodeAffinity:           &corev1.VolumeNodeAffinity{Required: nodes},
+		}},
+		&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: claim}, Spec: wanted},
+	)
+}
+
+// restartNeighbours restarts the neighbours of the scenarios in which a printed command has changed something,
+// and returns those that fail. Once the test has restarted the workloads of a scenario, those that ran count as
+// neighbours too.
+func (c *cluster) restartNeighbours(advised []*scenario) (found []harm) {
+	c.t.Helper()
+	var neighbours []*restarted
+	for _, s := range advised {
+		if !slices.ContainsFunc(s.printed, printedCommand.changesCluster) {
+			continue
+		}
+		neighbours = append(neighbours, s.neighbours...)
+		if s.wasRestarted {
+			neighbours = append(neighbours, s.workloads...)
+		}
+	}
+	neighbours = slices.DeleteFunc(neighbours, func(w *restarted) bool { return w.idle || w.broken != "" })
+	if len(neighbours) == 0 {
+		return nil
+	}
+
+	for _, w := range neighbours {
+		c.patch(w.object, fmt.Sprintf(restartPatch, time.Now().Format(time.RFC3339Nano)))
+	}
+	c.awaitRest(neighbours)
+
+	for _, w := range neighbours {
+		c.counts["neighbours that were restarted"]++
+		switch {
+		case w.broken == "":
+		case lacksRoom(w.broken):
+			c.counts["neighbours whose second restart found no room"]++
+			c.t.Logf("the second restart of %s found no room: %s", w.key(), w.broken)
+		default:
+			found = append(found, harm{objectName{w.object.GetNamespace(), w.object.GetName()}, harmStranded, w.broken})
+		}
+	}
+	return found
+}
+
+// lacksRoom reports whether a restart failed because of where other Pods are. A workload that has restarted once
+// can fail in this way at its second restart without any command, so the failure proves nothing.
+func lacksRoom(failure string) bool {
+	causes := []string{"Insufficient", "free ports", "pod affinity", "anti-affinity", "topology spread", "allocate all claims", multiAttach}
+	return slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(failure, cause) })
+}
+
+// recordSafeWorkloads notes the workloads that every answer so far calls safe.
+func (s *scenario) recordSafeWorkloads() {
+	for _, w := range s.workloads {
+		w.wasSafe = true
+		for _, a := range s.answers {
+			if a.describe(w.key()) != "safe" {
+				w.wasSafe = false
+			}
+		}
+	}
+}
+
+// checkSafeWorkloads fails the test if a workload that was safe before the printed commands broke at its restart.
+// Either a command did harm, or the first answers were wrong.
+func (c *cluster) checkSafeWorkloads(s *scenario) {
+	c.t.Helper()
+	for _, w := range s.workloads {
+		if !w.wasSafe || w.brokenBefore {
+			continue
+		}
+		c.counts["neighbours that were restarted"]++
+		if w.broken != "" {
+			c.fault(s, "harm: "+harmStranded, fmt.Sprintf("%s: %s, after %v", w.key(), w.broken, s.repairs))
+		}
+	}
+}
