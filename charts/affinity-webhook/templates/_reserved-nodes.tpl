@@ -74,11 +74,14 @@ entry, so there is only one, and a plain Pod fails its first part.
 {{- /*
 When a value takes a namespace into or out of deny mode, its own entries and those above change at different
 instants, and failStatic stops covering it before either. This entry keeps the reservation in between. Its path
-reports no violation, so a denial is not counted twice.
+reports no violation, so a denial is not counted twice. It has the ordinary timeout, which is longer than the
+deadline of that path. Otherwise the API server would admit the Pod before a slow server could deny it.
 */}}
 {{- if eq $mode "deny" }}
+{{- $overlap := dict "root" . "name" "reserved-nodes-platform-deny" "path" "/validate-reserved-nodes/closed"
+  "rules" $rules "conditions" $open.conditions "onFailure" "Ignore" }}
 {{- range $selector := omit $denying "" }}
-{{ include "affinity-webhook.entry" (set (set (set $open "name" "reserved-nodes-platform-deny") "path" "/validate-reserved-nodes/closed") "selector" $selector) }}
+{{ include "affinity-webhook.entry" (set $overlap "selector" $selector) }}
 {{- end }}
 {{- end }}
 {{- end }}

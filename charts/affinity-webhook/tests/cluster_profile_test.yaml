@@ -65,3 +65,13 @@ tests:
     asserts:
       - equal: {path: 'webhooks[?(@.name == "validate-pod-all.affinity.cozystack.io")].failurePolicy', value: Ignore}
       - equal: {path: 'webhooks[?(@.name == "validate-pod-all.affinity.cozystack.io")].clientConfig.service.path', value: /validate-pod/warn}
+
+  # The server denies a Pod that it cannot evaluate within 3 seconds. With a shorter timeout, this entry admits it.
+  - it: waits for a slow denial while a namespace enters or leaves deny mode
+    template: webhook/validating.yaml
+    documentSelector: {path: metadata.name, value: affinity-webhook-reserved-nodes}
+    values: [../values-cluster.yaml, values/platform-deny.yaml]
+    asserts:
+      - equal: {path: 'webhooks[?(@.name == "reserved-nodes-platform-deny.affinity.cozystack.io")].failurePolicy', value: Ignore}
+      - equal: {path: 'webhooks[?(@.name == "reserved-nodes-platform-deny.affinity.cozystack.io")].timeoutSeconds', value: 5}
+      - equal: {path: 'webhooks[?(@.name == "reserved-nodes-labelled.affinity.cozystack.io")].timeoutSeconds', value: 2}
