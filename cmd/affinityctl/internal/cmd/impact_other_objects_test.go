@@ -47,7 +47,13 @@ func TestImpact_NewObjects(t *testing.T) {
 		onlyDC2  = bindsLate + ", allowedTopologies: [{matchLabelExpressions: [{key: zone, values: [dc2]}]}]"
 		static   = "storageClassName: '', volumeName: share"
 		priority = "{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 10"
+
+		perClass    = "fast.storageclass.storage.k8s.io/requests.storage"
+		smallClaims = "{apiVersion: v1, kind: LimitRange, metadata: {name: small, namespace: shop}, spec: {limits: [{type: PersistentVolumeClaim, max: {storage: 1Mi}}]}}"
 	)
+	storageQuota := func(name, used string) string {
+		return clitest.Object("v1", "ResourceQuota", "disks", "", "spec: {hard: {"+name+": 2Gi}}, status: {used: {"+name+": "+used+"}}")
+	}
 	volume := func(fields string) string {
 		return "{apiVersion: v1, kind: PersistentVolume, metadata: {name: share}, spec: {accessModes: [ReadWriteOnce], " + fields + "}}"
 	}
@@ -74,6 +80,10 @@ func TestImpact_NewObjects(t *testing.T) {
 		{"a claim with its volume", world, joinDocuments(newClaim(static), volume("capacity: {storage: 1Gi}")), "", ""},
 		{"a volume that is too small", world, joinDocuments(newClaim(static), volume("capacity: {storage: 1Mi}")), "unknown", "volume share"},
 		{"a volume of another claim", worldWithStorage(volume("capacity: {storage: 1Gi}, claimRef: {namespace: shop, name: old}")), newClaim(static), "unknown", "volume share"},
+		{"a claim within its quota", worldWithStorage(storageQuota("requests.storage", "1Gi")), newClaim(""), "", ""},
+		{"a claim over its quota", worldWithStorage(storageQuota("requests.storage", "1.5Gi")), newClaim(""), "unknown", "ResourceQuota disks"},
+		{"a quota of another StorageClass", worldWithStorage(storageQuota(perClass, "2Gi")), newClaim("storageClassName: standard"), "", ""},
+		{"a claim over its LimitRange", worldWithStorage(smallClaims), newClaim(""), "unknown", "LimitRange small"},
 		{"a new default StorageClass", world, storageClass("name: fast, "+isDefaultClass, bindsLate), "unknown", "StorageClass fast"},
 		{"a PriorityClass", world, joinDocuments(priority+"}", newDeployment("shop", "priorityClassName: high")), "", ""},
 		{"a default PriorityClass", world, priority + ", globalDefault: true}", "unknown", "PriorityClass high"},
@@ -81,7 +91,7 @@ func TestImpact_NewObjects(t *testing.T) {
 		{"a RuntimeClass outside the class", world, runtimeClass("dc2"), "denied", ""},
 		{"a new namespace with its quota", world, joinDocuments(team, quota("team", "5")), "", ""},
 		{"a new namespace that exceeds its quota", world, joinDocuments(team, quota("team", "0")), "pending", "quota"},
-		{"a quota for running workloads", world, quota("shop", "5"), "unknown", "ResourceQuota q"},
+		{"a quota for running workloads", world, quota("shop", "5"), "unknown", "add its kind to the snapshot"},
 	})
 }
 

@@ -51,7 +51,8 @@ are not rendered.
 The command reads all namespaces with your credentials, or one namespace with -n. With
 --snapshot it reads files instead, such as the output of "kubectl get -A -o yaml" for
 affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods,
-workloads, pvc and pv. Add --show-managed-fields to that command.
+workloads, quotas, limitranges, priorityclasses, pvc, pv and the kinds of storage.k8s.io.
+Add --show-managed-fields to that command.
 
 Exit codes: 0 if nothing in --fail-on was found; 1 if something was; 2 if the usage or
 input is invalid; 4 if the cluster could not be read.`,

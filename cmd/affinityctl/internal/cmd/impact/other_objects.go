@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -37,7 +38,7 @@ func (o *Options) addOthers(ctx context.Context, in *source.Inventory, c *change
 		case modelledEffect:
 			created = append(created, audit.Change{Kind: d.Object.GroupKind, Object: object})
 		case unknownEffect:
-			in.Note(name + " can affect placement, but this change to it is not evaluated")
+			in.Note(name + " can affect placement, but " + whyUnknown(in, d.Object.GroupKind))
 		}
 	}
 
@@ -46,6 +47,15 @@ func (o *Options) addOthers(ctx context.Context, in *source.Inventory, c *change
 		caveats = []string{"skipped objects that do not change placement: " + output.JoinShort(skipped)}
 	}
 	return created, caveats
+}
+
+// whyUnknown explains an unknown effect. An unchanged object has one too, if the snapshot leaves out its kind.
+func whyUnknown(in *source.Inventory, kind schema.GroupKind) string {
+	const notEvaluated = "this change to it is not evaluated"
+	if in.Snapshot != nil && in.Snapshot.Cached == nil && len(in.Snapshot.Objects[kind]) == 0 {
+		return notEvaluated + "; if it exists already, add its kind to the snapshot"
+	}
+	return notEvaluated
 }
 
 // effect says how the change of an object affects placement.
