@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// The metadata with which Argo CD and Helm mark the objects that they deploy.
+// The metadata with which Argo CD, Flux and Helm mark the objects that they deploy.
 const (
 	argoTrackingAnnotation = "argocd.argoproj.io/tracking-id"
 	argoInstanceLabel      = "argocd.argoproj.io/instance"
+	kustomizationLabel     = "kustomize.toolkit.fluxcd.io/name"
 	helmReleaseAnnotation  = "meta.helm.sh/release-name"
 	managedByLabel         = "app.kubernetes.io/managed-by"
 	instanceLabel          = "app.kubernetes.io/instance"
@@ -17,13 +18,14 @@ const (
 // The values of Deployer.Kind.
 const (
 	DeployerArgoCD = "Argo CD application"
+	DeployerFlux   = "Flux Kustomization"
 	DeployerHelm   = "Helm release"
 )
 
-// Deployer identifies the Helm release or Argo CD application that would overwrite a direct edit of
-// an object. Anyone who may edit the object can forge it, so it must not affect a verdict.
+// Deployer identifies the Helm release, Argo CD application or Flux Kustomization that would overwrite a direct
+// edit of an object. Anyone who may edit the object can forge it, so it must not affect a verdict.
 type Deployer struct {
-	Kind string `json:"kind"` // "Helm release" or "Argo CD application"
+	Kind string `json:"kind"` // "Helm release", "Argo CD application" or "Flux Kustomization"
 	Name string `json:"name"`
 }
 
@@ -35,13 +37,16 @@ func (d *Deployer) String() string {
 	return d.Kind + " " + d.Name
 }
 
-// DeployerOf returns the deployer that an object's metadata names, or nil. Argo CD comes first, because
-// the charts that it renders have Helm's labels without being Helm releases.
+// DeployerOf returns the deployer that an object's metadata names, or nil. Argo CD and Flux come first,
+// because a rendered chart has Helm's labels without being a Helm release.
 func DeployerOf(labels, annotations map[string]string) *Deployer {
 	tracked, _, _ := strings.Cut(annotations[argoTrackingAnnotation], ":")
 	application := cmp.Or(tracked, labels[argoInstanceLabel])
 	if application != "" {
 		return &Deployer{Kind: DeployerArgoCD, Name: capLength(application)}
+	}
+	if kustomization := labels[kustomizationLabel]; kustomization != "" {
+		return &Deployer{Kind: DeployerFlux, Name: capLength(kustomization)}
 	}
 	release := cmp.Or(annotations[helmReleaseAnnotation], labels[LabelFluxName])
 	if release == "" && labels[managedByLabel] == "Helm" {

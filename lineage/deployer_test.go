@@ -19,6 +19,7 @@ func TestDeployerOf_SameOnStrippedMetadata(t *testing.T) {
 		"a chart's labels":          {labels: chart, want: "Helm release web"},
 		"Flux's label":              {labels: pairs{lineage.LabelFluxName: "web"}, want: "Helm release web"},
 		"Argo CD's instance label":  {labels: pairs{"argocd.argoproj.io/instance": "shop"}, want: "Argo CD application shop"},
+		"a Flux Kustomization":      {labels: pairs{"kustomize.toolkit.fluxcd.io/name": "apps"}, want: "Flux Kustomization apps"},
 		"a chart that Argo renders": {chart, pairs{"argocd.argoproj.io/tracking-id": "shop:apps/Deployment:shop/web"}, "Argo CD application shop"},
 	} {
 		t.Run(name, func(t *testing.T) {

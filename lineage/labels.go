@@ -29,7 +29,7 @@ func IsApplication(release *Object) bool {
 func OwnerLabels(labels map[string]string) map[string]string {
 	return filterKeys(labels, append(ownKeys(labels),
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, classKey,
-		argoInstanceLabel, managedByLabel, instanceLabel)...)
+		argoInstanceLabel, kustomizationLabel, managedByLabel, instanceLabel)...)
 }
 
 // classKey is the annotation that names an AffinityClass.

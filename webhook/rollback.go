@@ -10,8 +10,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -24,17 +22,16 @@ func warnAboutRollback(req *request[jsontext.Value], updated *review.Request, ve
 		updated.Pod.Metadata.Annotations[policy.ClassAnnotation] != "" || slices.Contains(verdict.Facts.Classes, before) {
 		return nil
 	}
-	deployment, pair := fix.Object{Kind: owner.Kind, Namespace: req.Namespace, Name: owner.Name}, policy.ClassAnnotation+"="+before
-	change, step := "removes", fixbuilder.Step{Command: deployment.Kubectl("annotate", pair), Pods: fixbuilder.Harmless}
+	change := "removes"
 	if after != "" {
 		if !mayBeRollback(req, updated) {
 			return nil
 		}
-		change, step.Overwrites = "replaces", "the restored class"
+		change = "replaces"
 	}
 	return []string{
 		fmt.Sprintf("this update %s the annotation %s=%s, so new Pods leave that class; kubectl rollout undo restores old annotations", change, policy.ClassAnnotation, before),
-		fixbuilder.Offer(fix.Fix{Text: "to keep the class, set the annotation again and then restart it"}, step).String(),
+		"to keep the class, set the annotation again and then restart it",
 	}
 }
 

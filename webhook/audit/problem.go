@@ -164,11 +164,11 @@ type Advice struct {
 	Fixes   []review.Fix `json:"fixes,omitempty"` // the best one first
 }
 
-// AdviceOf returns the cause and the fixes of a verdict.
+// AdviceOf returns the cause and the fixes of a verdict. It leaves out their patches, which no scan has tried.
 func AdviceOf(v *review.Verdict) Advice { return Advice(advise.OfVerdict(v)) }
 
-// TaintFix returns the fix that reserves the nodes of an exclusive class. It has no command if none of
-// the given nodes lacks a taint, or if tainting them would evict Pods or overwrite a value.
+// TaintFix returns the fix that reserves the nodes of an exclusive class. Its command predicts the effect of
+// tainting those of the given nodes that lack a taint.
 func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 	return advise.TaintFix(class, nodes)
 }

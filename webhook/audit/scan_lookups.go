@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/restart"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
 )
@@ -118,7 +119,10 @@ type trials struct {
 	*budgetCache
 }
 
-func (t trials) RunsEdited(source *admit.Item, pod *corev1.Pod) bool {
-	w, edited := admit.Edited(t.ctx, t.evaluator, source, pod)
-	return w != nil && t.FitsEdited(w, edited)
+func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome, nodelimit.Limit) {
+	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
+	if w == nil {
+		return restart.Pending, nodelimit.Limit{}
+	}
+	return t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)
 }

@@ -41,8 +41,8 @@ func keyed(kind, labels, annotations string) *lineage.Object {
 
 func TestKeyMistakes_NameTheValidKey(t *testing.T) {
 	type mistake struct {
-		Reason         review.Reason
-		Field, Command string
+		Reason      review.Reason
+		Field, Edit string
 	}
 	const deployment, release = "Deployment.apps", "HelmRelease.helm.toolkit.fluxcd.io"
 	unknown, misplaced := review.KeyUnknown, review.KeyMisplaced
@@ -55,30 +55,29 @@ func TestKeyMistakes_NameTheValidKey(t *testing.T) {
 		{"a Pod's labels on its workload", deployment, "@workload=web tag.@db=", "@class=dc1", nil},
 		{"an operator's resource that passes annotations on", "Cluster.postgresql.cnpg.io", "", "@binary={}", nil},
 		{"a misspelled allow-list", "Namespace", "", "@allowed-class=dc1,gpu",
-			[]mistake{{unknown, "metadata.annotations[@allowed-class]", ""}}},
+			[]mistake{{unknown, "metadata.annotations[@allowed-class]", "replace it with the annotation @allowed-classes"}}},
 		{"a misspelled mode", "Namespace", "@enforced=deny", "",
-			[]mistake{{unknown, "metadata.labels[@enforced]", ""}}},
+			[]mistake{{unknown, "metadata.labels[@enforced]", "replace it with the label @enforce"}}},
 		{"the mode as an annotation", "Namespace", "", "@enforce=deny",
-			[]mistake{{misplaced, "metadata.annotations[@enforce]", ""}}},
+			[]mistake{{misplaced, "metadata.annotations[@enforce]", "set it as a label"}}},
 		{"the key of workloads on a Namespace", "Namespace", "", "@class=dc1",
-			[]mistake{{misplaced, "metadata.annotations[@class]", "kubectl annotate namespace web @default-class=dc1 @class-"}}},
+			[]mistake{{misplaced, "metadata.annotations[@class]", "replace it with the annotation @default-class"}}},
 		{"misspelled and a label", deployment, "@affinityClass=gpu", "",
-			[]mistake{{unknown, "metadata.labels[@affinityClass]", "kubectl annotate -n shop deployment web @class=gpu && kubectl label -n shop deployment web @affinityClass-"}}},
+			[]mistake{{unknown, "metadata.labels[@affinityClass]", "replace it with the annotation @class"}}},
 		{"the valid key is not overwritten", deployment, "", "@class=dc1 @clazz=gpu",
-			[]mistake{{unknown, "metadata.annotations[@clazz]", "kubectl annotate -n shop deployment web @clazz-"}}},
+			[]mistake{{unknown, "metadata.annotations[@clazz]", "remove it, because annotation @class is set"}}},
 		{"no valid key is close", deployment, "", "@priority=high",
-			[]mistake{{unknown, "metadata.annotations[@priority]", "kubectl annotate -n shop deployment web @priority-"}}},
+			[]mistake{{unknown, "metadata.annotations[@priority]", "remove it; the nearest valid key is @class"}}},
 		{"a release", release, "", "@delivry=pod",
-			[]mistake{{unknown, "metadata.annotations[@delivry]", ""}}},
-		{"a Pod's key on its workload", deployment, "", "@binary={}", []mistake{{misplaced, "metadata.annotations[@binary]", ""}}},
-		{"a tag as an annotation", "Pod", "", "tag.@db=", []mistake{{misplaced, "metadata.annotations[tag.@db]", ""}}},
-		{"a value that a shell would interpret", deployment, "", "@clazz=$(date)", []mistake{{unknown, "metadata.annotations[@clazz]", ""}}},
+			[]mistake{{unknown, "metadata.annotations[@delivry]", "replace it with the annotation @delivery"}}},
+		{"a Pod's key on its workload", deployment, "", "@binary={}", []mistake{{misplaced, "metadata.annotations[@binary]", "set it as an annotation of the Pod template"}}},
+		{"a tag as an annotation", "Pod", "", "tag.@db=", []mistake{{misplaced, "metadata.annotations[tag.@db]", "set it as a label"}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			short := strings.NewReplacer(ownPrefix, "@").Replace
 			var got []mistake
 			for _, m := range review.KeyMistakes(keyed(tt.kind, tt.labels, tt.annotations)) {
-				got = append(got, mistake{m.Reason, short(m.Field), short(m.Fix.Command)})
+				got = append(got, mistake{m.Reason, short(m.Field), short(m.Edit)})
 				t.Log(m.Warning())
 			}
 			if diff := cmp.Diff(tt.want, got); diff != "" {

@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/fix"
-	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -30,11 +29,11 @@ func fromYAML[T any](t *testing.T, text string) (value T) {
 // firstFix returns the recommended fix, or a zero one.
 func firstFix(v review.Verdict) review.Fix { return append(v.Fixes, review.Fix{})[0] }
 
-// namedOnly reads only the named, allowed and exclusive classes live, as the server does.
+// namedOnly reads only the named, allowed, default and exclusive classes live, as the server does.
 type namedOnly struct{ *world }
 
 func (n namedOnly) Live(_ context.Context, namespace string, names []string) (*policy.Snapshot, error) {
-	live, needed := n.classes, fmt.Sprint(names, n.classes.Tenancy(namespace).Allowed, "gpu")
+	live, needed := n.classes, fmt.Sprint(names, n.classes.Tenancy(namespace).Allowed, n.classes.Tenancy(namespace).Default, "gpu")
 	for _, name := range n.classes.Names() {
 		if !strings.Contains(needed, name) {
 			live = live.Without(name)
@@ -71,46 +70,45 @@ func adviceReviewer(t *testing.T, namespace policy.Namespace, options review.Opt
 // warning.
 func TestAdvice_FirstFix(t *testing.T) {
 	const (
-		gpu      = "containers: [{resources: {limits: {nvidia.com/gpu: 1}}}]"
-		inject   = "kubectl label namespace shop affinity.cozystack.io/inject=true"
-		annotate = "kubectl annotate -n shop deployment web affinity.cozystack.io/class="
-		replace  = "kubectl annotate --overwrite -n shop deployment web affinity.cozystack.io/class="
-		flux     = "helm.toolkit.fluxcd.io/name: web"
-		kueue    = "labels: {kueue.x-k8s.io/podset: main}"
+		gpu    = "containers: [{resources: {limits: {nvidia.com/gpu: 1}}}]"
+		inject = "affinityctl adopt shop --inject"
+		optOut = "kubectl annotate --overwrite namespace shop affinity.cozystack.io/default-class= --dry-run=client -o yaml | affinityctl impact -f -"
+		flux   = "helm.toolkit.fluxcd.io/name: web"
+		kueue  = "labels: {kueue.x-k8s.io/podset: main}"
 	)
 	for name, tt := range map[string]struct {
 		injects, noPodDelivery, daemonSet bool
-		allowed, class                    string
+		allowed, class, defaultClass      string
 		labels, annotations, podMeta, pod string
 
 		reason  review.Reason
 		kind    fix.Kind
 		command string
 		spec    string // the patch of the Pod spec, if the case checks it
-		noNode  bool   // its other constraint matches no node of the class, so a warning follows the patch
+		says    string // a part of the text of the fix
 	}{
 		"no injection":                    {class: "dc1", reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
 		"Flux":                            {labels: flux, reason: review.ContractBroken, kind: fix.DeliverToPods},
 		"Flux without Pod labels":         {labels: flux, noPodDelivery: true, reason: review.ContractBroken, kind: fix.EnableInjection, command: inject},
-		"own selector":                    {injects: true, allowed: "dc1,gpu", class: "dc1", pod: "nodeSelector: {zone: dc2, disk: ssd}", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":null}}`, noNode: true},
+		"own selector":                    {injects: true, allowed: "dc1,gpu", class: "dc1", pod: "nodeSelector: {zone: dc2, disk: ssd}", reason: review.FenceBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"disk":null,"zone":null}}`},
 		"own selector, by hand":           {class: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":"dc1"}}`},
 		"selector against terms":          {class: "europe", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.RemoveConstraint},
 		"selector of Kueue":               {class: "dc1", podMeta: kueue, pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChangeQueue},
 		"toleration of Kueue":             {podMeta: kueue, pod: "tolerations: [{key: gpu, operator: Exists}]", reason: review.ClassReserved, kind: fix.ChangeQueue},
-		"no class":                        {injects: true, allowed: "dc1", reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "dc1"},
+		"no class":                        {injects: true, allowed: "dc1", reason: review.FenceBroken, kind: fix.NameClass, says: "class=dc1"},
 		"no class, several fit":           {injects: true, allowed: "dc1,dc2", reason: review.FenceBroken, kind: fix.ChooseClass},
 		"another architecture":            {injects: true, class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.ContractBroken, kind: fix.ChooseClass},
 		"another architecture, no choice": {injects: true, allowed: "arm", class: "arm", pod: "nodeSelector: {arch: x86}", reason: review.FenceBroken, kind: fix.CreateClass},
 		"no class, empty pool":            {injects: true, allowed: "bare,gpu", reason: review.FenceBroken, kind: fix.ChooseClass},
 		"no class, GPU":                   {injects: true, allowed: "arm,dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
-		"no class, selector":              {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.NameClass, command: annotate + "dc2"},
+		"no class, selector":              {injects: true, allowed: "dc1,dc2", pod: "nodeSelector: {disk: ssd}", reason: review.FenceBroken, kind: fix.ChooseClass, says: "(dc2)"},
 		"no class, conflict":              {injects: true, allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
 		"no class, by hand":               {allowed: "dc1,gpu", pod: gpu, reason: review.FenceBroken, kind: fix.ChooseClass},
-		"misspelled":                      {injects: true, class: "eruope", reason: review.ClassNotFound, kind: fix.NameClass, command: replace + "europe"},
+		"misspelled":                      {injects: true, class: "eruope", reason: review.ClassNotFound, kind: fix.NameClass, says: "class=europe"},
 		"misspelled, by hand":             {class: "dc-1", reason: review.ClassNotFound, kind: fix.NameClass},
 		"misspelled, Helm":                {injects: true, class: "eruope", annotations: "meta.helm.sh/release-name: web", reason: review.ClassNotFound, kind: fix.NameClass},
 		"misspelled, in template":         {injects: true, podMeta: "annotations: {affinity.cozystack.io/class: DC2}", reason: review.ClassMalformed, kind: fix.NameClass},
-		"misspelled, in a fence":          {injects: true, allowed: "dc1,europe", class: "eruope", reason: review.FenceBroken, kind: fix.NameClass, command: replace + "europe"},
+		"misspelled, in a fence":          {injects: true, allowed: "dc1,europe", class: "eruope", reason: review.FenceBroken, kind: fix.NameClass, says: "class=europe"},
 		"misspelled, exclusive":           {injects: true, allowed: "dc1,gpu", class: "gpus", reason: review.FenceBroken, kind: fix.NameClass},
 		"not allowed":                     {injects: true, allowed: "dc1", class: "europe", reason: review.FenceBroken, kind: fix.NameClass},
 		"near a reserved class":           {injects: true, class: "gpus", reason: review.ClassNotFound, kind: fix.ChooseClass},
@@ -131,10 +129,19 @@ func TestAdvice_FirstFix(t *testing.T) {
 		"DaemonSet, our selector": {daemonSet: true, injects: true, class: "dc1", pod: "nodeSelector: {zone: dc2}", podMeta: `annotations: {affinity.cozystack.io/injected: '{"classes":["dc2"],"nodeSelector":{"zone":"dc2"}}'}`,
 			reason: review.ContractBroken, kind: fix.Recreate},
 		"own affinity": {injects: true, class: "dc1", pod: "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: NotIn, values: [dc1]}, {key: disk, operator: Exists}]}]}}}",
-			reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"disk","operator":"Exists"}]}]}}}}`, noNode: true},
+			reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":null}}}`},
+		"own selector, the rest fits": {injects: true, class: "dc2", pod: "nodeSelector: {zone: dc1, disk: ssd}", reason: review.ContractBroken, kind: fix.RemoveConstraint, spec: `{"nodeSelector":{"zone":null}}`},
+		"Flux Kustomization":          {injects: true, class: "eruope", labels: "kustomize.toolkit.fluxcd.io/name: apps", reason: review.ClassNotFound, kind: fix.NameClass, says: "in Git"},
+		"Argo CD":                     {injects: true, class: "dc1", annotations: "argocd.argoproj.io/tracking-id: web", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.RemoveConstraint, says: "in Git"},
+
+		// What the author wrote outranks a default.
+		"default, one class satisfied":   {injects: true, defaultClass: "dc1", allowed: "dc1,dc2", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.NameClass, says: "class=dc2"},
+		"default, two classes satisfied": {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.ContractBroken, kind: fix.ChooseClass, says: "(dc2, europe)"},
+		"default, no class satisfied":    {injects: true, defaultClass: "dc1", pod: "nodeSelector: {zone: us}", reason: review.ContractBroken, kind: fix.Correct, command: optOut},
+		"default, and the fence agrees":  {injects: true, defaultClass: "dc1", allowed: "dc1", pod: "nodeSelector: {zone: dc2}", reason: review.FenceBroken, kind: fix.RemoveConstraint},
 	} {
 		t.Run(name, func(t *testing.T) {
-			reviewer := adviceReviewer(t, policy.Namespace{Inject: tt.injects, AllowedClasses: tt.allowed}, review.Options{NoPodDelivery: tt.noPodDelivery})
+			reviewer := adviceReviewer(t, policy.Namespace{Inject: tt.injects, AllowedClasses: tt.allowed, DefaultClass: tt.defaultClass}, review.Options{NoPodDelivery: tt.noPodDelivery})
 			evaluate := func(object []byte, err error) review.Verdict {
 				req, decodeErr := review.NewTemplate("shop", "apps", object)
 				if err = cmp.Or(err, decodeErr); err != nil {
@@ -152,16 +159,15 @@ func TestAdvice_FirstFix(t *testing.T) {
 			if v.Reason != tt.reason || first.Kind != tt.kind || first.Command != tt.command || tt.spec != "" && first.Patch != `{"spec":{"template":{"spec":`+tt.spec+`}}}` {
 				t.Errorf("got %s with %#v", v.Reason, first)
 			}
-			if len(v.Message) > 256 || strings.Count(v.Message, "zone=dc1") > 1 || !strings.HasSuffix(v.Message, ": "+v.Problem+"; "+first.String()) {
+			if !strings.Contains(first.Text, tt.says) {
+				t.Errorf("the fix does not say %q", tt.says)
+			}
+			if len(strings.TrimSuffix(v.Message, first.Command)) > 256 || strings.Count(v.Message, "zone=dc1") > 1 || !strings.HasSuffix(v.Message, ": "+v.Problem+"; "+first.String()) {
 				t.Error("the message is not one short cause and its first fix")
 			}
 			if first.Object.Kind == kind && first.Kind != fix.Recreate && first.Kind != fix.ChooseClass {
 				after := evaluate(jsonpatch.MergePatch(object, []byte(first.Patch)))
-				warnsAsExpected := len(after.Warnings) == 0
-				if tt.noNode {
-					warnsAsExpected = len(after.Warnings) == 1 && strings.Contains(after.Warnings[0], "no node of class")
-				}
-				if after.Wrong() || !warnsAsExpected {
+				if after.Wrong() || len(after.Warnings) > 0 {
 					t.Errorf("after the patch %s: %s %q", first.Patch, after.Message, after.Warnings)
 				}
 			}
@@ -222,20 +228,6 @@ func TestAdvice_NearestClassOfApplication(t *testing.T) {
 		v := adviceReviewer(t, policy.Namespace{AllowedClasses: tt.allowed}, review.Options{}).Application(t.Context(), &review.ApplicationRequest{Namespace: "shop", Object: &app})
 		if got := firstFix(v).Text; got != tt.want {
 			t.Errorf("%+v: got %q", tt, got)
-		}
-	}
-}
-
-// A tenant chooses the names of some owners, and an admin may paste the command.
-func TestAdvice_NoCommandForUnsafeName(t *testing.T) {
-	class, err := policy.New(fromYAML[*v1alpha1.AffinityClass](t, "{metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}")).Class("dc1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"two words", "--all", "a;b"} {
-		f := fixbuilder.Workload{Object: fix.Object{Group: "apps", Kind: "Deployment", Namespace: "shop", Name: name}}.NameClass(fixbuilder.ClassChange{Class: class}, false)
-		if f.Command != "" || f.Patch == "" {
-			t.Errorf("%q: %#v", name, f)
 		}
 	}
 }

@@ -156,9 +156,9 @@ func TestInjection_Sources(t *testing.T) {
 		"malformed class": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("Dc_1") }, nil, review.ClassMalformed, fix.NameClass},
 		"contradiction": {func(c *injectionCase) {
 			c.namespace.DefaultClass, c.req.Pod.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc2"}
-		}, nil, review.ContractBroken, fix.RemoveConstraint},
+		}, nil, review.ContractBroken, fix.Correct},
 		"nodeName inside the class":  {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n1" }, []string{"dc1"}, review.ContractKept, ""},
-		"nodeName outside the class": {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n2" }, nil, review.ContractBroken, fix.RemoveConstraint},
+		"nodeName outside the class": {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "n2" }, nil, review.ContractBroken, fix.Correct},
 		"nodeName inside the fence, without injection": {func(c *injectionCase) {
 			c.namespace.Inject, c.namespace.Restricted, c.namespace.AllowedClasses, c.req.Pod.Spec.NodeName = false, true, "dc1,dc2", "n2"
 		}, []string{"dc2"}, review.FenceKept, ""},
@@ -287,7 +287,7 @@ func TestTemplate_ClassAnnotations(t *testing.T) {
 		}, "applies at once"},
 		"outside the fence": {func(c *injectionCase) {
 			c.namespace.Restricted, c.namespace.AllowedClasses, c.req.Mode = true, "dc1", policy.Warn
-		}, "kubectl annotate -n shop deployment web affinity.cozystack.io/class=dc1"},
+		}, "set the annotation affinity.cozystack.io/class=dc1 on Deployment web"},
 		"label instead of annotation": {func(c *injectionCase) { c.deployment.Labels = classAnnotation("dc1") }, "set it as an annotation"},
 		"annotation on an owner in between": {func(c *injectionCase) {
 			job := object(schema.GroupKind{Group: "batch", Kind: "Job"}, "run", c.deployment)

@@ -160,9 +160,29 @@ func (a *adviser) isPinned() bool {
 }
 
 func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
-	e := planEdit(a.unpinned, classes, a.Reserved, assumeInjection)
+	e := planEdit(a.unpinned, editTarget{classes: classes}, a.Reserved, assumeInjection)
 	e.before = a.written
 	return e
+}
+
+// planEditForNodes is like planEdit. If the edit gives up a constraint, it also gives up those that would still
+// leave the Pod no node in the classes.
+func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
+	target := editTarget{classes: classes}
+	if !slices.ContainsFunc(classes, (*affinityclass.Class).ScalesFromZero) {
+		target.nodes = sync.OnceValue(func() []*corev1.Node { return nodesOf(classes, a.nodes()) })
+	}
+
+	e := planEdit(a.unpinned, target, a.Reserved, assumeInjection)
+	e.before = a.written
+	return e
+}
+
+// nodesOf returns the nodes that are in all of the classes.
+func nodesOf(classes []*affinityclass.Class, nodes []*corev1.Node) []*corev1.Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(node *corev1.Node) bool {
+		return slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
+	})
 }
 
 func (a *adviser) allowedText() string {
@@ -242,15 +262,19 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 	}
 	// fullEdit satisfies the classes without injection, and remainingEdit is what injection would leave to the author.
 	fullEdit, remainingEdit := a.planEdit(a.Compiled, false), a.planEdit(a.Compiled, true)
-	fixes := a.editFixes(fullEdit, selector)
 	if fullEdit.err != nil {
-		return fullEdit.err.Error(), fixes
+		return fullEdit.err.Error(), a.editFixes(fullEdit, selector)
 	}
 	injectionSuffices := len(remainingEdit.fields()) == 0
 	needsBoth := !injectionSuffices && a.getsClassesByInjection()
-	if needsBoth {
-		fixes = a.editFixes(remainingEdit, selector)
+	fixes := a.editFixes(a.planEditForNodes(a.Compiled, needsBoth), selector)
+
+	// What the author wrote outranks a default.
+	dropsOwnConstraint := fullEdit.conflict() != "" || a.isPinned()
+	if dropsOwnConstraint && a.isDefault(class.Name()) {
+		fixes = append(a.leaveDefault(class.Name()), fixes...)
 	}
+
 	if fullEdit.conflict() != "" {
 		return a.explainConflict(fullEdit, fmt.Sprintf("%s (%s)", a.className(class.Name()), message.Quoted(class.String())), fixes)
 	}
@@ -279,7 +303,7 @@ func (a *adviser) explainMissedInjection(class *affinityclass.Class, edits []fix
 	case templateGetsClass, a.Kind == gather.GateRemoval:
 		return fmt.Sprintf("it was created before %s applied to it", a.className(class.Name())), []fix.Fix{a.recreate()}
 	case a.isDaemonSet(): // it gets only a class that it names
-		return a.describeMissing(), append([]fix.Fix{a.workload.NameClass(fixbuilder.ClassChange{Class: class}, false)}, edits...)
+		return a.describeMissing(), append([]fix.Fix{a.workload.NameClass(class.Name(), false)}, edits...)
 	}
 	return a.describeMissing() + ", because injection failed or another webhook undid it", append(verdict.Retry(), edits...)
 }
@@ -353,7 +377,7 @@ func (a *adviser) explainFence() (string, []fix.Fix) {
 
 // className names one of the Pod's classes, and says if it is only a default.
 func (a *adviser) className(name string) string {
-	if a.Classes.Origins[name] == gather.FromDefault {
+	if a.isDefault(name) {
 		return fmt.Sprintf("default class %q", name)
 	}
 	return fmt.Sprintf("class %q", name)

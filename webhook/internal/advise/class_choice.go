@@ -8,7 +8,6 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
@@ -29,7 +28,8 @@ func (a *adviser) usableClasses() []*affinityclass.Class {
 // maxComparedClasses limits the classes for which the nodes are searched.
 const maxComparedClasses = 16
 
-// suitableClasses returns the usable classes that suit the Pod's platform, volumes, constraints and devices.
+// suitableClasses returns the usable classes that suit the Pod's platform, constraints and devices. It
+// ignores volumes, because those of the other replicas may be elsewhere.
 // Only the platform is essential: another criterion is skipped if no class meets it. It reports false if
 // there is no class, or if the Pod requests a device that the nodes of none have.
 func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) {
@@ -50,7 +50,6 @@ func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) 
 		}
 		return len(left) > 0
 	}
-	classes = a.reachingVolumes(classes)
 	pod, asked := a.unpinned, affinityclass.Ask(a.unpinned.Spec.Constraints)
 	if !narrow(func(class *affinityclass.Class) bool { return !asked.Avoids(class) }) {
 		pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
@@ -71,9 +70,11 @@ func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) 
 }
 
 // classFixes returns the fixes that put the Pod into one of the suitable classes. old is the class that it
-// replaces, if any. We choose only if the namespace's allow-list leaves one, and its nodes are not reserved.
+// replaces, if any. A verdict sees only one Pod, so it names a class only if the allow-list leaves no choice, and
+// the nodes of that class are not reserved.
 func (a *adviser) classFixes(suitable []*affinityclass.Class, old string) []fix.Fix {
-	if len(suitable) == 1 && a.Tenancy.Restricted && len(suitable[0].ExclusiveTaints()) == 0 {
+	hasNoChoice := a.Tenancy.Restricted && len(a.usableClasses()) == 1
+	if hasNoChoice && len(suitable) == 1 && len(suitable[0].ExclusiveTaints()) == 0 {
 		return a.moveFixes(suitable[0], old)
 	}
 	return []fix.Fix{a.chooseFix(suitable, old)}
@@ -99,22 +100,44 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 	return a.workload.ChooseClass(a.nameClass(classes[0], old), names)
 }
 
-// reachingVolumes returns the classes that can reach the Pod's bound volumes, or all of them if none can.
-func (a *adviser) reachingVolumes(classes []*affinityclass.Class) []*affinityclass.Class {
-	if a.Lookups.Volumes == nil || len(classes) == 1 {
-		return classes
+// isDefault reports whether the Pod has a class that nobody named for it.
+func (a *adviser) isDefault(class string) bool {
+	origin := a.Classes.Origins[class]
+	return origin == gather.FromDefault || origin == gather.FromRelease && fixbuilder.HasDefaultClass(firstRelease(a.Description))
+}
+
+// leaveDefault returns the fixes that keep the Pod's own constraints, and replace the default class that they
+// conflict with. It returns nil if the allow-list rules out those constraints too.
+func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
+	ofRelease := a.Classes.Origins[defaultClass] == gather.FromRelease
+	asked := affinityclass.Ask(a.written.Spec.Constraints)
+	usable := a.usableClasses()
+
+	// Naming a class that the Pod satisfies takes no node away from any replica.
+	var satisfied, compatible []*affinityclass.Class
+	for _, class := range usable[:min(len(usable), maxComparedClasses)] {
+		if a.isPinned() || asked.Avoids(class) {
+			continue
+		}
+		compatible = append(compatible, class)
+		if len(asked.Breaks(class)) == 0 {
+			satisfied = append(satisfied, class)
+		}
 	}
-	volumes, _ := a.Lookups.Volumes() // an unread volume rules out nothing
-	reaching := slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool {
-		return slices.ContainsFunc(volumes, func(bound *corev1.PersistentVolume) bool {
-			_, conflict := volume.Check("", bound, a.nodes(), class)
-			return conflict
-		})
-	})
-	if len(reaching) == 0 {
-		return classes
+
+	switch {
+	case len(satisfied) == 1 && (ofRelease || a.isOfApplication()):
+		return []fix.Fix{a.nameClassOfRelease(satisfied[0].Name())}
+	case len(satisfied) == 1:
+		return []fix.Fix{a.workload.NameClass(satisfied[0].Name(), false)}
+	case len(satisfied) > 1:
+		return []fix.Fix{a.chooseFix(satisfied, defaultClass)}
+	case !a.Tenancy.Restricted:
+		return fixbuilder.LeaveDefault(a.Namespace, ofRelease)
+	case len(compatible) > 0:
+		return []fix.Fix{a.chooseFix(compatible, defaultClass)}
 	}
-	return reaching
+	return nil
 }
 
 // hasNodeFor reports whether a node that is not reserved suits the Pod's constraints, tolerations and

@@ -36,17 +36,46 @@ type podEdit struct {
 	err error
 }
 
-// planEdit returns the edit after which a Pod satisfies the classes and avoids the reserved ones. If
-// injected is set, the edit leaves out what injection adds.
-func planEdit(pod decoded.Pod, classes, reserved []*affinityclass.Class, injected bool) *podEdit {
-	e := &podEdit{before: pod, after: pod}
-	injection, err := affinityclass.Inject(decoded.Core(&e.after), classes...)
-	for _, remove := range []func([]*affinityclass.Class){e.removePairs, e.removeRequirements, e.removeAffinity} {
-		if isContradiction(err) {
-			remove(classes)
-			injection, err = affinityclass.Inject(decoded.Core(&e.after), classes...)
-		}
+// editTarget is where an edit must let the Pod run.
+type editTarget struct {
+	classes []*affinityclass.Class
+	nodes   func() []*corev1.Node // those of the classes; nil if they are not considered
+}
+
+// isRuledOutBy reports whether constraints contradict a class, or match none of the nodes.
+func (t editTarget) isRuledOutBy(constraints affinityclass.Constraints) bool {
+	return avoidsAny(constraints, t.classes) || t.lacksNodeFor(constraints)
+}
+
+// lacksNodeFor reports whether there are nodes, and the constraints match none of them.
+func (t editTarget) lacksNodeFor(constraints affinityclass.Constraints) bool {
+	if t.nodes == nil || len(t.nodes()) == 0 {
+		return false
 	}
+
+	required := requiredNodes(&corev1.Pod{Spec: constraints.PodSpec()})
+	return !slices.ContainsFunc(t.nodes(), func(node *corev1.Node) bool {
+		matches, _ := required.Match(node) // an invalid term matches nothing
+		return matches
+	})
+}
+
+// planEdit returns the edit after which a Pod satisfies the target's classes and avoids the reserved ones. If
+// injected is set, the edit leaves out what injection adds.
+func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Class, injected bool) *podEdit {
+	e := &podEdit{before: pod, after: pod}
+	injection, err := affinityclass.Inject(decoded.Core(&e.after), target.classes...)
+
+	needsRemoval := isContradiction(err)
+	for _, remove := range []func(editTarget){e.removePairs, e.removeRequirements, e.removeAffinity} {
+		if !needsRemoval {
+			break
+		}
+		remove(target)
+		injection, err = affinityclass.Inject(decoded.Core(&e.after), target.classes...)
+		needsRemoval = isContradiction(err) || target.lacksNodeFor(e.after.Spec.Constraints)
+	}
+
 	e.err = err
 	if injection != nil && !injected {
 		e.added, injection = *inject.ForTemplate(injection), nil
@@ -66,28 +95,28 @@ func avoidsAny(constraints affinityclass.Constraints, classes []*affinityclass.C
 	return slices.ContainsFunc(classes, asked.Avoids)
 }
 
-// removePairs removes each nodeSelector entry that rules out a class.
-func (e *podEdit) removePairs(classes []*affinityclass.Class) {
+// removePairs removes each nodeSelector entry that rules out the target.
+func (e *podEdit) removePairs(target editTarget) {
 	e.after.Spec.NodeSelector = maps.Clone(e.after.Spec.NodeSelector)
 	for key, value := range e.before.Spec.NodeSelector {
-		if avoidsAny(affinityclass.Constraints{NodeSelector: map[string]string{key: value}}, classes) {
+		if target.isRuledOutBy(affinityclass.Constraints{NodeSelector: map[string]string{key: value}}) {
 			e.removedPairs = decoded.WithEntry(e.removedPairs, key, value)
 			delete(e.after.Spec.NodeSelector, key)
 		}
 	}
 }
 
-// removeRequirements removes each node affinity requirement that rules out a class.
-func (e *podEdit) removeRequirements(classes []*affinityclass.Class) {
+// removeRequirements removes each node affinity requirement that rules out the target.
+func (e *podEdit) removeRequirements(target editTarget) {
 	e.removedAffinity = deleteRequirements(&e.after, func(single corev1.NodeSelectorTerm) bool {
 		var pod decoded.Pod
 		setRequiredTerms(&pod, []corev1.NodeSelectorTerm{single})
-		return avoidsAny(pod.Spec.Constraints, classes)
+		return target.isRuledOutBy(pod.Spec.Constraints)
 	})
 }
 
-// removeAffinity removes the requirements that rule out a class only in combination.
-func (e *podEdit) removeAffinity([]*affinityclass.Class) {
+// removeAffinity removes the requirements that rule out the target only in combination.
+func (e *podEdit) removeAffinity(editTarget) {
 	e.removedAffinity = append(e.removedAffinity, deleteRequirements(&e.after, func(corev1.NodeSelectorTerm) bool { return true })...)
 }
 

@@ -23,6 +23,7 @@ func MutationFacts(d *gather.Description) verdict.Facts {
 
 func factsOf(d *gather.Description) verdict.Facts {
 	facts := verdict.Facts{Subject: subject(d), Classes: d.Classes.Names, Sources: d.Classes.Sources, DryRun: d.DryRun, Hops: max(0, len(d.Owners.Chain)-1)}
+	facts.DefaultClass = len(d.Classes.Names) == 1 && d.Classes.Origins[d.Classes.Names[0]] == gather.FromDefault
 	if len(d.Owners.Branches) > 0 {
 		facts.Release = d.Owners.Branches[0].Release
 	}

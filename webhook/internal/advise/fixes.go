@@ -23,7 +23,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file writes each fix of a Pod: its text, and its command or patch.
+// This file writes each fix of a Pod: its text and its patch. A verdict sees only one Pod, so no fix has a command
+// that edits an object.
 
 // editedWorkload returns the object in which a user changes the Pod.
 func editedWorkload(d *gather.Description) fixbuilder.Workload {
@@ -36,13 +37,16 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 		w.Template = "spec.template"
 	}
 	if top.GroupKind != decoded.PodKind {
-		w.Deployer = fixbuilder.DeployerOf(top.Labels, top.Annotations)
+		w.Source = fixbuilder.SourceOf(top, firstRelease(d))
 	}
 	if t := d.Template; t != nil && t.Fields == nil && w.Object == verdict.FixObject(t.Owner) {
 		w.Template = t.Path
 	}
 	return w
 }
+
+// firstRelease returns the first release that the caller may see, or nil.
+func firstRelease(d *gather.Description) *lineage.Object { return cmp.Or(visibleReleases(d)...) }
 
 const requiredInPods = "requiredDuringSchedulingIgnoredDuringExecution"
 
@@ -154,7 +158,7 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 		return []fix.Fix{name}
 	}
 	injects := a.wouldGetNamedClass()
-	e := a.planEdit([]*affinityclass.Class{class}, injects)
+	e := a.planEditForNodes([]*affinityclass.Class{class}, injects)
 	if len(e.fields()) == 0 {
 		return []fix.Fix{name}
 	}
@@ -170,9 +174,10 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 		return []fix.Fix{name}
 	}
 	// Neither change is enough alone.
-	unsaved := *a
-	unsaved.workload.Unsaved, unsaved.workload.Deployer = true, ""
-	both := unsaved.nameClass(class, old).And(edit)
+	if name.Object == edit.Object {
+		name.Text = strings.TrimSuffix(name.Text, a.workload.Source) // the edit says it for both
+	}
+	both := name.And(edit)
 	if !onlyAdds {
 		both.Kind = fix.RemoveConstraint
 	}
@@ -181,43 +186,46 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 
 // nameClass returns the fix that names a class in the place where the old one is named.
 func (a *adviser) nameClass(class *affinityclass.Class, old string) fix.Fix {
-	change := fixbuilder.ClassChange{Class: class, Old: old, Misspelled: a.isMisspelling(old, class)}
 	origin := a.Classes.Origins[old]
 	namedByRelease := origin == gather.FromRelease || old == "" && !a.isDaemonSet()
+
 	switch {
 	case origin == gather.FromDefault && a.Tenancy.DefaultByNamespace:
-		namespace := fix.Object{Kind: decoded.NamespaceKind.Kind, Name: a.Namespace}
-		f := fix.Fix{Kind: fix.NameClass, Actor: fix.Admin, Text: fmt.Sprintf("make %q the namespace's default class", class.Name()), Object: namespace, Field: "metadata.annotations"}
-		return fixbuilder.Offer(f, change.Annotate(namespace, policy.DefaultClassAnnotation))
+		f := fix.Fix{
+			Kind: fix.NameClass, Actor: fix.Admin, Text: fmt.Sprintf("make %q the namespace's default class", class.Name()),
+			Object: fix.Object{Kind: decoded.NamespaceKind.Kind, Name: a.Namespace}, Field: "metadata.annotations",
+		}
+		return fixbuilder.WithDryRun(f, "annotate --overwrite", policy.DefaultClassAnnotation+"="+class.Name())
 	case len(a.Owners.Branches) > 0 && namedByRelease:
-		return a.nameClassOfRelease(change)
+		return a.nameClassOfRelease(class.Name())
 	case origin == gather.FromRelease: // Settings.Class
 		return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fmt.Sprintf("use class %q", class.Name())}
 	default:
-		return a.workload.NameClass(change, a.AnnotatedClass() != "")
+		return a.workload.NameClass(class.Name(), a.AnnotatedClass() != "")
 	}
 }
 
-func (a *adviser) isMisspelling(name string, class *affinityclass.Class) bool {
-	nearest := classref.Nearest(name, a.Tenancy, a.Caches.Policy) // a live policy lacks the other classes
-	return nearest != nil && nearest.Name() == class.Name()
-}
+func (a *adviser) nameClassOfRelease(class string) fix.Fix {
+	release := firstRelease(a.Description)
+	edited := fixbuilder.Workload{Object: verdict.FixObject(release), Source: fixbuilder.SourceOf(release, nil)}
+	field := classref.ValuesField
 
-func (a *adviser) nameClassOfRelease(change fixbuilder.ClassChange) fix.Fix {
-	release, class := visibleReleases(a.Description)[0], change.Class.Name()
-	object, field := verdict.FixObject(release), classref.ValuesField
-	own := release.Labels
 	switch {
 	case lineage.IsApplication(release):
-		object.Group, object.Kind, object.Name = own[lineage.LabelApplicationGroup], own[lineage.LabelApplicationKind], own[lineage.LabelApplicationName]
+		own := release.Labels
+		application := fix.Object{Group: own[lineage.LabelApplicationGroup], Kind: own[lineage.LabelApplicationKind], Namespace: release.Namespace, Name: own[lineage.LabelApplicationName]}
+		edited = fixbuilder.Workload{Object: application}
 		field = classref.ApplicationField
 	case release.Release == nil || release.Release.Class == "":
-		f := fixbuilder.Workload{Object: object, Unsaved: release.UID == ""}.NameClass(change, false)
+		f := edited.NameClass(class, false)
 		f.Actor = a.editorOf(release)
 		return f
 	}
-	return fix.Fix{Kind: fix.NameClass, Actor: a.editorOf(release), Text: fmt.Sprintf("set %s: %s in %s %s", field, class, object.Kind, object.Name),
-		Object: object, Field: field, Patch: fix.MergePatch(map[string]any{field: class})}
+
+	return fix.Fix{
+		Kind: fix.NameClass, Actor: a.editorOf(release), Text: fmt.Sprintf("set %s: %s in %s %s%s", field, class, edited.Kind, edited.Name, edited.Source),
+		Object: edited.Object, Field: field, Patch: fix.MergePatch(map[string]any{field: class}),
+	}
 }
 
 func (a *adviser) editorOf(release *lineage.Object) fix.Actor {
@@ -235,22 +243,24 @@ func (a *adviser) deliverToPods() (fix.Fix, bool) {
 	}
 	release, pair := a.Owners.Branches[0].Releases()[0], delivery.FormAnnotation+"="+string(delivery.Pod)
 	f := fix.Fix{Kind: fix.DeliverToPods, Actor: a.editorOf(release), Object: verdict.FixObject(release), Field: "metadata.annotations",
-		Text: fmt.Sprintf("set the annotation %s on HelmRelease %s", pair, release.Name)}
+		Text: fmt.Sprintf("set the annotation %s on HelmRelease %s%s", pair, release.Name, fixbuilder.SourceOf(release, nil))}
 	f.Patch = fix.MergePatch(map[string]any{f.Field: map[string]delivery.Form{delivery.FormAnnotation: delivery.Pod}})
 	if lineage.IsApplication(release) { // the platform writes that release
 		f.Actor = fix.Admin
 	}
 	if release.UID != "" {
-		f = fixbuilder.Offer(f, fixbuilder.Step{Pods: fixbuilder.DisruptionOfAnnotating(f.Object)})
+		f.Text += "; the upgrade may restart Pods"
 	}
 	return f, true
 }
 
-// enableInjection returns a command that fails if an admin has turned injection off with the label.
+// enableInjection returns the fix that turns on injection. That moves every Pod of the namespace that has a class.
 func (a *adviser) enableInjection() fix.Fix {
-	namespace := fix.Object{Kind: decoded.NamespaceKind.Kind, Name: a.Namespace}
-	f := fix.Fix{Kind: fix.EnableInjection, Actor: fix.Admin, Text: "turn on injection", Object: namespace, Field: "metadata.labels"}
-	return fixbuilder.Offer(f, fixbuilder.Step{Command: namespace.Kubectl("label", policy.InjectLabel+"=true"), Pods: fixbuilder.Harmless})
+	f := fix.Fix{
+		Kind: fix.EnableInjection, Actor: fix.Admin, Text: "turn on injection; check the effect first",
+		Object: fix.Object{Kind: decoded.NamespaceKind.Kind, Name: a.Namespace}, Field: "metadata.labels",
+	}
+	return fixbuilder.WithAffinityctl(f, "adopt %s --inject", a.Namespace)
 }
 
 // recreate returns the fix for a DaemonSet or a gated Pod whose injection is missing or outdated.
@@ -258,18 +268,19 @@ func (a *adviser) recreate() fix.Fix {
 	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: a.workload.Object}
 	switch {
 	case a.isDaemonSet():
-		f.Text = "roll out the DaemonSet again"
-		return fixbuilder.Offer(f, fixbuilder.Step{Pods: fixbuilder.RestartsDaemonSet})
+		f.Text = "roll out the DaemonSet again; " + fixbuilder.RestartsDaemonSet
+		return f
 	case a.workload.Kind == decoded.PodKind.Kind:
 		f.Text = "delete the Pod and create it again"
 		return f
 	}
-	f.Text, f.Object = "have the Pod replaced", fix.Object{Kind: decoded.PodKind.Kind, Namespace: a.Namespace, Name: a.Pod.Metadata.Name}
-	pods := fixbuilder.Costs("its controller may count a deleted Pod as failed")
-	if controller := a.Controller(); controller != nil && controller.Group == "apps" {
-		pods = fixbuilder.Harmless // a gated Pod does not run
+
+	f.Text = "delete the Pod, so that it is replaced"
+	f.Object = fix.Object{Kind: decoded.PodKind.Kind, Namespace: a.Namespace, Name: a.Pod.Metadata.Name}
+	if controller := a.Controller(); controller == nil || controller.Group != "apps" {
+		f.Text += "; its controller may count a deleted Pod as failed"
 	}
-	return fixbuilder.Offer(f, fixbuilder.Step{Command: f.Object.Kubectl("delete"), Pods: pods})
+	return f
 }
 
 func changeQueue(flavors string) fix.Fix {

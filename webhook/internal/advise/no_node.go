@@ -96,15 +96,21 @@ func noNodeWarnings(d *gather.Description) []string {
 	return []string{message.Clip(message.Printable(title(d) + ": it cannot be scheduled, because " + problem))}
 }
 
+// requiredNodes returns the node constraints of a Pod, without a selector for Linux. Nearly all nodes run Linux,
+// and a Node from a file may not say so.
+func requiredNodes(pod *corev1.Pod) nodeaffinity.RequiredNodeAffinity {
+	selector := pod.Spec.NodeSelector
+	if selector[corev1.LabelOSStable] == string(corev1.Linux) {
+		selector = maps.Clone(selector)
+		delete(selector, corev1.LabelOSStable)
+	}
+	return nodeaffinity.NewRequiredNodeAffinity(selector, pod.Spec.Affinity)
+}
+
 // matcherFor returns a matcher that gives the Pod the benefit of every doubt.
 func matcherFor(d *gather.Description) *nodeMatcher {
-	// Nearly all nodes run Linux, and a Node from a file may not say so.
 	pod := decoded.Core(&d.Pod)
-	if pod.Spec.NodeSelector[corev1.LabelOSStable] == string(corev1.Linux) {
-		pod.Spec.NodeSelector = maps.Clone(pod.Spec.NodeSelector)
-		delete(pod.Spec.NodeSelector, corev1.LabelOSStable)
-	}
-	matcher := &nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(pod), tolerations: slices.Clip(pod.Spec.Tolerations)}
+	matcher := &nodeMatcher{required: requiredNodes(pod), tolerations: slices.Clip(pod.Spec.Tolerations)}
 	if d.Devices != nil {
 		matcher.devices = d.Devices()
 	}

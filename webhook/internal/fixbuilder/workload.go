@@ -1,11 +1,11 @@
-// Package fixbuilder builds the fixes that both a verdict and a scan offer for a workload.
+// Package fixbuilder builds the fixes that both a verdict and a scan offer for a workload. Their patches are
+// proposals: check prints them for files, and a scan prints them only after it has tried them.
 package fixbuilder
 
 import (
 	"fmt"
 	"strings"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
@@ -17,23 +17,38 @@ type Workload struct {
 	fix.Object
 	// Template is the path of the Pod template. It is empty for a Pod, and if the path is not known.
 	Template string
-	// Deployer is the result of DeployerOf.
-	Deployer string
+	// Source is the result of SourceOf.
+	Source string
 	// Unsaved is set for an object from a file, which no kubectl command can change.
 	Unsaved bool
 }
 
-// DeployerOf names the source from which a tool would overwrite a direct edit of an object, or returns "".
-func DeployerOf(labels, annotations map[string]string) string {
-	deployer := lineage.DeployerOf(labels, annotations)
+// SourceOf returns the clause that says where to change an object, if a tool would revert a direct edit.
+// Otherwise it returns "". release is the HelmRelease of the object. Either may be nil.
+func SourceOf(object, release *lineage.Object) string {
+	if object == nil {
+		return ""
+	}
+
+	deployer := lineage.DeployerOf(object.Labels, object.Annotations)
 	switch {
 	case deployer == nil:
 		return ""
 	case deployer.Kind == lineage.DeployerArgoCD:
-		return "Argo CD source"
+		return ", in Git (Argo CD manages it)"
+	case deployer.Kind == lineage.DeployerFlux:
+		return ", in Git (Flux manages it)"
 	}
-	return "Helm chart"
+
+	const chart = ", through its Helm chart"
+	if ofRelease := SourceOf(release, nil); ofRelease != chart {
+		return chart + ofRelease
+	}
+	return chart
 }
+
+// RestartsDaemonSet is the cost of any change to a DaemonSet's template or class.
+const RestartsDaemonSet = "this restarts its Pods and may take it off some nodes"
 
 func (w Workload) isPod() bool { return w.Group == "" && w.Kind == "Pod" }
 
@@ -59,38 +74,20 @@ func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 		}
 		f.Patch = fix.MergePatch(fields)
 	}
-	if w.Deployer != "" {
-		f.Text += ", through its " + w.Deployer
+	if w.Source != "" {
+		f.Text += w.Source
 	} else if w.hasImmutableTemplate() && !w.Unsaved {
 		f.Text += ", and create the " + w.Kind + " again"
 	}
 	return f
 }
 
-// ClassChange describes the class that a fix names, and the one that it replaces.
-type ClassChange struct {
-	Class      *affinityclass.Class
-	Old        string // empty if the Pods have no class
-	Misspelled bool   // Old is a misspelling of Class
-}
-
-// Annotate returns the step that names the class in an annotation of an object.
-func (c ClassChange) Annotate(o fix.Object, key string) Step {
-	verb, step := "annotate", Step{Pods: DisruptionOfAnnotating(o), Misspelled: c.Misspelled, Exclusive: len(c.Class.ExclusiveTaints()) > 0}
-	if c.Old != "" {
-		verb, step.Overwrites = "annotate --overwrite", fmt.Sprintf("class %.63q", c.Old)
-	}
-	step.Command = o.Kubectl(verb, key+"="+c.Class.Name())
-	return step
-}
-
-// NameClass returns the fix that sets the class annotation of the workload, or of its Pod template. Helm and
-// Argo CD would restore the value of an existing annotation, but they keep one that kubectl adds.
-func (w Workload) NameClass(change ClassChange, inTemplate bool) fix.Fix {
-	class := change.Class.Name()
+// NameClass returns the fix that sets the class annotation of the workload, or of its Pod template.
+func (w Workload) NameClass(class string, inTemplate bool) fix.Fix {
 	const field = "metadata.annotations"
-	pair, fields := policy.ClassAnnotation+"="+class, map[string]any{field: map[string]string{policy.ClassAnnotation: class}}
-	f := fix.Fix{Kind: fix.NameClass, Actor: fix.User, Text: "set the annotation " + pair, Object: w.Object, Field: field}
+	fields := map[string]any{field: map[string]string{policy.ClassAnnotation: class}}
+	f := fix.Fix{Kind: fix.NameClass, Actor: fix.User, Text: "set the annotation " + policy.ClassAnnotation + "=" + class, Object: w.Object, Field: field}
+
 	if inTemplate || w.isPod() {
 		f.Field = w.Path(field)
 		if w.Template != "" {
@@ -98,16 +95,9 @@ func (w Workload) NameClass(change ClassChange, inTemplate bool) fix.Fix {
 		}
 		return w.Edit(f, fields)
 	}
-	f.Text, f.Patch = fmt.Sprintf("%s on %s %s", f.Text, w.Kind, w.Name), fix.MergePatch(fields)
-	switch {
-	case change.Old != "" && w.Deployer != "":
-		f.Text += ", through its " + w.Deployer
-	case !w.Unsaved:
-		f = Offer(f, change.Annotate(w.Object, policy.ClassAnnotation))
-	}
-	if f.Command != "" {
-		f.Text = fmt.Sprintf("use class %q", class)
-	}
+
+	f.Text += fmt.Sprintf(" on %s %s%s", w.Kind, w.Name, w.Source)
+	f.Patch = fix.MergePatch(fields)
 	return f
 }
 
@@ -134,8 +124,8 @@ func (w Workload) ChooseClass(naming fix.Fix, names []string) fix.Fix {
 	if place != "" {
 		text += fmt.Sprintf(", and name it in %s of %s %s", place, o.Kind, o.Name)
 	}
-	if o == w.Object && w.Deployer != "" {
-		text += ", through its " + w.Deployer
+	if o == w.Object {
+		text += w.Source
 	}
 	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: o, Field: naming.Field}
 }

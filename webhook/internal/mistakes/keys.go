@@ -1,12 +1,12 @@
 package mistakes
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -138,7 +138,10 @@ func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 		}
 		slices.Sort(ignored)
 		for _, name := range ignored[:min(len(ignored), MaxPerObject-len(found))] {
-			found = append(found, m.mistake(typ, name))
+			mistake := m.mistake(typ, name)
+			mistake.Edit = cmp.Or(mistake.Edit, mistake.Fix.Text)
+			mistake.Fix.Text += fixbuilder.SourceOf(m.object, nil)
+			found = append(found, mistake)
 		}
 	}
 	return found
@@ -172,8 +175,6 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		found.Problem += " in " + m.template
 	}
 
-	removal := fixbuilder.Step{Command: m.command(typ, name, "-"), Pods: fixbuilder.Harmless}
-
 	// Find the key that the author meant.
 	known := slices.IndexFunc(ownKeys, func(key ownKey) bool { return key.name == name })
 	var meant ownKey
@@ -196,7 +197,6 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		if !isClose {
 			found.Problem += " has no effect"
 			found.Fix.Text = "remove it; the nearest valid key is " + meant.name
-			found.Fix = fixbuilder.Offer(found.Fix, removal)
 			return found
 		}
 	}
@@ -204,7 +204,6 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 	found.Problem += " has no effect"
 	if _, isSet := m.entries(meant.typ)[meant.name]; isSet {
 		found.Fix.Text = fmt.Sprintf("remove it, because %s %s is set", meant.typ, message.Quoted(meant.name))
-		found.Fix = fixbuilder.Offer(found.Fix, removal)
 		return found
 	}
 	found.Fix.Text = fmt.Sprintf("replace it with the %s %s", meant.typ, meant.name)
@@ -212,30 +211,18 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 		found.Fix.Text = "set it as " + meant.typ.withArticle()
 	}
 	found.Edit = found.Fix.Text
-	value := m.entries(typ)[name]
-	set := m.command(meant.typ, meant.name, "="+value)
-	switch {
-	case set == "" || removal.Command == "" || meant.typ == labelKey && len(content.IsLabelValue(value)) > 0:
-	case meant.typ == typ:
-		found.Fix = fixbuilder.Offer(found.Fix, m.stepSetting(meant, set+" "+name+"-"))
-	default:
-		found.Fix = fixbuilder.Offer(found.Fix, m.stepSetting(meant, fixbuilder.Sequence(set, removal.Command)))
+	if cost := costOfSetting[meant.name]; cost != "" {
+		found.Fix.Text += "; " + cost
 	}
 	return found
 }
 
-// stepSetting describes a command that makes a key take effect.
-func (m *keyedMetadata) stepSetting(key ownKey, command string) fixbuilder.Step {
-	step := fixbuilder.Step{Command: command, Pods: fixbuilder.DisruptionOfAnnotating(verdict.FixObject(m.object))}
-	switch key.name {
-	case policy.AllowedClassesAnnotation:
-		step.Pods = fixbuilder.Costs("this grants those classes, and forbids all others")
-	case policy.EnforceLabel, policy.TenantLabel:
-		step.Pods = fixbuilder.Costs("new Pods may then be denied")
-	case policy.IsDefaultClassAnnotation:
-		step.Pods = fixbuilder.Costs("this affects new Pods in every governed namespace")
-	}
-	return step
+// costOfSetting describes the keys that affect Pods which do not ask for a class.
+var costOfSetting = map[string]string{
+	policy.AllowedClassesAnnotation: "this grants those classes, and forbids all others",
+	policy.EnforceLabel:             "new Pods may then be denied",
+	policy.TenantLabel:              "new Pods may then be denied",
+	policy.IsDefaultClassAnnotation: "this affects new Pods in every governed namespace",
 }
 
 func (t keyType) withArticle() string {
@@ -265,16 +252,6 @@ func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
 		}
 	}
 	return keys[suggest.Closest(typed, words, math.MaxInt32)], false
-}
-
-// command returns the kubectl command that sets or removes a key of the object. It returns "" for a
-// Pod or a template, because a key there is read only when a Pod is created, and for text that would
-// need quoting.
-func (m *keyedMetadata) command(typ keyType, name, change string) string {
-	if m.holder == onPod {
-		return ""
-	}
-	return verdict.FixObject(m.object).Kubectl(map[keyType]string{labelKey: "label", annotationKey: "annotate"}[typ], name+change)
 }
 
 // PodKeys returns the ignored keys of a Pod or template, and of its top-level owners. Owners in between

@@ -23,11 +23,11 @@ type Mistake struct {
 	Field   string // such as metadata.labels[affinity.cozystack.io/class]
 	Problem string // without the name of Object
 	Fix     fix.Fix
-	// Edit is the text of Fix without its cost, if the two can differ.
+	// Edit is the text of Fix without its cost and its place in Git, if the two can differ.
 	Edit string `json:"-"`
 }
 
-// Warning returns the mistake as an admission warning. It leaves out the command and the cost of the fix, because
+// Warning returns the mistake as an admission warning. It leaves out the cost of the fix, because
 // the user is about to correct a manifest.
 func (m Mistake) Warning() string {
 	return message.Clip(message.Printable(Title(m.Object) + ": " + m.Problem + "; " + cmp.Or(m.Edit, m.Fix.Text)))

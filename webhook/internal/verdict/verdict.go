@@ -125,6 +125,8 @@ type Facts struct {
 	Labels map[string]string
 	// Sources says where each class comes from, for the classes that are not a release's.
 	Sources map[string]string
+	// DefaultClass is true if the Pod has a default class, because neither it nor its release has another.
+	DefaultClass bool
 	// Injection is what would be injected into a Pod that is evaluated BeforeMutation, or nil.
 	// InjectionPatch is the same as a patch of the Pod.
 	Injection      *affinityclass.Injection

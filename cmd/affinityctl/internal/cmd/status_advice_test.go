@@ -29,6 +29,8 @@ func describeFix(reason any, advice audit.Advice) string {
 	}
 	f := advice.Fixes[0]
 	switch text := fmt.Sprint(reason, " ", f.Kind); {
+	case strings.HasSuffix(f.Command, "| affinityctl impact -f -"):
+		return text + " by dry run"
 	case f.Command != "":
 		return text + " by command"
 	case f.Patch != "":
@@ -48,7 +50,12 @@ func TestStatus_ChoosesFix(t *testing.T) {
 	web := func(name, annotations, spec string) string {
 		return clitest.Object("apps/v1", "Deployment", name, "annotations: {"+annotations+"}", "spec: {template: {spec: {"+spec+"}}}")
 	}
-	const onSSD = "nodeSelector: {disk: ssd}"
+	besideTeam := func(objects ...string) string {
+		team := clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}")
+		return clitest.TwoZones(clitest.Denying, "", append(objects, team)...)
+	}
+	otherPod := clitest.Object("v1", "Pod", "other", "", "spec: {nodeName: n2}")
+	const onSSD, toleratesTeam = "nodeSelector: {disk: ssd}", "tolerations: [{key: team, operator: Exists}]"
 	ssdNode := "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {disk: ssd}}}"
 	for name, tt := range map[string]struct {
 		world string
@@ -58,18 +65,23 @@ func TestStatus_ChoosesFix(t *testing.T) {
 		"a restart would not replace the Pods": {inject(strings.Replace(database, "replicas: 1,", "replicas: 2, updateStrategy: {type: OnDelete},", 1), secondPod),
 			[]string{"OutsideClass Recreate"}},
 		"a restart would leave the Pods Pending": {tainted("arm", database, secondPod),
-			[]string{"PendingInClass TolerateInClass by command", "OutsideClass TolerateInClass by command"}},
+			[]string{"PendingInClass TolerateInClass by dry run", "OutsideClass TolerateInClass by dry run"}},
 		"two workloads with the same cause": {tainted("arm", web("a", "", ""), web("b", "", "")),
-			[]string{"PendingInClass TolerateInClass by command", "PendingInClass TolerateInClass by command"}},
+			[]string{"PendingInClass TolerateInClass by dry run", "PendingInClass TolerateInClass by dry run"}},
 		"a taint that empties the node": {strings.Replace(tainted("maintenance", web("a", "", "")), "NoSchedule", "NoExecute", 1),
-			[]string{"PendingInClass AddToleration by patch"}},
+			[]string{"PendingInClass AddNodes"}},
 		"the taint of an unhealthy node": {tainted("node.kubernetes.io/disk-pressure", web("a", "", "")), []string{"PendingInClass AddNodes"}},
 		"the taint of another team's nodes": {tainted("team", web("a", "", ""), clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}")),
 			[]string{"PendingInClass AddNodes"}},
-		"Helm would undo a command":     {inject(ssdNode, web("a", "meta.helm.sh/release-name: a", onSSD)), []string{"PendingInClass RemoveConstraint by patch"}},
-		"a name that a shell would run": {inject(ssdNode, web("'a;b'", "", onSSD)), []string{"PendingInClass RemoveConstraint by patch"}},
-		"a quote in the patch": {clitest.TwoZones(clitest.Denying, "", clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}"),
-			web("a", "", `tolerations: [{key: team, operator: Exists}, {key: "it's", operator: Exists}]`)), []string{"ClassReserved RemoveToleration by patch"}},
+		"a selector against the default": {inject(ssdNode, web("a", "", onSSD)), []string{"PendingInClass Correct by dry run"}},
+		"an edit that was tried":         {besideTeam(otherPod, web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration by command"}},
+		"the Pods were not read":         {besideTeam(web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration"}},
+		"an edit that leaves no room":    {besideTeam(otherPod, web("a", "", toleratesTeam+", containers: [{resources: {requests: {cpu: 9000}}}]")), []string{"ClassReserved RemoveToleration"}},
+		"Helm would undo a command":      {besideTeam(otherPod, web("a", "meta.helm.sh/release-name: a", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},
+		"Argo CD would undo a command":   {besideTeam(otherPod, web("a", "argocd.argoproj.io/tracking-id: a", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},
+		"a name that a shell would run":  {besideTeam(otherPod, web("'a;b'", "", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},
+		"a quote in the patch": {besideTeam(otherPod, web("a", "", `tolerations: [{key: team, operator: Exists}, {key: "it's", operator: Exists}]`)),
+			[]string{"ClassReserved RemoveToleration"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -105,7 +117,7 @@ func TestMistakes_SameInStatusAndWhy(t *testing.T) {
 	}
 	for name, tt := range map[string]struct{ world, want string }{
 		"a misspelled annotation":           {clitest.TwoZones(clitest.Denying, "affinity.cozystack.io/allowed-class: dc1", database), "KeyUnknown CorrectKey"},
-		"a label in place of an annotation": {clitest.TwoZones(clitest.Denying+", "+defaultDC1, "", database), "KeyMisplaced CorrectKey by command"},
+		"a label in place of an annotation": {clitest.TwoZones(clitest.Denying+", "+defaultDC1, "", database), "KeyMisplaced CorrectKey"},
 		"a misspelled mode":                 {clitest.TwoZones("affinity.cozystack.io/enforced: deny", "", database), "KeyUnknown CorrectKey"},
 		"an exemption in all namespaces":    {clitest.TwoZones(clitest.Denying, defaultDC1, database, exemption("")), "ExemptionUnscoped ScopeExemption"},
 		"an exemption in one namespace":     {clitest.TwoZones(clitest.Denying, defaultDC1, database, exemption("namespaces: [shop]")), ""},

@@ -172,7 +172,7 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result pod
 	}
 	result = review.Predict(pod, template, m.state, evaluate)
 	if verdict.Kind == review.Denied {
-		denial = &audit.Advice{Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem), Fixes: verdict.Fixes}
+		denial = &audit.Advice{Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem), Fixes: audit.AdviceOf(&verdict).Fixes}
 	}
 	if m.cluster == nil && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
 		m.note("the snapshot has no LimitRanges: containers get no default requests")

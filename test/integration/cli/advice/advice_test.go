@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -76,6 +77,10 @@ func (c *problemCase) run(t *testing.T) {
 	}
 	if fix.Command != "" && (slices.Contains(needsDecision, c.kind) || c.byHand != "" || c.cost != "") {
 		t.Errorf("a fix of kind %s needs a decision, but has the command %s", c.kind, fix.Command)
+	}
+	editsPolicy := slices.Contains([]string{"EnableInjection", "Exempt", "TaintNodes", "TolerateInClass"}, c.kind)
+	if editsPolicy && (changeAfter(fix.Command) == "" || fix.Patch != "") {
+		t.Errorf("a fix of kind %s must only predict its effect, but is %+v", c.kind, fix)
 	}
 	if !strings.Contains(fix.Text, c.cost) {
 		t.Errorf("the fix does not say %q", c.cost)
@@ -245,6 +250,10 @@ func (c *problemCase) denial(n *namespace) (message string) {
 func (c *problemCase) follow(n *namespace, fix review.Fix) {
 	actor, patch := string(fix.Actor), " --type=merge -p '"+fix.Patch+"'"
 	switch o := fix.Object; {
+	case changeAfter(fix.Command) != "":
+		n.checkPredicts(fix.Command)
+		n.run(actor, changeAfter(fix.Command), "")
+		n.deletePendingIfAdvised(fix)
 	case fix.Command != "":
 		n.run(actor, fix.Command, "")
 	case c.byHand != "":
@@ -263,8 +272,41 @@ func (c *problemCase) follow(n *namespace, fix review.Fix) {
 		n.run(actor, "kubectl patch --local -o yaml -f -"+patch+" | "+applyCommand, c.pod+c.apply)
 	default:
 		n.run(actor, "kubectl patch --namespace="+o.Namespace+" "+o.Kind+" "+o.Name+patch, "")
-		if strings.Contains(fix.Text, "delete the Pending Pods") {
-			n.run(actor, "kubectl delete pods -n $NS --field-selector status.phase=Pending", "")
-		}
+		n.deletePendingIfAdvised(fix)
+	}
+}
+
+func (n *namespace) deletePendingIfAdvised(fix review.Fix) {
+	if strings.Contains(fix.Text, "delete the Pending Pods") {
+		n.run(string(fix.Actor), "kubectl delete pods -n $NS --field-selector status.phase=Pending", "")
+	}
+}
+
+// changeAfter returns the command that makes the change which a printed command only predicts. It returns "" for
+// any other command.
+func changeAfter(command string) string {
+	source, isPiped := strings.CutSuffix(command, " | affinityctl impact -f -")
+	change, isDryRun := strings.CutSuffix(source, " --dry-run=client -o yaml")
+	switch {
+	case isDryRun:
+		return change
+	case isPiped:
+		return source + " | kubectl create -f -"
+	case strings.HasPrefix(command, "affinityctl adopt ") && !strings.Contains(command, "--apply"):
+		return command + " --apply"
+	}
+	return ""
+}
+
+// checkPredicts runs a command as it was printed, and checks that it prints a report. It may exit with status 1,
+// because the other cases share the cluster.
+func (n *namespace) checkPredicts(command string) {
+	out, err := shell(n.t.Context(), admin, n.name, command, "")
+	n.t.Logf("$ %s\n%s", command, out)
+
+	exit, failed := errors.AsType[*exec.ExitError](err)
+	foundProblem := failed && exit.ExitCode() == 1
+	if len(out) == 0 || err != nil && !foundProblem {
+		n.t.Fatalf("the command does not run: %v", err)
 	}
 }

@@ -28,7 +28,11 @@ func TestUndo_LeavesStatusClean(t *testing.T) {
 		t.Fatalf("got the report %+v, and the namespace allows %q", report, n.allowList())
 	}
 	for _, fix := range report.Remaining {
-		new(problemCase).follow(n, fix)
+		patch := "metadata: {annotations: {" + prefix + "class: null}}"
+		if strings.Contains(fix.Text, "from the template") {
+			patch = "spec: {template: {" + patch + "}}"
+		}
+		n.run(user, fmt.Sprintf("kubectl patch -n $NS %s %s -p '%s'", fix.Object.Kind, fix.Object.Name, patch), "")
 	}
 	harness.Eventually(t, func() error {
 		all, err := n.status()

@@ -180,6 +180,9 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 				code = "kubectl patch -n shop " + workload + " --type=merge -p '" + code + "'"
 			}
 			shell(t, cp, code)
+			if change, isDryRun := strings.CutSuffix(code, " --dry-run=client -o yaml | affinityctl impact -f -"); isDryRun {
+				shell(t, cp, change+" && kubectl delete pods -n shop --field-selector status.phase=Pending")
+			}
 			do(t, tab, chromedp.Navigate(base+workloadPage+workload))
 			awaitText(t, tab, "State Scheduled")
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -300,6 +301,8 @@ func checkFence(t *testing.T, namespace string) {
 	}
 }
 
+var leftoverNames = regexp.MustCompile(`webhook (\S+) has the match condition (\S+) .* ValidatingWebhookConfiguration (\S+), `)
+
 // An earlier chart could leave the condition behind. The test follows the advice of status.
 func TestStatus_NamesLeftoverCondition(t *testing.T) {
 	s := newSyncer(t)
@@ -318,15 +321,19 @@ func TestStatus_NamesLeftoverCondition(t *testing.T) {
 	out, _ := s.user.try("", "affinityctl", "status", "--namespace=by-label", "--output=json")
 	var report struct {
 		Checks []struct {
-			Findings []struct{ Reason, Fix string }
+			Findings []struct{ Reason, Message, Fix string }
 		}
 	}
 	must(t, json.NewDecoder(strings.NewReader(out)).Decode(&report))
 	for _, check := range report.Checks {
 		for _, finding := range check.Findings {
 			if finding.Reason == "LeftoverCondition" {
-				command := strings.Fields(strings.ReplaceAll(finding.Fix, "'", ""))
-				s.user.kubectl(command[1:]...)
+				named := leftoverNames.FindStringSubmatch(finding.Message + "; " + finding.Fix)
+				if named == nil {
+					t.Fatalf("the finding does not name the webhook, the condition and the configuration: %+v", finding)
+				}
+				patch := fmt.Sprintf(`{"webhooks":[{"name":"%s.affinity.cozystack.io","matchConditions":[{"name":%q,"expression":"true"}]}]}`, named[1], named[2])
+				s.user.kubectl("patch", "validatingwebhookconfiguration", named[3], "-p", patch)
 				checkFence(t, "by-label")
 				return
 			}

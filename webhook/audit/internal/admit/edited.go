@@ -13,12 +13,14 @@ import (
 // Edited evaluates a workload as if its author had given source, which is its template or its Pod, the constraints
 // of pod. It returns a copy of the workload in which the edited source replaces every Pod, and that source. Both
 // are nil if the new Pods would violate the policy.
-func Edited(ctx context.Context, e *evaluate.Evaluator, source *Item, pod *corev1.Pod) (*Workload, *Item) {
+func Edited(ctx context.Context, e *evaluate.Evaluator, r *Result, source *Item, pod *corev1.Pod) (*Workload, *Item) {
 	request := *source.Review.Request
 	spec := &request.Pod.Spec
 	request.Pod.Metadata.Annotations, spec.SchedulingGates = pod.Annotations, nil
 	spec.Constraints, spec.Tolerations, spec.TopologySpreadConstraints = affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints
-	if source.Workload.Kind == inventory.DaemonSet && request.Template != nil { // without a UID, it is injected as when it is applied
+	spec.NodeName = pod.Spec.NodeName
+	isDaemonSet := source.Workload.Kind == inventory.DaemonSet && request.Template != nil
+	if isDaemonSet { // without a UID, it is injected as when it is applied
 		request.Template = new(*request.Template)
 		request.Template.Owner = new(*request.Template.Owner)
 		request.Template.Owner.UID = ""
@@ -38,6 +40,10 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, source *Item, pod *corev
 		copied := *it
 		copied.Replacement, copied.older = &edited, true
 		w.Items = append(w.Items, &copied)
+	}
+	if isDaemonSet { // its controller chooses the nodes again
+		w.Items[0] = &edited
+		buildDaemonPods(ctx, e, r, &w)
 	}
 	return &w, &edited
 }

@@ -1,5 +1,5 @@
 // Package advise is the last stage of a scan. It writes the text of each finding, and chooses its fixes.
-// restart.go advises restarts, disruption.go finds out what they cost, and fixbuilder.Offer decides on a command.
+// Other files propose fixes. offer.go tries them, and alone decides which patches and commands a report prints.
 package advise
 
 import (
@@ -25,12 +25,12 @@ type Advice struct {
 
 func newAdvice(problem string, fixes ...fix.Fix) Advice { return Advice{problem, fixes} }
 
-// OfVerdict returns the cause and the fixes of a verdict.
+// OfVerdict returns the cause and the fixes of a verdict, without their patches.
 func OfVerdict(v *review.Verdict) Advice {
 	if !v.Wrong() {
 		return Advice{}
 	}
-	return Advice{cmp.Or(v.Problem, v.Message), v.Fixes}
+	return Advice{cmp.Or(v.Problem, v.Message), withoutPatches(v.Fixes)}
 }
 
 // Sentence returns the cause and the best fix on one line.
@@ -62,17 +62,22 @@ type Result struct {
 
 	cluster  *inventory.Cluster
 	restarts restarts
+	verdicts map[*admit.Item]Advice // of each Pod or template that violates the policy
 }
 
 // Run advises on all findings of a Diagnosis.
 func Run(d *diagnose.Diagnosis, trials Trials) *Result {
-	r := &Result{cluster: d.Cluster, restarts: examineRestarts(d, trials), ByWorkload: map[*admit.Workload][]*Finding{}, Owners: map[inventory.Object]*admit.Workload{}}
+	a := newAdviser(d, trials)
+	a.examineRestarts()
+	r := &Result{cluster: d.Cluster, restarts: a.restarts, verdicts: a.adviseOnVerdicts(), ByWorkload: map[*admit.Workload][]*Finding{}, Owners: map[inventory.Object]*admit.Workload{}}
 	var last []*Finding
 	for _, f := range d.Findings {
-		advice := describe(d.Cluster, r.restarts, f)
+		advice := a.describe(f)
 		if f.Cause != nil {
-			advice.Fixes = searchFixes(d, trials, f.Fact, advice.Fixes)
+			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
 		}
+		advice.Fixes = a.offer(f.Item, advice.Fixes)
+
 		advised := &Finding{Finding: f, Advice: r.forScenario(f.Group.Namespace, advice), Details: detailsOf(f), direct: advice, sentence: advice.Sentence()}
 		if f.Kind == diagnose.QueuedByKueue {
 			last = append(last, advised)

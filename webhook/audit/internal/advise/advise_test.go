@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/restart"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -23,7 +24,12 @@ import (
 // fixedTrials gives the same result for every change.
 type fixedTrials bool
 
-func (f fixedTrials) RunsEdited(*admit.Item, *corev1.Pod) bool { return bool(f) }
+func (f fixedTrials) TryEdited(*admit.Item, *corev1.Pod) (restart.Outcome, nodelimit.Limit) {
+	if f {
+		return restart.Runs, nodelimit.Limit{}
+	}
+	return restart.Pending, nodelimit.Limit{}
+}
 
 func (f fixedTrials) FitsWithOneUnavailable(*admit.Workload) bool { return bool(f) }
 
@@ -82,7 +88,7 @@ func TestOnItem_PodOutsideItsClass(t *testing.T) {
 		{"not governed yet", func(d *diagnose.Diagnosis) { d.Cluster.Adoption = true }, false, postponed, ""},
 		{"not injected yet", func(d *diagnose.Diagnosis) { d.Cluster.Injection = map[string]bool{"shop": true} }, false, postponed, ""},
 		{"exempt", func(d *diagnose.Diagnosis) { d.Items[1].Reason = review.Exempt }, false, "", ""},
-		{"would preempt", finding(diagnose.Preempts, diagnose.ReasonWouldPreempt, nil), false, "add capacity to the class", ""},
+		{"would preempt", finding(diagnose.Preempts, diagnose.ReasonWouldPreempt, nil), false, "add capacity to the class for 1 more Pod", ""},
 		{"stalls, and an edit helps", stalls, true, "set spec.strategy.rollingUpdate.maxUnavailable to 1, so that an old Pod stops first; each rollout then runs with one Pod fewer", ""},
 		{"stalls, and no edit helps", stalls, false, "replace all its Pods at once, for example by scaling it to zero and back; it is down meanwhile", ""},
 	} {

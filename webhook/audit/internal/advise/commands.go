@@ -10,11 +10,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
@@ -25,7 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file builds the commands that change existing objects.
+// This file proposes the fixes whose commands change nothing, or try their own change.
 
 // target is the workload that a fix changes.
 type target struct {
@@ -53,8 +51,8 @@ func (w target) editable() fixbuilder.Workload {
 	if t := w.Template(); t != nil {
 		found.Template = t.Path()
 	}
-	if w.Owner != nil {
-		found.Deployer = fixbuilder.DeployerOf(w.Owner.Labels, w.Owner.Annotations)
+	if !w.isPod() {
+		found.Source = fixbuilder.SourceOf(w.Owner, w.Release)
 	}
 	return found
 }
@@ -65,51 +63,6 @@ func needsDecision(kind fix.Kind) bool {
 	return kind == fix.RemoveConstraint || kind == fix.RelaxSpread || kind == fix.ChooseClass
 }
 
-// withCommand completes a fix that patches the workload's Pod template, with its command or its cost.
-func (w target) withCommand(f fix.Fix) fix.Fix {
-	if f.Patch == "" || f.Object != fixObject(w.Object) {
-		return f
-	}
-	if w.unsaved {
-		f.Command = ""
-		return f
-	}
-	if w.isPod() || !patchesSpec(f) {
-		return f
-	}
-	step := fixbuilder.Step{Pods: disruptionOfEdit(w.Workload)}
-	keepsIntent := f.Kind == fix.AddConstraints || f.Kind == fix.AddToleration || f.Kind == fix.RemoveToleration
-	isEditable := w.Template() != nil && w.Kind != inventory.Job && w.editable().Deployer == ""
-	if keepsIntent && isEditable {
-		step.Command = f.Object.PatchCommand(f.Patch)
-	}
-	// The first two replace their Pending Pods themselves, and an existing Job keeps its template.
-	keepsPending := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
-	if isEditable && keepsPending && w.Pending > 0 {
-		f.Text += ", and delete the Pending Pods"
-		step.Command = fixbuilder.Sequence(step.Command, w.deletePending().Command)
-	}
-	return fixbuilder.Offer(f, step)
-}
-
-func patchesSpec(f fix.Fix) bool {
-	var patch map[string]any
-	return json.Unmarshal([]byte(f.Patch), &patch) == nil && patch["spec"] != nil
-}
-
-// respectInjectLabel withdraws the command that turns on injection if an admin has turned it off. A verdict does
-// not show the label.
-func respectInjectLabel(c *inventory.Cluster, f fix.Fix) fix.Fix {
-	if f.Kind != fix.EnableInjection {
-		return f
-	}
-	namespace := c.Namespace(f.Object.Name)
-	if namespace == nil || namespace.Labels[policy.InjectLabel] == "" {
-		return f
-	}
-	return fixbuilder.Offer(f, fixbuilder.Step{Pods: fixbuilder.Harmless, Overwrites: "the value of the namespace's label " + policy.InjectLabel})
-}
-
 // previewFix returns the fix that shows what rejects each node for a Pod or template.
 func previewFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 	f := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText}
@@ -117,13 +70,12 @@ func previewFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 		f.Text += " with affinityctl preview -f FILE --explain"
 	} else if unread := c.State.Unread("", state.Node, state.Pod, state.PriorityClass, state.PersistentVolume); unread != nil && apierrors.IsForbidden(unread) {
 		f.Actor, f.Text = fix.Admin, f.Text+" with affinityctl preview KIND/NAME -n NAMESPACE --explain"
-	} else if o.Kubectl("get") != "" { // the names are safe to paste
+	} else {
 		resource := strings.ToLower(o.Kind)
 		if strings.Contains(o.Group, ".") {
 			resource += "." + o.Group
 		}
-		command := fmt.Sprintf("affinityctl preview -n %s %s/%s --explain", o.Namespace, resource, o.Name)
-		return fixbuilder.Offer(f, fixbuilder.Step{Command: command, Pods: fixbuilder.Harmless})
+		return fixbuilder.WithAffinityctl(f, "preview -n %s %s/%s --explain", o.Namespace, resource, o.Name)
 	}
 	return f
 }
@@ -159,7 +111,10 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 	}, json.Deterministic(true))
 	f.Text = fmt.Sprintf("exempt %s %s, and with it every Pod of a %s in namespace %s that is labelled %s",
 		workload.Kind, workload.Name, controller.Kind, workload.Namespace, labels.FormatLabels(selector))
-	return fixbuilder.Offer(f, fixbuilder.Step{Command: fix.CreateCommand(string(object)), Pods: fixbuilder.Harmless, Exclusive: reachesReservedNodes(c, it)})
+	if reachesReservedNodes(c, it) {
+		return withCost(f, "this may let Pods use reserved nodes")
+	}
+	return fixbuilder.WithDryRunOfCreation(f, string(object))
 }
 
 // reachesReservedNodes reports whether a Pod could run on nodes that are reserved for other namespaces.
@@ -176,12 +131,9 @@ func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
 // that would deny or strand a Pod.
 func governFix(namespace string, inject bool) fix.Fix {
 	f := fix.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "adopt the namespace", Object: fix.Object{Kind: state.Namespace.Kind, Name: namespace}}
-	if len(content.IsDNS1123Label(namespace)) > 0 {
-		return f
-	}
-	command := "affinityctl adopt " + namespace + " --apply"
 	if inject {
-		f.Text, command = f.Text+" with injection", command+" --inject"
+		f.Text += " with injection"
+		return fixbuilder.WithAffinityctl(f, "adopt %s --apply --inject", namespace)
 	}
-	return fixbuilder.Offer(f, fixbuilder.Step{Command: command, Pods: fixbuilder.Harmless})
+	return fixbuilder.WithAffinityctl(f, "adopt %s --apply", namespace)
 }

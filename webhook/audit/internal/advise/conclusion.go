@@ -22,8 +22,8 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 		return describeUnverified(deciding.Fact)
 	}
 
-	if deciding.Item == nil { // it comes from an Event
-		return describe(r.cluster, r.restarts, deciding)
+	if deciding.Item == nil { // it comes from an Event, so it has no fix to try
+		return newAdviser(d, nil).describe(deciding)
 	}
 	return r.OnItem(deciding.Item)
 }

@@ -9,40 +9,58 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/restart"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
-// This file finds out what a step does to the Pods of a workload. fixbuilder.Offer decides from that.
+// This file finds out what a change costs the Pods that exist. Each cost is a clause for the text of a fix, and is
+// empty if nothing is lost.
+
+func withCost(f fix.Fix, cost string) fix.Fix {
+	if cost != "" {
+		f.Text += "; " + cost
+	}
+	return f
+}
+
+// unschedulablePods returns the Pods for which the scheduler has found no node.
+func unschedulablePods(w *admit.Workload) []*admit.Item {
+	return slices.DeleteFunc(slices.Clone(w.Items), func(it *admit.Item) bool { return !it.IsPod() || !it.IsUnschedulable() })
+}
+
+// mayNotRunAgain reports whether the new Pod of a Pod or template is not known to get a node without preemption.
+func (a *adviser) mayNotRunAgain(it *admit.Item) bool {
+	result := a.Restarts.Of(it)
+	return result.Outcome != restart.Runs || result.Victims != nil || a.UnreadVolumes[it.Object] != nil
+}
 
 // runningPods returns the Pods that have a node.
 func runningPods(w *admit.Workload) []*admit.Item {
 	return slices.DeleteFunc(slices.Clone(w.Items), func(it *admit.Item) bool { return !it.IsPod() || it.Node == "" })
 }
 
-// disruptionOfRestart returns Harmless only if kubectl rollout restart is known to replace every Pod while the
+// costOfRestart is empty only if kubectl rollout restart is known to replace every Pod while the
 // workload keeps serving.
-func disruptionOfRestart(d *diagnose.Diagnosis, trials Trials, w *admit.Workload) fixbuilder.Disruption {
+func (a *adviser) costOfRestart(w *admit.Workload) string {
 	const mayStayPending = "its new Pods are not known to fit, so they may stay Pending"
 	isUncertain := func(it *admit.Item) bool {
-		result := d.Restarts.Of(it)
 		createsPods := it.IsPod() || it == w.Template()
-		return createsPods && (result.Outcome != restart.Runs || result.Victims != nil || d.UnreadVolumes[it.Object] != nil)
+		return createsPods && a.mayNotRunAgain(it)
 	}
 	running := runningPods(w)
-	loss := disruptionOfDeleting(running)
+	loss := costOfDeleting(running)
 	switch {
-	case loss != fixbuilder.Harmless:
+	case loss != "":
 		return loss
 	case w.Kind == inventory.DaemonSet:
 		return fixbuilder.RestartsDaemonSet
 	case slices.ContainsFunc(w.Items, isUncertain):
-		return fixbuilder.Costs(mayStayPending)
+		return mayStayPending
 	case !w.RollsOut():
-		return fixbuilder.Costs("each Pod is down until its replacement is ready")
+		return "each Pod is down until its replacement is ready"
 	}
 
 	status := &w.Template().Templates.Status
@@ -50,28 +68,28 @@ func disruptionOfRestart(d *diagnose.Diagnosis, trials Trials, w *admit.Workload
 	stopsAll := stopped > 0 && stopped >= min(len(running), status.Wanted)
 	switch {
 	case status.Partitioned:
-		return fixbuilder.Costs("a rollout skips the Pods below its partition, so you would have to delete those one at a time")
+		return "a rollout skips the Pods below its partition, so you would have to delete those one at a time"
 	case stopsAll && stopped == 1:
-		return fixbuilder.Costs("this stops its only Pod, so it is down until the new one is ready")
+		return "this stops its only Pod, so it is down until the new one is ready"
 	case stopsAll:
-		return fixbuilder.Costs(fmt.Sprintf("its update strategy stops all %d Pods at once, so it is down until a new one is ready", stopped))
+		return fmt.Sprintf("its update strategy stops all %d Pods at once, so it is down until a new one is ready", stopped)
 	case slices.ContainsFunc(running, func(it *admit.Item) bool { return it.Unready }):
-		return fixbuilder.Costs("some of its Pods are not ready, so the rollout may not finish")
-	case !awaitsSettings(d.Cluster, w.Object.Namespace) && !trials.FinishesRollout(w): // forScenario postpones the others
-		return fixbuilder.Costs(mayStayPending)
+		return "some of its Pods are not ready, so the rollout may not finish"
+	case !awaitsSettings(a.Cluster, w.Object.Namespace) && !a.trials.FinishesRollout(w): // forScenario postpones the others
+		return mayStayPending
 	}
-	return disruptionOfBudgets(trials, running[:stopped])
+	return costOfBudgets(a.trials, running[:stopped])
 }
 
-// disruptionOfBudgets checks the Pods that are down at the same time. A rollout ignores PodDisruptionBudgets, but
+// costOfBudgets checks the Pods that are down at the same time. A rollout ignores PodDisruptionBudgets, but
 // they say how many Pods a workload needs in order to serve.
-func disruptionOfBudgets(trials Trials, stopped []*admit.Item) fixbuilder.Disruption {
+func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 	if len(stopped) == 0 {
-		return fixbuilder.Harmless
+		return ""
 	}
 	budgets, err := trials.Budgets(stopped[0].Object.Namespace)
 	if err != nil {
-		return fixbuilder.Costs("its PodDisruptionBudgets could not be read, so this may stop more Pods than they allow")
+		return "its PodDisruptionBudgets could not be read, so this may stop more Pods than they allow"
 	}
 	var pods []*corev1.Pod
 	for _, it := range stopped {
@@ -80,45 +98,45 @@ func disruptionOfBudgets(trials Trials, stopped []*admit.Item) fixbuilder.Disrup
 		pods = append(pods, pod)
 	}
 	if holds := surge.Holds(budgets, pods); len(holds) > 0 {
-		return fixbuilder.Costs(fmt.Sprintf("this stops more Pods than PodDisruptionBudget %s allows", holds[0].Budget.Name))
+		return fmt.Sprintf("this stops more Pods than PodDisruptionBudget %s allows", holds[0].Budget.Name)
 	}
-	return fixbuilder.Harmless
+	return ""
 }
 
-// disruptionOfDeleting returns Harmless if the Pods' controllers replace them, and lose no work. It does not
+// costOfDeleting is empty if the Pods' controllers replace them, and lose no work. It does not
 // consider downtime.
-func disruptionOfDeleting(pods []*admit.Item) fixbuilder.Disruption {
+func costOfDeleting(pods []*admit.Item) string {
 	for _, it := range pods {
 		loss, controller := surge.Losses([]*corev1.Pod{it.ExistingPod()}, nil)[0], podrequest.ControllerKind(it.Request)
 		switch {
 		case loss.Unmanaged || controller == nil:
-			return fixbuilder.Costs("no controller replaces a deleted Pod")
+			return "no controller replaces a deleted Pod"
 		case loss.Task && it.Node != "":
-			return fixbuilder.Costs(fmt.Sprintf("a deleted Pod loses its work and can make its %s fail, so prefer to let it finish", controller.Kind))
+			return fmt.Sprintf("a deleted Pod loses its work and can make its %s fail, so prefer to let it finish", controller.Kind)
 		case loss.Task:
-			return fixbuilder.Costs(fmt.Sprintf("a deleted Pod counts as failed, which can make its %s fail", controller.Kind))
+			return fmt.Sprintf("a deleted Pod counts as failed, which can make its %s fail", controller.Kind)
 		case workload.Path(*controller) == "":
-			return fixbuilder.Costs(fmt.Sprintf("it is not known how its %s handles a deleted Pod", controller.Kind))
+			return fmt.Sprintf("it is not known how its %s handles a deleted Pod", controller.Kind)
 		}
 	}
-	return fixbuilder.Harmless
+	return ""
 }
 
-// disruptionOfEdit returns the Disruption of changing the Pod template. That rollout is not simulated together
-// with those of the other workloads, so it is harmless only if it stops nothing.
-func disruptionOfEdit(w *admit.Workload) fixbuilder.Disruption {
+// costOfEdit returns the cost of a patch. A rollout is not simulated together with those of the other workloads,
+// so the cost is empty only if the patch stops nothing.
+func costOfEdit(w *admit.Workload, patch workloadPatch) string {
 	running := runningPods(w)
 	switch {
 	case w.Kind == inventory.DaemonSet: // denials delay its other Pods, which may run by the time of the edit
 		return fixbuilder.RestartsDaemonSet
-	case len(running) == 0 || w.Kind == inventory.CronJob: // an existing Job keeps its template
-		return fixbuilder.Harmless
+	case patch.pod == nil || len(running) == 0 || w.Kind == inventory.CronJob: // an existing Job keeps its template
+		return ""
 	case w.Kind == inventory.Job:
-		return disruptionOfDeleting(running)
+		return costOfDeleting(running)
 	case !w.RollsOut():
-		return fixbuilder.Costs("its running Pods must then be replaced")
+		return "its running Pods must then be replaced"
 	case w.Template().Templates.Status.Strategy.MaxUnavailable >= len(running):
-		return fixbuilder.Costs("this stops all its running Pods at once")
+		return "this stops all its running Pods at once"
 	}
-	return fixbuilder.Costs("this restarts its Pods")
+	return "this restarts its Pods"
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -22,14 +21,15 @@ import (
 )
 
 // describe returns the text of a finding, and the fixes that need no simulation.
-func describe(c *inventory.Cluster, restarts restarts, f *diagnose.Finding) Advice {
+func (a *adviser) describe(f *diagnose.Finding) Advice {
+	c, restarts := a.Cluster, a.restarts
 	it, object := f.Item, f.Objects[0]
 	switch f.Kind {
 	case diagnose.VolumeUnreachable:
 		return newAdvice(f.Volume.String(), moveData)
 	case diagnose.NoFit, diagnose.ClassFull, diagnose.OwnConstraints, diagnose.CannotMove, diagnose.CannotStart,
 		diagnose.EmptyClass, diagnose.EmptyClassWhileRunning, diagnose.LacksResource:
-		advice := describeCause(f.Cause, f.Limit)
+		advice := describeCause(f.Fact)
 		return Advice{describeSymptom(f.Fact) + ": " + advice.Problem, advice.Fixes}
 	case diagnose.NeedsReserved:
 		problem := fmt.Sprintf("its new Pods would stay Pending: they tolerate every taint, but are kept off the reserved nodes of class %q, and no other node suits them", f.Class.Name())
@@ -39,22 +39,22 @@ func describe(c *inventory.Cluster, restarts restarts, f *diagnose.Finding) Advi
 
 	case diagnose.Displaces:
 		rival := describeObjects([]inventory.Object{f.Restart.Displaces.Object})
-		return newAdvice(fmt.Sprintf("%s may have no room both for it and for %s, which has yet to move there", f.Limit, rival), addCapacity)
+		return newAdvice(fmt.Sprintf("%s may have no room both for it and for %s, which has yet to move there", f.Limit, rival), addCapacity(it, nil))
 	case diagnose.Preempts:
-		return describePreemption(f.Restart)
+		return describePreemption(it, f.Restart)
 	case diagnose.InDoubt, diagnose.InDoubtWhileIdle:
 		return describeDoubt(f.Restart)
 
 	case diagnose.PendingWithoutClass:
 		return newAdvice("Pending, but not because of its class: " + bounded.Shorten(f.Restart.Failure.Reason.Summary(), 256))
 	case diagnose.PendingOlderInjection:
-		return newAdvice(fmt.Sprintf("Pending, as it would be without a class, but its replacement fits in %s", f.Limit), targetOf(c, it).replacePending())
+		return newAdvice(fmt.Sprintf("Pending, as it would be without a class, but its replacement fits in %s", f.Limit), a.replacePending(targetOf(c, it)))
 	case diagnose.PendingWithoutTolerations:
-		return newAdvice(fmt.Sprintf("Pending: it lacks the tolerations of %s, which its replacement gets", f.Limit), targetOf(c, it).replacePending())
+		return newAdvice(fmt.Sprintf("Pending: it lacks the tolerations of %s, which its replacement gets", f.Limit), a.replacePending(targetOf(c, it)))
 	case diagnose.PendingBeforeClass:
-		return newAdvice(fmt.Sprintf("Pending: it was created before %s applied, and its replacement fits", f.Limit), targetOf(c, it).replacePending())
+		return newAdvice(fmt.Sprintf("Pending: it was created before %s applied, and its replacement fits", f.Limit), a.replacePending(targetOf(c, it)))
 	case diagnose.PendingBeforeTolerations:
-		return newAdvice(fmt.Sprintf("Pending: it was created before %s got its tolerations", f.Limit), targetOf(c, it).replacePending())
+		return newAdvice(fmt.Sprintf("Pending: it was created before %s got its tolerations", f.Limit), a.replacePending(targetOf(c, it)))
 
 	case diagnose.DeniedDespiteTemplate:
 		return describeObservedDenial(it.Workload, f.Event)
@@ -72,7 +72,7 @@ func describe(c *inventory.Cluster, restarts restarts, f *diagnose.Finding) Advi
 		if f.Mistake == nil {
 			return newAdvice(f.Source)
 		}
-		return newAdvice(f.Mistake.Problem, targetOf(c, it).withCommand(f.Mistake.Fix))
+		return newAdvice(f.Mistake.Problem, f.Mistake.Fix)
 	case diagnose.NamespaceExcluded:
 		return newAdvice(fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace), correct("remove the annotation"))
 	case diagnose.NamespaceUngoverned:
@@ -197,7 +197,7 @@ func jobFixes(job *admit.Item) []fix.Fix {
 	if refs := job.Templates.Owner.Owners; len(refs) > 0 {
 		f.Text = fmt.Sprintf("correct %s %s first, and then delete the Job, so that it is replaced", refs[0].Kind, refs[0].Name)
 	}
-	return []fix.Fix{fixbuilder.Offer(f, fixbuilder.Step{Pods: fixbuilder.Costs("this discards the Job's progress")})}
+	return []fix.Fix{withCost(f, "this discards the Job's progress")}
 }
 
 func describeObservedDenial(w *admit.Workload, denial *corev1.Event) Advice {
@@ -215,10 +215,7 @@ func describeOwnerless(pods []inventory.Object) Advice {
 		problem += "; the same applies to " + describeObjects(pods[1:])
 	}
 	inspect := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "read the denial and its fix"}
-	if namespace := pods[0].Namespace; len(content.IsDNS1123Label(namespace)) == 0 {
-		inspect = fixbuilder.Offer(inspect, fixbuilder.Step{Command: "affinityctl denials -n " + namespace, Pods: fixbuilder.Harmless})
-	}
-	return newAdvice(problem, inspect)
+	return newAdvice(problem, fixbuilder.WithAffinityctl(inspect, "denials -n %s", pods[0].Namespace))
 }
 
 func describeQueue(q *diagnose.Queue) Advice {

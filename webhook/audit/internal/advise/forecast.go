@@ -29,7 +29,7 @@ func Forecasts(d *diagnose.Diagnosis, trials Trials, w *admit.Workload) []Foreca
 		case diagnose.AwaitsAutoscaler:
 			f.Waiting = describeScaling(&obstacle)
 		case diagnose.EmptyClass:
-			f.Pending = new(describeCause(obstacle.Cause, obstacle.Limit))
+			f.Pending = new(describeCause(&obstacle))
 		case diagnose.VolumeUnreachable, diagnose.NoFit:
 			advice, cause := describeObstacle(&obstacle), obstacle.Cause.Kind
 			if _, searched := fixes[cause]; !searched {
@@ -45,7 +45,7 @@ func Forecasts(d *diagnose.Diagnosis, trials Trials, w *admit.Workload) []Foreca
 		}
 		result := d.RestartOf(it)
 		if result.Victims != nil {
-			f.Preempts = new(describePreemption(result))
+			f.Preempts = new(describePreemption(it, result))
 		}
 		if result.Doubt != "" && f.Pending == nil {
 			f.Unknown = new(describeDoubt(result))
@@ -61,7 +61,7 @@ func describeObstacle(f *diagnose.Fact) Advice {
 	advice := newAdvice("no node fits: " + f.Restart.Failure.Reason.Summary())
 	needsNoClass := len(f.Cause.Rivals) > 0 || f.Cause.Kind == restart.CauseQuota || f.Cause.Kind == restart.CauseRollout
 	if !f.Limit.IsEmpty() || needsNoClass {
-		advice = describeCause(f.Cause, f.Limit)
+		advice = describeCause(f)
 	}
 	if f.Restart.Failure.NoDaemonNodes {
 		advice.Problem = "the DaemonSet would run on no node: " + advice.Problem

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -15,16 +15,15 @@ import (
 
 const previewText = "see what rejects each node"
 
-var addCapacity = fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: "add capacity to the class"}
-
 var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data to a volume inside the class"}
 
-// describeCause returns the cause in words, and the fix to offer if searchFixes finds no better one.
-func describeCause(c *restart.Cause, limit nodelimit.Limit) Advice {
+// describeCause returns the cause in words, and the fix to offer if findFixes finds no better one.
+func describeCause(f *diagnose.Fact) Advice {
+	c, limit := f.Cause, f.Limit
 	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
 	if len(c.Rivals) > 0 && c.Kind != restart.CauseQuota {
 		return newAdvice(fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail),
-			addCapacity)
+			addCapacity(f.Item, f.Restart.Failure))
 	}
 	switch c.Kind {
 	case restart.CauseQuota:
@@ -51,7 +50,7 @@ func describeCause(c *restart.Cause, limit nodelimit.Limit) Advice {
 	case restart.CauseAntiAffinity:
 		return newAdvice(fmt.Sprintf("%s has too few nodes for its Pod anti-affinity", limit), addNodes("add a node with another "+cmp.Or(c.Term, "topology domain")+" to the class"))
 	case restart.CauseCapacity:
-		return newAdvice(fmt.Sprintf("the nodes in %s are full (%s)", limit, c.Detail), addCapacity)
+		return newAdvice(fmt.Sprintf("the nodes in %s are full (%s)", limit, c.Detail), addCapacity(f.Item, f.Restart.Failure))
 	case restart.CauseResource:
 		return newAdvice(fmt.Sprintf("no node in %s has the %s that it requests", limit, c.Term), addNodes("add such a node to the class"))
 	}
@@ -80,12 +79,12 @@ func describeScaling(f *diagnose.Fact) string {
 	return fmt.Sprintf("no node fits now, but %s has scalesFromZero, so an autoscaler may add one", f.Limit)
 }
 
-func describePreemption(r restart.Result) Advice {
+func describePreemption(it *admit.Item, r restart.Result) Advice {
 	verb := "would"
 	if r.Doubt != "" {
 		verb = "may"
 	}
-	return newAdvice(fmt.Sprintf("to make room for a new Pod, the scheduler %s evict Pods of a lower priority, such as %s", verb, describeObjects(r.Victims)), addCapacity)
+	return newAdvice(fmt.Sprintf("to make room for a new Pod, the scheduler %s evict Pods of a lower priority, such as %s", verb, describeObjects(r.Victims)), addCapacity(it, nil))
 }
 
 func describeDoubt(r restart.Result) Advice {

@@ -1,6 +1,7 @@
 package advise
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,7 +30,7 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 	}
 	if len(fixes) == 0 || fixes[0].Kind == fix.TaintNodes {
 		node := c.Node(f.Item.Node)
-		if slices.ContainsFunc(f.Class.ExclusiveTaints(), func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }) {
+		if lacksTaint(node, f.Class) {
 			return []fix.Fix{TaintFix(f.Class, []*corev1.Node{node})} // the next scan can then predict the restart
 		}
 	} else if fixes[0].Kind != fix.Recreate {
@@ -45,38 +46,59 @@ func (w target) intruderFixes(fixes []fix.Fix) []fix.Fix {
 	if staysOnNodes {
 		return fixes
 	}
-	first := w.withCommand(fixes[0])
+	first := fixes[0]
 	if w.isPod() {
 		first.Text += ", and create the Pod again"
 	}
 	return append([]fix.Fix{first}, fixes[1:]...)
 }
 
-// TaintFix returns the fix that adds the taints of an exclusive class to those of its nodes that lack them.
+// TaintFix returns the fix that adds the taints of an exclusive class to those of its nodes that lack them. A taint
+// affects the Pods of every namespace, so the command only predicts its effect.
 func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
-	step := fixbuilder.Step{Pods: fixbuilder.Harmless}
-	var taints, commands []string
-	for _, wanted := range class.ExclusiveTaints() {
-		taints = append(taints, wanted.String())
-		var names []string
-		for _, node := range nodes {
-			if !class.Has(node) || slices.ContainsFunc(node.Spec.Taints, wanted.Matches) || len(names) == maxNamesInCommand {
-				continue
-			}
+	var taints []string
+	for _, taint := range class.ExclusiveTaints() {
+		taints = append(taints, taint.String())
+	}
+	f := fix.Fix{Kind: fix.TaintNodes, Actor: fix.Admin, Text: fmt.Sprintf("taint the nodes of class %q with %s", class.Name(), strings.Join(taints, " and "))}
+
+	var names []string
+	var cost string
+	for _, node := range nodes {
+		if class.Has(node) && lacksTaint(node, class) && len(names) < maxNamesInCommand {
 			names = append(names, node.Name)
-			if at := slices.IndexFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.Key == wanted.Key && t.Effect == wanted.Effect }); at >= 0 {
-				step.Overwrites = fmt.Sprintf("the taint %s of node %s", node.Spec.Taints[at].ToString(), node.Name)
-			}
+			cost = cmp.Or(cost, costOfTainting(node, class))
 		}
-		if len(names) == 0 {
+	}
+	if len(names) == 0 {
+		return f
+	}
+
+	f.Object = fix.Object{Kind: state.Node.Kind, Name: names[0]}
+	f = fixbuilder.WithDryRun(withCost(f, cost), "taint --overwrite", slices.Concat(names[1:], taints)...)
+	f.Object = fix.Object{} // the fix may be about several nodes
+	return f
+}
+
+// costOfTainting returns what the missing taints of an exclusive class would do to a node right away.
+func costOfTainting(node *corev1.Node, class *affinityclass.Class) string {
+	for _, wanted := range class.ExclusiveTaints() {
+		if slices.ContainsFunc(node.Spec.Taints, wanted.Matches) {
 			continue
 		}
 		if wanted.Effect == corev1.TaintEffectNoExecute {
-			step.Pods = fixbuilder.Costs("this evicts every Pod there that does not tolerate it")
+			return "this evicts every Pod there that does not tolerate it"
 		}
-		commands = append(commands, fix.Object{Kind: state.Node.Kind, Name: names[0]}.Kubectl("taint", append(names[1:], wanted.String())...))
+		for _, present := range node.Spec.Taints {
+			if present.Key == wanted.Key && present.Effect == wanted.Effect {
+				return fmt.Sprintf("this replaces the taint %s of node %s", present.ToString(), node.Name)
+			}
+		}
 	}
-	step.Command = fixbuilder.Sequence(commands...)
-	text := fmt.Sprintf("taint the nodes of class %q with %s", class.Name(), strings.Join(taints, " and "))
-	return fixbuilder.Offer(fix.Fix{Kind: fix.TaintNodes, Actor: fix.Admin, Text: text}, step)
+	return ""
+}
+
+// lacksTaint reports whether a node lacks one of the taints of an exclusive class.
+func lacksTaint(node *corev1.Node, class *affinityclass.Class) bool {
+	return slices.ContainsFunc(class.ExclusiveTaints(), func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) })
 }

@@ -69,8 +69,10 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 		}
 	}
 	w := f.Target
-	choice := w.ChooseClass(w.NameClass(fixbuilder.ClassChange{Class: classes[0]}, f.Own.Annotations[policy.ClassAnnotation] != ""), names)
-	choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
+	choice := w.ChooseClass(w.NameClass(classes[0].Name(), f.Own.Annotations[policy.ClassAnnotation] != ""), names)
+	if !f.Limit.Fence {
+		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
+	}
 	if !f.Injects {
 		choice.Text += "; also select the nodes of that class"
 	}

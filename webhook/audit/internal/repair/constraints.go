@@ -121,21 +121,23 @@ func (f *Search) untolerated(node *corev1.Node) []corev1.Taint {
 	})
 }
 
-// isSystemTaint reports whether a taint marks a node that is unhealthy, starting, leaving or part of the
-// control plane. Tolerating it would be bad advice.
-func isSystemTaint(t corev1.Taint) bool {
+// mustNotTolerate reports whether a taint marks a node that is unhealthy, starting, leaving or part of the control
+// plane. An admin may also be emptying a node with a NoExecute taint, and no trial can show that.
+func mustNotTolerate(t corev1.Taint) bool {
+	if t.Effect == corev1.TaintEffectNoExecute {
+		return true
+	}
 	return slices.ContainsFunc([]string{
 		"node.kubernetes.io/", "node.cloudprovider.kubernetes.io/", "node-role.kubernetes.io/control-plane", "karpenter.sh/", "ToBeDeletedByClusterAutoscaler",
 	}, func(prefix string) bool { return strings.HasPrefix(t.Key, prefix) })
 }
 
 // Tolerate adds the tolerations for a node that has the taint. They belong in the class if it is
-// injected and all its nodes have the taint, because no other workload can run in it either. For a
-// NoExecute taint, the fix changes only the workload and has no command.
+// injected and all its nodes have the taint, because no other workload can run in it either.
 func (f *Search) Tolerate(taint string) []fix.Fix {
 	nodes := f.selectedNodes()
 	at := slices.IndexFunc(nodes, func(node *corev1.Node) bool {
-		return constraints.HasTaint(node, taint) && !slices.ContainsFunc(f.untolerated(node), isSystemTaint)
+		return constraints.HasTaint(node, taint) && !slices.ContainsFunc(f.untolerated(node), mustNotTolerate)
 	})
 	opensReservedNode := slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool {
 		return f.Limit.Has(node) && constraints.HasTaint(node, taint) && f.isReserved(node, f.ownClasses()...)
@@ -153,11 +155,6 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	}
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, added...)
 	found := f.edit(fix.AddToleration, "add "+what, pod)
-	evicts := slices.ContainsFunc(added, func(t corev1.Toleration) bool { return t.Effect == corev1.TaintEffectNoExecute })
-	if found != nil && evicts {
-		cost := fixbuilder.Costs("the Pods then run on nodes that an admin may be emptying")
-		return []fix.Fix{fixbuilder.Offer(found[0], fixbuilder.Step{Pods: cost})}
-	}
 	kind := schema.GroupKind{Group: f.Target.Group, Kind: f.Target.Kind}
 	followsClass := kind != state.Pod && kind != schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 	if found == nil || !f.Injects || f.Limit.Fence || len(f.Limit.Classes) != 1 || !followsClass ||
@@ -174,9 +171,8 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	}
 	inClass := fix.Fix{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: "add " + what + " to the class", Field: "spec.tolerations",
 		Object: fix.Object{Group: state.AffinityClass.Group, Kind: state.AffinityClass.Kind, Name: class.Name()}}
-	inClass.Patch = fix.MergePatch(map[string]any{inClass.Field: all})
-	inClass = fixbuilder.Offer(inClass, fixbuilder.Step{Command: inClass.Object.PatchCommand(inClass.Patch), Pods: fixbuilder.Harmless})
-	return append([]fix.Fix{f.ThenReplacePending(inClass)}, found...)
+	inClass = fixbuilder.WithDryRunOfPatch(f.ThenReplacePending(inClass), fix.MergePatch(map[string]any{inClass.Field: all}))
+	return append([]fix.Fix{inClass}, found...)
 }
 
 // Uncordon names a cordoned node that has no other taint against the Pod. With volumes, it is not known

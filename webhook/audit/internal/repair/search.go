@@ -1,4 +1,4 @@
-// Package repair finds the change that lets Pending Pods run. A change to a workload is offered only if the
+// Package repair finds the change that lets Pending Pods run. A change to a workload is proposed only if the
 // changed Pods pass admission and the scheduler's filters. One that gives up a constraint or a class is left
 // to a person.
 package repair
@@ -37,23 +37,22 @@ type Search struct {
 	Nodes  []*corev1.Node
 	Policy *policy.Snapshot
 
-	// Runs reports whether all replicas would be admitted and scheduled if they were created like the Pod.
+	// Runs reports whether nothing is known against admitting and scheduling all replicas if they were created like the Pod.
 	Runs func(*corev1.Pod) bool
-	// WithCommand adds the command that applies the patch of a fix.
-	WithCommand func(fix.Fix) fix.Fix
 	// ThenReplacePending extends a fix that reaches only new Pods.
 	ThenReplacePending func(fix.Fix) fix.Fix
 }
 
 // ClassOrConstraint resolves a conflict between the Pod's own node constraints and its class. The author chose
 // the constraint, so it outranks a class that is only a default. Reserved nodes are the last resort.
-func (f *Search) ClassOrConstraint() []fix.Fix {
+func (f *Search) ClassOrConstraint(isDefault bool) []fix.Fix {
 	removal := f.removeConstraint()
 	if removal == nil {
 		return f.OtherClass()
 	}
+
 	choice := f.chooseAmong(f.fitting(slices.DeleteFunc(f.otherClasses(), isExclusive)), "")
-	if f.Own.Annotations[policy.ClassAnnotation] == "" && !f.ownerNamesClass() {
+	if isDefault || f.Limit.Fence {
 		return slices.Concat(choice, removal)
 	}
 	return slices.Concat(removal, choice)
@@ -61,10 +60,6 @@ func (f *Search) ClassOrConstraint() []fix.Fix {
 
 // maxTrials limits the changes of one kind that are tried for one workload.
 const maxTrials = 16
-
-func (f *Search) ownerNamesClass() bool {
-	return f.Owner != nil && f.Owner.Annotations[policy.ClassAnnotation] != ""
-}
 
 // edit returns the fix that changes the workload's Pods into pod, if they would then run.
 func (f *Search) edit(kind fix.Kind, text string, pod *corev1.Pod) []fix.Fix {
@@ -76,7 +71,7 @@ func (f *Search) edit(kind fix.Kind, text string, pod *corev1.Pod) []fix.Fix {
 	if w.Kind == state.Pod.Kind {
 		found.Text += ", and create the Pod again"
 	}
-	return []fix.Fix{f.WithCommand(found)}
+	return []fix.Fix{found}
 }
 
 // changedFields returns the values of a merge patch from one Pod to another, by path.

@@ -254,7 +254,7 @@ func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 		cause.Rivals = rivals
 		own.Failure = &Failure{
 			Cause: cause, Blame: blame, Reason: reason, Pod: r.Admitted.NextPod(next, admit.WithPolicy), Trigger: p.trigger,
-			FullForNow: result.Full && !result.Exceeds, NoDaemonNodes: slices.Contains(p.workload.DaemonPods, it),
+			Unplaced: result.Pending, FullForNow: result.Full && !result.Exceeds, NoDaemonNodes: slices.Contains(p.workload.DaemonPods, it),
 		}
 	}
 }

@@ -51,6 +51,8 @@ type Failure struct {
 	Reason  *placement.Reason
 	Pod     *corev1.Pod // as the scheduler sees it
 	Trigger Trigger     // of the restart that fails
+	// Unplaced counts the Pods of the workload that find no node even if all its old ones are deleted first.
+	Unplaced int
 	// FullForNow is true if the Pod would fit once Pods that do not restart have freed their resources.
 	FullForNow bool
 	// NoDaemonNodes is true for a DaemonSet that selects no node. It has no Pods, not Pending ones.

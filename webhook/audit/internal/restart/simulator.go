@@ -35,13 +35,21 @@ type Simulator struct {
 	Done      <-chan struct{}      // ends a simulation early
 }
 
-// FitsEdited reports whether nothing is known against restarting a workload that admit.Edited has returned.
-func (s Simulator) FitsEdited(w *admit.Workload, source *admit.Item) bool {
+// TryEdited predicts the restart of a workload that admit.Edited has returned. Preemption counts as Pending.
+func (s Simulator) TryEdited(w *admit.Workload, source *admit.Item) Outcome {
 	p := planner{s.Admitted}.planRollout(w, HasOlderPods, everyPod)
-	if len(p.replicas) == 0 { // an idle workload, or a DaemonSet, which needs at least one node
+	if len(p.replicas) == 0 { // an idle workload
 		p = planIdle(source)
 	}
-	return s.succeeds(p)
+
+	result, err := s.simulateAlone(p, admit.WithPolicy)
+	switch {
+	case err != nil || result.Reasons != nil || len(result.Victims) > 0:
+		return Pending
+	case len(result.Unknown) > 0 || w.TooManyDaemonPods || s.unreadNeighbours(w.Object.Namespace) != nil:
+		return Unknown
+	}
+	return Runs
 }
 
 // FitsWithOneUnavailable reports whether a rollout that must keep all replicas available would finish if it could

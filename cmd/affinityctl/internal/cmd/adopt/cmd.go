@@ -57,8 +57,8 @@ sets the label affinity.cozystack.io/inject. Running Pods move only when they ar
 Removing the label does not remove the values that the server added to HelmReleases, so
 their Pods stay pinned. --undo lists those values, and --undo --apply removes both labels,
 the values, and the namespace's default class and allow-list (except a tenant's). Flux then
-upgrades the affected releases, which restarts their Pods. It prints the commands that remove
-the class from workloads.
+upgrades the affected releases, which restarts their Pods. It lists the workloads that
+still name a class.
 --undo --inject turns off only injection, unless deny mode would then reject Pods.
 Nothing is undone if a recreated Pod would then stay Pending, for example because it needs
 the toleration of its class. Several namespaces are undone one after another.

@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -55,7 +54,7 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 }
 
 // findRemaining returns the changes that remove the class from the workloads of a namespace. We do not
-// make them, because those annotations come from the authors' manifests. They have no commands, because
+// make them, because those annotations come from the authors' manifests. They have no commands or patches, because
 // removing a class can restart Pods, or get them denied while the namespace is still governed.
 func findRemaining(ctx context.Context, src *source.Source, namespace string) (fixes []fix.Fix, _ error) {
 	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, Hypothetical: true})
@@ -94,20 +93,14 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 		namesClass, isTemplate := annotations[policy.ClassAnnotation] != "", st.Path != ""
 		annotated = annotated || namesClass && !isTemplate
 		if namesClass && isTemplate {
-			f := newFix("remove the class from the template of %s, which replaces its Pods")
-			if workload.Path(kind) != "" && kind.Kind != "Job" { // the template of a Job is immutable
-				f.Patch = fix.MergePatch(map[string]any{st.Path + ".metadata.annotations": map[string]any{policy.ClassAnnotation: nil}})
-			}
-			fixes = append(fixes, f)
+			fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from the template of %s, which replaces its Pods"))
 		}
 		if isTemplate && annotations[affinityclass.InjectedAnnotation] != "" {
 			fixes = append(fixes, newFix("the template of %s keeps its injected constraints; to drop them, replace it from its manifest"))
 		}
 	}
 	if annotated {
-		f := newFix("remove the class from %s")
-		f.Patch = fix.MergePatch(map[string]any{"metadata.annotations": map[string]any{policy.ClassAnnotation: nil}})
-		fixes = append(fixes, f)
+		fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from %s"))
 	}
 	return fixes
 }

@@ -18,7 +18,7 @@ import (
 type Workload struct {
 	Object  audit.Object `json:"object"`
 	Release string       `json:"release,omitempty"` // namespace/name of its HelmRelease
-	// DeployedBy is the Helm release or Argo CD application that its metadata names, if it has no
+	// DeployedBy is the Helm release, Argo CD application or Flux Kustomization that its metadata names, if it has no
 	// HelmRelease. Anyone who may edit the workload can set that, so it affects no verdict.
 	DeployedBy *lineage.Deployer `json:"deployedBy,omitempty"`
 

@@ -10,8 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-
-	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file finds match conditions that an earlier chart value left on a validating webhook. That
@@ -53,7 +51,7 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 			findings = append(findings, Finding{
 				Result: Problem, Reason: "LeftoverCondition",
 				Message: fmt.Sprintf("webhook %s has the match condition %s left over from %s", name, condition.Name, cause),
-				command: disableConditionCommand(configuration.Name, webhook.Name, condition.Name),
+				Fix:     fmt.Sprintf(`in ValidatingWebhookConfiguration %s, set the expression of that condition to "true"`, configuration.Name),
 			})
 		}
 	}
@@ -80,12 +78,4 @@ func addLeftovers(c *Check, leftovers []Finding) {
 		}
 		c.add(finding)
 	}
-}
-
-// disableConditionCommand returns the command that makes a match condition of a webhook always true.
-func disableConditionCommand(configuration, webhook, condition string) string {
-	type object = map[string]any
-	conditions := []object{{"name": condition, "expression": "true"}}
-	patch := fix.MergePatch(object{"webhooks": []object{{"name": webhook, "matchConditions": conditions}}})
-	return fix.Object{Kind: "ValidatingWebhookConfiguration", Name: configuration}.StrategicPatchCommand(patch)
 }

@@ -163,7 +163,7 @@ func (in *installation) checkReplicas() Check {
 	switch {
 	case wanted == 0:
 		c.add(Finding{Result: Problem, Reason: "ServerDown", Message: "the server is scaled to zero",
-			command: fmt.Sprintf("kubectl -n %s scale deployment/%s --replicas=2", in.namespace, in.deployment.Name)})
+			Fix: fmt.Sprintf("scale Deployment %s in namespace %s to 2 replicas", in.deployment.Name, in.namespace)})
 	case ready == 0:
 		c.add(Finding{Result: Problem, Reason: "ServerDown", Message: "no replica of the server is available", command: describe})
 	case ready < wanted:
