@@ -4,11 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/internal/controllerfields"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/gather"
@@ -32,36 +31,25 @@ func TemplateCanChange(req, before *gather.Request, old []byte) bool {
 	if req.IsDaemonSetTemplate() {
 		return true
 	}
-	var job struct {
-		Spec struct {
-			Suspend  bool           `json:"suspend"`
-			Template bounded.Unread `json:"template"`
-		} `json:"spec"`
-		Status struct {
-			StartTime string `json:"startTime"`
-		} `json:"status"`
-	}
-	if err := bounded.Unmarshal(old, &job, 0); err != nil {
+
+	job, err := controllerfields.Read(old)
+	if err != nil {
 		return false
 	}
-	neverStarted := job.Spec.Suspend && job.Status.StartTime == ""
+
 	getsFirstQueue := before.Template.Owner.Labels[decoded.KueueQueueLabel] == ""
-	return neverStarted && (getsFirstQueue || req.WorkloadClass() != before.WorkloadClass())
+	return job.NeverStarted() && (getsFirstQueue || req.WorkloadClass() != before.WorkloadClass())
 }
 
 // IsManagedElsewhere reports whether a workload, given as JSON, is a Job that the Job controller leaves to another
-// one. MultiKueue copies such a Job to another cluster, whose classes differ.
+// one.
 func IsManagedElsewhere(owner *lineage.Object, object []byte) bool {
-	var job struct {
-		Spec struct {
-			ManagedBy string         `json:"managedBy"`
-			Template  bounded.Unread `json:"template"`
-		} `json:"spec"`
-	}
-	if owner.GroupKind != decoded.JobKind || bounded.Unmarshal(object, &job, 0) != nil {
+	if owner.GroupKind != decoded.JobKind {
 		return false
 	}
-	return job.Spec.ManagedBy != "" && job.Spec.ManagedBy != batchv1.JobControllerName
+
+	job, err := controllerfields.Read(object)
+	return err == nil && job.IsManagedElsewhere()
 }
 
 // TemplateResult says what happens to the injection of a template.

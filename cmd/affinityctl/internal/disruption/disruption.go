@@ -117,10 +117,10 @@ func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int
 	case workload.Metadata.DeletionTimestamp != nil:
 		return gone
 	case key.GroupKind == statefulSetKind: // it reuses the name, so it waits until the Pod is gone
-		if ordinal, ok := ordinalOf(pod); ok && (ordinal < workload.Spec.Ordinals.Start || ordinal >= workload.Spec.Ordinals.Start+workload.replicas()) {
+		if ordinal, ok := ordinalOf(pod); ok && (ordinal < workload.Spec.Ordinals.Start || ordinal >= workload.Spec.Ordinals.Start+workload.Replicas()) {
 			return gone
 		}
-	case active[key] >= workload.replicas():
+	case active[key] >= workload.Replicas():
 		return replaced
 	}
 	active[key]++
@@ -130,13 +130,6 @@ func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int
 func (w *Owner) isControlledBy(key Key) bool {
 	ref := metav1.GetControllerOfNoCopy(&w.Metadata)
 	return ref != nil && ref.Kind == key.Kind && ref.Name == key.Name
-}
-
-func (w *Owner) replicas() int {
-	if w.Spec.Replicas == nil {
-		return 1
-	}
-	return *w.Spec.Replicas
 }
 
 // ordinalOf returns the number at the end of the name of a StatefulSet's Pod.

@@ -14,6 +14,7 @@ import (
 	kjson "sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/internal/controllerfields"
 )
 
 var (
@@ -56,23 +57,11 @@ type Owners struct {
 
 // Owner holds the fields of a workload that determine its next Pod.
 type Owner struct {
-	Metadata metav1.ObjectMeta `json:"metadata"`
-	Spec     struct {
-		Replicas             *int                           `json:"replicas"`
-		Template             corev1.PodTemplateSpec         `json:"template"`
-		VolumeClaimTemplates []corev1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
-		Ordinals             struct {
-			Start int `json:"start"`
-		} `json:"ordinals"`
-		Paused bool `json:"paused"`
-	} `json:"spec"`
-	Status struct {
-		UpdateRevision  string `json:"updateRevision"`
-		Replicas        int    `json:"replicas"`
-		UpdatedReplicas int    `json:"updatedReplicas"`
-	} `json:"status"`
-
-	Document *manifest.Document `json:"-"`
+	*controllerfields.Fields
+	Document       *manifest.Document
+	Metadata       metav1.ObjectMeta
+	Template       corev1.PodTemplateSpec
+	ClaimTemplates []corev1.PersistentVolumeClaim
 }
 
 // Get returns the controller of a Pod, or ErrOwnerAbsent. If a snapshot has a Deployment but not its
@@ -101,14 +90,34 @@ func (o *Owners) decode(key Key) (*Owner, error) {
 	if d.JSON == nil {
 		return nil, fmt.Errorf("the template of %s %s is not cached", key.Kind, key.NamespacedName)
 	}
-	found := Owner{Document: d}
-	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &found); err != nil {
+
+	found, err := decodeOwner(d)
+	if err != nil {
 		return nil, fmt.Errorf("read %s %s: %w", key.Kind, key.NamespacedName, err)
 	}
-	if len(found.Spec.Template.Spec.Containers) == 0 { // a snapshot with only the metadata of workloads
+	if len(found.Template.Spec.Containers) == 0 { // a snapshot with only the metadata of workloads
 		return nil, ErrOwnerAbsent
 	}
-	return &found, nil
+	return found, nil
+}
+
+func decodeOwner(d *manifest.Document) (*Owner, error) {
+	fields, err := controllerfields.Read(d.JSON)
+	if err != nil {
+		return nil, err
+	}
+
+	var object struct {
+		Metadata metav1.ObjectMeta `json:"metadata"`
+		Spec     struct {
+			Template             corev1.PodTemplateSpec         `json:"template"`
+			VolumeClaimTemplates []corev1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
+		} `json:"spec"`
+	}
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &object); err != nil {
+		return nil, err
+	}
+	return &Owner{Fields: fields, Document: d, Metadata: object.Metadata, Template: object.Spec.Template, ClaimTemplates: object.Spec.VolumeClaimTemplates}, nil
 }
 
 // IsJob reports whether the controller is a Job.

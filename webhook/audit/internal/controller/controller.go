@@ -1,14 +1,11 @@
-// Package controller reads from a workload which Pods its controller wants, and how it replaces them.
+// Package controller derives from the fields of a workload which Pods its controller wants, and how it replaces them.
 package controller
 
 import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
-	"slices"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
@@ -16,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/internal/controllerfields"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -25,7 +23,9 @@ type Status struct {
 	Missing  int  // Pods that it wants and does not have
 	Idle     bool // it wants no Pods now: it is suspended, finished or scaled to zero
 	Finished bool // it is a Job that will create no more Pods
-	Halted   bool // a deleted Pod may be recreated from an older template
+	// ManagedElsewhere is true if another controller than Kubernetes' runs its Jobs. It then counts as Finished.
+	ManagedElsewhere bool
+	Halted           bool // a deleted Pod may be recreated from an older template
 	// AtSurgeLimit is true for a Deployment that has as many Pods as its rollout allows. It does not try to
 	// create the Missing ones until new Pods are ready.
 	AtSurgeLimit bool
@@ -60,97 +60,44 @@ var OneAtATime = Strategy{MaxUnavailable: 1, Paired: true}
 // count.
 const MaxClaims = 256
 
-// object holds the fields of all built-in workloads.
-type object struct {
-	Spec struct {
-		Replicas, Parallelism, Completions *int
-		Suspend, Paused                    bool
-		PodManagementPolicy                string
-		Strategy, UpdateStrategy           updateStrategy
-
-		Template    template
-		JobTemplate struct {
-			Spec struct{ Template template }
-		}
-		VolumeClaimTemplates jsontext.Value
-		Ordinals             struct{ Start int }
-	}
-	Status struct {
-		Replicas, UpdatedReplicas                      int
-		DesiredNumberScheduled, CurrentNumberScheduled int
-		Succeeded                                      int
-		Active                                         any // a number in a Job, and a list in a CronJob
-		Conditions                                     []condition
-
-		CurrentRevision, UpdateRevision string // of a StatefulSet
-		StableRS, CurrentPodHash        string // the revisions of an Argo Rollout
-	}
-}
-
-type template struct{ Spec jsontext.Value }
-
-type condition struct{ Type, Status, Message string }
-
-type updateStrategy struct {
-	Type          string
-	RollingUpdate struct {
-		Partition                int
-		MaxSurge, MaxUnavailable *intstr.IntOrString
-	}
-}
-
-func (o *object) condition(kind, status string) *condition {
-	at := slices.IndexFunc(o.Status.Conditions, func(c condition) bool { return c.Type == kind && c.Status == status })
-	if at < 0 {
-		return nil
-	}
-	return &o.Status.Conditions[at]
-}
-
-func decode(text []byte, into any) error {
-	if len(text) == 0 {
-		return nil
-	}
-	return json.Unmarshal(text, into, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
-}
+// maxRevision limits the length of a revision, because a tenant can write the annotations that hold it. That of a
+// StatefulSet is a label value.
+const maxRevision = 63
 
 // Read returns the Status of a workload, given its metadata and its JSON. controlled is true if another
 // workload controls it.
 func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
-	revision := cmp.Or(owner.Annotations["deployment.kubernetes.io/revision"], owner.Annotations["deprecated.daemonset.template.generation"])
-	s, builtIn := Status{Revision: bounded.Shorten(revision, 20), Strategy: OneAtATime}, workload.Path(owner.GroupKind) != ""
-	var o object
-	if err := decode(text, &o); err != nil {
+	builtIn := workload.Path(owner.GroupKind) != ""
+	s := Status{Strategy: OneAtATime}
+	o, err := controllerfields.Read(text)
+	if err != nil {
 		if builtIn {
 			return s, err
 		}
 		return s, nil // an operator may use the same field names with other types
 	}
+
+	s.Revision = bounded.Shorten(o.Revision(owner.Annotations), maxRevision)
 	s.Idle = o.Spec.Suspend
-	s.Halted = o.Spec.Paused || o.condition("Progressing", "False") != nil || o.Status.StableRS != o.Status.CurrentPodHash
+	s.Halted = o.Spec.Paused || o.Condition("Progressing", "False") != nil || o.Status.StableRS != o.Status.CurrentPodHash
 	if !builtIn {
 		s.Halted = s.Halted || o.Spec.UpdateStrategy.RollingUpdate.Partition > 0
 		return s, nil
 	}
-	s.countPods(owner.Kind, &o, controlled)
-	s.readStrategy(owner, &o)
+
+	s.countPods(owner.Kind, o, controlled)
+	s.readStrategy(owner, o)
 	isOldReplicaSet := owner.Kind == "ReplicaSet" && controlled && s.Idle
 	if s.Finished || isOldReplicaSet {
 		return s, nil
 	}
-	return s, s.readTemplates(owner, &o)
+	return s, s.readTemplates(owner, o)
 }
 
-func valueOrOne(number *int) int {
-	if number == nil {
-		return 1
-	}
-	return *number
-}
-
-func (s *Status) countPods(kind string, o *object, controlled bool) {
-	spec, status, replicas := &o.Spec, &o.Status, valueOrOne(o.Spec.Replicas)
-	s.Finished = o.condition("Complete", "True") != nil || o.condition("Failed", "True") != nil
+func (s *Status) countPods(kind string, o *controllerfields.Fields, controlled bool) {
+	spec, status, replicas := &o.Spec, &o.Status, o.Replicas()
+	s.ManagedElsewhere = o.IsManagedElsewhere()
+	s.Finished = s.ManagedElsewhere || o.Condition("Complete", "True") != nil || o.Condition("Failed", "True") != nil
 	s.Idle = s.Idle || s.Finished || replicas == 0
 	switch {
 	case s.Idle:
@@ -162,32 +109,30 @@ func (s *Status) countPods(kind string, o *object, controlled bool) {
 	case kind == "DaemonSet":
 		s.Missing = status.DesiredNumberScheduled - status.CurrentNumberScheduled
 	case kind == "Job":
-		s.Wanted = valueOrOne(spec.Parallelism)
-		active, _ := status.Active.(float64)
+		s.Wanted = o.Parallelism()
+		active := o.ActivePods()
 		if spec.Completions != nil {
 			s.Wanted = min(s.Wanted, *spec.Completions-status.Succeeded)
 		} else if status.Succeeded > 0 { // the first success ends a work queue, so no more Pods start
-			s.Wanted = min(s.Wanted, int(active))
+			s.Wanted = min(s.Wanted, active)
 		}
-		s.Missing = s.Wanted - int(active)
+		s.Missing = s.Wanted - active
 	case spec.Replicas != nil || !controlled:
 		s.Wanted, s.Missing = replicas, replicas-status.Replicas
 	}
 	s.Missing = max(0, s.Missing)
-	if failure := o.condition("ReplicaFailure", "True"); failure != nil {
+	if failure := o.Condition("ReplicaFailure", "True"); failure != nil {
 		s.CreateFailure = bounded.Shorten(failure.Message, 1024)
 	}
 }
 
-func (s *Status) readStrategy(owner *lineage.Object, o *object) {
+func (s *Status) readStrategy(owner *lineage.Object, o *controllerfields.Fields) {
 	spec, update := &o.Spec, &o.Spec.UpdateStrategy.RollingUpdate
 	s.RollsOut = !s.Halted && spec.UpdateStrategy.Type != "OnDelete" && owner.Group == "apps" && owner.Kind != "ReplicaSet"
 	switch {
 	case owner.Kind == "StatefulSet":
-		s.Revision, s.FirstOrdinal = o.Status.UpdateRevision, spec.Ordinals.Start
-		if s.Revision == "" || s.Revision != o.Status.CurrentRevision {
-			s.Partition = s.FirstOrdinal + update.Partition
-		}
+		s.FirstOrdinal = spec.Ordinals.Start
+		s.Partition = o.Partition()
 		s.Partitioned = update.Partition > 0
 		s.Strategy.Ordered = spec.PodManagementPolicy != "Parallel"
 		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", s.Wanted, false))
@@ -215,13 +160,13 @@ func scale(value *intstr.IntOrString, fallback string, total int, roundUp bool) 
 	return max(0, scaled)
 }
 
-func (s *Status) readTemplates(owner *lineage.Object, o *object) error {
+func (s *Status) readTemplates(owner *lineage.Object, o *controllerfields.Fields) error {
 	text := o.Spec.Template.Spec
 	if owner.Kind == "CronJob" {
 		text = o.Spec.JobTemplate.Spec.Template.Spec
 	}
 	var pod corev1.Pod
-	if err := cmp.Or(decode(text, &pod.Spec), decode(o.Spec.VolumeClaimTemplates, &s.ClaimTemplates)); err != nil {
+	if err := cmp.Or(controllerfields.Decode(text, &pod.Spec), controllerfields.Decode(o.Spec.VolumeClaimTemplates, &s.ClaimTemplates)); err != nil {
 		return fmt.Errorf("read its templates: %w", err)
 	}
 	state.ClampQuantities(&pod)

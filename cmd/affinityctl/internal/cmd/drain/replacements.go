@@ -146,13 +146,13 @@ func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string)
 // fromTemplate returns the workload's next Pod, with what other admission plugins added to the
 // evicted one. original is the evicted Pod without the injected classes.
 func (p *Predictor) fromTemplate(workload *disruption.Owner, evicted, original *corev1.Pod) *corev1.Pod {
-	template, ref := workload.Spec.Template.DeepCopy(), metav1.GetControllerOfNoCopy(evicted)
+	template, ref := workload.Template.DeepCopy(), metav1.GetControllerOfNoCopy(evicted)
 	pod := &corev1.Pod{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: evicted.Namespace, Labels: template.Labels, Annotations: template.Annotations}}
 	state.ClampQuantities(pod)
 	current := nextpod.Template{Kind: ref.Kind, Revision: workload.Status.UpdateRevision}
 	nextpod.Build(pod, nextpod.Spec{
 		Name:       evicted.Name,
-		Controller: &podmodel.Controller{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, Revision: current.Revision, ClaimTemplates: workload.Spec.VolumeClaimTemplates},
+		Controller: &podmodel.Controller{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, Revision: current.Revision, ClaimTemplates: workload.ClaimTemplates},
 		Sample:     nextpod.Sample{Pod: original, SameTemplate: current.OriginOf(evicted.Labels) != nextpod.Older},
 	}, p.state)
 	pod.OwnerReferences = evicted.OwnerReferences

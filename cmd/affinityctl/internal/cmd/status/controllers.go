@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/internal/controllerfields"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -37,32 +38,26 @@ type controller struct {
 	hostNetwork bool
 }
 
-// controllerFields holds the JSON of a controller, apart from its template.
-type controllerFields struct {
-	Metadata metav1.ObjectMeta
-	Spec     struct {
-		Template       struct{ Spec struct{ HostNetwork bool } }
-		Ordinals       struct{ Start int }
-		UpdateStrategy struct{ RollingUpdate struct{ Partition int } }
+func newController(kind string, meta *metav1.ObjectMeta, text []byte) (*controller, error) {
+	fields, err := controllerfields.Read(text)
+	if err != nil {
+		return nil, err
 	}
-	Status struct {
-		ObservedGeneration              int64
-		CurrentRevision, UpdateRevision string
+	var podSpec struct{ HostNetwork bool }
+	if err := controllerfields.Decode(fields.Spec.Template.Spec, &podSpec); err != nil {
+		return nil, err
 	}
-}
 
-func newController(kind string, fields *controllerFields, text []byte) *controller {
-	meta, spec, status := &fields.Metadata, &fields.Spec, &fields.Status
-	c := &controller{hostNetwork: spec.Template.Spec.HostNetwork, Template: nextpod.Template{
-		Kind: kind, Revision: meta.Annotations[appsv1.DeprecatedTemplateGeneration],
-		NeverEdited: metav1.GetControllerOfNoCopy(meta) != nil || meta.Generation == 1,
-	}}
-	if kind == "StatefulSet" && status.ObservedGeneration == meta.Generation {
-		c.Revision = status.UpdateRevision
-		if status.CurrentRevision != status.UpdateRevision {
-			c.Partition = spec.Ordinals.Start + spec.UpdateStrategy.RollingUpdate.Partition
-		}
+	c := &controller{hostNetwork: podSpec.HostNetwork}
+	c.Kind = kind
+	c.NeverEdited = metav1.GetControllerOfNoCopy(meta) != nil || meta.Generation == 1
+
+	hasStaleStatus := kind == "StatefulSet" && fields.ObservedGeneration() != meta.Generation
+	if !hasStaleStatus {
+		c.Revision = fields.Revision(meta.Annotations)
+		c.Partition = fields.Partition()
 	}
+
 	var object struct {
 		Spec struct {
 			Template review.Pod `json:"template"`
@@ -71,7 +66,7 @@ func newController(kind string, fields *controllerFields, text []byte) *controll
 	if bounded.Unmarshal(text, &object, 0) == nil {
 		c.template = &object.Spec.Template
 	}
-	return c
+	return c, nil
 }
 
 // controllerReader lists each kind once, when it is first needed.
@@ -96,10 +91,10 @@ func (r *controllerReader) get(ctx context.Context, ref *metav1.OwnerReference) 
 	}
 	found := map[types.UID]*controller{}
 	_, err := feed.Items(ctx, r.config, feed.Resource{GroupVersionKind: kind, Resource: resource}, r.namespace, func(text []byte) error {
-		var fields controllerFields
-		err := json.Unmarshal(text, &fields)
-		if err == nil && r.wanted[fields.Metadata.UID] {
-			found[fields.Metadata.UID] = newController(kind.Kind, &fields, text)
+		var object struct{ Metadata metav1.ObjectMeta }
+		err := json.Unmarshal(text, &object)
+		if err == nil && r.wanted[object.Metadata.UID] {
+			found[object.Metadata.UID], err = newController(kind.Kind, &object.Metadata, text)
 		}
 		return err
 	})
