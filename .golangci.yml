@@ -112,12 +112,12 @@ linters:
           deny:
             - {pkg: fmt, desc: return a typed value and write the text in advise}
             - {pkg: github.com/cozystack/affinityclass/webhook/internal/message, desc: return a typed value and write the text in advise}
-        # The stages of a scan are inventory, admit (with evaluate), restart, diagnose and advise. The same order applies.
+        # The stages of a scan are inventory, admit (with evaluate), restart, diagnose, advise and compare. The same order applies.
         scan-order-inventory:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{inventory,evaluate,admit,restart,diagnose,advise}/**"
+            - "!${base-path}/webhook/audit/internal/{inventory,evaluate,admit,restart,diagnose,advise,compare}/**"
             - "!$test"
           deny:
             - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/inventory, desc: only later stages and webhook/audit use a stage}
@@ -125,7 +125,7 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{evaluate,admit,restart,diagnose,advise}/**"
+            - "!${base-path}/webhook/audit/internal/{evaluate,admit,restart,diagnose,advise,compare}/**"
             - "!$test"
           deny:
             - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/evaluate, desc: only later stages and webhook/audit use a stage}
@@ -133,7 +133,7 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{admit,restart,diagnose,advise}/**"
+            - "!${base-path}/webhook/audit/internal/{admit,restart,diagnose,advise,compare}/**"
             - "!$test"
           deny:
             - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/admit, desc: only later stages and webhook/audit use a stage}
@@ -141,7 +141,7 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{restart,diagnose,advise}/**"
+            - "!${base-path}/webhook/audit/internal/{restart,diagnose,advise,compare}/**"
             - "!$test"
           deny:
             - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/restart, desc: only later stages and webhook/audit use a stage}
@@ -149,7 +149,7 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{diagnose,advise}/**"
+            - "!${base-path}/webhook/audit/internal/{diagnose,advise,compare}/**"
             - "!$test"
           deny:
             - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/diagnose, desc: only later stages and webhook/audit use a stage}
@@ -157,13 +157,21 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
+            - "!${base-path}/webhook/audit/internal/compare/**"
             - "!$test"
           deny:
             - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/advise, desc: only later stages and webhook/audit use a stage}
+        scan-order-compare:
+          list-mode: lax
+          files:
+            - "${base-path}/webhook/audit/internal/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/compare, desc: only webhook/audit uses the last stage}
         scan-reads:
           list-mode: lax
           files:
-            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair}/**"
+            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair,compare}/**"
             - "!$test"
           deny:
             - {pkg: context, desc: this stage does not read; add a method to its Lookups or Trials}
@@ -185,7 +193,7 @@ linters:
             - "${base-path}/affinityclass/**"
             - "${base-path}/config/crd/**"
             - "${base-path}/lineage/**"
-            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair}/**"
+            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair,compare}/**"
             - "${base-path}/webhook/fix/**"
             - "${base-path}/webhook/internal/**"
             - "${base-path}/webhook/review/**"
@@ -269,7 +277,7 @@ linters:
       - std-error-handling
     rules:
       # forbidigo applies to the pure packages only.
-      - path-except: ^(affinityclass|config/crd|lineage|webhook/(audit/internal/(restart|diagnose|advise|repair)|fix|internal|review))/
+      - path-except: ^(affinityclass|config/crd|lineage|webhook/(audit/internal/(restart|diagnose|advise|repair|compare)|fix|internal|review))/
         linters:
           - forbidigo
       - path: ^(affinityclass/(reconcile|state/feed|state/files)|lineage/cluster|webhook/internal/inflight)/

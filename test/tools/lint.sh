@@ -38,6 +38,8 @@ $scan/admit/a/a.go                    $module/$scan/restart   scan-order-restart
 $scan/restart/a/a.go                  $module/$scan/diagnose  scan-order-diagnose
 $scan/diagnose/a/a.go                 $module/$scan/advise    scan-order-advise
 $scan/advise/a/a.go                   $module/$scan/diagnose  -
+$scan/advise/c/a.go                   $module/$scan/compare   scan-order-compare
+$scan/compare/a/a.go                  $module/$scan/advise    -
 $scan/restart/b/a.go                  context                 scan-reads
 $scan/diagnose/b/a.go                 fmt                     scan-text
 $scan/advise/b/a.go                   os                      pure
@@ -62,7 +64,7 @@ check_rules() (
 	mkdir "$scratch/affinityclass" && cd "$scratch/affinityclass"
 	cp "$root/.golangci.yml" .
 	printf 'module %s\ngo 1.26.0\nrequire github.com/spf13/cobra v1.0.0\nreplace github.com/spf13/cobra => ./cobra\n' $module >go.mod
-	for dir in affinityclass webhook cmd test cobra webhook/internal/{gather,decide,inject,advise} $scan/{inventory,evaluate,admit,restart,diagnose,advise}; do write_package $dir/p.go ''; done
+	for dir in affinityclass webhook cmd test cobra webhook/internal/{gather,decide,inject,advise} $scan/{inventory,evaluate,admit,restart,diagnose,advise,compare}; do write_package $dir/p.go ''; done
 	echo 'module github.com/spf13/cobra' >cobra/go.mod
 
 	want=$'lineage/clock/a.go forbidigo\nwebhook/internal/clock/a.go forbidigo'

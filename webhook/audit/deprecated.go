@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -16,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -134,4 +136,26 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 		}
 	}
 	return o, nil
+}
+
+// Findings returns what the change makes worse for the object, as the values of affinityctl's --fail-on: denied,
+// warned, pending, missing, outside, foreign and unknown.
+//
+// Deprecated: Use Conclusions.
+func (c *ImpactChange) Findings() (found []string) {
+	compared := c.compared()
+	add := func(value string, results ...diagnose.Result) {
+		if slices.ContainsFunc(results, compared.Causes) {
+			found = append(found, value)
+		}
+	}
+
+	add("denied", diagnose.ResultDenied)
+	add("warned", diagnose.ResultTolerated)
+	add("pending", diagnose.ResultPending, diagnose.ResultPreempts, diagnose.ResultEvicted)
+	add("missing", diagnose.ResultEvicted, diagnose.ResultMismatched)
+	add("outside", diagnose.ResultOutside)
+	add("foreign", diagnose.ResultForeign)
+	add("unknown", diagnose.ResultUnknown)
+	return found
 }

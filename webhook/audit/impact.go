@@ -5,20 +5,23 @@ import (
 	"context"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/compare"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file predicts the effect of a change by comparing the scans before and after it.
+// This file predicts the effect of a change by running the scans before and after it, which stage compare compares.
 
 // Change is a proposed write: the new version of an object, or its deletion if Gone is true.
 type Change struct {
@@ -30,62 +33,156 @@ type Change struct {
 // Reject records that the API server would reject a part of the change.
 func (sc *Scanner) Reject(why string) { sc.rejected = append(sc.rejected, why) }
 
+// alternative is another possible version of the objects of a change.
+type alternative struct {
+	why     string
+	changes []Change
+	applied []appliedObject
+}
+
+// AddAlternative adds another possible version of the change. It has the same objects as the call of Foretell, and
+// one document for each earlier call of Apply. A workload that does worse in that version is reported as unknown,
+// with why as the reason.
+func (sc *Scanner) AddAlternative(why string, changes []Change, applied []*manifest.Document) error {
+	other := alternative{why: why, changes: changes}
+	for i, d := range applied {
+		object, err := newAppliedObject(sc.inventory.Kinds, sc.applied[i].stored, d)
+		if err != nil {
+			return err
+		}
+		other.applied = append(other.applied, object)
+	}
+	sc.alternatives = append(sc.alternatives, other)
+	return nil
+}
+
+type customWorkload struct {
+	object Object
+	owner  *lineage.Object
+}
+
+// AddCustomWorkload adds an object that creates Pods from a template that cannot be read. If it has no Pods, and
+// the change affects its policy or its nodes, Foretell reports it as unknown.
+func (sc *Scanner) AddCustomWorkload(d *manifest.Document) {
+	sc.custom = append(sc.custom, customWorkload{ObjectOf(d), d.Object})
+}
+
+// baseline is the cluster before a change, with which each version of the change is compared.
+type baseline struct {
+	evaluator *Evaluator
+	inventory *inventory.Inventory
+	change    inventory.Change
+	accounts  []string // the candidate creators
+	side      *compare.Side
+}
+
 // Foretell applies the changes to the State and reports the results that differ afterwards. It
 // fails if ctx ends or a change is invalid.
 func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
-	in := sc.inventory.Filter(func(s *inventory.Subject) bool { return s.IsPod() || !s.Templates.Controlled })
-	possible := changes
-	for _, other := range sc.alternatives {
-		possible = slices.Concat(possible, other.changes)
-	}
-	accounts, change := sc.candidateCreators(possible), inventory.Change{Nodes: sc.nodeChanges(possible)}
-	for _, a := range sc.applied {
-		change.Workloads = append(change.Workloads, owners.KeyOf(a.applied.Object))
-	}
-	before, err := sc.scanSide(ctx, evaluator, in, change, accounts)
+	// 1. Scan the cluster as it is.
+	before, err := sc.scanBaseline(ctx, evaluator, changes)
 	if err != nil {
 		return nil, err
 	}
 
-	change.Applied, change.Delivered = true, before.delivered
-	predict := func(changes []Change, applied []appliedObject) (found []*ImpactChange, evaluated int, err error) {
-		changed, err := sc.applyChanges(ctx, evaluator, changes, applied)
-		if err != nil {
-			return nil, 0, err
-		}
-		subjects, err := sc.applyWorkloads(ctx, changed, in, applied)
-		if err != nil {
-			return nil, 0, err
-		}
-		after, err := sc.scanSide(ctx, changed, subjects, change, accounts)
-		if err != nil {
-			return nil, 0, err
-		}
-		found, evaluated = sc.compare(subjects.Subjects, accounts, before, after, change.Nodes)
-		return found, evaluated, nil
-	}
-	found, evaluated, err := predict(changes, sc.applied)
+	// 2. Scan it with the change, and compare.
+	compared, after, err := sc.compareWith(ctx, before, changes, sc.applied)
 	if err != nil {
 		return nil, err
 	}
-	report := &ImpactReport{Summary: ImpactSummary{Judged: evaluated}, Rejected: sc.rejected, Caveats: slices.Clone(sc.caveats)}
-	likely := findingsByWorkload(found)
-	for _, other := range sc.alternatives { // each overwrites the same objects in the State
-		otherwise, _, err := predict(other.changes, other.applied)
+
+	report := &ImpactReport{Rejected: sc.rejected, Caveats: slices.Clone(sc.caveats)}
+	if !after.admitted.Cluster.InServer { // the server's warnings list only the changes
+		report.After = newScan(after)
+	}
+
+	// 3. Repeat that for each alternative, which overwrites the same objects in the State.
+	likely := compared.Regressed()
+	for _, other := range sc.alternatives {
+		otherwise, _, err := sc.compareWith(ctx, before, other.changes, other.applied)
 		if err != nil {
 			return nil, err
 		}
+
 		if len(report.Rejected) == 0 && len(sc.rejected) > 0 {
 			sc.Note(other.why + "; in the worse case, " + sc.rejected[0])
 		}
-		if avoidsFindings(findingsByWorkload(otherwise), likely) && !slices.Contains(report.Caveats, other.why) {
+		avoidsRegression := !otherwise.Regressed().Includes(likely)
+		if avoidsRegression && !slices.Contains(report.Caveats, other.why) {
 			report.Caveats = append(report.Caveats, other.why)
 		}
-		found = addDoubts(found, otherwise, other.why)
+		compared.AddDoubts(otherwise, other.why)
 	}
+
 	report.Notes = sc.Notes()
-	report.setChanges(found)
+	report.setChanges(compared)
 	return report, nil
+}
+
+// scanBaseline scans the cluster before the changes.
+func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *Evaluator, changes []Change) (*baseline, error) {
+	possible := changes
+	for _, other := range sc.alternatives {
+		possible = slices.Concat(possible, other.changes)
+	}
+
+	b := &baseline{
+		evaluator: evaluator,
+		inventory: sc.inventory.Filter(func(s *inventory.Subject) bool { return s.IsPod() || !s.Templates.Controlled }),
+		change:    inventory.Change{Nodes: sc.nodeChanges(possible)},
+		accounts:  sc.candidateCreators(possible),
+	}
+	for _, a := range sc.applied {
+		b.change.Workloads = append(b.change.Workloads, owners.KeyOf(a.applied.Object))
+	}
+
+	var err error
+	b.side, _, err = sc.scanSide(ctx, evaluator, b.inventory, b.change, b.accounts)
+	return b, err
+}
+
+// compareWith applies one version of the change to the State. It returns the differences from the baseline, and
+// the scan after the change.
+func (sc *Scanner) compareWith(ctx context.Context, before *baseline, changes []Change, applied []appliedObject) (*compare.Result, *stages, error) {
+	evaluator, err := sc.applyChanges(ctx, before.evaluator, changes, applied)
+	if err != nil {
+		return nil, nil, err
+	}
+	in, err := sc.applyWorkloads(ctx, evaluator, before.inventory, applied)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	change := before.change
+	change.Applied = true
+	change.Delivered = before.side.Delivered
+	side, after, err := sc.scanSide(ctx, evaluator, in, change, before.accounts)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	listed := slices.DeleteFunc(slices.Clone(in.Subjects), func(s *inventory.Subject) bool { return !sc.isListed(s.Object.Namespace) })
+	compared := compare.Run(compare.Input{Before: before.side, After: side, Subjects: listed, Accounts: before.accounts, Nodes: change.Nodes})
+	for _, unread := range compared.Unread {
+		sc.inventory.NoteUnread("", unread)
+	}
+	return compared, after, nil
+}
+
+// nodeChanges pairs each changed Node with its stored version.
+func (sc *Scanner) nodeChanges(changes []Change) (nodes []inventory.NodeChange) {
+	for _, change := range changes {
+		after, isNode := change.Object.(*corev1.Node)
+		if !isNode {
+			continue
+		}
+		before, _ := state.Object[*corev1.Node](sc.state, state.Node, client.ObjectKeyFromObject(after))
+		if change.Gone {
+			after = nil
+		}
+		nodes = append(nodes, inventory.NodeChange{Before: before, After: after})
+	}
+	return nodes
 }
 
 // candidateCreators returns the creators that can lead to different verdicts: assumed.AnyUser, followed by
@@ -104,79 +201,37 @@ func (sc *Scanner) candidateCreators(changes []Change) []string {
 	return slices.Compact(found)
 }
 
-// scanSide scans all subjects, and once more for each further account those whose creator is not known.
-func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, change inventory.Change, accounts []string) (*side, error) {
-	results, scenario := newSide(), sc.scenario(evaluator)
+// scanSide scans all subjects, and once more for each further account those whose creator is not known. It also
+// returns the first of those scans.
+func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, change inventory.Change, accounts []string) (*compare.Side, *stages, error) {
+	e := evaluator.core
+	scenario := sc.scenario(evaluator)
 	scenario.Namespaces = nil // the Pods of the other namespaces may move too
+
+	side := compare.NewSide()
+	var first *stages
 	for _, account := range accounts {
 		change.Creator = evaluate.ExampleUsername(account)
 		scenario.Change = new(change)
 		found, err := sc.run(ctx, evaluator, in, scenario)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		results.addScan(found)
-		in = in.Filter(func(s *inventory.Subject) bool { return evaluator.core.IsCreatorOpen(s.Request) })
+
+		side.AddScan(compare.Scan{Diagnosis: found.diagnosis, Advice: found.advice, Trials: found.trials, Simulator: found.trials.Simulator})
+		first = cmp.Or(first, found)
+		in = in.Filter(func(s *inventory.Subject) bool { return e.IsCreatorOpen(s.Request) })
 	}
+
 	for _, release := range sc.Releases() {
-		results.addRelease(ctx, evaluator.core, release)
+		side.AddRelease(e.Cluster, release, func() review.Verdict { return e.Anew(ctx, release) })
 	}
+
 	for _, w := range sc.custom {
-		if sc.isListed(w.object.Namespace) && !results.hasPods[inventory.KeyOf(w.object)] {
-			results.custom[w] = results.policyOf(ctx, evaluator.core, w)
+		if sc.isListed(w.object.Namespace) && !side.HasPods(w.object) {
+			request := &review.Request{Namespace: w.object.Namespace, Template: &review.Template{Owner: w.owner}}
+			side.AddCustom(e.Cluster, w.object, func() review.Verdict { return e.Verdict(ctx, request) })
 		}
 	}
-	return results, ctx.Err()
-}
-
-// absentStand is the result for an object that does not exist, or a release that has no class.
-var absentStand = Stand{Verdict: review.NotGoverned, compared: &standDetails{absent: true}}
-
-// compare returns the results that differ before and after a change, and the number of objects that it compared.
-func (sc *Scanner) compare(subjects []*inventory.Subject, accounts []string, before, after *side, nodes []inventory.NodeChange) (changes []*ImpactChange, evaluated int) {
-	add := func(object Object, path, hintsEffect string, was, is []Stand) bool {
-		evaluated++
-		found := changesByCreator(accounts, was, is)
-		for _, change := range found {
-			change.Object, change.Path, change.Release = object, path, inventory.ReleaseName(cmp.Or(change.After.Release, change.Before.Release))
-			if changed := change.Before.changedHints(&change.After); changed != "" {
-				change.Effect = "the class changes its " + changed + "; " + hintsEffect
-			}
-			if change.Before.details().Waiting == "" {
-				change.Effect = cmp.Or(change.After.details().Waiting, change.Effect)
-			}
-			change.addAdvice()
-			changes = append(changes, &change)
-		}
-		return len(found) > 0
-	}
-	for _, s := range subjects {
-		stored := cmp.Or(s.Before, s)
-		was, is := before.stands[stored], after.stands[s]
-		if is == nil || !sc.isListed(s.Object.Namespace) {
-			continue
-		}
-		if was == nil {
-			was = []Stand{absentStand}
-		}
-		changed := add(s.Object, s.Path(), "running Pods stay where they are", was, is)
-		if err := after.unread[s]; err != nil && (changed || before.unread[stored] == nil) {
-			sc.inventory.NoteUnread("", advise.GapError(diagnose.Gap{Check: diagnose.CheckVolumes, Err: err}))
-		}
-	}
-	for object := range before.releases {
-		if _, stays := after.releases[object]; !stays {
-			after.releases[object] = absentStand
-		}
-	}
-	for object, is := range after.releases {
-		add(object, "", "Flux upgrades the release if its chart receives the class", []Stand{cmp.Or(before.releases[object], absentStand)}, []Stand{is})
-	}
-	for w, is := range after.custom {
-		evaluated++
-		if change := compareCustom(w, before.custom[w], is, nodes); change != nil {
-			changes = append(changes, change)
-		}
-	}
-	return changes, evaluated
+	return side, first, ctx.Err()
 }

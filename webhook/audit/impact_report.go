@@ -2,11 +2,12 @@ package audit
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/compare"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -20,6 +21,9 @@ type ImpactReport struct {
 	Rejected []string `json:"rejected,omitempty"`
 	// Caveats lists what the prediction assumes.
 	Caveats []string `json:"caveats,omitempty"`
+	// After is the scan of all namespaces that were read, with the change applied. If the change makes a workload
+	// worse, its Conclusion is the worst of the Conclusions of its Changes.
+	After *Scan `json:"-"`
 }
 
 // ImpactSummary counts Pods, Pod templates and releases.
@@ -49,7 +53,7 @@ type ImpactChange struct {
 	// Advice is about the problem that the object has after the change.
 	Advice
 
-	inDoubt bool // see setDoubt
+	inDoubt bool // the result is unknown, whatever the two scans have found
 }
 
 // Stand is the result of evaluating one object against the policy.
@@ -76,185 +80,44 @@ type Stand struct {
 	Evicted  string `json:"evicted,omitempty"`
 	Mismatch string `json:"mismatch,omitempty"`
 
-	Release  *lineage.Object `json:"-"` // the release that the object belongs to, or nil
-	compared *standDetails   // set only for a predicted change
+	Release  *lineage.Object  `json:"-"` // the release that the object belongs to, or nil
+	compared *compare.Details // set only for a predicted change
 }
 
-func (s *Stand) details() standDetails {
-	if s.compared == nil {
-		return standDetails{}
+// Conclusions returns what the change makes worse for the object, the worst first. Only the first has the Advice.
+func (c *ImpactChange) Conclusions() (found []Conclusion) {
+	for _, r := range c.compared().Regressions() {
+		found = append(found, Conclusion{Result: Result(r.Result), Reason: r.Reason, Severity: severities[r.Severity], ByPolicy: true})
 	}
-	return *s.compared
-}
-
-func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
-
-// equivalent reports whether two results have the same effect. Reasons are ignored for objects that
-// are admitted without a message.
-func (s *Stand) equivalent(after *Stand) bool {
-	was, is := s.details(), after.details()
-	sameVerdict := s.rank() == after.rank() && (s.rank() == review.Clean || s.Reason == after.Reason) && s.Injected == after.Injected
-	sameClass := !s.changesClass(after) && s.changedHints(after) == ""
-	sameNode := s.Outside == after.Outside && s.Reserved == after.Reserved && s.Evicted == after.Evicted && s.Mismatch == after.Mismatch
-	sameRestart := (s.Pending == "") == (after.Pending == "") && (was.Waiting == "") == (is.Waiting == "") &&
-		(s.Preempts == "") == (after.Preempts == "") && was.doubted == is.doubted
-	return sameVerdict && sameClass && sameNode && sameRestart
-}
-
-// changesClass reports whether an object gets another class, other than by becoming governed.
-func (s *Stand) changesClass(after *Stand) bool {
-	return after.Reason != "" && (s.Reason != "" || s.details().absent) && s.Class != after.Class
-}
-
-// changedHints names the settings outside the contract that change in an object's class.
-func (s *Stand) changedHints(after *Stand) string {
-	if s.Class == "" || s.Class != after.Class || s.details().hints == (classHints{}) || after.details().hints == (classHints{}) {
-		return ""
-	}
-	return s.details().hints.diff(after.details().hints)
-}
-
-// Findings returns what the change makes worse for the object, as the values of affinityctl's --fail-on: denied,
-// warned, pending, missing, outside, foreign and unknown.
-func (c *ImpactChange) Findings() []string {
-	found := c.regressions()
-	if c.isUnevaluated() || c.newlyUnknown() {
-		found = append(found, "unknown")
+	if found != nil {
+		found[0].Advice = c.Advice
 	}
 	return found
 }
 
-func (c *ImpactChange) regressions() (found []string) {
-	before, after := &c.Before, &c.After
-	add := func(finding string, applies bool) {
-		if applies {
-			found = append(found, finding)
-		}
-	}
-	isDenied, isExempt := after.Verdict == review.Denied, after.Reason == review.Exempt
-	preempts := after.Preempts != "" && before.Preempts == ""
-	add("denied", isDenied && before.Verdict != review.Denied)
-	add("warned", after.rank() > before.rank() && !isDenied && after.rank() != review.Untold)
-	add("pending", c.newlyPending() != "" || preempts || after.Evicted != "")
-	add("missing", after.Evicted != "" || after.Mismatch != "")
-	add("outside", after.Outside && !before.Outside && !isExempt)
-	add("foreign", after.Reserved != "" && before.Reserved == "" && !isExempt)
-	return found
-}
-
-// isWorse reports whether the change makes the object's result worse.
-func (c *ImpactChange) isWorse() bool { return c.regressions() != nil }
-
-func (c *ImpactChange) isUnevaluated() bool {
-	return c.inDoubt || c.Before.rank() == review.Untold || c.After.rank() == review.Untold
-}
-
-func (c *ImpactChange) isUnknown() bool { return c.isUnevaluated() || c.newlyUnknown() && !c.isWorse() }
-
-// setDoubt makes the result unknown, whatever the two scans have found.
-func (c *ImpactChange) setDoubt(why string) {
-	c.inDoubt, c.After.Unknown, c.Advice = true, why, Advice{Problem: why}
-}
-
-// newlyUnknown reports whether it is not known if a new Pod is scheduled after the change, and the change
-// may be what decides that.
-func (c *ImpactChange) newlyUnknown() bool {
-	return c.After.Unknown != "" && c.Before.Pending == "" && (c.Before.Unknown == "" || c.Before.details().doubted != c.After.details().doubted)
-}
-
-// changesByCreator returns the changes for one object: first the change for an arbitrary creator,
-// then one for each exempt account whose outcome differs. A list with a single Stand applies to all
-// accounts.
-func changesByCreator(accounts []string, before, after []Stand) (found []ImpactChange) {
-	of := func(n int) ImpactChange {
-		c := ImpactChange{Before: before[min(n, len(before)-1)], After: after[min(n, len(after)-1)]}
-		if stall := c.Before.details().stall; stall != "" && stall == c.After.details().stall { // the change is not the cause
-			c.Before.Pending = c.After.Pending
-		}
-		return c
-	}
-	anyone := of(0)
-	for n := 1; n < max(len(before), len(after)); n++ {
-		c := of(n)
-		switch {
-		case !c.mayDiffer():
-			anyone.Unless = append(anyone.Unless, accounts[n])
-		case !c.Before.equivalent(&anyone.Before) || !c.After.equivalent(&anyone.After):
-			c.Creator = accounts[n]
-			found = append(found, c)
-			anyone.Unless = append(anyone.Unless, accounts[n])
-		}
-	}
-	if anyone.mayDiffer() {
-		found = slices.Insert(found, 0, anyone)
-	}
-	return found
-}
-
-// mayDiffer reports whether the verdict changes or could not be determined.
-func (c *ImpactChange) mayDiffer() bool { return !c.Before.equivalent(&c.After) || c.isUnknown() }
-
-// addAdvice sets the Workload, and the Advice on the worst problem.
-func (c *ImpactChange) addAdvice() {
-	after := c.After.details()
-	advice := cmp.Or(after.verdict, after.Preempts, after.Unknown)
-	loss := cmp.Or(c.After.Evicted, c.After.Mismatch)
-	switch {
-	case c.newlyPending() != "":
-		advice = after.Pending
-	case loss != "" && !slices.Contains(c.regressions(), "denied"):
-		advice = &advise.Advice{Problem: loss}
-	}
-	if advice != nil {
-		c.Advice = Advice(*advice)
-	}
-	c.Fixes = slices.Clone(c.Fixes)
-	for i := range c.Fixes {
-		c.Fixes[i].Command = "" // it would be safe only in a cluster that already has the change
-	}
-	if after.workload != nil {
-		c.Workload = *after.workload
-	}
-}
-
-// setChanges sorts and counts the changes. They are pointers, because the structs are expensive to move.
-func (r *ImpactReport) setChanges(changes []*ImpactChange) {
-	slices.SortStableFunc(changes, func(a, b *ImpactChange) int {
-		return cmp.Or(cmp.Compare(a.Release, b.Release), cmp.Compare(a.Object.Namespace, b.Object.Namespace),
-			cmp.Compare(a.Object.Kind, b.Object.Kind), cmp.Compare(a.Object.Name, b.Object.Name))
-	})
-	r.Changes = make([]ImpactChange, 0, len(changes))
-	for _, change := range changes {
-		switch {
-		case change.isUnknown():
-			r.Summary.Unknown++
-		case change.isWorse():
-			r.Summary.Worse++
-		default:
-			r.Summary.Other++
-		}
-		r.Changes = append(r.Changes, *change)
-	}
-}
-
-// Stranded returns the part of the report that is about Pods which could no longer be scheduled, or nil if there
-// are none. With risks, it includes those that would preempt others or could not be predicted.
+// Stranded returns the part of the report that is about Pods which would be denied or could no longer be scheduled,
+// or nil if there are none. With risks, it includes those that would preempt others or could not be predicted.
 func (r *ImpactReport) Stranded(risks bool) *ImpactReport {
 	part := *r
-	part.Changes, part.Summary = nil, ImpactSummary{Judged: r.Summary.Judged}
+	part.Changes = nil
+	part.Summary = ImpactSummary{Judged: r.Summary.Judged}
+
 	for _, c := range r.Changes {
-		isPending := c.newlyPending() != ""
-		isRisk := c.Before.Pending == "" && c.After.Unknown != "" || c.Before.Preempts == "" && c.After.Preempts != ""
+		compared := c.compared()
+		isStopped := compared.Causes(diagnose.ResultDenied) || compared.Causes(diagnose.ResultPending)
+		isInDoubt := compared.After.Has(diagnose.ResultUnknown) && c.Before.Pending == ""
+
 		switch {
-		case isPending, risks && isRisk && c.After.Preempts != "":
+		case isStopped, risks && compared.Causes(diagnose.ResultPreempts):
 			part.Summary.Worse++
-		case risks && isRisk:
+		case risks && isInDoubt:
 			part.Summary.Unknown++
 		default:
 			continue
 		}
 		part.Changes = append(part.Changes, c)
 	}
+
 	if part.Changes == nil {
 		return nil
 	}
@@ -292,7 +155,9 @@ func (c *ImpactChange) Headline() string {
 		before.Pending, after.Pending = "", ""
 	}
 	text := before.text() + " -> " + after.text()
-	if c.Before.changesClass(&c.After) {
+
+	compared := c.compared()
+	if compared.Before.ChangesClass(&compared.After) {
 		text += ", class " + cmp.Or(c.Before.Class, "none") + " -> " + cmp.Or(c.After.Class, "none")
 	}
 	if c.Creator != "" {

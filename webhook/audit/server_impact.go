@@ -116,7 +116,7 @@ func (r *ImpactReport) lines() []string {
 		var headlines []string
 		names := map[string][]string{}
 		for i := range r.Changes {
-			if c := &r.Changes[i]; c.isWorse() == worse {
+			if c := &r.Changes[i]; c.compared().IsWorse() == worse {
 				text := cmp.Or(c.Release, "namespace "+c.Object.Namespace) + ": " + c.Headline()
 				if names[text] = append(names[text], c.Object.Kind+" "+c.Object.Name); len(names[text]) == 1 {
 					headlines = append(headlines, text)

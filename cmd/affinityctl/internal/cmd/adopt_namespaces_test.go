@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // servePools serves the objects with the nodes "old" and "new". Each node is a class, and "new" has 10 CPUs.
@@ -57,7 +59,7 @@ func TestAdopt_CountsMovesOfOtherNamespaces(t *testing.T) {
 		{"the other rolls out slowly and would lose", team{"other", clitest.Injecting, "new", "old", 9, 1}, 1, "StatefulSet other/db"},
 		{"the other is not governed", team{"other", "affinity.cozystack.io/inject: 'true'", "new", "old", 1, 6}, 0, "is ready for mode audit"},
 		{"nothing moves the other", team{"other", "affinity.cozystack.io/enforce: warn", "new", "old", 1, 6}, 0, "is ready for mode audit"},
-		{"the other has yet to leave", team{"other", clitest.Injecting, "old", "new", 1, 6}, 1, "not known to be safe"},
+		{"the other has yet to leave", team{"other", clitest.Injecting, "old", "new", 1, 6}, 1, "(SchedulingUnknown)"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			cluster := servePools(t, team{"shop", "", "new", "old", 1, 6}.manifests(), tt.other.manifests())
@@ -146,5 +148,73 @@ func TestAdopt_WarnsAboutGitOps(t *testing.T) {
 				t.Errorf("%s, %s: exit code %d, want the manager %q in %q", metadata, undo, code, want, errs)
 			}
 		}
+	}
+}
+
+func TestAdopt_ListHeadlineNamesDenials(t *testing.T) {
+	t.Parallel()
+	kubeconfig := servePools(t, team{"a", "", "new", "old", 1, 1}.manifests(), team{"b", "", "new", "old", 1, 1}.manifests()).Kubeconfig(t, "")
+
+	code, out, errs := clitest.Invoke(t, "", "adopt", "a", "b", "--kubeconfig", kubeconfig)
+
+	headline, _, _ := strings.Cut(out, "\n\n")
+	if code != 0 || !strings.Contains(headline, "2 workloads would be denied") {
+		t.Errorf("exit code %d, want 0 and a headline that counts the denials:\n%s%s", code, out, errs)
+	}
+}
+
+// serveForUndo serves the objects, and the webhook configurations that --undo lists. It returns the kubeconfig.
+func serveForUndo(t *testing.T, objects ...string) string {
+	t.Helper()
+	kind := schema.FromAPIVersionAndKind("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration")
+
+	cluster := apiserver.New(t, strings.Join(objects, "\n---\n"))
+	cluster.Serve(chains.Kind{GroupVersionKind: kind, Resource: "mutatingwebhookconfigurations", ClusterScoped: true})
+	return cluster.Kubeconfig(t, "")
+}
+
+// Without the toleration of their class, the Pods of each namespace fit on the other node, but not those of both.
+func TestAdopt_UndoEvaluatesNamespacesTogether(t *testing.T) {
+	t.Parallel()
+	const tainted = "{apiVersion: v1, kind: Node, metadata: {name: own, labels: {pool: own}}, spec: {taints: [{key: own, effect: NoSchedule}]}, status: {allocatable: {cpu: '99', pods: '99'}}}"
+	const shared = "{apiVersion: v1, kind: Node, metadata: {name: shared}, status: {allocatable: {cpu: '10', pods: '99'}}}"
+	kubeconfig := serveForUndo(t,
+		tainted, shared, clitest.Class("own", "nodeSelector: {pool: own}, tolerations: [{key: own, operator: Exists}]"),
+		team{"a", clitest.Injecting, "own", "own", 1, 6}.manifests(),
+		team{"b", clitest.Injecting, "own", "own", 1, 6}.manifests(),
+	)
+
+	for _, name := range []string{"a", "b"} {
+		if code, out, errs := clitest.Invoke(t, "", "adopt", name, "--undo", "--kubeconfig", kubeconfig); code != 0 {
+			t.Errorf("%s alone: exit code %d:\n%s%s", name, code, out, errs)
+		}
+	}
+
+	var list adopt.List[*adopt.UndoReport]
+	code := clitest.InvokeJSON(t, "", &list, "adopt", "a", "b", "--undo", "--kubeconfig", kubeconfig)
+	isRefused := func(r *adopt.UndoReport) bool { return r.Stranded != nil && !r.RemovesLabel }
+	if code != 1 || !slices.ContainsFunc(list.Items, isRefused) {
+		t.Errorf("together: exit code %d, want 1 and a refusal: %+v", code, list.Items)
+	}
+}
+
+// The stand-in API server rejects writes, so --apply would fail if it took a step.
+func TestAdopt_UndoLeavesNoWorkloadDenied(t *testing.T) {
+	t.Parallel()
+	const placement = "nodeSelector: {zone: gpu}, tolerations: [{key: gpu, operator: Exists}]"
+	const node = "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {zone: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}"
+	class := clitest.Class("gpu", placement+", exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
+	grant := policy.AllowedClassesAnnotation + ": gpu, " + policy.DefaultClassAnnotation + ": gpu"
+	world := clitest.TwoZones(clitest.Injecting, grant, node, class, clitest.StatefulSet("", placement, placement, "n3"))
+	args := []string{"adopt", "shop", "--undo", "--kubeconfig", serveForUndo(t, world)}
+
+	if code, out, errs := clitest.Invoke(t, "", args...); code != 0 {
+		t.Errorf("without reservedNodes: exit code %d:\n%s%s", code, out, errs)
+	}
+
+	var report adopt.UndoReport
+	code := clitest.InvokeJSON(t, "", &report, append(args, "--reserved-nodes=deny", "--force", "--apply")...)
+	if code != 1 || report.Applied || report.Stranded == nil || report.Stranded.Changes[0].After.Reason != review.ClassReserved {
+		t.Errorf("exit code %d, want 1 and a denial: %+v", code, report)
 	}
 }

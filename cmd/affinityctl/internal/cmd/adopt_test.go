@@ -83,11 +83,11 @@ func TestAdopt_RunningReleases(t *testing.T) {
 		want []string
 	}{
 		{"a class that stands in a ConfigMap", nil, 0, []string{
-			"is ready for mode audit, but in deny mode 2 of 3 workloads could not restart", "HelmRelease web: it has not received class dc1", "its namespace is not governed",
+			"is ready for mode audit, but in deny mode 2 workloads would be denied", "HelmRelease web: it has not received class dc1", "its namespace is not governed",
 			"exempt DaemonSet agent", "exempt Cluster ledger", "namespaces: [shop]",
 		}},
 		{"what its operator would make now", []string{fixed}, 0, []string{
-			"1 of 3 workloads could not restart", "1 Pods were created from an older template; their replacements will satisfy their class",
+			"1 workload would be denied", "1 Pods were created from an older template; their replacements will satisfy their class",
 		}},
 		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit", "These releases are getting their class or being upgraded; run this again when they are ready: web"}},
 		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"run this again when they are ready: web"}},

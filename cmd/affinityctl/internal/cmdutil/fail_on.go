@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -51,6 +52,11 @@ func (f *FailOn) Type() string { return "list" }
 // Has reports whether any of the kinds of findings is selected.
 func (f *FailOn) Has(kinds ...string) bool {
 	return slices.ContainsFunc(kinds, func(kind string) bool { return slices.Contains(*f, kind) })
+}
+
+// Selects reports whether one of the conclusions is of a selected kind.
+func (f *FailOn) Selects(all ...audit.Conclusion) bool {
+	return slices.ContainsFunc(all, func(c audit.Conclusion) bool { return f.Has(conclusion.FailOn(c)...) })
 }
 
 // Matches reports whether an audit has a finding of a selected kind.

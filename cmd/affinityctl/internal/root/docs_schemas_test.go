@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/depends"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
@@ -39,7 +40,7 @@ const schemas = "../../docs/schemas"
 func answers() map[string]any {
 	return map[string]any{
 		"preview": preview.Report{}, "nodes": nodes.Report{}, "lineage": lineagecmd.Report{},
-		"why": why.Report{}, "audit": audit.Report{}, "audit-placed": auditcmd.MisplacedReport{}, "adopt": adopt.Report{}, "impact": audit.ImpactReport{},
+		"why": why.Report{}, "audit": audit.Report{}, "audit-placed": auditcmd.MisplacedReport{}, "adopt": adopt.Report{}, "impact": impact.Report{},
 		"classes": classes.Report{}, "drain": drain.Report{}, "maintain": maintain.Report{}, "binary": binary.FindReport{}, "placements": placements.Report{}, "depends": depends.Report{}, "replay": replay.Report{},
 		"releases": releases.Report{}, "tenants": tenants.Report{}, "denials": denials.Report{}, "status": status.Report{},
 	}

@@ -58,7 +58,7 @@ func TestPlugins_RetiredSelectorWasNeeded(t *testing.T) {
 	}
 	n.expect("why deployment/web", 1, "new Pods are denied", "a dry run shows that it no longer does")
 	n.expect("why "+n.kubectl("", "get", "pods", "-o", "name"), 1, "a replacement would be denied")
-	n.expect("adopt", 1, "1 of 1 workloads could not restart")
+	n.expect("adopt", 1, "1 workload would be denied")
 	n.expect("why deployment/web "+n.grant("view"), 0, "ConstraintNotInTemplate", "a dry run failed")
 
 	n.kubectl("", "delete", "pods", "--all")

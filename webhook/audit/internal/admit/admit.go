@@ -88,6 +88,9 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 				effect, isOutside = effectOf(e.Cluster, it.Object.Namespace, shared), OutsideChecker(e.Cluster, it.Object.Namespace, shared.Verdict)
 			}
 			it.Review, it.Effect = shared, effect
+			if it.IsManagedElsewhere() { // no Pod of this template is known to reach the webhook
+				it.Effect = &Effect{Kind: review.NotGoverned}
+			}
 			it.Outside = it.Node != "" && it.Before == nil && isOutside(it.Node) // an applied template replaces the Pod
 		}
 	})

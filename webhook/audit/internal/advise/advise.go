@@ -1,4 +1,4 @@
-// Package advise is the last stage of a scan. It writes the text of each finding, and chooses its fixes.
+// Package advise is the fifth stage of a scan. It writes the text of each finding, and chooses its fixes.
 // Other files propose fixes. offer.go tries them, and alone decides which patches and commands a report prints.
 package advise
 

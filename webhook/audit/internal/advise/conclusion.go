@@ -16,8 +16,8 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 	}
 
 	switch deciding.Kind {
-	case diagnose.Unschedulable:
-		return describeUnschedulable(deciding.Fact)
+	case diagnose.Unschedulable, diagnose.AwaitsAutoscaler:
+		return describeUnschedulable(d, deciding.Item)
 	case diagnose.Unverified:
 		return describeUnverified(deciding.Fact)
 	}
@@ -29,16 +29,22 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 }
 
 // describeUnschedulable explains a Pod that finds no node, if the policy is not known to be the cause.
-func describeUnschedulable(f *diagnose.Fact) Advice {
-	if failure := f.Restart.Failure; failure != nil {
-		return newAdvice("no node fits: " + failure.Reason.Summary())
+func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
+	obstacle := d.Obstacle(it)
+	switch obstacle.Kind {
+	case 0:
+		return newAdvice("the scheduler reports: " + it.Unschedulable)
+	case diagnose.AwaitsAutoscaler:
+		return newAdvice(describeScaling(&obstacle))
 	}
-	return newAdvice("the scheduler reports: " + f.Item.Unschedulable)
+	return newAdvice(describeObstacle(&obstacle).Problem)
 }
 
 // describeUnverified says why nothing shows that a new Pod would run.
 func describeUnverified(f *diagnose.Fact) Advice {
 	switch {
+	case f.Item != nil && f.Item.IsManagedElsewhere():
+		return newAdvice("spec.managedBy leaves it to another controller, which may run its Pods in another cluster")
 	case f.Restart.Doubt != "":
 		return describeDoubt(f.Restart)
 	case f.Err != nil:

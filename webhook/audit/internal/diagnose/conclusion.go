@@ -102,10 +102,9 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 // the cause. It returns zero only if nothing stands in the way of that Pod.
 func predict(d *Diagnosis, it *admit.Item) Kind {
 	result := d.RestartOf(it)
-	failure := result.Failure
+	obstacle := d.Obstacle(it).Kind
 
-	wantsNoPods := failure != nil && failure.NoDaemonNodes && failure.Blame == restart.BlameOther
-	findsNoNode := failure != nil || d.IsStranded(it) || it.IsUnschedulable()
+	wantsNoPods := result.Failure != nil && result.Failure.NoDaemonNodes && result.Failure.Blame == restart.BlameOther
 	fits := result.Outcome == restart.Runs && d.UnreadVolumes[it.Object] == nil
 
 	// No Pod is built from the incomplete template of an operator's resource. Its Pods are predicted instead.
@@ -113,11 +112,17 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 	leavesItToPods := isIncomplete && it.Workload.Pods > 0 && result.Doubt == ""
 
 	switch {
+	case it.IsManagedElsewhere():
+		return Unverified
+	case isFinished(it):
+		return 0
 	case it.IsDenied():
 		return DeniedLater
 	case wantsNoPods:
 		return 0
-	case findsNoNode:
+	case obstacle == AwaitsAutoscaler:
+		return AwaitsAutoscaler
+	case obstacle == NoFit || obstacle == VolumeUnreachable || it.IsUnschedulable():
 		return Unschedulable
 	case it.Kind == review.Unknown:
 		return VerdictUnknown
@@ -126,6 +131,9 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 	}
 	return Unverified
 }
+
+// isFinished reports whether an Item is the template of a Job that creates no more Pods in this cluster.
+func isFinished(it *admit.Item) bool { return !it.IsPod() && it.Templates.Status.Finished }
 
 // failedRead returns the error behind an unknown prediction, or nil.
 func failedRead(d *Diagnosis, it *admit.Item, prediction Kind) error {

@@ -24,7 +24,7 @@ func (d *Diagnosis) Obstacle(it *admit.Item) Fact {
 	limit, result := d.LimitOf(it), d.Restarts.Of(it)
 	isUnsimulated := it.Replacement == nil && it.Governed && !it.IsIdle()
 	switch failure := result.Failure; {
-	case d.Stranded[it.Object] != nil:
+	case d.Stranded[it.Object] != nil && !staysOutside(it, result):
 		return volumeFact(d, it, limit, d.Stranded[it.Object])
 	case failure != nil:
 		if pools, scales := findAutoscaler(d, failure.Pod, limit, failure.Cause); scales {

@@ -26,10 +26,11 @@ type Kind int
 // The kinds. Each has a row in rules, and its text in package advise.
 const (
 	// What a verdict shows.
-	Blocked     Kind = iota + 1 // a denial keeps a workload from having its Pods
-	DeniedLater                 // it would be denied if it were created again or scaled up
-	Tolerated                   // it is admitted despite a violation
-	Outside                     // an admitted Pod runs outside its class
+	Blocked           Kind = iota + 1 // a denial keeps a workload from having its Pods
+	DeniedLater                       // it would be denied if it were created again or scaled up
+	DeniedIfRecreated                 // it is a finished Job, which creates no more Pods
+	Tolerated                         // it is admitted despite a violation
+	Outside                           // an admitted Pod runs outside its class
 
 	// What the earlier stages show, if no other finding explains it. These appear only in a Conclusion.
 	Unschedulable  // it has a Pending Pod, or its new Pod finds no node
@@ -38,6 +39,7 @@ const (
 
 	// A new Pod finds no node.
 	VolumeUnreachable
+	VolumeOutside  // like VolumeUnreachable, but its new Pod is admitted outside the class; only in rules
 	NoFit          // the policy is the cause, and waiting does not help
 	ClassFull      // it would fit if other Pods freed their resources
 	OwnConstraints // the cause is the constraints with which its author satisfies the class
@@ -109,16 +111,18 @@ var rules = map[Kind]struct {
 	reason             review.Reason
 	severity, inChange Severity
 }{
-	Blocked:     {ResultDenied, "", Problem, Problem},
-	DeniedLater: {ResultDenied, "WouldBeDenied", Warning, Problem},
-	Tolerated:   {ResultTolerated, "Tolerated", Warning, Warning},
-	Outside:     {ResultOutside, "OutsideClass", Warning, Warning},
+	Blocked:           {ResultDenied, "", Problem, Problem},
+	DeniedLater:       {ResultDenied, "WouldBeDenied", Warning, Problem},
+	DeniedIfRecreated: {ResultAttention, "WouldBeDenied", Warning, Warning},
+	Tolerated:         {ResultTolerated, "Tolerated", Warning, Warning},
+	Outside:           {ResultOutside, "OutsideClass", Warning, Warning},
 
 	Unschedulable:  {ResultPending, corev1.PodReasonUnschedulable, Note, Note},
 	VerdictUnknown: {ResultUnknown, inventory.ReasonUnread, Warning, Problem},
 	Unverified:     {ResultUnknown, ReasonSchedulingUnknown, Note, Note},
 
 	VolumeUnreachable:      {ResultPending, ReasonVolumeOutsideClass, Problem, Problem},
+	VolumeOutside:          {ResultAttention, ReasonVolumeOutsideClass, Warning, Warning},
 	NoFit:                  {ResultPending, ReasonPendingInClass, Problem, Problem},
 	ClassFull:              {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
 	OwnConstraints:         {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
@@ -188,9 +192,17 @@ const (
 	ReasonKueueFlavor        review.Reason = "KueueFlavor"
 )
 
+// ruleKind returns the Kind whose rule applies to a fact.
+func (f *Fact) ruleKind() Kind {
+	if f.Kind == VolumeUnreachable && staysOutside(f.Item, f.Restart) {
+		return VolumeOutside
+	}
+	return f.Kind
+}
+
 // classify returns the reason and the severity of a fact.
 func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
-	rule := rules[f.Kind]
+	rule := rules[f.ruleKind()]
 	switch f.Kind {
 	case Blocked:
 		rule.reason = f.Item.Reason
@@ -204,7 +216,7 @@ func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 }
 
 // Result says what the finding means for the Pods of its workload.
-func (f *Finding) Result() Result { return rules[f.Kind].result }
+func (f *Finding) Result() Result { return rules[f.ruleKind()].result }
 
 // ByPolicy reports whether the policy is a cause of the finding.
 func (f *Finding) ByPolicy() bool {

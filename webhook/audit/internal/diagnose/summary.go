@@ -100,9 +100,12 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 		finding.Workload = w.Object
 		return finding
 	}
+	isDeniedLater := func(it *admit.Item) bool { return it.IsDenied() && !isFinished(it) }
+
 	s := &Summary{Denied: first(Blocked, blocksWorkload), Tolerated: first(Tolerated, isTolerated)}
 	if s.Denied == nil {
-		s.Denied, s.Outside = first(DeniedLater, (*admit.Item).IsDenied), first(Outside, isAdmittedOutside)
+		s.Denied = cmp.Or(first(DeniedLater, isDeniedLater), first(DeniedIfRecreated, (*admit.Item).IsDenied))
+		s.Outside = first(Outside, isAdmittedOutside)
 	}
 	return s
 }

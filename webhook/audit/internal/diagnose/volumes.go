@@ -105,3 +105,9 @@ func noteUnreadVolumes(d *Diagnosis, it *admit.Item, err error) {
 		d.addGap(CheckVolumes, err)
 	}
 }
+
+// staysOutside reports whether a new Pod is admitted without the constraints of its class, and finds a node. That is
+// so in audit and warn mode without injection. A volume outside the class then stops nothing.
+func staysOutside(it *admit.Item, result restart.Result) bool {
+	return isTolerated(it) && result.Outcome == restart.Runs
+}

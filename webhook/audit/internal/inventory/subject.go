@@ -65,6 +65,9 @@ func (s *Subject) IsDaemonPod() bool {
 // IsIdle reports whether the subject is the template of a workload that is suspended, finished or scaled to zero.
 func (s *Subject) IsIdle() bool { return !s.IsPod() && s.Templates.Status.Idle }
 
+// IsManagedElsewhere reports whether the subject is the template of a Job that another controller runs.
+func (s *Subject) IsManagedElsewhere() bool { return !s.IsPod() && s.Templates.Status.ManagedElsewhere }
+
 // Missing returns the number of Pods that the controller of a template wants and does not have.
 func (s *Subject) Missing() int {
 	if s.IsPod() {

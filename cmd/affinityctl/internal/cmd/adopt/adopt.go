@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -80,6 +81,7 @@ func (o *Options) assess(ctx context.Context, src *source.Source, cluster *sourc
 			return nil, err
 		}
 		a := &Report{Audit: audits[i], Exempt: exemptionCandidates(audits[i]), allowEmptyClass: o.AllowEmptyClass, force: o.Force}
+		a.Conclusions = conclusion.List(a.Audit.Workloads)
 		reports[i] = a
 		if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
 			a.Mode, a.Injecting, a.unlabelled = settings.Mode, settings.Inject, settings.Unlabelled

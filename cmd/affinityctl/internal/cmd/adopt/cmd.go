@@ -60,8 +60,8 @@ the values, and the namespace's default class and allow-list (except a tenant's)
 upgrades the affected releases, which restarts their Pods. It lists the workloads that
 still name a class.
 --undo --inject turns off only injection, unless deny mode would then reject Pods.
-Nothing is undone if a recreated Pod would then stay Pending, for example because it needs
-the toleration of its class. Several namespaces are undone one after another.
+A namespace is not undone if a recreated Pod would then be denied or stay Pending, for example
+because it needs the toleration of its class. Several namespaces are evaluated together.
 
 If another admission plugin seems to change the Pods of a namespace, the command sends the next
 Pod of each workload to the API server as a dry run. That needs permission to create Pods.
@@ -146,29 +146,18 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	return printReports(cmd, o, reports)
 }
 
-// runUndo undoes one namespace after another. As in kubectl, an error in one does not stop the others.
+// runUndo prints the reports that there are, even if some namespaces had an error.
 func (o *command) runUndo(cmd *cobra.Command, src *source.Source, namespaces []*corev1.Namespace) error {
-	var reports []*UndoReport
-	var errs []error
 	for _, namespace := range namespaces {
 		warnIfManaged(src.Stderr, namespace)
-		fork := src.Fork() // a source caches its namespace
-		fork.Stderr = src.Stderr
-		report, err := Undo(cmd.Context(), fork, o.Options, namespace)
-		if err != nil {
-			errs = append(errs, err)
-		} else {
-			reports = append(reports, report)
-		}
-		if cmd.Context().Err() != nil {
-			break
-		}
 	}
+
+	reports, err := Undo(cmd.Context(), src, o.Options, namespaces)
 	if len(reports) == 0 {
-		return errors.Join(errs...)
+		return err
 	}
 	printed := printReports(cmd, o, reports)
-	return cmp.Or(errors.Join(errs...), printed)
+	return cmp.Or(err, printed)
 }
 
 func printReports[R namespaceReport](cmd *cobra.Command, o *command, reports []R) error {

@@ -18,31 +18,46 @@ const maxExemptions = 3
 
 // Text formats the reports for a terminal, after a line that names the namespaces which need attention.
 func (l List[R]) Text(width int) string {
-	total := output.Plural(len(l.Items), "namespace")
-	summary := "Nothing blocks the " + total + " below."
-	if failed := l.failedNamespaces(); len(failed) > 0 {
-		summary = fmt.Sprintf("%d of %s cannot go on: %s", len(failed), total, output.Some(failed, 5))
-	}
-	parts := []string{output.Wrap(summary, width, 2)}
+	parts := []string{output.Wrap(l.answer(), width, 2)}
 	for _, report := range l.Items {
 		parts = append(parts, report.Text(width))
 	}
 	return strings.Join(parts, "\n")
 }
 
+// answer says whether all namespaces can go on.
+func (l List[R]) answer() string {
+	total := output.Plural(len(l.Items), "namespace")
+	if failed := l.failedNamespaces(); len(failed) > 0 {
+		return fmt.Sprintf("%d of %s cannot go on: %s", len(failed), total, output.Some(failed, 5))
+	}
+
+	var entries []entry
+	for _, report := range l.Items {
+		entries = append(entries, report.entries()...)
+	}
+	if problems := countProblems(entries); problems != "" {
+		return "The " + total + " below can go on, but in deny mode " + problems + "."
+	}
+	return "Nothing blocks the " + total + " below."
+}
+
+func (a *Report) entries() []entry { return entriesOf(a.Audit) }
+
 // Text formats the report for a terminal.
 func (a *Report) Text(width int) string {
-	all := entries{}
-	all.addAudit(a.Audit)
+	entries := a.entries()
 	last := a.nextStep() + "."
 	if !a.changed {
 		last = "Nothing was changed. " + last
 	}
-	return output.Wrap(a.answer(all), width, 2) + all.text(width) + a.alternatives(width) + "\n" + output.Notes(a.Audit.Notes, width) + output.Wrap(last, width, 2)
+
+	body := entriesText(entries, width) + underivedText(a.Audit, width) + a.alternatives(width)
+	return output.Wrap(a.answer(entries), width, 2) + body + "\n" + output.Notes(a.Audit.Notes, width) + output.Wrap(last, width, 2)
 }
 
 // answer says whether the namespace can go on, and how many workloads are in the way.
-func (a *Report) answer(all entries) string {
+func (a *Report) answer(entries []entry) string {
 	var clauses []string
 	if a.Mode != "" {
 		clauses = append(clauses, "in "+describeMode(a.Mode, a.Injecting))
@@ -63,17 +78,15 @@ func (a *Report) answer(all entries) string {
 		clauses = append(clauses, "not ready for the next step")
 	}
 	text := "Namespace " + a.Audit.Namespace + " is " + strings.Join(clauses, ", and ")
-	joint, total := ", but in deny mode", len(a.Audit.PodsByWorkload)
-	if a.failed() {
-		joint = ":"
+
+	problems := countProblems(entries)
+	switch {
+	case problems == "":
+		return text + "."
+	case a.failed():
+		return text + ": " + problems + "."
 	}
-	if failing := all.count(weightFails); failing > 0 {
-		return fmt.Sprintf("%s%s %d of %d workloads could not restart.", text, joint, failing, total)
-	}
-	if risky := all.count(weightRisk); risky > 0 {
-		return fmt.Sprintf("%s%s a restart of %d of %d workloads is not known to be safe.", text, joint, risky, total)
-	}
-	return text + "."
+	return text + ", but in deny mode " + problems + "."
 }
 
 func describeMode(mode policy.Mode, injects bool) string {
@@ -151,8 +164,4 @@ func (a *Report) nextStep() string {
 	default:
 		return "Nothing is left to do"
 	}
-}
-
-func isNewlyPending(c audit.ImpactChange) bool {
-	return c.After.Pending != "" && c.Before.Pending == ""
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -25,6 +26,8 @@ type Report struct {
 	// Exempt lists the Pods that deny mode would reject, grouped by creator, for writing exemptions.
 	Exempt []ExemptionCandidate `json:"exempt,omitempty"`
 	Audit  *audit.Report        `json:"audit"`
+	// Conclusions says for each workload what would happen to it in deny mode.
+	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
 	// Ends lists the AffinityExemptions that name a service account of the namespace. They stop
 	// applying to that account once the namespace is governed.
 	Ends []string `json:"ends,omitempty"`
@@ -71,6 +74,7 @@ func (a *Report) namespace() string { return a.Audit.Namespace }
 // namespaceReport is a *Report or an *UndoReport.
 type namespaceReport interface {
 	Text(width int) string
+	entries() []entry
 	failed() bool
 	matches(*cmdutil.FailOn) bool
 	namespace() string
@@ -107,8 +111,8 @@ type UndoReport struct {
 	Remaining []review.Fix `json:"remaining,omitempty"`
 	// Blocking is set if injection stays on, because deny mode would reject Pods without it.
 	Blocking *audit.Report `json:"blocking,omitempty"`
-	// Stranded is set if nothing is undone, because recreated Pods would then stay Pending or preempt others,
-	// or because that could not be determined.
+	// Stranded is set if nothing is undone, because recreated Pods would then be denied, stay Pending or preempt
+	// others, or because that could not be determined.
 	Stranded *audit.ImpactReport `json:"stranded,omitempty"`
 
 	injectionOnly bool
@@ -135,7 +139,13 @@ func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0
 func (a *Report) blocked() bool {
 	s := &a.Audit.Summary
 	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0 || a.mayStrandPods() ||
-		s.Problems[audit.ClassChangeStuck] > 0 || a.awaitsOtherNamespace()
+		s.Problems[audit.ClassChangeStuck] > 0 || a.awaitsOtherNamespace() || a.hasDeniedWorkload()
+}
+
+// hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show that although
+// every verdict admits it.
+func (a *Report) hasDeniedWorkload() bool {
+	return slices.ContainsFunc(a.Audit.Workloads, func(w *audit.WorkloadRecord) bool { return w.Conclusion.Result == audit.ResultDenied })
 }
 
 // awaitsOtherNamespace reports whether a release in another namespace is changing the class of Pods
@@ -148,11 +158,17 @@ func (a *Report) awaitsOtherNamespace() bool {
 	})
 }
 
-// mayStrandPods reports whether a recreated Pod might stay Pending, because no node of its class
-// fits it, or might be rejected by another admission plugin.
+// mayStrandPods reports whether a recreated Pod might be unable to run in any mode.
 func (a *Report) mayStrandPods() bool {
-	problems := a.Audit.Summary.Problems
-	return problems[audit.VolumeOutsideClass]+problems[audit.PendingInClass]+problems[audit.RejectedByAdmission] > 0 || a.hasEmptyClass() || a.Audit.Summary.Unread() || a.hasRiskyRestart()
+	return a.Audit.Summary.Unread() || a.hasProblem(a.stopsPods) || a.hasRiskyRestart()
+}
+
+// stopsPods reports whether a finding keeps new Pods from running in any mode.
+func (a *Report) stopsPods(c audit.Conclusion) bool {
+	if c.Reason == audit.NoNodeInClass {
+		return !a.allowEmptyClass
+	}
+	return c.Result == audit.ResultPending || c.Reason == audit.RejectedByAdmission
 }
 
 // hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
@@ -160,16 +176,21 @@ func (a *Report) hasRiskyRestart() bool {
 	return !a.force && a.hasProblem(isRisk)
 }
 
-func isRisk(p audit.Problem) bool {
-	switch p.Reason {
-	case audit.MayStayPending, audit.WouldPreempt, audit.ConstraintNotInTemplate:
-		return p.Severity == audit.SeverityProblem
-	}
-	return p.Reason == audit.SchedulingUnknown
+// isRisk reports whether a finding leaves open if a restart works.
+func isRisk(c audit.Conclusion) bool {
+	return c.Result == audit.ResultMayStayPending || c.Result == audit.ResultPreempts || c.Result == audit.ResultUnknown
 }
 
-func (a *Report) hasProblem(matches func(audit.Problem) bool) bool {
-	return slices.ContainsFunc(a.Audit.Releases, func(r audit.Release) bool { return slices.ContainsFunc(r.Problems, matches) })
+// hasProblem reports whether matches accepts one of the findings that have the severity of a problem.
+func (a *Report) hasProblem(matches func(audit.Conclusion) bool) bool {
+	for i := range a.Audit.Releases {
+		for _, p := range a.Audit.Releases[i].Problems {
+			if c := p.Conclusion(); conclusion.Fails(c) && matches(c) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // mayBlockRecovery reports whether deny mode could keep the server from recovering after an outage, unless

@@ -26,7 +26,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -43,10 +42,18 @@ const platformAdvice = "add it to the chart value excludedNamespaces, or uninsta
 // platformWebhooks are the chart's Pod webhooks for the namespaces that platformNamespaces selects.
 var platformWebhooks = []string{"mutate-pod-platform.affinity.cozystack.io", "mutate-pod-all.affinity.cozystack.io"}
 
-// Undo reports the fields that the server derived in a namespace. With Apply it removes the
+// undoPlan is the change that --undo makes to one Namespace.
+type undoPlan struct {
+	namespace *corev1.Namespace
+	labels    map[string]*string // a nil value removes the label
+	report    *UndoReport
+}
+
+// Undo reports the fields that the server derived in the namespaces. With Apply it removes each
 // namespace's enforce and inject labels, then those fields, and then its annotations. With Inject it only turns off
-// injection. It needs no running server.
-func Undo(ctx context.Context, src *source.Source, o Options, namespace *corev1.Namespace) (*UndoReport, error) {
+// injection. It needs no running server. As in kubectl, an error in one namespace does not stop the others, so Undo
+// can return both reports and an error.
+func Undo(ctx context.Context, src *source.Source, o Options, namespaces []*corev1.Namespace) ([]*UndoReport, error) {
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
@@ -55,9 +62,49 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespace *corev1.
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
+
+	// 1. Plan each namespace.
+	makePlan := planUngoverning
 	if o.Inject {
-		return o.undoInjection(ctx, src, c, namespace)
+		makePlan = planStoppingInjection
 	}
+	var plans []*undoPlan
+	var errs []error
+	for _, namespace := range namespaces {
+		plan, err := makePlan(ctx, fork(src), c, namespace)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		plans = append(plans, plan)
+	}
+
+	// 2. Evaluate the plans together.
+	if err := o.refuseHarmfulPlans(ctx, src, plans); err != nil {
+		return nil, errors.Join(append(errs, err)...)
+	}
+
+	// 3. Carry out those that are left.
+	var reports []*UndoReport
+	for _, plan := range plans {
+		if err := o.carryOut(ctx, fork(src), c, plan); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		reports = append(reports, plan.report)
+	}
+	return reports, errors.Join(errs...)
+}
+
+// fork returns a source for other namespaces, because a source caches its namespace.
+func fork(src *source.Source) *source.Source {
+	forked := src.Fork()
+	forked.Stderr = src.Stderr
+	return forked
+}
+
+// planUngoverning plans to remove everything of ours from a namespace.
+func planUngoverning(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*undoPlan, error) {
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.EnforceLabel)
 	rest, governed := src.Rules.Scope.Read(namespace.Name, others)
@@ -72,113 +119,119 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespace *corev1.
 		return nil, err
 	}
 
-	removed, restored := map[string]*string{}, map[string]*string{}
-	for _, key := range []string{policy.EnforceLabel, policy.InjectLabel} {
-		if value, ok := namespace.Labels[key]; ok {
-			removed[key], restored[key] = nil, &value
-		}
-	}
-	labelled := len(removed) > 0
-	report := &UndoReport{Namespace: namespace.Name, RemovesLabel: restored[policy.EnforceLabel] != nil, StopsInjection: restored[policy.InjectLabel] != nil, Applied: o.Apply}
-	if report.Releases, err = planUndo(ctx, c, namespace.Name); err != nil {
+	releases, err := planUndo(ctx, c, namespace.Name)
+	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	if labelled {
-		if report.Stranded, err = o.findStranded(ctx, src, namespace, removed); err != nil || report.Stranded != nil {
-			return &UndoReport{Namespace: namespace.Name, Releases: []UndoneRelease{}, Stranded: report.Stranded}, err
-		}
+
+	report := &UndoReport{Namespace: namespace.Name, Releases: releases, Annotations: removableAnnotations(namespace)}
+	labels := map[string]*string{}
+	if metav1.HasLabel(namespace.ObjectMeta, policy.EnforceLabel) {
+		labels[policy.EnforceLabel] = nil
+		report.RemovesLabel = true
 	}
-	report.Annotations = removableAnnotations(namespace)
-	if report.Remaining, err = findRemaining(ctx, src, namespace.Name); err != nil {
-		return nil, err
+	if metav1.HasLabel(namespace.ObjectMeta, policy.InjectLabel) {
+		labels[policy.InjectLabel] = nil
+		report.StopsInjection = true
 	}
-	if !o.Apply {
-		return report, nil
-	}
-	if labelled {
-		if err := setLabels(ctx, c, namespace.Name, removed); err != nil {
-			return nil, err
-		}
-		// Plan again, since a release may have been derived in the meantime.
-		if report.Releases, err = planUndo(ctx, c, namespace.Name); err != nil {
-			return nil, exit.Unavailable(err)
-		}
-	}
-	for i, release := range report.Releases {
-		err := undoRelease(ctx, c, client.ObjectKey{Namespace: namespace.Name, Name: release.Name})
-		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
-			// Without its label the namespace has the platform's mode, which may be stricter.
-			err = errors.Join(err, setLabels(ctx, c, namespace.Name, restored))
-		}
-		if err != nil {
-			return nil, exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", namespace.Name, release.Name, i, len(report.Releases), err))
-		}
-	}
-	return report, removeAnnotations(ctx, c, namespace.Name, report.Annotations)
+	return &undoPlan{namespace, labels, report}, nil
 }
 
-// undoInjection turns off injection and leaves the namespace governed, unless deny mode would then
-// reject Pods.
-func (o *Options) undoInjection(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*UndoReport, error) {
+// planStoppingInjection plans to turn off injection and leave the namespace governed. It refuses the plan if deny
+// mode would then reject Pods.
+func planStoppingInjection(ctx context.Context, src *source.Source, _ client.Client, namespace *corev1.Namespace) (*undoPlan, error) {
+	plan := &undoPlan{namespace: namespace, report: &UndoReport{Namespace: namespace.Name, Releases: []UndoneRelease{}, injectionOnly: true}}
 	settings, governed := src.Rules.Scope.Read(namespace.Name, namespace.Labels)
-	report := &UndoReport{Namespace: namespace.Name, Releases: []UndoneRelease{}, injectionOnly: true}
 	if !settings.Inject {
-		return report, nil
+		return plan, nil
 	}
+
 	if governed && settings.Mode == policy.Deny {
 		without, err := auditcmd.Run(ctx, src, auditcmd.Options{Namespace: namespace.Name, Mode: policy.Deny, Inject: new(false), DryRun: true})
 		if err != nil {
 			return nil, err
 		}
 		if hasDenials(&without.Summary) {
-			report.Blocking = onlyDenials(without.Report)
+			plan.report.Blocking = onlyDenials(without.Report)
 		}
 	}
+
 	var value *string
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.InjectLabel)
 	if platform, _ := src.Rules.Scope.Read(namespace.Name, others); platform.Inject {
 		value = new("false") // overrides platformNamespaces.inject
 	}
-	labels := map[string]*string{policy.InjectLabel: value}
-	var err error
-	if report.Stranded, err = o.findStranded(ctx, src, namespace, labels); err != nil || report.Stranded != nil || report.Blocking != nil {
-		return report, err
-	}
-	if report.StopsInjection, report.Applied = true, o.Apply; !o.Apply {
-		return report, nil
-	}
-	return report, setLabels(ctx, c, namespace.Name, labels)
+	plan.labels = map[string]*string{policy.InjectLabel: value}
+	plan.report.StopsInjection = true
+	return plan, nil
 }
 
-// findStranded compares the scans of a namespace before and after its labels change. It returns the
-// Pods and templates that could no longer be scheduled, or nil if there are none. Without Force, that
-// includes those that would preempt others or could not be predicted. A nil value removes a label.
-func (o *Options) findStranded(ctx context.Context, src *source.Source, namespace *corev1.Namespace, labels map[string]*string) (*audit.ImpactReport, error) {
-	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace.Name, Hypothetical: true, DryRun: true})
-	if err != nil {
-		if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil { // undoing must work after the CRDs are gone
-			fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(err.Error()))
-			return nil, nil
+// carryOut completes the report of a plan. With Apply it also makes the changes, unless the plan was refused.
+func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Client, plan *undoPlan) error {
+	name, report := plan.namespace.Name, plan.report
+	if report.failed() {
+		plan.report = &UndoReport{Namespace: name, Releases: []UndoneRelease{}, Blocking: report.Blocking, Stranded: report.Stranded, injectionOnly: o.Inject}
+		return nil
+	}
+
+	if o.Inject {
+		report.Applied = o.Apply && report.StopsInjection
+		if !report.Applied {
+			return nil
 		}
-		return nil, err
+		return setLabels(ctx, c, name, plan.labels)
 	}
-	in.Unread("", state.Node)
-	changed := namespace.DeepCopy()
-	for key, value := range labels {
-		if delete(changed.Labels, key); value != nil {
-			metav1.SetMetaDataLabel(&changed.ObjectMeta, key, *value)
+
+	remaining, err := findRemaining(ctx, src, name)
+	if err != nil {
+		return err
+	}
+	report.Remaining = remaining
+	report.Applied = o.Apply
+	if !o.Apply {
+		return nil
+	}
+	return ungovern(ctx, c, plan)
+}
+
+// ungovern removes the labels of a namespace, the derived fields of its releases, and its annotations.
+func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
+	name, report := plan.namespace.Name, plan.report
+	labelled := len(plan.labels) > 0
+	if labelled {
+		if err := setLabels(ctx, c, name, plan.labels); err != nil {
+			return err
+		}
+
+		// Plan again, since a release may have been derived in the meantime.
+		releases, err := planUndo(ctx, c, name)
+		if err != nil {
+			return exit.Unavailable(err)
+		}
+		report.Releases = releases
+	}
+
+	for i, release := range report.Releases {
+		err := undoRelease(ctx, c, client.ObjectKey{Namespace: name, Name: release.Name})
+		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
+			// Without its label the namespace has the platform's mode, which may be stricter.
+			err = errors.Join(err, setLabels(ctx, c, name, plan.presentLabels()))
+		}
+		if err != nil {
+			return exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", name, release.Name, i, len(report.Releases), err))
 		}
 	}
-	report, err := in.Foretell(ctx, in.Evaluator, audit.Change{Kind: state.Namespace, Object: changed})
-	if err != nil {
-		return nil, exit.Unavailable(err)
+	return removeAnnotations(ctx, c, name, report.Annotations)
+}
+
+// presentLabels returns the values that the labels of a plan had before it.
+func (p *undoPlan) presentLabels() map[string]*string {
+	present := map[string]*string{}
+	for key := range p.labels {
+		present[key] = new(p.namespace.Labels[key])
 	}
-	for _, note := range report.Notes {
-		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(note))
-	}
-	report.Namespace = namespace.Name
-	return report.Stranded(!o.Force), nil
+	return present
 }
 
 // checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these
@@ -319,7 +372,7 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 	return undone, nil
 }
 
-// onlyDenials reduces the audit of a namespace without injection to its denials. findStranded reports the
+// onlyDenials reduces the audit of a namespace without injection to its denials. refuseHarmfulPlans reports the
 // Pods that the change would leave Pending.
 func onlyDenials(report *audit.Report) *audit.Report {
 	report.Summary.Problems, report.ProblemCounts = nil, nil

@@ -1,13 +1,16 @@
 package adopt
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Text formats the report for a terminal.
@@ -81,23 +84,60 @@ func (r *UndoReport) namespaceFields() (fields []string) {
 	return fields
 }
 
-// refusalText explains why nothing is undone.
-func (r *UndoReport) refusalText(width int) string {
-	all, notes, next := entries{}, "", "Fix that first, or go on anyway with --force."
-	if r.Stranded != nil {
-		all.addStranded(r.Stranded)
-		if all.count(weightFails) > 0 {
-			next = "First add what they need from their class, such as a toleration, to their templates."
+// entries returns an entry for each workload that stands in the way.
+func (r *UndoReport) entries() []entry {
+	entries := r.strandedEntries()
+	if r.Blocking == nil {
+		return entries
+	}
+
+	// Blocking adds the workloads that are denied or could not be evaluated.
+	for _, record := range r.Blocking.Workloads {
+		c := record.Conclusion
+		blocks := c.ByPolicy && (c.Result == audit.ResultDenied || c.Result == audit.ResultUnknown)
+		isListed := slices.ContainsFunc(entries, func(e entry) bool { return e.object == record.Object })
+		if blocks && !isListed {
+			entries = append(entries, entry{object: record.Object, points: []audit.Conclusion{c}})
 		}
 	}
+	return entries
+}
+
+func (r *UndoReport) strandedEntries() (entries []entry) {
+	if r.Stranded == nil {
+		return nil
+	}
+
+	for _, affected := range conclusion.OfChange(r.Stranded) {
+		c := affected.Conclusion
+		if !conclusion.Fails(c) { // its restart is unknown before the change too
+			c = audit.Conclusion{Result: audit.ResultUnknown, Severity: audit.SeverityProblem, Advice: audit.Advice{Problem: affected.Worst.After.Unknown}}
+		}
+		entries = append(entries, entry{object: affected.Object, points: []audit.Conclusion{c}})
+	}
+	return entries
+}
+
+// refusalText explains why nothing is undone.
+func (r *UndoReport) refusalText(width int) string {
+	entries := r.entries()
+	counts := conclusion.Count(output.MapSlice(entries, func(e entry) audit.Conclusion { return e.points[0] }))
+	answer := fmt.Sprintf("%s stays on in namespace %s: without it, %s.", r.subject(), r.Namespace, cmp.Or(counts, "a restart is not known to be safe"))
+
+	notes := ""
 	if r.Blocking != nil {
-		all.addAudit(r.Blocking)
-		notes, next = output.Notes(r.Blocking.Notes, width), "First add the constraints of their class to their templates. Warn mode would admit their Pods without them."
+		notes = output.Notes(r.Blocking.Notes, width)
 	}
-	cause := "a restart without it is not known to be safe"
-	if failing := all.count(weightFails); failing > 0 {
-		cause = "without it, " + output.Plural(failing, "workload") + " could not restart"
+	return output.Wrap(answer, width, 2) + entriesText(entries, width) + "\n" + notes + output.Wrap("Nothing was changed. "+r.nextStep(), width, 2)
+}
+
+// nextStep tells the user what to do about a refusal.
+func (r *UndoReport) nextStep() string {
+	switch {
+	case r.Blocking != nil:
+		return "First add the constraints of their class to their templates. Warn mode would admit their Pods without them."
+	case r.Stranded.Stranded(false) == nil:
+		return "Fix that first, or go on anyway with --force."
 	}
-	answer := fmt.Sprintf("%s stays on in namespace %s: %s.", r.subject(), r.Namespace, cause)
-	return output.Wrap(answer, width, 2) + all.text(width) + "\n" + notes + output.Wrap("Nothing was changed. "+next, width, 2)
+	return "First make the workloads listed above independent of the namespace's classes, for example by adding a toleration to their templates."
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -13,94 +14,17 @@ import (
 
 // This file describes what a change does to one workload.
 
-// outcome is the main effect of a change on a workload. The worst comes first.
-type outcome int
+// entry prints the changes of one workload or release.
+type entry struct{ *conclusion.Affected }
 
-const (
-	denied outcome = iota
-	pending
-	evicted
-	preempts
-	mismatched
-	unknown
-	warned
-	foreign
-	outside
-	harmless
-)
+func (e *entry) isRelease() bool { return e.Worst.Workload == audit.Object{} }
 
-// outcomes has the words for each outcome in the answer and in the heading of an entry.
-var outcomes = map[outcome]struct{ summary, heading string }{
-	denied:     {"would be denied", "new Pods would be denied"},
-	pending:    {"could not restart", "new Pods would stay Pending"},
-	evicted:    {"would lose running Pods", "running Pods would be evicted"},
-	preempts:   {"would preempt other Pods", "new Pods would preempt others"},
-	mismatched: {"could lose running Pods", "running Pods would no longer match their nodes"},
-	unknown:    {"could not be evaluated", "the result could not be determined"},
-	warned:     {"would violate the policy", "new Pods would be admitted, but violate the policy"},
-	foreign:    {"would be left on reserved nodes", "running Pods would be on reserved nodes"},
-	outside:    {"must restart to move", "moves into its class at its next restart"},
-}
-
-func outcomeOf(c *audit.ImpactChange) outcome {
-	found := c.Findings()
-	switch {
-	case slices.Contains(found, "denied"):
-		return denied
-	case c.After.Pending != "" && c.Before.Pending == "":
-		return pending
-	case c.After.Evicted != "":
-		return evicted
-	case c.After.Preempts != "" && c.Before.Preempts == "":
-		return preempts
-	case c.After.Mismatch != "":
-		return mismatched
-	case slices.Contains(found, "unknown"):
-		return unknown
-	case slices.Contains(found, "warned"):
-		return warned
-	case slices.Contains(found, "foreign"):
-		return foreign
-	case slices.Contains(found, "outside"):
-		return outside
-	}
-	return harmless
-}
-
-// entry holds the changes of one workload or release.
-type entry struct {
-	object  audit.Object
-	changes []*audit.ImpactChange
-	worst   *audit.ImpactChange // a template, if no Pod does worse
-	outcome outcome
-}
-
-func groupByWorkload(changes []audit.ImpactChange) (entries []*entry) {
-	byObject := map[audit.Object]*entry{}
-	for i := range changes {
-		c := &changes[i]
-		object, own := cmp.Or(c.Workload, c.Object), outcomeOf(c)
-		e := byObject[object]
-		if e == nil {
-			e = &entry{object: object, worst: c, outcome: own}
-			byObject[object], entries = e, append(entries, e)
-		}
-		e.changes = append(e.changes, c)
-		isFirstTemplate := c.Path != "" && e.worst.Path == ""
-		if own < e.outcome || own == e.outcome && isFirstTemplate {
-			e.worst, e.outcome = c, own
-		}
-	}
-	slices.SortStableFunc(entries, func(a, b *entry) int {
-		return cmp.Or(cmp.Compare(a.outcome, b.outcome), cmp.Compare(a.object.Namespace, b.object.Namespace), cmp.Compare(a.object.Name, b.object.Name))
-	})
-	return entries
-}
-
-func (e *entry) isRelease() bool { return e.worst.Workload == audit.Object{} }
+// onlyMoves reports whether the change does nothing worse than to leave running Pods outside their new class.
+func (e *entry) onlyMoves() bool { return !e.ByPolicy || e.Result == audit.ResultOutside }
 
 func (e *entry) text(width int) string {
-	c, name := e.worst, e.object.Kind+" "+e.object.Namespace+"/"+e.object.Name
+	c := e.Worst
+	name := conclusion.Name(e.Object)
 	if c.Release != "" && !e.isRelease() {
 		name += " of HelmRelease " + c.Release
 	}
@@ -118,35 +42,30 @@ func (e *entry) text(width int) string {
 	return text + output.Fix(c.Fixes, "  ", width)
 }
 
+// heading prints the conclusion. If nothing gets worse, it says what changes.
 func (e *entry) heading() string {
-	before, after := &e.worst.Before, &e.worst.After
+	before, after := &e.Worst.Before, &e.Worst.After
+	remainsBad := !e.ByPolicy && cmp.Or(after.Message, after.Pending, after.Unknown) != ""
+
 	switch {
-	case e.outcome == denied && e.isRelease():
+	case e.isRelease() && after.Verdict == review.Denied: // a release has no Pods of its own
 		return fmt.Sprintf("would be denied (%s)", after.Reason)
-	case e.outcome == denied, e.outcome == warned:
-		return fmt.Sprintf("%s (%s)", outcomes[e.outcome].heading, after.Reason)
-	case e.outcome < outside:
-		return outcomes[e.outcome].heading
-	case after.Verdict == review.Denied:
-		return fmt.Sprintf("would still be denied (%s)", after.Reason)
-	case after.Pending != "":
-		return "new Pods would stay Pending, with or without the change"
-	case after.Unknown != "":
-		return "new Pods may stay Pending, with or without the change"
-	case after.Message != "":
-		return fmt.Sprintf("would be admitted, but still violates the policy (%s)", after.Reason)
+	case !e.onlyMoves():
+		return conclusion.Phrase(e.Conclusion)
+	case remainsBad && e.Result != audit.ResultRuns:
+		return conclusion.Phrase(e.Conclusion) + ", which is no worse than before"
 	case after.Reason == review.Exempt:
 		return "is exempt"
 	case before.Class != after.Class:
 		return e.describeMove()
-	case e.outcome == outside:
-		return outcomes[outside].heading
+	case e.ByPolicy:
+		return "moves into its class at its next restart"
 	}
 	return describeHarmless(before, after)
 }
 
 func (e *entry) describeMove() string {
-	from, to, when := e.worst.Before.Class, e.worst.After.Class, " at its next restart"
+	from, to, when := e.Worst.Before.Class, e.Worst.After.Class, " at its next restart"
 	if e.isRelease() {
 		when = ""
 	}
@@ -181,20 +100,20 @@ func describeHarmless(before, after *audit.Stand) string {
 
 // details returns the cause, and then what happens to the running Pods.
 func (e *entry) details() []string {
-	c := e.worst
+	c := e.Worst
 	lines := []string{c.Problem, c.Effect}
-	if e.outcome == unknown && c.Problem == "" {
+	if e.Result == audit.ResultUnknown && c.Problem == "" {
 		lines[0] = cmp.Or(c.After.Message, c.Before.Message)
 	}
-	if e.outcome == evicted || e.outcome == mismatched {
+	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched {
 		lines = append(lines, c.After.Unknown)
 	}
-	if e.outcome < outside && c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class {
+	if !e.onlyMoves() && c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class {
 		lines = append(lines, "its class changes from "+c.Before.Class+" to "+c.After.Class)
 	}
 	var labels []string
 	pods := map[string][]string{}
-	for _, each := range e.changes {
+	for _, each := range e.Changes {
 		label := labelOfPod(each)
 		if pods[label] == nil && label != "" {
 			labels = append(labels, label)

@@ -88,7 +88,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	report.Caveats = slices.Concat(report.Caveats, likely.caveats, caveats)
 	report.Rejected = append(report.Rejected, rejectDeletions(in.State(), likely.policies)...)
 	report.Namespace = *src.Namespace
-	return &Report{report}, nil
+	return newReport(report), nil
 }
 
 // load reads the input. If one namespace is selected, but the change may move the Pods of others too, it

@@ -1,22 +1,24 @@
 package impact
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Text formats the report for a terminal: the answer, and then one entry for each workload, the worst first.
 func (r Report) Text(width int) string {
-	entries := groupByWorkload(r.Changes)
+	entries := conclusion.OfChange(r.ImpactReport)
 	sections := []string{output.Wrap(r.answer(entries), width, 2)}
 	for _, why := range r.Rejected {
 		sections[0] += output.Wrap("  "+why, width, 4)
 	}
-	for _, e := range entries {
+	for _, affected := range entries {
+		e := entry{affected}
 		sections = append(sections, e.text(width))
 	}
 	end := output.Notes(slices.Concat(r.Notes, r.Caveats), width)
@@ -30,30 +32,25 @@ func (r Report) Text(width int) string {
 }
 
 // answer says in one sentence whether the change is safe.
-func (r Report) answer(entries []*entry) string {
-	counts, worst := map[outcome]int{}, harmless
-	for _, e := range entries {
-		counts[e.outcome]++
-		worst = min(worst, e.outcome)
+func (r Report) answer(entries []*conclusion.Affected) string {
+	if len(r.Rejected) > 0 {
+		return "The API server would reject this change:"
 	}
-	var parts []string
-	for o := range harmless {
-		if counts[o] > 0 {
-			parts = append(parts, output.Plural(counts[o], "workload")+" "+outcomes[o].summary)
+
+	var caused []audit.Conclusion
+	for _, e := range entries {
+		if e.ByPolicy {
+			caused = append(caused, e.Conclusion)
 		}
 	}
-	list := strings.Join(parts, ", ")
+
+	isIncomplete := len(r.Notes) > 0
+	headline := conclusion.ChangeHeadline(caused, isIncomplete)
 	switch {
-	case len(r.Rejected) > 0:
-		return "The API server would reject this change:"
-	case worst < unknown:
-		return "The change is not safe: " + list + "."
-	case worst == unknown || len(r.Notes) > 0:
-		return "Could not determine whether the change is safe: " + cmp.Or(list, "some input was not evaluated") + "."
-	case worst < harmless:
-		return "The change blocks no Pod, but " + list + "."
+	case len(caused) > 0 || isIncomplete:
+		return headline + "."
 	case len(entries) > 0:
-		return fmt.Sprintf("The change is safe: it affects %s, and nothing gets worse.", output.Plural(len(entries), "workload"))
+		return fmt.Sprintf("%s: it affects %s, and nothing gets worse.", headline, output.Plural(len(entries), "workload"))
 	}
-	return "The change is safe: it affects no workload."
+	return headline + ": it affects no workload."
 }

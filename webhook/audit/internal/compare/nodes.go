@@ -1,4 +1,4 @@
-package audit
+package compare
 
 import (
 	"cmp"
@@ -7,9 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
@@ -18,22 +16,6 @@ import (
 )
 
 // This file predicts what a change of Nodes does to the Pods that run on them.
-
-// nodeChanges pairs each changed Node with its stored version.
-func (sc *Scanner) nodeChanges(changes []Change) (nodes []inventory.NodeChange) {
-	for _, change := range changes {
-		after, isNode := change.Object.(*corev1.Node)
-		if !isNode {
-			continue
-		}
-		before, _ := state.Object[*corev1.Node](sc.state, state.Node, client.ObjectKeyFromObject(after))
-		if change.Gone {
-			after = nil
-		}
-		nodes = append(nodes, inventory.NodeChange{Before: before, After: after})
-	}
-	return nodes
-}
 
 // describeLoss returns the fields Evicted and Mismatch of a Pod's Stand after a change.
 func describeLoss(c *inventory.Cluster, it *admit.Item) (evicted, mismatch string) {

@@ -1,4 +1,4 @@
-package audit
+package compare
 
 import (
 	"strings"
@@ -14,7 +14,7 @@ import (
 // if the Pod has no class.
 type classHints struct{ tolerations, preferred, spread string }
 
-func (s *side) hintsOf(l nodelimit.Limit) (hints classHints) {
+func (s *Side) hintsOf(l nodelimit.Limit) (hints classHints) {
 	if l.Fence {
 		return hints
 	}

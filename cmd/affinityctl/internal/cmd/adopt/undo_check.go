@@ -1,0 +1,121 @@
+package adopt
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file checks that the workloads can still restart after "affinityctl adopt --undo".
+
+// refuseHarmfulPlans sets Stranded in the report of each plan after which new Pods would be denied or stay Pending.
+// Without Force, that includes Pods that would preempt others or could not be predicted.
+//
+// The plans are evaluated as one change, because their Pods may compete for the same nodes. A refused namespace keeps
+// its Pods where they are, so the other plans are then evaluated again without it.
+func (o *Options) refuseHarmfulPlans(ctx context.Context, src *source.Source, plans []*undoPlan) error {
+	changesNothing := func(p *undoPlan) bool { return len(p.labels)+len(p.report.Annotations) == 0 }
+	plans = slices.DeleteFunc(slices.Clone(plans), changesNothing)
+
+	for len(plans) > 0 {
+		predicted, err := predictUndo(ctx, fork(src), plans)
+		if err != nil || predicted == nil {
+			return err
+		}
+
+		for _, plan := range plans {
+			plan.report.Stranded = plan.partOf(predicted).Stranded(!o.Force)
+		}
+
+		evaluated := len(plans)
+		plans = slices.DeleteFunc(plans, func(p *undoPlan) bool { return p.report.failed() })
+		if len(plans) == evaluated {
+			break
+		}
+	}
+	return nil
+}
+
+// predictUndo compares the scans before and after the plans. If the policy cannot be read, it prints a warning and
+// returns nil, because undoing must work after the CRDs are gone.
+func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*audit.ImpactReport, error) {
+	warn := func(cause string) {
+		fmt.Fprintln(src.Stderr, "warning: could not determine whether Pods would stay Pending:", output.Line(cause))
+	}
+
+	in, err := loadForUndo(ctx, src, output.MapSlice(plans, func(p *undoPlan) string { return p.namespace.Name }))
+	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil {
+		warn(err.Error())
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	in.Unread("", state.Node)
+
+	changes := output.MapSlice(plans, func(p *undoPlan) audit.Change {
+		return audit.Change{Kind: state.Namespace, Object: p.changedNamespace()}
+	})
+	report, err := in.Foretell(ctx, in.Evaluator, changes...)
+	if err != nil {
+		return nil, exit.Unavailable(err)
+	}
+
+	for _, note := range report.Notes {
+		warn(note)
+	}
+	return report, nil
+}
+
+func loadForUndo(ctx context.Context, src *source.Source, namespaces []string) (*source.Inventory, error) {
+	if len(namespaces) == 1 {
+		return src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespaces[0], Hypothetical: true, DryRun: true})
+	}
+
+	in, err := src.LoadForAdoption(ctx, "", namespaces)
+	if err != nil {
+		return nil, err
+	}
+	for _, namespace := range namespaces {
+		in.ListedIn(namespace)
+	}
+	return in, nil
+}
+
+// changedNamespace returns the Namespace as it is after the plan.
+func (p *undoPlan) changedNamespace() *corev1.Namespace {
+	changed := p.namespace.DeepCopy()
+	for key, value := range p.labels {
+		delete(changed.Labels, key)
+		if value != nil {
+			metav1.SetMetaDataLabel(&changed.ObjectMeta, key, *value)
+		}
+	}
+
+	for key := range p.report.Annotations {
+		delete(changed.Annotations, key)
+	}
+	return changed
+}
+
+// partOf returns the part of a report that is about the plan's namespace. It leaves out the denials if Blocking
+// lists them.
+func (p *undoPlan) partOf(report *audit.ImpactReport) *audit.ImpactReport {
+	part := *report
+	part.Namespace = p.namespace.Name
+	part.Changes = slices.DeleteFunc(slices.Clone(report.Changes), func(c audit.ImpactChange) bool {
+		isInBlocking := p.report.Blocking != nil && c.After.Verdict == review.Denied
+		return c.Object.Namespace != part.Namespace || isInBlocking
+	})
+	return &part
+}
