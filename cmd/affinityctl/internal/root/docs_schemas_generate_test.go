@@ -54,6 +54,10 @@ func (w *schemaWriter) object(t reflect.Type) map[string]any {
 }
 
 func (w *schemaWriter) fields(t reflect.Type, properties map[string]any, required *[]string) {
+	if t.Kind() == reflect.Pointer { // an embedded report
+		t = t.Elem()
+	}
+
 	for i := range t.NumField() {
 		field := t.Field(i)
 		name, options, _ := strings.Cut(field.Tag.Get("json"), ",")
