@@ -53,6 +53,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 func (sc *Scanner) scenario(evaluator *Evaluator) inventory.Scenario {
 	scenario := evaluator.core.Scenario
 	scenario.Namespaces, scenario.Adoption, scenario.RequireClassNodes = sc.listed, sc.Adopting, sc.RequireClassNodes
+	scenario.AssumedSettings = sc.AssumedSettings
 	return scenario
 }
 

@@ -25,6 +25,9 @@ import (
 type Scanner struct {
 	// Adopting treats namespaces as governed, so that their annotations and releases count.
 	Adopting bool
+	// AssumedSettings says that the server may not have the State's settings for the whole cluster yet. The scan then
+	// has the severities of an adoption, and offers no command that restarts a workload.
+	AssumedSettings bool
 	// RequireClassNodes reports NoNodeInClass for every Pod and workload whose class has no node.
 	RequireClassNodes bool
 	// NodePools, if set, returns the node pools that could add a node for a Pod.

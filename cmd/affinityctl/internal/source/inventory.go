@@ -103,6 +103,7 @@ func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options 
 	if o.Kueue {
 		in.KueueFlavors = kueueFlavors(in.Cluster)
 	}
+	in.AssumedSettings = s.AssumesSettings()
 	in.NodePools = func(pod *corev1.Pod) []string { return MatchingNodePools(in.State(), pod) }
 	return in, nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	utilnet "k8s.io/apimachinery/pkg/util/net"
@@ -37,6 +38,18 @@ func (s *Source) LoadSettings(ctx context.Context) error {
 		output.Message(s.Stderr, "warning: using the flags instead of the server's settings: %v", err)
 	}
 	return nil
+}
+
+// AssumesSettings reports whether flags describe other settings for the whole cluster than the server has. If
+// the server's settings are not known, as with a snapshot, --platform-all and --reserved-nodes count as such.
+func (s *Source) AssumesSettings() bool {
+	if s.Settings == nil {
+		return s.Overrides["platform-all"] || s.Overrides["reserved-nodes"]
+	}
+
+	published := s.Rules
+	s.Settings.Apply(&published, func(string) bool { return false })
+	return !equality.Semantic.DeepEqual(published.Scope, s.Rules.Scope)
 }
 
 var errNoConnection = errors.New("no connection to the cluster")

@@ -53,7 +53,7 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 		c.awaitNodes(t, "system", "agent", "general", "gpu", "spare")
 		c.awaitNodes(t, "system", "logs", "general", "spare")
 		c.awaitNodes(t, "system", "pinned", "spare")
-		c.await(t, 0, "No problems found[^,]*$", "", "affinityctl status")
+		c.await(t, 0, "^No problems found[.;]", "", "affinityctl status")
 	})
 	t.Run("feedback", c.checkFeedback)
 	t.Run("the first Pod of a namespace", func(t *testing.T) {
@@ -89,7 +89,7 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 		for name, node := range map[string]string{"by-host": "spare", "amd64": "general", "tolerant": "spare", "ledger": "spare"} {
 			c.awaitNodes(t, "asking", name, node)
 		}
-		c.await(t, 0, "No problems found[^,]*$", "", "affinityctl status -n asking")
+		c.await(t, 0, "^No problems found[.;]", "", "affinityctl status -n asking")
 		c.expect(t, 0, "a preference for the nodes of the default class general", "", "affinityctl why -n asking deployment/ledger")
 	})
 	t.Run("a required default that leaves no node gets a warning", func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 	t.Run("an injected Pod that tolerates everything stays valid", func(t *testing.T) {
 		c.expect(t, 0, "created", workload("Deployment", "system", "tolerant", toleratesAll), create)
 		c.awaitNodes(t, "system", "tolerant", "general")
-		c.expect(t, 0, "No problems found[^,]*$", "", "affinityctl status -n system")
+		c.expect(t, 0, "^No problems found[.;]", "", "affinityctl status -n system")
 	})
 	t.Run("a denial is not also a warning", func(t *testing.T) {
 		c.expect(t, 1, "^Error from server .*reserved for other", pod("new-1", "helper", hostPath+"nodeName: gpu"), create)

@@ -14,7 +14,7 @@ versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {ty
 // accepts what is harmless. The cluster must be healthy, and platformNamespaces.all must inject. The warnings fail
 // open, so the test waits for them.
 func (c cluster) checkFeedback(t *testing.T) {
-	const green = "No problems found[^,]*$"
+	const green = "^No problems found[.;]"
 	c.createNamespace(t, "feedback", "")
 
 	t.Run("the class of an operator's resource", func(t *testing.T) {
@@ -50,7 +50,7 @@ spec: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: Exists}]}],
 		c.expect(t, 0, "created", unlistedOperator, create)
 		c.await(t, 0, "created", "{apiVersion: example.com/v1, kind: Stream, metadata: {namespace: feedback, name: clicks}}", create)
 		c.createOwnedPod(t, "example.com/v1", "Stream", "streams", "clicks", "")
-		c.await(t, 0, "Note: the server may not read .*Stream.example.com.*"+green, "", "affinityctl status")
+		c.await(t, 0, green+".* Note: the server may not read .*Stream.example.com", "", "affinityctl status")
 
 		c.expect(t, 0, "annotated", "", "kubectl annotate -n feedback stream clicks affinity.cozystack.io/class=spare")
 		c.expect(t, 1, "Problem: .* does not reach the Pods", "", "affinityctl status")

@@ -76,7 +76,7 @@ func TestReservedNodes_InUngovernedNamespaces(t *testing.T) {
 		c.awaitNodes(t, "system", "agent", "general", "gpu", "spare")
 		c.awaitNodes(t, "system", "pinned", "spare")
 		c.expect(t, 0, "it is a node agent", "", "affinityctl why -n system daemonset/agent")
-		c.expect(t, 0, "No problems found[^,]*$", "", "affinityctl status -n system")
+		c.expect(t, 0, "^No problems found[.;]", "", "affinityctl status -n system")
 
 		c.expect(t, 0, "created", workload("DaemonSet", "plain", "logs", toleratesAll), create)
 		c.awaitNodes(t, "plain", "logs", "general", "spare")
@@ -86,7 +86,7 @@ func TestReservedNodes_InUngovernedNamespaces(t *testing.T) {
 	t.Run("status names an unlisted taint", func(t *testing.T) {
 		const class = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: fpga}, spec: {nodeSelector: {pool: fpga}, exclusive: {taints: [{key: fpga, effect: NoSchedule}]}}}"
 		c.expect(t, 0, "created", class, create)
-		c.expect(t, 0, "add {key: fpga, effect: NoSchedule} to the chart value reservedNodes.taints.* 1 warning", "", "affinityctl status -n system")
+		c.expect(t, 0, "^No problems found, 1 warning.* add {key: fpga, effect: NoSchedule} to the chart value reservedNodes.taints", "", "affinityctl status -n system")
 	})
 	t.Run("self-service", func(t *testing.T) {
 		const asDeveloper = create + " --as=developer"
@@ -131,7 +131,7 @@ func (c cluster) checkListedNamespace(t *testing.T) {
 	}
 	c.await(t, 0, `^\["gpu"\]$`, "", "kubectl get namespaceaffinity namespace -n audit -o jsonpath={.status.grantedClasses}")
 	// The exit status is 1 because of the namespace "listed", which is restricted and not governed.
-	c.expect(t, 1, "outage .* would block 1 active workload.* do not exist.*: absent .* Deployment owner/train would wait", "", "affinityctl status")
+	c.expect(t, 1, "do not exist.*: absent .* Deployment owner/train would wait.* outage .* would block 1 active workload", "", "affinityctl status")
 
 	c.expect(t, 0, "^affinityclass.cozystack.io/gpu patched$", "", list(`"owner"`))
 	c.await(t, 1, "reserved for other", pod("audit", "p", toleratesGPU), dryRun)

@@ -123,10 +123,12 @@ func (r *Result) indexByWorkload(admitted *admit.Result) {
 	}
 }
 
-// find returns the advice of the workload's first finding that has one of the reasons, or nil.
+// find returns the advice of the workload's first finding that has one of the reasons, or nil. It skips the
+// findings about Pending Pods that only have to be replaced, because those are no obstacle to a restart.
 func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
 	for _, f := range r.ByWorkload[w] {
-		if slices.Contains(reasons, f.Reason) {
+		replacementFits := f.Kind == diagnose.PendingBeforeClass || f.Kind == diagnose.PendingBeforeTolerations
+		if slices.Contains(reasons, f.Reason) && !replacementFits {
 			return &f.direct
 		}
 	}

@@ -81,6 +81,8 @@ func (r *Result) forScenario(namespace string, advice Advice) Advice {
 	first := "adopt the namespace"
 	if r.cluster.Change != nil {
 		first = "apply the change"
+	} else if r.cluster.AssumedSettings {
+		first = "apply the settings"
 	}
 	advice.Fixes = slices.Clone(advice.Fixes)
 	for i := range advice.Fixes {
@@ -95,7 +97,7 @@ func (r *Result) forScenario(namespace string, advice Advice) Advice {
 func awaitsSettings(c *inventory.Cluster, namespace string) bool {
 	settings := c.Settings(namespace)
 	awaitsAdoption := settings.Mode == "" && (c.Adoption || settings.Inject)
-	return awaitsAdoption || c.Injection[namespace] || c.Change != nil
+	return awaitsAdoption || c.Injection[namespace] || c.AssumedSettings || c.Change != nil
 }
 
 // thenReplacePending extends a fix that reaches only new Pods.

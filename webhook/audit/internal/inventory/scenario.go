@@ -24,6 +24,8 @@ type Scenario struct {
 	// Injection has the namespaces in which injection is assumed to be turned on (true) or off (false). The
 	// State already has those labels.
 	Injection map[string]bool
+	// AssumedSettings is true if the State has settings for the whole cluster that the server may not have yet.
+	AssumedSettings bool
 	// RequireClassNodes assumes that no autoscaler adds the first node of a class, unless one is known.
 	RequireClassNodes bool
 	// InServer is true for the server's own reports. They list only faults, and say that they do not cover
@@ -61,7 +63,7 @@ func (s *Scenario) Includes(namespace string) bool {
 }
 
 // RestartsNamespaces reports whether the policy changes, after which users restart whole namespaces.
-func (s *Scenario) RestartsNamespaces() bool { return s.Adoption || s.Change != nil }
+func (s *Scenario) RestartsNamespaces() bool { return s.Adoption || s.AssumedSettings || s.Change != nil }
 
 // IsUnsaved reports whether a workload comes from a file, so that no command can fix it.
 func (s *Scenario) IsUnsaved(workload Object) bool {

@@ -16,20 +16,8 @@ const (
 	maxFindingsPerCheck = 5
 )
 
-// Text formats the checks, the namespaces and what needs attention.
+// Text formats the answer, what needs attention, the checks and the namespaces.
 func (r *Report) Text(width int) string {
-	var b strings.Builder
-	nameWidth := 0
-	for _, c := range r.Checks {
-		nameWidth = max(nameWidth, len(c.Name))
-	}
-	for _, c := range r.Checks {
-		lead := fmt.Sprintf("%-*s  %-*s  ", nameWidth, c.Name, len(NotChecked), c.Result)
-		b.WriteString(output.Wrap(lead+c.Summary, width, len(lead)))
-	}
-	if len(r.Namespaces) > 0 {
-		b.WriteString("\n" + r.namespaceTable(width))
-	}
 	counts := map[Result]int{}
 	var findings strings.Builder
 	worstFirst := slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return rank(b.Result) - rank(a.Result) })
@@ -39,10 +27,30 @@ func (r *Report) Text(width int) string {
 			counts[group[0].Result]++
 		}
 	}
+
+	sections := []string{output.Wrap(r.conclusion(counts), width, 2)}
 	if findings.Len() > 0 {
-		b.WriteString("\n" + findings.String())
+		sections = append(sections, findings.String())
 	}
-	return b.String() + "\n" + output.Wrap(r.conclusion(counts), width, 2)
+	sections = append(sections, r.checkTable(width))
+	if len(r.Namespaces) > 0 {
+		sections = append(sections, r.namespaceTable(width))
+	}
+	return strings.Join(sections, "\n")
+}
+
+func (r *Report) checkTable(width int) string {
+	nameWidth := 0
+	for _, c := range r.Checks {
+		nameWidth = max(nameWidth, len(c.Name))
+	}
+
+	var b strings.Builder
+	for _, c := range r.Checks {
+		lead := fmt.Sprintf("%-*s  %-*s  ", nameWidth, c.Name, len(NotChecked), c.Result)
+		b.WriteString(output.Wrap(lead+c.Summary, width, len(lead)))
+	}
+	return b.String()
 }
 
 func (r *Report) namespaceTable(width int) string {

@@ -33,7 +33,7 @@ type Options struct {
 // invalid or the cluster cannot be reached; any other failure is a result of a check.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	r := &Report{Blocked: []Blocked{}, Namespaces: []tenants.Namespace{}, Classes: []classes.Class{}}
-	r.assumesSettings = src.Overrides["reserved-nodes"] || src.Overrides["platform-all"]
+	r.assumesSettings = src.AssumesSettings()
 	namespace := *src.Namespace
 	if o.AllNamespaces {
 		namespace = ""
