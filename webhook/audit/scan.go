@@ -67,9 +67,9 @@ func (sc *Scanner) Scan(ctx context.Context, evaluator *Evaluator) (*Scan, error
 	return newScan(found), nil
 }
 
-// ScanObject is like Scan for one Pod or workload, which need not have been added. Its Pods take the
-// place of those of the added object with the same name. Unless the Evaluator is for running objects,
-// the object is evaluated as if it were created now.
+// ScanObject is like Scan for one Pod or workload, which need not have been added. A workload is applied
+// to the added one with the same name, as in Foretell, and the result includes the Pods of that one. Unless
+// the Evaluator is for running objects, the object is evaluated as if it were created now.
 func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *manifest.Document) (*Scan, error) {
 	requests, err := evaluator.Asked(d)
 	if err != nil {
@@ -84,7 +84,7 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 	}
 	scenario := sc.scenario(evaluator)
 	scenario.Namespaces = nil
-	scenario.Manifest = &inventory.Manifest{Document: d, Unsaved: d.Object.UID == "", Replaces: sc.inventory.PodsOf(ObjectOf(d))}
+	scenario.Manifest = &inventory.Manifest{Document: d, Unsaved: d.Object.UID == ""}
 	_ = sc.loadPlacement(ctx) // built-in admission needs it too; the restart stage reports an error
 	found, err := sc.run(ctx, evaluator, alone, scenario)
 	if err != nil {

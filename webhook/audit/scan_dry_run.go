@@ -24,6 +24,14 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 	if d.scenario.Manifest != nil {
 		return templateOf(d.scenario.Manifest.Document)
 	}
+	if change := d.scenario.Change; change != nil && change.Applied {
+		for _, a := range d.scanner.applied {
+			if ObjectOf(a.applied) == object {
+				return templateOf(a.applied)
+			}
+		}
+	}
+
 	stored, isNeeded := d.scanner.inventory.Workloads[inventory.KeyOf(object)], d.scanner.NeedsDryRun
 	if stored == nil || d.scenario.IsUnsaved(object) || isNeeded != nil && !isNeeded(stored.Owner) {
 		return nil, nil

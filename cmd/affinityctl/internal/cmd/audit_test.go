@@ -76,8 +76,8 @@ func TestAudit_ForbiddenReadFails(t *testing.T) {
 		{"affinityclasses", 4, "list affinityclasses: "},
 		{"namespaces", 4, "list namespaces: "},
 		{"tenants", 4, "list tenants: "},
-		{"replicasets", 1, "verdict unknown: read owner ReplicaSet shop/web-7c: forbidden"},
-		{"helmreleases", 1, "verdict unknown: read release shop/web: forbidden"},
+		{"replicasets", 1, "could not be determined (OwnerForbidden)\n  read owner ReplicaSet shop/web-7c: forbidden"},
+		{"helmreleases", 1, "could not be determined (OwnerForbidden)\n  read release shop/web: forbidden"},
 		{"nodes", 1, "note: could not determine which Pods are on a node outside their class"},
 	} {
 		t.Run(tt.forbidden, func(t *testing.T) {

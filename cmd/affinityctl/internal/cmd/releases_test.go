@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
 )
 
 // A snapshot usually lacks operator resources, so the lineage of their Pods is unknown.
@@ -123,5 +124,18 @@ func TestWorkloads_AcceptsTheNamesThatItPrints(t *testing.T) {
 	}
 	if _, out, _ := clitest.Invoke(t, "", "releases", "-o", "name", "--snapshot", file); out == "" || strings.Contains(out, "deployment") {
 		t.Errorf("releases -o name: %q", out)
+	}
+}
+
+func TestWorkloads_ForbiddenRead(t *testing.T) {
+	t.Parallel()
+	for resource, want := range map[string]int{"nodes": 0, "helmreleases": 0, "pods": 1} {
+		cluster := apiserver.New(t, "---\n"+clitest.TwoZones(clitest.Denying, "", clitest.StatefulSet("", "", "", "n1")))
+		cluster.Forbid(resource)
+
+		code, out, errs := clitest.Invoke(t, "", "workloads", "-n", "shop", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		if code != want || !strings.Contains(out, `cannot list resource "`+resource+`"`) {
+			t.Errorf("without %s: exit code %d, want %d and a note:\n%s%s", resource, code, want, out, errs)
+		}
 	}
 }

@@ -104,7 +104,7 @@ func TestStatus_PendingWithoutNodes(t *testing.T) {
 	pod := clitest.Object("v1", "Pod", "web", "", "spec: {}, status: "+unschedulable)
 	world := strings.Join([]string{"", shop("labels: {" + clitest.Denying + "}"), clitest.Class("dc1", inDC1), pod}, "\n---\n")
 	code, out, errs := clitest.Invoke(t, world, "status", "--snapshot", "-")
-	if code != 0 || !strings.Contains(out, "1 workload with Pending Pods") || strings.Contains(out, "No problems found") {
+	if code != 0 || !strings.Contains(out, "1 workload cannot schedule Pods") || strings.Contains(out, "No problems found") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errs)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
@@ -175,7 +176,7 @@ func TestStatus_Findings(t *testing.T) {
 		"a default is not allowed": {scenario{replace: []string{allowed, allowed + ", affinity.cozystack.io/default-class: dc2"}}, []string{"namespaces Problem DefaultNotAllowed"}},
 		"an allowed class is gone": {scenario{replace: []string{allowed, "affinity.cozystack.io/allowed-classes: 'dc1,dc2'"}}, []string{"namespaces Warning ClassNotFound"}},
 		"an unused class is empty": {scenario{add: "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}"}, []string{"classes Warning NoNodes"}},
-		"a node was relabelled":    {scenario{replace: []string{"labels: {zone: dc1}", "labels: {zone: dc2}"}}, []string{"classes Problem NoNodes", "workloads Warning OutsideClass"}},
+		"a node was relabelled":    {scenario{replace: []string{"labels: {zone: dc1}", "labels: {zone: dc2}"}}, []string{"classes Problem NoNodes", "workloads Warning OutsideClass", "workloads Note Unschedulable", "workloads Note Unschedulable"}},
 		"a node is not ready":      {scenario{replace: []string{`status: {conditions: [{type: Ready, status: "True"}]}}`, "status: {}}"}}, []string{"classes Problem NoReadyNodes"}},
 		"a taint is missing": {scenario{replace: []string{"spec: {nodeSelector: {zone: dc1}},\n", "spec: {nodeSelector: {zone: dc1}, exclusive: {taints: [{key: a, effect: NoSchedule}]}},\n"}},
 			[]string{"classes Problem NodesUntainted", "classes Warning NodesNotTolerated"}},
@@ -189,7 +190,7 @@ func TestStatus_Findings(t *testing.T) {
 		"a Job and a volume in an ungoverned namespace": {scenario{forbid: []string{"persistentvolumeclaims"}, add: `{apiVersion: v1, kind: Namespace, metadata: {name: lab}}
 ---
 {apiVersion: batch/v1, kind: Job, metadata: {name: j, namespace: lab, annotations: {affinity.cozystack.io/class: dc1}},
- spec: {template: {spec: {containers: [{name: a}], volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]}}}}`}, []string{"workloads Warning ClassIgnored"}},
+ spec: {template: {spec: {containers: [{name: a}], volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]}}}}`}, []string{"workloads Warning ClassIgnored", "workloads Note Unschedulable"}},
 		"Deployments are forbidden": {scenario{forbid: []string{"deployments"}}, []string{"server NotChecked", "workloads NotChecked Unread"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -261,5 +262,28 @@ func TestStatus_InvalidUsage(t *testing.T) {
 	t.Parallel()
 	if code, out, errs := clitest.Invoke(t, "", "status", "-n", "nope", "--kubeconfig", scenario{}.serve(t)); code != 2 || out != "" {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestStatus_AssumedSettingsOfferNoRestart(t *testing.T) {
+	t.Parallel()
+	world := clitest.ReadSnapshot(t, "internal/cases/testdata/why-restart-before-adoption/snapshot.yaml")
+	injectsEverywhere := func(s *settings.Settings) { s.Platform.AllMode, s.Platform.Inject = policy.Warn, true }
+
+	for name, tt := range map[string]struct {
+		settings    func(*settings.Settings)
+		wantRestart bool
+	}{
+		"the server lacks the settings": {func(*settings.Settings) {}, false},
+		"the server has the settings":   {injectsEverywhere, true},
+	} {
+		published := clitest.DefaultSettings()
+		tt.settings(published)
+		cluster := apiserver.New(t, world+"\n---\n"+clitest.SettingsConfigMap(t, published))
+
+		_, out, errs := clitest.Invoke(t, "", "status", "--platform-all=warn", "--platform-inject", "-o", "json", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		if !strings.Contains(out, `"OutsideClass"`) || strings.Contains(out, "rollout restart") != tt.wantRestart {
+			t.Errorf("%s: want a restart command: %t:\n%s%s", name, tt.wantRestart, out, errs)
+		}
 	}
 }

@@ -60,9 +60,9 @@ func TestWhy_Descendants(t *testing.T) {
 		code   int
 		want   []string
 	}{
-		{"helmrelease/web", 1, []string{"Deployment late/web: new Pods are denied", "StatefulSet late/db: 1 Pod is missing, although new Pods are admitted", "Cluster late/db: 1 Pod is Pending, and new Pods are denied (ContractBroken",
+		{"helmrelease/web", 1, []string{"Deployment late/web: new Pods would be denied", "StatefulSet late/db: new Pods would run now: 1 Pod is missing", "Cluster late/db: new Pods would be denied (ContractBroken",
 			`note: HelmRelease late/web names AffinityClass "dc1" but has not received it: the affinity webhook has not processed the release yet`}},
-		{"cluster/db", 1, []string{"Cluster late/db: 1 Pod is Pending, and new Pods are denied (ContractBroken"}},
+		{"cluster/db", 1, []string{"Cluster late/db: new Pods would be denied (ContractBroken"}},
 		{"helmrelease/idle", 1, []string{"no Pod, workload or operator resource in namespace late belongs to HelmRelease late/idle", "names no AffinityClass"}},
 	} {
 		code, out, errs := clitest.Invoke(t, "", "why", tt.object, "--kubeconfig", kubeconfig)
@@ -142,7 +142,7 @@ func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 	if code, out, _ := clitest.Invoke(t, "", asked...); code != 4 || !strings.Contains(out, "only if jane creates it") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
-	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "jane")...); code != 0 || !strings.Contains(out, "admitted despite a violation (Exempt)") {
+	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "jane")...); code != 0 || !strings.Contains(out, "is admitted only if created by a user named in AffinityExemption a") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "joe")...); code != 1 || !strings.Contains(out, "denied (ContractBroken)") {
@@ -157,7 +157,7 @@ func TestWhy_UnreadableExemptions(t *testing.T) {
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	for _, args := range [][]string{{}, {"--creator", "jane"}} {
 		asked := append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, args...)
-		if code, out, _ := clitest.Invoke(t, "", append(asked, "pod/web-7c-1")...); code != 4 || !strings.Contains(out, "could not be evaluated (CreatorUnknown") || !strings.Contains(out, "list affinityexemptions: ") {
+		if code, out, _ := clitest.Invoke(t, "", append(asked, "pod/web-7c-1")...); code != 4 || !strings.Contains(out, "the verdict is unknown") || !strings.Contains(out, "list affinityexemptions: ") {
 			t.Errorf("%v: exit code %d: %s", args, code, out)
 		}
 		const malformed = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a","annotations":{"affinity.cozystack.io/binary":"{"}},"spec":{}}`
@@ -188,7 +188,7 @@ func TestWhy_BinaryAffinityInFile(t *testing.T) {
 		code        int
 		want        string
 	}{
-		{"a preference is admitted", `{"prefer_with_tag":["ledger"]}`, 0, "no class applies"},
+		{"a preference is admitted", `{"prefer_with_tag":["ledger"]}`, 0, "new Pods would run"},
 		{"an unsatisfied requirement is a conflict", `{"require_with_tag":["ledger"]}`, 1, "denied (RequireUnsatisfied)"},
 		{"a malformed value is denied", `{"require_with_tag":"ledger"}`, 1, "denied (BinaryMalformed)"},
 	} {
@@ -236,7 +236,7 @@ func TestWhy_ModeKeepsTenantsUnread(t *testing.T) {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "helmreleases"}, "", errors.New("no"))
 	})
 	code, out, errs := clitest.Invoke(t, clitest.PodInZone("tenant-x", "dc1"), "why", "-f", "-", "--mode", "deny", "--tenant-source", "helmreleases", "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != exit.CodeUnavailable || !strings.Contains(out, "could not be evaluated") {
+	if code != exit.CodeUnavailable || !strings.Contains(out, "could not be determined (ClassUnreadable)") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

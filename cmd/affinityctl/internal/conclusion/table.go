@@ -35,7 +35,13 @@ var table = map[audit.Result]row{
 // pendingNow takes the place of the row for ResultPending if the Pods are Pending already.
 var pendingNow = row{"it has Pending Pods", "cannot schedule Pods", []string{"pending"}, true}
 
+// unverified takes the place of the row for ResultUnknown if only the scheduling could not be checked.
+var unverified = row{"new Pods would be admitted, but may not be scheduled", "could not be fully checked", nil, false}
+
 func rowOf(c audit.Conclusion) row {
+	if IsUnverified(c) {
+		return unverified
+	}
 	if c.Observed {
 		return pendingNow
 	}

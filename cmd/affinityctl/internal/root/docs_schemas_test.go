@@ -31,7 +31,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 const schemas = "../../docs/schemas"
@@ -40,7 +39,7 @@ const schemas = "../../docs/schemas"
 func answers() map[string]any {
 	return map[string]any{
 		"preview": preview.Report{}, "nodes": nodes.Report{}, "lineage": lineagecmd.Report{},
-		"why": why.Report{}, "audit": audit.Report{}, "audit-placed": auditcmd.MisplacedReport{}, "adopt": adopt.Report{}, "impact": impact.Report{},
+		"why": why.Report{}, "audit": auditcmd.Report{}, "audit-placed": auditcmd.MisplacedReport{}, "adopt": adopt.Report{}, "impact": impact.Report{},
 		"classes": classes.Report{}, "drain": drain.Report{}, "maintain": maintain.Report{}, "binary": binary.FindReport{}, "placements": placements.Report{}, "depends": depends.Report{}, "replay": replay.Report{},
 		"releases": releases.Report{}, "tenants": tenants.Report{}, "denials": denials.Report{}, "status": status.Report{},
 	}

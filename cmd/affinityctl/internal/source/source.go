@@ -42,6 +42,7 @@ type Source struct {
 	Overrides   map[string]bool // names of the flags that the user set
 
 	observers []func(*manifest.Document) // see WithObserver
+	documents []manifest.Document        // see Rereadable
 
 	Stdin  io.Reader
 	Stderr io.Writer // for warnings and progress
@@ -68,6 +69,37 @@ func (s *Source) WithObserver(observe func(*manifest.Document)) *Source {
 	copied := *s
 	copied.observers = append(slices.Clip(s.observers), observe)
 	return &copied
+}
+
+// Rereadable returns a source whose Files can be loaded more than once. If one of them is standard input or a pipe,
+// it keeps their objects in memory.
+func (s *Source) Rereadable() (*Source, error) {
+	isStream := func(name string) bool {
+		info, err := os.Stat(name)
+		return name == "-" || err == nil && !info.Mode().IsRegular() && !info.IsDir()
+	}
+	if s.Cache.Mirror != nil || !slices.ContainsFunc(s.Files, isStream) {
+		return s, nil
+	}
+
+	copied := *s
+	var err error
+	copied.documents, err = s.FileReader(metav1.NamespaceDefault).Read(s.Files)
+	return &copied, err
+}
+
+// eachDocument calls visit for each object in the Files.
+func (s *Source) eachDocument(visit func(*manifest.Document) error) error {
+	if s.documents == nil {
+		return s.FileReader(metav1.NamespaceDefault).Each(s.Files, visit)
+	}
+
+	for _, d := range s.documents {
+		if err := visit(&d); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Fork returns a source for one more invocation. It reads the same files or cluster as s, with the
@@ -170,7 +202,7 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 		return visitCached(cache.Files())
 	}
 	var dump dumpDetector
-	err := s.FileReader(metav1.NamespaceDefault).Each(s.Files, func(d *manifest.Document) error {
+	err := s.eachDocument(func(d *manifest.Document) error {
 		dump.observe(d.Object)
 		return visitDocument(d)
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -58,19 +59,23 @@ func stateChip(w *releases.Workload) chip {
 	return chip{"", string(w.State)}
 }
 
-// workloadChips returns the chip for the verdict on a workload's Pods. If they are admitted, it adds
-// one for each finding.
-func workloadChips(w *releases.Workload) []chip {
-	chips := []chip{verdictChip(w.Verdict, w.Spared)}
-	if w.Verdict != review.Denied && w.Verdict != review.Unknown {
-		chips = append(chips, output.MapSlice(w.Findings, findingChip)...)
+// conclusionChip returns the chip for the scan's conclusion about a workload. Only a workload that runs is green.
+func conclusionChip(c audit.Conclusion) chip {
+	if c.Result == audit.ResultRuns {
+		return chip{"kept", conclusion.Phrase(c)}
 	}
-	return slices.Compact(chips)
+	return chip{severityKinds[c.Severity], conclusion.Phrase(c)}
 }
 
+// workloadChips returns the chips for the conclusion about a workload, and for the verdict on its Pods.
+func workloadChips(w *releases.Workload) []chip {
+	return []chip{conclusionChip(w.Conclusion), verdictChip(w.Verdict, w.Spared)}
+}
+
+var severityKinds = map[audit.Severity]string{audit.SeverityWarning: "warned", audit.SeverityProblem: "denied"}
+
 func findingChip(f releases.Finding) chip {
-	kinds := map[audit.Severity]string{audit.SeverityWarning: "warned", audit.SeverityProblem: "denied"}
-	return chip{kinds[f.Severity], string(f.Reason)}
+	return chip{severityKinds[f.Severity], string(f.Reason)}
 }
 
 // standChip returns the chip for an object's verdict before or after a change.

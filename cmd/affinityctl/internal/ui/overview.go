@@ -27,8 +27,6 @@ type overviewView struct {
 	Counts                    []verdictCount
 	Findings                  []status.Finding // except those about blocked workloads
 	MoreBlocked, MoreFindings int
-	Problems, Warnings        int
-	Incomplete                []string // names of the checks that did not run in full
 	Map                       []classCard
 	Notes                     []string // why the map has no nodes
 }
@@ -105,7 +103,8 @@ func (v *overviewView) setCounts() {
 	}
 }
 
-// setFindings counts the findings, and lists those that need attention, worst first.
+// setFindings lists the findings that need attention, worst first. That includes the notes about workloads
+// that do not run.
 func (v *overviewView) setFindings() {
 	type key struct {
 		audit.Object
@@ -117,16 +116,7 @@ func (v *overviewView) setFindings() {
 	}
 	byResult := map[status.Result][]status.Finding{}
 	for _, c := range v.Checks {
-		incomplete := c.Result == status.NotChecked || c.Result == status.Unknown
 		for _, f := range c.Findings {
-			switch f.Result {
-			case status.Problem:
-				v.Problems++
-			case status.Warning:
-				v.Warnings++
-			case status.NotChecked, status.Unknown:
-				incomplete = true
-			}
 			if f.Message == c.Summary { // a summary relies on the name of its check
 				f.Problem = c.Name + ": " + f.Problem
 			}
@@ -134,11 +124,18 @@ func (v *overviewView) setFindings() {
 				byResult[f.Result] = append(byResult[f.Result], f)
 			}
 		}
-		if incomplete {
-			v.Incomplete = append(v.Incomplete, c.Name)
-		}
 	}
 	v.Findings = slices.Concat(byResult[status.Problem], byResult[status.Unknown], byResult[status.Warning])
+
+	isTroubled := map[audit.Object]bool{}
+	for _, w := range v.Conclusions {
+		isTroubled[w.Object] = w.Result != audit.ResultRuns
+	}
+	for _, f := range byResult[status.Note] {
+		if isTroubled[f.Workload] {
+			v.Findings = append(v.Findings, f)
+		}
+	}
 }
 
 // setMap adds a card for each class. For one restricted namespace, it adds only the allowed classes.

@@ -149,6 +149,7 @@ func fillPreview(req *viewRequest, q query) (any, error) {
 	if v.Report, err = read[preview.Report](req, q); err != nil {
 		return nil, err
 	}
+	v.Items = slices.DeleteFunc(slices.Clone(v.Items), func(item preview.Item) bool { return item.IsWorkload }) // their conclusions have cards
 	columns := v.Items[:min(len(v.Items), maxColumns)]
 	v.More = len(v.Items) - len(columns)
 	v.Rows, v.pages = paginate(req, rankedRows(columns))

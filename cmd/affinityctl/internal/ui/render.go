@@ -29,7 +29,7 @@ var templates = sync.OnceValue(func() *template.Template {
 		"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
 		"bars": nodeBars, "timestamp": timestamp, "fixes": previewFixes, "plural": output.Plural, "age": output.Age,
 		"splitNotes": splitNotes, "explainForbidden": explainForbidden, "splitClasses": splitClasses,
-		"applicationPath": applicationPath, "workloadPath": workloadPath, "stateChip": stateChip, "workloadChips": workloadChips, "findingChip": findingChip,
+		"applicationPath": applicationPath, "workloadPath": workloadPath, "stateChip": stateChip, "workloadChips": workloadChips, "conclusionChip": conclusionChip, "findingChip": findingChip,
 		"resultChip": resultChip, "denialChip": denialChip, "shortSource": shortSource,
 		"releaseChips": releaseChips, "partChip": partChip, "standChip": standChip, "placeChip": placeChip, "previewChip": previewChip,
 	}).ParseFS(assets, "assets/*.html"))

@@ -48,7 +48,7 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 		{"a blocked workload is listed once", "/", "status", `{"result":"Problem","blocked":[{"object":{"name":"web"},"missing":2,"reason":"FenceBroken","message":"first"}],
 			"checks":[{"name":"workloads","result":"Problem","findings":[{"result":"Warning","message":"third"},{"result":"Problem","object":{"name":"web"},"reason":"FenceBroken","message":"again"},
 			{"result":"Problem","object":{"name":"web"},"reason":"VolumeOutsideClass","message":"second","fixes":[{"text":"look","command":"kubectl get pvc"},{"text":"again"}]}]}]}`,
-			[]string{"2 problems, 1 warning", "2 Pods missing first", "second Fix: look kubectl get pvc Copy", "third"}, []string{"again"}},
+			[]string{"Problems found: 2 problems, 1 warning", "2 Pods missing first", "second Fix: look kubectl get pvc Copy", "third"}, []string{"again"}},
 		{"unread Tenants leave the allow-list unknown", "/namespaces", "status", `{"checks":[{"name":"workloads"}],"namespaces":[{"name":"shop","mode":"deny","tenantsUnread":true}]}`,
 			[]string{"shop deny unknown unknown", "without class settings sandbox"}, []string{"any"}},
 		{"denials are sorted into sections", "/denials", "denials", `{"denials":[{"message":"m4","verdict":"Denied","state":"Resolved"},{"message":"m3","verdict":"Denied","state":"Unknown"},

@@ -167,7 +167,7 @@ func TestAffinityctlWhy_PendingPodAndMissingPermissions(t *testing.T) {
 	create(t, pod)
 	t.Cleanup(func() { remove(t, pod) })
 	out, output, code := affinityctl(t, cp.Kubeconfig(), "why", "pod/waits", "-n", ns)
-	if code != 0 || !strings.Contains(out, "Pod ctl-why/waits: it is Pending\n") || !strings.Contains(out, "waiting for a node: Unsatisfiable, 0 of ") {
+	if code != 0 || !strings.Contains(out, "\n  now: it is Pending\n") || !strings.Contains(out, "waiting for a node: Unsatisfiable, 0 of ") {
 		t.Errorf("exit %d\n%s%s", code, out, output)
 	}
 	nobody, err := env.Kubeconfig("nobody", "nobody", "system:authenticated")

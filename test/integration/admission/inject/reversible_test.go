@@ -100,7 +100,7 @@ func TestPinned_AuditAndWarnChangeNoSchedulingField(t *testing.T) {
 		if got := fieldOf(t, namespace, "pods", ".items[*].spec['nodeSelector','affinity']"); got != "" {
 			t.Errorf("%s mode added %s", mode, got)
 		}
-		if out := mustRun(t, "", "affinityctl", "why", "pod/on-dc1", "-n", namespace); !strings.Contains(out, "a replacement would be admitted\n") {
+		if out := mustRun(t, "", "affinityctl", "why", "pod/on-dc1", "-n", namespace); !strings.Contains(out, "/on-dc1: new Pods would run\n") {
 			t.Errorf("%s mode: %s", mode, out)
 		}
 	}

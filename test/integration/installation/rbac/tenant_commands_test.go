@@ -130,7 +130,7 @@ func TestCommands_WithTenantPermissions(t *testing.T) {
 	for command, want := range map[string]string{"workloads": "web", "classes": "yes, default", "denials": "No ", "tenants": "dc2"} {
 		out, code := runCommand(t, kubeconfigs["edit"], command)
 		fellBack := strings.Contains(out, "Showing only namespace "+shop) && strings.Contains(out, want)
-		if !fellBack || code > 1 || strings.Contains(out, hidden) {
+		if !fellBack || code > 1 || command == "workloads" && code != 0 || strings.Contains(out, hidden) {
 			t.Errorf("%s: exit code %d, want %q from the namespace of the context:\n%s", command, code, want, out)
 		}
 	}

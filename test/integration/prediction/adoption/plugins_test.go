@@ -53,11 +53,11 @@ func TestPlugins_RetiredSelectorWasNeeded(t *testing.T) {
 	n.expect("adopt --apply", 0, "is in mode deny", "a dry run shows that another admission plugin adds it")
 
 	n.retirePlugin()
-	if _, out, _ := n.run("affinityctl", "", "status"); !strings.Contains(out, n.name+"/web: its Pods need nodeSelector") {
+	if _, out, _ := n.run("affinityctl", "", "status"); !strings.Contains(out, n.name+"/web: the result could not be determined (ConstraintNotInTemplate)\n  its Pods need nodeSelector") {
 		t.Errorf("status does not name the constraint that the template lacks:\n%s", out)
 	}
-	n.expect("why deployment/web", 1, "new Pods are denied", "a dry run shows that it no longer does")
-	n.expect("why "+n.kubectl("", "get", "pods", "-o", "name"), 1, "a replacement would be denied")
+	n.expect("why deployment/web", 1, "new Pods would be denied", "a dry run shows that it no longer does")
+	n.expect("why "+n.kubectl("", "get", "pods", "-o", "name"), 1, "of Deployment web: new Pods would be denied")
 	n.expect("adopt", 1, "1 workload would be denied")
 	n.expect("why deployment/web "+n.grant("view"), 0, "ConstraintNotInTemplate", "a dry run failed")
 

@@ -121,7 +121,7 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	switch {
 	case request.Stored && len(e.State.Policy().Exemptions()) > 0 && slices.ContainsFunc(in.ControllersOf(s), hasGates):
 		e = e.WithCreator(assumed.AnyUser)
-	case e.Change != nil && e.IsCreatorOpen(request):
+	case e.Change != nil && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
 		e = e.WithCreator(e.Change.Creator)
 		if request.Template != nil && len(request.Pod.Spec.SchedulingGates) == 0 {
 			request.Maker = podrequest.ControllerKind(request)

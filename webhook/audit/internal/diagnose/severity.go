@@ -209,7 +209,8 @@ func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 	case ReleaseKeyMistake:
 		rule.reason = f.Mistake.Reason
 	}
-	if scenario.RestartsNamespaces() {
+	isNewObject := scenario.Manifest != nil && scenario.Manifest.Unsaved
+	if scenario.RestartsNamespaces() || isNewObject {
 		return rule.reason, rule.inChange
 	}
 	return rule.reason, rule.severity

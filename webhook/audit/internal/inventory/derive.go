@@ -20,27 +20,30 @@ func (in *Inventory) Filter(keep func(*Subject) bool) *Inventory {
 	return &filtered
 }
 
-// WithOnly returns an Inventory whose only subjects are the requests of one Pod or workload.
+// WithOnly returns an Inventory whose only subjects are one Pod, or one applied workload and its existing Pods.
 func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) (*Inventory, error) {
-	subject := Subject{Object: ObjectOf(d), UID: d.Object.UID}
+	object := ObjectOf(d)
+	alone := *in
+	alone.Storage, alone.Unread = nil, nil
+
 	if d.Object.GroupKind == state.Pod {
 		pod, _, err := ReadPod(d.JSON)
 		if err != nil {
 			return nil, err
 		}
+		subject := &Subject{Object: object, UID: d.Object.UID, Request: requests[0]}
 		subject.Claims, subject.Needs, subject.Generation = pod.Claims, pod.Needs, pod.Generation
-	} else {
-		t := in.Kinds.Templates(d)
-		t.Controlled, t.Status.Missing = false, 0
-		subject.Templates, subject.PodDetails = t, t.PodDetails
+		alone.Subjects = []*Subject{subject}
+		return &alone, nil
 	}
-	alone := *in
-	alone.Subjects, alone.Storage, alone.Unread = nil, nil, nil
-	for _, request := range requests {
-		subject.Request = request
-		alone.Subjects = append(alone.Subjects, new(subject))
-	}
-	return &alone, nil
+
+	t := in.Kinds.Templates(d)
+	t.Controlled = false
+	t.Status.Missing = 0
+
+	stored := in.Filter(func(s *Subject) bool { return !s.IsPod() && s.Templates.Key() == t.Key() })
+	alone.Subjects = append(stored.Subjects, in.PodsOf(object)...)
+	return alone.WithApplied(*t, func(*Subject) bool { return true }), nil
 }
 
 // WithApplied returns the Inventory after a workload is applied. If its template changes, that also replaces

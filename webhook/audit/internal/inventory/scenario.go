@@ -53,8 +53,7 @@ type NodeChange struct{ Before, After *corev1.Node }
 // Manifest describes the one object of a scan.
 type Manifest struct {
 	Document *manifest.Document
-	Unsaved  bool       // it comes from a file
-	Replaces []*Subject // the existing Pods that make way for its Pods
+	Unsaved  bool // it comes from a file
 }
 
 // Includes reports whether a namespace is scanned.
@@ -63,19 +62,13 @@ func (s *Scenario) Includes(namespace string) bool {
 }
 
 // RestartsNamespaces reports whether the policy changes, after which users restart whole namespaces.
-func (s *Scenario) RestartsNamespaces() bool { return s.Adoption || s.AssumedSettings || s.Change != nil }
+func (s *Scenario) RestartsNamespaces() bool {
+	return s.Adoption || s.AssumedSettings || s.Change != nil
+}
 
 // IsUnsaved reports whether a workload comes from a file, so that no command can fix it.
 func (s *Scenario) IsUnsaved(workload Object) bool {
 	return s.Manifest != nil && s.Manifest.Unsaved || s.Change != nil && slices.Contains(s.Change.Workloads, KeyOf(workload))
-}
-
-// Replaced returns the existing Pods that make way for those of a Manifest.
-func (s *Scenario) Replaced() []*Subject {
-	if s.Manifest == nil {
-		return nil
-	}
-	return s.Manifest.Replaces
 }
 
 // AssumeInjection gives the State's copies of the Scenario's namespaces the inject label, and records for which of

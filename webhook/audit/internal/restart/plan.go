@@ -101,7 +101,6 @@ func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects fun
 			own.adjustToWanted(template, revision)
 		}
 	}
-	own.pairWith(p.Cluster.Replaced())
 	if !slices.ContainsFunc(own.replicas, func(r replica) bool { return r.Of != nil }) {
 		own.replicas = nil
 	}
@@ -171,24 +170,10 @@ func mayBeSurplus(r *replica, template *admit.Item) bool {
 	return false
 }
 
-// pairWith lets the Pods of a scanned manifest take the place of those of the stored object.
-func (p *plan) pairWith(replaced []*inventory.Subject) {
-	if len(replaced) == 0 {
-		return
-	}
-	for i := range p.replicas {
-		p.replicas[i].old = nil
-	}
-	for _, old := range replaced {
-		p.replicas = append(p.replicas, replica{old: old})
-	}
-	p.replaceAtOnce()
-}
-
 // withStayingPods returns a plan that also replaces the Pods which the given one leaves on their nodes.
 // Without the class they would run elsewhere, and might take the room of the others there.
 func (p planner) withStayingPods(part *plan) *plan {
-	if part.trigger == Idle || len(p.Cluster.Replaced()) > 0 {
+	if part.trigger == Idle {
 		return part
 	}
 	whole := p.planReplacement(part.workload, NeedsNodes, everyPod, restartedRevision)

@@ -48,7 +48,7 @@ func (p planner) planAll() (plans []*plan) {
 		if w.Pods > 0 && (len(own.replicas) == 0 || own.optional && p.isAfterChange()) {
 			staying = append(staying, own)
 		}
-		if t := w.Template(); t != nil && p.ReachesScheduler(t) && wantsPodsLater(t) && len(p.Cluster.Replaced()) == 0 {
+		if t := w.Template(); t != nil && p.ReachesScheduler(t) && wantsPodsLater(t) {
 			plans = append(plans, planIdle(t))
 		}
 	}

@@ -35,10 +35,10 @@ mode, whatever the labels of their namespace, unless you set --mode. Where injec
 on, they are evaluated as they would be after injection. Run this command before you
 switch a namespace or a class to deny.
 
-The report is grouped by release. It lists Pods that would be denied or get a warning,
-Pods whose verdict could not be determined, and Pods on a node outside their class, for
-example because the node was relabelled. A Pod with required binary affinity is checked
-for whether it could be recreated.
+The first line is the answer. An entry follows for each workload with Pods that would be
+denied or get a warning, whose verdict could not be determined, or that are on a node
+outside their class, for example because the node was relabelled. A Pod with required
+binary affinity is checked for whether it could be recreated.
 
 The report also lists workloads whose missing or future Pods would be denied, releases
 that name a class but have not received it, and these problems (by --fail-on value):
@@ -108,7 +108,7 @@ func (o *command) run(cmd *cobra.Command) error {
 	} else {
 		err = o.Format.Write(cmd.OutOrStdout(), report)
 	}
-	if err == nil && o.failOn.Matches(&report.Summary) {
+	if err == nil && report.fails(o.failOn) {
 		return exit.Error{Code: exit.CodeNegative}
 	}
 	return err

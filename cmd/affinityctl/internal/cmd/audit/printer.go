@@ -10,23 +10,134 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Text formats the report for a terminal.
+// Text formats the report for a terminal: the answer, an entry for each workload and release, and the counts.
 func (r Report) Text(width int) string {
-	return r.Details(width) + output.Wrap(r.scope(), width, 2)
+	sections := []string{output.Wrap(r.headline(), width, 2)}
+	for _, entries := range []string{r.workloadEntries(width), r.otherEntries(width)} {
+		if entries != "" {
+			sections = append(sections, entries)
+		}
+	}
+
+	end := output.Notes(r.otherNotes(), width) + r.counts(width) + output.Wrap(r.scope(), width, 2)
+	return strings.Join(append(sections, end), "\n")
 }
 
-// Details is Text without the line that refers to the flags of the audit command.
-func (r Report) Details(width int) string {
-	var b strings.Builder
-	for i := range r.Releases {
-		printRelease(&b, &r.Releases[i], width)
+// headline counts the conclusions about workloads, and then the findings about releases and other objects.
+func (r Report) headline() string {
+	workloads := conclusion.Of(r.Workloads)
+	others := len(r.otherProblems()) + r.Summary.Underived
+
+	text := conclusion.Headline(workloads)
+	switch {
+	case others > 0 && conclusion.Count(workloads) == "":
+		text = "Every workload would run, but see " + output.Plural(others, "other finding")
+	case others > 0:
+		text += "; see also " + output.Plural(others, "other finding")
 	}
-	b.WriteString(output.Notes(r.Notes, width))
+	if r.Summary.Unread() {
+		text += "; some input could not be read"
+	}
+	return text + "."
+}
+
+// workloadEntries has an entry for each workload that needs attention, the worst first.
+func (r Report) workloadEntries(width int) string {
+	pods := map[audit.Object][]audit.Finding{}
+	for i := range r.Releases {
+		for _, f := range r.Releases[i].Findings {
+			pods[f.Workload] = append(pods[f.Workload], f)
+		}
+	}
+
+	worstFirst := slices.SortedStableFunc(slices.Values(r.Workloads), func(a, b *audit.WorkloadRecord) int {
+		return cmp.Or(a.Conclusion.Compare(b.Conclusion), cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+	})
+
+	var b strings.Builder
+	for _, record := range worstFirst {
+		listed := pods[record.Object]
+		if !conclusion.NeedsEntry(record) && len(listed) == 0 {
+			continue
+		}
+
+		b.WriteString(conclusion.Entry(conclusion.Title(record), record.Observed.Pods, conclusion.Points(record), width))
+		if !conclusion.NeedsEntry(record) { // for example, an exemption allows its Pods outside their class
+			b.WriteString(output.Wrap("  "+adviceOn(&listed[0]).Problem, width, 4))
+		}
+		isOnlyItself := record.Object.Kind == "Pod" && len(listed) == 1 && !listed[0].Outside
+		if len(listed) > 0 && !isOnlyItself {
+			b.WriteString(output.Wrap("  Pods: "+podNames(listed), width, 4))
+		}
+		if release := record.Release; release != nil {
+			b.WriteString(output.Wrap("  release: "+release.Namespace+"/"+release.Name, width, 4))
+		}
+	}
+	return b.String()
+}
+
+// otherProblems returns the problems that are not among the findings of a workload.
+func (r Report) otherProblems() (others []audit.Problem) {
+	hasFindings := map[audit.Object]bool{}
+	for _, record := range r.Workloads {
+		hasFindings[record.Object] = len(record.Findings) > 0
+	}
+
+	for i := range r.Releases {
+		for _, p := range r.Releases[i].Problems {
+			if !hasFindings[p.Workload] {
+				others = append(others, p)
+			}
+		}
+	}
+	return others
+}
+
+// otherEntries lists the findings about releases and other objects.
+func (r Report) otherEntries(width int) string {
+	var b strings.Builder
+	for _, p := range r.otherProblems() {
+		subject := cmp.Or(p.Workload, p.Objects[0])
+		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s: %s", conclusion.Name(subject), p.Reason, p.Problem), width, 2))
+		if affected := AffectedObjects(&p, subject); affected != "" {
+			b.WriteString(output.Wrap("  affects: "+affected, width, 4))
+		}
+		b.WriteString(output.Fix(p.Fixes, "  ", width))
+	}
+
+	for i := range r.Releases {
+		if release := &r.Releases[i]; release.Underived != "" {
+			b.WriteString(output.Wrap(fmt.Sprintf("HelmRelease %s: class %s not received: %s", release.Release, release.Class, release.Underived), width, 2))
+		}
+	}
+	return b.String()
+}
+
+// otherNotes returns the notes that the entries do not repeat.
+func (r Report) otherNotes() []string {
+	inEntries := map[string]bool{}
+	for _, record := range r.Workloads {
+		for _, f := range record.Findings {
+			inEntries[conclusion.Name(f.Objects[0])+": "+f.Message] = true
+		}
+	}
+
+	notes := slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return inEntries[note] })
+	if note := conclusion.UnverifiedNote(r.Workloads); note != "" {
+		notes = append(notes, note)
+	}
+	return notes
+}
+
+// counts formats the summary.
+func (r Report) counts(width int) string {
+	var b strings.Builder
 	s := r.Summary
 	b.WriteString(output.Wrap(fmt.Sprintf("Pods: %d (%d allowed, %d denied, %d warned, %d not governed, %d unknown), %d on a node outside their class",
 		s.Pods, s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown, s.Outside), width, 2))
@@ -47,7 +158,7 @@ func (r Report) Details(width int) string {
 func (r Report) Listing() output.Listing {
 	listing := output.Listing{
 		Header: []string{"NAMESPACE", "OBJECT", "VERDICT", "REASON", "CLASS", "RELEASE", "NODE"},
-		Empty:  "No problems found.", Summary: r.scope(), Notes: r.Notes,
+		Title:  r.headline(), Empty: r.headline(), Summary: r.scope(), Notes: r.Notes,
 	}
 	named := map[[3]string]bool{}
 	for i := range r.Releases {
@@ -87,48 +198,6 @@ func (r Report) scope() string {
 	return fmt.Sprintf("Only namespace %s was read; use -A for all namespaces", r.Namespace)
 }
 
-func printRelease(b *strings.Builder, r *audit.Release, width int) {
-	head := "Namespace " + r.Namespace
-	if r.Release != "" {
-		head = "HelmRelease " + r.Release
-		if !strings.HasPrefix(r.Release, r.Namespace+"/") {
-			head += ", namespace " + r.Namespace
-		}
-	}
-	class := cmp.Or(r.Class, "none")
-	if r.ClassSource != "" {
-		class += " from " + r.ClassSource
-	}
-	head += fmt.Sprintf(" (class %s, mode %s): %d of %d Pods", class, cmp.Or(string(r.Mode), "none"), len(r.Findings), r.Pods)
-	b.WriteString(output.Wrap(head, width, 2))
-	workloads := slices.Clone(r.Workloads)
-	for _, group := range groupFindings(r.Findings) {
-		first := group[0]
-		first.Outside = slices.ContainsFunc(group, func(f audit.Finding) bool { return f.Outside })
-		title, advice := first.Workload.Kind+" "+first.Workload.Name, adviceOn(&first)
-		if at := slices.IndexFunc(workloads, func(w audit.Workload) bool { return w.Kind+" "+w.Name == title && w.Reason == first.Reason }); at >= 0 {
-			title += " " + workloads[at].Lacks()
-			workloads = slices.Delete(workloads, at, at+1)
-		}
-		b.WriteString(output.Wrap(fmt.Sprintf("  %s: %s: %s", title, headline(&first), advice.Problem), width, 4))
-		if first.Workload.Kind != "Pod" || first.Outside {
-			b.WriteString(output.Wrap("    Pods: "+podNames(group), width, 6))
-		}
-		if !slices.ContainsFunc(r.Problems, func(p audit.Problem) bool { return p.Workload == first.Workload && slices.Equal(p.Fixes, advice.Fixes) }) {
-			b.WriteString(output.Fix(advice.Fixes, "    ", width)) // otherwise it follows below, with its cause
-		}
-	}
-	if r.Underived != "" {
-		b.WriteString(output.Wrap("  Class not received: "+r.Underived, width, 4))
-	}
-	for _, w := range workloads {
-		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s %s: %s", w.Kind, w.Name, w.Lacks(), w.Problem), width, 4) + output.Fix(w.Fixes, "    ", width))
-	}
-	for i := range r.Problems {
-		b.WriteString(FormatProblem(&r.Problems[i], "  ", width))
-	}
-}
-
 func adviceOn(f *audit.Finding) audit.Advice {
 	if f.Problem == "" {
 		return audit.Advice{Problem: f.Sentence()}
@@ -139,46 +208,10 @@ func adviceOn(f *audit.Finding) audit.Advice {
 	return f.Advice
 }
 
-// FormatProblem formats the cause of a problem, the affected objects and the fix on separate lines.
-func FormatProblem(p *audit.Problem, indent string, width int) string {
-	subject := cmp.Or(p.Workload, p.Objects[0])
-	text := output.Wrap(fmt.Sprintf("%s%s %s: %s: %s", indent, subject.Kind, subject.Name, p.Reason, p.Problem), width, len(indent)+2)
-	if others := slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return o == subject }); len(others) > 0 {
-		text += output.Wrap(indent+"  affects: "+ObjectNames(&audit.Problem{Objects: others}), width, len(indent)+4)
-	}
-	return text + output.Fix(p.Fixes, indent+"  ", width)
-}
-
-// ObjectNames lists the first objects that a problem affects.
-func ObjectNames(p *audit.Problem) string {
-	return output.Some(output.MapSlice(p.Objects, func(o audit.Object) string { return o.Kind + " " + o.Name }), audit.Shown)
-}
-
-// groupFindings groups the findings of a workload that have the same verdict, in order of first appearance.
-func groupFindings(all []audit.Finding) [][]audit.Finding {
-	at := map[string]int{}
-	var groups [][]audit.Finding
-	for _, f := range all {
-		key := fmt.Sprint(f.Workload, f.Verdict, f.Reason)
-		i, ok := at[key]
-		if !ok {
-			i = len(groups)
-			at[key], groups = i, append(groups, nil)
-		}
-		groups[i] = append(groups[i], f)
-	}
-	return groups
-}
-
-func headline(f *audit.Finding) string {
-	text := string(f.Verdict)
-	if f.Code != 0 {
-		text += fmt.Sprintf(" %d", f.Code)
-	}
-	if f.Outside {
-		text += ", outside its class"
-	}
-	return text
+// AffectedObjects lists the first objects that a problem affects, apart from its subject.
+func AffectedObjects(p *audit.Problem, subject audit.Object) string {
+	others := slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return o == subject })
+	return output.Some(output.MapSlice(others, func(o audit.Object) string { return o.Kind + " " + o.Name }), audit.Shown)
 }
 
 // podNames lists the Pods of a group. It adds the node of each Pod that is outside its class.

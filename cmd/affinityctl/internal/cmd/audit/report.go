@@ -1,9 +1,22 @@
 package audit
 
-import "github.com/cozystack/affinityclass/webhook/audit"
+import (
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
 
 // Report is the result of the audit command.
-type Report struct{ *audit.Report }
+type Report struct {
+	*audit.Report
+	// Conclusions says of each workload whether it is all right.
+	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
+}
+
+// fails reports whether --fail-on selects a conclusion, or one of the Pods and releases that the summary counts.
+func (r Report) fails(on cmdutil.FailOn) bool {
+	return on.Selects(conclusion.Of(r.Workloads)...) || on.Matches(&r.Summary)
+}
 
 // MisplacedReport lists the Pods and Machines that could not be scheduled onto their current node
 // today.

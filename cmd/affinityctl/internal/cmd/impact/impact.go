@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
@@ -64,25 +63,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if len(c.policies) > 0 {
 		caveats = addCustomWorkloads(ctx, in, *src.Namespace)
 	}
-	likely, err := o.addChange(ctx, in, c)
+	likely, report, err := o.evaluate(ctx, in, c)
 	if err != nil {
 		return nil, err
 	}
-	rejected, err := check.Rejections(ctx, in.State(), likely.policies)
-	if err != nil {
-		return nil, err
-	}
-	for _, why := range rejected {
-		in.Reject(why)
-	}
-	for _, warning := range likely.warnings {
-		output.Message(src.Stderr, "warning: %s", warning)
-	}
-	report, err := in.Foretell(ctx, in.Evaluator, likely.policies...)
-	if err != nil {
-		return nil, err
-	}
-	for _, warning := range likely.keyWarnings(ctx, in.Evaluator, c) {
+	for _, warning := range slices.Concat(likely.warnings, likely.keyWarnings(ctx, in.Evaluator, c)) {
 		output.Message(src.Stderr, "warning: %s", warning)
 	}
 	report.Caveats = slices.Concat(report.Caveats, likely.caveats, caveats)

@@ -47,9 +47,13 @@ from the snapshot are reported.
 
 A workload is previewed with its number of replicas, a DaemonSet with one Pod per node,
 and a Pod or Machine once. --replicas N sets that number for everything but DaemonSets;
-copies of a Pod or Machine are named NAME-0, NAME-1 and so on. If the workload runs already,
-its update strategy decides which old Pods make room. Namespaces, AffinityClasses, claims and
-other objects in the manifests that affect placement are assumed to be applied first. The
+copies of a Pod or Machine are named NAME-0, NAME-1 and so on. If a workload in a manifest
+exists already, the output starts with the conclusion of "affinityctl impact" about it, which
+also decides the exit code. --replicas, --node, --priority and --scheduler-config turn that
+off, and then only its update strategy decides which old Pods make room.
+
+Namespaces, AffinityClasses, claims and other objects in the manifests that affect placement
+are assumed to be applied first. The
 Pods of a HelmRelease, an operator resource or another custom kind in a manifest are not
 known, and are reported as not evaluated.
 

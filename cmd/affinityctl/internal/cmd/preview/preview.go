@@ -54,6 +54,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.asksAboutApplying() {
+		if src, err = src.Rereadable(); err != nil {
+			return nil, err
+		}
+	}
 	loaded, err := loadState(ctx, src, existing, o.Object != nil)
 	if err != nil {
 		return nil, err
@@ -73,6 +78,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			report.Items[i].NodePools = source.MatchingNodePools(loaded.State, r.Pod)
 		}
 		item := &report.Items[i]
+		item.workload = loaded.workloadOf[requests[p.Index]]
 		if pod := requests[p.Index].Pod; o.Explain && pod != nil {
 			item.omitFixes(source.ReservedForOthers(loaded.State, pod.Namespace, loaded.Placement().NodeObjects()))
 		}
@@ -82,6 +88,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			item.Problem = p.Aggregate()
 		}
 	}
+	if o.asksAboutApplying() {
+		report.addConclusions(loaded.scanStored(ctx, src))
+	}
+
 	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
 	report.Incomplete = len(ranked) == 0 && len(loaded.idle) > 0 || loaded.partial || len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
 		o.Strict && loaded.coverage.AssumesEmptyNodes(loaded.State, o.CountPods)

@@ -9,15 +9,24 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text formats the verdict, reasons and candidate nodes of each Pod.
+// Text formats the conclusions about existing workloads, and then the verdict, reasons and candidate nodes of each Pod.
 func (r *Report) Text(width int) string {
 	var items []string
+	for _, record := range r.Records {
+		items = append(items, conclusion.Entry(conclusion.Name(record.Object), record.Observed.Pods, conclusion.Points(record)[:1], width))
+	}
+
 	shown := map[string]bool{} // rejections, which the Pods of a workload share
 	for i := range r.Items {
 		item := &r.Items[i]
+		if item.IsWorkload {
+			continue
+		}
+
 		text := item.text(width)
 		if item.Rejected != "" && len(item.Matrix) == 0 && !shown[item.Rejected] {
 			shown[item.Rejected], text = true, text+output.Wrap("  "+item.Problem, width, 4)+output.Fix(item.Fixes, "  ", width)

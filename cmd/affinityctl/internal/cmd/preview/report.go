@@ -2,6 +2,7 @@ package preview
 
 import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -11,6 +12,10 @@ import (
 
 // Report is the result of a preview, with one item per Pod or Machine.
 type Report struct {
+	// Conclusions says of each existing workload in the manifests whether it is all right once they are applied.
+	Conclusions []conclusion.Workload   `json:"conclusions,omitempty"`
+	Records     []*audit.WorkloadRecord `json:"-"` // of the Conclusions
+
 	Items []Item   `json:"items"`
 	Notes []string `json:"notes,omitempty"` // missing input and skipped objects
 
@@ -18,7 +23,7 @@ type Report struct {
 	Incomplete bool `json:"-"`
 }
 
-// Item is the preview of one Pod or Machine.
+// Item is the preview of one Pod or Machine, or of the rollout of an existing workload.
 type Item struct {
 	Object            placement.Ref     `json:"object"`
 	Verdict           placement.Verdict `json:"verdict"`
@@ -51,6 +56,10 @@ type Item struct {
 	// Advice is set for a Pod without a candidate. It has fixes if the affinity webhook denies the Pod.
 	audit.Advice
 
+	// IsWorkload is true if the item stands for all Pods of a workload, and only repeats its conclusion.
+	IsWorkload bool `json:"-"`
+
+	workload   audit.Object // the object in the manifests that the Pod comes from
 	total      int
 	unknown    []string
 	maxReasons int // number of reasons in text output; 0 for all
@@ -99,10 +108,12 @@ func newReport(previews []*placement.Preview, reasons int) *Report {
 
 // Worst returns the worst verdict. From worst to best, the order is Unsatisfiable, NoCapacity,
 // MayFit, Fits.
-func (r *Report) Worst() placement.Verdict {
+func (r *Report) Worst() placement.Verdict { return worstOf(r.Items) }
+
+func worstOf(items []Item) placement.Verdict {
 	worst := placement.Fits
-	for i := range r.Items {
-		switch r.Items[i].Verdict {
+	for i := range items {
+		switch items[i].Verdict {
 		case placement.Unsatisfiable:
 			return placement.Unsatisfiable
 		case placement.NoCapacity:

@@ -34,9 +34,11 @@ type previewState struct {
 	model             *source.PodModel // nil for pending Pods, which have passed admission
 	cluster           *source.Cluster  // nil for a snapshot
 	workloads         map[workloadList][]*manifest.Document
-	unlisted          []string             // why workloads could not be listed
-	partial           bool                 // some Pods of the named object may be missing
-	pods              []*manifest.Document // the Pods of a snapshot in the namespace, if an object is named
+	unlisted          []string                            // why workloads could not be listed
+	partial           bool                                // some Pods of the named object may be missing
+	pods              []*manifest.Document                // the Pods of a snapshot in the namespace, if an object is named
+	documents         []*manifest.Document                // the objects that are previewed
+	workloadOf        map[*placement.Request]audit.Object // the document that each request comes from
 	existing          *existingObjects
 	samples           podSamples
 	coverage          *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
@@ -130,6 +132,9 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 	if o.Replicas != nil && o.Object != nil && (len(documents) > 1 || documents[0].Object.GroupKind == state.Pod) {
 		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
 	}
+	w.documents = documents
+	w.workloadOf = map[*placement.Request]audit.Object{}
+
 	var all []*placement.Request
 	pods := false
 	for _, d := range documents {
@@ -156,7 +161,10 @@ func (o *Options) requests(ctx context.Context, src *source.Source, w *previewSt
 			continue
 		}
 		pods = true
-		all = append(all, overrides.apply(d.Object.Kind, d.Object.Name, found)...)
+		for _, request := range overrides.apply(d.Object.Kind, d.Object.Name, found) {
+			all = append(all, request)
+			w.workloadOf[request] = audit.ObjectOf(d)
+		}
 		if w.coverage != nil {
 			w.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
 		}

@@ -42,9 +42,9 @@ may not read all namespaces, it reads the namespace of the current context. With
 affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods,
 workloads, pvc and pv. Kinds that were not read are reported in notes.
 
-Exit codes: 0 on success; 1 if some data could not be read or a verdict could not be
-determined; 2 if the usage or input is invalid or the named object does not exist; 4 if the
-cluster could not be read.`,
+Exit codes: 0 on success, even if you may not read nodes or other kinds than Pods; 1 if
+other data could not be read or a verdict could not be determined; 2 if the usage or input
+is invalid or the named object does not exist; 4 if the cluster could not be read.`,
 		Example: `  # List all workloads and releases
   affinityctl workloads
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -19,7 +20,7 @@ func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 func (r *Report) Listing() output.Listing {
 	listing := output.Listing{
 		Header: []string{"NAMESPACE", "NAME", "APPLICATION", "CLASS", "VERDICT", "PODS", "STATE", "DENIED", "OUTSIDE", "PROBLEMS", "SOURCE"},
-		Wide:   4, Empty: "No workloads found.", Notes: r.Notes,
+		Wide:   4, Title: r.headline(), Empty: "No workloads found.", Notes: r.Notes,
 	}
 	groups, parts := r.workloadsByGroup(), map[audit.Object][]string{}
 	for i := range r.Releases {
@@ -47,14 +48,31 @@ func (r *Report) Listing() output.Listing {
 	return listing
 }
 
+// headline answers whether the listed workloads and releases are all right.
+func (r *Report) headline() string {
+	all := output.MapSlice(r.Workloads, func(w Workload) audit.Conclusion { return w.Conclusion })
+	hasFindings := func(one Release) bool { return one.Underived != "" || len(one.Findings(nil)) > 0 }
+	if conclusion.Count(all) == "" && slices.ContainsFunc(r.Releases, hasFindings) {
+		return "Every workload would run, but see the findings about releases."
+	}
+	return conclusion.Headline(all) + "."
+}
+
+// pointRows returns the lines below a row: the conclusion about the workload, and then its other findings.
+func (w *Workload) pointRows(prefix string) []output.Row {
+	return output.MapSlice(w.Points, func(c audit.Conclusion) output.Row {
+		return output.Row{Note: prefix + conclusion.Phrase(c) + ": " + c.Problem, Fixes: c.Fixes}
+	})
+}
+
 func (w *Workload) row(parts []string) output.Row {
 	var counts Release
 	for _, s := range w.standings {
 		counts.add(s)
 	}
-	return output.Row{More: output.MapSlice(w.Findings, Finding.note), Note: strings.Join(slices.Concat(parts, counts.countLines()), "\n  "), Cells: []string{
+	return output.Row{More: w.pointRows(""), Note: strings.Join(slices.Concat(parts, counts.countLines()), "\n  "), Cells: []string{
 		w.Object.Namespace, strings.ToLower(w.Object.Kind) + "/" + w.Object.Name, cmp.Or(w.DeployedBy.String(), "-"), output.JoinOrDash(w.Classes), string(w.Verdict),
-		strconv.Itoa(w.Pods), string(w.State), strconv.Itoa(counts.Denied), strconv.Itoa(w.Outside), strconv.Itoa(len(w.Findings)), cmp.Or(w.ClassSource, "-"),
+		strconv.Itoa(w.Pods), string(w.State), strconv.Itoa(counts.Denied), strconv.Itoa(w.Outside), strconv.Itoa(len(w.Points)), cmp.Or(w.ClassSource, "-"),
 	}}
 }
 
@@ -66,11 +84,12 @@ func (r *Release) row(workloads []Workload) output.Row {
 	for _, other := range r.OtherClasses {
 		lines = append(lines, fmt.Sprintf("class %s from %s: %s", other.Class, other.Source, output.Plural(other.Pods, "Pod")))
 	}
-	findings := r.Findings(workloads)
-	causes := output.MapSlice(findings, func(f ObjectFinding) output.Row {
-		f.Problem = f.Object.Kind + " " + f.Object.Name + ": " + f.Problem
-		return f.note()
+	causes := output.MapSlice(r.Findings(nil), func(f ObjectFinding) output.Row {
+		return output.Row{Note: fmt.Sprintf("%s: %s %s: %s", f.Reason, f.Object.Kind, f.Object.Name, f.Problem), Fixes: f.Fixes}
 	})
+	for _, w := range workloads {
+		causes = append(causes, w.pointRows(w.Object.Kind+" "+w.Object.Name+": ")...)
+	}
 	for i := range r.Parts {
 		lines = append(lines, r.Parts[i].line())
 	}
@@ -83,7 +102,7 @@ func (r *Release) row(workloads []Workload) output.Row {
 		Names: output.Names(lineage.HelmRelease.Group, lineage.HelmRelease.Kind, r.Name), Note: strings.Join(append(lines, r.countLines()...), "\n  "),
 		More: causes, Cells: []string{
 			r.Namespace, r.Name, cmp.Or(r.Application, "-"), cmp.Or(r.Class, "-"), cmp.Or(string(r.Verdict), "-"), strconv.Itoa(r.Pods), output.JoinOrDash(states),
-			strconv.Itoa(r.Denied), strconv.Itoa(r.Outside), strconv.Itoa(len(findings)), cmp.Or(string(r.Source), "-"),
+			strconv.Itoa(r.Denied), strconv.Itoa(r.Outside), strconv.Itoa(len(causes)), cmp.Or(string(r.Source), "-"),
 		},
 	}
 }
@@ -97,10 +116,6 @@ func (r *Release) countLines() (lines []string) {
 		lines = append(lines, fmt.Sprintf("%d violate their class or tenant but are admitted", r.Spared))
 	}
 	return lines
-}
-
-func (f Finding) note() output.Row {
-	return output.Row{Note: string(f.Reason) + ": " + f.Problem, Fixes: f.Fixes}
 }
 
 func (p *Part) line() string {

@@ -46,7 +46,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	all := newReport(loaded.Scanner, scan)
-	all.Namespace, all.incomplete = namespace, !all.complete()
+	all.Namespace = namespace
+	all.incomplete = isIncomplete(scan, loaded.PodsUnread())
 	if name == "" {
 		return all.Filter(o.Filter)
 	}

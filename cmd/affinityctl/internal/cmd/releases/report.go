@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
@@ -228,9 +230,15 @@ func (r *Release) add(s *audit.Standing) {
 	r.standings = append(r.standings, s)
 }
 
-// complete reports whether all data was read and every verdict was determined.
-func (r *Report) complete() bool {
-	return len(r.Notes) == 0 && !slices.ContainsFunc(r.Releases, func(one Release) bool { return one.Unknown > 0 })
+// isIncomplete reports whether the Pods, another input or a verdict is missing. It does not count the other resources
+// that the user may not read, because a namespace's own users never may read them all. The notes name those.
+func isIncomplete(scan *audit.Scan, podsUnread bool) bool {
+	isFailure := func(err error) bool { return !apierrors.IsForbidden(err) }
+	isUnknown := func(s *audit.Standing) bool {
+		_, v := s.Review()
+		return s.Verdict == review.Unknown && isFailure(v.Facts.Err)
+	}
+	return podsUnread || slices.ContainsFunc(scan.Unread, isFailure) || slices.ContainsFunc(scan.Standings, isUnknown)
 }
 
 func newPart(s *audit.Standing) Part {

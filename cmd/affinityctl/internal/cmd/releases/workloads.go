@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -37,9 +38,13 @@ type Workload struct {
 	Verdict review.Kind `json:"verdict"` // the worst verdict on its Pods and Pod templates
 	// Spared is true if a violation is admitted because of audit mode, an exemption or scheduling gates.
 	Spared bool `json:"spared,omitempty"`
+	// Conclusion says whether the workload is all right.
+	Conclusion audit.Conclusion `json:"conclusion"`
 	// Outcome is runs, unknown, pending or denied: what would happen if its Pods were created again.
 	Outcome  audit.Outcome `json:"outcome"`
 	Findings []Finding     `json:"findings,omitempty"` // the most important one first
+	// Points has the Conclusion and then the other Findings, if they need a line.
+	Points []audit.Conclusion `json:"-"`
 
 	standings []*audit.Standing
 }
@@ -77,7 +82,13 @@ func VerdictOf(record *audit.WorkloadRecord) (verdict review.Kind) {
 func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 	seen := record.Observed
 	w := Workload{Object: record.Object, Classes: record.Classes, Pods: seen.Pods, Missing: seen.Missing, Outcome: record.Outcome, standings: record.Standings}
-	w.Verdict, w.Unschedulable = VerdictOf(record), seen.Unschedulable
+	w.Verdict = VerdictOf(record)
+	w.Unschedulable = seen.Unschedulable
+	w.Conclusion = record.Conclusion
+	if conclusion.NeedsEntry(record) {
+		w.Points = conclusion.Points(record)
+	}
+
 	if record.Release != nil {
 		w.Release = record.Release.Namespace + "/" + record.Release.Name
 	} else if record.Owner != nil {
@@ -93,7 +104,7 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 		}
 	}
 	switch {
-	case record.Outcome == audit.OutcomeDenied && seen.Missing+seen.Gated > 0:
+	case w.Conclusion.Result == audit.ResultDenied && seen.Missing+seen.Gated > 0:
 		w.State = Blocked
 	case w.Pending > seen.Gated:
 		w.State = Pending

@@ -20,8 +20,8 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether it is working, and what needs attention",
-		Long: `Show whether the admission server is working, and what needs attention. Each problem is
-listed with its fix. The checks are:
+		Long: `Show whether the admission server is working, and what needs attention. The first line is
+the answer. Each problem follows with its fix, and then the result of each check:
 
   server       its replicas are available
   certificate  it is valid for at least three more days

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
@@ -77,7 +78,7 @@ func (c *Check) leadWithFindings() {
 	var names []string
 	for _, f := range c.Findings {
 		if f.Object != nil && (f.Result == Warning || f.Result == Problem) {
-			names = append(names, describeObject(*f.Object))
+			names = append(names, conclusion.Name(*f.Object))
 		}
 	}
 	switch names = slices.Compact(slices.Sorted(slices.Values(names))); {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -18,17 +19,13 @@ const (
 
 // Text formats the answer, what needs attention, the checks and the namespaces.
 func (r *Report) Text(width int) string {
-	counts := map[Result]int{}
 	var findings strings.Builder
 	worstFirst := slices.SortedStableFunc(slices.Values(r.Checks), func(a, b Check) int { return rank(b.Result) - rank(a.Result) })
 	for _, c := range worstFirst {
-		c.writeFindings(&findings, width, r.assumesSettings)
-		for _, group := range c.findingsByWorkload() {
-			counts[group[0].Result]++
-		}
+		r.writeFindings(&findings, &c, width)
 	}
 
-	sections := []string{output.Wrap(r.conclusion(counts), width, 2)}
+	sections := []string{output.Wrap(r.answer(), width, 2)}
 	if findings.Len() > 0 {
 		sections = append(sections, findings.String())
 	}
@@ -79,57 +76,116 @@ func (c *Check) findingsByWorkload() (groups [][]Finding) {
 	return groups
 }
 
-// writeFindings prints the worst finding of each workload, and only names its others.
-func (c *Check) writeFindings(b *strings.Builder, width int, all bool) {
+// writeFindings prints the conclusion about each workload or else its worst finding, and only names its others.
+func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 	groups := c.findingsByWorkload()
+	records := map[audit.Object]*audit.WorkloadRecord{}
+	for _, record := range r.Records {
+		if c.Name == workloadsCheck && record.Conclusion.Result != audit.ResultRuns {
+			records[record.Object] = record
+		}
+	}
+
 	for i, group := range groups {
-		if i == maxFindingsPerCheck && !all {
+		if i == maxFindingsPerCheck && !r.assumesSettings {
 			fmt.Fprintf(b, "and %d more about %s; -o yaml lists all\n", len(groups)-i, c.Name)
 			break
 		}
+
 		f := group[0]
+		if record := records[f.Workload]; record != nil {
+			points := conclusion.Points(record)
+			b.WriteString(conclusion.Entry(string(f.Result)+": "+conclusion.Title(record), record.Observed.Pods, points[:1], width))
+			writeOtherReasons(b, f.Workload, output.MapSlice(points[1:], func(c audit.Conclusion) string { return string(c.Reason) }), width)
+			continue
+		}
+
 		if f.Message == c.Summary { // a summary relies on the name of its check
 			f.Problem = c.Name + ": " + f.Problem
 		}
 		b.WriteString(output.Wrap(fmt.Sprintf("%s: %s", f.Result, f.Problem), width, 2) + output.Fix(f.Fixes, "  ", width))
-		if w := f.Workload; len(group) > 1 {
-			reasons := output.MapSlice(group[1:], func(f Finding) string { return f.Reason })
-			b.WriteString(output.Wrap(fmt.Sprintf("  also: %s; see affinityctl why -n %s %s/%s", output.JoinShort(slices.Compact(reasons)), w.Namespace, strings.ToLower(w.Kind), w.Name), width, 8))
-		}
+		writeOtherReasons(b, f.Workload, output.MapSlice(group[1:], func(f Finding) string { return f.Reason }), width)
 	}
 }
 
-// conclusion counts the findings, and names the scope and the checks that did not run in full.
-func (r *Report) conclusion(counts map[Result]int) string {
-	text := "No problems found"
-	switch {
-	case counts[Problem] > 0:
-		text = output.Plural(counts[Problem], "problem")
-	case r.Result == Unknown:
-		text = "Some checks failed"
-	case r.UnexplainedPending > 0:
-		text = output.Plural(r.UnexplainedPending, "workload") + " with Pending Pods"
+func writeOtherReasons(b *strings.Builder, w audit.Object, reasons []string, width int) {
+	if len(reasons) > 0 {
+		text := fmt.Sprintf("  also: %s; see affinityctl why -n %s %s/%s", output.JoinShort(slices.Compact(reasons)), w.Namespace, strings.ToLower(w.Kind), w.Name)
+		b.WriteString(output.Wrap(text, width, 8))
 	}
-	if counts[Warning] > 0 {
-		text += ", " + output.Plural(counts[Warning], "warning")
-	}
+}
+
+// answer is the headline, with the scope and the checks that did not run in full.
+func (r *Report) answer() string {
+	text := r.Headline()
 	if r.assumesSettings {
-		text += " with the settings in the flags"
+		text += "; the settings in the flags were assumed"
 	}
 	if r.Namespace != "" {
 		text += "; only namespace " + r.Namespace + " was read"
 	}
-	var incomplete []string
-	for _, c := range r.Checks {
-		isIncomplete := func(result Result) bool { return result == NotChecked || result == Unknown }
-		if isIncomplete(c.Result) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return isIncomplete(f.Result) }) {
-			incomplete = append(incomplete, c.Name)
-		}
-	}
-	if len(incomplete) > 0 {
+	if incomplete := r.Incomplete(); len(incomplete) > 0 {
 		text += "; not fully checked: " + strings.Join(incomplete, ", ")
 	}
 	return text + "."
+}
+
+// Headline counts the conclusions about workloads, and then the other problems and warnings. It has no full stop.
+func (r *Report) Headline() string {
+	others := r.countOtherFindings()
+	workloads := output.MapSlice(r.Conclusions, func(w conclusion.Workload) audit.Conclusion { return w.Conclusion })
+	counts := conclusion.Count(workloads)
+
+	adjective := ""
+	parts := []string{}
+	if counts != "" {
+		adjective = "other "
+		parts = append(parts, counts)
+	}
+	if others[Problem] > 0 {
+		parts = append(parts, output.Plural(others[Problem], adjective+"problem"))
+	}
+
+	text := conclusion.Headline(workloads)
+	switch r.Result {
+	case Problem:
+		text = "Problems found: " + strings.Join(parts, ", ")
+	case Unknown:
+		text = strings.Join(append([]string{"Some checks failed"}, parts...), ", and ")
+	}
+	if others[Warning] > 0 {
+		text += ", " + output.Plural(others[Warning], adjective+"warning")
+	}
+	return text
+}
+
+// countOtherFindings counts the findings that no conclusion about a workload stands for.
+func (r *Report) countOtherFindings() map[Result]int {
+	isCounted := map[audit.Object]bool{}
+	for _, w := range r.Conclusions {
+		isCounted[w.Object] = w.Result != audit.ResultRuns
+	}
+
+	counts := map[Result]int{}
+	for _, c := range r.Checks {
+		for _, group := range c.findingsByWorkload() {
+			if c.Name != workloadsCheck || !isCounted[group[0].Workload] {
+				counts[group[0].Result]++
+			}
+		}
+	}
+	return counts
+}
+
+// Incomplete returns the names of the checks that did not run in full.
+func (r *Report) Incomplete() (names []string) {
+	isIncomplete := func(result Result) bool { return result == NotChecked || result == Unknown }
+	for _, c := range r.Checks {
+		if isIncomplete(c.Result) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return isIncomplete(f.Result) }) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 func (p *Pods) text() string {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -36,7 +37,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scan *audit.Sc
 		if namespace.Inject {
 			effect = "its new Pods only prefer"
 		}
-		f := advisedFinding(Warning, "ReleaseWithoutClass", describeObject(object)+" ", audit.Advice{
+		f := advisedFinding(Warning, "ReleaseWithoutClass", conclusion.Name(object)+" ", audit.Advice{
 			Problem: fmt.Sprintf("has no class; %s its Tenant's default class %s", effect, tenancy.Default),
 			Fixes:   []review.Fix{nameClassFix(release)},
 		})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -19,6 +20,10 @@ type Report struct {
 	Namespace string  `json:"namespace,omitempty"` // the namespace that was read; empty for all
 	Server    *Server `json:"server,omitempty"`    // omitted if no server was found
 	Checks    []Check `json:"checks"`
+
+	// Conclusions says of each workload whether it is all right.
+	Conclusions []conclusion.Workload   `json:"conclusions,omitempty"`
+	Records     []*audit.WorkloadRecord `json:"-"` // of the Conclusions
 
 	Pods    Pods      `json:"pods"`    // meaningful only if the workloads check evaluated them
 	Blocked []Blocked `json:"blocked"` // workloads whose Pods are denied, those that lack Pods first
@@ -35,8 +40,6 @@ type Report struct {
 
 	// assumesSettings is true if flags ask what a setting for the whole cluster would do. The text then lists every finding.
 	assumesSettings bool
-	// UnexplainedPending counts the workloads that have Pending Pods, if the cause could not be checked.
-	UnexplainedPending int `json:"-"`
 }
 
 // Result is the outcome of a check: OK, NotChecked, Warning, Unknown or Problem.
@@ -65,6 +68,8 @@ func worse(a, b Result) Result {
 
 // Failed reports whether there is a problem, or a check that was tried and failed.
 func (r *Report) Failed() bool { return r.Result == Problem || r.Result == Unknown }
+
+const workloadsCheck = "workloads"
 
 // Check is one aspect of the installation.
 type Check struct {
@@ -163,6 +168,4 @@ type Blocked struct {
 	Reason  review.Reason `json:"reason"`
 	Message string        `json:"message"` // the problem and its fix
 	audit.Advice
-
-	workload audit.Object
 }

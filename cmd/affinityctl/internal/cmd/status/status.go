@@ -130,9 +130,6 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 	}
 	workloads := r.checkWorkloads(scan, loaded.PodsUnread())
 	addReleasesWithoutClass(&workloads, st.Policy(), scan)
-	if st.Unread("", state.Node) != nil {
-		r.addUnexplainedPending(&workloads, scan)
-	}
 	owners := r.checkOwners(ctx, loaded, scan, src.Settings)
 	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan.Standings, src.Settings), owners, workloads}
 	switch {

@@ -5,57 +5,37 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file counts verdicts, and checks which workloads are blocked.
+// This file lists the scan's findings about workloads, and counts verdicts.
+
+// results has the Result for each severity of the scan.
+var results = map[audit.Severity]Result{audit.SeverityNote: Note, audit.SeverityWarning: Warning, audit.SeverityProblem: Problem}
 
 func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
-	workloads := Check{Name: "workloads", Result: OK}
-	var unknown []*audit.Standing
-	for _, s := range scan.Standings { // templates come first
-		isPod := s.Path == "" && s.Object.Kind == state.Pod.Kind
-		if isPod {
-			r.Pods.Total++
-			r.Pods.Count(s.Verdict)
-		}
-		if s.Outside && s.Reason != "" && s.Reason != review.Exempt {
-			r.Pods.Outside++
-		}
-		if s.Verdict == review.Unknown && s.RefusedOwner() == "" { // the server denies a Pod whose owner it may not read
-			unknown = append(unknown, s)
-		}
+	r.Records = scan.Workloads
+	r.Conclusions = conclusion.List(scan.Workloads)
+	r.countVerdicts(scan)
+
+	workloads := Check{Name: workloadsCheck, Result: OK}
+	if conclusion.Fails(conclusion.Of(scan.Workloads)...) {
+		workloads.Result = Problem
 	}
-	ofVerdicts := map[review.Reason][]*audit.Problem{}
-	r.WorkloadsByVerdict = map[review.Kind]int{}
-	for _, record := range scan.Workloads {
-		if len(record.Standings) > 0 {
-			r.WorkloadsByVerdict[releases.VerdictOf(record)]++
-		}
-		for _, f := range record.Findings {
-			switch {
-			case f.Standing == nil: // scan.Problems and scan.Notes have it
-			case f.Severity == audit.SeverityProblem:
-				r.Blocked = append(r.Blocked, newBlocked(f.Standing))
-			default:
-				ofVerdicts[f.Reason] = append(ofVerdicts[f.Reason], f)
-			}
-		}
-	}
-	r.addBlocked(&workloads)
+	r.addBlocked(&workloads, scan)
 	addProblems(&workloads, slices.Concat(scan.Problems, scan.Notes))
-	addWarnings(&workloads, "would be denied if created again or scaled up", ofVerdicts[audit.WouldBeDenied])
-	addWarnings(&workloads, "is admitted despite a violation", ofVerdicts[audit.Tolerated])
-	addWarnings(&workloads, "runs on a node outside its class", ofVerdicts[audit.OutsideClass])
-	auditCommand := "affinityctl audit " + r.namespaceFlag()
-	r.addUnread(&workloads, unknown, scan.Unread, auditCommand)
+	addOtherConclusions(&workloads, scan)
+	r.addUnread(&workloads, scan)
+
 	workloads.Summary = r.Pods.text()
 	if podsUnread && r.Pods.Total == 0 {
 		workloads.Summary = "the Pods could not be read"
@@ -66,8 +46,27 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	return workloads
 }
 
+func (r *Report) countVerdicts(scan *audit.Scan) {
+	for _, s := range scan.Standings {
+		if s.Path == "" && s.Object.Kind == state.Pod.Kind {
+			r.Pods.Total++
+			r.Pods.Count(s.Verdict)
+		}
+		if s.Outside && s.Reason != "" && s.Reason != review.Exempt {
+			r.Pods.Outside++
+		}
+	}
+
+	r.WorkloadsByVerdict = map[review.Kind]int{}
+	for _, record := range scan.Workloads {
+		if len(record.Standings) > 0 {
+			r.WorkloadsByVerdict[releases.VerdictOf(record)]++
+		}
+	}
+}
+
 func newBlocked(s *audit.Standing) Blocked {
-	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice(), workload: s.Workload.Object}
+	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice()}
 	if s.Path == "" { // the template passes, but its Pods do not
 		b.Object, b.Missing = s.Workload.Object, s.Workload.Observed.Missing
 		if s.Gated {
@@ -80,46 +79,57 @@ func newBlocked(s *audit.Standing) Blocked {
 	return b
 }
 
-// addBlocked sorts the blocked workloads, and adds a finding for each.
-func (r *Report) addBlocked(c *Check) {
+// addBlocked lists the workloads for which a verdict is a problem, and adds a finding for each.
+func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
+	for _, record := range scan.Workloads {
+		for _, f := range record.Findings {
+			if f.Standing == nil || f.Severity != audit.SeverityProblem {
+				continue
+			}
+
+			blocked := newBlocked(f.Standing)
+			r.Blocked = append(r.Blocked, blocked)
+			c.add(workloadFinding(record, blocked.Object, blocked.Reason, f.Conclusion()))
+		}
+	}
+
 	slices.SortStableFunc(r.Blocked, func(a, b Blocked) int {
 		return cmp.Or(min(b.Missing, 1)-min(a.Missing, 1), cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
-	for i := range r.Blocked {
-		b := &r.Blocked[i]
-		effect := "cannot create its next Pod"
-		if b.Missing > 0 {
-			effect = "is missing " + output.Plural(b.Missing, "Pod")
+}
+
+// addOtherConclusions adds what neither Blocked nor the scan's Problems and Notes list: the verdicts that block no
+// Pod now, and the Pods that find no node for a reason that may not be the policy.
+func addOtherConclusions(c *Check, scan *audit.Scan) {
+	for _, record := range scan.Workloads {
+		for _, f := range record.Findings {
+			if f.Standing != nil && f.Severity != audit.SeverityProblem {
+				c.add(workloadFinding(record, record.Object, f.Reason, f.Conclusion()))
+			}
 		}
-		f := advisedFinding(Problem, string(b.Reason), describeObject(b.Object)+" "+effect+": ", b.Advice)
-		f.Object, f.Workload = &b.Object, b.workload
-		c.add(f)
+		if own := record.Conclusion; own.Reason == corev1.PodReasonUnschedulable {
+			own.Severity = audit.SeverityNote // its other findings are listed with their own severities
+			c.add(workloadFinding(record, record.Object, own.Reason, own))
+		}
 	}
 }
 
-// addWarnings adds findings about workloads that are not blocked now.
-func addWarnings(c *Check, effect string, findings []*audit.Problem) {
-	for _, p := range findings {
-		f := advisedFinding(Warning, string(p.Reason), describeObject(p.Workload)+" "+effect+": ", p.Advice)
-		f.Object, f.Workload = &p.Workload, p.Workload
-		c.add(f)
-	}
+func workloadFinding(record *audit.WorkloadRecord, object audit.Object, reason review.Reason, point audit.Conclusion) Finding {
+	subject := conclusion.Title(record) + ": " + conclusion.Phrase(point) + ": "
+	f := advisedFinding(results[point.Severity], string(reason), subject, point.Advice)
+	f.Object = &object
+	f.Workload = record.Object
+	return f
 }
 
-// addProblems adds the faults that verdicts do not show. Only those that keep Pods from running are
-// problems.
+// addProblems adds the faults that verdicts do not show. One without a severity is a warning.
 func addProblems(c *Check, problems []audit.Problem) {
 	for _, p := range problems {
-		f := advisedFinding(Warning, string(p.Reason), describeObject(cmp.Or(p.Workload, p.Objects[0]))+": ", p.Advice)
+		subject := conclusion.Name(cmp.Or(p.Workload, p.Objects[0])) + ": "
+		f := advisedFinding(cmp.Or(results[p.Severity], Warning), string(p.Reason), subject, p.Advice)
 		f.Object, f.Workload = &p.Objects[0], p.Workload
 		if len(p.Objects) > 1 {
 			f.Objects = p.Objects
-		}
-		switch p.Severity {
-		case audit.SeverityProblem:
-			f.Result = Problem
-		case audit.SeverityNote:
-			f.Result = Note
 		}
 		c.add(f)
 	}
@@ -127,7 +137,8 @@ func addProblems(c *Check, problems []audit.Problem) {
 
 // addUnread reports what was not evaluated. What the user may not read, or the snapshot lacks, is
 // named once and without the API server's messages.
-func (r *Report) addUnread(c *Check, unknown []*audit.Standing, unread []error, auditCommand string) {
+func (r *Report) addUnread(c *Check, scan *audit.Scan) {
+	auditCommand := "affinityctl audit " + r.namespaceFlag()
 	var unavailable []string
 	cause := "resources that you may not read"
 	isUnavailable := func(err error) bool {
@@ -140,38 +151,38 @@ func (r *Report) addUnread(c *Check, unknown []*audit.Standing, unread []error, 
 		}
 		return resource != ""
 	}
-	for _, err := range unread {
+	for _, err := range scan.Unread {
 		if !isUnavailable(err) {
 			c.add(Finding{Result: Unknown, Reason: "Unread", Message: err.Error(), command: auditCommand})
 		}
 	}
-	unknown = slices.DeleteFunc(unknown, func(s *audit.Standing) bool {
+
+	var unknown []*audit.Standing
+	for _, s := range scan.Standings {
 		_, v := s.Review()
-		return isUnavailable(v.Facts.Err)
-	})
+		isUnknown := s.Verdict == review.Unknown && s.RefusedOwner() == "" // the server denies a Pod whose owner it may not read
+		if isUnknown && !isUnavailable(v.Facts.Err) {
+			unknown = append(unknown, s)
+		}
+	}
 	if len(unknown) > 0 {
 		c.add(Finding{Result: Unknown, Reason: "VerdictUnknown", Object: &unknown[0].Object, command: auditCommand,
 			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), unknown[0].Message)})
 	}
-	if slices.Sort(unavailable); len(unavailable) > 0 {
-		f := Finding{Result: NotChecked, Reason: "Unread", Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
-		if slices.Contains(unavailable, "deployments") || r.Pods.Unknown > 0 { // the server's Events still show what it denied
-			f.command = "affinityctl denials " + r.namespaceFlag()
-		}
-		c.add(f)
-	}
-}
 
-// addUnexplainedPending names the workloads that have Pending Pods. Without the nodes, the scan cannot determine
-// whether a class is the cause, so the scheduler's message is all that the user has.
-func (r *Report) addUnexplainedPending(c *Check, scan *audit.Scan) {
-	for _, w := range scan.Workloads {
-		if w.Observed.Unschedulable != "" {
-			r.UnexplainedPending++
-			c.add(Finding{Result: NotChecked, Reason: "Unread", Object: &w.Object, Workload: w.Object,
-				Message: fmt.Sprintf("%s has Pending Pods, and it is not known whether its class is the cause; the scheduler reports: %s", describeObject(w.Object), w.Observed.Unschedulable)})
+	if len(unavailable) == 0 {
+		if note := conclusion.UnverifiedNote(scan.Workloads); note != "" {
+			c.add(Finding{Result: NotChecked, Reason: string(audit.SchedulingUnknown), Message: note})
 		}
+		return
 	}
+
+	slices.Sort(unavailable)
+	f := Finding{Result: NotChecked, Reason: "Unread", Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
+	if slices.Contains(unavailable, "deployments") || r.Pods.Unknown > 0 { // the server's Events still show what it denied
+		f.command = "affinityctl denials " + r.namespaceFlag()
+	}
+	c.add(f)
 }
 
 func (r *Report) namespaceFlag() string {
@@ -184,13 +195,9 @@ func (r *Report) namespaceFlag() string {
 // maxNamed is the number of objects that a finding names before it counts the rest.
 const maxNamed = 3
 
-func describeObject(o audit.Object) string {
-	return o.Kind + " " + strings.TrimPrefix(o.Namespace+"/"+o.Name, "/")
-}
-
 // describeObjects names the first few objects, workloads before their Pods.
 func describeObjects(standings []*audit.Standing) string {
 	standings = slices.Clone(standings)
 	slices.SortStableFunc(standings, func(a, b *audit.Standing) int { return cmp.Compare(b.Path, a.Path) })
-	return output.Some(output.MapSlice(standings, func(s *audit.Standing) string { return describeObject(s.Object) }), maxNamed)
+	return output.Some(output.MapSlice(standings, func(s *audit.Standing) string { return conclusion.Name(s.Object) }), maxNamed)
 }

@@ -5,90 +5,66 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file writes the first lines of an entry: the present state, and what happens to the next Pod.
+// This file writes the first lines of an entry: the scan's conclusion, and the present state.
 
 // overview is the first line of a report with several entries.
-func (r *Report) overview(all []*entry, others []*audit.Problem) string {
-	workloads, troubled := map[audit.Object]bool{}, map[audit.Object]bool{}
-	for _, e := range all {
-		workloads[e.workload] = true
-		if e.needsAttention() {
-			troubled[e.workload] = true
-		}
+func (r *Report) overview(others []*audit.Problem) string {
+	all := output.MapSlice(r.Conclusions, func(w conclusion.Workload) audit.Conclusion { return w.Conclusion })
+	hasMore := r.partial || slices.ContainsFunc(others, isFault)
+	if hasMore && conclusion.Count(all) == "" {
+		return "The listed workloads would run, but see the end of this report."
 	}
-	total := output.Plural(len(workloads), "workload")
-	switch {
-	case len(troubled) > 0:
-		return fmt.Sprintf("Problems were found in %d of %s.", len(troubled), total)
-	case r.partial || slices.ContainsFunc(others, isFault):
-		return "No problem was found in " + total + ", but see the end of this report."
-	}
-	return "No problem was found in " + total + "."
+	return conclusion.Headline(all) + "."
 }
 
 func isFault(p *audit.Problem) bool { return p.Severity != audit.SeverityNote }
 
-func (i *Item) violates() bool { return i.Message != "" || i.Reason == review.Exempt }
-
-func (e *entry) needsAttention() bool {
-	_, isWaiting := e.state()
-	return isWaiting || e.Message != "" || e.Outside || len(e.parts) > 0 || slices.ContainsFunc(e.problems, isFault)
-}
-
-// answer joins the state and the outlook. It leaves out a good outlook while Pods are Pending.
-func (e *entry) answer() string {
-	state, isWaiting := e.state()
-	outlook, isGood := e.outlook()
-	isRefused := e.Verdict == review.Denied || e.Verdict == review.Unknown
-	repeatsState := e.observed.Pending > 0 && !isRefused && !e.violates()
-	isOutside := e.Outside || e.podsOutside > 0
-	switch {
-	case state == "", isRefused && e.Path != "" && e.observed.Pending == 0: // that explains any missing Pods
-		return outlook
-	case isGood && e.observed.Missing > 0 && e.observed.Pending == 0:
-		return state + ", although " + outlook
-	case isWaiting && (isGood || repeatsState):
-		return state
-	case isWaiting || isOutside || isGood:
-		return state + ", and " + outlook
+// title names the object of an entry, and the workload that the conclusion is about if that is another object.
+func (e *entry) title() string {
+	text := fmt.Sprintf("%s %s/%s", e.Object.Kind, e.Object.Namespace, e.Object.Name)
+	if w := e.Record.Object; w.Kind != e.Object.Kind || w.Name != e.Object.Name {
+		text += " of " + w.Kind + " " + w.Name
 	}
-	return state + ", but " + outlook
+	return text
 }
 
-// state describes an existing Pod, or the Pods of a workload, and reports whether any has yet to get a node.
-func (e *entry) state() (text string, isWaiting bool) {
+// state describes an existing Pod, or the Pods of a workload. It returns "" if there are none.
+func (e *entry) state() string {
+	seen := e.observed
 	if e.Path == "" {
 		switch {
 		case e.Outside:
-			return "it is outside its class on node " + e.Node, false
+			return "it is outside its class on node " + e.Node
 		case e.Node != "":
-			return "it is on node " + e.Node, false
-		case e.observed.Gated > 0:
-			return "it waits for its scheduling gates", true
-		case e.observed.Pending > 0:
-			return "it is Pending", true
+			return "it is on node " + e.Node
+		case seen.Gated > 0:
+			return "it waits for its scheduling gates"
+		case seen.Pending > 0:
+			return "it is Pending"
 		}
-		return "", false
+		return ""
 	}
-	seen := e.observed
-	switch total := seen.Pods + seen.Missing; {
+
+	total := seen.Pods + seen.Missing
+	switch {
 	case seen.Pending > 0:
-		return podsAre(seen.Pending, seen.Pods) + " Pending", true
+		return podsAre(seen.Pending, seen.Pods) + " Pending"
 	case seen.Gated > 0:
-		return podsAre(seen.Gated, seen.Pods) + " waiting for scheduling gates", true
+		return podsAre(seen.Gated, seen.Pods) + " waiting for scheduling gates"
 	case seen.Missing > 0:
-		return podsAre(seen.Missing, total) + " missing", true
+		return podsAre(seen.Missing, total) + " missing"
 	case e.podsOutside > 0:
-		return podsAre(e.podsOutside, total) + " outside its class", false
+		return podsAre(e.podsOutside, total) + " outside its class"
 	case seen.Pods > 0:
-		return podsAre(seen.Pods, total) + " scheduled", false
+		return podsAre(seen.Pods, total) + " scheduled"
 	}
-	return "", false
+	return ""
 }
 
 func podsAre(count, total int) string {
@@ -102,60 +78,6 @@ func podsAre(count, total int) string {
 	return text + " are"
 }
 
-// outlooks says what the problems mean for a Pod that its class admits, from the worst to the best.
-var outlooks = []struct {
-	text    string
-	reasons []review.Reason
-}{
-	{"would be denied", []review.Reason{audit.PodsDenied, audit.RejectedByAdmission}},
-	{"would stay Pending", []review.Reason{audit.PendingInClass, audit.VolumeOutsideClass, audit.NoNodeInClass}},
-	{"may stay Pending", []review.Reason{audit.MayStayPending, audit.AwaitingNodePool}},
-	{"would evict other Pods", []review.Reason{audit.WouldPreempt}},
-	{"may be unable to run", []review.Reason{audit.SchedulingUnknown}},
-	{"would depend on another admission plugin", []review.Reason{audit.ConstraintNotInTemplate}},
-}
-
-// outlook says what happens to the next Pod, and reports whether nothing is known against it.
-func (e *entry) outlook() (text string, isGood bool) {
-	subject, verb, counts := "new Pods", "are", e.Governed || e.ReservedNodes
-	switch {
-	case e.Path == "" && e.observed.Pods > e.observed.Gated:
-		subject, verb = "a replacement", "would be"
-	case e.Path == "":
-		subject, verb = "it", "would be"
-	case e.hypothetical || !counts:
-		verb = "would be"
-	}
-	switch {
-	case e.Verdict == review.Unknown:
-		return fmt.Sprintf("%s could not be evaluated (%s)", subject, e.Reason), false
-	case e.Verdict == review.Denied && !counts:
-		return fmt.Sprintf("%s would be denied in a governed namespace (%s)", subject, e.Reason), false
-	case e.Verdict == review.Denied:
-		return fmt.Sprintf("%s %s denied (%s)", subject, verb, e.Reason), false
-	}
-	for _, part := range e.parts {
-		switch part.Verdict {
-		case review.Denied:
-			return fmt.Sprintf("some of its Pods would be denied (%s)", part.Reason), false
-		case review.Unknown:
-			return fmt.Sprintf("some of its Pods could not be evaluated (%s)", part.Reason), false
-		}
-	}
-	for _, outlook := range outlooks {
-		if slices.ContainsFunc(e.problems, func(p *audit.Problem) bool { return slices.Contains(outlook.reasons, p.Reason) }) {
-			return subject + " " + outlook.text, false
-		}
-	}
-	switch {
-	case e.violates():
-		return fmt.Sprintf("%s %s admitted despite a violation (%s)", subject, verb, e.Reason), false
-	case e.Verdict == review.NotGoverned:
-		return "no class applies", true
-	}
-	return subject + " " + verb + " admitted", true
-}
-
 // scope says why the verdict does not come from the mode of the namespace, or returns "".
 func (i *Item) scope() string {
 	switch namespace := i.Object.Namespace; {
@@ -165,8 +87,12 @@ func (i *Item) scope() string {
 		return ""
 	case i.namespaceUnread:
 		return fmt.Sprintf("Namespace %s was not read, so it may or may not be governed; in %s mode the result would be:", namespace, i.Mode)
+	case i.settingsUnread:
+		return fmt.Sprintf("no label governs namespace %s, and the server's settings for the whole cluster were not read; in %s mode the result would be:", namespace, i.Mode)
+	case i.reservesNodes:
+		return fmt.Sprintf("namespace %s is not governed, so only reservedNodes applies to it; in %s mode the result would be:", namespace, i.Mode)
 	default:
-		return fmt.Sprintf("namespace %s is not governed, so the webhook is not called; in %s mode the result would be:", namespace, i.Mode)
+		return fmt.Sprintf("namespace %s is not governed, so classes are not enforced there; in %s mode the result would be:", namespace, i.Mode)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // command holds the parsed flags.
@@ -26,25 +25,27 @@ func New() *cobra.Command {
 		Use:   "why KIND/NAME | KIND NAME | -f FILE...",
 		Short: "Explain why a Pod is denied or Pending, and how to fix it",
 		Long: `Explain the state of a Pod or workload, and the admission server's verdict on its next Pod.
-The first line is the answer. The cause and the fix follow, and then the class, where it is
-named, and what injection adds. For a Pending Pod, the output quotes the scheduler's reason
+The first line is the conclusion about the workload, as in status and audit. The cause and
+the fix follow, and then the present state, the class, where it is named, and what
+injection adds. For a Pending Pod, the output quotes the scheduler's reason
 from the Pod's status. If you may read the nodes, it also shows where the Pod can be scheduled.
 
 If another admission plugin seems to change the Pods of the namespace, the command sends the
 next Pod to the API server as a dry run. That needs permission to create Pods.
 
 It also lists the problems that "affinityctl audit" reports for the object, such as a
-volume outside the class, a stuck class change or an annotation that has no effect. They
-do not change the exit code.
+volume outside the class, a stuck class change or an annotation that has no effect. Only
+a denial changes the exit code.
 
 For an object without a Pod template, such as a HelmRelease or an application, the
 command explains every workload and Pod that belongs to it. With -f it evaluates the
-Pods and workloads in files as if they were created in the cluster now.
+Pods and workloads in files as if the files were applied now, with the same scan as
+"affinityctl impact".
 
 The command reads the cluster with your credentials, or the files from --snapshot, and
 changes nothing. If you may not read something that the verdict depends on, the verdict
-is Unknown. AffinityExemptions depend on the user who creates a Pod. For an existing
-object of a built-in workload, that user is its controller. Otherwise, if an exemption
+is Unknown. AffinityExemptions depend on the user who creates a Pod. For a
+built-in workload, that user is its controller. Otherwise, if an exemption
 might cover a violating Pod, the verdict is Unknown unless you set --creator.
 
 Exit codes: 0 if the Pod is admitted; 1 if it is denied or the object does not exist; 2
@@ -64,7 +65,7 @@ if the usage or input is invalid; 4 if the verdict could not be determined.`,
 		RunE:              func(cmd *cobra.Command, args []string) error { return o.run(cmd, args) },
 	}
 	f := cmd.Flags()
-	f.StringArrayVarP(&o.Planned, "filename", "f", nil, "file or directory of objects to evaluate as if they were created now, - for standard input; may be repeated")
+	f.StringArrayVarP(&o.Planned, "filename", "f", nil, "file or directory of objects to evaluate as if they were applied now, - for standard input; may be repeated")
 	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors")
 	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:ci:deployer")
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
@@ -92,14 +93,8 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	if err := o.Format.Write(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}
-	if len(report.Items) == 0 { // nothing was evaluated, so do not report success
-		return exit.Error{Code: exit.CodeNegative}
-	}
-	switch report.Worst() {
-	case review.Unknown:
-		return exit.Error{Code: exit.CodeUnavailable}
-	case review.Denied:
-		return exit.Error{Code: exit.CodeNegative}
+	if code := report.exitCode(); code != 0 {
+		return exit.Error{Code: code}
 	}
 	return nil
 }

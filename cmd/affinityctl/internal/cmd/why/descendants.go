@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -47,6 +49,7 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 		if _, err := e.addItems(report, d); err != nil {
 			return err
 		}
+		report.useRecordsOf(scan)
 	}
 	if explained[audit.ObjectOf(d)] = true; d.Object.GroupKind != state.Pod {
 		e.addDescendants(report, scan, d.Object, explained)
@@ -54,6 +57,18 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 	report.addUnread(scan)
 	report.addProblems(scan, explained, "")
 	return nil
+}
+
+// useRecordsOf gives the admitted items that were scanned alone the conclusion that the scan of their namespace has
+// for their workload. A denied item, such as an old ReplicaSet, keeps its own.
+func (r *Report) useRecordsOf(scan *audit.Scan) {
+	for n := range r.Items {
+		item := &r.Items[n]
+		at := slices.IndexFunc(scan.Workloads, func(w *audit.WorkloadRecord) bool { return w.Object == item.Record.Object })
+		if at >= 0 && item.Verdict != review.Denied {
+			item.Record = scan.Workloads[at]
+		}
+	}
 }
 
 // limitDryRuns leaves out the workloads that are neither above nor below an object.
@@ -176,18 +191,21 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 	object := subjectOf(request)
 	item := itemFromVerdict(lineagecmd.NameOf(object), request, v)
 	_, item.Governed = e.inventory.Evaluator.Mode(object.Namespace)
-	item.namespaceUnread = e.inventory.State().Unread(object.Namespace, state.Namespace) != nil
+	_, isNamespaceKnown := state.Object[*corev1.Namespace](e.inventory.State(), state.Namespace, types.NamespacedName{Name: object.Namespace})
+	item.namespaceUnread = !isNamespaceKnown
+	item.settingsUnread = e.settingsUnread
+	item.reservesNodes = e.inventory.State().Options().Scope.ReservedNodes != "" && !e.inventory.Evaluator.Never(object.Namespace)
 	item.Selector, item.Lineage = e.describeSelectors(v.Facts.Classes), e.trace(object)
 	if request.Template == nil {
 		item.setLabelChanges(e.inventory.Evaluator.Labels(e.ctx, request))
 	}
 	item.Node, item.Outdated, item.Outside = s.Node, s.Outdated, s.Outside
-	item.workload, item.hypothetical = s.Workload.Object, e.assumesGoverned || object.UID == ""
+	item.Record = s.Workload
 	item.ReservedNodes = v.Facts.ReservedNodesOnly
 	if item.Governed || item.ReservedNodes {
 		item.Advice = s.Advice()
 	}
-	item.nodeUnread = len(v.Facts.Classes) > 0 && e.inventory.State().Unread("", state.Node) != nil
+	item.nodesUnread = e.inventory.State().Unread("", state.Node) != nil
 	return item
 }
 

@@ -12,9 +12,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -30,13 +29,32 @@ type explainer struct {
 	loaded    map[string]bool // by namespace
 	// assumesGoverned is true if the verdicts count even in a namespace that is not governed.
 	assumesGoverned bool
+	// settingsUnread is true if neither the server nor a flag says which settings apply to the whole cluster.
+	settingsUnread bool
 }
 
-func (o *Options) newExplainer(ctx context.Context, src *source.Source) (*explainer, error) {
-	ref, _ := source.ParseObjectRef(o.Object) // explainObject reports the error
-	in, err := src.OpenInventory(ctx, source.InventoryOptions{Mode: o.Mode, Kueue: true, DryRun: true, Keep: ref.Matches, Hypothetical: o.Object == ""},
-		audit.Options{Creator: o.Creator, Running: o.Object != "", AssumeNoCreator: true})
-	return &explainer{ctx: ctx, inventory: in, loaded: map[string]bool{}, assumesGoverned: o.Mode != ""}, err
+// newExplainer opens the cluster or the snapshot. documents are the objects of the files, if any.
+func (o *Options) newExplainer(ctx context.Context, src *source.Source, documents []manifest.Document) (*explainer, error) {
+	options := impact.InventoryFor(documents)
+	if o.Object != "" {
+		ref, _ := source.ParseObjectRef(o.Object) // explainObject reports the error
+		options = source.InventoryOptions{Keep: ref.Matches}
+	}
+	options.Mode = o.Mode
+	options.Kueue = true
+	options.DryRun = true
+
+	// A controller creates the Pods of a workload. Anyone may create a Pod from a file.
+	hasPod := slices.ContainsFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod })
+	in, err := src.OpenInventory(ctx, options, audit.Options{Creator: o.Creator, Running: !hasPod, AssumeNoCreator: true})
+
+	return &explainer{
+		ctx:             ctx,
+		inventory:       in,
+		loaded:          map[string]bool{},
+		assumesGoverned: o.Mode != "",
+		settingsUnread:  src.Settings == nil && !src.AssumesSettings(),
+	}, err
 }
 
 // loadNamespace loads the policy and the workloads of a namespace on first use.
@@ -109,65 +127,26 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	return nil
 }
 
-// explainFiles adds the verdicts for the objects in files, as if they were created now.
-func (e *explainer) explainFiles(report *Report, src *source.Source, names []string, strict bool) error {
-	documents, err := src.ManifestReader(e.inventory.Namespace()).Read(names)
-	if err != nil {
-		return err
-	}
-	for i := range documents {
-		d := &documents[i]
-		findings, err := files.Inspect(d, strict)
-		if err != nil {
-			return err
-		}
-		if err := source.PrintWarnings(src.Stderr, findings); err != nil {
-			return err
-		}
-		err = e.explainPlanned(report, d)
-		switch {
-		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
-			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check -f FILE", d.Object))
-		case errors.Is(err, audit.ErrNoPod):
-			report.Notes = append(report.Notes, fmt.Sprintf("skipped %s: %s", d.Object, audit.ErrNoPod))
-		case exit.HasCode(err):
-			return err
-		case err != nil:
-			return d.WrapError(err)
-		}
-	}
-	if len(report.Items) == 0 {
-		return errors.New("nothing to evaluate: the files contain no Pods or workloads")
-	}
-	return nil
-}
-
-// explainPlanned adds a report item for each Pod or Pod template of an object that is not created yet.
-func (e *explainer) explainPlanned(report *Report, d *manifest.Document) error {
-	if _, err := e.inventory.Evaluator.Asked(d); err != nil {
-		return err
-	}
-	if err := e.loadNamespace(report, d.Object.Namespace); err != nil {
-		return err
-	}
-	scan, err := e.addItems(report, d)
-	if err == nil {
-		report.Problems = slices.Concat(report.Problems, scan.Problems, scan.Notes)
-		report.addUnread(scan)
-	}
-	return err
-}
-
 // addItems scans one object, and adds an item for each of its Pods or Pod templates.
 func (e *explainer) addItems(report *Report, d *manifest.Document) (*audit.Scan, error) {
 	scan, err := e.inventory.ScanObject(e.ctx, e.inventory.Evaluator, d)
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range scan.Standings {
-		report.Items = append(report.Items, e.itemOf(s))
-	}
+	e.addItemsOf(report, scan, d)
 	return scan, nil
+}
+
+// addItemsOf adds an item for each Pod template of an object in a scan, or for the object itself if it is a Pod. It
+// returns the object's workload, or nil if the scan has no such item.
+func (e *explainer) addItemsOf(report *Report, scan *audit.Scan, d *manifest.Document) (record *audit.WorkloadRecord) {
+	for _, s := range scan.Standings {
+		if s.Object == audit.ObjectOf(d) {
+			report.Items = append(report.Items, e.itemOf(s))
+			record = s.Workload
+		}
+	}
+	return record
 }
 
 // describeSelectors returns the node selectors of the named classes as text.

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -19,21 +20,27 @@ import (
 // entry is what the text says about one workload or Pod.
 type entry struct {
 	*Item
-	parts    []*Item // the objects that it controls, if they have a problem of their own
-	problems []*audit.Problem
+	conclusion audit.Conclusion // about its workload
+	parts      []*Item          // the objects that it controls, if they have a problem of their own
+	problems   []*audit.Problem
 }
 
 // entries groups the items and problems by workload. It also returns the problems that belong to none.
 func (r *Report) entries() (all []*entry, others []*audit.Problem) {
+	conclusions := map[audit.Object]audit.Conclusion{}
+	for _, w := range r.Conclusions {
+		conclusions[w.Object] = w.Conclusion
+	}
+
 	byWorkload := map[audit.Object]*entry{}
 	for n := range r.Items {
 		item := &r.Items[n]
-		if owner := byWorkload[item.workload]; owner != nil && item.controlled {
+		if owner := byWorkload[item.Record.Object]; owner != nil && item.controlled {
 			owner.parts = append(owner.parts, item)
 			continue
 		}
-		all = append(all, &entry{Item: item})
-		byWorkload[item.workload] = cmp.Or(byWorkload[item.workload], all[len(all)-1])
+		all = append(all, &entry{Item: item, conclusion: conclusions[item.Record.Object]})
+		byWorkload[item.Record.Object] = cmp.Or(byWorkload[item.Record.Object], all[len(all)-1])
 	}
 	for n := range r.Problems {
 		p := &r.Problems[n]
@@ -51,7 +58,7 @@ func (r *Report) Text(width int) string {
 	all, others := r.entries()
 	var blocks []string
 	if len(all) > 1 {
-		blocks = append(blocks, output.Wrap(r.overview(all, others), width, 2))
+		blocks = append(blocks, output.Wrap(r.overview(others), width, 2))
 	}
 	for _, e := range all {
 		p := &printer{width: width, printed: map[review.Fix]bool{}}
@@ -109,19 +116,46 @@ func (p *printer) fixes(fixes []review.Fix) {
 }
 
 func (p *printer) entry(e *entry) {
-	p.line(fmt.Sprintf("%s %s/%s: %s", e.Object.Kind, e.Object.Namespace, e.Object.Name, e.answer()))
+	// 1. The conclusion about the workload. The notes explain an unverified one if input is missing.
+	c := e.conclusion
+	p.line(e.title() + ": " + conclusion.Phrase(c))
+	cause := c.Problem
+	if cause != "" && cause == e.Problem {
+		cause = e.summary()
+	}
+	isInNotes := e.nodesUnread && conclusion.IsUnverified(c)
+	if cause != "" && !isInNotes {
+		p.line("  " + cause)
+		p.fixes(c.Fixes)
+	}
+
+	// 2. The present state.
+	if state := e.state(); state != "" {
+		p.line("  now: " + state)
+	}
 	if e.Unschedulable != "" {
 		p.line("  scheduler: " + e.Unschedulable)
 	}
-	if scope := e.scope(); scope != "" {
+
+	// 3. The verdict on this object, unless the conclusion has said the same.
+	scope := e.scope()
+	if scope != "" {
 		p.line("  " + scope)
 	}
-	if e.Problem != "" || e.scope() != "" || !e.needsAttention() {
+	isOnlyPending := c.Observed && e.Message == "" && e.Node == "" // the conclusion has the fix for that
+	hasOwnProblem := e.Problem != "" && e.Problem != c.Problem && !isOnlyPending
+	if hasOwnProblem || scope != "" || c.Result == audit.ResultRuns || conclusion.IsUnverified(c) {
 		p.line("  " + e.summary())
 		p.fixes(e.Fixes)
 	}
+
+	// 4. The other findings, and the details.
 	for _, problem := range e.problems {
-		p.problem("  ", problem, e.workload)
+		if problem.Problem == c.Problem {
+			p.problemDetails(problem, e.Record.Object)
+		} else {
+			p.problem("  ", problem, e.Record.Object)
+		}
 	}
 	p.parts(e.parts)
 	for _, warning := range e.Warnings[:len(e.Warnings)-e.repeated] {
@@ -135,11 +169,15 @@ func (p *printer) entry(e *entry) {
 func (p *printer) problem(prefix string, problem *audit.Problem, subject audit.Object) {
 	p.line(fmt.Sprintf("%s%s (%s)", prefix, problem.Problem, problem.Reason))
 	p.fixes(problem.Fixes)
+	p.problemDetails(problem, subject)
+}
+
+func (p *printer) problemDetails(problem *audit.Problem, subject audit.Object) {
 	for _, detail := range problem.Details {
 		p.line("  detail: " + detail)
 	}
-	if affected := slices.DeleteFunc(slices.Clone(problem.Objects), func(o audit.Object) bool { return o == subject }); len(affected) > 0 {
-		p.line("  affects: " + auditcmd.ObjectNames(&audit.Problem{Objects: affected}))
+	if affected := auditcmd.AffectedObjects(problem, subject); affected != "" {
+		p.line("  affects: " + affected)
 	}
 }
 
@@ -198,7 +236,7 @@ func (i *Item) rows() (rows []string) {
 	if i.SpreadRelaxedBy != "" {
 		add("spread", "ScheduleAnyway instead of DoNotSchedule, because "+i.SpreadRelaxedBy+" may tie the Pod to a domain")
 	}
-	if i.nodeUnread && i.Node != "" {
+	if i.nodesUnread && i.Class != "" && i.Node != "" {
 		add("node", i.Node+" (nodes were not read, so it may be outside its class)")
 	}
 	if i.Governed {

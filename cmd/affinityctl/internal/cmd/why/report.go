@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -17,6 +19,9 @@ import (
 
 // Report has an item for each Pod or Pod template that was evaluated.
 type Report struct {
+	// Conclusions says of the workload of each item whether it is all right.
+	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
+
 	Items []Item   `json:"items"`
 	Notes []string `json:"notes,omitempty"` // what was not evaluated, and other remarks
 	// Problems lists the faults that the verdicts do not show.
@@ -86,15 +91,17 @@ type Item struct {
 	// Unschedulable is the scheduler's message in the status of the Pod, or of a Pending Pod of the workload.
 	Unschedulable string `json:"unschedulable,omitempty"`
 
-	workload     audit.Object   // its top-level owner
-	observed     audit.Observed // zero unless it exists; Pending includes the Pods that the scheduler has not seen
-	podsOutside  int
-	hypothetical bool // the object or the mode is assumed
-	injection    *affinityclass.Injection
-	exemption    string // name and reason of the exemption that admits it
-	nodeUnread   bool
-	controlled   bool     // it is listed below its controller
-	ignored      []string // the Warnings that are also Problems
+	Record *audit.WorkloadRecord `json:"-"` // of its top-level owner
+
+	observed       audit.Observed // zero unless it exists; Pending includes the Pods that the scheduler has not seen
+	podsOutside    int
+	injection      *affinityclass.Injection
+	exemption      string // name and reason of the exemption that admits it
+	nodesUnread    bool
+	settingsUnread bool     // it is not known whether the server has settings for the whole cluster
+	reservesNodes  bool     // reservedNodes applies to its namespace
+	controlled     bool     // it is listed below its controller
+	ignored        []string // the Warnings that are also Problems
 }
 
 // itemFromVerdict converts a verdict to a report item.
@@ -147,6 +154,9 @@ func (r *Report) removeAdminCommands() {
 	for n := range r.Items {
 		r.Items[n].Fixes = output.MapSlice(r.Items[n].Fixes, withoutCommand)
 	}
+	for n := range r.Conclusions {
+		r.Conclusions[n].Fixes = output.MapSlice(r.Conclusions[n].Fixes, withoutCommand)
+	}
 	for n := range r.Problems {
 		r.Problems[n].Fixes = output.MapSlice(r.Problems[n].Fixes, withoutCommand)
 	}
@@ -170,21 +180,31 @@ func (i *Item) setLabelChanges(ops []review.PatchOp) {
 	slices.Sort(i.Labels)
 }
 
-// Worst returns the verdict that determines the exit status. In order of precedence it is Unknown
-// for an unknown item, Denied for a denial, Unknown for a partial report, and otherwise Allowed.
-// Denials in namespaces that are not governed do not count.
-func (r *Report) Worst() review.Kind {
-	worst := review.Allowed
-	if r.partial {
-		worst = review.Unknown
-	}
+// setConclusions lists the workload of each item once.
+func (r *Report) setConclusions() {
+	listed := map[audit.Object]bool{}
+	var records []*audit.WorkloadRecord
 	for n := range r.Items {
-		switch i := &r.Items[n]; {
-		case i.Verdict == review.Unknown:
-			return review.Unknown
-		case i.Verdict == review.Denied && (i.Governed || i.ReservedNodes):
-			worst = review.Denied
+		if record := r.Items[n].Record; !listed[record.Object] {
+			listed[record.Object] = true
+			records = append(records, record)
 		}
 	}
-	return worst
+	r.Conclusions = conclusion.List(records)
+}
+
+// exitCode returns the exit status, which says whether new Pods would be admitted.
+func (r *Report) exitCode() int {
+	hasUnknownVerdict := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Verdict == review.Unknown })
+	isDenied := slices.ContainsFunc(r.Conclusions, func(w conclusion.Workload) bool { return w.Result == audit.ResultDenied })
+
+	switch {
+	case hasUnknownVerdict:
+		return exit.CodeUnavailable
+	case isDenied, len(r.Items) == 0: // nothing was evaluated, so do not report success
+		return exit.CodeNegative
+	case r.partial:
+		return exit.CodeUnavailable
+	}
+	return 0
 }

@@ -14,19 +14,23 @@ import (
 // Options select what to explain.
 type Options struct {
 	Object  string      // KIND/NAME of an existing object
-	Planned []string    // files of objects to evaluate as if they were created now; used if Object is empty
+	Planned []string    // files of objects to evaluate as if they were applied now; used if Object is empty
 	Strict  bool        // treat unknown and duplicate fields as errors
 	Creator string      // the user who creates the Pods, for AffinityExemptions
 	Mode    policy.Mode // evaluate as if the namespace had this mode; optional
 }
 
-// Run explains the server's verdict on an existing object, or on files as if they were created now.
+// Run explains the server's verdict on an existing object, or on files as if they were applied now.
 // The files of the source, if any, are a snapshot to read instead of the cluster.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(slices.Concat(o.Planned, src.Files)...); err != nil {
 		return nil, err
 	}
-	e, err := o.newExplainer(ctx, src)
+	documents, err := o.readFiles(src)
+	if err != nil {
+		return nil, err
+	}
+	e, err := o.newExplainer(ctx, src, documents)
 	if err != nil {
 		return nil, err
 	}
@@ -34,11 +38,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if o.Object != "" {
 		err = e.explainObject(report, o.Object)
 	} else {
-		err = e.explainFiles(report, src, o.Planned, o.Strict)
+		err = e.explainFiles(report, documents)
 	}
 	if err != nil {
 		return nil, err
 	}
+	report.setConclusions()
 	report.addMistakes(e.inventory.State())
 	if e.isNamespaceUser() {
 		report.removeAdminCommands()

@@ -1,0 +1,73 @@
+package impact
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file lets "why -f" and "preview -f" use the scan of a change, so that they agree with "impact".
+
+// InventoryFor returns the options of an Inventory to which Predict can apply the documents.
+func InventoryFor(documents []manifest.Document) source.InventoryOptions {
+	names := map[string]bool{}
+	for _, d := range documents {
+		names[d.Object.Name] = true
+	}
+
+	return source.InventoryOptions{
+		Whole:          policyKinds,
+		AssumeGoverned: namespaceNames(documents),
+		Hypothetical:   true,
+		Keep:           func(stored *lineage.Object) bool { return names[stored.Name] },
+	}
+}
+
+// IsApplied reports whether Predict includes a document. A Pod, or an object with a generated name, changes no
+// stored object.
+func IsApplied(d manifest.Document) bool {
+	return d.Object.GroupKind != state.Pod && d.Object.Name != ""
+}
+
+// Predict applies the documents to an Inventory that has the namespaces of their workloads. The field After of
+// the report has the conclusions about those workloads.
+func Predict(ctx context.Context, in *source.Inventory, documents []manifest.Document) (*audit.ImpactReport, error) {
+	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return !IsApplied(d) })
+	for i := range documents {
+		documents[i].Defaulted = false // the caller has chosen the namespace, as kubectl would
+	}
+
+	o := &Options{}
+	c, err := o.splitChange(documents, in.State().Options().Tenants, "")
+	if err != nil {
+		return nil, err
+	}
+
+	_, report, err := o.evaluate(ctx, in, c)
+	return report, err
+}
+
+// evaluate compares the scans before and after a change. It also returns the most likely result of the change.
+func (o *Options) evaluate(ctx context.Context, in *source.Inventory, c *change) (*merged, *audit.ImpactReport, error) {
+	likely, err := o.addChange(ctx, in, c)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	rejected, err := check.Rejections(ctx, in.State(), likely.policies)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, why := range rejected {
+		in.Reject(why)
+	}
+
+	report, err := in.Foretell(ctx, in.Evaluator, likely.policies...)
+	return likely, report, err
+}

@@ -1,0 +1,144 @@
+package why
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file explains the Pods and workloads in files.
+
+// readFiles returns the objects of the files, and prints the warnings about their fields.
+func (o *Options) readFiles(src *source.Source) ([]manifest.Document, error) {
+	if o.Object != "" {
+		return nil, nil
+	}
+
+	namespace := cmp.Or(*src.Namespace, metav1.NamespaceDefault)
+	if len(src.Files) == 0 {
+		cluster, err := src.Connect()
+		if err != nil {
+			return nil, err
+		}
+		namespace = cluster.Namespace
+	}
+
+	documents, err := src.ManifestReader(namespace).Read(o.Planned)
+	if err != nil {
+		return nil, err
+	}
+	for i := range documents {
+		findings, err := files.Inspect(&documents[i], o.Strict)
+		if err != nil {
+			return nil, err
+		}
+		if err := source.PrintWarnings(src.Stderr, findings); err != nil {
+			return nil, err
+		}
+	}
+	return documents, nil
+}
+
+// explainFiles explains the Pods and workloads among the documents, as they would be after all were applied.
+func (e *explainer) explainFiles(report *Report, documents []manifest.Document) error {
+	subjects, err := e.loadSubjects(report, documents)
+	if err != nil {
+		return err
+	}
+
+	applied, err := e.scanApplied(report, documents)
+	if err != nil {
+		return err
+	}
+
+	for _, d := range subjects {
+		if err := e.explainApplied(report, applied, d); err != nil {
+			return d.WrapError(err)
+		}
+	}
+	return nil
+}
+
+// scanApplied returns the scan after applying the documents. It is empty if they change no stored object, or if the
+// stored objects could not be read.
+func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (*audit.Scan, error) {
+	if !slices.ContainsFunc(documents, impact.IsApplied) {
+		return &audit.Scan{}, nil
+	}
+
+	e.inventory.NeedsDryRun = func(*lineage.Object) bool { return false } // only the objects of the files get one
+	change, err := impact.Predict(e.ctx, e.inventory, documents)
+	if exit.CodeOf(err) == exit.CodeUnavailable {
+		report.noteUnevaluated("the change to the stored objects: " + err.Error())
+		return &audit.Scan{}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	for _, why := range change.Rejected {
+		report.noteUnevaluated("the API server would reject a part of the files: " + why)
+	}
+	return change.After, nil
+}
+
+// loadSubjects returns the documents that are Pods or have Pod templates, and loads their namespaces.
+func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) (subjects []*manifest.Document, err error) {
+	for i := range documents {
+		d := &documents[i]
+		_, err := e.inventory.Evaluator.Asked(d)
+		if err == nil {
+			subjects = append(subjects, d)
+			err = e.loadNamespace(report, d.Object.Namespace)
+		}
+
+		switch {
+		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
+			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check -f FILE", d.Object))
+		case errors.Is(err, audit.ErrNoPod):
+			report.Notes = append(report.Notes, fmt.Sprintf("%s is not listed: %s", d.Object, audit.ErrNoPod))
+		case exit.HasCode(err):
+			return nil, err
+		case err != nil:
+			return nil, d.WrapError(err)
+		}
+	}
+
+	if len(subjects) == 0 {
+		return nil, errors.New("nothing to evaluate: the files contain no Pods or workloads")
+	}
+	return subjects, nil
+}
+
+// explainApplied adds the items and problems of one object. applied is the scan after the change.
+func (e *explainer) explainApplied(report *Report, applied *audit.Scan, d *manifest.Document) error {
+	if impact.IsApplied(*d) {
+		if record := e.addItemsOf(report, applied, d); record != nil {
+			for _, p := range record.Problems {
+				report.Problems = append(report.Problems, *p)
+			}
+			report.addUnread(applied)
+			return nil
+		}
+	}
+
+	alone, err := e.addItems(report, d)
+	if err != nil {
+		return err
+	}
+	report.Problems = slices.Concat(report.Problems, alone.Problems, alone.Notes)
+	report.addUnread(alone)
+	return nil
+}
