@@ -41,7 +41,7 @@ func TestCases(t *testing.T) {
 		}
 		t.Run(entry.Name(), func(t *testing.T) {
 			t.Chdir(filepath.Join("testdata", entry.Name()))
-			c := readCase(t)
+			c := readCaseFile(t, "case.json")
 			code, stdout, stderr := clitest.Invoke(t, "", c.Args...)
 			if found := c.failures(code, stdout, stderr); len(found) > 0 {
 				t.Errorf("affinityctl %s\n%s\nstdout:\n%s\nstderr:\n%s", strings.Join(c.Args, " "), strings.Join(found, "\n"), stdout, stderr)
@@ -57,9 +57,9 @@ func TestFailures_ReportsEveryKindOfExpectation(t *testing.T) {
 	}
 }
 
-func readCase(t *testing.T) testCase {
+func readCaseFile(t *testing.T, path string) testCase {
 	t.Helper()
-	text, err := os.ReadFile("case.json")
+	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func readCase(t *testing.T) testCase {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&c); err != nil {
-		t.Fatalf("case.json: %v", err)
+		t.Fatalf("%s: %v", path, err)
 	}
 	return c
 }

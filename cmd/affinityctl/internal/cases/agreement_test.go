@@ -1,0 +1,356 @@
+package cases_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"html"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/ui"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// TestViews_Agree runs every view on the snapshots of the cases and on generated ones. It fails if two views
+// disagree about a workload, or if a headline contradicts its body. For adopt, a stand-in API server has the snapshot.
+func TestViews_Agree(t *testing.T) {
+	t.Setenv("KUBECONFIG", os.DevNull)
+	t.Setenv("KUBECACHEDIR", t.TempDir())
+
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the commands keep little memory, so this saves a quarter of the time
+
+	snapshots := storedSnapshots(t)
+	rng := rand.New(rand.NewPCG(draws.Seed(t), 0))
+	for n := range draws.Size(12, 1000) {
+		snapshots[fmt.Sprint("generated-", n)] = &snapshot{file: clitest.WriteFile(t, generateSnapshot(rng))}
+	}
+
+	seen := &tally{counts: map[string]int{}}
+	ran := 0
+	t.Run("snapshot", func(t *testing.T) {
+		for _, name := range slices.Sorted(maps.Keys(snapshots)) {
+			t.Run(name, func(t *testing.T) {
+				ran++
+				t.Parallel()
+				(&comparison{t: t, snapshot: snapshots[name], seen: seen}).run()
+			})
+		}
+	})
+
+	t.Logf("%d snapshots; conclusions by view: %v", ran, seen.counts)
+	if ran < len(snapshots) { // -run has selected some
+		return
+	}
+	for _, view := range []string{"status", "audit", "why", "workloads", "adopt", "impact", "preview", "ui"} {
+		for _, result := range []string{"denied", "finds no node", "is not known to fail"} {
+			if seen.counts[view+": "+result] == 0 {
+				t.Errorf("%s was never compared on a workload that %s", view, result)
+			}
+		}
+	}
+}
+
+// tally counts the compared conclusions, so that a view cannot pass by saying nothing.
+type tally struct {
+	mu     sync.Mutex
+	counts map[string]int
+}
+
+func (s *tally) add(view string, conclusions []conclusion.Workload) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range conclusions {
+		s.counts[view+": "+byFailure(w.Conclusion)]++
+	}
+}
+
+// snapshot is a file with the objects of a cluster, and the files that cases apply to it.
+type snapshot struct {
+	file    string
+	changes []string
+}
+
+// storedSnapshots returns the snapshots of the cases and of the golden tests, by their paths.
+func storedSnapshots(t *testing.T) map[string]*snapshot {
+	all := map[string]*snapshot{}
+	for _, name := range []string{"adopted.yaml", "running.yaml", "shop.yaml"} {
+		all["world/"+name] = &snapshot{file: clitest.WriteFile(t, clitest.ReadSnapshot(t, "../../testdata/world/"+name))}
+	}
+
+	cases, err := filepath.Glob("testdata/*/case.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range cases {
+		c := readCaseFile(t, path)
+		valueOf := func(flag string) string {
+			at := slices.Index(c.Args, flag)
+			if at < 0 {
+				return ""
+			}
+			return filepath.Join(filepath.Dir(path), c.Args[at+1])
+		}
+
+		file := valueOf("--snapshot")
+		info, err := os.Stat(file)
+		if err != nil || info.IsDir() || c.Exit == 2 { // it has no single snapshot, or tests invalid input
+			continue
+		}
+
+		name := strings.TrimPrefix(file, "testdata/")
+		if all[name] == nil {
+			all[name] = &snapshot{file: file}
+		}
+		if change := valueOf("-f"); change != "" && !slices.Contains(c.Args, "--delete") {
+			all[name].changes = append(all[name].changes, change)
+		}
+	}
+	return all
+}
+
+// comparison compares the views of one snapshot.
+type comparison struct {
+	*snapshot
+	t         *testing.T
+	seen      *tally
+	documents []manifest.Document
+}
+
+func (c *comparison) run() {
+	var err error
+	c.documents, err = source.New().FileReader("default").Read([]string{c.file})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+
+	// The commands read JSON much faster than YAML.
+	items := output.MapSlice(c.documents, func(d manifest.Document) string { return string(d.JSON) })
+	c.file = clitest.WriteFile(c.t, `{"apiVersion":"v1","kind":"List","items":[`+strings.Join(items, ",")+"]}")
+
+	byNamespace := map[string][]audit.Object{}
+	for _, w := range c.ask("workloads", "--snapshot", c.file).conclusions {
+		byNamespace[w.Object.Namespace] = append(byNamespace[w.Object.Namespace], w.Object)
+	}
+
+	for _, namespace := range firstOf(slices.Sorted(maps.Keys(byNamespace))) {
+		workloads := firstOf(byNamespace[namespace])
+		c.comparePresent(namespace, workloads)
+		c.compareAdoption(namespace)
+		for _, w := range workloads {
+			c.compareRollout(w)
+		}
+	}
+	for _, change := range c.changes {
+		c.compareChange(change)
+	}
+}
+
+// firstOf limits the namespaces, and the workloads that get commands of their own, in an ordinary run.
+func firstOf[T any](all []T) []T { return all[:min(len(all), draws.Size(2, len(all)))] }
+
+// comparePresent compares the views of a namespace as it is, and as it would be in deny mode.
+func (c *comparison) comparePresent(namespace string, workloads []audit.Object) {
+	scope := []string{"-n", namespace, "--snapshot", c.file}
+	status := c.ask("status", scope...)
+	if status.code == exit.CodeUsage && c.find(audit.Object{Kind: "Namespace", Name: namespace}) == nil {
+		return // no view accepts a namespace that the snapshot leaves out
+	}
+	listed := c.ask("workloads", scope...)
+	audited := c.ask("audit", scope...)
+
+	present := []*answer{status, listed}
+	inDeny := []*answer{audited}
+	isInDeny := c.isInDenyMode(namespace)
+	for _, w := range workloads {
+		why := append([]string{w.Kind + "/" + w.Name}, scope...)
+		present = append(present, c.ask("why", why...))
+		if !isInDeny {
+			inDeny = append(inDeny, c.ask("why", append(why, "--mode", "deny")...))
+		}
+	}
+	if isInDeny {
+		present = append(present, audited)
+	}
+
+	c.report(disagreements(exactly, present...))
+	c.report(disagreements(exactly, inDeny...))
+	c.compareUI(namespace, status, listed)
+}
+
+// compareUI checks that the web UI shows the headline of status, and the conclusion of each workload in its row.
+func (c *comparison) compareUI(namespace string, status, listed *answer) {
+	src := source.New()
+	src.Files = []string{c.file}
+	src.Rules.Tenants = state.FromTenants
+	src.Rules.Scope = policy.Scope{Excluded: []string{"kube-system"}, PlatformMode: policy.Deny}
+	backend := ui.NewSourceBackend(src, false, func(string) {})
+	if err := backend.Load(c.t.Context()); err != nil {
+		c.t.Fatal(err)
+	}
+
+	handler := ui.New(ui.Config{Backend: backend, Static: true, Token: "token", LogError: func(string) {}})
+	get := func(path string) string {
+		request := httptest.NewRequest(http.MethodGet, "http://localhost:1"+path+"?namespace="+namespace, nil)
+		request.AddCookie(&http.Cookie{Name: "affinityctl-1", Value: "token"})
+		page := httptest.NewRecorder()
+		handler.ServeHTTP(page, request)
+		return html.UnescapeString(page.Body.String())
+	}
+
+	headline, _, _ := strings.Cut(status.headline(), ";")
+	if !strings.Contains(get("/"), "<strong>"+headline) {
+		c.t.Errorf("the overview of namespace %s lacks the headline of status: %s", namespace, headline)
+	}
+
+	rows := strings.Split(get("/applications"), "<tr>")
+	for _, w := range listed.conclusions {
+		name := fmt.Sprintf(`%s/</span>%s</a> <span class="space">%s</span>`, w.Object.Namespace, w.Object.Name, w.Object.Kind)
+		at := slices.IndexFunc(rows, func(row string) bool { return strings.Contains(row, name) })
+		if at < 0 || !strings.Contains(rows[at], ">"+conclusion.Phrase(w.Conclusion)+"<") {
+			c.t.Errorf("the web UI does not say of %s: %s", conclusion.Name(w.Object), conclusion.Phrase(w.Conclusion))
+		}
+	}
+	c.seen.add("ui", listed.conclusions)
+}
+
+// compareAdoption compares adopt with audit if the namespace is in deny mode, and otherwise with the impact of that mode.
+func (c *comparison) compareAdoption(namespace string) {
+	stored := c.find(audit.Object{Kind: "Namespace", Name: namespace})
+	if stored == nil {
+		return
+	}
+
+	kubeconfig := c.serve().Kubeconfig(c.t, namespace)
+	adopted := c.ask("adopt", namespace, "--kubeconfig", kubeconfig)
+	if c.isInDenyMode(namespace) {
+		c.report(disagreements(byFailure, adopted, c.ask("audit", "--kubeconfig", kubeconfig)))
+		return
+	}
+
+	change := c.edit(stored, "deny", "metadata", "labels", policy.EnforceLabel)
+	c.report(disagreements(byFailure, adopted, c.ask("impact", "-f", change, "--kubeconfig", kubeconfig)))
+}
+
+// compareRollout compares the views of a new template for a workload.
+func (c *comparison) compareRollout(w audit.Object) {
+	hasTemplate := w.Kind == "Deployment" || w.Kind == "StatefulSet" || w.Kind == "DaemonSet"
+	if stored := c.find(w); stored != nil && hasTemplate {
+		c.compareChange(c.edit(stored, "next", "spec", "template", "metadata", "labels", "example.com/version"))
+	}
+}
+
+func (c *comparison) compareChange(file string) {
+	args := []string{"-f", file, "--snapshot", c.file}
+	explained := c.ask("why", args...)
+	c.report(disagreements(exactly, explained, c.ask("preview", args...)))
+	c.report(disagreements(byResult, explained, c.ask("impact", args...)))
+}
+
+// ask runs a command, and checks its headline. A command that fails with an error has no conclusions.
+func (c *comparison) ask(name string, args ...string) *answer {
+	args = append([]string{name}, args...)
+	a := &answer{command: strings.Join(args, " ")}
+	code, out, _ := clitest.Invoke(c.t, "", append(args, "-o", "json")...)
+	if out == "" {
+		a.code = code
+		return a
+	}
+
+	var report struct {
+		Conclusions []conclusion.Workload
+		Workloads   []struct {
+			Object     audit.Object
+			Conclusion audit.Conclusion
+		}
+	}
+	if err := json.Unmarshal([]byte(out), &report); err != nil {
+		c.t.Fatalf("%s: %v", a.command, err)
+	}
+	a.conclusions = report.Conclusions
+	for _, w := range report.Workloads {
+		a.conclusions = append(a.conclusions, conclusion.Workload{Object: w.Object, Conclusion: w.Conclusion})
+	}
+
+	a.code, a.text, _ = clitest.Invoke(c.t, "", args...)
+	if a.code != code {
+		c.t.Errorf("%s: exit status %d, but %d with -o json", a.command, a.code, code)
+	}
+	c.report(a.contradictions())
+	c.seen.add(name, a.conclusions)
+	return a
+}
+
+func (c *comparison) report(faults []string) {
+	for _, fault := range faults {
+		c.t.Error(fault)
+	}
+}
+
+// find returns the document of an object, or nil.
+func (c *comparison) find(object audit.Object) *manifest.Document {
+	for i, d := range c.documents {
+		if d.Object.Kind == object.Kind && d.Object.Namespace == object.Namespace && d.Object.Name == object.Name {
+			return &c.documents[i]
+		}
+	}
+	return nil
+}
+
+func (c *comparison) isInDenyMode(namespace string) bool {
+	stored := c.find(audit.Object{Kind: "Namespace", Name: namespace})
+	return stored != nil && stored.Object.Labels[policy.EnforceLabel] == string(policy.Deny)
+}
+
+// edit returns a file that has a document with one more field.
+func (c *comparison) edit(d *manifest.Document, value string, path ...string) string {
+	content, err := d.Content()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	if err := unstructured.SetNestedField(content, value, path...); err != nil {
+		c.t.Fatal(err)
+	}
+
+	text, err := json.Marshal(content)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return clitest.WriteFile(c.t, string(text))
+}
+
+// serve starts a stand-in API server that has the objects of the snapshot.
+func (c *comparison) serve() *apiserver.Server {
+	cluster := apiserver.New(c.t, "")
+	for _, d := range c.documents {
+		kind := d.Object.GroupKind
+		if known, served := chains.Kinds()[kind.Kind]; !served || known.Group != kind.Group {
+			version := schema.FromAPIVersionAndKind(audit.ObjectOf(&d).APIVersion, kind.Kind)
+			cluster.Serve(chains.Kind{GroupVersionKind: version, Resource: state.Resource(kind), ClusterScoped: d.Object.Namespace == ""})
+		}
+		cluster.Add(c.t, d.JSON)
+	}
+	return cluster
+}
