@@ -1,6 +1,7 @@
 package lineage_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/cozystack/affinityclass/lineage"
@@ -29,5 +30,14 @@ func TestDeployerOf_SameOnStrippedMetadata(t *testing.T) {
 				t.Errorf("got %q from all metadata and %q from the stripped metadata, want %q", whole, stripped, c.want)
 			}
 		})
+	}
+}
+
+// The server decodes only these keys of a release or an owner, and its fixes must still point to Git.
+func TestReleaseKeys_IncludeThoseOfGitOpsTools(t *testing.T) {
+	for _, key := range []string{"kustomize.toolkit.fluxcd.io/name", "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id"} {
+		if !slices.Contains(lineage.ReleaseKeys(), key) {
+			t.Errorf("%s is dropped", key)
+		}
 	}
 }

@@ -11,14 +11,16 @@ import (
 
 // The only labels and annotations of a HelmRelease that this project reads. All others are
 // dropped, because every server replica caches every release, and a tenant can fit 120,000
-// labels (10 MiB in memory) into one.
+// labels (10 MiB in memory) into one. The server drops the same keys when it reads any other owner.
 var (
 	releaseLabels = []string{
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, "apps.cozystack.io/affinity-class",
+		kustomizationLabel, argoInstanceLabel,
 	}
 	releaseAnnotations = []string{
 		classKey, "affinity.cozystack.io/class-source", "affinity.cozystack.io/previous-class", "affinity.cozystack.io/resolve",
 		"affinity.cozystack.io/delivery", "affinity.cozystack.io/delivered", "affinity.cozystack.io/inject-values", "affinity.cozystack.io/values",
+		argoTrackingAnnotation,
 	}
 )
 
