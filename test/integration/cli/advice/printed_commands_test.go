@@ -117,7 +117,7 @@ func TestPrintedCommands_ParseAndRun(t *testing.T) {
 			if strings.HasPrefix(line, "kubectl ") {
 				line = strings.TrimSuffix(line, " -n") + " --help" // only parse it, because it may change anything
 			}
-			_, err = shell(t.Context(), admin, n.name, line, pod("namespace: "+n.name))
+			_, err = shell(t.Context(), admin, n.name, line, deployment("namespace: "+n.name))
 			if strings.HasPrefix(line, "affinityctl ") && !isUsageError(err) {
 				err = nil
 			}
