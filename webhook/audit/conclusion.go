@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Conclusion says whether a workload is all right, and if not, why. The zero value counts as unknown.
+// Conclusion reports whether a workload is all right, and if not, why. The zero value counts as unknown.
 type Conclusion struct {
 	Result Result `json:"result"`
 	// Reason is that of the deciding verdict or finding. It is empty if the workload runs.

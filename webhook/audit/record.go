@@ -49,9 +49,9 @@ type WorkloadRecord struct {
 	Classes []string // of all its Pods and templates
 
 	Observed Observed
-	// Conclusion says whether the workload is all right. Reports print it, and decide nothing themselves.
+	// Conclusion reports whether the workload is all right. Reports print it, and decide nothing themselves.
 	Conclusion Conclusion
-	// Outcome is the part of the Conclusion that says whether new Pods would run. A pending workload has
+	// Outcome is the part of the Conclusion that reports whether new Pods would run. A pending workload has
 	// a finding in Problems only if the policy is a cause.
 	Outcome Outcome
 	// Worst is the Pod or template with the worst prediction, preferably a template.

@@ -36,7 +36,7 @@ func (r Result) Compare(other Result) int {
 	return cmp.Compare(position, otherPosition)
 }
 
-// Outcome says whether the Pods of a workload would run if they were created again now.
+// Outcome reports whether the Pods of a workload would run if they were created again now.
 type Outcome int
 
 // The outcomes, from best to worst. The zero value is OutcomeUnknown.

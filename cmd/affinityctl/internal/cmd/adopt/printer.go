@@ -25,7 +25,7 @@ func (l List[R]) Text(width int) string {
 	return strings.Join(parts, "\n")
 }
 
-// answer says whether all namespaces can go on.
+// answer reports whether all namespaces can go on.
 func (l List[R]) answer() string {
 	total := output.Plural(len(l.Items), "namespace")
 	if failed := l.failedNamespaces(); len(failed) > 0 {
@@ -56,7 +56,7 @@ func (a *Report) Text(width int) string {
 	return output.Wrap(a.answer(entries), width, 2) + body + "\n" + output.Notes(a.Audit.Notes, width) + output.Wrap(last, width, 2)
 }
 
-// answer says whether the namespace can go on, and how many workloads are in the way.
+// answer reports whether the namespace can go on, and how many workloads are in the way.
 func (a *Report) answer(entries []entry) string {
 	var clauses []string
 	if a.Mode != "" {

@@ -38,7 +38,7 @@ type Workload struct {
 	Verdict review.Kind `json:"verdict"` // the worst verdict on its Pods and Pod templates
 	// Spared is true if a violation is admitted because of audit mode, an exemption or scheduling gates.
 	Spared bool `json:"spared,omitempty"`
-	// Conclusion says whether the workload is all right.
+	// Conclusion reports whether the workload is all right.
 	Conclusion audit.Conclusion `json:"conclusion"`
 	// Outcome is runs, unknown, pending or denied: what would happen if its Pods were created again.
 	Outcome  audit.Outcome `json:"outcome"`

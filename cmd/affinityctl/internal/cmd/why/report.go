@@ -193,7 +193,7 @@ func (r *Report) setConclusions() {
 	r.Conclusions = conclusion.List(records)
 }
 
-// exitCode returns the exit status, which says whether new Pods would be admitted.
+// exitCode returns the exit status, which reports whether new Pods would be admitted.
 func (r *Report) exitCode() int {
 	hasUnknownVerdict := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Verdict == review.Unknown })
 	isDenied := slices.ContainsFunc(r.Conclusions, func(w conclusion.Workload) bool { return w.Result == audit.ResultDenied })
