@@ -69,37 +69,37 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/internal/**"
-            - "!${base-path}/webhook/internal/{gather,decide,inject,advise}/**"
+            - "!${base-path}/webhook/internal/pod/{gather,decide,inject,advise}/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/internal/gather, desc: only later stages and webhook/review use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/pod/gather, desc: only later stages and webhook/review use a stage}
         stage-order-decide:
           list-mode: lax
           files:
             - "${base-path}/webhook/internal/**"
-            - "!${base-path}/webhook/internal/{decide,inject,advise}/**"
+            - "!${base-path}/webhook/internal/pod/{decide,inject,advise}/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/internal/decide, desc: only later stages and webhook/review use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/pod/decide, desc: only later stages and webhook/review use a stage}
         stage-order-inject:
           list-mode: lax
           files:
             - "${base-path}/webhook/internal/**"
-            - "!${base-path}/webhook/internal/{inject,advise}/**"
+            - "!${base-path}/webhook/internal/pod/{inject,advise}/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/internal/inject, desc: only later stages and webhook/review use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/pod/inject, desc: only later stages and webhook/review use a stage}
         stage-order-advise:
           list-mode: lax
           files:
             - "${base-path}/webhook/internal/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/internal/advise, desc: advice comes after the verdict}
+            - {pkg: github.com/cozystack/affinityclass/webhook/internal/pod/advise, desc: advice comes after the verdict}
         stage-reads:
           list-mode: lax
           files:
-            - "${base-path}/webhook/internal/{decide,inject,advise}/**"
+            - "${base-path}/webhook/internal/pod/{decide,inject,advise}/**"
             - "!$test"
           deny:
             - {pkg: context, desc: only gather reads; add the data to gather.Description}
@@ -107,7 +107,7 @@ linters:
         stage-text:
           list-mode: lax
           files:
-            - "${base-path}/webhook/internal/{decide,inject}/**"
+            - "${base-path}/webhook/internal/pod/{decide,inject}/**"
             - "!$test"
           deny:
             - {pkg: fmt, desc: return a typed value and write the text in advise}
@@ -117,15 +117,15 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{inventory,evaluate,admit,restart,diagnose,advise,compare}/**"
+            - "!${base-path}/webhook/audit/internal/{stages/inventory,evaluate,stages/admit,stages/restart,stages/diagnose,stages/advise,stages/compare}/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/inventory, desc: only later stages and webhook/audit use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory, desc: only later stages and webhook/audit use a stage}
         scan-order-evaluate:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{evaluate,admit,restart,diagnose,advise,compare}/**"
+            - "!${base-path}/webhook/audit/internal/{evaluate,stages/admit,stages/restart,stages/diagnose,stages/advise,stages/compare}/**"
             - "!$test"
           deny:
             - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/evaluate, desc: only later stages and webhook/audit use a stage}
@@ -133,45 +133,45 @@ linters:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{admit,restart,diagnose,advise,compare}/**"
+            - "!${base-path}/webhook/audit/internal/{stages/admit,stages/restart,stages/diagnose,stages/advise,stages/compare}/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/admit, desc: only later stages and webhook/audit use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit, desc: only later stages and webhook/audit use a stage}
         scan-order-restart:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{restart,diagnose,advise,compare}/**"
+            - "!${base-path}/webhook/audit/internal/{stages/restart,stages/diagnose,stages/advise,stages/compare}/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/restart, desc: only later stages and webhook/audit use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart, desc: only later stages and webhook/audit use a stage}
         scan-order-diagnose:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/{diagnose,advise,compare}/**"
+            - "!${base-path}/webhook/audit/internal/{stages/diagnose,stages/advise,stages/compare}/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/diagnose, desc: only later stages and webhook/audit use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose, desc: only later stages and webhook/audit use a stage}
         scan-order-advise:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
-            - "!${base-path}/webhook/audit/internal/compare/**"
+            - "!${base-path}/webhook/audit/internal/stages/compare/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/advise, desc: only later stages and webhook/audit use a stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise, desc: only later stages and webhook/audit use a stage}
         scan-order-compare:
           list-mode: lax
           files:
             - "${base-path}/webhook/audit/internal/**"
             - "!$test"
           deny:
-            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/compare, desc: only webhook/audit uses the last stage}
+            - {pkg: github.com/cozystack/affinityclass/webhook/audit/internal/stages/compare, desc: only webhook/audit uses the last stage}
         scan-reads:
           list-mode: lax
           files:
-            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair,compare}/**"
+            - "${base-path}/webhook/audit/internal/{stages/restart,stages/diagnose,stages/advise,repair,stages/compare}/**"
             - "!$test"
           deny:
             - {pkg: context, desc: this stage does not read; add a method to its Lookups or Trials}
@@ -180,7 +180,7 @@ linters:
         scan-text:
           list-mode: lax
           files:
-            - "${base-path}/webhook/audit/internal/diagnose/**"
+            - "${base-path}/webhook/audit/internal/stages/diagnose/**"
             - "!$test"
           deny:
             - {pkg: fmt, desc: add a field to the Fact and write the text in advise}
@@ -193,7 +193,7 @@ linters:
             - "${base-path}/affinityclass/**"
             - "${base-path}/config/crd/**"
             - "${base-path}/lineage/**"
-            - "${base-path}/webhook/audit/internal/{restart,diagnose,advise,repair,compare}/**"
+            - "${base-path}/webhook/audit/internal/{stages/restart,stages/diagnose,stages/advise,repair,stages/compare}/**"
             - "${base-path}/webhook/fix/**"
             - "${base-path}/webhook/internal/**"
             - "${base-path}/webhook/review/**"
@@ -277,7 +277,7 @@ linters:
       - std-error-handling
     rules:
       # forbidigo applies to the pure packages only.
-      - path-except: ^(affinityclass|config/crd|lineage|webhook/(audit/internal/(restart|diagnose|advise|repair|compare)|fix|internal|review))/
+      - path-except: ^(affinityclass|config/crd|lineage|webhook/(audit/internal/(repair|stages/(restart|diagnose|advise|compare))|fix|internal|review))/
         linters:
           - forbidigo
       - path: ^(affinityclass/(reconcile|state/feed|state/files)|lineage/cluster|webhook/internal/inflight)/

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 )
 
 // ReportEach is like Report for several namespaces, whose workloads are restarted together. It returns one

@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 

@@ -3,7 +3,7 @@ package audit
 import (
 	"cmp"
 
-	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cozystack/affinityclass/webhook/audit/internal/compare"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/compare"
 )
 
 // This file copies between the results of stage compare and the public types. It decides nothing.

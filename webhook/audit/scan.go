@@ -6,11 +6,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/admit"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/diagnose"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/restart"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
 // stages holds the result of each stage of one scan.

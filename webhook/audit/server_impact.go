@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
 // This file predicts, inside the admission server, which verdicts a policy change would alter.

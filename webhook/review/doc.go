@@ -2,7 +2,7 @@
 // admission server and affinityctl both call it, so they reach the same verdict. It does no I/O
 // itself: all data comes through interfaces such as Reads, Policies and State.
 //
-// A Pod passes through four stages under webhook/internal: gather, decide, inject and advise. Start
+// A Pod passes through four stages under webhook/internal/pod: gather, decide, inject and advise. Start
 // reading at [Reviewer.Pod].
 //
 // Three rules hold throughout. In deny mode, a verdict that could not be determined is Unknown and

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/inject"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
 )
 
 // Mutation is what the mutating webhook changes in a new Pod, apart from binary affinity.

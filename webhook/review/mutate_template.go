@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/inject"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
 )
 
 // MutateTemplate returns the changes to a workload, given as JSON. old is nil for a create. Only the

@@ -3,10 +3,10 @@ package review
 import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/webhook/internal/class"
-	"github.com/cozystack/affinityclass/webhook/internal/helmrelease"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/class"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/helmrelease"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/tenant"
 	"github.com/cozystack/affinityclass/webhook/internal/preview"
-	"github.com/cozystack/affinityclass/webhook/internal/tenant"
 )
 
 // This file exports the requests for objects other than Pods.

@@ -3,10 +3,10 @@ package review
 import (
 	"context"
 
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/internal/decide"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/inject"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
 )
 
 // Pod evaluates a new Pod, or a Pod template from a file.

@@ -5,9 +5,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/internal/decide"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // reviewReservedNodes evaluates a request that is ReservedNodesOnly. old is nil unless it is an update.

@@ -3,10 +3,10 @@ package review
 import (
 	"fmt"
 
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/internal/decide"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // This file decides on a Pod whose owner is missing or unreadable. Its class is then not known, so the Pod is

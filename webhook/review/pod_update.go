@@ -7,9 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/internal/decide"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // This file holds the three changes that Reviewer.Update evaluates.

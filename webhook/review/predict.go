@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // This file evaluates Pods that have not been through admission, as in manifests and templates. The API

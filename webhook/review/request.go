@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // Mode is the enforcement mode of a namespace.

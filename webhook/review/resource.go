@@ -5,9 +5,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
-	"github.com/cozystack/affinityclass/webhook/internal/decide"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // Resource evaluates the class annotation of an object that may own Pods, such as an operator's resource. It

@@ -10,11 +10,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/class"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
-	"github.com/cozystack/affinityclass/webhook/internal/helmrelease"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/class"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/helmrelease"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/tenant"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/preview"
-	"github.com/cozystack/affinityclass/webhook/internal/tenant"
 )
 
 // Reviewer evaluates admission requests. It is safe for concurrent use.

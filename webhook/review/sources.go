@@ -10,10 +10,10 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/class"
-	"github.com/cozystack/affinityclass/webhook/internal/helmrelease"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/class"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/helmrelease"
+	"github.com/cozystack/affinityclass/webhook/internal/objects/tenant"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
-	"github.com/cozystack/affinityclass/webhook/internal/tenant"
 )
 
 // This file exports the interfaces through which a Reviewer reads, and their simple implementations.

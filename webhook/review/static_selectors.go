@@ -11,11 +11,11 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/internal/advise"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
-	"github.com/cozystack/affinityclass/webhook/internal/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
 // This file supports fail-static mode, in which an admission policy checks node selectors while the

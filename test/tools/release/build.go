@@ -53,7 +53,7 @@ func (r *release) build(ctx context.Context, platforms []string) error {
 }
 
 // sourceURLVariable is the variable from which the client takes its links to the manual.
-const sourceURLVariable = "github.com/cozystack/affinityclass/cmd/affinityctl/internal/check.sourceURL"
+const sourceURLVariable = "github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check.sourceURL"
 
 // goCommand returns a go command for the program's platform, without cgo and without the user's Go flags.
 func (r *release) goCommand(ctx context.Context, p program, args ...string) *exec.Cmd {

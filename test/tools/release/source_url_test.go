@@ -46,7 +46,7 @@ func TestRelease_WithoutSourceURLHasNoKrewManifest(t *testing.T) {
 func TestCompile_SetsSourceURL(t *testing.T) {
 	const (
 		module      = "github.com/cozystack/affinityclass"
-		dir         = "cmd/affinityctl/internal/check"
+		dir         = "cmd/affinityctl/internal/repository/check"
 		declaration = "\nvar sourceURL = \"https://github.com/cozystack/affinityclass\"\n"
 	)
 	source, err := os.ReadFile(filepath.Join(project, dir, "sarif.go"))

@@ -49,7 +49,7 @@ func TestCommands_BuiltOnlyAfterTrial(t *testing.T) {
 		{
 			regexp.MustCompile(`\.(Kubectl|PatchCommand|StrategicPatchCommand|CreateCommand)\(`),
 			`f.Object.Kubectl("delete")`,
-			[]string{"webhook/fix/", "webhook/internal/fixbuilder/commands.go", "webhook/audit/internal/advise/offer.go"},
+			[]string{"webhook/fix/", "webhook/internal/fixbuilder/commands.go", "webhook/audit/internal/stages/advise/offer.go"},
 		},
 		{
 			regexp.MustCompile("[\"`]kubectl (-n \\S+ )?(annotate|apply|cordon|create|delete|drain|edit|label|patch|replace|rollout|scale|set|taint|uncordon) [^\"`]*(%[sq]|[\"`] ?\\+)"),

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 )
 
 func readDocsPage(t *testing.T, name string) string {

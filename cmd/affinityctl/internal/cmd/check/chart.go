@@ -13,11 +13,11 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/flux"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/chart"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
 	"github.com/cozystack/affinityclass/lineage"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 )
 
 const (

@@ -12,10 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/argocd"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/gitops"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/argocd"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/gitops"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 

@@ -15,10 +15,10 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/checkout"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/gitops"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/kustomize"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/gitops"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
 )
 
 // This file reads the paths of -f. An error in a file that the user names ends the check, and one in a

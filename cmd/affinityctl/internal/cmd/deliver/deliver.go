@@ -1,6 +1,6 @@
 package deliver
 
-import "github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
+import "github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/chart"
 
 // This file runs "affinityctl deliver", which proposes how to pass an AffinityClass to a Helm
 // chart.

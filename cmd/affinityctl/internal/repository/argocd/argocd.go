@@ -1,0 +1,107 @@
+// Package argocd renders the sources of an Argo CD Application, from local files only.
+//
+// An Application's path is looked up in the checked directories, whatever revision it names.
+package argocd
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// Renderer renders Applications.
+type Renderer struct {
+	*checkout.Checkout
+	Namespace string // for an Application without a destination namespace
+	// KubeVersion and APIVersions are the capabilities for charts; see chart.Options.
+	KubeVersion string
+	APIVersions []string
+	CustomAPIs  *check.CustomAPIs
+}
+
+// Rendered is what an Application deploys.
+type Rendered struct {
+	Cluster   string // empty for the cluster in which Argo CD runs
+	Documents []manifest.Document
+	// CreatesNamespace is true if the sync options let Argo CD apply managedNamespaceMetadata.
+	CreatesNamespace bool
+}
+
+// Identify tells the checkout which repositories an Application names. Call it for all known
+// Applications before rendering one.
+func (r *Renderer) Identify(d *manifest.Document) {
+	a, err := readApplication(d)
+	if err != nil {
+		return // Render reports it
+	}
+	for _, s := range a.sources() {
+		r.Mention(s.repository(), s.Path)
+	}
+}
+
+// Render returns the objects of an Application. The error says which sources were not rendered.
+func (r *Renderer) Render(d *manifest.Document) (rendered Rendered, failed error) {
+	a, err := readApplication(d)
+	if err != nil {
+		return rendered, check.Omit(check.InvalidInput, "%v", err)
+	}
+	if len(a.sources()) == 0 {
+		return rendered, check.Omit(check.InvalidInput, "it has no source")
+	}
+	r.Identify(d)
+	rendered = Rendered{Cluster: a.cluster(), CreatesNamespace: slices.Contains(a.Spec.SyncPolicy.Options, "CreateNamespace=true")}
+	for _, s := range a.sources() {
+		documents, err := r.renderSource(a, &s)
+		failed = errors.Join(failed, err)
+		rendered.Documents = slices.DeleteFunc(rendered.Documents, func(earlier manifest.Document) bool { // a later source wins
+			return slices.ContainsFunc(documents, func(d manifest.Document) bool {
+				return d.Object.Name != "" && check.KeyOf(d.Object) == check.KeyOf(earlier.Object)
+			})
+		})
+		rendered.Documents = append(rendered.Documents, slices.DeleteFunc(documents, isNeverApplied)...)
+	}
+	return rendered, failed
+}
+
+func (r *Renderer) namespaceOf(a *application) string {
+	return cmp.Or(a.Spec.Destination.Namespace, r.Namespace)
+}
+
+// helmHooks are the hooks of Helm that Argo CD runs. It ignores those for tests and rollbacks.
+var helmHooks = []string{"crd-install", "pre-install", "post-install", "pre-upgrade", "post-upgrade", "pre-delete", "post-delete"}
+
+// isNeverApplied reports whether an object is a hook that Argo CD does not run.
+func isNeverApplied(d manifest.Document) bool {
+	if hook := d.Object.Annotations["argocd.argoproj.io/hook"]; hook != "" {
+		return hook == "Skip"
+	}
+	hooks := d.Object.Annotations["helm.sh/hook"]
+	return hooks != "" && !slices.ContainsFunc(strings.Split(hooks, ","), func(hook string) bool { return slices.Contains(helmHooks, strings.TrimSpace(hook)) })
+}
+
+// MergeNamespace returns a Namespace, which may be nil, with the managed labels and annotations added.
+// The result has the position of the Application.
+func MergeNamespace(existing, managed *lineage.Object, application *manifest.Document) (*manifest.Document, error) {
+	labels, annotations := map[string]string{}, map[string]string{}
+	for _, from := range []*lineage.Object{cmp.Or(existing, managed), managed} {
+		maps.Copy(labels, from.Labels)
+		maps.Copy(annotations, from.Annotations)
+	}
+	text, _ := json.Marshal(map[string]any{ // plain data
+		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": managed.Name, "labels": labels, "annotations": annotations},
+	})
+	d, err := manifest.Served(application.File, state.Namespace.WithVersion("v1"), text)
+	if err == nil {
+		d.Index, d.Line = application.Index, application.Line
+	}
+	return d, err
+}

@@ -1,0 +1,73 @@
+package chart
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file detects a chart whose values schema rejects the values that carry the AffinityClass.
+
+// closedSchemaError means that the values schema rejected the delivered class.
+type closedSchemaError struct {
+	chart *Chart
+	err   error
+}
+
+func (c *closedSchemaError) Error() string { return c.err.Error() }
+
+// schemaRejectsClass reports whether the user's values pass the schema but the values with the class
+// do not.
+func (c *Chart) schemaRejectsClass() bool {
+	fresh, err := c.options.loadChart()
+	if err != nil || c.userValues == nil {
+		return false
+	}
+	without, again := *c, *c
+	without.values = c.userValues
+	if _, err = without.renderValues(fresh); err != nil {
+		return false
+	}
+	if fresh, err = c.options.loadChart(); err == nil {
+		_, err = again.renderValues(fresh)
+	}
+	return err != nil
+}
+
+var schemaViolation = regexp.MustCompile(`(?m)^\s*- at .*$`)
+
+func (c *closedSchemaError) result(release *manifest.Document) check.Result {
+	file, line := c.chart.schemaLine()
+	said := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
+	object := audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
+	result := check.Result{
+		Object: object, Verdict: review.Denied, Reason: audit.SchemaClosed, Violations: []affinityclass.Violation{},
+		Source:  check.Source{File: file, Document: 1, Line: line, End: line},
+		Problem: fmt.Sprintf("the chart's values schema %s rejects the class (%s), so the release cannot be installed", file, said),
+	}
+	result.PreferFix(fmt.Sprintf("set the annotation %s to the form that affinityctl deliver --chart %s suggests", delivery.FormAnnotation, c.chart.options.Dir))
+	return result
+}
+
+// schemaLine returns the position of the schema's first "additionalProperties": false.
+func (c *Chart) schemaLine() (file string, line int) {
+	file = filepath.Join(c.options.Dir, "values.schema.json")
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return file, 1 // the chart is an archive
+	}
+	before, _, found := strings.Cut(string(text), `"additionalProperties": false`)
+	if !found {
+		return file, 1
+	}
+	return file, 1 + strings.Count(before, "\n")
+}

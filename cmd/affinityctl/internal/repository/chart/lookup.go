@@ -1,0 +1,165 @@
+package chart
+
+import (
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// Finder implements Helm's lookup function. It returns one object, or a list if name is empty. The
+// result is an empty map if nothing matches.
+type Finder func(apiVersion, kind, namespace, name string) (map[string]any, error)
+
+// Lookup serves template lookups from a cluster or from given objects, and records the lookups that
+// it could not answer.
+type Lookup struct {
+	// Known is true if the given objects are complete, so that any other object does not exist.
+	Known bool
+	// Cluster, if set, is queried before the given objects.
+	Cluster Finder
+	// Failed is the error of the last cluster query, if it failed.
+	Failed error
+
+	objects map[check.Key][]manifest.Document // by kind and name, and by kind alone
+	unknown []audit.Object
+	absent  []string // the objects that templates did not find among the complete given ones
+}
+
+// Give adds objects for lookups to find.
+func (l *Lookup) Give(documents []manifest.Document) {
+	if l.objects == nil {
+		l.objects = map[check.Key][]manifest.Document{}
+	}
+	for _, d := range documents {
+		for _, name := range slices.Compact([]string{"", d.Object.Name}) {
+			key := check.Key{GroupKind: d.Object.GroupKind, Name: name}
+			l.objects[key] = append(l.objects[key], d)
+		}
+	}
+}
+
+// addValuesSources adds the ConfigMaps and Secrets among a chart's objects and returns them. Nested
+// releases may refer to them in spec.valuesFrom.
+func (l *Lookup) addValuesSources(documents []manifest.Document) []manifest.Document {
+	var added []manifest.Document
+	for i := range documents {
+		if kind := documents[i].Object.Kind; kind == "ConfigMap" || kind == "Secret" {
+			added = append(added, documents[i])
+		}
+	}
+	l.Give(added)
+	return added
+}
+
+// templateFunc returns the lookup function for templates.
+func (l *Lookup) templateFunc() Finder {
+	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
+		found, err := l.find(apiVersion, kind, namespace, name)
+		if err == nil && len(found) == 0 && l.Known {
+			l.absent = append(l.absent, describeLookup(kind, namespace, name))
+		}
+		if asked := (audit.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name}); err == nil &&
+			len(found) == 0 && !l.Known && l.Cluster == nil && !slices.Contains(l.unknown, asked) {
+			l.unknown = append(l.unknown, asked)
+		}
+		return found, err
+	}
+}
+
+func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any, error) {
+	if l.Cluster != nil {
+		found, err := l.Cluster(apiVersion, kind, namespace, name)
+		if err != nil || len(found) > 0 {
+			l.Failed = err
+			return found, err
+		}
+	}
+	wanted := schema.FromAPIVersionAndKind(apiVersion, kind).GroupKind()
+	var items []any
+	for _, d := range l.objects[check.Key{GroupKind: wanted, Name: name}] {
+		if namespace != "" && d.Object.Namespace != namespace {
+			continue
+		}
+		content, err := d.Content()
+		if err != nil || name != "" {
+			return content, err
+		}
+		items = append(items, content)
+	}
+	if len(items) == 0 {
+		return map[string]any{}, nil
+	}
+	return map[string]any{"apiVersion": apiVersion, "kind": kind + "List", "items": items}, nil
+}
+
+// readValuesSource returns the text that a spec.valuesFrom entry refers to.
+func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text string, found bool, err error) {
+	object, err := l.find("v1", from.Kind, namespace, from.Name)
+	if err != nil {
+		return "", false, fmt.Errorf("read %s %s/%s: %w", from.Kind, namespace, from.Name, err)
+	}
+	key := from.ValuesKey
+	if key == "" {
+		key = "values.yaml"
+	}
+	for _, field := range []string{"stringData", "data", "binaryData"} {
+		data, _ := object[field].(map[string]any)
+		if text, found = data[key].(string); !found {
+			continue
+		}
+		if isEncoded := from.Kind == "Secret" && field == "data" || field == "binaryData"; isEncoded && !check.IsEncrypted(text) {
+			decoded, err := base64.StdEncoding.DecodeString(text)
+			if err != nil {
+				return "", false, err
+			}
+			text = string(decoded)
+		}
+		if check.IsEncrypted(text) {
+			return "", false, &check.Omission{
+				Cause: check.MissingVariable, Detail: "spec.valuesFrom refers to " + from.Kind + " " + from.Name + ", which is encrypted",
+				Fix: "pass the output of sops decrypt with --classes",
+			}
+		}
+		return text, true, nil
+	}
+	return "", false, nil
+}
+
+// unanswered returns a NotChecked result for each lookup that had no data source.
+func (l *Lookup) unanswered(dir string) []check.Result {
+	var results []check.Result
+	for _, object := range l.unknown {
+		if object.Name == "" {
+			object.Name = "*"
+		}
+		omission := check.Omission{
+			Cause: check.MissingObject, Detail: "the chart reads it with lookup",
+			Fix: "pass it with --lookup (an empty file means that no objects exist), or query a cluster with --live",
+		}
+		results = append(results, omission.Result(object, check.Source{File: dir, Document: 1, Line: 1}))
+	}
+	return results
+}
+
+// explainRenderError adds to err the unanswered lookups from index first on, since they may be its cause.
+func (l *Lookup) explainRenderError(err error, first int) error {
+	if len(l.unknown) <= first {
+		return err
+	}
+	var names []string
+	for _, object := range l.unknown[first:] {
+		names = append(names, describeLookup(object.Kind, object.Namespace, object.Name))
+	}
+	return fmt.Errorf("%w; the cause may be lookups that had no data source (%s): pass the objects with --lookup, or use --live", err, strings.Join(names, ", "))
+}
+
+func describeLookup(kind, namespace, name string) string {
+	return strings.TrimSpace(kind + " " + strings.Trim(namespace+"/"+name, "/"))
+}

@@ -1,0 +1,174 @@
+package chart
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// Release returns a HelmRelease that installs the chart with the given class and extra annotations.
+func (c *Chart) Release(class string, annotations map[string]string) (*manifest.Document, error) {
+	c.plainHelm, c.runsAllHooks = len(annotations) == 0, true
+	noted := map[string]string{}
+	if class != "" {
+		noted[policy.ClassAnnotation] = class
+	}
+	for key, value := range annotations {
+		noted[key] = value
+	}
+	text, err := json.Marshal(map[string]any{
+		"apiVersion": lineage.HelmRelease.Group + "/v2", "kind": lineage.HelmRelease.Kind,
+		"metadata": map[string]any{"name": c.options.Release, "namespace": c.options.Namespace, "annotations": noted},
+		"spec":     map[string]any{"chart": map[string]any{"spec": map[string]any{"chart": c.chart.Name()}}, "values": c.values},
+	})
+	if err != nil {
+		return nil, fmt.Errorf("chart %s: the values: %w", c.options.Dir, err)
+	}
+	documents, err := manifest.Read(c.options.Dir, bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	return &documents[0], nil
+}
+
+// releaseSpec holds the fields of a HelmRelease that control how its chart is installed.
+type releaseSpec struct {
+	Chart struct {
+		Spec flux.ChartSpec `json:"spec"`
+	} `json:"chart"`
+	ChartRef           flux.Reference    `json:"chartRef"`
+	Install            helmAction        `json:"install"`
+	Upgrade            helmAction        `json:"upgrade"`
+	Rollback           helmAction        `json:"rollback"`
+	Uninstall          helmAction        `json:"uninstall"`
+	Test               helmTests         `json:"test"`
+	CommonMetadata     flux.Metadata     `json:"commonMetadata"`
+	PostRenderStrategy string            `json:"postRenderStrategy"`
+	ReleaseName        string            `json:"releaseName"`
+	TargetNamespace    string            `json:"targetNamespace"`
+	KubeConfig         map[string]any    `json:"kubeConfig"`
+	Values             map[string]any    `json:"values"`
+	ValuesFrom         []valuesReference `json:"valuesFrom"`
+	PostRenderers      []kustomization   `json:"postRenderers"`
+
+	userValues map[string]any // the values without the class
+}
+
+func readSpec(release *manifest.Document) (*releaseSpec, error) {
+	var object struct {
+		Spec releaseSpec `json:"spec"`
+	}
+	var raw struct {
+		Spec struct {
+			Values json.RawMessage `json:"values"`
+		} `json:"spec"`
+	}
+	err := errors.Join(json.Unmarshal(release.JSON, &object), json.Unmarshal(release.JSON, &raw))
+	if err == nil {
+		object.Spec.userValues, err = withoutClass(raw.Spec.Values, release.Object.Annotations)
+	}
+	if err != nil {
+		return nil, &manifest.Error{File: release.File, Index: release.Index, Line: release.Line, Err: err}
+	}
+	return &object.Spec, nil
+}
+
+// withoutClass returns the release's values as the user wrote them, before the class was delivered.
+func withoutClass(given json.RawMessage, annotations map[string]string) (map[string]any, error) {
+	form := delivery.Delivery{Form: delivery.Scheduling}
+	before, _ := form.Deliver(delivery.Release{Values: jsontext.Value(given), Record: annotations[delivery.RecordAnnotation]}, nil)
+	values := map[string]any{}
+	if len(before.Values) == 0 {
+		return values, nil
+	}
+	return values, json.Unmarshal(before.Values, &values)
+}
+
+func (s *releaseSpec) chart() string {
+	if s.ChartRef.Name != "" {
+		return s.ChartRef.Name
+	}
+	return s.Chart.Spec.Chart
+}
+
+// name returns the Helm release name. Source: the API types of Flux's helm-controller.
+func (s *releaseSpec) name(release *manifest.Document) string {
+	switch {
+	case s.ReleaseName != "":
+		return s.ReleaseName
+	case s.TargetNamespace != "":
+		return s.TargetNamespace + "-" + release.Object.Name
+	}
+	return release.Object.Name
+}
+
+// shortenReleaseName makes a name fit Helm's limit as helm-controller does: it keeps the start of the
+// name and appends the start of its SHA-256 hash.
+func shortenReleaseName(name string) string {
+	const limit, kept = 53, 40
+	if len(name) <= limit {
+		return name
+	}
+	return fmt.Sprintf("%s-%x", name[:kept], sha256.Sum256([]byte(name)))[:limit]
+}
+
+func (s *releaseSpec) namespace(release *manifest.Document) string {
+	if s.TargetNamespace != "" {
+		return s.TargetNamespace
+	}
+	return release.Object.Namespace
+}
+
+// finish applies the post renderers to a chart's objects, and adds the metadata that helm-controller adds.
+// A post renderer adds that metadata too, so the hooks that skip post rendering do not belong to the release.
+func (s *releaseSpec) finish(documents []manifest.Document, release *lineage.Object, namespace string) ([]manifest.Document, error) {
+	counts := map[check.Key]int{}
+	for i := range documents {
+		counts[check.KeyOf(documents[i].Object)]++
+	}
+	var together, separate, untouched, finished []manifest.Document
+	for _, d := range documents {
+		sharesName := counts[check.KeyOf(d.Object)] > 1 // kustomize rejects that within one run
+		switch {
+		case isHook(&d) && s.PostRenderStrategy == "nohooks":
+			untouched = append(untouched, d)
+		case isHook(&d) && (s.PostRenderStrategy == "separate" || sharesName):
+			separate = append(separate, d)
+			counts[check.KeyOf(d.Object)]--
+		default:
+			together = append(together, d)
+		}
+	}
+	metadata := s.CommonMetadata
+	metadata.Labels = labels.Merge(metadata.Labels, labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace})
+	for _, batch := range [][]manifest.Document{together, separate} {
+		batch, err := applyPostRenderers(batch, s.PostRenderers, namespace)
+		if err != nil {
+			return nil, err
+		}
+		for i := range batch {
+			labelled, err := metadata.AddTo(&batch[i])
+			if err != nil {
+				return nil, batch[i].WrapError(err)
+			}
+			finished = append(finished, *labelled)
+		}
+	}
+	return append(finished, untouched...), nil
+}
+
+// chartBaseName returns the last element of a chart name, which may be a path.
+func chartBaseName(chart string) string { return path.Base(path.Clean("/" + chart)) }

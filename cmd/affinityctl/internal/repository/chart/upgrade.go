@@ -1,0 +1,54 @@
+package chart
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+)
+
+// This file renders a release a second time, as the upgrade that follows its installation.
+
+// mayChangeOnUpgrade reports whether the templates can tell an upgrade from an installation.
+func (c *Chart) mayChangeOnUpgrade() bool { return c.mentions("IsUpgrade", "IsInstall", ".Revision") }
+
+// renderUpgrade returns the objects that an upgrade adds to the installed ones, or places differently.
+func (p *Platform) renderUpgrade(c *Chart, release *manifest.Document, spec *releaseSpec, installed []manifest.Document) (_ []manifest.Document, err error) {
+	upgrade := *c
+	upgrade.options.isUpgrade, upgrade.capabilities, upgrade.lookup = true, c.capabilities.Copy(), findInstalled(installed, c.lookup)
+	if upgrade.chart, err = c.options.loadChart(); err != nil { // rendering has changed the loaded chart
+		return nil, err
+	}
+	documents, err := p.render(&upgrade, release, spec, "install")
+	if err != nil {
+		return nil, fmt.Errorf("as an upgrade: %w", err)
+	}
+	return slices.DeleteFunc(documents, func(d manifest.Document) bool {
+		return slices.ContainsFunc(installed, func(before manifest.Document) bool {
+			return check.KeyOf(before.Object) == check.KeyOf(d.Object) && p.Input.Kinds.SamePlacement(&before, &d)
+		})
+	}), nil
+}
+
+// findInstalled returns a Finder that tries the release's own objects first. Many charts fail an upgrade
+// unless they find the passwords that they generated.
+func findInstalled(installed []manifest.Document, others Finder) Finder {
+	var own Lookup
+	own.Give(installed)
+	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
+		found, err := own.find(apiVersion, kind, namespace, name)
+		if err != nil || len(found) == 0 || name == "" {
+			return others(apiVersion, kind, namespace, name)
+		}
+		plain, _ := found["stringData"].(map[string]any)
+		for key, value := range plain { // as the API server stores a Secret
+			err = cmp.Or(err, unstructured.SetNestedField(found, base64.StdEncoding.EncodeToString(fmt.Append(nil, value)), "data", key))
+		}
+		return found, err
+	}
+}

@@ -1,0 +1,164 @@
+package flux
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/fluxcd/pkg/sourceignore"
+	"github.com/fluxcd/pkg/sourceignore/gitignore"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
+)
+
+// This file decides which local files are in the artifact of a source.
+
+// Artifact is the local copy of the files of a source.
+type Artifact struct {
+	Root string // the root of the repository
+	Dir  string // the path that was asked for
+	// Unsupported names the fields that may change the artifact, but are not applied.
+	Unsupported error
+
+	checkout     *checkout.Checkout
+	source       *Source
+	resolvedRoot string
+	copies       []copyOperation                // nil unless an ArtifactGenerator makes it
+	patterns     map[string][]gitignore.Pattern // see patternsIn
+}
+
+// Open finds a path in the source's artifact. file is the file of the object that refers to the source.
+func (s *Source) Open(c *checkout.Checkout, lookup Lookup, wanted, file string) (a *Artifact, err error) {
+	a = &Artifact{checkout: c, source: s, patterns: map[string][]gitignore.Pattern{}}
+	if s.Kind == externalArtifact {
+		wanted, err = a.followGenerator(lookup, wanted)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	a.Unsupported = a.source.Unsupported
+	if layer := a.source.Spec.LayerSelector.MediaType; layer != "" && layer != fluxLayer {
+		a.Unsupported = errors.Join(a.Unsupported, check.Omit(check.UnsupportedField, "%s %s: spec.layerSelector is supported only for charts", a.source.Kind, a.source.Name))
+	}
+	if a.Root, err = a.source.findRoot(c, lookup, wanted, file); err != nil {
+		return nil, cmp.Or(a.Unsupported, err) // the path may be in an included repository
+	}
+	a.Dir, a.resolvedRoot = filepath.Join(a.Root, wanted), kustomize.Resolve(a.Root)
+	return a, nil
+}
+
+// fluxLayer is the media type of the layer that flux push artifact writes.
+const fluxLayer = "application/vnd.cncf.flux.content.v1.tar+gzip"
+
+// Lacks reports whether the source leaves a file of the repository out of its artifact.
+func (a *Artifact) Lacks(file string) bool {
+	name, inRepository := a.nameOf(file)
+	return inRepository && (!a.selects(name) || a.ignores(name))
+}
+
+func (a *Artifact) nameOf(file string) (name string, inRepository bool) {
+	name, err := filepath.Rel(a.resolvedRoot, kustomize.Resolve(file))
+	return filepath.ToSlash(name), err == nil && filepath.IsLocal(name) && !a.isOtherDownload(file)
+}
+
+// isOtherDownload reports whether a path was downloaded into the repository's working tree.
+func (a *Artifact) isOtherDownload(file string) bool {
+	return a.checkout.IsDownload(file) && !a.checkout.IsDownload(a.Root)
+}
+
+// selects reports whether a file is in the directories that are checked out and copied.
+func (a *Artifact) selects(name string) bool {
+	sparse := a.source.Spec.SparseCheckout
+	isCheckedOut := len(sparse) == 0 || slices.ContainsFunc(sparse, func(dir string) bool { return checkout.IsWithin(path.Join(".", dir), name) })
+	isCopied := a.copies == nil || slices.ContainsFunc(a.copies, func(o copyOperation) bool { return o.covers(name) })
+	return isCheckedOut && isCopied
+}
+
+// ignores reports whether a pattern rules out a selected file.
+func (a *Artifact) ignores(name string) bool {
+	if a.copies != nil && !slices.ContainsFunc(a.copies, func(o copyOperation) bool { return o.covers(name) && !o.excludes(name) }) {
+		return true
+	}
+	patterns := slices.Concat(a.patternsIn(path.Dir(name)), sourceignore.ReadPatterns(strings.NewReader(a.source.Spec.Ignore), nil))
+	return sourceignore.NewMatcher(patterns).Match(strings.Split(name, "/"), false)
+}
+
+// patternsIn returns the patterns of the .sourceignore files in a directory and above it.
+func (a *Artifact) patternsIn(dir string) []gitignore.Pattern {
+	patterns, known := a.patterns[dir]
+	if known {
+		return patterns
+	}
+	var domain []string
+	if dir != "." {
+		patterns, domain = a.patternsIn(path.Dir(dir)), strings.Split(dir, "/")
+	}
+	if text, err := a.checkout.ReadFile(filepath.Join(a.Root, dir, sourceignore.IgnoreFile)); err == nil { // otherwise more files are checked
+		patterns = slices.Concat(patterns, sourceignore.ReadPatterns(bytes.NewReader(text), domain))
+	}
+	a.patterns[dir] = patterns
+	return patterns
+}
+
+var patternSyntax = regexp.MustCompile(`[\\*?\[]`)
+
+// leaveOutIgnored records the ignored files below Dir as not deployed. It returns the patterns that hide
+// from Flux's generator what the artifact lacks.
+func (a *Artifact) leaveOutIgnored() string {
+	// A second source of the whole repository ignores what other sources deploy.
+	isPartialView := kustomize.Resolve(a.Dir) == a.resolvedRoot && a.source.Name != bootstrapName
+	patterns, _ := a.hideMissing(".", !isPartialView)
+	return strings.Join(append(patterns, ".git/"), "\n") // any pattern turns on the default exclusions
+}
+
+// hideMissing returns the patterns for a directory below Dir, and reports whether the artifact has any of its files.
+func (a *Artifact) hideMissing(dir string, record bool) (patterns []string, hasFiles bool) {
+	entries, err := os.ReadDir(filepath.Join(a.Dir, dir))
+	if err != nil {
+		return nil, true // the build reports the error
+	}
+	for _, entry := range entries {
+		relative := path.Join(dir, entry.Name())
+		file, pattern := filepath.Join(a.Dir, relative), "/"+patternSyntax.ReplaceAllString(relative, `\$0`)
+		var present bool
+		var below []string
+		switch {
+		case entry.Name() == ".git" || a.isOtherDownload(file):
+		case entry.IsDir():
+			below, present = a.hideMissing(relative, record)
+		default:
+			present = !a.Lacks(file)
+		}
+		if present {
+			if !entry.IsDir() && a.isIncludedAgain(file) {
+				below = []string{"!" + pattern}
+			}
+			patterns, hasFiles = append(patterns, below...), true
+			continue
+		}
+		patterns = append(patterns, pattern)
+		if name, inRepository := a.nameOf(file); record && inRepository && a.selects(name) {
+			a.checkout.LeaveOut(file)
+		}
+	}
+	return patterns, hasFiles
+}
+
+// isIncludedAgain reports whether spec.ignore has overridden a .sourceignore for a file of the artifact.
+// The generator reads only the latter.
+func (a *Artifact) isIncludedAgain(file string) bool {
+	if a.source.Spec.Ignore == "" {
+		return false
+	}
+	name, inRepository := a.nameOf(file)
+	return inRepository && sourceignore.NewMatcher(a.patternsIn(path.Dir(name))).Match(strings.Split(name, "/"), false)
+}

@@ -1,0 +1,151 @@
+package flux
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gobwas/glob"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
+	kjson "sigs.k8s.io/json"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
+)
+
+// This file maps the paths of a generated artifact to those of its source. That works if the generator
+// copies from one source, and all files keep their positions relative to each other.
+
+const externalArtifact = "ExternalArtifact"
+
+var generatorKind = schema.GroupKind{Group: check.FluxGeneratorGroup, Kind: "ArtifactGenerator"}
+
+type generator struct {
+	Spec struct {
+		Sources []struct {
+			Reference
+			Alias string `json:"alias"`
+		} `json:"sources"`
+		Artifacts []struct {
+			Name string          `json:"name"`
+			Copy []copyOperation `json:"copy"`
+		} `json:"artifacts"`
+	} `json:"spec"`
+}
+
+type copyOperation struct {
+	From     string   `json:"from"`
+	To       string   `json:"to"`
+	Exclude  []string `json:"exclude"`
+	Strategy string   `json:"strategy"`
+}
+
+func readGenerator(d *manifest.Document) (g generator) {
+	_ = kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &g) // an invalid generator makes no artifacts
+	return g
+}
+
+// anyArtifact is the name under which a Lookup finds a generator with unsupported fields. Such a field may change
+// the names of the artifacts, so the generator may make any artifact of its namespace.
+const anyArtifact = "*"
+
+// artifactNames returns the names under which a Lookup finds a generator.
+func artifactNames(d *manifest.Document) (names []string) {
+	for _, artifact := range readGenerator(d).Spec.Artifacts {
+		names = append(names, artifact.Name)
+	}
+	if check.ValidateSource(d) != nil {
+		names = append(names, anyArtifact)
+	}
+	return names
+}
+
+// Generator returns the ArtifactGenerator that makes or may make the source, or nil.
+func (s *Source) Generator(lookup Lookup) *manifest.Document {
+	if s.Kind != externalArtifact {
+		return nil
+	}
+	for _, name := range []string{s.Name, anyArtifact} {
+		if d := lookup(check.Key{GroupKind: generatorKind, Namespace: s.Namespace, Name: name}); d != nil {
+			return d
+		}
+	}
+	return nil
+}
+
+// followGenerator replaces the artifact's source by the one from which a generator copies it, and returns
+// the path that wanted has there.
+func (a *Artifact) followGenerator(lookup Lookup, wanted string) (_ string, err error) {
+	d := a.source.Generator(lookup)
+	if d == nil {
+		return "", check.Omit(check.MissingObject, "no ArtifactGenerator in the input makes ExternalArtifact %s/%s; "+
+			"add the generator, or pass the rendered objects with -f and leave this file out with --exclude", a.source.Namespace, a.source.Name)
+	}
+	if err := check.ValidateSource(d); err != nil {
+		return "", err
+	}
+
+	g, moves := readGenerator(d), sets.New[move]()
+	for _, artifact := range g.Spec.Artifacts {
+		if artifact.Name == a.source.Name {
+			a.copies = artifact.Copy
+		}
+	}
+	for _, operation := range a.copies {
+		moves.Insert(operation.move())
+	}
+	m, _ := moves.PopAny()
+	relative, err := filepath.Rel(m.to, path.Join(".", wanted))
+	isMapped := len(moves) == 0 && err == nil && filepath.IsLocal(relative)
+	for _, origin := range g.Spec.Sources {
+		if isMapped && m.alias == "@"+origin.Alias && origin.Kind != a.source.Kind {
+			a.source, err = ReadSource(lookup, origin.Reference, a.source.Namespace)
+			return filepath.Join(m.from, relative), err
+		}
+	}
+	return "", check.Omit(check.UnsupportedField, "ArtifactGenerator %s rearranges, merges or combines the files of path %s, which is not supported; "+
+		"pass the rendered objects with -f, and leave this file out with --exclude", d.Object.Name, wanted)
+}
+
+// move says that a directory of a source becomes a directory of the artifact.
+type move struct{ alias, from, to string }
+
+// origin returns the alias of the source, with its @, and the file or directory that is copied.
+func (o *copyOperation) origin() (alias, from string) {
+	alias, from, _ = strings.Cut(strings.TrimSuffix(o.From, "/**"), "/")
+	return alias, path.Join(".", from)
+}
+
+// move returns the outermost move that the operation is a part of. It is zero if the operation selects
+// files by a pattern or changes their content.
+func (o *copyOperation) move() move {
+	alias, from := o.origin()
+	if strings.ContainsAny(from, "*?[{") || o.Strategy != "" && o.Strategy != "Overwrite" {
+		return move{}
+	}
+	_, to, _ := strings.Cut(o.To, "/")
+	to = path.Join(".", to)
+	if strings.HasSuffix(o.To, "/") && !strings.HasSuffix(o.From, "/**") { // as with cp -r
+		to = path.Join(to, path.Base(from))
+	}
+	for from != "." && path.Base(from) == path.Base(to) {
+		from, to = path.Dir(from), path.Dir(to)
+	}
+	return move{alias, from, to}
+}
+
+// covers reports whether a file of the source is below the path that the operation copies.
+func (o *copyOperation) covers(file string) bool {
+	_, from := o.origin()
+	return checkout.IsWithin(from, file)
+}
+
+func (o *copyOperation) excludes(file string) bool {
+	return slices.ContainsFunc(o.Exclude, func(pattern string) bool {
+		compiled, err := glob.Compile(pattern, '/')
+		return err == nil && (compiled.Match(file) || compiled.Match(path.Base(file)))
+	})
+}

@@ -1,0 +1,106 @@
+package gitops
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/kustomize/api/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file lists the places at which a deployment may start.
+
+// entryKind is the kind of an entry. Entries are rendered in this order.
+type entryKind int
+
+const (
+	deployerFile entryKind = iota
+	namedKustomization
+	foundKustomization
+	foundChart
+)
+
+type entry struct {
+	kind      entryKind
+	path      string // the file or the directory, as it was given
+	key       string // the resolved path of the file, the kustomization file or the chart
+	deployers []*check.Item
+}
+
+// IsDeployer reports whether an object is a valid Application, ApplicationSet or Flux Kustomization.
+func IsDeployer(d *manifest.Document) bool {
+	kind := d.Object.GroupKind
+	return d.JSON != nil && (kind == check.ArgoApplication || kind == check.ArgoApplicationSet || kind == check.FluxKustomization)
+}
+
+// findEntries returns all entries, those first that are least likely to be used by another one. The
+// order only saves work.
+func (e *expander) findEntries() (entries []*entry) {
+	byFile := map[string]*entry{}
+	for i := range e.in.Items {
+		d := e.in.Items[i].Document()
+		if !IsDeployer(d) {
+			continue
+		}
+		key := e.resolve(d.File)
+		if byFile[key] == nil {
+			byFile[key] = &entry{kind: deployerFile, path: d.File, key: key}
+			entries = append(entries, byFile[key])
+		}
+		byFile[key].deployers = append(byFile[key].deployers, new(e.in.Items[i]))
+	}
+	for _, dir := range e.NamedKustomizations {
+		entries = append(entries, &entry{kind: namedKustomization, path: dir, key: kustomize.Resolve(cmp.Or(kustomize.FindFile(dir), dir))})
+	}
+	listed := sets.New[string]()
+	for _, file := range e.Kustomizations {
+		found := &entry{kind: foundKustomization, path: filepath.Dir(file), key: kustomize.Resolve(file)}
+		entries = append(entries, found)
+		listed.Insert(e.References(found.key)...)
+	}
+	for _, dir := range e.Charts {
+		entries = append(entries, &entry{kind: foundChart, path: dir, key: kustomize.Resolve(dir)})
+	}
+	rank := func(n *entry) int {
+		if listed.Has(n.key) && n.kind != namedKustomization {
+			return int(foundKustomization)*2 + 1
+		}
+		return int(n.kind) * 2
+	}
+	slices.SortStableFunc(entries, func(a, b *entry) int { return cmp.Or(rank(a)-rank(b), depthOf(a.key)-depthOf(b.key)) })
+	return entries
+}
+
+func depthOf(path string) int { return strings.Count(path, string(filepath.Separator)) }
+
+// identify tells the checkout which repositories the deployers in files name, so that the order of the
+// entries does not decide which repository is taken for the checked one.
+func (e *expander) identify(entries []*entry) {
+	for _, n := range entries {
+		for _, item := range n.deployers {
+			d := item.Document()
+			if d.Object.GroupKind == check.ArgoApplication {
+				e.Identify(d)
+			} else if k, err := flux.Read(d); err == nil && filepath.Join(".", k.Spec.Path) != "." {
+				_, _ = k.Open(e.Checkout, e.lookups.near(n.key)) // rendering reports the error
+			}
+		}
+	}
+}
+
+// source describes a kustomization or a chart for the report.
+func (n *entry) source(err error) Source {
+	if n.kind == foundChart {
+		return Source{audit.Object{APIVersion: "v2", Kind: check.ChartKind, Name: n.path}, filepath.Join(n.path, "Chart.yaml"), err}
+	}
+	object := audit.Object{APIVersion: types.KustomizationVersion, Kind: types.KustomizationKind, Name: n.path}
+	return Source{object, cmp.Or(kustomize.FindFile(n.path), n.path), err}
+}

@@ -1,0 +1,260 @@
+// Package gitops finds what a repository deploys, and to which clusters.
+//
+// A deployment starts at an entry: a file with Argo CD Applications or Flux Kustomizations, a
+// kustomization, or a chart. Rendering an entry and the deployers in it gives a tree of objects. An entry
+// that another tree uses is dropped, so that each file is evaluated only as it is deployed. The trees are
+// then merged into clusters.
+package gitops
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/argocd"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// Options name the entries that are not among the items of the input.
+type Options struct {
+	argocd.Renderer
+	NamedKustomizations []string            // directories that the user named
+	Kustomizations      []string            // kustomization files that a walk found
+	Charts              []string            // chart directories that a walk found
+	Given               []manifest.Document // objects that take precedence in Flux's lookups
+	Directories         files.DirectoryOptions
+}
+
+// Expansion is the result of Expand, apart from the changes to its input.
+type Expansion struct {
+	OtherClusters   []check.Input
+	Sources         []Source
+	Warnings, Notes []string
+	// Undeployed are the files of the input that sources only leave out.
+	Undeployed []string
+
+	usage *checkout.Usage
+}
+
+// Source is a kustomization or a chart that is an entry.
+type Source struct {
+	Object audit.Object
+	File   string
+	Err    error // what was not evaluated
+}
+
+// HasUsed reports whether a file or a chart is evaluated through something that deploys it.
+func (x *Expansion) HasUsed(path string) bool { return x.usage.Used.Has(kustomize.Resolve(path)) }
+
+// HasLeftOut reports whether the include, exclude or ignore rules of a source leave a file out.
+func (x *Expansion) HasLeftOut(file string) bool { return x.usage.LeftOut.Has(kustomize.Resolve(file)) }
+
+// expander holds the state of Expand.
+type expander struct {
+	Options
+	in      *check.Input
+	paths   map[string]string // the resolved path of each file of the items
+	lookups *lookups
+}
+
+// maxPasses limits how often the trees are rendered. A pass is repeated if a Kustomization needed a
+// source or a ConfigMap that the same pass deployed later, or if a chart may now render differently.
+const maxPasses = 4
+
+// Expand renders all entries. Their objects replace the items that were read from the same files. The
+// objects of one cluster are added to in, and each other cluster gets an Input of its own.
+func Expand(in *check.Input, o Options) (*Expansion, error) {
+	e := &expander{Options: o, in: in, paths: map[string]string{}}
+	entries := e.findEntries()
+	e.lookups = newLookups(o.Given, in.Items, e.resolve)
+	e.identify(entries)
+	var trees []*tree
+	var clusters []*cluster
+	x := &Expansion{}
+	for range maxPasses {
+		x.usage = e.useChartsOfItems()
+		var err error
+		if trees, err = e.renderEntries(entries, x.usage); err != nil {
+			return nil, err
+		}
+		for _, t := range trees {
+			x.usage.Used.Insert(slices.Concat(t.own.UnsortedList(), t.deployed.Used.UnsortedList())...)
+			x.usage.LeftOut.Insert(t.deployed.LeftOut.UnsortedList()...)
+		}
+		clusters = mergeTrees(trees)
+		newObjects, newAPIs, ambiguousChart := e.lookups.update(trees, clusters, x.usage.Used), e.CustomAPIs.EndPass(), e.EndPass()
+		if !newObjects && !newAPIs && !ambiguousChart {
+			break
+		}
+	}
+	e.describe(x, trees)
+	return x, e.distribute(x, clusters)
+}
+
+func (e *expander) resolve(file string) string {
+	if _, known := e.paths[file]; !known {
+		e.paths[file] = kustomize.Resolve(file)
+	}
+	return e.paths[file]
+}
+
+// renderEntries returns the trees of the entries that no other tree uses. base holds what is used in any case.
+func (e *expander) renderEntries(entries []*entry, base *checkout.Usage) (trees []*tree, err error) {
+	tried := sets.New[*entry]()
+	for i := 0; i < len(entries); i++ {
+		next := entries[i]
+		if tried.Has(next) || base.Used.Has(next.key) || slices.ContainsFunc(trees, func(t *tree) bool { return t.covers(next) }) {
+			continue
+		}
+		tried.Insert(next)
+		rendered, err := e.render(next)
+		if err != nil {
+			return nil, err
+		}
+		before := len(trees)
+		trees = slices.DeleteFunc(trees, func(t *tree) bool { return rendered.covers(t.entry) })
+		if len(trees) < before {
+			i = -1 // an entry that only a dropped tree used needs a tree of its own
+		}
+		trees = append(trees, rendered)
+	}
+	return trees, nil
+}
+
+// useChartsOfItems returns the charts that the HelmReleases among the items deploy.
+func (e *expander) useChartsOfItems() *checkout.Usage {
+	e.Usage = checkout.NewUsage()
+	for i := range e.in.Items {
+		if d := e.in.Items[i].Document(); d.Object.GroupKind == lineage.HelmRelease && d.JSON != nil {
+			e.useChart(d, e.lookups.near(e.resolve(d.File)))
+		}
+	}
+	return e.Usage
+}
+
+// maxNames is the number of names in one note.
+const maxNames = 5
+
+// describe adds the results and the notes for the entries.
+func (e *expander) describe(x *Expansion, trees []*tree) {
+	undeployed, missing := map[entryKind][]string{}, sets.New[string]()
+	for _, t := range trees {
+		missing.Insert(t.missing...)
+		if t.entry.kind != deployerFile && !t.notDeployable {
+			x.Sources = append(x.Sources, t.entry.source(t.err))
+		}
+		if len(t.seen) == 0 && len(t.parts) > 0 {
+			undeployed[t.entry.kind] = append(undeployed[t.entry.kind], t.entry.path)
+		}
+	}
+	note := func(text string, names []string) {
+		if len(names) > 0 {
+			x.Notes = append(x.Notes, text+": "+output.Some(names, maxNames))
+		}
+	}
+	note("nothing in the input deploys these kustomizations, so they were built as they are", undeployed[foundKustomization])
+	note("nothing in the input deploys these charts, so they were rendered with their default values", undeployed[foundChart])
+	note("these sources of Flux variables are not in the input, and are assumed not to override other sources", sets.List(missing))
+	note("these saved builds and Applications were used instead of running kustomize or argocd", sets.List(e.SavedOutput))
+	if warning := e.Ambiguity(); warning != "" {
+		x.Warnings = append(x.Warnings, warning)
+	}
+}
+
+// distribute removes the items that the trees replace, and makes an input of each cluster.
+func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
+	in := e.in
+	generated := e.findGenerated(x, clusters)
+	in.Items = slices.DeleteFunc(in.Items, func(item check.Item) bool {
+		d := item.Document()
+		if IsDeployer(d) || x.usage.Used.Has(e.resolve(d.File)) {
+			return true
+		}
+		undeployed := x.usage.LeftOut.Has(e.resolve(d.File)) && !check.IsPolicy(d.Object.GroupKind) // policy objects still apply
+		if undeployed && !slices.Contains(x.Undeployed, d.File) {
+			x.Undeployed = append(x.Undeployed, d.File)
+		}
+		return undeployed
+	})
+	if err := in.RejectInvalid(); err != nil {
+		return err
+	}
+	defineKinds(in.Kinds, clusters)
+	shared := in.AsContext()
+	inputs := make([]check.Input, len(clusters))
+	for i, c := range clusters {
+		items, err := e.itemsOf(x, c, shared.Context, generated)
+		if err != nil {
+			return err
+		}
+		if inputs[i] = shared; i == 0 {
+			inputs[i] = *in
+		}
+		inputs[i].Items = slices.Concat(inputs[i].Items, items)
+		if err := inputs[i].RejectInvalid(); err != nil {
+			return err
+		}
+	}
+	shareClasses(inputs)
+	if len(inputs) > 0 {
+		*in, x.OtherClusters = inputs[0], inputs[1:]
+	}
+	return nil
+}
+
+// setKey is the same for the copies of an ApplicationSet in several clusters.
+func setKey(d *manifest.Document) string {
+	return strings.Join([]string{d.File, d.Object.Name}, "\x00")
+}
+
+// findGenerated returns the keys of the ApplicationSets whose Applications are in the input.
+func (e *expander) findGenerated(x *Expansion, clusters []*cluster) sets.Set[string] {
+	var all, applications []*manifest.Document
+	seen, generated := sets.New[string](), sets.New[string]()
+	addSet := func(d *manifest.Document) {
+		if d.Object.GroupKind == check.ArgoApplicationSet && d.JSON != nil && !seen.Has(setKey(d)) {
+			seen.Insert(setKey(d))
+			all = append(all, d)
+		}
+	}
+	for i := range e.in.Items {
+		d := e.in.Items[i].Document()
+		if d.Object.GroupKind == check.ArgoApplication && !e.in.Items[i].Discovered {
+			applications = append(applications, d)
+		}
+	}
+	for _, c := range clusters {
+		for _, o := range c.objects {
+			if !o.followed {
+				addSet(&o.Document)
+			}
+		}
+	}
+	for i, file := range argocd.FindGenerated(all, applications) {
+		if set := all[i].Object; file != "" {
+			generated.Insert(setKey(all[i]))
+			x.Notes = append(x.Notes, "the Applications in "+file+" are taken for those of ApplicationSet "+cmp.Or(set.Namespace, "-")+"/"+set.Name)
+		}
+	}
+	return generated
+}
+
+func (e *expander) markApplicationSet(item *check.Item, generated sets.Set[string]) {
+	d := item.Document()
+	if d.Object.GroupKind != check.ArgoApplicationSet || d.JSON == nil {
+		return
+	}
+	item.MarkRendered()
+	if !generated.Has(setKey(d)) {
+		item.Omit(e.NotGenerated(d))
+	}
+}

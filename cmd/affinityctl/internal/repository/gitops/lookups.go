@@ -1,0 +1,111 @@
+package gitops
+
+import (
+	"bytes"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
+)
+
+// This file finds the sources, ConfigMaps and Secrets that a Flux Kustomization refers to.
+
+// lookups searches the objects that the user gave, then the Kustomization's own tree, then the cluster of
+// that tree in the previous pass, and last the files that nothing deploys.
+type lookups struct {
+	given    flux.Lookup
+	files    map[check.Key][]locatedDocument
+	clusters []*cluster       // of the previous pass
+	used     sets.Set[string] // the files that the previous pass used
+}
+
+type locatedDocument struct {
+	manifest.Document
+	path string // resolved
+}
+
+func newLookups(given []manifest.Document, items []check.Item, resolve func(string) string) *lookups {
+	l := &lookups{given: flux.LookupIn(given), files: map[check.Key][]locatedDocument{}}
+	for i := range items {
+		d := items[i].Document()
+		for _, key := range flux.KeysOf(d) {
+			l.files[key] = append(l.files[key], locatedDocument{*d, resolve(d.File)})
+		}
+	}
+	return l
+}
+
+// near returns a Lookup for an object in a file that is not in a tree.
+func (l *lookups) near(path string) flux.Lookup {
+	return func(key check.Key) *manifest.Document {
+		if d := l.given(key); d != nil {
+			return d
+		}
+		return l.nearestFile(key, path)
+	}
+}
+
+// in returns a Lookup for an object of a tree, which records its results.
+func (l *lookups) in(t *tree, destination string) flux.Lookup {
+	return func(key check.Key) *manifest.Document {
+		d := l.find(t, destination, key)
+		if _, asked := t.asked[lookupKey{destination, key}]; !asked {
+			t.asked[lookupKey{destination, key}] = d
+		}
+		return d
+	}
+}
+
+type lookupKey struct {
+	destination string
+	check.Key
+}
+
+func (l *lookups) find(t *tree, destination string, key check.Key) *manifest.Document {
+	if d := l.given(key); d != nil {
+		return d
+	}
+	for _, c := range slices.Concat(t.parts, l.clusters) {
+		if d := c.index[key]; d != nil && c.destination == destination && slices.Contains(c.entries, t.entry) {
+			return d
+		}
+	}
+	return l.nearestFile(key, t.entry.key)
+}
+
+// nearestFile returns the object in the file that is nearest to a path. It returns nil if different
+// objects are equally near.
+func (l *lookups) nearestFile(key check.Key, path string) (nearest *manifest.Document) {
+	best, ambiguous := -1, false
+	for i := range l.files[key] {
+		candidate := &l.files[key][i]
+		switch depth := sharedDepth(candidate.path, path); {
+		case l.used.Has(candidate.path): // it belongs to the clusters that deploy it
+		case depth > best:
+			nearest, best, ambiguous = &candidate.Document, depth, false
+		case depth == best && !bytes.Equal(nearest.JSON, candidate.JSON):
+			ambiguous = true
+		}
+	}
+	if ambiguous {
+		return nil
+	}
+	return nearest
+}
+
+// update records the outcome of a pass, and reports whether one of its lookups now has another result.
+func (l *lookups) update(trees []*tree, clusters []*cluster, used sets.Set[string]) (changed bool) {
+	l.clusters, l.used = clusters, used
+	for _, t := range trees {
+		for key, before := range t.asked {
+			now := l.find(t, key.destination, key.Key)
+			if (now == nil) != (before == nil) || now != nil && !bytes.Equal(now.JSON, before.JSON) {
+				return true
+			}
+		}
+	}
+	return false
+}

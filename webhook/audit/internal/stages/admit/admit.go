@@ -1,0 +1,175 @@
+// Package admit is the second stage of a scan. It gives each Pod and template a verdict, groups them by
+// workload, and determines the Pod that would be created in the place of each.
+package admit
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/assumed"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Run evaluates the subjects in the Evaluator's Scenario. It fails only if ctx ends.
+func Run(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory) (*Result, error) {
+	r := &Result{Cluster: e.Cluster, Inventory: in, Items: selectItems(e.Cluster, in)}
+	reviewAll(ctx, e, r)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	reviewWithPlugins(ctx, e, r)
+	byKey := groupByWorkload(r)
+	for _, w := range r.Workloads {
+		findReplacements(in, w)
+		buildDaemonPods(ctx, e, r, w)
+		w.PluginAnnotations = findAnnotations(r, w)
+	}
+	for _, t := range in.Storage {
+		if e.Includes(t.Owner.Namespace) && !e.IsExcluded(t.Owner.Namespace) {
+			it := NewItem(inventory.TemplateSubject(t, t.Storage), new(e.Verdict(ctx, new(*t.Storage))))
+			controllers := append([]*inventory.Templates{t}, in.ControllersAbove(t.Owner.Namespace, t.Owner.Owners)...)
+			r.Storage = append(r.Storage, Storage{it, byKey[controllers[len(controllers)-1].Key()]})
+		}
+	}
+	return r, ctx.Err()
+}
+
+// selectItems starts an Item for each subject in the scanned namespaces, ordered by kind. It
+// skips a Pod that is about to end, because its replacement is evaluated separately.
+func selectItems(c *inventory.Cluster, in *inventory.Inventory) (items []*Item) {
+	byKind := map[schema.GroupKind][]*Item{}
+	for _, s := range in.Subjects {
+		kind := state.Pod
+		if !s.IsPod() {
+			kind = s.Templates.Owner.GroupKind
+		}
+		if c.Includes(s.Object.Namespace) && !s.EndsSoon(c.Now) {
+			byKind[kind] = append(byKind[kind], &Item{Subject: s})
+		}
+	}
+	for _, kind := range append(in.Kinds.WorkloadKinds(), state.Pod) {
+		items = append(items, byKind[kind]...)
+	}
+	return items
+}
+
+const workers = 16 // concurrent evaluations; most of the time is spent waiting for owner reads
+
+// reviewAll sets the verdict of every Item. Pods that share a request share a verdict too, unless
+// its text would name each of them.
+func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
+	var starts []int
+	for at, it := range r.Items {
+		if at == 0 || it.Request != r.Items[at-1].Request {
+			starts = append(starts, at)
+		}
+	}
+	starts = append(starts, len(r.Items))
+	workqueue.ParallelizeUntil(ctx, workers, len(starts)-1, func(n int) {
+		var shared *Review
+		var effect *Effect
+		var isOutside func(node string) bool
+		for _, it := range r.Items[starts[n]:starts[n+1]] {
+			if shared == nil || namesPod(shared) {
+				shared = reviewSubject(ctx, e, r.Inventory, withLikelyPin(e.Cluster, r.Inventory, it.Subject))
+				effect, isOutside = effectOf(e.Cluster, it.Object.Namespace, shared), OutsideChecker(e.Cluster, it.Object.Namespace, shared.Verdict)
+			}
+			it.Review, it.Effect = shared, effect
+			if it.IsManagedElsewhere() { // no Pod of this template is known to reach the webhook
+				it.Effect = &Effect{Kind: review.NotGoverned}
+			}
+			it.Outside = it.Node != "" && it.Before == nil && isOutside(it.Node) // an applied template replaces the Pod
+		}
+	})
+}
+
+func namesPod(r *Review) bool {
+	return r.Request.Pod.Metadata.GenerateName == "" && (r.Verdict.Wrong() || len(r.Verdict.Warnings) > 0)
+}
+
+// reviewSubject evaluates a subject. An existing Pod stands for a new Pod of its revision, so the result
+// includes what other mutating webhooks add.
+func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory, s *inventory.Subject) *Review {
+	request := new(*s.Request) // the Evaluator writes to the request
+	if s.Failure != nil {
+		return &Review{Request: request, Verdict: s.Failure, Next: s.Failure}
+	}
+	if request.Stored {
+		request.Pod.Metadata.Name, request.Pod.Metadata.UID = s.Object.Name, s.UID
+		request.Devices = func() []string { return fixbuilder.DevicesOf(&podrequest.Pod(request, s.Needs).Spec) }
+		if len(e.Nodes()) == 0 && slices.Equal(affinityclass.PinnedNodes(new(request.Pod.Spec.PodSpec())), []string{s.Node}) {
+			request.Pod.Spec.NodeName = s.Node // a pinned Pod that runs can be evaluated without reading its node
+		}
+	} else if s.Needs != nil {
+		request.Pod.Spec.Tolerations = admittedTolerations(e.State, request, s.Needs)
+	}
+	// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost those, so
+	// its template decides.
+	switch {
+	case request.Stored && len(e.State.Policy().Exemptions()) > 0 && slices.ContainsFunc(in.ControllersOf(s), hasGates):
+		e = e.WithCreator(assumed.AnyUser)
+	case e.Change != nil && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
+		e = e.WithCreator(e.Change.Creator)
+		if request.Template != nil && len(request.Pod.Spec.SchedulingGates) == 0 {
+			request.Maker = podrequest.ControllerKind(request)
+		}
+	}
+	v := new(e.Verdict(ctx, request))
+	if !s.IsPod() && podrequest.IsDaemonTemplate(request) && (v.Wrong() || s.Missing() > 0) {
+		v = verdictOfDaemonPods(ctx, e, s, v)
+	}
+	found := &Review{Request: request, Verdict: v, Next: v}
+	if podrequest.IsGated(request) && !podrequest.IsScheduledAsIs(request) {
+		found.Next = new(e.VerdictOnCreation(ctx, new(*request)))
+	}
+	found.top, found.topOwner = topOf(request.Subject(), e.Lineage(ctx, request.Subject()))
+	return found
+}
+
+func hasGates(t *inventory.Templates) bool {
+	return len(t.Requests) == 1 && len(t.Requests[0].Pod.Spec.SchedulingGates) > 0
+}
+
+// withLikelyPin returns an existing Pod as a pinned one if its template sets its spec.nodeName, or if it is a
+// host Pod without an owner on a reserved node, as the helper of a volume provisioner is. The Pod alone does
+// not show whether the scheduler chose its node.
+func withLikelyPin(c *inventory.Cluster, in *inventory.Inventory, pod *inventory.Subject) *inventory.Subject {
+	isScheduledPod := pod.Request.Stored && pod.Request.Template == nil && pod.Node != ""
+	if !isScheduledPod || pod.Request.Pod.Spec.NodeName != "" || decoded.Required(&pod.Request.Pod) != nil {
+		return pod
+	}
+	pins := func(t *inventory.Templates) bool {
+		return len(t.Requests) == 1 && t.Requests[0].Pod.Spec.NodeName == pod.Node
+	}
+	isHelper := pod.Request.Pod.Spec.Host && len(pod.Request.Pod.Metadata.OwnerReferences) == 0 && c.ReservedFor(pod) != nil
+	if !isHelper && !slices.ContainsFunc(in.ControllersOf(pod), pins) {
+		return pod
+	}
+	pinned := *pod
+	pinned.Request = new(*pod.Request)
+	pinned.Request.Pod.Spec.Affinity = constraints.PinnedTo(pod.Node, podrequest.Pod(pod.Request, nil))
+	return &pinned
+}
+
+// admittedTolerations returns the tolerations of a template after built-in admission. It leaves out
+// those that the Reviewer accounts for itself: the RuntimeClass's, and the default ones, which expire.
+func admittedTolerations(s *state.State, template *review.Request, needs *corev1.PodSpec) []corev1.Toleration {
+	pod, own := podrequest.Pod(template, needs).DeepCopy(), template.Pod.Spec.Tolerations
+	pod.Spec.RuntimeClassName = nil
+	podmodel.Admit(pod, s)
+	added := slices.DeleteFunc(pod.Spec.Tolerations[len(own):], func(t corev1.Toleration) bool { return t.TolerationSeconds != nil })
+	return append(slices.Clip(own), added...)
+}

@@ -1,0 +1,92 @@
+package admit
+
+import (
+	"encoding/json"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// This file reads the Namespace annotations of PodNodeSelector, PodTolerationRestriction and OpenShift. They are
+// never applied, because no API says whether those plugins run.
+
+const (
+	projectSelector    = "openshift.io/node-selector"
+	defaultTolerations = "scheduler.alpha.kubernetes.io/defaultTolerations"
+	allowedTolerations = "scheduler.alpha.kubernetes.io/tolerationsWhitelist"
+)
+
+var pluginAnnotations = []string{podmodel.NodeSelectorAnnotation, projectSelector, allowedTolerations, defaultTolerations}
+
+// parseAnnotation returns the node selector or the tolerations in an annotation.
+func parseAnnotation(key, value string) (spec *corev1.PodSpec, err error) {
+	spec = &corev1.PodSpec{}
+	switch {
+	case value == "":
+	case key == defaultTolerations || key == allowedTolerations:
+		err = json.Unmarshal([]byte(value), &spec.Tolerations)
+	default:
+		spec.NodeSelector, err = labels.ConvertSelectorToLabelsMap(value)
+	}
+	return spec, err
+}
+
+// findAnnotations returns the keys of the annotations with which a plugin would change or reject the next Pod of a
+// workload that has a class.
+func findAnnotations(r *Result, w *Workload) (keys []string) {
+	namespace := r.Cluster.Namespace(w.Object.Namespace)
+	if namespace == nil || !slices.ContainsFunc(pluginAnnotations, func(key string) bool { return namespace.Annotations[key] != "" }) {
+		return nil
+	}
+	if w.Plugins().Violates {
+		return nil // its verdict shows what the plugin does
+	}
+	var pod *corev1.Pod
+	for _, it := range slices.Backward(w.Items) { // a Pod shows more than its template
+		isFinished := !it.IsPod() && it.Templates.Status.Finished
+		if !isFinished && r.ReachesScheduler(it) && !r.LimitOf(it).IsEmpty() {
+			pod = r.NextPod(Replica{Of: it}, WithPolicy)
+			break
+		}
+	}
+	for _, key := range pluginAnnotations {
+		if pod != nil && affects(key, namespace.Annotations[key], &pod.Spec) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func affects(key, value string, pod *corev1.PodSpec) bool {
+	annotated, err := parseAnnotation(key, value)
+	switch {
+	case err != nil:
+		return true // the plugin rejects every Pod
+	case key == allowedTolerations:
+		isUnlisted := func(t corev1.Toleration) bool {
+			return !slices.ContainsFunc(annotated.Tolerations, func(listed corev1.Toleration) bool { return constraints.Covers(listed, t) })
+		}
+		return len(annotated.Tolerations) > 0 && slices.ContainsFunc(pod.Tolerations, isUnlisted)
+	}
+	return !constraints.Added(pod, annotated).IsEmpty()
+}
+
+// annotationThatAdds returns the key of the annotation that has the added node selector, or "".
+func annotationThatAdds(c *inventory.Cluster, name string, added constraints.Additions) string {
+	namespace := c.Namespace(name)
+	if namespace == nil || len(added.Selector) == 0 {
+		return ""
+	}
+	for _, key := range pluginAnnotations {
+		annotated, err := parseAnnotation(key, namespace.Annotations[key])
+		if err == nil && labels.SelectorFromValidatedSet(added.Selector).Matches(labels.Set(annotated.NodeSelector)) {
+			return key
+		}
+	}
+	return ""
+}

@@ -1,0 +1,141 @@
+package admit
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// This file asks the API server what its admission plugins do to the next Pod of a template.
+
+// dryRunGate makes our own webhook postpone its verdict, so that the API server returns even a Pod that violates
+// its class. The scan then evaluates that Pod in its own Scenario.
+const dryRunGate = "affinity.cozystack.io/dry-run"
+
+// dryRunAll sends dry runs in the namespaces that show signs of another plugin: an annotation, or a Pod with
+// constraints that its template lacks.
+func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families []*family) {
+	hasPlugin := map[string]bool{}
+	for _, f := range families {
+		namespace := f.template.Object.Namespace
+		hasPlugin[namespace] = hasPlugin[namespace] || f.template.plugins != nil || len(r.Cluster.State.AdmissionNotes(namespace)) > 0
+	}
+	workqueue.ParallelizeUntil(ctx, workers, len(families), func(n int) {
+		f := families[n]
+		isFinished := !f.template.IsPod() && f.template.Templates.Status.Finished
+		if !hasPlugin[f.template.Object.Namespace] || isFinished {
+			return
+		}
+		if err := f.dryRun(ctx, e, r); err != nil {
+			assumed := f.template.Plugins()
+			assumed.DryRunErr = err
+			f.template.plugins = &assumed
+		}
+	})
+	for _, f := range families { // a Pod can be in two families, so this is not done in parallel
+		f.markSuperseded(r.Cluster)
+	}
+}
+
+// markSuperseded marks the running Pods that no longer stand for their replacements. If only one of the two
+// violates its class, the Pod gets the verdict of its replacement.
+func (f *family) markSuperseded(c *inventory.Cluster) {
+	observed, next := f.template.Plugins().observed, f.template.Review.Verdict
+	for _, it := range f.pods {
+		if observed == nil || f.template.Templates.Controlled || !f.differs(submitted(it), observed) {
+			continue
+		}
+		it.superseded = true
+		if next.Wrong() != it.Review.Verdict.Wrong() && !f.isDaemonSet() {
+			revised := *it.Review
+			revised.Verdict, revised.Next = next, next
+			it.setReview(c, &revised)
+			it.Outdated = !next.Wrong()
+		}
+	}
+}
+
+func (f *family) differs(a, b *corev1.PodSpec) bool {
+	return !f.difference(a, b).IsEmpty() || !f.difference(b, a).IsEmpty()
+}
+
+// dryRun replaces what the running Pods suggest with what the API server does now.
+func (f *family) dryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) error {
+	// 1. Send the Pod as its controller would.
+	template := f.template
+	written, err := e.DryRuns.Template(ctx, template.Object)
+	if written == nil {
+		return err
+	}
+	sent := f.newPod(written)
+	created, err := e.DryRuns.Create(ctx, sent)
+	if err != nil {
+		return err
+	}
+	observed := &nextpod.WithoutInjection(created).Spec
+	added := f.addedTo(r.Cluster, observed)
+	if f.isDaemonSet() && !added.IsEmpty() {
+		return nil // the controller chooses the nodes without the additions, so only its running Pods show the result
+	}
+
+	// 2. Evaluate the result, if it differs from what was assumed.
+	stale := slices.IndexFunc(f.pods, func(it *Item) bool { return f.differs(submitted(it), observed) })
+	found := template.Plugins()
+	if stale >= 0 || len(f.pods) == 0 || found.Violates {
+		revised := f.bare
+		if !added.IsEmpty() {
+			revised = f.reviewAs(ctx, e, r, observed)
+		}
+		template.setReview(r.Cluster, revised)
+		found = *f.describe(r, added, revised.Verdict)
+		found.observed = observed
+	}
+	if stale >= 0 {
+		found.Retired = f.difference(observed, submitted(f.pods[stale]))
+	}
+
+	// 3. Send the Pod with a class that it does not get yet. Another plugin may reject its selector or tolerations.
+	withClass := sent.DeepCopy()
+	r.applyClasses(withClass, template, WithPolicy, template.Governed)
+	if !found.Violates && !constraints.Added(&created.Spec, &withClass.Spec).IsEmpty() {
+		_, found.Rejection = e.DryRuns.Create(ctx, withClass)
+	}
+	found.Confirmed = true
+	template.plugins = &found
+	return nil
+}
+
+// newPod returns the Pod to send. It has the owner of a running Pod, because plugins can select Pods by their owner.
+func (f *family) newPod(written *corev1.PodTemplateSpec) *corev1.Pod {
+	object := f.template.Object
+	pod := &corev1.Pod{Spec: written.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: object.Namespace, Labels: written.Labels, Annotations: written.Annotations}}
+	var owners []metav1.OwnerReference
+	if t := f.template.Templates; t != nil {
+		controller := podmodel.Controller{Kind: object.Kind, Name: object.Name, ClaimTemplates: t.Status.ClaimTemplates}
+		controller.SetFields(pod, object.Name+"-0")
+		if t.Owner.UID != "" {
+			owners = []metav1.OwnerReference{{APIVersion: object.APIVersion, Kind: object.Kind, Name: object.Name, UID: t.Owner.UID, Controller: new(true)}}
+		}
+	}
+	if len(f.pods) > 0 {
+		owners = slices.Clone(f.pods[0].Request.Pod.Metadata.OwnerReferences)
+	}
+	for i := range owners {
+		owners[i].BlockOwnerDeletion = nil // it can need a permission that the user lacks
+	}
+	pod.Name, pod.GenerateName, pod.OwnerReferences = "", strings.TrimSuffix(object.Name, "*")+"-", owners
+	if pod.Spec.NodeName == "" { // a Pod cannot have both
+		pod.Spec.SchedulingGates = append(pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: dryRunGate})
+	}
+	return pod
+}

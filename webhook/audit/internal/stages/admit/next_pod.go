@@ -1,0 +1,200 @@
+package admit
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file applies admission to the Pod that package nextpod builds. It reads nothing.
+
+// Variant selects how much of the policy a new Pod has.
+type Variant int
+
+// The variants.
+const (
+	WithPolicy    Variant = iota
+	WithoutPolicy         // nothing is injected or delivered
+	WithoutClass          // the constraints that its author wrote to satisfy the class are removed too
+)
+
+// Replica describes one new Pod of a workload.
+type Replica struct {
+	Of       *Item // the existing Pod that it replaces, or the template of a missing one
+	Name     string
+	Revision string // empty to keep that of the running Pods
+	Sample   *Item  // a running Pod that shows what other webhooks add to a missing one, or nil
+}
+
+// ReachesScheduler reports whether a new Pod would be admitted, now or once its chart has the class.
+func (r *Result) ReachesScheduler(it *Item) bool {
+	from := it.Replacement
+	if from == nil || from.Failure != nil {
+		return false
+	}
+	_, class := r.redelivery(from)
+	return from.Kind == review.NotGoverned || from.Review.Next.Admits() || class != nil
+}
+
+// GetsOtherConstraints reports whether the replacement of a Pod of the current revision would select,
+// tolerate or spread otherwise.
+func (r *Result) GetsOtherConstraints(it *Item) bool {
+	request := it.Request
+	previous, next := r.redelivery(it.Replacement)
+	injects := it.Replacement.Review.Next.Facts.Injection != nil || request.Pod.Metadata.Annotations[affinityclass.InjectedAnnotation] != ""
+	if !injects && len(previous)+len(next) == 0 && it.Replacement == it || !request.Stored {
+		return false
+	}
+	now, then := it.ExistingPod(), r.NextPod(Replica{Of: it}, WithPolicy)
+	return !constraints.Equal(now, then)
+}
+
+// NextPod returns the next Pod of a replica, which the caller may modify. For the template of a DaemonSet,
+// it returns the Pod by which the controller chooses the nodes.
+func (r *Result) NextPod(next Replica, with Variant) *corev1.Pod {
+	pod, _ := r.AdmitNextPod(next, with)
+	return pod
+}
+
+// AdmitNextPod is like NextPod, and also returns the result of built-in admission.
+func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel.Result) {
+	from := cmp.Or(next.Of.Replacement, next.Of)
+	request, v := from.Review.Request, from.Review.Next
+	mutated := from.Governed
+	var pod *corev1.Pod
+	var admission podmodel.Result
+	switch {
+	case with == WithPolicy && podrequest.IsScheduledAsIs(request):
+		return from.ExistingPod().DeepCopy(), admission
+	case request.Stored:
+		pod = r.podLike(from, next)
+		admission = podmodel.Admit(pod, r.Cluster.State)
+	case podrequest.IsDaemonTemplate(request):
+		pod, mutated = daemonTemplate(from.Subject), mutated && request.Template.Owner.UID == ""
+		if with != WithPolicy || mutated && v.Facts.Reverted != nil {
+			affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
+		}
+	default:
+		pod = podrequest.Pod(request, from.Needs).DeepCopy()
+		// The node of a DaemonSet's Pod was chosen with the injection in its template, so the Pod keeps
+		// that even without the policy.
+		if mutated && (with == WithPolicy || !podrequest.IsDaemonTemplate(from.Request)) {
+			v.Facts.Reverted.Revert(pod)
+		}
+		if t := templatesOf(from); t != nil {
+			r.completePod(pod, t, next)
+		}
+		admission = podmodel.Admit(pod, r.Cluster.State)
+	}
+	r.applyClasses(pod, from, with, mutated)
+	if !podrequest.IsDaemonTemplate(request) {
+		admission.AssumeTolerations(pod, r.Cluster.State)
+	}
+	return pod.DeepCopy(), admission
+}
+
+// podLike returns the Pod that a controller creates in place of one of its current revision. It is a copy
+// of that Pod, unless the template is known to be its source.
+func (r *Result) podLike(it *Item, next Replica) *corev1.Pod {
+	template := it.Workload.Template()
+	if !it.Workload.RollsOut() || podrequest.IsDaemonTemplate(template.Request) || template.Templates.KeepsRevision(it.Object.Name) {
+		return asCreated(it.Subject)
+	}
+	pod := podrequest.Pod(template.Request, template.Needs).DeepCopy()
+	r.completePod(pod, template.Templates, next)
+	return pod
+}
+
+// asCreated returns a copy of an existing Pod without its node and without the injected classes. It has a
+// UID, which tells package podmodel that it has passed admission.
+func asCreated(existing *inventory.Subject) *corev1.Pod {
+	pod := existing.ExistingPod().DeepCopy()
+	pod.UID, pod.Spec.NodeName, pod.DeletionTimestamp = cmp.Or(pod.UID, "stored"), "", nil
+	affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
+	return pod
+}
+
+// completePod turns a copy of a template into the Pod of a replica.
+func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, next Replica) {
+	spec := nextpod.Spec{
+		Name:       cmp.Or(next.Name, next.Of.Object.Name),
+		Controller: &podmodel.Controller{APIVersion: t.Object.APIVersion, Kind: t.Owner.Kind, Name: t.Owner.Name, Revision: next.Revision, ClaimTemplates: t.Status.ClaimTemplates},
+	}
+	sample := next.Sample
+	if next.Of.IsPod() {
+		sample = next.Of
+	}
+	if sample != nil && sample.ExistingPod().Spec.Containers != nil {
+		sameTemplate := !sample.IsOlder() && !next.Of.older && t.Owner.GroupKind != inventory.DaemonSet
+		if sameTemplate && t.Owner.GroupKind == inventory.CronJob { // a Job keeps the template that its CronJob had
+			sameTemplate = inventory.IsBuiltFrom(sample.Subject, r.Inventory.ControllersOf(sample.Subject))
+		}
+		spec.Sample = nextpod.Sample{Pod: asCreated(sample.Subject), SameTemplate: sameTemplate}
+		if sample.superseded {
+			constraints.CopyNodeConstraints(&spec.Sample.Pod.Spec, &pod.Spec) // the template has those of the dry run
+		}
+	}
+	nextpod.Build(pod, spec, r.Cluster.State)
+}
+
+// applyClasses adds to a Pod the classes that its chart or the webhook would, or removes them.
+func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, mutated bool) {
+	v := from.Review.Next
+	previous, class := r.redelivery(from)
+	for _, old := range previous {
+		constraints.RemoveClass(pod, old, true)
+	}
+	if with == WithPolicy {
+		if delivered, err := affinityclass.Inject(pod, class...); err == nil && delivered != nil {
+			delivered.TopologySpread = nil // a chart spreads by its own labels, if at all
+			delivered.Apply(pod)
+		}
+		if mutated {
+			constraints.InjectRevision(pod, v.Facts.Injection)
+		}
+		return
+	}
+	// Where injection is on, nobody has to repeat the class in a template.
+	namespace, _ := r.Cluster.State.Policy().Namespace(pod.Namespace)
+	for _, each := range r.Cluster.LimitOf(pod.Namespace, v).Classes {
+		if each == r.Cluster.ClassOfRelease(v.Facts.Release) || with == WithoutClass && !namespace.Inject {
+			constraints.RemoveClass(pod, each, false)
+		}
+	}
+}
+
+// redelivery returns the classes that a Pod's chart has now and will have next, if Flux is yet to
+// render it with another class or with a changed one.
+func (r *Result) redelivery(from *Item) (previous, next []*affinityclass.Class) {
+	v := from.Review.Next
+	release := v.Facts.Release
+	if release == nil || v.Reason == review.Exempt || v.Facts.Injection != nil && from.Governed {
+		return nil, nil
+	}
+	class := r.Cluster.ClassOfRelease(release)
+	if change := r.Cluster.Change; change != nil {
+		if old := change.Delivered[inventory.ReleaseName(release)]; old != nil && old != class {
+			previous = append(previous, old)
+		}
+	}
+	if inventory.IsChangingClass(release) {
+		for _, name := range policy.OfRelease(release).Previous {
+			if old, err := r.Cluster.State.Policy().Class(name); err == nil {
+				previous = append(previous, old)
+			}
+		}
+	}
+	if class != nil && (len(previous) > 0 || inventory.IsChangingClass(release) || policy.Underived(release)) {
+		next = append(next, class)
+	}
+	return previous, next
+}

@@ -1,0 +1,183 @@
+package admit
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file finds the node constraints that other admission plugins and webhooks add to the Pods of a template.
+// A running Pod shows what they added earlier. Only a dry run shows what they add now.
+
+// Plugins describes what other admission plugins do to the next Pod of a template.
+type Plugins struct {
+	// Added is what the Pod has and the template lacks. Unless Confirmed is true, it comes from a running Pod.
+	Added constraints.Additions
+	// Annotation is the key of the Namespace annotation that accounts for the added node selector, if any.
+	Annotation string
+	Needed     bool // without Added, the Pod would violate its class or lose nodes of it
+	Violates   bool // the Pod violates its class only with Added
+
+	Confirmed bool  // a dry run has returned the Pod
+	DryRunErr error // why a dry run has failed
+	Rejection error // the API server accepts the Pod without its class, and rejects it with its class
+	// Retired is what running Pods have, and the Pod of the dry run lacks.
+	Retired constraints.Additions
+
+	// observed is the Pod of the dry run without its injection. It is set if the template was evaluated with it.
+	observed *corev1.PodSpec
+}
+
+// IsAssumed reports whether the Pod needs constraints that may no longer be added.
+func (p Plugins) IsAssumed() bool { return p.Needed && !p.Confirmed }
+
+// family is a template, or a Pod in a file, with the running Pods that were built from it.
+type family struct {
+	template *Item
+	pods     []*Item
+	bare     *Review // of the template as it is written
+}
+
+// reviewWithPlugins revises the verdict of each template whose Pods other admission plugins change.
+func reviewWithPlugins(ctx context.Context, e *evaluate.Evaluator, r *Result) {
+	families := findFamilies(r)
+	for _, f := range families {
+		f.assumeAdditions(ctx, e, r)
+	}
+	if e.DryRuns != nil {
+		dryRunAll(ctx, e, r, families)
+	}
+}
+
+func findFamilies(r *Result) (all []*family) {
+	byTemplate := map[*inventory.Templates]*family{}
+	for _, it := range r.Items { // the templates come first
+		switch {
+		case it.Needs == nil || it.Failure != nil:
+		case !it.IsPod():
+			byTemplate[it.Templates] = &family{template: it, bare: it.Review}
+			all = append(all, byTemplate[it.Templates])
+		case it.Before != nil:
+		case !it.Request.Stored:
+			all = append(all, &family{template: it, bare: it.Review})
+		case it.Generation <= 1 && !it.Gated: // otherwise its constraints may have changed since admission
+			controllers := r.Inventory.ControllersOf(it.Subject)
+			for i, t := range controllers {
+				isCurrent := inventory.IsBuiltFrom(it.Subject, controllers[:i+1]) || t.HasCurrentDaemonPod(it.Subject)
+				if f := byTemplate[t]; f != nil && isCurrent {
+					f.pods = append(f.pods, it)
+				}
+			}
+		}
+	}
+	return all
+}
+
+func (f *family) isDaemonSet() bool { return podrequest.IsDaemonTemplate(f.template.Request) }
+
+// difference is like constraints.Added. The controller of a DaemonSet replaces the node affinity of its Pods.
+func (f *family) difference(base, pod *corev1.PodSpec) constraints.Additions {
+	added := constraints.Added(base, pod)
+	added.Affinity = added.Affinity && !f.isDaemonSet()
+	return added
+}
+
+// addedTo returns what a Pod without injected classes has, and neither the template nor built-in admission explains.
+func (f *family) addedTo(c *inventory.Cluster, pod *corev1.PodSpec) constraints.Additions {
+	own := podrequest.Pod(f.template.Request, f.template.Needs)
+	if f.difference(&own.Spec, pod).IsEmpty() {
+		return constraints.Additions{}
+	}
+	own = own.DeepCopy()
+	if _, unread := podmodel.Admit(own, c.State).UnreadKinds["RuntimeClass"]; unread {
+		return constraints.Additions{}
+	}
+	return f.difference(&own.Spec, pod)
+}
+
+// submitted returns the spec of a running Pod without its injected classes. The caller must not modify it.
+func submitted(it *Item) *corev1.PodSpec {
+	pod := it.ExistingPod()
+	if pod.Annotations[affinityclass.InjectedAnnotation] != "" {
+		pod = nextpod.WithoutInjection(pod)
+	}
+	return &pod.Spec
+}
+
+// assumeAdditions assumes that the next Pod gets what a running Pod got. That can only improve the verdict of the
+// template, because a Pod that violates its class has its own verdict.
+func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *Result) {
+	template := f.template
+	for i, it := range f.pods {
+		if i > 0 && it.Request == f.pods[i-1].Request || it.Review.Verdict.Reason == review.Exempt {
+			continue
+		}
+		pod := submitted(it)
+		added := f.addedTo(r.Cluster, pod)
+		passes := !it.Review.Verdict.Wrong()
+		if passes && template.Review.Verdict.Wrong() && !f.isDaemonSet() {
+			if revised := f.reviewAs(ctx, e, r, pod); !revised.Verdict.Wrong() {
+				revised.Request.Pod.Spec = f.bare.Request.Pod.Spec // NextPod adds the constraints itself
+				template.setReview(r.Cluster, revised)
+			}
+		}
+		if !added.IsEmpty() {
+			template.plugins = f.describe(r, added, it.Review.Verdict)
+			if template.plugins.Needed || template.plugins.Violates {
+				return
+			}
+		}
+	}
+}
+
+// reviewAs evaluates the template with the node constraints of a Pod.
+func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Result, pod *corev1.PodSpec) *Review {
+	mutated := *f.template.Subject
+	mutated.Request = new(*mutated.Request)
+	spec := mutated.Request.Pod.Spec.PodSpec()
+	constraints.CopyNodeConstraints(&spec, pod)
+	mutated.Request.Pod.Spec.Constraints, mutated.Request.Pod.Spec.Tolerations = affinityclass.ConstraintsOf(&spec), spec.Tolerations
+	return reviewSubject(ctx, e, r.Inventory, &mutated)
+}
+
+// describe says what depends on the additions of a Pod that has the verdict v.
+func (f *family) describe(r *Result, added constraints.Additions, v *review.Verdict) *Plugins {
+	if added.IsEmpty() {
+		return &Plugins{}
+	}
+	bareIsWrong := f.bare.Verdict.Wrong()
+	satisfiesClass := bareIsWrong && !f.template.Review.Verdict.Wrong()
+	return &Plugins{
+		Added: added, Annotation: annotationThatAdds(r.Cluster, f.template.Object.Namespace, added),
+		Needed:   !v.Wrong() && (satisfiesClass || f.gainsNodes(r, added.Tolerations)),
+		Violates: v.Wrong() && len(v.Violations) > 0 && !bareIsWrong,
+	}
+}
+
+// gainsNodes reports whether added tolerations let the template use more nodes of its class.
+func (f *family) gainsNodes(r *Result, added []corev1.Toleration) bool {
+	limit := r.LimitOf(f.template)
+	if len(added) == 0 || limit.IsEmpty() {
+		return false
+	}
+	own := f.bare.Request.Pod.Spec.Tolerations
+	if injection := f.bare.Next.Facts.Injection; injection != nil {
+		own = slices.Concat(own, injection.Tolerations)
+	}
+	all := slices.Concat(own, added)
+	var anywhere nodeaffinity.RequiredNodeAffinity
+	return slices.ContainsFunc(r.Cluster.Nodes(), func(node *corev1.Node) bool {
+		return limit.Has(node) && !constraints.NodeAccepts(node, own, anywhere) && constraints.NodeAccepts(node, all, anywhere)
+	})
+}

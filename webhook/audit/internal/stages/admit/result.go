@@ -1,0 +1,166 @@
+package admit
+
+import (
+	"errors"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Result holds the verdicts of a scan.
+type Result struct {
+	Cluster   *inventory.Cluster
+	Inventory *inventory.Inventory
+	Items     []*Item // the templates by kind, and then the Pods
+	Workloads []*Workload
+	Storage   []Storage
+}
+
+// Storage is a workload of which only the volumes are checked, such as the StatefulSet of an operator.
+type Storage struct {
+	Item       *Item     // it has no Workload
+	Controller *Workload // nil if that was not scanned
+}
+
+// Item is a Pod or template with its verdict.
+type Item struct {
+	*inventory.Subject
+	*Effect
+	Review   *Review
+	Workload *Workload
+	// Replacement is the Pod or template from which a new Pod would be built. It is nil if that is
+	// not known well enough to schedule it.
+	Replacement *Item
+
+	Outside bool // it is a Pod on a node outside its class
+	Deleted bool // it is a Pod that its DaemonSet would delete and not replace
+	// Redundant is true for a template that adds nothing to that of its controller. Its Workload does not list it.
+	Redundant bool
+	older     bool // it is a Pod of an older revision than its replacement
+	// superseded is true for a Pod that got other node constraints from admission than a dry run gets now.
+	superseded bool
+	plugins    *Plugins // of a template; nil if there is no sign of another plugin
+}
+
+// Plugins returns what other admission plugins do to the next Pod of a template.
+func (it *Item) Plugins() Plugins {
+	if it.plugins == nil {
+		return Plugins{}
+	}
+	return *it.plugins
+}
+
+func (it *Item) setReview(c *inventory.Cluster, r *Review) {
+	it.Review, it.Effect = r, effectOf(c, it.Object.Namespace, r)
+}
+
+// Review is what the webhook would answer if it were called. Similar Pods share one.
+type Review struct {
+	Request *review.Request
+	Verdict *review.Verdict
+	// Next is the verdict on a new Pod. It differs from Verdict only for a Pod with scheduling gates.
+	Next *review.Verdict
+
+	// top is the top-level owner below the release. It is zero if there is none, and topOwner is nil
+	// if it could not be read.
+	top      inventory.Object
+	topOwner *lineage.Object
+}
+
+// Effect is what a Review means in the Scenario.
+type Effect struct {
+	// Governed is true if the API server calls the webhook. Otherwise Kind is NotGoverned, or Unknown if the
+	// Namespace was not read.
+	Governed bool
+	Kind     review.Kind
+	Reason   review.Reason
+	Code     int32
+	Message  string
+	Injected bool // injection adds the class to a new Pod
+	Outdated bool // the Pod violates its class, but its replacement would not
+	Gated    bool // the Pod has scheduling gates, and the verdict is that on their removal
+}
+
+// IsOlder reports whether a Pod comes from another template than its replacement.
+func (it *Item) IsOlder() bool { return it.older || it.Before != nil }
+
+// IsDenied reports whether the server denies the Pod. It does so too if it may not read the owner.
+func (it *Item) IsDenied() bool {
+	return it.Kind == review.Denied || it.Kind == review.Unknown && it.ForbiddenOwner() != ""
+}
+
+// ForbiddenOwner returns the kind of owner that the server may not read, if that is behind the verdict.
+func (it *Item) ForbiddenOwner() string {
+	refusal, ok := errors.AsType[owners.RefusalError](it.Review.Verdict.Facts.Err)
+	if !ok || it.Reason != review.OwnerForbidden || !errors.Is(refusal, lineage.ErrForbidden) {
+		return ""
+	}
+	return refusal.Kind.String()
+}
+
+// LimitOf returns the nodes to which the policy limits a Pod or template.
+func (r *Result) LimitOf(it *Item) nodelimit.Limit {
+	return r.Cluster.LimitOf(it.Object.Namespace, it.Review.Verdict)
+}
+
+// Workload is a top-level owner below its release, or a Pod that has no owner.
+type Workload struct {
+	Object  inventory.Object
+	Kind    schema.GroupKind
+	Owner   *lineage.Object // nil if it could not be read
+	Release *lineage.Object
+	Classes []string // of all its Pods and templates
+	Items   []*Item  // its templates, then its Pods
+	// Controllers has the workload itself, and those that it controls and that lack Pods.
+	Controllers []*inventory.Templates
+
+	// The fields of audit.Observed.
+	Pods, Missing, Pending, Gated int
+	Idle                          bool
+
+	// DaemonPods holds the Pods that a DaemonSet lacks, or its template if it selects no node.
+	DaemonPods []*Item
+	// TooManyDaemonPods is true if not all of them could be built.
+	TooManyDaemonPods bool
+	// PluginAnnotations has the keys of the Namespace annotations with which an optional admission plugin would
+	// change or reject its next Pod.
+	PluginAnnotations []string
+}
+
+// Plugins returns what other admission plugins do to its next Pod.
+func (w *Workload) Plugins() Plugins {
+	if len(w.Items) == 0 {
+		return Plugins{}
+	}
+	return w.Items[0].Plugins()
+}
+
+// Template returns the Pod template of a built-in workload, or nil.
+func (w *Workload) Template() *Item {
+	for _, it := range w.Items {
+		if it.IsPod() {
+			break
+		}
+		if it.Object == w.Object && it.Needs != nil {
+			return it
+		}
+	}
+	return nil
+}
+
+// RollsOut reports whether kubectl rollout restart replaces all its Pods.
+func (w *Workload) RollsOut() bool {
+	t := w.Template()
+	return t != nil && t.Templates.Status.RollsOut
+}
+
+// HasPodOutside reports whether a Pod that is not exempt runs on a node outside its class.
+func (w *Workload) HasPodOutside() bool {
+	return slices.ContainsFunc(w.Items, func(it *Item) bool { return it.Outside && it.Reason != review.Exempt })
+}

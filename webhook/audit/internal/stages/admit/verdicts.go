@@ -1,0 +1,99 @@
+package admit
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/evaluate"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file interprets one verdict.
+
+// ViolatesClass reports whether a verdict denies a Pod for its node constraints.
+func ViolatesClass(kind review.Kind, reason review.Reason) bool {
+	return kind == review.Denied && (reason == review.ContractBroken || reason == review.FenceBroken || reason == review.ClassReserved)
+}
+
+// TopKey identifies the top-level owner in a verdict. It is zero if there is none.
+func TopKey(v *review.Verdict) owners.Key {
+	if v.Facts.Top == nil {
+		return owners.Key{}
+	}
+	return owners.KeyOf(v.Facts.Top.Object)
+}
+
+// SourceOf says where the verdict's classes come from, apart from those of its release. It returns ""
+// if there are no others.
+func SourceOf(v *review.Verdict) string {
+	var sources []string
+	for _, class := range v.Facts.Classes {
+		if source := v.Facts.Sources[class]; source != "" {
+			sources = append(sources, source)
+		}
+	}
+	return strings.Join(sources, ", ")
+}
+
+// PredatesInjection reports whether an existing Pod lacks a class that its replacement would get by
+// injection.
+func PredatesInjection(c *inventory.Cluster, pod *review.Pod, v *review.Verdict) bool {
+	if v.Facts.Injection == nil {
+		return false
+	}
+	for _, name := range v.Facts.Classes {
+		if class, err := c.State.Policy().Class(name); err == nil && len(class.Check(pod.Spec.Constraints)) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// OutsideChecker returns a function that reports whether a node is outside the verdict's class. For
+// a Pod without a class, it reports whether the node is outside every class that the tenant allows.
+func OutsideChecker(c *inventory.Cluster, namespace string, v *review.Verdict) func(node string) bool {
+	if (v.Reason == inventory.ReasonUnread || v.Reason == review.BinaryLost || v.Reason == evaluate.CreatorUnknown) && inventory.UnreadTenants(c.State, namespace) == nil {
+		v = &review.Verdict{Facts: v.Facts} // the allowed nodes are known even though the verdict is not
+	}
+	beyond := v.Outside(c.State.Policy(), namespace)
+	return func(node string) bool { return beyond(c.Node(node)) }
+}
+
+// Ungoverned returns the Effect in a namespace that is not governed or was not read. Otherwise it returns nil.
+func Ungoverned(c *inventory.Cluster, namespace string) *Effect {
+	if c.Mode == "" && c.Namespace(namespace) == nil {
+		return &Effect{Kind: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}
+	}
+	if _, counts := c.ModeOf(namespace); !counts {
+		return &Effect{Kind: review.NotGoverned}
+	}
+	return nil
+}
+
+// Governed returns the Effect of a verdict that counts.
+func Governed(v *review.Verdict) *Effect {
+	return &Effect{Governed: true, Kind: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Injected: v.Facts.Injection != nil}
+}
+
+func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
+	v, effect := r.Verdict, Ungoverned(c, namespace)
+	reachesReservedNodes := v.Facts.ReservedNodesOnly && v.Wrong() // that rule applies in every namespace
+	switch {
+	case v.Reason == review.NodeAgent:
+		effect = cmp.Or(effect, &Effect{Kind: review.NotGoverned})
+	case effect == nil || reachesReservedNodes:
+		effect = Governed(v)
+	}
+	if r.Request.Stored {
+		effect.Outdated, effect.Gated = PredatesInjection(c, &r.Request.Pod, v), podrequest.IsGated(r.Request)
+	}
+	return effect
+}
+
+// NewItem returns the Item of a subject whose verdict is known. It belongs to no Workload.
+func NewItem(s *inventory.Subject, v *review.Verdict) *Item {
+	return &Item{Subject: s, Effect: Governed(v), Review: &Review{Request: s.Request, Verdict: v, Next: v}}
+}

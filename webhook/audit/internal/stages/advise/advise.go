@@ -1,0 +1,146 @@
+// Package advise is the fifth stage of a scan. It writes the text of each finding, and chooses its fixes.
+// Other files propose fixes. offer.go tries them, and alone decides which patches and commands a report prints.
+package advise
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// MaxNames is the number of names that a message lists before it is truncated.
+const MaxNames = 8
+
+// Advice is the cause of a problem, and the changes that resolve it. It is zero if there is no problem.
+type Advice struct {
+	Problem string
+	Fixes   []fix.Fix // the best one first
+}
+
+func newAdvice(problem string, fixes ...fix.Fix) Advice { return Advice{problem, fixes} }
+
+// OfVerdict returns the cause and the fixes of a verdict, without their patches.
+func OfVerdict(v *review.Verdict) Advice {
+	if !v.Wrong() {
+		return Advice{}
+	}
+	return Advice{cmp.Or(v.Problem, v.Message), withoutPatches(v.Fixes)}
+}
+
+// Sentence returns the cause and the best fix on one line.
+func (a Advice) Sentence() string {
+	if len(a.Fixes) == 0 {
+		return a.Problem
+	}
+	return a.Problem + "; " + a.Fixes[0].String()
+}
+
+// Finding is a finding with its advice.
+type Finding struct {
+	*diagnose.Finding
+	Advice  Advice
+	Details []string // further causes of the same kind, such as the volumes of other replicas
+
+	direct   Advice // the advice before forScenario
+	sentence string
+}
+
+// Result holds the advice of a scan. It is safe for concurrent use.
+type Result struct {
+	// Findings is sorted by reason and text. Those about Kueue explain others, so they come last.
+	Findings []*Finding
+	// ByWorkload has the Findings that name each workload, one of its Pods or a workload that it controls.
+	ByWorkload map[*admit.Workload][]*Finding
+	// Owners has the workload of each object that a Finding names.
+	Owners map[inventory.Object]*admit.Workload
+
+	cluster  *inventory.Cluster
+	restarts restarts
+	verdicts map[*admit.Item]Advice // of each Pod or template that violates the policy
+}
+
+// Run advises on all findings of a Diagnosis.
+func Run(d *diagnose.Diagnosis, trials Trials) *Result {
+	a := newAdviser(d, trials)
+	a.examineRestarts()
+	r := &Result{cluster: d.Cluster, restarts: a.restarts, verdicts: a.adviseOnVerdicts(), ByWorkload: map[*admit.Workload][]*Finding{}, Owners: map[inventory.Object]*admit.Workload{}}
+	var last []*Finding
+	for _, f := range d.Findings {
+		advice := a.describe(f)
+		if f.Cause != nil {
+			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
+		}
+		advice.Fixes = a.offer(f.Item, advice.Fixes)
+
+		advised := &Finding{Finding: f, Advice: r.forScenario(f.Group.Namespace, advice), Details: detailsOf(f), direct: advice, sentence: advice.Sentence()}
+		if f.Kind == diagnose.QueuedByKueue {
+			last = append(last, advised)
+		} else {
+			r.Findings = append(r.Findings, advised)
+		}
+	}
+	slices.SortStableFunc(r.Findings, func(a, b *Finding) int {
+		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.sentence, b.sentence))
+	})
+	r.Findings = append(r.Findings, last...)
+	r.indexByWorkload(d.Result)
+	return r
+}
+
+func (r *Result) indexByWorkload(admitted *admit.Result) {
+	named := map[inventory.Object][]*Finding{}
+	for _, notes := range []bool{false, true} { // the notes come last
+		for _, f := range r.Findings {
+			if (f.Severity == diagnose.Note) == notes {
+				for _, object := range f.Objects {
+					named[object] = append(named[object], f)
+				}
+			}
+		}
+	}
+	attach := func(w *admit.Workload, object inventory.Object) {
+		for _, f := range named[object] {
+			r.Owners[object] = w
+			if !slices.Contains(r.ByWorkload[w], f) {
+				r.ByWorkload[w] = append(r.ByWorkload[w], f)
+			}
+		}
+	}
+	for _, it := range admitted.Items {
+		attach(it.Workload, it.Object)
+	}
+	for _, w := range admitted.Workloads {
+		attach(w, w.Object)
+	}
+	for _, storage := range admitted.Storage {
+		attach(storage.Controller, storage.Item.Object)
+	}
+}
+
+// find returns the advice of the workload's first finding that has one of the reasons, or nil. It skips the
+// findings about Pending Pods that only have to be replaced, because those are no obstacle to a restart.
+func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
+	for _, f := range r.ByWorkload[w] {
+		replacementFits := f.Kind == diagnose.PendingBeforeClass || f.Kind == diagnose.PendingBeforeTolerations
+		if slices.Contains(reasons, f.Reason) && !replacementFits {
+			return &f.direct
+		}
+	}
+	return nil
+}
+
+// GapError describes a check that could not be made.
+func GapError(gap diagnose.Gap) error {
+	question := [...]string{
+		diagnose.CheckVolumes:    "bound volumes are outside their class",
+		diagnose.CheckClassNodes: "every class has nodes",
+		diagnose.CheckPending:    "Pods are Pending because of their class",
+	}[gap.Check]
+	return fmt.Errorf("cannot determine whether %s: %w", question, gap.Err)
+}

@@ -1,0 +1,60 @@
+package advise
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	resourcehelpers "k8s.io/component-helpers/resource"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// addCapacity returns the fix that makes room for the Pods of a workload that find none. It names their whole
+// requests, because what is free now is spread over nodes on which they do not fit. failure may be nil.
+func addCapacity(it *admit.Item, failure *restart.Failure) fix.Fix {
+	pod := podrequest.Pod(it.Request, it.Needs)
+	count := countArriving(it.Workload)
+	if failure != nil && failure.Unplaced > 0 {
+		pod = failure.Pod
+		count = failure.Unplaced
+	}
+
+	requests := resourcehelpers.PodRequests(pod, resourcehelpers.PodResourcesOptions{})
+	var amounts []string
+	for _, name := range slices.Sorted(maps.Keys(requests)) {
+		if amount := requests[name]; !amount.IsZero() {
+			amounts = append(amounts, fmt.Sprintf("%s %s", amount.String(), name))
+		}
+	}
+
+	text := "add capacity to the class for 1 more Pod"
+	each := ", with "
+	if count > 1 {
+		text = fmt.Sprintf("add capacity to the class for %d more Pods", count)
+		each = ", each with "
+	}
+	if len(amounts) > 0 {
+		text += each + strings.Join(amounts[:min(len(amounts), MaxNames)], " and ")
+	}
+	return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text}
+}
+
+// countArriving returns the number of Pods that a workload, which may be nil, has yet to start in its class.
+func countArriving(w *admit.Workload) int {
+	if w == nil {
+		return 1
+	}
+
+	count := w.Missing
+	for _, it := range w.Items {
+		if it.IsPod() && (it.Node == "" || it.Outside) {
+			count++
+		}
+	}
+	return max(count, 1)
+}

@@ -1,0 +1,54 @@
+package advise
+
+import (
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+)
+
+// OnConclusion explains the finding that decides the conclusion about a workload. The workload must have one.
+func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
+	deciding := d.Summaries[w].Conclusion.Finding
+	for _, f := range r.ByWorkload[w] {
+		if f.Finding == deciding {
+			return f.Advice
+		}
+	}
+
+	switch deciding.Kind {
+	case diagnose.Unschedulable, diagnose.AwaitsAutoscaler:
+		return describeUnschedulable(d, deciding.Item)
+	case diagnose.Unverified:
+		return describeUnverified(deciding.Fact)
+	}
+
+	if deciding.Item == nil { // it comes from an Event, so it has no fix to try
+		return newAdviser(d, nil).describe(deciding)
+	}
+	return r.OnItem(deciding.Item)
+}
+
+// describeUnschedulable explains a Pod that finds no node, if the policy is not known to be the cause.
+func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
+	obstacle := d.Obstacle(it)
+	switch obstacle.Kind {
+	case 0:
+		return newAdvice("the scheduler reports: " + it.Unschedulable)
+	case diagnose.AwaitsAutoscaler:
+		return newAdvice(describeScaling(&obstacle))
+	}
+	return newAdvice(describeObstacle(&obstacle).Problem)
+}
+
+// describeUnverified says why nothing shows that a new Pod would run.
+func describeUnverified(f *diagnose.Fact) Advice {
+	switch {
+	case f.Item != nil && f.Item.IsManagedElsewhere():
+		return newAdvice("spec.managedBy leaves it to another controller, which may run its Pods in another cluster")
+	case f.Restart.Doubt != "":
+		return describeDoubt(f.Restart)
+	case f.Err != nil:
+		return describeDoubt(restart.Result{Doubt: f.Err.Error()})
+	}
+	return describeDoubt(restart.Result{Doubt: "its next Pod could not be built"})
+}

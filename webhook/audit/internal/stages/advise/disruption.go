@@ -1,0 +1,142 @@
+package advise
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+)
+
+// This file finds out what a change costs the Pods that exist. Each cost is a clause for the text of a fix, and is
+// empty if nothing is lost.
+
+func withCost(f fix.Fix, cost string) fix.Fix {
+	if cost != "" {
+		f.Text += "; " + cost
+	}
+	return f
+}
+
+// unschedulablePods returns the Pods for which the scheduler has found no node.
+func unschedulablePods(w *admit.Workload) []*admit.Item {
+	return slices.DeleteFunc(slices.Clone(w.Items), func(it *admit.Item) bool { return !it.IsPod() || !it.IsUnschedulable() })
+}
+
+// mayNotRunAgain reports whether the new Pod of a Pod or template is not known to get a node without preemption.
+func (a *adviser) mayNotRunAgain(it *admit.Item) bool {
+	result := a.Restarts.Of(it)
+	return result.Outcome != restart.Runs || result.Victims != nil || a.UnreadVolumes[it.Object] != nil
+}
+
+// runningPods returns the Pods that have a node.
+func runningPods(w *admit.Workload) []*admit.Item {
+	return slices.DeleteFunc(slices.Clone(w.Items), func(it *admit.Item) bool { return !it.IsPod() || it.Node == "" })
+}
+
+// costOfRestart is empty only if kubectl rollout restart is known to replace every Pod while the
+// workload keeps serving.
+func (a *adviser) costOfRestart(w *admit.Workload) string {
+	const mayStayPending = "its new Pods are not known to fit, so they may stay Pending"
+	isUncertain := func(it *admit.Item) bool {
+		createsPods := it.IsPod() || it == w.Template()
+		return createsPods && a.mayNotRunAgain(it)
+	}
+	running := runningPods(w)
+	loss := costOfDeleting(running)
+	switch {
+	case loss != "":
+		return loss
+	case w.Kind == inventory.DaemonSet:
+		return fixbuilder.RestartsDaemonSet
+	case slices.ContainsFunc(w.Items, isUncertain):
+		return mayStayPending
+	case !w.RollsOut():
+		return "each Pod is down until its replacement is ready"
+	}
+
+	status := &w.Template().Templates.Status
+	stopped := min(status.Strategy.MaxUnavailable, len(running))
+	stopsAll := stopped > 0 && stopped >= min(len(running), status.Wanted)
+	switch {
+	case status.Partitioned:
+		return "a rollout skips the Pods below its partition, so you would have to delete those one at a time"
+	case stopsAll && stopped == 1:
+		return "this stops its only Pod, so it is down until the new one is ready"
+	case stopsAll:
+		return fmt.Sprintf("its update strategy stops all %d Pods at once, so it is down until a new one is ready", stopped)
+	case slices.ContainsFunc(running, func(it *admit.Item) bool { return it.Unready }):
+		return "some of its Pods are not ready, so the rollout may not finish"
+	case !awaitsSettings(a.Cluster, w.Object.Namespace) && !a.trials.FinishesRollout(w): // forScenario postpones the others
+		return mayStayPending
+	}
+	return costOfBudgets(a.trials, running[:stopped])
+}
+
+// costOfBudgets checks the Pods that are down at the same time. A rollout ignores PodDisruptionBudgets, but
+// they say how many Pods a workload needs in order to serve.
+func costOfBudgets(trials Trials, stopped []*admit.Item) string {
+	if len(stopped) == 0 {
+		return ""
+	}
+	budgets, err := trials.Budgets(stopped[0].Object.Namespace)
+	if err != nil {
+		return "its PodDisruptionBudgets could not be read, so this may stop more Pods than they allow"
+	}
+	var pods []*corev1.Pod
+	for _, it := range stopped {
+		pod := it.ExistingPod()
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+		pods = append(pods, pod)
+	}
+	if holds := surge.Holds(budgets, pods); len(holds) > 0 {
+		return fmt.Sprintf("this stops more Pods than PodDisruptionBudget %s allows", holds[0].Budget.Name)
+	}
+	return ""
+}
+
+// costOfDeleting is empty if the Pods' controllers replace them, and lose no work. It does not
+// consider downtime.
+func costOfDeleting(pods []*admit.Item) string {
+	for _, it := range pods {
+		loss, controller := surge.Losses([]*corev1.Pod{it.ExistingPod()}, nil)[0], podrequest.ControllerKind(it.Request)
+		switch {
+		case loss.Unmanaged || controller == nil:
+			return "no controller replaces a deleted Pod"
+		case loss.Task && it.Node != "":
+			return fmt.Sprintf("a deleted Pod loses its work and can make its %s fail, so prefer to let it finish", controller.Kind)
+		case loss.Task:
+			return fmt.Sprintf("a deleted Pod counts as failed, which can make its %s fail", controller.Kind)
+		case workload.Path(*controller) == "":
+			return fmt.Sprintf("it is not known how its %s handles a deleted Pod", controller.Kind)
+		}
+	}
+	return ""
+}
+
+// costOfEdit returns the cost of a patch. A rollout is not simulated together with those of the other workloads,
+// so the cost is empty only if the patch stops nothing.
+func costOfEdit(w *admit.Workload, patch workloadPatch) string {
+	running := runningPods(w)
+	switch {
+	case w.Kind == inventory.DaemonSet: // denials delay its other Pods, which may run by the time of the edit
+		return fixbuilder.RestartsDaemonSet
+	case patch.pod == nil || len(running) == 0 || w.Kind == inventory.CronJob: // an existing Job keeps its template
+		return ""
+	case w.Kind == inventory.Job:
+		return costOfDeleting(running)
+	case !w.RollsOut():
+		return "its running Pods must then be replaced"
+	case w.Template().Templates.Status.Strategy.MaxUnavailable >= len(running):
+		return "this stops all its running Pods at once"
+	}
+	return "this restarts its Pods"
+}

@@ -1,0 +1,70 @@
+package advise
+
+import (
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// This file puts the results of the restart stage into words, whether or not the policy is the cause. A comparison
+// needs that, because a change of Nodes or of a workload can stop Pods that have no class.
+
+// Obstacles describes what keeps the new Pods of one workload from a node.
+type Obstacles struct {
+	diagnosis *diagnose.Diagnosis
+	trials    Trials
+	fixes     map[restart.CauseKind][]fix.Fix // the search is expensive, and the same for all replicas
+}
+
+// NewObstacles returns the Obstacles for one workload.
+func NewObstacles(d *diagnose.Diagnosis, trials Trials) *Obstacles {
+	return &Obstacles{diagnosis: d, trials: trials, fixes: map[restart.CauseKind][]fix.Fix{}}
+}
+
+// Describe explains why the new Pod of a Pod or template would stay Pending, or else for which autoscaler it would
+// wait. Both results are zero if there is no obstacle.
+func (o *Obstacles) Describe(it *admit.Item) (pending *Advice, waiting string) {
+	obstacle := o.diagnosis.Obstacle(it)
+	switch obstacle.Kind {
+	case diagnose.AwaitsAutoscaler:
+		return nil, describeScaling(&obstacle)
+	case diagnose.EmptyClass:
+		return new(describeObstacle(&obstacle)), ""
+	case diagnose.VolumeUnreachable, diagnose.NoFit:
+		advice := describeObstacle(&obstacle)
+		cause := obstacle.Cause.Kind
+		if _, searched := o.fixes[cause]; !searched {
+			o.fixes[cause] = searchFixes(o.diagnosis, o.trials, &obstacle, advice.Fixes)
+		}
+		return &Advice{advice.Problem, o.fixes[cause]}, ""
+	}
+	return nil, ""
+}
+
+// OfPreemption explains a restart that has Victims.
+func OfPreemption(it *admit.Item, result restart.Result) Advice {
+	return describePreemption(it, result)
+}
+
+// OfDoubt explains a restart that has a Doubt.
+func OfDoubt(result restart.Result) Advice { return describeDoubt(result) }
+
+func describeObstacle(f *diagnose.Fact) Advice {
+	if f.Kind == diagnose.VolumeUnreachable {
+		return newAdvice(f.Volume.String(), moveData)
+	}
+	if f.Kind == diagnose.EmptyClass {
+		return describeCause(f)
+	}
+
+	advice := newAdvice("no node fits: " + f.Restart.Failure.Reason.Summary())
+	needsNoClass := len(f.Cause.Rivals) > 0 || f.Cause.Kind == restart.CauseQuota || f.Cause.Kind == restart.CauseRollout
+	if !f.Limit.IsEmpty() || needsNoClass {
+		advice = describeCause(f)
+	}
+	if f.Restart.Failure.NoDaemonNodes {
+		advice.Problem = "the DaemonSet would run on no node: " + advice.Problem
+	}
+	return advice
+}

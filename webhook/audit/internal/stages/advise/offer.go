@@ -1,0 +1,192 @@
+package advise
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+// This file builds every command that edits a cluster, and decides which patches a scan prints. Each function
+// runs its own trial, so a caller cannot declare a change harmless. A test keeps other files from building such
+// commands.
+
+// adviser chooses and tries the fixes of one scan.
+type adviser struct {
+	*diagnose.Diagnosis
+	trials   Trials
+	restarts restarts
+	patches  map[triedPatch]restart.Outcome // the Pods of a workload share their fixes
+}
+
+type triedPatch struct {
+	workload *admit.Workload
+	patch    string
+}
+
+func newAdviser(d *diagnose.Diagnosis, trials Trials) *adviser {
+	return &adviser{Diagnosis: d, trials: trials, restarts: restarts{}, patches: map[triedPatch]restart.Outcome{}}
+}
+
+// withoutPatches returns the fixes with their text, and without the patches, which nothing has tried.
+func withoutPatches(fixes []fix.Fix) []fix.Fix {
+	fixes = slices.Clone(fixes)
+	for i := range fixes {
+		fixes[i].Patch = ""
+	}
+	return fixes
+}
+
+// offer returns the proposed fixes of a Pod or template, which may be nil, as a report may print them. It tries
+// the patch of the best fix. The alternatives keep only their text, because each trial is a simulation.
+func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
+	if it == nil || len(proposed) == 0 {
+		return withoutPatches(proposed)
+	}
+	w := targetOf(a.Cluster, it)
+	if w.unsaved { // the patches are for a file
+		return proposed
+	}
+
+	// A scan cannot try the patch of another object. For a release, it would have to render the chart.
+	offered := withoutPatches(proposed)
+	for i, f := range proposed {
+		if f.Patch != "" && f.Object == fixObject(w.Object) {
+			offered[i] = a.offerPatch(w, f, i == 0)
+		}
+	}
+	return offered
+}
+
+// offerPatch keeps the patch of a fix only if all Pods of the workload are known to run with it. The fix also gets
+// a command if that stops no running Pod, gives up nothing that somebody chose, and would not be reverted.
+func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
+	edited := w.editable()
+	patch, understood := splitPatch(f.Patch, edited.Template)
+	outcome := restart.Unknown
+	if isBest && understood {
+		key := triedPatch{w.Workload, f.Patch}
+		if _, tried := a.patches[key]; !tried {
+			a.patches[key] = a.tryPatch(w, patch)
+		}
+		outcome = a.patches[key]
+	}
+	if outcome != restart.Runs {
+		f.Patch = ""
+	}
+
+	if outcome == restart.Pending {
+		f.Text += "; that alone would not let all its Pods run"
+		return f
+	}
+	if w.Template() == nil || !understood {
+		return f
+	}
+
+	// Only a Deployment and a DaemonSet replace their Pending Pods themselves. An existing Job keeps its template.
+	isEditable := edited.Source == "" && w.Kind != inventory.Job
+	keepsPending := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
+	deletesPending := patch.pod != nil && isEditable && keepsPending && w.Pending > 0
+	if deletesPending {
+		f.Text += ", and delete the Pending Pods"
+	}
+
+	cost := costOfEdit(w.Workload, patch)
+	if cost != "" {
+		return withCost(f, cost)
+	}
+	if outcome != restart.Runs || !isEditable || a.overridesChoice(w, f.Kind) {
+		return f
+	}
+
+	command := f.Object.PatchCommand(f.Patch)
+	if patch.pod == nil {
+		command = f.Object.Kubectl("annotate --overwrite", policy.ClassAnnotation+"="+patch.class)
+	}
+	if deletesPending {
+		command = sequence(command, deleteCommand(w, unschedulablePods(w.Workload)))
+	}
+	f.Command = command
+	return f
+}
+
+// overridesChoice reports whether a kind of fix gives up something that the workload's author asked for. Nobody
+// asked for a default class, and the name of a class that does not exist is only a misspelling.
+func (a *adviser) overridesChoice(w target, kind fix.Kind) bool {
+	exists := func(class string) bool { return slices.Contains(a.Cluster.State.Policy().Names(), class) }
+	replacesClass := kind == fix.NameClass && slices.ContainsFunc(w.Classes, exists) && !hasDefaultClass(w.Template())
+	return needsDecision(kind) || replacesClass
+}
+
+// fixFor returns the fix that replaces the running Pods of a workload. No other function advises that.
+func (all restarts) fixFor(w target) fix.Fix {
+	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it"}
+	switch {
+	case w.isPod():
+		f.Text = "delete the Pod and create it again"
+	case !w.RollsOut():
+		f.Text = "delete its Pods one at a time"
+	}
+
+	cost, tried := all[w.Workload]
+	if !tried {
+		cost = "this may stop running Pods"
+	}
+	if cost != "" {
+		f.Text = "decide whether to " + f.Text
+		return withCost(f, cost)
+	}
+
+	if w.RollsOut() && !w.unsaved {
+		f.Command = f.Object.Kubectl("rollout restart")
+	}
+	return f
+}
+
+// replacePending returns the fix that replaces only the Pending Pods. It has a command if the restart stage has
+// found a node for each replacement.
+func (a *adviser) replacePending(w target) fix.Fix {
+	if w.isPod() {
+		return fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod and create it again"}
+	}
+
+	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pending Pods"}
+	pending := unschedulablePods(w.Workload)
+	if cost := costOfDeleting(pending); cost != "" {
+		return withCost(f, cost)
+	}
+	if !slices.ContainsFunc(pending, a.mayNotRunAgain) {
+		f.Command = deleteCommand(w, pending)
+	}
+	return f
+}
+
+// maxNamesInCommand limits the length of a command. The next scan reports the remaining objects.
+const maxNamesInCommand = 50
+
+// deleteCommand returns the command that deletes Pods of a workload, or "" if that would lose anything.
+func deleteCommand(w target, pods []*admit.Item) string {
+	if len(pods) == 0 || costOfDeleting(pods) != "" {
+		return ""
+	}
+
+	var names []string
+	for _, it := range pods[:min(len(pods), maxNamesInCommand)] {
+		names = append(names, it.Object.Name)
+	}
+	first := fix.Object{Kind: state.Pod.Kind, Namespace: w.Object.Namespace, Name: names[0]}
+	return first.Kubectl("delete --ignore-not-found", names[1:]...)
+}
+
+// sequence joins two commands. It returns "" if one is empty, because a part of a fix may do harm.
+func sequence(first, second string) string {
+	if first == "" || second == "" {
+		return ""
+	}
+	return first + " && " + second
+}

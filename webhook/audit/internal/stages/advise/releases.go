@@ -1,0 +1,75 @@
+package advise
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
+)
+
+func describeClassChange(release *diagnose.ReleaseFact, class string) Advice {
+	names := slices.Clone(release.Previous)
+	if at := slices.Index(names, policy.NoneBefore); at >= 0 {
+		names[at] = "no class"
+	}
+	change := fmt.Sprintf("the change from %s to %s", strings.Join(names, ", "), class)
+	pods := fmt.Sprintf("Pods outside %s: %d", class, len(release.Pods))
+	switch {
+	case release.TargetUnscanned:
+		pods = fmt.Sprintf("To list the Pods outside %s, run affinityctl audit -n %s", class, inventory.TargetNamespace(release.Object))
+	case release.PodsUnknown:
+		pods = fmt.Sprintf("Pods outside %s: could not be determined", class)
+	}
+	failure, todo := "The release is not Ready", "repair the upgrade, or restore the previous class"
+	switch c := release.Upgrade.Condition; {
+	case release.Upgrade.Suspended:
+		failure, todo = "The release is suspended", "resume the release"
+	case !release.Upgrade.Failed:
+		return newAdvice(fmt.Sprintf("%s is in progress until the release is Ready. %s", change, pods))
+	case c != nil:
+		failure = bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, strings.Join(strings.Fields(c.Message), " ")), 400)
+	}
+	return newAdvice(fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted. %s. %s", change, pods, failure),
+		correctIn(inventory.ReleaseObject(release.Object), todo))
+}
+
+func describeClosedSchema(release *lineage.Object, class string) Advice {
+	var steps []string
+	for _, key := range release.Release.RejectedValues {
+		switch key {
+		case "affinityClass":
+			steps = append(steps, fmt.Sprintf("replace the value %s with the annotation %s=%s", key, policy.ClassAnnotation, class))
+		case delivery.SchedulingKey:
+			steps = append(steps, fmt.Sprintf("set the annotation %s=%s", delivery.FormAnnotation, delivery.Pod))
+		default:
+			steps = append(steps, fmt.Sprintf("remove the entry of spec.valuesFrom that sets %s", key))
+		}
+	}
+	keys := strings.Join(release.Release.RejectedValues, ", ")
+	return newAdvice("the release has failed, because its chart's values schema rejects "+keys,
+		correctIn(inventory.ReleaseObject(release), "in the HelmRelease, "+strings.Join(steps, ", and ")),
+		correct("allow "+keys+" in the chart's values.schema.json"))
+}
+
+// describeUnreached describes a release to which no Pod leads. classless are the Pods that might be its own.
+func describeUnreached(classless []inventory.Object, class string) Advice {
+	problem := fmt.Sprintf("no Pod leads to this release, so class %q places nothing", class)
+	if len(classless) == 0 {
+		return newAdvice(problem, correct("if the chart has no Pods, remove the class"))
+	}
+	var names []string
+	for _, pod := range classless[:min(len(classless), MaxNames)] {
+		names = append(names, pod.Name)
+	}
+	return newAdvice(problem+". Pods without a release or class: "+bounded.JoinTruncated(names, MaxNames, len(classless)),
+		correct(fmt.Sprintf("if its operator creates these Pods without owner references, have it annotate them with %s=%s", policy.ClassAnnotation, class)),
+		fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: fmt.Sprintf(
+			"put all Pods of the namespace that name no class into it, with the annotation %s=%s and the label %s=true", policy.DefaultClassAnnotation, class, policy.InjectLabel)})
+}

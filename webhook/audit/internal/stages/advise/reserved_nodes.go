@@ -1,0 +1,104 @@
+package advise
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+func describeReservedNode(f *diagnose.Fact) string {
+	return fmt.Sprintf("node %s is reserved for class %q, which namespace %s may not use", f.Item.Node, f.Class.Name(), f.Item.Object.Namespace)
+}
+
+// reservedNodeFixes starts with the first step that keeps the replacement of a Pod off a reserved node.
+func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact) []fix.Fix {
+	w, fixes := targetOf(c, f.Item), f.Item.Review.Verdict.Fixes
+	if t := w.Template(); t != nil && t.Review.Verdict.Wrong() {
+		fixes = t.Review.Verdict.Fixes // a running Pod does not show which field pins it to its node
+	}
+	if len(fixes) == 0 || fixes[0].Kind == fix.TaintNodes {
+		node := c.Node(f.Item.Node)
+		if lacksTaint(node, f.Class) {
+			return []fix.Fix{TaintFix(f.Class, []*corev1.Node{node})} // the next scan can then predict the restart
+		}
+	} else if fixes[0].Kind != fix.Recreate {
+		return w.intruderFixes(fixes)
+	}
+	return []fix.Fix{restarts.fixFor(w)}
+}
+
+// intruderFixes returns the fixes for a workload that runs on nodes which are reserved for others, and whose
+// new Pods could too. fixes are those of its verdict.
+func (w target) intruderFixes(fixes []fix.Fix) []fix.Fix {
+	staysOnNodes := slices.Contains([]fix.Kind{fix.Exempt, fix.GrantClass, fix.AllowClass}, fixes[0].Kind)
+	if staysOnNodes {
+		return fixes
+	}
+	first := fixes[0]
+	if w.isPod() {
+		first.Text += ", and create the Pod again"
+	}
+	return append([]fix.Fix{first}, fixes[1:]...)
+}
+
+// TaintFix returns the fix that adds the taints of an exclusive class to those of its nodes that lack them. A taint
+// affects the Pods of every namespace, so the command only predicts its effect.
+func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
+	var taints []string
+	for _, taint := range class.ExclusiveTaints() {
+		taints = append(taints, taint.String())
+	}
+	f := fix.Fix{Kind: fix.TaintNodes, Actor: fix.Admin, Text: fmt.Sprintf("taint the nodes of class %q with %s", class.Name(), strings.Join(taints, " and "))}
+
+	var names []string
+	var cost string
+	for _, node := range nodes {
+		if class.Has(node) && lacksTaint(node, class) && len(names) < maxNamesInCommand {
+			names = append(names, node.Name)
+			cost = cmp.Or(cost, costOfTainting(node, class))
+		}
+	}
+	if len(names) == 0 {
+		return f
+	}
+
+	f.Object = fix.Object{Kind: state.Node.Kind, Name: names[0]}
+	f = fixbuilder.WithDryRun(withCost(f, cost), "taint --overwrite", slices.Concat(names[1:], taints)...)
+	f.Object = fix.Object{} // the fix may be about several nodes
+	return f
+}
+
+// costOfTainting returns what the missing taints of an exclusive class would do to a node right away.
+func costOfTainting(node *corev1.Node, class *affinityclass.Class) string {
+	for _, wanted := range class.ExclusiveTaints() {
+		if slices.ContainsFunc(node.Spec.Taints, wanted.Matches) {
+			continue
+		}
+		if wanted.Effect == corev1.TaintEffectNoExecute {
+			return "this evicts every Pod there that does not tolerate it"
+		}
+		for _, present := range node.Spec.Taints {
+			if present.Key == wanted.Key && present.Effect == wanted.Effect {
+				return fmt.Sprintf("this replaces the taint %s of node %s", present.ToString(), node.Name)
+			}
+		}
+	}
+	return ""
+}
+
+// lacksTaint reports whether a node lacks one of the taints of an exclusive class.
+func lacksTaint(node *corev1.Node, class *affinityclass.Class) bool {
+	return slices.ContainsFunc(class.ExclusiveTaints(), func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) })
+}

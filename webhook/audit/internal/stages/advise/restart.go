@@ -1,0 +1,118 @@
+package advise
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file holds all advice to replace Pods. forScenario postpones a restart that would not move them yet.
+
+// restarts has the cost of restarting each workload for which that may be advised.
+type restarts map[*admit.Workload]string
+
+// examineRestarts covers the workloads whose Pods are outside their class, or have a finding that a restart resolves.
+func (a *adviser) examineRestarts() {
+	examine := func(w *admit.Workload) {
+		if _, done := a.restarts[w]; w != nil && !done {
+			a.restarts[w] = a.costOfRestart(w)
+		}
+	}
+	for _, it := range a.Items {
+		if isAdmittedElsewhere(it) && it.Reason != review.Exempt {
+			examine(it.Workload)
+		}
+	}
+	for _, f := range a.Findings {
+		if f.Kind == diagnose.OnReservedNode || f.Kind == diagnose.Skewed || f.Kind == diagnose.TemplateOutdated {
+			examine(f.Item.Workload)
+		}
+	}
+}
+
+// isAdmittedElsewhere reports whether a Pod passes admission although it is outside its class, or may be.
+func isAdmittedElsewhere(it *admit.Item) bool {
+	return it.Message == "" && it.Governed && (it.Outside || it.Outdated || it.Reason == review.Exempt)
+}
+
+// explainOutside explains why an admitted Pod is on a node outside its class, or may be. If another finding
+// stands in the way of a restart, it offers the fixes of that finding.
+func (r *Result) explainOutside(it *admit.Item) Advice {
+	w, problem := it.Workload, "it was created before its class applied"
+	switch {
+	case it.Reason == review.Exempt:
+		return newAdvice("an AffinityExemption allows it outside its class or tenant fence")
+	case it.Reason == review.ClassChanging:
+		return newAdvice("it satisfies a previous class of its release, which is accepted until the release is Ready")
+	case !it.Outdated:
+		problem = "its constraints satisfy the class, but its node is outside the class"
+	}
+	if t := w.Template(); t != nil && t != it && t.Message != "" && t.Reason != review.Gated {
+		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
+	}
+	if p := r.find(w, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending); p != nil {
+		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", p.Fixes}
+	}
+	if p := r.find(w, diagnose.ReasonWouldPreempt); p != nil {
+		return Advice{problem + "; do not delete it yet, because a replacement would evict other Pods", p.Fixes}
+	}
+	for _, other := range w.Items {
+		if other.IsUnschedulable() && !other.Outdated {
+			return newAdvice(fmt.Sprintf("%s; a restart would not help, because the new Pod %s is Pending", problem, other.Object.Name), previewFix(r.cluster, other))
+		}
+	}
+	return newAdvice(problem, r.restarts.fixFor(targetOf(r.cluster, it)))
+}
+
+// forScenario adapts advice that rests on settings which a namespace does not have yet.
+func (r *Result) forScenario(namespace string, advice Advice) Advice {
+	turnedOn, injectionIsAssumed := r.cluster.Injection[namespace]
+	if injectionIsAssumed && !turnedOn { // it is still on, so turning it on is no fix
+		advice.Fixes = without(advice.Fixes, fix.EnableInjection)
+	}
+	if !awaitsSettings(r.cluster, namespace) {
+		return advice
+	}
+	first := "adopt the namespace"
+	if r.cluster.Change != nil {
+		first = "apply the change"
+	} else if r.cluster.AssumedSettings {
+		first = "apply the settings"
+	}
+	advice.Fixes = slices.Clone(advice.Fixes)
+	for i := range advice.Fixes {
+		if f := &advice.Fixes[i]; f.Kind == fix.Recreate {
+			f.Text, f.Command = first+" first, and only then "+f.Text, ""
+		}
+	}
+	return advice
+}
+
+// awaitsSettings reports whether the scan predicts other Pods than a restart would create today.
+func awaitsSettings(c *inventory.Cluster, namespace string) bool {
+	settings := c.Settings(namespace)
+	awaitsAdoption := settings.Mode == "" && (c.Adoption || settings.Inject)
+	return awaitsAdoption || c.Injection[namespace] || c.AssumedSettings || c.Change != nil
+}
+
+// thenReplacePending extends a fix that reaches only new Pods.
+func (w target) thenReplacePending(f fix.Fix) fix.Fix {
+	if w.Pending == 0 {
+		return f
+	}
+	if w.isPod() {
+		f.Text += ", and create the Pod again"
+		return f
+	}
+
+	if f.Kind == fix.ChooseClass { // the server caches an owner's class for five seconds
+		f.Text += "; then wait ten seconds"
+	}
+	f.Text += ", and delete the Pending Pods"
+	return withCost(f, costOfDeleting(unschedulablePods(w.Workload)))
+}

@@ -1,0 +1,138 @@
+package advise
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/repair"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+)
+
+// This file chooses the changes that package repair tries for Pending Pods.
+
+// searchFixes is like findFixes, and returns the fixes as a report may print them.
+func searchFixes(d *diagnose.Diagnosis, trials Trials, f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
+	a := newAdviser(d, trials)
+	return a.offer(f.Item, a.findFixes(f, fallback))
+}
+
+// findFixes proposes the best changes for a Pod or template that finds no node. If they need a person, fallback
+// follows them.
+func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
+	leave := a.leaveDefault(f)
+	if f.Item.Workload == nil {
+		return slices.Concat(leave, fallback)
+	}
+	if len(fallback) > 0 && fallback[0].Kind == fix.Inspect {
+		return []fix.Fix{previewFix(a.Cluster, f.Item)}
+	}
+
+	c, source := f.Cause, cmp.Or(f.Item.Workload.Template(), f.Item)
+	modelShowsFault := f.Restart.Failure != nil || c.Kind == restart.CauseVolume
+	needsRecreate := c.Kind == restart.CauseRollout && c.VolumeInUse
+	if source.Needs == nil || a.Cluster.UnreadNodes() != nil || !modelShowsFault || needsRecreate {
+		return slices.Concat(leave, fallback)
+	}
+
+	search := a.newSearch(f, source)
+	var found []fix.Fix
+	switch c.Kind {
+	case restart.CauseRollout:
+		found = slices.Concat(allowUnavailable(a.trials, targetOf(a.Cluster, source)), search.RelaxInjectedSpread())
+	case restart.CauseTaint:
+		found = search.Tolerate(c.Term)
+	case restart.CauseCordon:
+		found = search.Uncordon()
+	case restart.CauseSpread:
+		found = search.RelaxSpread(c.Term)
+	case restart.CauseAntiAffinity:
+		found = search.RelaxInjectedSpread()
+	case restart.CauseVolume:
+		found = slices.Concat(search.RelaxInjectedSpread(), search.OtherClass())
+	case restart.CauseResource:
+		found = search.OtherClass()
+		if found == nil {
+			found = search.ClassWithResource(corev1.ResourceName(c.Term))
+		}
+	case restart.CauseSelector:
+		found = search.ClassOrConstraint(hasDefaultClass(f.Item))
+	}
+
+	// What the author wrote outranks a default, so neither its constraints nor its data have to go first.
+	if len(found) == 0 || found[0].Kind == fix.RemoveConstraint {
+		return slices.Concat(leave, found, fallback)
+	}
+	if needsDecision(found[0].Kind) {
+		return slices.Concat(found, fallback)
+	}
+	return found
+}
+
+// hasDefaultClass reports whether a Pod or template has a class that nobody named for it.
+func hasDefaultClass(it *admit.Item) bool {
+	facts := &it.Review.Verdict.Facts
+	return facts.DefaultClass || len(facts.Classes) == 1 && fixbuilder.HasDefaultClass(facts.Release)
+}
+
+// leaveDefault returns the fixes that take a default class away from a workload, if that class lacks the nodes
+// which the workload's constraints, volumes or requests need. Otherwise it returns nil.
+func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
+	lacksNodes := slices.Contains([]restart.CauseKind{restart.CauseSelector, restart.CauseVolume, restart.CauseResource}, f.Cause.Kind)
+	failsWithoutClass := f.Restart.Failure != nil && f.Restart.Failure.Blame == restart.BlameOther
+	if !lacksNodes || failsWithoutClass || !hasDefaultClass(f.Item) {
+		return nil
+	}
+
+	// Without its default, a Pod must still stay in the allowed classes. The search tries those, except for a release.
+	namespace := f.Item.Object.Namespace
+	ofRelease := !f.Item.Review.Verdict.Facts.DefaultClass
+	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
+	hasUntriedClasses := ofRelease && len(tenancy.Allowed) > 1
+	if tenancy.Restricted && !hasUntriedClasses {
+		return nil
+	}
+	return fixbuilder.LeaveDefault(namespace, ofRelease)
+}
+
+// newSearch describes the workload of a fact. source is the template to change, or else the Pod.
+func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search {
+	c := a.Cluster
+	w := targetOf(c, source)
+	search := &repair.Search{
+		Target: w.editable(), Owner: w.Owner, Release: w.Release, Classes: w.Classes, Limit: f.Limit,
+		Own:       ownPod(source),
+		Injection: f.Item.Review.Next.Facts.Injection,
+		Injects:   c.Settings(w.Object.Namespace).Inject && source.Governed || source.Injected,
+		HasClaims: len(f.Item.Claims) > 0,
+		Nodes:     c.Nodes(), Policy: c.State.Policy(),
+		Runs:               func(pod *corev1.Pod) bool { return a.tryEdit(source, pod) != restart.Pending },
+		ThenReplacePending: w.thenReplacePending,
+	}
+	if f.Restart.Failure != nil {
+		search.Pending = f.Restart.Failure.Pod
+	}
+	return search
+}
+
+// allowUnavailable lets a Deployment delete an old Pod before its replacement runs.
+func allowUnavailable(trials Trials, w target) []fix.Fix {
+	if w.Kind != inventory.Deployment || w.Template() == nil || !trials.FitsWithOneUnavailable(w.Workload) {
+		return nil
+	}
+	const field = "spec.strategy.rollingUpdate.maxUnavailable"
+	f := correctIn(w.Object, "set "+field+" to 1, so that an old Pod stops first")
+	f.Text += w.editable().Source
+	f.Field = field
+	cost := "each rollout then runs with one Pod fewer"
+	if w.Template().Templates.Status.Wanted == 1 {
+		cost = "it is then down during each rollout"
+	}
+	return []fix.Fix{withCost(f, cost)}
+}

@@ -1,0 +1,177 @@
+package advise
+
+import (
+	"cmp"
+	stdjson "encoding/json"
+	"slices"
+	"strings"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+)
+
+// This file tries an edit of a workload on all of its Pods.
+
+// Trials takes a changed workload through the earlier stages, so that only a fix that works is offered.
+type Trials interface {
+	// TryEdited predicts what happens to all replicas if source, which is a template or a Pod, gets the
+	// constraints of pod. A denial counts as Pending. It also returns the nodes that the policy then allows.
+	TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome, nodelimit.Limit)
+	// FitsWithOneUnavailable reports whether raising maxUnavailable to 1 lets a rollout finish.
+	FitsWithOneUnavailable(*admit.Workload) bool
+	// FinishesRollout reports whether a rollout of all Pods is known to finish.
+	FinishesRollout(*admit.Workload) bool
+	// Budgets returns the PodDisruptionBudgets of a namespace.
+	Budgets(namespace string) (map[types.NamespacedName]*policyv1.PodDisruptionBudget, error)
+}
+
+// ownPod returns the Pod of a template as its author wrote it.
+func ownPod(source *admit.Item) *corev1.Pod {
+	return nextpod.WithoutInjection(podrequest.Pod(source.Review.Request, nil))
+}
+
+// tryEdit is like Trials.TryEdited. If the edit changes the class, that class must also reach the volumes which
+// the workload keeps for replicas that do not run now.
+func (a *adviser) tryEdit(source *admit.Item, pod *corev1.Pod) restart.Outcome {
+	outcome, limit := a.trials.TryEdited(source, pod)
+	keepsClass := pod.Annotations[policy.ClassAnnotation] == source.Review.Request.Pod.Metadata.Annotations[policy.ClassAnnotation]
+	if outcome == restart.Pending || keepsClass || limit.IsEmpty() {
+		return outcome
+	}
+
+	for _, claim := range a.claimsOf(source.Workload) {
+		bound, err := a.Lookups.BoundVolume(source.Object.Namespace, claim)
+		if err != nil {
+			outcome = restart.Unknown
+		}
+		if bound == nil {
+			continue
+		}
+		if _, isStranded := limit.Conflict(claim, bound, a.Cluster.Nodes()); isStranded {
+			return restart.Pending
+		}
+	}
+	return outcome
+}
+
+// claimsOf returns the claims of all Pods of a workload, and those that it retains.
+func (a *adviser) claimsOf(w *admit.Workload) []string {
+	var claims []string
+	for _, it := range w.Items {
+		claims = append(claims, it.Claims...)
+		if !it.IsPod() {
+			retained, _ := a.Lookups.RetainedClaims(it.Templates) // the diagnosis reports unread claims
+			claims = append(claims, retained...)
+		}
+	}
+	slices.Sort(claims)
+	return slices.Compact(claims)
+}
+
+// tryPatch predicts what a JSON merge patch of a workload does to its Pods.
+func (a *adviser) tryPatch(w target, patch workloadPatch) restart.Outcome {
+	source := w.Template()
+	if w.isPod() {
+		source = cmp.Or(w.Items...)
+	}
+	if source == nil || source.Needs == nil || a.Cluster.UnreadNodes() != nil || a.Cluster.InServer {
+		return restart.Unknown
+	}
+
+	pod := patch.applyTo(ownPod(source))
+	if pod == nil {
+		return restart.Unknown
+	}
+	return a.tryEdit(source, pod)
+}
+
+// workloadPatch is a JSON merge patch of a workload, split into the parts that a trial understands.
+type workloadPatch struct {
+	class string         // the new class annotation of the workload itself
+	pod   jsontext.Value // the patch of its Pod template
+}
+
+// triedFields are the fields of a Pod spec that admit.Edited applies.
+var triedFields = []string{"affinity", "nodeName", "nodeSelector", "tolerations", "topologySpreadConstraints"}
+
+// splitPatch reports false if the patch changes anything but the workload's class and its Pod template. template is
+// the path of that template, and is empty for a Pod.
+func splitPatch(patch, template string) (split workloadPatch, ok bool) {
+	if template == "" {
+		return workloadPatch{pod: jsontext.Value(patch)}, true
+	}
+
+	var top struct {
+		Metadata struct {
+			Annotations map[string]string `json:"annotations"`
+		} `json:"metadata"`
+		Spec jsontext.Value `json:"spec"`
+	}
+	if json.Unmarshal([]byte(patch), &top, json.RejectUnknownMembers(true)) != nil {
+		return split, false
+	}
+	split.class = top.Metadata.Annotations[policy.ClassAnnotation]
+	onlyNamesClass := len(top.Metadata.Annotations) == 1 && split.class != ""
+	if len(top.Metadata.Annotations) > 0 && !onlyNamesClass {
+		return split, false
+	}
+
+	split.pod = top.Spec
+	for _, name := range strings.Split(template, ".")[1:] {
+		var members map[string]jsontext.Value
+		if split.pod != nil && (json.Unmarshal(split.pod, &members) != nil || len(members) != 1 || members[name] == nil) {
+			return split, false
+		}
+		split.pod = members[name]
+	}
+	return split, true
+}
+
+// applyTo returns a patched copy of the Pod. It returns nil if a trial would ignore a part of the patch.
+func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
+	patch := []byte("{}")
+	if p.pod != nil {
+		patch = p.pod
+	}
+	var changed struct {
+		Metadata struct {
+			Annotations jsontext.Value `json:"annotations"`
+		} `json:"metadata"`
+		Spec map[string]jsontext.Value `json:"spec"`
+	}
+	if json.Unmarshal(patch, &changed, json.RejectUnknownMembers(true)) != nil {
+		return nil
+	}
+	for field := range changed.Spec {
+		if !slices.Contains(triedFields, field) {
+			return nil
+		}
+	}
+
+	text, err := stdjson.Marshal(pod)
+	if err == nil {
+		text, err = jsonpatch.MergePatch(text, patch)
+	}
+	patched := &corev1.Pod{}
+	if err != nil || stdjson.Unmarshal(text, patched) != nil {
+		return nil
+	}
+
+	// The annotation of a Pod overrides that of its owner, and has the same effect.
+	if p.class != "" && patched.Annotations[policy.ClassAnnotation] == "" {
+		metav1.SetMetaDataAnnotation(&patched.ObjectMeta, policy.ClassAnnotation, p.class)
+	}
+	return patched
+}

@@ -1,0 +1,110 @@
+package advise
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// OnItem explains the verdict on a Pod or template, or else why a Pod is outside its class.
+func (r *Result) OnItem(it *admit.Item) Advice {
+	return r.forScenario(it.Object.Namespace, r.explain(it))
+}
+
+// OnAuditEntry is like OnItem for an audit, which also reports the verdict v in a namespace that is not governed.
+// During an adoption, the last fix of a denied Pod is an exemption.
+func (r *Result) OnAuditEntry(it *admit.Item, v *review.Verdict) Advice {
+	if !it.Governed {
+		return r.forScenario(it.Object.Namespace, OfVerdict(v))
+	}
+	advice := r.OnItem(it)
+	if r.cluster.Adoption && it.IsPod() && !it.Gated && admit.ViolatesClass(v.Kind, v.Reason) {
+		best := advice.Fixes[:min(len(advice.Fixes), 1)]
+		advice.Fixes = slices.Concat(best, without(advice.Fixes[len(best):], fix.Exempt), []fix.Fix{exemptionFix(r.cluster, it)})
+	}
+	return advice
+}
+
+func without(fixes []fix.Fix, kind fix.Kind) []fix.Fix {
+	return slices.DeleteFunc(slices.Clone(fixes), func(f fix.Fix) bool { return f.Kind == kind })
+}
+
+// adviseOnVerdicts tries the fixes of each Pod and template that violates the policy.
+func (a *adviser) adviseOnVerdicts() map[*admit.Item]Advice {
+	all := map[*admit.Item]Advice{}
+	for _, it := range a.Items {
+		if it.Message == "" || !it.Governed {
+			continue
+		}
+
+		// A Pod gets the advice of its template if both have the same reason, so the Pods of a workload agree.
+		template := targetOf(a.Cluster, it).Template()
+		sameAsTemplate := template != nil && template.Message != "" && template.Reason == it.Reason && template.Kind == it.Kind
+		if ofTemplate, advised := all[template]; advised && sameAsTemplate && !it.Gated {
+			all[it] = ofTemplate
+			continue
+		}
+		all[it] = a.adviseOnVerdict(it)
+	}
+	return all
+}
+
+func (a *adviser) adviseOnVerdict(it *admit.Item) Advice {
+	advice := OfVerdict(it.Review.Verdict)
+	if len(advice.Fixes) == 0 {
+		return advice
+	}
+
+	proposed := slices.Clone(it.Review.Verdict.Fixes)
+	for i, f := range proposed {
+		if it.Request.Stored && !it.Gated && f.Patch != "" && f.Object == fixObject(it.Object) {
+			proposed[i].Text += ", and create the Pod again" // its constraints are immutable
+		}
+	}
+	if proposed[0].Kind == fix.ChooseClass {
+		proposed[0] = a.narrowChoice(it, proposed[0])
+	}
+	advice.Fixes = a.offer(it, proposed)
+	return advice
+}
+
+// narrowChoice lists only the classes that can run all Pods of a workload with volumes. A verdict does not know
+// where the volumes of the replicas are.
+func (a *adviser) narrowChoice(it *admit.Item, choice fix.Fix) fix.Fix {
+	w := targetOf(a.Cluster, it)
+	source := w.Template()
+	canTry := source != nil && source.Needs != nil && w.Release == nil && a.Cluster.UnreadNodes() == nil
+	if !canTry || it.Reason != review.FenceBroken || len(a.claimsOf(w.Workload)) == 0 {
+		return choice
+	}
+
+	search := a.newSearch(&diagnose.Fact{Item: it, Limit: a.LimitOf(it)}, source)
+	if found := search.OtherClass(); found != nil {
+		return found[0]
+	}
+	return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it; no allowed class can run all its Pods with their volumes"}
+}
+
+// explain returns the advice on the verdict of a Pod or template, or that of a finding which must be resolved first.
+func (r *Result) explain(it *admit.Item) Advice {
+	switch {
+	case isAdmittedElsewhere(it):
+		return r.explainOutside(it)
+	case it.Message == "" || !it.Governed:
+		return newAdvice(it.Message)
+	}
+
+	advice := withPlugins(r.verdicts[it], targetOf(r.cluster, it).Plugins())
+	stranded := r.find(it.Workload, diagnose.ReasonVolumeOutsideClass)
+	if stranded != nil && (it.Reason == review.ContractBroken || it.Reason == review.FenceBroken) {
+		return Advice{advice.Problem + ", and " + stranded.Problem, stranded.Fixes} // admission reads no volumes, and its fix would leave these Pods Pending
+	}
+	foreign := r.find(it.Workload, diagnose.ReasonForeignPod)
+	if foreign != nil && admit.ViolatesClass(it.Review.Verdict.Kind, it.Reason) && foreign.Fixes[0].Kind != fix.Recreate {
+		return Advice{advice.Problem, foreign.Fixes} // a denial does not take its running Pods off the reserved nodes
+	}
+	return advice
+}

@@ -1,0 +1,144 @@
+package compare
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Change is an object whose result differs or could not be determined. audit.ImpactChange documents the fields.
+type Change struct {
+	Release       string
+	Object        inventory.Object
+	Path          string
+	Creator       string
+	Unless        []string
+	Before, After Stand
+	Effect        string
+	Workload      inventory.Object
+	Advice        advise.Advice
+
+	// InDoubt makes the result unknown, whatever the two scans have found.
+	InDoubt bool
+}
+
+// Regression is a result that holds because of the change.
+type Regression struct {
+	Result   diagnose.Result
+	Severity diagnose.Severity
+	Reason   review.Reason
+}
+
+// regressions lists everything that a change can make worse, the worst first.
+var regressions = []Regression{
+	{Result: diagnose.ResultDenied, Severity: diagnose.Problem},
+	{Result: diagnose.ResultPending, Severity: diagnose.Problem},
+	{Result: diagnose.ResultEvicted, Severity: diagnose.Problem},
+	{Result: diagnose.ResultPreempts, Severity: diagnose.Problem},
+	{Result: diagnose.ResultMismatched, Severity: diagnose.Problem},
+	{Result: diagnose.ResultUnknown, Severity: diagnose.Problem},
+	{Result: diagnose.ResultTolerated, Severity: diagnose.Warning},
+	{Result: diagnose.ResultForeign, Severity: diagnose.Warning},
+	{Result: diagnose.ResultOutside, Severity: diagnose.Warning},
+}
+
+// Regressions returns what the change makes worse for the object, the worst first.
+func (c *Change) Regressions() (found []Regression) {
+	failure := c.After.details().failure
+	for _, r := range regressions {
+		if !c.Causes(r.Result) {
+			continue
+		}
+
+		switch {
+		case r.Result == diagnose.ResultDenied || r.Result == diagnose.ResultTolerated:
+			r.Reason = c.After.Reason
+		case r.Result == diagnose.ResultPending && failure.Result != "":
+			r = failure // say what the scan after the change says
+		}
+		found = append(found, r)
+	}
+	return found
+}
+
+// Causes reports whether a result holds after the change, and did not before.
+func (c *Change) Causes(result diagnose.Result) bool {
+	switch result {
+	case diagnose.ResultUnknown:
+		return c.isUnevaluated() || c.addsDoubt()
+	case diagnose.ResultTolerated: // a warning is worse than a record, and better than a denial
+		return c.After.Has(result) && c.After.rank() > c.Before.rank()
+	case diagnose.ResultForeign, diagnose.ResultOutside:
+		if c.After.Reason == review.Exempt {
+			return false
+		}
+	}
+	return c.After.Has(result) && !c.Before.Has(result)
+}
+
+// IsWorse reports whether the change is known to make the object's result worse.
+func (c *Change) IsWorse() bool {
+	return slices.ContainsFunc(regressions, func(r Regression) bool { return r.Result != diagnose.ResultUnknown && c.Causes(r.Result) })
+}
+
+// IsUnknown reports whether it could not be determined if the change makes the object's result worse.
+func (c *Change) IsUnknown() bool { return c.isUnevaluated() || c.addsDoubt() && !c.IsWorse() }
+
+func (c *Change) isUnevaluated() bool {
+	return c.InDoubt || c.Before.Verdict == review.Unknown || c.After.Verdict == review.Unknown
+}
+
+// addsDoubt reports whether it is not known if a new Pod is scheduled after the change, and the change
+// may be what decides that.
+func (c *Change) addsDoubt() bool {
+	hadSameDoubt := c.Before.Unknown != "" && c.Before.details().doubted == c.After.details().doubted
+	return c.After.Unknown != "" && c.Before.Pending == "" && !hadSameDoubt
+}
+
+func (c *Change) setDoubt(why string) {
+	c.InDoubt = true
+	c.After.Unknown = why
+	c.Advice = advise.Advice{Problem: why}
+}
+
+// mayDiffer reports whether the result changes or could not be determined.
+func (c *Change) mayDiffer() bool { return !c.Before.equivalent(&c.After) || c.IsUnknown() }
+
+// Owner returns the workload of the object, or the object itself if it is a release.
+func (c *Change) Owner() inventory.Object { return cmp.Or(c.Workload, c.Object) }
+
+// explain sets the Workload, the Release, the Effect, and the Advice on the worst problem. hintsEffect says what
+// follows if only the hints of the object's class change.
+func (c *Change) explain(hintsEffect string) {
+	before, after := c.Before.details(), c.After.details()
+	c.Release = inventory.ReleaseName(cmp.Or(c.After.Release, c.Before.Release))
+	if after.workload != nil {
+		c.Workload = *after.workload
+	}
+
+	changedHints := c.Before.changedHints(&c.After)
+	switch {
+	case before.waiting == "" && after.waiting != "":
+		c.Effect = after.waiting
+	case changedHints != "":
+		c.Effect = "the class changes its " + changedHints + "; " + hintsEffect
+	}
+
+	advice := cmp.Or(after.verdict, after.preempts, after.unknown, &advise.Advice{})
+	loss := cmp.Or(c.After.Evicted, c.After.Mismatch)
+	switch {
+	case c.Causes(diagnose.ResultPending):
+		advice = after.pending
+	case loss != "" && !c.Causes(diagnose.ResultDenied):
+		advice = &advise.Advice{Problem: loss}
+	}
+
+	c.Advice = advise.Advice{Problem: advice.Problem, Fixes: slices.Clone(advice.Fixes)}
+	for i := range c.Advice.Fixes {
+		c.Advice.Fixes[i].Command = "" // it would be safe only in a cluster that already has the change
+	}
+}

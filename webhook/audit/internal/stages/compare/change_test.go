@@ -1,0 +1,107 @@
+package compare
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+var (
+	allowed  = Stand{Verdict: review.Allowed, Reason: review.ContractKept}
+	recorded = Stand{Verdict: review.Allowed, Reason: review.ContractBroken, Message: "violates"}
+	warned   = Stand{Verdict: review.Warned, Reason: review.ContractBroken, Message: "violates"}
+	denied   = Stand{Verdict: review.Denied, Reason: review.ContractBroken, Message: "violates"}
+	pending  = Stand{Verdict: review.Allowed, Reason: review.ContractKept, Pending: "no node fits"}
+)
+
+func withDetails(s Stand, details Details) Stand {
+	s.Details = &details
+	return s
+}
+
+func doubted(class string) Stand {
+	return Stand{Verdict: review.Allowed, Unknown: "unread", Details: &Details{doubted: doubtedPod{class: class}}}
+}
+
+func TestChange_Regressions(t *testing.T) {
+	fullClass := Details{failure: Regression{Result: diagnose.ResultMayStayPending, Severity: diagnose.Problem}}
+	stalls := Details{stall: restart.CauseRollout}
+
+	type results []diagnose.Result
+	for _, tt := range []struct {
+		name          string
+		before, after Stand
+		listed        bool
+		want          results
+	}{
+		{"no difference", allowed, allowed, false, nil},
+		{"denied", allowed, denied, true, results{diagnose.ResultDenied}},
+		{"denied before too", denied, denied, false, nil},
+		{"a new object is denied", absentStand, denied, true, results{diagnose.ResultDenied}},
+		{"from deny to warn", denied, warned, true, nil},
+		{"from audit to warn", recorded, warned, true, results{diagnose.ResultTolerated}},
+		{"Pending", allowed, pending, true, results{diagnose.ResultPending}},
+		{"no longer Pending", pending, allowed, true, nil},
+		{"the scan after the change names the failure", allowed, withDetails(pending, fullClass), true, results{diagnose.ResultMayStayPending}},
+		{"its rollout stalls before too", withDetails(allowed, stalls), withDetails(pending, stalls), false, nil},
+		{"the same doubt", doubted("a"), doubted("a"), false, nil},
+		{"a doubt about another Pod", doubted("a"), doubted("b"), true, results{diagnose.ResultUnknown}},
+		{"an unknown verdict is never safe", Stand{Verdict: review.Unknown}, Stand{Verdict: review.Unknown}, true, results{diagnose.ResultUnknown}},
+		{"exempt outside its class", allowed, Stand{Verdict: review.Allowed, Reason: review.Exempt, Outside: true}, true, nil},
+		{
+			"several, the worst first", allowed, Stand{Verdict: review.Allowed, Outside: true, Reserved: "gpu", Evicted: "tainted"}, true,
+			results{diagnose.ResultEvicted, diagnose.ResultForeign, diagnose.ResultOutside},
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			changes := changesByCreator([]string{"anyone"}, []Stand{tt.before}, []Stand{tt.after})
+
+			var got results
+			for _, c := range changes {
+				for _, r := range c.Regressions() {
+					got = append(got, r.Result)
+				}
+			}
+			if listed := len(changes) > 0; listed != tt.listed || !slices.Equal(got, tt.want) {
+				t.Errorf("listed: %t, with %v; want %t, with %v", listed, got, tt.listed, tt.want)
+			}
+		})
+	}
+}
+
+func TestChangesByCreator_NamesExemptAccounts(t *testing.T) {
+	accounts := []string{"anyone", "exempt", "other"}
+
+	changes := changesByCreator(accounts, []Stand{allowed}, []Stand{denied, allowed, denied})
+
+	if len(changes) != 1 || changes[0].Creator != "" || !slices.Equal(changes[0].Unless, []string{"exempt"}) {
+		t.Errorf("got %+v, want one change that applies unless \"exempt\" creates the Pod", changes)
+	}
+}
+
+func TestResult_AddDoubts(t *testing.T) {
+	resultOf := func(after Stand) *Result {
+		return &Result{Changes: []*Change{{Object: inventory.PodObject("shop", "web"), Before: allowed, After: after}}}
+	}
+
+	for _, tt := range []struct {
+		name          string
+		likely, other *Result
+		unknown       bool
+	}{
+		{"only the alternative affects it", &Result{}, resultOf(denied), true},
+		{"the alternative is worse", resultOf(warned), resultOf(denied), true},
+		{"it fails either way", resultOf(pending), resultOf(denied), false},
+		{"the alternative is the same", resultOf(warned), resultOf(warned), false},
+	} {
+		tt.likely.AddDoubts(tt.other, "a field may be removed")
+
+		if len(tt.likely.Changes) != 1 || tt.likely.Changes[0].IsUnknown() != tt.unknown {
+			t.Errorf("%s: got %+v, want one change with unknown=%t", tt.name, tt.likely.Changes, tt.unknown)
+		}
+	}
+}

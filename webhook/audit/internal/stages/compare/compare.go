@@ -1,0 +1,129 @@
+// Package compare is the sixth stage of a scan, and runs only to predict a change. It compares what the scans before
+// and after the change conclude about each Pod, template and release, and reports what the change makes worse.
+package compare
+
+import (
+	"cmp"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// Input holds the two sides of a change.
+type Input struct {
+	Before, After *Side
+	Subjects      []*inventory.Subject // those to compare, as they are after the change
+	// Accounts are the creators for which each side was scanned. The first stands for an arbitrary user.
+	Accounts []string
+	Nodes    []inventory.NodeChange
+}
+
+// Result lists the differences between two sides.
+type Result struct {
+	Changes  []*Change // pointers, because the structs are expensive to move
+	Compared int       // the number of objects
+	Unread   []error   // the checks that could not be made, and that the change may affect
+}
+
+// Run compares two sides.
+func Run(in Input) *Result {
+	r := &Result{}
+	for _, s := range in.Subjects {
+		r.compareSubject(&in, s)
+	}
+
+	r.compareReleases(&in)
+
+	for w, is := range in.After.custom {
+		r.Compared++
+		change := compareCustom(w, in.Before.custom[w], is, in.Nodes)
+		if change != nil {
+			r.Changes = append(r.Changes, change)
+		}
+	}
+	return r
+}
+
+func (r *Result) compareSubject(in *Input, s *inventory.Subject) {
+	stored := cmp.Or(s.Before, s)
+	was, is := in.Before.stands[stored], in.After.stands[s]
+	if is == nil {
+		return
+	}
+	if was == nil {
+		was = []Stand{absentStand}
+	}
+
+	changes := changesByCreator(in.Accounts, was, is)
+	r.add(changes, s.Object, s.Path(), "running Pods stay where they are")
+
+	unread := in.After.unread[s]
+	mayMatter := len(changes) > 0 || in.Before.unread[stored] == nil
+	if unread != nil && mayMatter {
+		r.Unread = append(r.Unread, advise.GapError(diagnose.Gap{Check: diagnose.CheckVolumes, Err: unread}))
+	}
+}
+
+func (r *Result) compareReleases(in *Input) {
+	compareRelease := func(object inventory.Object) {
+		was := cmp.Or(in.Before.releases[object], absentStand)
+		is := cmp.Or(in.After.releases[object], absentStand)
+		changes := changesByCreator(in.Accounts, []Stand{was}, []Stand{is})
+		r.add(changes, object, "", "Flux upgrades the release if its chart receives the class")
+	}
+
+	for object := range in.After.releases {
+		compareRelease(object)
+	}
+	for object := range in.Before.releases {
+		if _, stays := in.After.releases[object]; !stays {
+			compareRelease(object)
+		}
+	}
+}
+
+// add counts one object, and records its changes.
+func (r *Result) add(changes []*Change, object inventory.Object, path, hintsEffect string) {
+	r.Compared++
+	for _, c := range changes {
+		c.Object = object
+		c.Path = path
+		c.explain(hintsEffect)
+		r.Changes = append(r.Changes, c)
+	}
+}
+
+// changesByCreator returns the changes for one object: first the change for an arbitrary creator,
+// then one for each exempt account whose outcome differs. A list with a single Stand applies to all
+// accounts.
+func changesByCreator(accounts []string, before, after []Stand) (found []*Change) {
+	changeFor := func(account int) Change {
+		c := Change{Before: before[min(account, len(before)-1)], After: after[min(account, len(after)-1)]}
+		stall := c.Before.details().stall
+		if stall != "" && stall == c.After.details().stall { // the change is not the cause
+			c.Before.Pending = c.After.Pending
+		}
+		return c
+	}
+
+	anyone := changeFor(0)
+	for account := 1; account < max(len(before), len(after)); account++ {
+		c := changeFor(account)
+		isLikeAnyone := c.Before.equivalent(&anyone.Before) && c.After.equivalent(&anyone.After)
+		if c.mayDiffer() && isLikeAnyone {
+			continue
+		}
+
+		anyone.Unless = append(anyone.Unless, accounts[account])
+		if c.mayDiffer() {
+			c.Creator = accounts[account]
+			found = append(found, new(c))
+		}
+	}
+
+	if !anyone.mayDiffer() {
+		return found
+	}
+	return append([]*Change{new(anyone)}, found...)
+}

@@ -1,0 +1,149 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file decides whether a workload is all right. Every report prints that decision.
+
+// Conclusion is the answer for one workload.
+type Conclusion struct {
+	// Finding decides the conclusion. It is nil if the workload is shown to run, and nothing needs attention.
+	Finding  *Finding
+	Severity Severity // the highest of the workload's findings
+	Outcome  Outcome  // the worst of the workload's findings
+}
+
+// concludeAll sets the Conclusion of every workload. Call it after all checks.
+func concludeAll(d *Diagnosis) {
+	byObject := map[inventory.Object][]*Finding{}
+	for _, f := range d.Findings {
+		byObject[f.Workload] = append(byObject[f.Workload], f)
+	}
+
+	// An operator's resource also has the findings about the volumes of its StatefulSets.
+	ofStorage := map[*admit.Workload][]*Finding{}
+	for _, storage := range d.Storage {
+		ofStorage[storage.Controller] = append(ofStorage[storage.Controller], byObject[storage.Item.Object]...)
+	}
+
+	for _, w := range d.Workloads {
+		s := d.Summaries[w]
+		ofVerdicts := []*Finding{s.Denied, s.Tolerated, s.Outside}
+		s.Conclusion = conclude(slices.Concat(ofVerdicts, byObject[w.Object], ofStorage[w], []*Finding{s.prediction}))
+	}
+}
+
+// conclude picks the finding that decides the conclusion. It skips nil findings, and prefers the earlier of two
+// equal ones.
+func conclude(findings []*Finding) Conclusion {
+	c := Conclusion{Outcome: OutcomeRuns}
+	for _, f := range findings {
+		if f == nil {
+			continue
+		}
+
+		c.Severity = max(c.Severity, f.Severity)
+		c.Outcome = max(c.Outcome, f.Result().outcome())
+		if c.Finding == nil || outranks(f, c.Finding) {
+			c.Finding = f
+		}
+	}
+	return c
+}
+
+// outranks reports whether a is more important than b. Pods that cannot run come first, whatever the cause.
+// Otherwise the severity decides, so that a doubt which is only a note does not hide a warning.
+func outranks(a, b *Finding) bool {
+	failureOfA := max(a.Result().outcome(), OutcomeUnknown)
+	failureOfB := max(b.Result().outcome(), OutcomeUnknown)
+
+	order := cmp.Or(
+		cmp.Compare(failureOfB, failureOfA),
+		cmp.Compare(b.Severity, a.Severity),
+		a.Result().Compare(b.Result()),
+	)
+	return order < 0
+}
+
+// predictWorkload returns the worst prediction for the Pods and templates of a workload, and the Item that has it.
+// The finding is nil if all of them are shown to run.
+func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *admit.Item) {
+	if len(w.Items) == 0 {
+		return d.newFinding(&Fact{Kind: Unverified}, Group{}, w.Object), nil
+	}
+
+	item = w.Items[0]
+	for _, it := range w.Items {
+		kind := predict(d, it)
+		if kind == 0 {
+			continue
+		}
+
+		fact := &Fact{Kind: kind, Item: it, Restart: d.RestartOf(it), Err: failedRead(d, it, kind)}
+		f := d.newFinding(fact, Group{}, it.Object)
+		if worst == nil || outranks(f, worst) {
+			worst = f
+			item = it
+		} else if kind == worst.Kind {
+			worst.Objects = append(worst.Objects, it.Object)
+		}
+	}
+	return worst, item
+}
+
+// predict says what the earlier stages show about the new Pod of a Pod or template, whether or not the policy is
+// the cause. It returns zero only if nothing stands in the way of that Pod.
+func predict(d *Diagnosis, it *admit.Item) Kind {
+	result := d.RestartOf(it)
+	obstacle := d.Obstacle(it).Kind
+
+	wantsNoPods := result.Failure != nil && result.Failure.NoDaemonNodes && result.Failure.Blame == restart.BlameOther
+	fits := result.Outcome == restart.Runs && d.UnreadVolumes[it.Object] == nil
+
+	// No Pod is built from the incomplete template of an operator's resource. Its Pods are predicted instead.
+	isIncomplete := !it.IsPod() && it.Needs == nil
+	leavesItToPods := isIncomplete && it.Workload.Pods > 0 && result.Doubt == ""
+
+	switch {
+	case it.IsManagedElsewhere():
+		return Unverified
+	case isFinished(it):
+		return 0
+	case it.IsDenied():
+		return DeniedLater
+	case wantsNoPods:
+		return 0
+	case obstacle == AwaitsAutoscaler:
+		return AwaitsAutoscaler
+	case obstacle == NoFit || obstacle == VolumeUnreachable || it.IsUnschedulable():
+		return Unschedulable
+	case it.Kind == review.Unknown:
+		return VerdictUnknown
+	case fits, leavesItToPods:
+		return 0
+	}
+	return Unverified
+}
+
+// isFinished reports whether an Item is the template of a Job that creates no more Pods in this cluster.
+func isFinished(it *admit.Item) bool { return !it.IsPod() && it.Templates.Status.Finished }
+
+// failedRead returns the error behind an unknown prediction, or nil.
+func failedRead(d *Diagnosis, it *admit.Item, prediction Kind) error {
+	switch {
+	case prediction == VerdictUnknown:
+		return it.Review.Verdict.Facts.Err
+	case prediction != Unverified:
+		return nil
+	case d.Cluster.UnreadNodes() != nil:
+		return d.Cluster.UnreadNodes()
+	}
+	return d.UnreadVolumes[it.Object]
+}

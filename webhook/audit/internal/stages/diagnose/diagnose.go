@@ -1,0 +1,130 @@
+// Package diagnose is the fourth stage of a scan. It turns verdicts, restart results and Events into typed
+// findings, and those into one conclusion for each workload. The table in severity.go gives each finding its
+// result and severity. It writes no text.
+package diagnose
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/owners"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+)
+
+// Lookups provides the input that is read on first use, because few workloads need it.
+type Lookups interface {
+	// BoundVolume returns the volume of a claim, or nil if the claim is not bound.
+	BoundVolume(namespace, claim string) (*corev1.PersistentVolume, error)
+	// RetainedClaims returns the bound claims that a workload keeps even while no Pod uses them.
+	RetainedClaims(*inventory.Templates) ([]string, error)
+	// NodePools returns the node pools that could add a node for a Pod.
+	NodePools(*corev1.Pod) []string
+	Upgrade(release *lineage.Object) inventory.Upgrade
+	// HasParent reports whether another release has deployed this one.
+	HasParent(release *lineage.Object) bool
+	// KueueFlavors returns the flavors of a queued workload, and false if Kueue is not to be reported.
+	KueueFlavors(members []inventory.Object) ([]string, bool)
+}
+
+// Input holds the results of the earlier stages.
+type Input struct {
+	*admit.Result
+	Restarts restart.Results
+	Lookups  Lookups
+	Releases []*lineage.Object // those to check
+	// ExtraReleases deploy into the scanned namespaces, although the State may not hold them.
+	ExtraReleases []*lineage.Object
+}
+
+// Diagnosis holds the findings of a scan.
+type Diagnosis struct {
+	Input
+	findingSet
+	Summaries map[*admit.Workload]*Summary
+	// Stranded has the first volume of each Pod or workload that its class cannot reach, and UnreadVolumes why
+	// its volumes could not be checked.
+	Stranded      map[inventory.Object]*volume.Conflict
+	UnreadVolumes map[inventory.Object]error
+
+	mounted  map[types.NamespacedName]bool // the claims that a Pod uses
+	withPods map[owners.Key]bool           // top-level owners that have a Pod
+	releases releaseUsage
+}
+
+// New returns a Diagnosis that has checked nothing yet.
+func New(in Input) *Diagnosis {
+	return &Diagnosis{
+		Input:      in,
+		findingSet: findingSet{scenario: &in.Cluster.Scenario, restarts: in.Restarts, byKey: map[findingKey]*Finding{}, listed: map[findingObject]bool{}},
+		Summaries:  map[*admit.Workload]*Summary{},
+		Stranded:   map[inventory.Object]*volume.Conflict{}, UnreadVolumes: map[inventory.Object]error{},
+		mounted: map[types.NamespacedName]bool{}, withPods: map[owners.Key]bool{}, releases: newReleaseUsage(),
+	}
+}
+
+// Run makes all checks.
+func Run(in Input) *Diagnosis {
+	d := New(in)
+
+	// 1. What exists now. The Pods come first, because a template is checked only for what they do not show.
+	for _, it := range in.Items {
+		if result := in.Restarts.Of(it); result.Displaces != nil {
+			d.add(Fact{Kind: Displaces, Item: it, Limit: d.LimitOf(it), Restart: result})
+		}
+		if it.IsPod() {
+			CheckPod(d, it)
+		}
+	}
+	for _, it := range in.Items {
+		if !it.IsPod() {
+			CheckTemplate(d, it)
+		}
+	}
+	for _, storage := range in.Storage {
+		CheckUnmountedClaims(d, storage.Item)
+	}
+
+	// 2. What a restart would do.
+	for _, it := range in.Items {
+		checkRestart(d, it)
+	}
+
+	// 3. Each workload as a whole.
+	checkPlugins(d)
+	for _, w := range in.Workloads {
+		checkSpread(d, w)
+		checkRecovery(d, w)
+		checkInjectedTemplate(d, w)
+		d.Summaries[w] = summarize(d, w)
+	}
+
+	// 4. Releases, Events and queues, unless the scan is about one object or one change.
+	if in.Cluster.Manifest == nil && in.Cluster.Change == nil {
+		checkReleases(d)
+		checkDenialEvents(d)
+		checkKueue(d)
+	}
+
+	// 5. One conclusion for each workload.
+	concludeAll(d)
+	return d
+}
+
+// IsStranded reports whether a Pod has a volume outside its class, so that it must not be recreated.
+func (d *Diagnosis) IsStranded(it *admit.Item) bool {
+	return it.IsPod() && d.Stranded[it.Object] != nil
+}
+
+// RestartOf returns a copy of the restart result of a Pod or template. It clears a Doubt that this kind of scan
+// does not report.
+func (d *Diagnosis) RestartOf(it *admit.Item) restart.Result {
+	result := d.Restarts.Of(it)
+	if d.Cluster.InServer && !it.Workload.TooManyDaemonPods {
+		result.Doubt = ""
+	}
+	return result
+}

@@ -1,0 +1,118 @@
+package diagnose
+
+import (
+	"fmt"
+	"maps"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// nodePools provides the only lookup that Pods without volumes or releases need.
+type nodePools struct {
+	Lookups
+	names []string
+}
+
+func (n nodePools) NodePools(*corev1.Pod) []string { return n.names }
+
+// newInput returns the Input for one Pod of class a on each of the nodes. Each Pod is a workload.
+func newInput(t *testing.T, result restart.Result, nodes ...string) Input {
+	t.Helper()
+	st, class := state.New(state.Options{}), &v1alpha1.AffinityClass{}
+	class.Name, class.Spec.NodeSelector = "a", map[string]v1alpha1.LabelValue{"pool": "a"}
+	if err := st.Set(state.AffinityClass, class); err != nil {
+		t.Fatal(err)
+	}
+	c := inventory.NewCluster(st, inventory.Scenario{Mode: policy.Deny}, time.Time{})
+	in := Input{Result: &admit.Result{Cluster: c, Inventory: &inventory.Inventory{}}, Restarts: restart.Results{}, Lookups: nodePools{}}
+	for i, node := range nodes {
+		pod := &inventory.Subject{Object: inventory.PodObject("shop", fmt.Sprint("web-", i)), Node: node, Request: &review.Request{}}
+		it := admit.NewItem(pod, &review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: review.Facts{Classes: []string{"a"}}})
+		it.Workload = &admit.Workload{Object: it.Object, Items: []*admit.Item{it}, Pods: 1}
+		in.Items, in.Workloads, in.Restarts[it] = append(in.Items, it), append(in.Workloads, it.Workload), &result
+	}
+	return in
+}
+
+func pending(cause restart.CauseKind, blame restart.Blame) restart.Result {
+	return restart.Result{Outcome: restart.Pending, Failure: &restart.Failure{
+		Cause: &restart.Cause{Kind: cause}, Blame: blame, Trigger: restart.Moves, FullForNow: cause == restart.CauseCapacity,
+	}}
+}
+
+func TestRun(t *testing.T) {
+	adopting := func(in *Input) { in.Cluster.Adoption = true }
+	pendingNow := func(in *Input) {
+		in.Items[0].Node, in.Items[0].Unschedulable, in.Workloads[0].Pending = "", "no node fits", 1
+	}
+	withPool := func(in *Input) { in.Lookups = nodePools{names: []string{"default"}} }
+	deniedRecently := func(in *Input) {
+		in.Workloads[0].Missing, in.Inventory.Denials = 1, inventory.Events{{Kind: "Pod", Namespace: "shop", Name: "web-0"}: {}}
+	}
+	runs, full := restart.Result{Outcome: restart.Runs}, pending(restart.CauseCapacity, restart.BlamePolicy)
+	type found map[Kind]Severity
+	for _, tt := range []struct {
+		name    string
+		restart restart.Result
+		change  func(*Input)
+		outcome Outcome
+		want    found
+	}{
+		{"runs", runs, nil, OutcomeRuns, nil},
+		{"tainted class", pending(restart.CauseTaint, restart.BlamePolicy), nil, OutcomePending, found{NoFit: Problem}},
+		{"full class", full, nil, OutcomePending, found{ClassFull: Warning}},
+		{"full class in an adoption", full, adopting, OutcomePending, found{ClassFull: Problem}},
+		{"full class with a Pending Pod", full, pendingNow, OutcomePending, found{NoFit: Problem}},
+		{"full class with a node pool", full, withPool, OutcomePending, found{AwaitsAutoscaler: Note}},
+		{"own constraints in an adoption", pending(restart.CauseTaint, restart.BlameConstraint), adopting, OutcomePending, found{OwnConstraints: Warning}},
+		{"fails without its class too", pending(restart.CauseTaint, restart.BlameOther), nil, OutcomePending, found{CannotMove: Warning}},
+		{"Pending without its class too", pending(restart.CauseTaint, restart.BlameOther), pendingNow, OutcomePending, found{PendingWithoutClass: Note}},
+		{"preempts in an adoption", restart.Result{Outcome: restart.Runs, Victims: []inventory.Object{{}}}, adopting, OutcomeRuns, found{Preempts: Problem}},
+		{"unknown", restart.Result{Doubt: "unread"}, nil, OutcomeUnknown, found{InDoubt: Warning}},
+		{"a denial outranks the prediction", runs, deniedRecently, OutcomeDenied, found{DeniedDespiteTemplate: Problem}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			in := newInput(t, tt.restart, "n1")
+			if tt.change != nil {
+				tt.change(&in)
+			}
+			d, got := Run(in), found{}
+			for _, f := range d.Findings {
+				got[f.Kind] = f.Severity
+			}
+			if outcome := d.Summaries[in.Workloads[0]].Conclusion.Outcome; outcome != tt.outcome || !maps.Equal(got, tt.want) {
+				t.Errorf("got %v with %v, want %v with %v", outcome, got, tt.outcome, tt.want)
+			}
+		})
+	}
+}
+
+func TestRun_EachWorkloadHasItsOwnSeverity(t *testing.T) {
+	in := newInput(t, pending(restart.CauseNoNode, restart.BlamePolicy), "", "n1", "")
+	in.Items[1].Workload = in.Items[0].Workload
+	got := map[int]Severity{}
+	for _, f := range Run(in).Findings {
+		got[len(f.Objects)] = f.Severity
+	}
+	if want := (map[int]Severity{2: Problem, 1: Warning}); !maps.Equal(got, want) {
+		t.Errorf("the severities by number of Pods are %v, want %v", got, want)
+	}
+}
+
+func TestRules_CoverEveryKind(t *testing.T) {
+	for kind := Blocked; kind <= ReleaseUnreached; kind++ {
+		if _, ok := rules[kind]; !ok {
+			t.Errorf("kind %d has no rule", kind)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package diagnose
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// recentDenial is longer than the longest delay between two attempts of a controller with the default rate limit.
+const recentDenial = 17 * time.Minute
+
+// checkDenialEvents reports the recent denials that leave no other trace than the server's Events: those under
+// owners whose Pod template we cannot read, and those of Pods without an owner, such as the helpers of a volume
+// provisioner.
+func checkDenialEvents(d *Diagnosis) {
+	exists := map[inventory.Object]bool{}
+	for _, w := range d.Workloads {
+		if w.Kind == state.Pod {
+			exists[w.Object] = true
+		}
+	}
+	ownerless := map[string][]inventory.Object{} // by namespace
+	for _, key := range slices.SortedFunc(maps.Keys(d.Inventory.Denials), compareObjects) {
+		event, object, pod := d.Inventory.Denials[key], key, inventory.PodObject(key.Namespace, key.Name)
+		object.APIVersion = event.InvolvedObject.APIVersion
+		kind := inventory.KeyOf(object).GroupKind
+		isRecent := d.Cluster.Now.Sub(event.LastTimestamp.Time) < recentDenial
+		switch {
+		case !isRecent || !admit.ViolatesClass(review.Denied, review.Reason(event.Reason)) || !d.Cluster.Includes(object.Namespace):
+		case kind == state.Pod && !exists[pod]:
+			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
+		case kind.Group != "" && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
+			d.addFinding(Fact{Kind: DeniedUnknownOwner, Event: event}, Group{Namespace: object.Namespace}, object).Workload = object
+		}
+	}
+	for _, namespace := range slices.Sorted(maps.Keys(ownerless)) {
+		d.addFinding(Fact{Kind: DeniedWithoutOwner}, Group{Namespace: namespace}, ownerless[namespace]...)
+	}
+}
+
+func compareObjects(a, b inventory.Object) int {
+	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+}

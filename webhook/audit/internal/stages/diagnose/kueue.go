@@ -1,0 +1,55 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+)
+
+// Queue is the LocalQueue of a workload, and the flavors that Kueue assigned to it, if they were read.
+type Queue struct {
+	Name    string
+	Flavors []string
+}
+
+// checkKueue reports each queued workload whose node constraints keep it from running. Kueue adds a flavor's
+// node labels and tolerations to the Pods, so the user finds them in no manifest.
+func checkKueue(d *Diagnosis) {
+	fails := map[inventory.Object]bool{}
+	for _, f := range d.Findings {
+		if f.Reason == ReasonPodsDenied || f.Kind == NoFit && f.Cause.Kind == restart.CauseSelector {
+			fails[f.Workload] = true
+		}
+	}
+	isDenied := func(it *admit.Item) bool { return admit.ViolatesClass(it.Kind, it.Reason) && !it.IsIdle() }
+	for _, w := range d.Workloads {
+		if !fails[w.Object] && !slices.ContainsFunc(w.Items, isDenied) || queueOf(w) == "" {
+			continue
+		}
+		members := []inventory.Object{w.Object}
+		for _, it := range w.Items {
+			if it.Object != w.Object && it.Object != members[len(members)-1] {
+				members = append(members, it.Object)
+			}
+		}
+		if flavors, ok := d.Lookups.KueueFlavors(members); ok {
+			d.addFinding(Fact{Kind: QueuedByKueue, Queue: &Queue{queueOf(w), flavors}}, Group{Namespace: w.Object.Namespace}, members...).Workload = w.Object
+		}
+	}
+}
+
+// queueOf returns the workload's LocalQueue, or "". The scan does not keep the labels of an owner
+// of unknown kind, but Kueue also labels the Pod templates when it admits one.
+func queueOf(w *admit.Workload) (queue string) {
+	if w.Owner != nil {
+		queue = w.Owner.Labels[decoded.KueueQueueLabel]
+	}
+	for _, it := range w.Items {
+		queue = cmp.Or(queue, it.Request.Pod.Metadata.Labels["kueue.x-k8s.io/local-queue-name"])
+	}
+	return queue
+}

@@ -1,0 +1,253 @@
+package diagnose
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	resourcehelpers "k8s.io/component-helpers/resource"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+)
+
+// This file finds the Pods that are Pending, or would be if they were created again.
+
+// Obstacle returns what keeps the new Pod of a Pod or template from a node, whether or not the policy is the
+// cause. Its Kind is VolumeUnreachable, EmptyClass, AwaitsAutoscaler or NoFit, and zero if there is none.
+func (d *Diagnosis) Obstacle(it *admit.Item) Fact {
+	limit, result := d.LimitOf(it), d.Restarts.Of(it)
+	isUnsimulated := it.Replacement == nil && it.Governed && !it.IsIdle()
+	switch failure := result.Failure; {
+	case d.Stranded[it.Object] != nil && !staysOutside(it, result):
+		return volumeFact(d, it, limit, d.Stranded[it.Object])
+	case failure != nil:
+		if pools, scales := findAutoscaler(d, failure.Pod, limit, failure.Cause); scales {
+			return Fact{Kind: AwaitsAutoscaler, Item: it, Limit: limit, Restart: result, Pools: pools}
+		}
+		return Fact{Kind: NoFit, Item: it, Limit: limit, Restart: result, Cause: failure.Cause, Observed: it.IsUnschedulable()}
+	case isUnsimulated && staysEmpty(d, limit):
+		return emptyClassFact(it, limit)
+	}
+	return Fact{}
+}
+
+// checkRestart reports a Pod or template whose new Pod would not fit, would preempt others, or may not fit.
+func checkRestart(d *Diagnosis, it *admit.Item) {
+	c, result := d.Cluster, d.RestartOf(it)
+	isSafe := result.Failure == nil && result.Victims == nil && result.Doubt == ""
+	if isSafe || c.IsExcluded(it.Object.Namespace) {
+		return
+	}
+	hasClass := !d.LimitOf(it).IsEmpty()
+	if result.Failure != nil && (hasClass || len(result.Failure.Cause.Rivals) > 0) {
+		checkFailure(d, it)
+	} else if class := neededReservation(d, it); class != nil {
+		d.add(Fact{Kind: NeedsReserved, Item: it, Restart: result, Class: class})
+	}
+	if result.Victims != nil && (hasClass || c.Adoption) {
+		d.add(Fact{Kind: Preempts, Item: it, Restart: result})
+	}
+	matters := hasClass || c.Adoption && it.Node != ""
+	reportedForScan := c.State.Unread("", state.Pod) != nil && !c.Adoption
+	knownToBePending := d.IsStranded(it) || it.IsUnschedulable()
+	switch {
+	case result.Doubt == "" || !matters || reportedForScan || knownToBePending:
+	case it.Workload.Pods == 0:
+		d.add(Fact{Kind: InDoubtWhileIdle, Item: it, Restart: result})
+	default:
+		d.add(Fact{Kind: InDoubt, Item: it, Restart: result})
+	}
+}
+
+// neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node,
+// or nil. If several are excluded, it prefers the one in which the Pod runs now.
+func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
+	failure, injection := d.RestartOf(it).Failure, it.Review.Next.Facts.Injection
+	if failure == nil || failure.Blame != restart.BlamePolicy || injection == nil || len(injection.ExcludedClasses) == 0 {
+		return nil
+	}
+
+	if current := d.Cluster.ReservedFor(it.Subject); current != nil {
+		return current
+	}
+	class, _ := d.Cluster.State.Policy().Class(injection.ExcludedClasses[0]) // only valid classes are excluded
+	return class
+}
+
+func checkFailure(d *Diagnosis, it *admit.Item) {
+	f := d.Obstacle(it)
+	if f.Kind == NoFit {
+		f.Kind = kindOfFailure(it, f.Restart.Failure)
+	}
+	if (f.Kind == LacksResource || f.Kind == PendingWithoutClass) && isDownInWrongClass(d, &f) {
+		f.Kind = NoFit
+	}
+	if f.Kind == PendingWithoutClass {
+		f.Cause = nil // a Cause is about the nodes of a class
+	}
+	if f.Kind != 0 && f.Kind != VolumeUnreachable { // checkVolumes has reported that
+		d.add(f)
+	}
+}
+
+// isDownInWrongClass reports whether a workload has no running Pod, and another class has the nodes that it asks
+// for or that reach its volumes. Without any class it may be Pending too, because only that class tolerates their
+// taints.
+func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
+	lacksNodes := slices.Contains([]restart.CauseKind{restart.CauseResource, restart.CauseSelector, restart.CauseVolume}, f.Cause.Kind)
+	if !lacksNodes || slices.ContainsFunc(f.Item.Workload.Items, func(it *admit.Item) bool { return it.Node != "" }) {
+		return false
+	}
+	own, policies := d.NextPod(admit.Replica{Of: f.Item}, admit.WithoutClass), d.Cluster.State.Policy()
+	requests := resourcehelpers.PodRequests(own, resourcehelpers.PodResourcesOptions{})
+	return slices.ContainsFunc(policies.Names(), func(name string) bool {
+		class, err := policies.Class(name)
+		if err != nil {
+			return false
+		}
+		pod := own.DeepCopy()
+		injection, err := affinityclass.Inject(pod, class)
+		if err != nil {
+			return false
+		}
+		injection.Apply(pod)
+		required := nodeaffinity.GetRequiredNodeAffinity(pod)
+		return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
+			return isLargeEnough(node, requests) && constraints.NodeAccepts(node, pod.Spec.Tolerations, required) && !losesVolume(d, pod, node)
+		})
+	})
+}
+
+func isLargeEnough(node *corev1.Node, requests corev1.ResourceList) bool {
+	for name, amount := range requests {
+		if node.Status.Allocatable.Name(name, "").Cmp(amount) < 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// kindOfFailure says what a Pod that finds no node means for the user. It returns zero if it needs no finding.
+func kindOfFailure(it *admit.Item, failure *restart.Failure) Kind {
+	w, isPendingNow := it.Workload, it.IsUnschedulable()
+	if failure.Blame == restart.BlameOther {
+		switch {
+		case failure.Trigger == restart.Moves && w.Pending+w.Missing == 0:
+			return CannotMove
+		case failure.Trigger == restart.Idle && w.Pods == 0:
+			return CannotStart
+		case isPendingNow && failure.Cause.Kind == restart.CauseResource:
+			return LacksResource
+		case isPendingNow:
+			return PendingWithoutClass
+		}
+		return 0
+	}
+	isEmpty := failure.Cause.Kind == restart.CauseNoNode
+	switch {
+	case isPendingNow:
+		return NoFit
+	case isEmpty && failure.Blame == restart.BlameConstraint:
+		return 0
+	case isEmpty && it.Node != "":
+		return EmptyClassWhileRunning
+	case isEmpty:
+		return EmptyClass
+	case failure.Blame == restart.BlameConstraint:
+		return OwnConstraints
+	case failure.FullForNow:
+		return ClassFull
+	}
+	return NoFit
+}
+
+// findAutoscaler reports whether an autoscaler may add a node for a Pod that finds none, and returns its node
+// pools if they are known.
+func findAutoscaler(d *Diagnosis, pod *corev1.Pod, limit nodelimit.Limit, cause *restart.Cause) (pools []string, scales bool) {
+	if cause.VolumeInUse || cause.Kind == restart.CauseQuota {
+		return nil, false
+	}
+	if cause.Kind == restart.CauseVolume {
+		pools = poolsAtVolumes(d, pod)
+		return pools, len(pools) > 0
+	}
+	pools = d.Lookups.NodePools(pod)
+	// The autoscaler's next node resembles those that the class has, if any.
+	moreNodesHelp := cause.Kind == restart.CauseCapacity || cause.Kind == restart.CauseAntiAffinity || cause.Kind == restart.CauseRollout
+	return pools, len(pools) > 0 || limit.ScalesFromZero() && (moreNodesHelp || d.Cluster.LacksNodes(limit))
+}
+
+// checkClassNodes reports an object whose class has no node.
+func checkClassNodes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit) {
+	if missing := d.Cluster.UnreadNodes(); missing != nil && d.Cluster.RequireClassNodes {
+		d.addGap(CheckClassNodes, missing)
+	}
+	if staysEmpty(d, limit) {
+		d.add(emptyClassFact(it, limit))
+	}
+}
+
+func emptyClassFact(it *admit.Item, limit nodelimit.Limit) Fact {
+	return Fact{Kind: EmptyClass, Item: it, Limit: limit, Cause: restart.NewCause(restart.CauseNoNode, limit)}
+}
+
+// staysEmpty reports whether a limit has no node, and no autoscaler could add one, whatever its taints.
+func staysEmpty(d *Diagnosis, limit nodelimit.Limit) bool {
+	return d.Cluster.LacksNodes(limit) && !slices.ContainsFunc(limit.Classes, func(class *affinityclass.Class) bool {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}}
+		injection, _ := affinityclass.Inject(pod, class)
+		injection.Apply(pod)
+		_, scales := findAutoscaler(d, pod, limit, restart.NewCause(restart.CauseNoNode, limit))
+		return scales
+	})
+}
+
+// checkUnexplainedPending reports a Pod that the scheduler rejects although the model finds a node for its
+// replacement, for example because the Pods of other namespaces were not read. Its class is a cause if the
+// scheduler ruled out nodes by affinity while there are nodes outside the class.
+func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit) {
+	c, pod := d.Cluster, &it.Request.Pod
+	if missing := c.UnreadNodes(); missing != nil {
+		d.addGap(CheckPending, missing)
+		return
+	}
+	rejection := restart.ParseRejection(it.Unschedulable, limit)
+	past, next := affinityclass.RecordedInjection(pod.Metadata.Annotations), it.Review.Verdict.Facts.Injection
+	gainsTolerations := next != nil && slices.ContainsFunc(next.Tolerations, func(wanted corev1.Toleration) bool {
+		return !slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&wanted) })
+	})
+	hasOlderInjection := past != nil && next != nil && (!slices.Equal(past.Classes, next.Classes) || gainsTolerations)
+	hasNodesOutside := slices.ContainsFunc(c.Nodes(), func(node *corev1.Node) bool { return !limit.Has(node) })
+	pools, scales := findAutoscaler(d, podrequest.Pod(it.Request, it.Needs), limit, rejection.Cause)
+
+	f := Fact{Item: it, Limit: limit, Observed: true}
+	switch {
+	case d.Restarts.Of(it).NeedsClass && hasOlderInjection:
+		f.Kind = PendingOlderInjection
+	case d.Restarts.Of(it).NeedsClass && gainsTolerations:
+		f.Kind = PendingBeforeTolerations
+	case past == nil && next != nil && len(next.Tolerations) > 0:
+		f.Kind = PendingWithoutTolerations
+	case admit.PredatesInjection(c, pod, it.Review.Verdict):
+		if rejection.ByAffinity {
+			f.Kind = PendingBeforeClass
+		}
+	case rejection.ByTaint && gainsTolerations:
+		f.Kind = PendingBeforeTolerations
+	case scales:
+		f.Kind, f.Pools = AwaitsAutoscaler, pools
+	case c.LacksNodes(limit):
+		f.Kind, f.Cause = NoFit, restart.NewCause(restart.CauseNoNode, limit)
+	case rejection.ByAffinity && hasNodesOutside:
+		f.Kind, f.Cause = NoFit, rejection.Cause
+	}
+	if f.Kind != 0 {
+		d.add(f)
+	}
+}

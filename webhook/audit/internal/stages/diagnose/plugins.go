@@ -1,0 +1,67 @@
+package diagnose
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// checkPlugins reports the results that depend on other admission plugins.
+func checkPlugins(d *Diagnosis) {
+	cleared := map[string]*Finding{} // by namespace
+	for _, w := range d.Workloads {
+		if len(w.Items) == 0 || !w.Items[0].Governed {
+			continue
+		}
+		if kind := kindOfPlugins(d, w); kind != 0 {
+			for _, it := range w.Items {
+				d.add(Fact{Kind: kind, Item: it})
+			}
+		}
+		plugins := w.Plugins()
+		hadNoEffect := plugins.Confirmed && plugins.Rejection == nil && plugins.Added.IsEmpty()
+		if len(w.PluginAnnotations) == 0 || !hadNoEffect {
+			continue
+		}
+		name := w.Object.Namespace
+		if cleared[name] == nil {
+			namespace := inventory.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: name}
+			cleared[name] = d.addFinding(Fact{Kind: AnnotationInactive, Item: w.Items[0]}, Group{Namespace: name}, namespace)
+		}
+		cleared[name].Objects = append(cleared[name].Objects, w.Object)
+	}
+}
+
+func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
+	plugins := w.Plugins()
+	findsNoNode := func(it *admit.Item) bool {
+		return d.Restarts.Of(it).Failure != nil && mayNarrowClass(d, it, plugins.Added)
+	}
+	switch {
+	case plugins.Rejection != nil:
+		return RejectedByPlugin
+	case plugins.Violates && d.Cluster.Injection[w.Object.Namespace]:
+		return ConflictsWithInjection
+	case plugins.IsAssumed():
+		return NeedsAssumedConstraint
+	case plugins.Needed:
+		return NeedsAddedConstraint
+	case plugins.Added.LimitsNodes() && slices.ContainsFunc(w.Items, findsNoNode):
+		return LimitedByAddedConstraint
+	}
+	return 0
+}
+
+// mayNarrowClass reports whether added constraints may exclude a node that the policy allows. A selector that only
+// repeats the class does not.
+func mayNarrowClass(d *Diagnosis, it *admit.Item, added constraints.Additions) bool {
+	limit, selector := d.LimitOf(it), added.Selector.AsSelectorPreValidated()
+	isExcluded := func(node *corev1.Node) bool { return limit.Has(node) && !selector.Matches(labels.Set(node.Labels)) }
+	return !limit.IsEmpty() && (added.Affinity || slices.ContainsFunc(d.Cluster.Nodes(), isExcluded))
+}

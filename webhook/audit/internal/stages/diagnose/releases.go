@@ -1,0 +1,163 @@
+package diagnose
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// ReleaseFact describes the release of a finding.
+type ReleaseFact struct {
+	*lineage.Object
+	// Pods are outside the class that it is changing to or, if no Pod leads to it, might be its own.
+	Pods []inventory.Object
+	// TargetUnscanned and PodsUnknown say why Pods may be incomplete.
+	TargetUnscanned, PodsUnknown bool
+	Previous                     []string // its classes before a class change
+	Upgrade                      inventory.Upgrade
+}
+
+// releaseUsage records which releases the Pods and templates lead to. Releases are keyed by namespace/name.
+type releaseUsage struct {
+	reached  map[string]bool
+	changing map[string]*admit.Item        // an object of each release that is changing its class
+	outside  map[string][]inventory.Object // the Pods outside the class that it is changing to
+	strays   map[string]*strayPods         // by namespace
+}
+
+// strayPods describes the Pods of one namespace that lead to no release.
+type strayPods struct {
+	classless []inventory.Object
+	classes   map[string]bool // the classes that the others have
+	unknown   bool            // the owners of some Pod could not be read
+}
+
+func newReleaseUsage() releaseUsage {
+	return releaseUsage{map[string]bool{}, map[string]*admit.Item{}, map[string][]inventory.Object{}, map[string]*strayPods{}}
+}
+
+func (u releaseUsage) add(c *inventory.Cluster, it *admit.Item) {
+	v := it.Review.Verdict
+	release, name := v.Facts.Release, inventory.ReleaseName(v.Facts.Release)
+	if release == nil {
+		if it.IsPod() {
+			u.addStray(it)
+		}
+		return
+	}
+	// An operator may not link its Pods to its resource, so that alone does not count.
+	if it.IsPod() || workload.Path(it.Templates.Owner.GroupKind) != "" || !v.Admits() {
+		u.reached[name] = true
+	}
+	if inventory.IsChangingClass(release) && policy.OfRelease(release).Class != "" && !release.Release.Terminating && c.IsGoverned(it.Object.Namespace) {
+		u.changing[name] = it
+	}
+}
+
+func (u releaseUsage) addStray(pod *admit.Item) {
+	strays, v := u.straysOf(pod.Object.Namespace), pod.Review.Verdict
+	switch {
+	case v.Facts.Err != nil || v.Reason == inventory.ReasonUnread:
+		strays.unknown = true
+	case len(v.Facts.Classes) > 0:
+		for _, class := range v.Facts.Classes {
+			strays.classes[class] = true
+		}
+	case !pod.Hook && v.Reason != review.MirrorPod && v.Reason != review.Exempt:
+		strays.classless = append(strays.classless, pod.Object)
+	}
+}
+
+func (u releaseUsage) straysOf(namespace string) *strayPods {
+	if u.strays[namespace] == nil {
+		u.strays[namespace] = &strayPods{classes: map[string]bool{}}
+	}
+	return u.strays[namespace]
+}
+
+func (u releaseUsage) addOutside(pod *admit.Item) {
+	if release := pod.Review.Verdict.Facts.Release; release != nil && inventory.IsChangingClass(release) {
+		name := inventory.ReleaseName(release)
+		u.outside[name] = append(u.outside[name], pod.Object)
+	}
+}
+
+// checkReleases checks the releases of the Input. It also reports the class changes of other releases that Pods or
+// templates lead to, which are usually stored in another namespace.
+func checkReleases(d *Diagnosis) {
+	others := maps.Clone(d.releases.changing)
+	for _, release := range d.Releases {
+		CheckRelease(d, release, d.Cluster.Includes(inventory.TargetNamespace(release)))
+		delete(others, inventory.ReleaseName(release))
+	}
+	for _, name := range slices.Sorted(maps.Keys(others)) {
+		release, namespace := others[name].Review.Verdict.Facts.Release, others[name].Object.Namespace
+		addClassChange(d, release, namespace, namespace == inventory.TargetNamespace(release))
+	}
+}
+
+func releaseGroup(release *lineage.Object, namespace string) Group {
+	return Group{Namespace: namespace, Release: inventory.ReleaseName(release), Class: policy.OfRelease(release).Class}
+}
+
+// CheckRelease finds the faults of a release. targetScanned is true if the Pods and templates of its target
+// namespace were checked before.
+func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
+	c, group, target := d.Cluster, releaseGroup(release, release.Namespace), inventory.TargetNamespace(release)
+	add := func(kind Kind, pods []inventory.Object) *Finding {
+		return d.addFinding(Fact{Kind: kind, Release: &ReleaseFact{Object: release, Pods: pods}}, group, inventory.ReleaseObject(release))
+	}
+	for _, m := range review.KeyMistakes(release) {
+		d.addFinding(Fact{Kind: ReleaseKeyMistake, Mistake: &m}, group, inventory.ReleaseObject(release))
+	}
+	switch {
+	case group.Class == "" || release.Release.Remote || release.Release.Terminating:
+	case !c.IsGoverned(release.Namespace) && !c.IsGoverned(target):
+		if release.Annotations[policy.ClassAnnotation] != "" && !namespacesUnread(c) {
+			add(ReleaseUngoverned, nil)
+		}
+	case inventory.IsChangingClass(release):
+		addClassChange(d, release, release.Namespace, targetScanned)
+	case len(release.Release.RejectedValues) > 0: // it may have no Pod or workload that would show the failure
+		add(SchemaClosed, nil)
+	case targetScanned && isUnreached(d, release):
+		add(ReleaseUnreached, d.releases.straysOf(target).classless).Private = target != release.Namespace
+	}
+}
+
+func mayLackPods(d *Diagnosis) bool {
+	return d.Inventory.Partial || d.Cluster.State.Unread("", state.Pod) != nil
+}
+
+// addClassChange reports an unfinished class change in a namespace. Pods that satisfy a previous class are
+// admitted meanwhile, so their verdicts do not show it.
+func addClassChange(d *Diagnosis, release *lineage.Object, namespace string, targetScanned bool) {
+	group := releaseGroup(release, namespace)
+	change := &ReleaseFact{
+		Object: release, Previous: policy.OfRelease(release).Previous, Upgrade: d.Lookups.Upgrade(release),
+		Pods: d.releases.outside[group.Release], TargetUnscanned: !targetScanned, PodsUnknown: mayLackPods(d) || d.Cluster.UnreadNodes() != nil,
+	}
+	kind := ClassChanging
+	if change.Upgrade.Suspended || change.Upgrade.Failed {
+		kind = ClassChangeStuck
+	}
+	objects := append([]inventory.Object{inventory.ReleaseObject(release)}, change.Pods...)
+	d.addFinding(Fact{Kind: kind, Release: change}, group, objects...).Private = namespace != release.Namespace
+}
+
+// isUnreached reports whether no Pod leads to a release although one should. Many charts have no Pods, so a release
+// that merely took a default class counts only if its namespace has Pods that might be its own.
+func isUnreached(d *Diagnosis, release *lineage.Object) bool {
+	strays, derived := d.releases.straysOf(inventory.TargetNamespace(release)), policy.OfRelease(release)
+	mayHavePods := d.releases.reached[inventory.ReleaseName(release)] || mayLackPods(d) || strays.unknown
+	isDeployed := release.Release.Ready && !policy.Underived(release)
+	needsNoPods := len(strays.classless) == 0 && (strays.classes[derived.Class] || derived.Source == policy.Default)
+	return !mayHavePods && isDeployed && !needsNoPods && !d.Lookups.HasParent(release) // a child's Pods count for its parent
+}

@@ -1,0 +1,257 @@
+package diagnose
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Severity says how much attention a finding needs.
+type Severity int
+
+// The severities, in ascending order.
+const (
+	Note    Severity = iota // the policy is not the cause
+	Warning                 // it works, but may not do what was intended
+	Problem                 // the policy keeps Pods from running
+)
+
+// Kind identifies the situation that a finding describes. Several kinds can share a reason.
+type Kind int
+
+// The kinds. Each has a row in rules, and its text in package advise.
+const (
+	// What a verdict shows.
+	Blocked           Kind = iota + 1 // a denial keeps a workload from having its Pods
+	DeniedLater                       // it would be denied if it were created again or scaled up
+	DeniedIfRecreated                 // it is a finished Job, which creates no more Pods
+	Tolerated                         // it is admitted despite a violation
+	Outside                           // an admitted Pod runs outside its class
+
+	// What the earlier stages show, if no other finding explains it. These appear only in a Conclusion.
+	Unschedulable  // it has a Pending Pod, or its new Pod finds no node
+	VerdictUnknown // its verdict could not be determined
+	Unverified     // nothing shows that its new Pod would run
+
+	// A new Pod finds no node.
+	VolumeUnreachable
+	VolumeOutside  // like VolumeUnreachable, but its new Pod is admitted outside the class; only in rules
+	NoFit          // the policy is the cause, and waiting does not help
+	ClassFull      // it would fit if other Pods freed their resources
+	OwnConstraints // the cause is the constraints with which its author satisfies the class
+	CannotMove     // it must restart to enter its class, which fails for another reason
+	CannotStart    // it is idle, and could not start for another reason than its class
+	NeedsReserved  // it has no class, and injection keeps its wildcard toleration off the nodes that it needs
+	EmptyClass
+	EmptyClassWhileRunning
+	AwaitsAutoscaler
+
+	// A restart is not known to be safe.
+	Displaces // it may take the room of a workload of another namespace
+	Preempts
+	InDoubt
+	InDoubtWhileIdle
+
+	// A Pod is Pending now.
+	LacksResource // it would be without its class too, but another class may have the resource
+	PendingWithoutClass
+	PendingOlderInjection     // its injection is outdated; it would be Pending without a class too, and its replacement fits
+	PendingWithoutTolerations // it was never injected, and its replacement gets tolerations that it may not need
+	PendingBeforeClass
+	PendingBeforeTolerations // it needs the tolerations that its replacement gets
+
+	// Events show that Pods were not created.
+	DeniedDespiteTemplate
+	DeniedUnknownOwner
+	DeniedWithoutOwner
+	CreateFailed
+	CreateFailedEarlier // our webhook was the cause, but the template passes now
+
+	// A class annotation or label has no effect.
+	KeyIgnored
+	NamespaceExcluded
+	NamespaceUngoverned
+
+	// The result depends on another admission plugin.
+	NeedsAssumedConstraint   // running Pods got a constraint that it needs, and its template lacks
+	NeedsAddedConstraint     // a dry run gets that constraint too
+	LimitedByAddedConstraint // it finds no node, and such a constraint may be the cause
+	ConflictsWithInjection   // such a constraint contradicts a class that is about to be injected
+	RejectedByPlugin
+	AnnotationInactive
+
+	// Other faults of a workload.
+	OnReservedNode
+	JobDenied
+	HookUnlabelled
+	Skewed
+	NodeAgentInDeny
+	CertManagerInDeny
+	TemplateOutdated
+	QueuedByKueue
+
+	// Faults of a release.
+	ReleaseKeyMistake
+	ReleaseUngoverned
+	ClassChanging
+	ClassChangeStuck
+	SchemaClosed
+	ReleaseUnreached
+)
+
+// rules is the only place that gives a finding its result, reason and severity. Package audit documents the reasons.
+// Without one here, a finding has the reason of its verdict or mistake. Some findings are more severe in an
+// adoption or another change of the policy, because the user is then about to restart the workload.
+var rules = map[Kind]struct {
+	result             Result
+	reason             review.Reason
+	severity, inChange Severity
+}{
+	Blocked:           {ResultDenied, "", Problem, Problem},
+	DeniedLater:       {ResultDenied, "WouldBeDenied", Warning, Problem},
+	DeniedIfRecreated: {ResultAttention, "WouldBeDenied", Warning, Warning},
+	Tolerated:         {ResultTolerated, "Tolerated", Warning, Warning},
+	Outside:           {ResultOutside, "OutsideClass", Warning, Warning},
+
+	Unschedulable:  {ResultPending, corev1.PodReasonUnschedulable, Note, Note},
+	VerdictUnknown: {ResultUnknown, inventory.ReasonUnread, Warning, Problem},
+	Unverified:     {ResultUnknown, ReasonSchedulingUnknown, Note, Note},
+
+	VolumeUnreachable:      {ResultPending, ReasonVolumeOutsideClass, Problem, Problem},
+	VolumeOutside:          {ResultAttention, ReasonVolumeOutsideClass, Warning, Warning},
+	NoFit:                  {ResultPending, ReasonPendingInClass, Problem, Problem},
+	ClassFull:              {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	OwnConstraints:         {ResultMayStayPending, ReasonMayStayPending, Warning, Warning},
+	CannotMove:             {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	CannotStart:            {ResultMayStayPending, ReasonMayStayPending, Warning, Problem},
+	NeedsReserved:          {ResultPending, ReasonPendingInClass, Problem, Problem},
+	EmptyClass:             {ResultPending, ReasonNoNodeInClass, Warning, Problem}, // an autoscaler that we cannot see may add a node
+	EmptyClassWhileRunning: {ResultPending, ReasonNoNodeInClass, Problem, Problem},
+	AwaitsAutoscaler:       {ResultMayStayPending, "AwaitingNodePool", Note, Note},
+
+	Displaces:        {ResultMayStayPending, ReasonMayStayPending, Problem, Problem},
+	Preempts:         {ResultPreempts, ReasonWouldPreempt, Warning, Problem},
+	InDoubt:          {ResultUnknown, ReasonSchedulingUnknown, Warning, Problem},
+	InDoubtWhileIdle: {ResultUnknown, ReasonSchedulingUnknown, Note, Problem},
+
+	LacksResource:             {ResultPending, "PendingAnyway", Note, Note},
+	PendingWithoutClass:       {ResultPending, "PendingAnyway", Note, Note},
+	PendingOlderInjection:     {ResultPending, "PendingAnyway", Note, Note},
+	PendingWithoutTolerations: {ResultPending, "PendingAnyway", Note, Note},
+	PendingBeforeClass:        {ResultPending, ReasonPendingInClass, Problem, Problem},
+	PendingBeforeTolerations:  {ResultPending, ReasonPendingInClass, Problem, Problem},
+
+	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
+	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since
+	DeniedWithoutOwner:    {ResultAttention, ReasonPodsDenied, Note, Note},     // nothing shows whether the Pod is still wanted
+	CreateFailed:          {ResultUnknown, "PodsMissing", Warning, Warning},
+	CreateFailedEarlier:   {ResultUnknown, "PodsMissing", Warning, Warning},
+
+	KeyIgnored:          {ResultAttention, "ClassIgnored", Warning, Warning},
+	NamespaceExcluded:   {ResultAttention, "ClassIgnored", Warning, Warning},
+	NamespaceUngoverned: {ResultAttention, "ClassIgnored", Warning, Warning},
+
+	NeedsAssumedConstraint:   {ResultUnknown, "ConstraintNotInTemplate", Warning, Problem},
+	NeedsAddedConstraint:     {ResultAttention, "ConstraintNotInTemplate", Note, Warning},
+	LimitedByAddedConstraint: {ResultAttention, "ConstraintNotInTemplate", Warning, Warning},
+	ConflictsWithInjection:   {ResultUnknown, "ConstraintNotInTemplate", Warning, Problem},
+	RejectedByPlugin:         {ResultDenied, "RejectedByAdmission", Problem, Problem},
+	AnnotationInactive:       {ResultAttention, "NamespaceAnnotation", Note, Note},
+
+	OnReservedNode:    {ResultForeign, ReasonForeignPod, Warning, Warning},
+	JobDenied:         {ResultDenied, "JobBlocked", Problem, Problem},
+	HookUnlabelled:    {ResultAttention, "HookWithoutRelease", Warning, Warning},
+	Skewed:            {ResultAttention, "NotSpread", Warning, Warning},
+	NodeAgentInDeny:   {ResultAttention, "BlocksRecovery", Warning, Warning},
+	CertManagerInDeny: {ResultAttention, "BlocksRecovery", Warning, Warning},
+	TemplateOutdated:  {ResultAttention, "TemplateOutdated", Warning, Warning},
+	QueuedByKueue:     {ResultAttention, ReasonKueueFlavor, Problem, Problem},
+
+	ReleaseKeyMistake: {ResultAttention, "", Warning, Warning},
+	ReleaseUngoverned: {ResultAttention, "ClassIgnored", Warning, Warning},
+	ClassChanging:     {ResultAttention, "ClassChangeRunning", Warning, Warning},
+	ClassChangeStuck:  {ResultAttention, "ClassChangeStuck", Problem, Problem},
+	SchemaClosed:      {ResultAttention, "SchemaClosed", Problem, Problem},
+	ReleaseUnreached:  {ResultAttention, "NoPodInRelease", Warning, Warning},
+}
+
+// The reasons that other findings or advice depend on.
+const (
+	ReasonVolumeOutsideClass review.Reason = "VolumeOutsideClass"
+	ReasonPendingInClass     review.Reason = "PendingInClass"
+	ReasonMayStayPending     review.Reason = "MayStayPending"
+	ReasonNoNodeInClass      review.Reason = "NoNodeInClass"
+	ReasonWouldPreempt       review.Reason = "WouldPreempt"
+	ReasonSchedulingUnknown  review.Reason = "SchedulingUnknown"
+	ReasonPodsDenied         review.Reason = "PodsDenied"
+	ReasonForeignPod         review.Reason = "ForeignPod"
+	ReasonKueueFlavor        review.Reason = "KueueFlavor"
+)
+
+// ruleKind returns the Kind whose rule applies to a fact.
+func (f *Fact) ruleKind() Kind {
+	if f.Kind == VolumeUnreachable && staysOutside(f.Item, f.Restart) {
+		return VolumeOutside
+	}
+	return f.Kind
+}
+
+// classify returns the reason and the severity of a fact.
+func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
+	rule := rules[f.ruleKind()]
+	switch f.Kind {
+	case Blocked:
+		rule.reason = f.Item.Reason
+	case ReleaseKeyMistake:
+		rule.reason = f.Mistake.Reason
+	}
+	isNewObject := scenario.Manifest != nil && scenario.Manifest.Unsaved
+	if scenario.RestartsNamespaces() || isNewObject {
+		return rule.reason, rule.inChange
+	}
+	return rule.reason, rule.severity
+}
+
+// Result says what the finding means for the Pods of its workload.
+func (f *Finding) Result() Result { return rules[f.ruleKind()].result }
+
+// ByPolicy reports whether the policy is a cause of the finding.
+func (f *Finding) ByPolicy() bool {
+	switch f.Kind {
+	case CannotMove, CannotStart, CreateFailed:
+		return false // the same happens without a class, but it needs attention
+	}
+	return f.Severity > Note
+}
+
+// IsObserved reports whether the finding is about a Pod that is Pending now.
+func (f *Finding) IsObserved() bool {
+	return f.Result() == ResultPending && f.Item != nil && f.Item.IsUnschedulable()
+}
+
+// SpecificReason returns the reason of the verdict that the finding is about, or else its own Reason.
+func (f *Finding) SpecificReason() review.Reason {
+	switch f.Kind {
+	case DeniedLater, Tolerated, VerdictUnknown:
+		return cmp.Or(f.Item.Reason, f.Reason)
+	}
+	return f.Reason
+}
+
+// PendingPods returns the number of existing Pods that find no node, or whose replacements would find none.
+func (f *Finding) PendingPods() (count int) {
+	if f.Result().outcome() != OutcomePending {
+		return 0
+	}
+
+	for _, object := range f.Objects {
+		if object.Kind == state.Pod.Kind {
+			count++
+		}
+	}
+	return count
+}

@@ -1,0 +1,130 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Summary is the result for one workload.
+type Summary struct {
+	Conclusion Conclusion
+	Worst      *admit.Item   // has the worst prediction; preferably a template
+	Denial     *corev1.Event // the latest, if the workload lacks Pods or has gated ones
+	// Denied, Tolerated and Outside are the findings that its verdicts show. Each may be nil.
+	Denied, Tolerated, Outside *Finding
+
+	prediction *Finding // about Worst; nil if that is shown to run
+}
+
+// summarize collects what the verdicts, the restarts and the Events show about a workload.
+func summarize(d *Diagnosis, w *admit.Workload) *Summary {
+	s := summarizeVerdicts(d, w)
+	s.prediction, s.Worst = predictWorkload(d, w)
+
+	// A gated Pod without an owner is evaluated exactly as the server will, so an earlier denial adds nothing.
+	isBarePod := w.Kind == state.Pod
+	isGoverned := s.Worst != nil && s.Worst.Governed
+	lacksPods := w.Gated > 0 || triesToCreatePods(w)
+	if isGoverned && lacksPods && !isBarePod {
+		s.Denial = d.Inventory.Denials.Of(w.Object)
+		checkMissingPods(d, w, s)
+	}
+	return s
+}
+
+// checkMissingPods reports what the Events show about the Pods that a workload lacks, unless its verdicts
+// explain them.
+func checkMissingPods(d *Diagnosis, w *admit.Workload, s *Summary) {
+	f := Fact{Item: s.Worst, Event: s.Denial, Failure: createFailure(d.Inventory, w)}
+	verdictIsUnknown := s.prediction != nil && s.prediction.Kind == VerdictUnknown
+
+	switch {
+	case s.Denied != nil:
+		return
+	case s.Denial != nil:
+		f.Kind = DeniedDespiteTemplate
+	case w.Missing == 0 || f.Failure == "" || verdictIsUnknown:
+		return
+	case strings.Contains(f.Failure, ".affinity.cozystack.io"): // the API server names the webhook that failed
+		f.Kind = CreateFailedEarlier
+	default:
+		f.Kind = CreateFailed
+	}
+
+	finding := d.addFinding(f, GroupOf(w.Object.Namespace, s.Worst.Review.Verdict), w.Object)
+	finding.Workload = w.Object
+}
+
+// triesToCreatePods reports whether the workload lacks Pods, and is not just waiting for a rollout.
+// Only then can an earlier denial be the cause.
+func triesToCreatePods(w *admit.Workload) bool {
+	waits := false
+	for _, t := range w.Controllers {
+		switch {
+		case t.Status.Missing == 0:
+		case t.Status.AtSurgeLimit && t.Status.CreateFailure == "":
+			waits = true
+		default:
+			return true
+		}
+	}
+	return w.Missing > 0 && !waits
+}
+
+// createFailure returns a controller's message about a Pod that it could not create, or "".
+func createFailure(in *inventory.Inventory, w *admit.Workload) (message string) {
+	for _, t := range w.Controllers {
+		if event := in.Failures.Of(t.Object); event != nil && t.Status.Missing > 0 {
+			message = cmp.Or(message, event.Message)
+		}
+		message = cmp.Or(t.Status.CreateFailure, message)
+	}
+	return message
+}
+
+func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
+	first := func(kind Kind, matches func(*admit.Item) bool) *Finding { // templates come first
+		at := slices.IndexFunc(w.Items, matches)
+		if at < 0 {
+			return nil
+		}
+		finding := d.newFinding(&Fact{Kind: kind, Item: w.Items[at]}, Group{}, w.Items[at].Object)
+		finding.Workload = w.Object
+		return finding
+	}
+	isDeniedLater := func(it *admit.Item) bool { return it.IsDenied() && !isFinished(it) }
+
+	s := &Summary{Denied: first(Blocked, blocksWorkload), Tolerated: first(Tolerated, isTolerated)}
+	if s.Denied == nil {
+		s.Denied = cmp.Or(first(DeniedLater, isDeniedLater), first(DeniedIfRecreated, (*admit.Item).IsDenied))
+		s.Outside = first(Outside, isAdmittedOutside)
+	}
+	return s
+}
+
+// blocksWorkload reports whether a denial keeps a workload from having the Pods that it wants. It does not
+// for an idle template, or for a running Pod that no known controller would replace.
+func blocksWorkload(it *admit.Item) bool {
+	if it.IsPod() && !it.Gated {
+		return it.IsDenied() && it.ForbiddenOwner() == "" && it.Workload.Object != it.Object
+	}
+	return it.IsDenied() && !it.IsIdle()
+}
+
+func isTolerated(it *admit.Item) bool {
+	isAdmitted := it.Kind != review.Denied && it.Kind != review.Unknown
+	return isAdmitted && it.Message != "" && it.Reason != review.Gated && it.ForbiddenOwner() == ""
+}
+
+func isAdmittedOutside(it *admit.Item) bool {
+	hasViolation := it.Message != "" && it.Kind != review.Unknown // that has the same fix as the node that it leads to
+	return it.Outside && it.Governed && it.Reason != review.Exempt && !hasViolation
+}

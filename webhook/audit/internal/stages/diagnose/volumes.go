@@ -1,0 +1,113 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
+)
+
+// CheckUnmountedClaims checks the claims of a workload that no Pod uses now.
+func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
+	limit := d.LimitOf(it)
+	if limit.IsEmpty() {
+		return
+	}
+	retained, err := d.Lookups.RetainedClaims(it.Templates)
+	// A workload that has Pods is checked through them, so a snapshot need not include its claims.
+	hasPods := d.withPods[admit.TopKey(it.Review.Verdict)] || d.withPods[it.Templates.Key()]
+	if !hasPods || d.Cluster.Adoption && apierrors.IsForbidden(err) {
+		noteUnreadVolumes(d, it, err)
+	}
+	claims := slices.DeleteFunc(slices.Concat(it.Claims, retained), func(claim string) bool {
+		return d.mounted[types.NamespacedName{Namespace: it.Object.Namespace, Name: claim}]
+	})
+	slices.Sort(claims)
+	checkVolumes(d, it, limit, slices.Compact(claims))
+}
+
+// checkVolumes finds the claims whose bound volumes cannot be reached from the allowed nodes.
+func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []string) {
+	var unread error
+	failure := d.Restarts.Of(it).Failure
+	awaitsNode := len(claims) > 0 && failure != nil && len(poolsAtVolumes(d, failure.Pod)) > 0
+	for _, claim := range claims {
+		bound, err := d.Lookups.BoundVolume(it.Object.Namespace, claim)
+		if err != nil {
+			unread = err
+		}
+		if bound == nil || awaitsNode && slices.Contains(controller.ClaimsOf(&failure.Pod.Spec), claim) {
+			continue
+		}
+		if conflict, found := limit.Conflict(claim, bound, d.Cluster.Nodes()); found {
+			d.add(volumeFact(d, it, limit, &conflict))
+			d.Stranded[it.Object] = cmp.Or(d.Stranded[it.Object], &conflict)
+		} else if missing := d.Cluster.UnreadNodes(); missing != nil && volumes.IsPinned(bound) {
+			unread = missing // only a node shows which class a hostname belongs to
+		}
+	}
+	noteUnreadVolumes(d, it, unread)
+}
+
+// maxTerms limits the product of node affinities, because a tenant chooses the number of volumes.
+const maxTerms = 64
+
+// poolsAtVolumes returns the node pools that could add a node which suits a Pod and reaches all its volumes.
+func poolsAtVolumes(d *Diagnosis, pod *corev1.Pod) []string {
+	terms := []corev1.NodeSelectorTerm{{}}
+	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
+		terms = a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms
+	}
+	isPinned := false
+	for _, claim := range controller.ClaimsOf(&pod.Spec) {
+		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
+		switch {
+		case bound != nil && !volumes.IsPinned(bound):
+		case bound == nil || bound.Spec.NodeAffinity == nil || bound.Spec.NodeAffinity.Required == nil || len(terms) > maxTerms:
+			return nil
+		default:
+			isPinned, terms = true, intersectTerms(terms, bound.Spec.NodeAffinity.Required.NodeSelectorTerms)
+		}
+	}
+	if !isPinned {
+		return nil
+	}
+	limited := *pod
+	limited.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: terms}}}
+	return d.Lookups.NodePools(&limited)
+}
+
+func intersectTerms(first, second []corev1.NodeSelectorTerm) (both []corev1.NodeSelectorTerm) {
+	for _, a := range first {
+		for _, b := range second {
+			both = append(both, corev1.NodeSelectorTerm{MatchExpressions: slices.Concat(a.MatchExpressions, b.MatchExpressions), MatchFields: slices.Concat(a.MatchFields, b.MatchFields)})
+		}
+	}
+	return both
+}
+
+func volumeFact(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, conflict *volume.Conflict) Fact {
+	return Fact{Kind: VolumeUnreachable, Item: it, Limit: limit, Volume: conflict, Cause: restart.NewCause(restart.CauseVolume, limit), Restart: d.Restarts.Of(it)}
+}
+
+func noteUnreadVolumes(d *Diagnosis, it *admit.Item, err error) {
+	if err != nil {
+		d.UnreadVolumes[it.Object] = err
+		d.addGap(CheckVolumes, err)
+	}
+}
+
+// staysOutside reports whether a new Pod is admitted without the constraints of its class, and finds a node. That is
+// so in audit and warn mode without injection. A volume outside the class then stops nothing.
+func staysOutside(it *admit.Item, result restart.Result) bool {
+	return isTolerated(it) && result.Outcome == restart.Runs
+}

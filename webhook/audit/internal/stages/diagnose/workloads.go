@@ -1,0 +1,148 @@
+package diagnose
+
+import (
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
+)
+
+// This file finds the faults that only a whole workload shows.
+
+// Spread is a topology spread that running Pods exceed.
+type Spread struct {
+	Key           string
+	Skew, MaxSkew int
+}
+
+// checkSpread reports a workload whose Pods run inside their class, but predate its topology spread and
+// exceed its maxSkew. Pods with volumes are left out, because a restart would not move them.
+func checkSpread(d *Diagnosis, w *admit.Workload) {
+	var pods []*admit.Item
+	for _, it := range w.Items {
+		if it.Outside || len(it.Claims) > 0 || d.Restarts.Of(it).Outcome == restart.Pending {
+			return
+		}
+		if it.Node != "" {
+			pods = append(pods, it)
+		}
+	}
+	if len(pods) < 2 || !pods[0].Governed || pods[0].Review.Next.Facts.Injection == nil {
+		return
+	}
+	limit := d.LimitOf(pods[0])
+	for _, wanted := range pods[0].Review.Next.Facts.Injection.TopologySpread {
+		lacks := func(it *admit.Item) bool {
+			return !slices.ContainsFunc(it.Request.Pod.Spec.TopologySpreadConstraints, func(c corev1.TopologySpreadConstraint) bool { return c.TopologyKey == wanted.TopologyKey })
+		}
+		if !limit.SpreadsOver(wanted.TopologyKey) || !slices.ContainsFunc(pods, lacks) {
+			continue
+		}
+		if skew := skewOf(d, pods, wanted.TopologyKey); skew > int(wanted.MaxSkew) {
+			d.add(Fact{Kind: Skewed, Item: pods[0], Limit: limit, Spread: &Spread{wanted.TopologyKey, skew, int(wanted.MaxSkew)}})
+			return
+		}
+	}
+}
+
+// skewOf returns the difference between the numbers of Pods in the fullest and the emptiest domain that
+// their replacements could use.
+func skewOf(d *Diagnosis, pods []*admit.Item, key string) int {
+	counts := map[string]int{}
+	next := d.NextPod(admit.Replica{Of: pods[0]}, admit.WithPolicy)
+	required := nodeaffinity.GetRequiredNodeAffinity(next)
+	for _, node := range d.Cluster.Nodes() {
+		if domain, labelled := node.Labels[key]; labelled && constraints.NodeAccepts(node, next.Spec.Tolerations, required) {
+			counts[domain] = 0
+		}
+	}
+	for _, it := range pods {
+		if node := d.Cluster.Node(it.Node); node != nil {
+			counts[node.Labels[key]]++
+		}
+	}
+	if len(counts) == 0 {
+		return 0
+	}
+	all := slices.Collect(maps.Values(counts))
+	return slices.Max(all) - slices.Min(all)
+}
+
+// checkRecovery reports a node agent or cert-manager in a namespace that is in deny mode, or is being adopted.
+// The API server creates no Pod there while the server is down. An exemption does not change that, because the
+// server evaluates exemptions.
+func checkRecovery(d *Diagnosis, w *admit.Workload) {
+	isNodeAgent := func(it *admit.Item) bool { return it.Governed && podrequest.IsNodeAgent(it.Request) }
+	// This is the label of its controller. Its webhook and its CA injector run in the same namespace.
+	isCertManager := func(it *admit.Item) bool {
+		return it.Request.Pod.Metadata.Labels["app.kubernetes.io/name"] == "cert-manager"
+	}
+	switch {
+	case d.Cluster.Settings(w.Object.Namespace).Mode != policy.Deny && !d.Cluster.Adoption:
+	case slices.ContainsFunc(w.Items, isNodeAgent):
+		d.add(Fact{Kind: NodeAgentInDeny, Item: w.Items[0]})
+	case slices.ContainsFunc(w.Items, isCertManager):
+		d.add(Fact{Kind: CertManagerInDeny, Item: w.Items[0]})
+	}
+}
+
+// checkInjectedTemplate reports a DaemonSet whose template has an earlier version of its classes. Its controller
+// chooses the nodes by that version until the DaemonSet is written again.
+func checkInjectedTemplate(d *Diagnosis, w *admit.Workload) {
+	c, template := d.Cluster, w.Template()
+	if template == nil || w.Kind != inventory.DaemonSet || c.IsUnsaved(w.Object) {
+		return
+	}
+	restartUpdatesIt := c.Settings(w.Object.Namespace).Inject && c.IsGoverned(w.Object.Namespace)
+	hasOwnFinding := template.Review.Verdict.Wrong()
+	limit := d.LimitOf(template)
+	if restartUpdatesIt && !hasOwnFinding && hasOutdatedInjection(&template.Request.Pod, limit.Classes) {
+		d.add(Fact{Kind: TemplateOutdated, Item: template, Limit: limit})
+	}
+}
+
+// hasOutdatedInjection reports whether injecting the recorded classes again would add something else.
+func hasOutdatedInjection(template *decoded.Pod, classes []*affinityclass.Class) bool {
+	past := affinityclass.RecordedInjection(template.Metadata.Annotations)
+	isNew := func(class *affinityclass.Class) bool { return past.Sources[class.Name()] == "" }
+	if past == nil || len(classes) == 0 || slices.ContainsFunc(classes, isNew) {
+		return false
+	}
+	stored, next := decoded.Core(template), decoded.Core(template)
+	past.Revert(next)
+	added, err := affinityclass.Inject(next, classes...)
+	if err != nil {
+		return false
+	}
+	inject.ForTemplate(added).Apply(next)
+	return !allowsAtLeast(&stored.Spec, &next.Spec) || !allowsAtLeast(&next.Spec, &stored.Spec)
+}
+
+// allowsAtLeast reports whether a has all tolerations of b, and is not known to exclude a node that b selects.
+func allowsAtLeast(a, b *corev1.PodSpec) bool {
+	for _, wanted := range b.Tolerations {
+		isWanted := func(t corev1.Toleration) bool { return t.Key == wanted.Key && equality.Semantic.DeepEqual(t, wanted) }
+		if !slices.ContainsFunc(a.Tolerations, isWanted) {
+			return false
+		}
+	}
+	_, excludes := nodeset.Subset(selectedNodes(b), selectedNodes(a)).(nodeset.Outside)
+	return !excludes
+}
+
+func selectedNodes(spec *corev1.PodSpec) nodeset.Set {
+	return nodeset.Of(spec.NodeSelector, decoded.Required(&decoded.Pod{Spec: decoded.Spec{Constraints: affinityclass.ConstraintsOf(spec)}}))
+}

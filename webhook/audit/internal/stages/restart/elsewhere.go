@@ -1,0 +1,60 @@
+package restart
+
+import (
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+)
+
+// This file adds to an adoption the Pods that other namespaces have yet to move into their classes. Those Pods
+// do not occupy the nodes of a class yet, so each adoption would otherwise count on the same free capacity.
+
+func (r *run) addMovesElsewhere() {
+	others := r.Simulator
+	others.Admitted = r.Lookups.OtherNamespaces()
+	for _, w := range others.Admitted.Workloads {
+		if !w.HasPodOutside() {
+			continue
+		}
+		p := planner{others.Admitted}.planWorkload(w)
+		input, err := others.inputOf(p, admit.WithPolicy)
+		if err != nil || len(p.replicas) == 0 {
+			continue // it gets no new Pods, so the running ones stay where they are
+		}
+		p.optional = true // the adoption must not rely on the room that it leaves
+		r.plans, r.inputs = append(r.plans, p), append(r.inputs, input)
+	}
+}
+
+// findDisplaced returns the workloads that could move alone, but not together with the others. They are
+// indexed by the names of the nodes that they may use, with one workload for each node.
+func (r *run) findDisplaced(plans []*plan, results []placement.RestartResult) map[string]*admit.Workload {
+	byNode := map[string]*admit.Workload{}
+	for i, p := range plans {
+		if !results[i].Displaced {
+			continue
+		}
+		limit := r.Admitted.LimitOf(p.workload.Items[0])
+		for _, node := range r.cluster.Nodes() {
+			if limit.Has(node) {
+				byNode[node.Name] = p.workload
+			}
+		}
+	}
+	return byNode
+}
+
+// recordDisplacing marks a workload that moves to the nodes of a displaced one. Its own result does not show the
+// conflict if it gets its room first.
+func (r *run) recordDisplacing(p *plan, displaced map[string]*admit.Workload) {
+	if len(displaced) == 0 || p.trigger == Idle || !p.workload.HasPodOutside() {
+		return
+	}
+	first := p.workload.Items[0]
+	limit := r.Admitted.LimitOf(first)
+	for _, node := range r.cluster.Nodes() {
+		if rival := displaced[node.Name]; rival != nil && limit.Has(node) {
+			r.resultOf(first).Displaces = rival
+			return
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package restart
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// checkAfterEvictions simulates the restarts again, after replacing the Pods that a change of Nodes evicts. Those
+// replacements can take nodes or volumes that a rollout needs. A safe result becomes unknown if it no longer holds.
+func (r *run) checkAfterEvictions(results []placement.RestartResult) {
+	if !r.planner.isAfterChange() {
+		return
+	}
+	inputs, evicts := slices.Clone(r.inputs), false
+	for i, p := range r.plans {
+		if r.planner.staysInRollouts(p) {
+			inputs[i].Replicas = nil
+			continue
+		}
+		inputs[i].Replicas = slices.Clone(inputs[i].Replicas)
+		for at, each := range p.replicas {
+			if each.Of == nil || !r.planner.isEvicted(each) {
+				continue
+			}
+			each.Revision, each.isInterim = "", true
+			interim, err := r.newRequest(each, admit.WithPolicy)
+			if err != nil {
+				r.setDoubt(err.Error(), p.items()...)
+			}
+			inputs[i].Replicas[at].Interim, evicts = interim, true
+		}
+	}
+	if !evicts {
+		return
+	}
+	for i, after := range r.simulate(inputs...) {
+		reason := cmp.Or(after.Reasons...)
+		switch {
+		case !isSafe(&results[i]):
+		case reason != nil:
+			results[i].Unknown = []string{"it may find no node once the evicted Pods are replaced: " + reason.Summary()}
+		case len(after.Victims) > 0:
+			results[i].Unknown = []string{"it may preempt other Pods because of the evictions"}
+		default:
+			results[i].Unknown = after.Unknown
+		}
+	}
+}
+
+// isEvicted reports whether the change deletes the node of a replica, or leaves it with a NoExecute taint that the
+// Pod does not tolerate for good.
+func (p planner) isEvicted(each replica) bool {
+	pod := each.old
+	if pod == nil || !p.isAfterChange() {
+		return false
+	}
+	changesNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == pod.Node }
+	if !slices.ContainsFunc(p.Cluster.Change.Nodes, changesNode) {
+		return false
+	}
+	node, tolerations := p.Cluster.Node(pod.Node), pod.ExistingPod().Spec.Tolerations
+	return node == nil || slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool {
+		evicts, _ := constraints.Evicts(&taint, tolerations)
+		return evicts
+	})
+}
+
+// renameEphemeralVolumes keeps a later Pod of the same name from reusing the claims of this one.
+func renameEphemeralVolumes(spec *corev1.PodSpec) {
+	for i := range spec.Volumes {
+		if spec.Volumes[i].Ephemeral != nil {
+			spec.Volumes[i].Name += ".interim" // a real volume name has no dot
+		}
+	}
+}

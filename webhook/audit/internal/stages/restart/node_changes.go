@@ -1,0 +1,95 @@
+package restart
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// This file finds the workloads that a change of Nodes affects, even if their Pods run on other nodes.
+
+// changesNodes reports whether the predicted change includes Nodes.
+func (p planner) changesNodes() bool {
+	return p.Cluster.Change != nil && len(p.Cluster.Change.Nodes) > 0
+}
+
+// isUnaffected reports whether a change of Nodes gives the Pods of a plan no reason to move, either because it has
+// not happened yet or because it concerns other nodes.
+func (p planner) isUnaffected(own *plan) bool {
+	if !p.changesNodes() || own.trigger != NeedsNodes || !p.isOptional(own) {
+		return false
+	}
+	return !p.isAfterChange() || !p.nodesChangeFor(own.workload)
+}
+
+// nodesChangeFor reports whether the Scenario changes the nodes that a workload can use, their capacity, or its
+// topology domains.
+func (p planner) nodesChangeFor(w *admit.Workload) bool {
+	if !p.changesNodes() || w.Pods == 0 {
+		return false
+	}
+	pod := sampleOf(w).ExistingPod()
+	required, keys := nodeaffinity.GetRequiredNodeAffinity(pod), topologyKeys(&pod.Spec)
+	accepts := func(node *corev1.Node) bool {
+		return node != nil && constraints.NodeAccepts(node, pod.Spec.Tolerations, required)
+	}
+	return slices.ContainsFunc(p.Cluster.Change.Nodes, func(node inventory.NodeChange) bool {
+		before, after := cmp.Or(node.Before, &corev1.Node{}), cmp.Or(node.After, &corev1.Node{})
+		changesDomain := slices.ContainsFunc(keys, func(key string) bool { return before.Labels[key] != after.Labels[key] })
+		changesCapacity := accepts(node.After) && !equality.Semantic.DeepEqual(before.Status.Allocatable, after.Status.Allocatable)
+		return accepts(node.Before) != accepts(node.After) || changesDomain || changesCapacity
+	})
+}
+
+// topologyKeys returns the node labels on which a Pod's required spread, affinity and anti-affinity depend.
+func topologyKeys(spec *corev1.PodSpec) (keys []string) {
+	for _, spread := range spec.TopologySpreadConstraints {
+		if spread.WhenUnsatisfiable == corev1.DoNotSchedule {
+			keys = append(keys, spread.TopologyKey)
+		}
+	}
+	affinity := cmp.Or(spec.Affinity, &corev1.Affinity{})
+	near, apart := cmp.Or(affinity.PodAffinity, &corev1.PodAffinity{}), cmp.Or(affinity.PodAntiAffinity, &corev1.PodAntiAffinity{})
+	for _, term := range slices.Concat(near.RequiredDuringSchedulingIgnoredDuringExecution, apart.RequiredDuringSchedulingIgnoredDuringExecution) {
+		keys = append(keys, term.TopologyKey)
+	}
+	return keys
+}
+
+// rollsOutOnChangedNodes reports whether a change of Nodes calls for simulating the whole rollout of a workload.
+// Each Pod of a DaemonSet depends on one node only.
+func (p planner) rollsOutOnChangedNodes(w *admit.Workload) bool {
+	return w.RollsOut() && w.Kind != inventory.DaemonSet && w.Pending == 0 && p.nodesChangeFor(w)
+}
+
+// StallBeforeChange returns CauseRollout or CauseQuota if the rollout of a workload stalls even before its nodes
+// change, so that the change is not blamed for it. Otherwise it returns "".
+func (s Simulator) StallBeforeChange(w *admit.Workload) CauseKind {
+	p := planner{s.Admitted}
+	if p.isAfterChange() || !p.rollsOutOnChangedNodes(w) {
+		return ""
+	}
+	rollout := p.planRollout(w, NodesChange, everyPod)
+	result, err := s.simulateAlone(rollout, admit.WithPolicy)
+	if err != nil {
+		return ""
+	}
+	for i, reason := range result.Reasons {
+		if reason == nil {
+			continue
+		}
+		next := rollout.replicas[i].Replica
+		kind := causeOf(s.Admitted, next, s.Admitted.LimitOf(next.Of), reason, result).Kind
+		if kind == CauseRollout || kind == CauseQuota {
+			return kind
+		}
+	}
+	return ""
+}

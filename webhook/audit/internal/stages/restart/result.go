@@ -1,0 +1,70 @@
+package restart
+
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// Outcome says whether a new Pod would be scheduled.
+type Outcome int
+
+// The outcomes. The zero value is Unknown, so a Pod that nothing has examined never counts as safe.
+const (
+	Unknown Outcome = iota
+	Runs
+	Pending
+)
+
+// Results has the Result of each Pod and template.
+type Results map[*admit.Item]*Result
+
+// Of returns the Result of a Pod or template. It is zero if no new Pod of it reaches the scheduler.
+func (r Results) Of(it *admit.Item) Result {
+	if found := r[it]; found != nil {
+		return *found
+	}
+	return Result{}
+}
+
+// Result says what would happen to the new Pod of a Pod or template.
+type Result struct {
+	Outcome Outcome
+	Trigger Trigger  // why it was simulated
+	Failure *Failure // set if the Outcome is Pending
+	// Doubt says why the Outcome of its workload could not be determined, mostly in the words of the placement engine.
+	Doubt   string
+	Victims []inventory.Object // the Pods that its workload would preempt
+	// NeedsClass is true if its workload has Pending Pods, whose replacements fit only because of their class.
+	NeedsClass bool
+	// Displaces is a workload of another namespace that has yet to move to the same nodes, and may then not fit.
+	// Only the first Item of a workload has it.
+	Displaces *admit.Workload
+}
+
+// Failure explains why no node fits a new Pod.
+type Failure struct {
+	Cause   *Cause
+	Blame   Blame
+	Reason  *placement.Reason
+	Pod     *corev1.Pod // as the scheduler sees it
+	Trigger Trigger     // of the restart that fails
+	// Unplaced counts the Pods of the workload that find no node even if all its old ones are deleted first.
+	Unplaced int
+	// FullForNow is true if the Pod would fit once Pods that do not restart have freed their resources.
+	FullForNow bool
+	// NoDaemonNodes is true for a DaemonSet that selects no node. It has no Pods, not Pending ones.
+	NoDaemonNodes bool
+}
+
+// Blame says what keeps a Pod from being scheduled.
+type Blame int
+
+// The values of Blame.
+const (
+	BlameOther      Blame = iota // it would be Pending without its class too
+	BlameConstraint              // the constraints that its author wrote to satisfy the class
+	BlamePolicy                  // the class, as injected or delivered
+)

@@ -1,0 +1,194 @@
+// Package advise is the last stage of a Pod review. It turns a description and a decision into the cause,
+// the fixes, the warnings and the facts of a verdict.
+//
+// It cannot change the decision: package review overwrites the Kind and Reason of what it returns. It may
+// therefore use cached data, and labels that a tenant can write.
+package advise
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// Outcome is the result of the earlier stages for one request.
+type Outcome struct {
+	// Pod describes the Pod on which the decision was made.
+	Pod *gather.Description
+	// Plan is the injection that was simulated before the decision, if any.
+	Plan     inject.Plan
+	Decision decide.Decision
+}
+
+// writer writes the text and facts of one outcome.
+type writer struct {
+	*gather.Description
+	plan     *inject.Plan
+	decision decide.Decision // a copy
+	// classes are the classes that the verdict names.
+	classes []string
+}
+
+func newWriter(o *Outcome) *writer {
+	w := &writer{Description: o.Pod, plan: &o.Plan, decision: o.Decision, classes: o.Pod.Classes.Names}
+	if o.Decision.Finding.Reason == verdict.ClassAwaited { // the Pod may be admitted, and a missing class must not become a metric label
+		w.classes = slices.DeleteFunc(slices.Clone(w.classes), func(name string) bool {
+			_, err := w.Policy.Class(name)
+			return errors.Is(err, policy.ErrClassNotFound)
+		})
+	}
+	return w
+}
+
+// OnPod explains the decision on a Pod. For a GateRemoval, earlier holds the warnings about the other changes
+// in the same update.
+func OnPod(o *Outcome, earlier []string) verdict.Verdict {
+	w := newWriter(o)
+	v := w.explainFinding()
+	switch o.Decision.Finding.Reason {
+	case verdict.MirrorPod, verdict.BinaryMalformed, verdict.BinaryLost:
+	default:
+		v = w.explainRequirement(w.addNotices(v, earlier))
+	}
+	return w.explainRuntimeClass(v)
+}
+
+// OnTemplate explains the decision on a workload's template. A template is never rejected, so a denial is
+// repeated in the warnings. firstOfGroup and injectionOff are the results of those methods of gather.Reads.
+func OnTemplate(o *Outcome, firstOfGroup []string, injectionOff bool) verdict.Verdict {
+	w := newWriter(o)
+	v := w.explainFinding()
+	if o.Decision.Finding.Kind == verdict.Denied && o.Decision.Waiver == decide.NoWaiver {
+		w.repeatInWarnings(&v)
+	}
+	if injectionOff && w.changesClassAtOnce() {
+		v = verdict.PrependWarning(v, classChangeWarning)
+	}
+	if len(firstOfGroup) > 0 {
+		v = verdict.PrependWarning(v, fmt.Sprintf("%s: %s; %s", title(w.Description), firstOfGroupProblem(firstOfGroup), firstOfGroupAdvice))
+	}
+	return w.explainRuntimeClass(w.addNotices(v, nil))
+}
+
+// OnBinaryChange explains the decision on an update of a Pod's binary-affinity value.
+func OnBinaryChange(o *Outcome) verdict.Verdict {
+	w := newWriter(o)
+	v := w.explainFinding()
+	if o.Decision.Admits() {
+		v = w.addNotices(v, nil)
+		v.Warnings = append(v.Warnings, message.Clip(fmt.Sprintf("%s: %s applies only to new Pods; this Pod keeps the affinity terms that it was created with", title(w.Description), decoded.BinaryField())))
+	}
+	return v
+}
+
+// OnAddedTolerations explains the decision on an update that adds tolerations.
+func OnAddedTolerations(o *Outcome) verdict.Verdict { return newWriter(o).explainFinding() }
+
+// explainFinding returns the facts of the Pod, with the message of its finding and of the waiver, if any.
+func (w *writer) explainFinding() verdict.Verdict {
+	finding := &w.decision.Finding
+	switch {
+	case finding.Reason == verdict.ContractKept:
+		warnings := missingTolerationWarnings(w.Description)
+		if warnings == nil {
+			warnings = noNodeWarnings(w.Description)
+		}
+		return verdict.Verdict{Facts: w.facts(), Warnings: warnings}
+	case finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned:
+		return verdict.Verdict{Facts: w.facts()}
+	case w.decision.Waiver == decide.Exempted:
+		v, exemption := verdict.Verdict{Facts: w.facts(), Violations: describeViolations(w.Description, finding.Violations)}, w.decision.Exemption
+		v.Facts.Classes, v.Facts.Exempt = w.permittedClasses(), exemption.Name()+": "+exemption.Reason()
+		return v
+	}
+
+	v := w.deny(describeFinding(w.Description, finding))
+	switch w.decision.Waiver {
+	case decide.AuditAction:
+		v.Code = 0
+	case decide.WarnAction:
+		w.repeatInWarnings(&v)
+	case decide.StillGated:
+		w.repeatInWarnings(&v)
+		v.Code, v.Facts.Classes = 0, w.permittedClasses()
+	case decide.ModeNotEnforced:
+		v = verdict.AdmitWithWarning(v, verdict.NotEnforced(w.Mode))
+	case decide.ClassNotEnforced:
+		v = verdict.AdmitWithWarning(v, "admitted because its class is not enforced")
+	case decide.AnyOwner:
+		v = verdict.AdmitWithWarning(v, "admitted because the Pod would be allowed whichever release owns it; a class annotation on that owner has no effect")
+	}
+	return v
+}
+
+// explainRequirement adds the explanation of required binary affinity that is not met.
+func (w *writer) explainRequirement(v verdict.Verdict) verdict.Verdict {
+	unmet := w.decision.Unmet
+	if unmet == nil {
+		return v
+	}
+	denied := w.deny(describeUnmet(w.Description, unmet))
+	if unmet.Tolerated {
+		v.Facts.Tolerated, v.Facts.Err = unmet.Reason, cmp.Or(v.Facts.Err, unmet.Err)
+		return verdict.PrependWarning(v, denied.Message)
+	}
+	denied.Warnings = v.Warnings
+	return denied
+}
+
+// explainRuntimeClass adds the explanation of a RuntimeClass that could not be applied.
+func (w *writer) explainRuntimeClass(v verdict.Verdict) verdict.Verdict {
+	if w.decision.RuntimeClass == decide.NoEffect {
+		return v
+	}
+	name := message.Quoted(w.RuntimeClass.Name)
+	unread := fmt.Sprintf("RuntimeClass %q was not read", name)
+	switch w.decision.RuntimeClass {
+	case decide.Rejected:
+		problem, advice := fmt.Sprintf("RuntimeClass %q does not exist", name), "create it, or name another one"
+		if err := w.RuntimeClass.Conflict; err != nil {
+			problem, advice = err.Error(), "remove that pair from the nodeSelector, or name another RuntimeClass"
+		}
+		v.Facts.Reverted, v.Facts.Injection, v.Facts.InjectionPatch, v.Facts.Exempt = nil, nil, nil, ""
+		v = verdict.Deny(v, &verdict.Denial{Code: http.StatusForbidden, Problem: "the API server rejects its Pods: " + problem, Fixes: verdict.ByUser(advice)})
+		v.Warnings, v.Repeated = []string{message.Clip(message.Printable(v.Message))}, 1
+		return v
+	case decide.MayRemoveViolation:
+		unread += ", and its nodeSelector may remove the violation"
+		v.Message += "; " + unread
+		v.Problem += "; " + unread
+		if w.decision.Reason == verdict.RuntimeClassUnread {
+			v.Code = http.StatusServiceUnavailable
+		}
+	case decide.MayReachReserved:
+		unread += ", and its tolerations may reach the nodes of an exclusive AffinityClass"
+		v = verdict.Deny(v, &verdict.Denial{Code: http.StatusServiceUnavailable, Problem: unread})
+	case decide.MayContradictClass:
+		unread += ", and its nodeSelector may contradict the injected class"
+	}
+	return verdict.PrependWarning(v, unread)
+}
+
+// repeatInWarnings repeats the verdict's message in its warnings.
+func (w *writer) repeatInWarnings(v *verdict.Verdict) {
+	v.Warnings = verdict.MessageWarnings(v)
+	if w.decision.Finding.Reason == verdict.BinaryMalformed {
+		ignored, _ := w.ignoredKeys()
+		v.Warnings = binaryWarnings(w.Description, v.Violations, message.MaxWarnings-len(w.notices(ignored)))
+	}
+	v.Repeated = len(v.Warnings)
+	if exemption := w.decision.Exemption; exemption != nil && len(v.Violations) > 0 {
+		text := fmt.Sprintf("%s: AffinityExemption %q does not cover Pods with scheduling gates: when the last gate is removed, the Pod is evaluated without the exemption", title(w.Description), exemption.Name())
+		v.Warnings = slices.Insert(v.Warnings, 0, message.Clip(text))
+	}
+}

@@ -1,0 +1,87 @@
+package advise
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+func describeBinaryErrors(d *gather.Description) *verdict.Denial {
+	advice := "correct the annotation"
+	if owner := topOwner(d.Owners.Chain); owner != nil && d.Template == nil {
+		advice += fmt.Sprintf(" of the Pods of %s %s", owner.Object.Kind, owner.Object.Name)
+	}
+	denied := &verdict.Denial{Code: http.StatusBadRequest, Fixes: verdict.ByUser(advice), Causes: verdict.CausesOf(d.BinaryErrors)}
+	var texts []string
+	for i, err := range d.BinaryErrors {
+		violation := affinityclass.Violation{Field: err.Field, Message: err.ErrorBody()}
+		denied.Broken, texts = append(denied.Broken, violation), append(texts, binaryText(d, violation))
+		denied.Causes[i].Field = inTemplate(d, err.Field)
+	}
+	denied.Problem = strings.Join(texts, "; ")
+	return denied
+}
+
+// binaryText formats a validation error with its path.
+func binaryText(d *gather.Description, v affinityclass.Violation) string {
+	return message.Printable(inTemplate(d, v.Field)) + ": " + v.Message
+}
+
+// binaryWarnings returns one warning for each error in the annotation, and at most limit.
+func binaryWarnings(d *gather.Description, violations []affinityclass.Violation, limit int) (warnings []string) {
+	for _, violation := range violations {
+		warnings = append(warnings, message.Clip(title(d)+": "+binaryText(d, violation)))
+	}
+	if more := len(warnings) - limit; more > 0 {
+		warnings = append(warnings[:limit-1], fmt.Sprintf("and %d more", more+1))
+	}
+	return warnings
+}
+
+func describeLostTerms(d *gather.Description) *verdict.Denial {
+	return &verdict.Denial{
+		Code: http.StatusServiceUnavailable, Cause: verdict.CauseBinary, Field: "spec.affinity",
+		Problem: fmt.Sprintf("%s requires %s, but spec.affinity has no matching terms", decoded.BinaryField(), message.Quoted(decide.LostTerms(d).String())),
+		Fixes:   append(verdict.Retry(), verdict.ByAdmin("check that the mutating affinity webhook is called, and that no other webhook removes the terms")...),
+	}
+}
+
+// describeUnmet describes required tags that leave the Pod no node. It gives counts and reasons, but no
+// node names.
+func describeUnmet(d *gather.Description, unmet *decide.UnmetRequirement) *verdict.Denial {
+	denied := &verdict.Denial{Code: http.StatusConflict, Cause: verdict.CauseBinary, Field: decoded.BinaryField().String()}
+	switch {
+	case unmet.Err != nil:
+		fixes := verdict.Retry()
+		if errors.Is(unmet.Err, placement.ErrTooMuch) {
+			fixes = verdict.ByUser("give it fewer terms, requirements and tolerations: " + unmet.Err.Error())
+		}
+		denied.Problem = "the nodes and Pods needed to check its binary affinity"
+		return denied.Unread(unmet.Err, fixes, verdict.NeighboursForbidden)
+	case len(unmet.Neighbours.FirstOfGroup) > 0:
+		denied.Problem, denied.Fixes = firstOfGroupProblem(unmet.Neighbours.FirstOfGroup), verdict.ByUser(firstOfGroupAdvice)
+	default:
+		denied.Problem = fmt.Sprintf("%s: %s rules out all %d node(s) that match its node constraints: %s",
+			binaryaffinity.Stage, message.Quoted(d.RequiredTags().String()), unmet.Neighbours.Nodes, unmet.Neighbours.Refused)
+		denied.Fixes = []fix.Fix{{Kind: fix.Retry, Actor: fix.User, Text: "try again when the namespace's scheduled Pods have changed"}}
+	}
+	return denied
+}
+
+// firstOfGroupAdvice explains how to start a group of Pods that require each other.
+const firstOfGroupAdvice = "start the group with a Pod that has the tag but does not require it, or use " + string(binaryaffinity.PreferWith)
+
+func firstOfGroupProblem(tags []string) string {
+	return fmt.Sprintf("it requires its own tag %s, which no scheduled Pod in the namespace has", message.Quoted(strings.Join(tags, ", ")))
+}

@@ -1,0 +1,177 @@
+package advise
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// This file finds the classes that a fix can recommend.
+
+func (a *adviser) usableClasses() []*affinityclass.Class {
+	if a.Tenancy.Restricted {
+		return classref.Usable(a.Tenancy, a.Policy)
+	}
+	return classref.Usable(a.Tenancy, a.Caches.Policy) // a live policy has only the named and the allowed classes
+}
+
+// maxComparedClasses limits the classes for which the nodes are searched.
+const maxComparedClasses = 16
+
+// suitableClasses returns the usable classes that suit the Pod's platform, constraints and devices. It
+// ignores volumes, because those of the other replicas may be elsewhere.
+// Only the platform is essential: another criterion is skipped if no class meets it. It reports false if
+// there is no class, or if the Pod requests a device that the nodes of none have.
+func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) {
+	classes = a.usableClasses()
+	if a.isLarge() || len(classes) > maxComparedClasses {
+		return classes, len(classes) > 0
+	}
+	classes = slices.DeleteFunc(classes, func(class *affinityclass.Class) bool {
+		return a.planEdit([]*affinityclass.Class{class}, true).removesPlatform()
+	})
+	if len(classes) == 0 {
+		return nil, false
+	}
+	narrow := func(suits func(*affinityclass.Class) bool) (some bool) {
+		left := slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !suits(class) })
+		if len(left) > 0 {
+			classes = left
+		}
+		return len(left) > 0
+	}
+	pod, asked := a.unpinned, affinityclass.Ask(a.unpinned.Spec.Constraints)
+	if !narrow(func(class *affinityclass.Class) bool { return !asked.Avoids(class) }) {
+		pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
+	}
+	if len(classes) == 1 && len(a.devices()) == 0 {
+		return classes, true
+	}
+	// A class without nodes may be a pool that has scaled to zero, so it remains a candidate.
+	hasNode := func(class *affinityclass.Class) bool { return a.hasNodeFor(&pod, class) }
+	narrow(func(class *affinityclass.Class) bool {
+		return hasNode(class) || !slices.ContainsFunc(a.nodes(), class.Has)
+	})
+	if len(a.devices()) == 0 || len(a.nodes()) == 0 {
+		return classes, true
+	}
+	fits = narrow(hasNode)
+	return classes, fits
+}
+
+// classFixes returns the fixes that put the Pod into one of the suitable classes. old is the class that it
+// replaces, if any. A verdict sees only one Pod, so it names a class only if the allow-list leaves no choice, and
+// the nodes of that class are not reserved.
+func (a *adviser) classFixes(suitable []*affinityclass.Class, old string) []fix.Fix {
+	hasNoChoice := a.Tenancy.Restricted && len(a.usableClasses()) == 1
+	if hasNoChoice && len(suitable) == 1 && len(suitable[0].ExclusiveTaints()) == 0 {
+		return a.moveFixes(suitable[0], old)
+	}
+	return []fix.Fix{a.chooseFix(suitable, old)}
+}
+
+// chooseFix returns the fix that leaves the choice among classes to a person.
+func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix {
+	if len(classes) == 0 {
+		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
+	}
+	var names, selectors []string
+	for _, class := range classes {
+		names, selectors = append(names, class.Name()), append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
+	}
+	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() { // nothing would apply a class that it names
+		field := a.workload.Path(affinityclass.NodeSelectorField)
+		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field,
+			Text: "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)}, nil)
+	}
+	if a.Classes.Origins[old] == gather.FromDefault {
+		old = "" // the default is right for the namespace's other Pods
+	}
+	return a.workload.ChooseClass(a.nameClass(classes[0], old), names)
+}
+
+// isDefault reports whether the Pod has a class that nobody named for it.
+func (a *adviser) isDefault(class string) bool {
+	origin := a.Classes.Origins[class]
+	return origin == gather.FromDefault || origin == gather.FromRelease && fixbuilder.HasDefaultClass(firstRelease(a.Description))
+}
+
+// leaveDefault returns the fixes that keep the Pod's own constraints, and replace the default class that they
+// conflict with. It returns nil if the allow-list rules out those constraints too.
+func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
+	ofRelease := a.Classes.Origins[defaultClass] == gather.FromRelease
+	asked := affinityclass.Ask(a.written.Spec.Constraints)
+	usable := a.usableClasses()
+
+	// Naming a class that the Pod satisfies takes no node away from any replica.
+	var satisfied, compatible []*affinityclass.Class
+	for _, class := range usable[:min(len(usable), maxComparedClasses)] {
+		if a.isPinned() || asked.Avoids(class) {
+			continue
+		}
+		compatible = append(compatible, class)
+		if len(asked.Breaks(class)) == 0 {
+			satisfied = append(satisfied, class)
+		}
+	}
+
+	switch {
+	case len(satisfied) == 1 && (ofRelease || a.isOfApplication()):
+		return []fix.Fix{a.nameClassOfRelease(satisfied[0].Name())}
+	case len(satisfied) == 1:
+		return []fix.Fix{a.workload.NameClass(satisfied[0].Name(), false)}
+	case len(satisfied) > 1:
+		return []fix.Fix{a.chooseFix(satisfied, defaultClass)}
+	case !a.Tenancy.Restricted:
+		return fixbuilder.LeaveDefault(a.Namespace, ofRelease)
+	case len(compatible) > 0:
+		return []fix.Fix{a.chooseFix(compatible, defaultClass)}
+	}
+	return nil
+}
+
+// hasNodeFor reports whether a node that is not reserved suits the Pod's constraints, tolerations and
+// devices, in the class unless that is nil. Free capacity is ignored, because it changes.
+func (a *adviser) hasNodeFor(pod *decoded.Pod, class *affinityclass.Class) bool {
+	tolerant := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: pod.Spec.Tolerations}}
+	if class != nil {
+		injection, _ := affinityclass.Inject(tolerant, class) // without constraints, nothing conflicts
+		injection.Apply(tolerant)
+	}
+	matcher := nodeMatcher{required: nodeaffinity.GetRequiredNodeAffinity(decoded.Core(pod)), devices: a.devices(), tolerations: tolerant.Spec.Tolerations}
+
+	return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool {
+		isInClass := class == nil || class.Has(node)
+		isReserved := slices.ContainsFunc(a.Reserved, func(reserved *affinityclass.Class) bool { return reserved.Has(node) })
+		return isInClass && !isReserved && matcher.match(node) == noMismatch
+	})
+}
+
+// reserverOfAllNodes returns an exclusive class if every node of the Pod's classes is reserved for other
+// namespaces. It returns nil if the Pod has no class, or if its classes have no node.
+func (a *adviser) reserverOfAllNodes() (reserver *affinityclass.Class) {
+	if len(a.Compiled) == 0 {
+		return nil
+	}
+	for _, node := range a.nodes() {
+		if slices.ContainsFunc(a.Compiled, func(class *affinityclass.Class) bool { return !class.Has(node) }) {
+			continue
+		}
+		at := slices.IndexFunc(a.Reserved, func(class *affinityclass.Class) bool { return class.Has(node) })
+		if at < 0 {
+			return nil
+		}
+		reserver = a.Reserved[at]
+	}
+	return reserver
+}

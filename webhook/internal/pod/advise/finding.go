@@ -1,0 +1,99 @@
+package advise
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// describeFinding returns the problem, the fixes and the status code of a Denied or Unknown finding.
+func describeFinding(d *gather.Description, finding *decide.Finding) *verdict.Denial {
+	switch finding.Reason {
+	case verdict.BinaryMalformed:
+		return describeBinaryErrors(d)
+	case verdict.BinaryLost:
+		return describeLostTerms(d)
+	case verdict.ClassUnreadable, verdict.ClassForbidden:
+		return describeUnreadPolicy(d, finding.Err)
+	case verdict.OwnerBroken, verdict.OwnerUnreadable, verdict.OwnerForbidden:
+		return describeOwner(d)
+	case verdict.ClassAwaited:
+		return &verdict.Denial{Code: http.StatusServiceUnavailable,
+			Problem: "the AffinityClass of its release is not known yet, because an object in the release's spec.valuesFrom did not exist",
+			Fixes:   verdict.ByUser("create that object, or name the class in the release's " + classref.ValuesField)}
+	case verdict.ClassMalformed, verdict.ClassNotFound, verdict.ClassInvalid:
+		return describeUnusableClass(d, finding.Reason)
+	}
+	return describeViolated(d, finding)
+}
+
+func describeUnreadPolicy(d *gather.Description, err error) *verdict.Denial {
+	if errors.Is(err, gather.ErrNoNodes) {
+		field := pinningField(d)
+		return &verdict.Denial{Code: http.StatusServiceUnavailable, Cause: verdict.CauseClass, Field: field,
+			Problem: "it is pinned to a node by " + field + ", and no Nodes were read", Fixes: verdict.ByUser("add that Node to the input")}
+	}
+	denied := &verdict.Denial{Cause: verdict.CauseClass, Problem: verdict.UnreadSubject(err, "its AffinityClass or Tenant")}
+	return denied.Unread(err, verdict.Retry(), verdict.ClassForbidden)
+}
+
+// describeOwner describes a missing or unreadable owner, with the fix if the failure is permanent.
+func describeOwner(d *gather.Description) *verdict.Denial {
+	if broken, ok := d.Owners.Outcome.(lineage.Broken); ok {
+		return verdict.BrokenOwner(broken, http.StatusConflict, "recreate it under an owner that exists, or without the owner reference")
+	}
+	unknown, _ := d.Owners.Outcome.(lineage.Unknown)
+	denied := verdict.UnreadOwner(unknown)
+	if !unknown.Lasting {
+		return denied
+	}
+	denied.Code = http.StatusForbidden
+	denied.Problem = fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", verdict.OwnerKind(unknown))
+	denied.Fixes = verdict.ByAdmin(fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", d.Settings.OwnerKindsRole))
+	switch {
+	case unknown.Hop.Ref.GroupKind == schema.GroupKind{Kind: "Secret"}:
+		denied.Fixes = verdict.ByUser("remove the owner reference: Secrets are never read")
+	case errors.Is(unknown.Err, lineage.ErrNoKind):
+		denied.Problem = fmt.Sprintf("its owner's kind %s is not served by this cluster", verdict.OwnerKind(unknown))
+		denied.Fixes = append(verdict.ByUser("remove the owner reference"), verdict.ByAdmin("install its CRD")...)
+	}
+	return denied
+}
+
+// describeUnusableClass describes a class that is malformed, missing or invalid.
+func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdict.Denial {
+	name := d.Unusable.Name
+	ref := &classref.Ref{Class: name, Source: d.Classes.Sources[name]}
+	denied := classref.Unavailable(ref, d.Unusable.Err)
+	if reason == verdict.ClassMalformed {
+		denied = &verdict.Denial{Code: http.StatusBadRequest, Cause: verdict.CauseClass,
+			Problem: fmt.Sprintf("its class %q is not a valid name", message.Quoted(name)), Fixes: verdict.ByUser(ref.Another())}
+	}
+	// A release is validated when it is written, so its class was deleted and not misspelled.
+	if reason == verdict.ClassInvalid || d.Classes.Origins[name] == gather.FromRelease {
+		return denied
+	}
+	if nearest := classref.Nearest(name, d.Tenancy, d.Caches.Policy); nearest != nil {
+		denied.Fixes = append(newAdviser(d).moveFixes(nearest, name), denied.Fixes[0])
+		return denied
+	}
+	// A default, or a name in the allow-list, is the admin's choice.
+	isListed := d.Tenancy.Restricted && d.Tenancy.Allows(name)
+	if d.Classes.Origins[name] != gather.FromDefault && !isListed {
+		a := newAdviser(d)
+		if suitable, fits := a.suitableClasses(); fits {
+			denied.Fixes = []fix.Fix{a.chooseFix(suitable, name), denied.Fixes[0]}
+		}
+	}
+	return denied
+}

@@ -1,0 +1,52 @@
+package advise
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/classref"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+)
+
+// This file writes the fix that lets a Pod use the nodes of an exclusive class.
+
+// grant returns that fix. The class's own list is the narrower grant, but it never widens an allow-list. So the
+// fix extends the allow-list if no node of the class is inside the fence.
+func (a *adviser) grant(class string) fix.Fix {
+	if a.Tenancy.Allows(class) || a.fenceHasNodeOf(class) {
+		return classref.Grant(a.Namespace, class)
+	}
+	allow := classref.Allow(a.Namespace, class, a.Tenancy)
+	if a.Tenancy.SelfRestricted { // its allow-list grants nothing
+		allow.Text += ", and " + a.Namespace + " to the class's " + classref.GrantField
+	}
+	return allow
+}
+
+// grantOrLeave returns the fixes for a Pod that seems to need the nodes of an exclusive class. A message shows
+// only the first fix, so that fix also names the alternative.
+func (a *adviser) grantOrLeave(class string) []fix.Fix {
+	grant := a.grant(class)
+	reachesClass := func(v decide.Violation) bool { return v.Class == class }
+	hasOwnToleration := slices.ContainsFunc(decide.ReachedReservations(a.Description, a.written.Spec.Tolerations), reachesClass)
+	if hasOwnToleration && grant.Kind == fix.GrantClass {
+		grant.Text += ", or else remove the toleration"
+	}
+	return []fix.Fix{grant}
+}
+
+// fenceHasNodeOf reports whether a known node of a class is also in an allowed class.
+func (a *adviser) fenceHasNodeOf(name string) bool {
+	class, err := a.Policy.Class(name)
+	if err != nil {
+		return false
+	}
+	allowed := lookup.ExistingClasses(a.Policy, a.Tenancy.Allowed)
+	return slices.ContainsFunc(a.nodes(), func(node *corev1.Node) bool {
+		return class.Has(node) && slices.ContainsFunc(allowed, func(other *affinityclass.Class) bool { return other.Has(node) })
+	})
+}

@@ -1,0 +1,132 @@
+package advise
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// This file warns about an admitted Pod that no node of its class can take.
+
+// mismatch is the first requirement of a Pod that a node does not meet. A node with a later one is a closer match.
+type mismatch int
+
+const (
+	outsideClass mismatch = iota
+	lacksLabels
+	lacksDevices
+	hasTaints
+	noMismatch
+)
+
+// nodeMatcher compares nodes with a Pod. It ignores free capacity and node conditions, because they change.
+type nodeMatcher struct {
+	required    nodeaffinity.RequiredNodeAffinity
+	devices     []string
+	tolerations []corev1.Toleration
+}
+
+func (m *nodeMatcher) match(node *corev1.Node) mismatch {
+	if matches, _ := m.required.Match(node); !matches { // an invalid term matches nothing
+		return lacksLabels
+	}
+
+	for _, device := range m.devices {
+		if node.Status.Allocatable.Name(corev1.ResourceName(device), "").IsZero() {
+			return lacksDevices
+		}
+	}
+
+	blocks := func(taint *corev1.Taint) bool {
+		return taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
+	}
+	if _, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, m.tolerations, blocks, true); untolerated {
+		return hasTaints
+	}
+	return noMismatch
+}
+
+// noNodeWarnings warns if the Pod's classes have nodes, and none meets its selector, affinity, devices and
+// tolerations. It looks only at the nodes of those classes, so a tenant learns nothing about the nodes of others.
+func noNodeWarnings(d *gather.Description) []string {
+	// Nobody reads the warnings that a controller gets, and its Pods are most of the requests.
+	isFromController := d.Kind == gather.MutatedPod && d.Controller() != nil && !d.DryRun
+	mayGetNodes := slices.ContainsFunc(d.Compiled, (*affinityclass.Class).ScalesFromZero)
+	mayUseFormerClass := len(d.Classes.Former) > 0
+	if d.Caches.Nodes == nil || d.PinnedNode != "" || isFromController || mayGetNodes || mayUseFormerClass {
+		return nil
+	}
+
+	matcher := matcherFor(d)
+	closest := outsideClass
+	for _, node := range d.Caches.Nodes() {
+		lacksNode := func(class *affinityclass.Class) bool { return !class.Has(node) }
+		if !slices.ContainsFunc(d.Compiled, lacksNode) {
+			closest = max(closest, matcher.match(node))
+		}
+		if closest == noMismatch {
+			return nil
+		}
+	}
+
+	class := newAdviser(d).className(d.Compiled[len(d.Compiled)-1].Name())
+	var problem string
+	switch closest {
+	case lacksLabels:
+		problem = fmt.Sprintf("no node of %s matches its nodeSelector and node affinity; name a class that has such nodes", class)
+	case lacksDevices:
+		problem = fmt.Sprintf("no node that it selects in %s has %s; name a class that has such nodes", class, message.Quoted(strings.Join(matcher.devices, " and ")))
+	case hasTaints:
+		problem = fmt.Sprintf("every node that suits it in %s has a taint that it does not tolerate; add the toleration, or name another class", class)
+	default:
+		return nil // the class has no nodes, which its own status reports
+	}
+	return []string{message.Clip(message.Printable(title(d) + ": it cannot be scheduled, because " + problem))}
+}
+
+// requiredNodes returns the node constraints of a Pod, without a selector for Linux. Nearly all nodes run Linux,
+// and a Node from a file may not say so.
+func requiredNodes(pod *corev1.Pod) nodeaffinity.RequiredNodeAffinity {
+	selector := pod.Spec.NodeSelector
+	if selector[corev1.LabelOSStable] == string(corev1.Linux) {
+		selector = maps.Clone(selector)
+		delete(selector, corev1.LabelOSStable)
+	}
+	return nodeaffinity.NewRequiredNodeAffinity(selector, pod.Spec.Affinity)
+}
+
+// matcherFor returns a matcher that gives the Pod the benefit of every doubt.
+func matcherFor(d *gather.Description) *nodeMatcher {
+	pod := decoded.Core(&d.Pod)
+	matcher := &nodeMatcher{required: requiredNodes(pod), tolerations: slices.Clip(pod.Spec.Tolerations)}
+	if d.Devices != nil {
+		matcher.devices = d.Devices()
+	}
+
+	// The admission plugin ExtendedResourceToleration may let a template's Pods tolerate the taints of their devices.
+	if d.Template != nil {
+		for _, device := range matcher.devices {
+			matcher.tolerations = append(matcher.tolerations, corev1.Toleration{Key: device, Operator: corev1.TolerationOpExists})
+		}
+	}
+
+	// The tolerations of an operator's resource are not read, and a queue may add tolerations later.
+	isOperatorResource := d.Template != nil && d.Template.Fields != nil
+	isQueued := len(d.Pod.Spec.SchedulingGates) > 0 || d.Subject().Labels[decoded.KueueQueueLabel] != ""
+	if isOperatorResource || isQueued {
+		matcher.tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+	}
+	return matcher
+}

@@ -1,0 +1,174 @@
+package advise
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// The annotations that violations refer to.
+const (
+	mirrorField = "metadata.annotations[" + lineage.AnnotationMirrorPod + "]"
+	classField  = "metadata.annotations[" + policy.ClassAnnotation + "]"
+)
+
+// describeViolated names one cause of a Pod's violations. Its status causes list each violation that
+// belongs to the finding's reason.
+func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.Denial {
+	listed := slices.DeleteFunc(slices.Clone(finding.Violations), func(v decide.Violation) bool {
+		ofReservedNodes := v.Rule == decide.ReservedClass || v.Rule == decide.ReservedTaint
+		return v.Rule != decide.WrongNode && ofReservedNodes != (finding.Reason == verdict.ClassReserved)
+	})
+	described := describeViolations(d, listed)
+	denied := &verdict.Denial{Code: http.StatusForbidden, Broken: described, Causes: violationCauses(described)}
+	if finding.Reason == verdict.ClassesConflict {
+		denied.Code = http.StatusConflict
+	}
+
+	a, rule := newAdviser(d), listed[0].Rule
+	switch {
+	case d.Kind == gather.TolerationChange:
+		denied.Problem, denied.Fixes = a.explainAddedToleration(described[0])
+	case rule == decide.WrongNode:
+		denied.Problem, denied.Fixes = a.explainPinned(described[0])
+	default:
+		denied.Problem, denied.Fixes = a.explain(rule, described[0])
+	}
+	if rule == decide.ReservedTaint && stallsRollouts(d) {
+		denied.Problem += ", so rollouts will stall if it fits one"
+	}
+	denied.Fixes = a.withExemption(denied.Fixes)
+	if a.isNodeDebugger() {
+		denied.Fixes = verdict.ByAdmin("run kubectl debug with -n kube-system")
+	}
+	if d.Kind == gather.GateRemoval {
+		denied.Problem = "its last scheduling gate cannot be removed: " + denied.Problem
+	}
+	return denied
+}
+
+// stallsRollouts reports whether a template that reaches reserved nodes belongs to a DaemonSet whose Pods are denied
+// there. A rolling update counts those Pods as unavailable. reservedNodes does not apply to node agents.
+func stallsRollouts(d *gather.Description) bool {
+	isDenied := lookup.Enforces(d.Mode) || d.EnforcesReservations() && !d.Pod.Spec.Host
+	return d.IsDaemonSetTemplate() && isDenied
+}
+
+// describeViolations gives each violation its field and message.
+func describeViolations(d *gather.Description, violations []decide.Violation) (described []affinityclass.Violation) {
+	for _, v := range violations {
+		text := v.Proof
+		switch v.Rule {
+		case decide.MirrorAnnotation:
+			text = affinityclass.Violation{Fence: true, Field: mirrorField, Message: "the kubelet does not check a mirror Pod's node constraints"}
+		case decide.UnlistedClass:
+			allowed := `"` + strings.Join(d.Tenancy.Allowed, `", "`) + `"`
+			text = affinityclass.Violation{Fence: true, Field: classField, Message: fmt.Sprintf("its class %q is not one of the allowed classes: %s", message.Quoted(v.Class), allowed)}
+		case decide.ReservedClass:
+			text = affinityclass.Violation{Class: v.Class, Field: classField, Message: "its nodes are reserved"}
+		case decide.WrongNode:
+			text = describeWrongNode(d)
+		}
+		described = append(described, text)
+	}
+	return described
+}
+
+// describeWrongNode depends only on the Pod and the policy, so it does not reveal whether the node exists.
+func describeWrongNode(d *gather.Description) affinityclass.Violation {
+	which := "node " + message.Quoted(d.PinnedNode) + ", which"
+	if d.IsDaemonSetPod() { // one message for all nodes, so that their Events are aggregated
+		which = "a node that"
+	}
+	return affinityclass.Violation{Fence: d.Tenancy.Restricted, Field: pinningField(d), Message: fmt.Sprintf("it is pinned to %s is %s", which, closedNodes(d))}
+}
+
+// pinningField returns the field that pins the Pod to its node.
+func pinningField(d *gather.Description) string {
+	if d.Pod.Spec.NodeName == "" || d.Kind == gather.StoredPod {
+		return affinityclass.NodeAffinityField
+	}
+	return decoded.NodeNameField
+}
+
+// closedNodes describes the nodes that the Pod may not use.
+func closedNodes(d *gather.Description) string {
+	var ways []string
+	for _, class := range d.Compiled {
+		ways = append(ways, fmt.Sprintf("outside class %q", class.Name()))
+	}
+	if len(ways) == 0 && d.Tenancy.Restricted {
+		ways = append(ways, "outside the allowed classes")
+	}
+	if len(ways) == 0 {
+		ways = append(ways, "unknown")
+	}
+	if len(d.Reserved) > 0 {
+		ways = append(ways, "reserved for other namespaces")
+	}
+	return strings.Join(ways, " or ")
+}
+
+// untaintedReservation returns the exclusive class that alone closes its node to the Pod of a DaemonSet, if
+// the node has none of its taints and the Pod would not tolerate them. Such a node is no secret, because the
+// namespace's other Pods can be scheduled on it.
+func untaintedReservation(d *gather.Description) (untainted *affinityclass.Class) {
+	if !d.IsDaemonSetPod() {
+		return nil
+	}
+	evaluated, _ := d.Lookups.Node(d.PinnedNode) // it was read for the decision
+	fit := decide.FitNode(d, evaluated, d.Compiled)
+	outsideFence := d.Tenancy.Restricted && fit.FenceClass == nil
+	node := d.Caches.Node(d.PinnedNode) // a live read has no taints
+	if node == nil || len(fit.Outside) > 0 || outsideFence {
+		return nil
+	}
+	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
+	onNode := func(taint v1alpha1.ExclusiveTaint) bool { return slices.ContainsFunc(node.Spec.Taints, taint.Matches) }
+	for _, class := range d.Reserved {
+		if !class.Has(node) {
+			continue
+		}
+		_, tolerates := constraints.Intrudes(class, d.Pod.Spec.Tolerations)
+		if tolerates || slices.ContainsFunc(class.ExclusiveTaints(), onNode) {
+			return nil
+		}
+		untainted = class
+	}
+	return untainted
+}
+
+func violationCauses(broken []affinityclass.Violation) []metav1.StatusCause {
+	causes := make([]metav1.StatusCause, 0, len(broken))
+	for _, violation := range broken {
+		path := violation.Field
+		if violation.Key != "" {
+			path = field.NewPath("spec", "nodeSelector").Key(violation.Key).String()
+		}
+		causes = append(causes, metav1.StatusCause{Type: verdict.CauseViolation, Field: path,
+			Message: violationText(violation)})
+	}
+	return causes
+}
+
+func violationText(v affinityclass.Violation) string {
+	if v.Fence || v.Class == "" {
+		return v.Message
+	}
+	return fmt.Sprintf("AffinityClass %q: %s", v.Class, v.Message)
+}

@@ -1,0 +1,71 @@
+package decide
+
+import (
+	"cmp"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// The rule for binary affinity, whose tags attract or repel other Pods: the annotation must be valid, the
+// Pod must have the affinity terms for it, and its required tags must leave it a node. The rule needs no
+// class or release, and no mode, class action or exemption relaxes it.
+
+// BinaryValue denies a Pod whose annotation is invalid, or that lacks the terms for it. It needs no policy.
+func BinaryValue(d *gather.Description) (decision Decision, denied bool) {
+	switch {
+	case len(d.BinaryErrors) > 0:
+		return unrelaxed(Finding{Kind: verdict.Denied, Reason: verdict.BinaryMalformed}), true
+	case d.Template == nil && !LostTerms(d).Empty(): // the terms are added to the Pods, not to the template
+		// The mutating webhook was not called, or another webhook removed them. The Pod is not at fault.
+		return unrelaxed(Finding{Kind: verdict.Unknown, Reason: verdict.BinaryLost}), true
+	}
+	return Decision{}, false
+}
+
+// LostTerms returns the part of the Pod's value for which it has no affinity terms.
+func LostTerms(d *gather.Description) binaryaffinity.Value {
+	return binaryaffinity.Missing(d.Binary.Value, d.Pod.Spec.Affinity.ToPods())
+}
+
+// BinaryChange decides on an update of the annotation. The new value must be valid, and has no effect: the
+// Pod keeps the terms that it was created with.
+func BinaryChange(d *gather.Description) Decision {
+	if len(d.BinaryErrors) > 0 {
+		return unrelaxed(Finding{Kind: verdict.Denied, Reason: verdict.BinaryMalformed})
+	}
+	return unrelaxed(Finding{Kind: verdict.Allowed, Reason: verdict.BinaryChanged})
+}
+
+// UnmetRequirement describes required tags that leave a Pod no node, or that could not be checked.
+type UnmetRequirement struct {
+	Reason     verdict.Reason
+	Neighbours *gather.Neighbours // nil if Err is set
+	Err        error
+	// Tolerated is set if the Pod is admitted with a warning.
+	Tolerated bool
+}
+
+// Requirement revises the decision on an admitted Pod with the result of gather.Reads.Neighbours. A lack of
+// resources is never a reason to deny.
+func Requirement(d *gather.Description, decision Decision, found *gather.Neighbours, err error) Decision {
+	kind, reason := verdict.Denied, verdict.RequireUnsatisfied
+	switch {
+	case apierrors.IsForbidden(err):
+		kind, reason = verdict.Unknown, verdict.NeighboursForbidden
+	case err != nil:
+		kind, reason = verdict.Unknown, verdict.NeighboursUnreadable
+	case found == nil || !found.Broken:
+		return decision
+	}
+	action := cmp.Or(d.Settings.UnsatisfiableRequire, v1alpha1.Deny)
+	decision.Unmet = &UnmetRequirement{Reason: reason, Neighbours: found, Err: err, Tolerated: action == v1alpha1.Warn || d.Gated()}
+	if !decision.Unmet.Tolerated {
+		decision.Kind, decision.Reason, decision.Action = kind, reason, action
+	}
+	return decision
+}

@@ -1,0 +1,254 @@
+package decide_test
+
+import (
+	"encoding/json"
+	"errors"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+var (
+	errTimeout = errors.New("timeout")
+
+	classSpecs = map[string]string{
+		"dc1":     `{"nodeSelector":{"zone":"dc1"}}`,
+		"dc2":     `{"nodeSelector":{"zone":"dc2"}}`,
+		"warned":  `{"nodeSelector":{"zone":"dc1"},"enforcementAction":"Warn"}`,
+		"audited": `{"nodeSelector":{"zone":"dc1"},"enforcementAction":"Audit"}`,
+		"invalid": `{}`,
+		"gpu":     `{"nodeSelector":{"zone":"gpu"},"tolerations":[{"key":"gpu","operator":"Exists"}],"exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}]}}`,
+	}
+	nodeZones = map[string]string{"n1": "dc1", "n2": "dc2", "g1": "gpu"}
+)
+
+// pod is the input of a test case. The zero value is a new, unconstrained Pod without owners, in deny mode.
+type pod struct {
+	kind        gather.Kind
+	mode        policy.Mode
+	allowed     string // the namespace's allow-list
+	class       string // the class annotation
+	annotations map[string]string
+	owners      lineage.Outcome
+	zone, node  string
+	nodeErr     error
+	tolerant    bool // it tolerates every taint
+	gated       bool
+	exempt      bool // an exemption names its creator
+}
+
+func (p pod) describe(t *testing.T) *gather.Description {
+	t.Helper()
+	policies := policy.New().WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: p.allowed != "", AllowedClasses: p.allowed})
+	for name, spec := range classSpecs {
+		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		if err := json.Unmarshal([]byte(spec), &class.Spec); err != nil {
+			t.Fatal(err)
+		}
+		policies = policies.With(class)
+	}
+	if p.exempt {
+		exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "importer"}}
+		exemption.Spec.Usernames, exemption.Spec.Reason = []string{"alice"}, "runs where its volume is"
+		policies = policies.WithExemption(exemption)
+	}
+
+	req := &gather.Request{Kind: p.kind, Namespace: "shop", Mode: p.mode}
+	req.Creator.Username, req.Pod.Metadata.Annotations, req.Pod.Spec.NodeName = "alice", p.annotations, p.node
+	if p.class != "" {
+		req.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: p.class}
+	}
+	if p.zone != "" {
+		req.Pod.Spec.NodeSelector = map[string]string{"zone": p.zone}
+	}
+	if p.tolerant {
+		req.Pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+	}
+	if p.gated {
+		req.Pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.org/queue"}}
+	}
+	if p.owners == nil {
+		p.owners = lineage.Unmanaged{}
+	}
+	d := gather.Describe(req, &gather.Settings{}, p.owners).WithPolicy(policies)
+	d.Lookups.Node = func(name string) (*corev1.Node, error) {
+		if p.nodeErr != nil || nodeZones[name] == "" {
+			return nil, p.nodeErr
+		}
+		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"zone": nodeZones[name]}}}, nil
+	}
+	return d
+}
+
+// inRelease returns the walk to a release that is not ready, and has a class and possibly a previous one.
+func inRelease(class, previous string) lineage.Outcome {
+	release := &lineage.Object{
+		GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", Release: &lineage.Release{},
+		Labels: map[string]string{policy.ClassLabel: class}, Annotations: map[string]string{policy.PreviousAnnotation: previous},
+	}
+	return lineage.Resolved{Release: release, Chain: []lineage.Hop{{Object: &lineage.Object{}}, {Object: release}}}
+}
+
+// result is the part of a Decision that the tests compare.
+type result struct {
+	Kind   verdict.Kind
+	Reason verdict.Reason
+	Waiver decide.Waiver
+	Rules  []decide.Rule
+}
+
+func admitted(kind verdict.Kind, reason verdict.Reason) result {
+	return result{Kind: kind, Reason: reason}
+}
+
+func denied(reason verdict.Reason, rules ...decide.Rule) result {
+	return result{Kind: verdict.Denied, Reason: reason, Rules: rules}
+}
+
+func unknown(reason verdict.Reason, rules ...decide.Rule) result {
+	return result{Kind: verdict.Unknown, Reason: reason, Rules: rules}
+}
+
+func waived(kind verdict.Kind, reason verdict.Reason, waiver decide.Waiver, rules ...decide.Rule) result {
+	return result{kind, reason, waiver, rules}
+}
+
+func expect(t *testing.T, decision decide.Decision, want result) {
+	t.Helper()
+	got := result{Kind: decision.Kind, Reason: decision.Reason, Waiver: decision.Waiver}
+	for _, violation := range decision.Finding.Violations {
+		got.Rules = append(got.Rules, violation.Rule)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("decision (-want +got):\n%s", diff)
+	}
+}
+
+type podCases map[string]struct {
+	pod  pod
+	want result
+}
+
+func (cases podCases) run(t *testing.T) {
+	for name, tt := range cases {
+		t.Run(name, func(t *testing.T) { expect(t, decide.Pod(tt.pod.describe(t)), tt.want) })
+	}
+}
+
+func TestPod_Class(t *testing.T) {
+	podCases{
+		"no class":                {pod{}, admitted(verdict.NotGoverned, verdict.NoRelease)},
+		"release without a class": {pod{owners: inRelease("", "")}, admitted(verdict.NotGoverned, verdict.NoClass)},
+		"inside its class":        {pod{class: "dc1", zone: "dc1"}, admitted(verdict.Allowed, verdict.ContractKept)},
+		"unconstrained":           {pod{class: "dc1"}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"in another class":        {pod{owners: inRelease("dc1", ""), zone: "dc2"}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"in the previous class":   {pod{owners: inRelease("dc1", "dc2"), zone: "dc2"}, admitted(verdict.Allowed, verdict.ClassChanging)},
+		"annotation contradicts the release": {
+			pod{owners: inRelease("dc1", ""), class: "dc2", zone: "dc2"}, denied(verdict.ClassesConflict, decide.OutsideClass)},
+	}.run(t)
+}
+
+func TestPod_Fence(t *testing.T) {
+	forged := map[string]string{affinityclass.InjectedAnnotation: `{"classes":["dc2"],"sources":{"dc2":"annotation"},"nodeSelector":{"zone":"dc2"}}`}
+	mirror := map[string]string{lineage.AnnotationMirrorPod: "x"}
+	podCases{
+		"inside":            {pod{allowed: "dc1,dc2", zone: "dc2"}, admitted(verdict.Allowed, verdict.FenceKept)},
+		"unconstrained":     {pod{allowed: "dc1"}, denied(verdict.FenceBroken, decide.OutsideFence)},
+		"unlisted class":    {pod{allowed: "dc1", class: "dc2", zone: "dc2"}, denied(verdict.FenceBroken, decide.UnlistedClass)},
+		"mirror annotation": {pod{allowed: "dc1", zone: "dc1", annotations: mirror}, denied(verdict.FenceBroken, decide.MirrorAnnotation)},
+		"unlisted previous class": {
+			pod{allowed: "dc1", owners: inRelease("dc1", "dc2"), zone: "dc2"}, denied(verdict.FenceBroken, decide.OutsideFence)},
+		"forged record": {
+			pod{kind: gather.MutatedPod, allowed: "dc1", zone: "dc2", annotations: forged}, denied(verdict.FenceBroken, decide.UnlistedClass)},
+		"the action of a class does not relax it": {
+			pod{allowed: "audited", class: "audited"}, denied(verdict.FenceBroken, decide.OutsideFence, decide.OutsideClass)},
+	}.run(t)
+}
+
+func TestPod_ReservedNodes(t *testing.T) {
+	podCases{
+		"tolerates the taint":       {pod{tolerant: true}, denied(verdict.ClassReserved, decide.ReservedTaint)},
+		"provably avoids the nodes": {pod{tolerant: true, zone: "dc1"}, admitted(verdict.NotGoverned, verdict.NoRelease)},
+		"names the class":           {pod{class: "gpu"}, denied(verdict.ClassReserved, decide.ReservedClass)},
+		"is granted the class":      {pod{allowed: "gpu", class: "gpu", zone: "gpu", tolerant: true}, admitted(verdict.Allowed, verdict.ContractKept)},
+	}.run(t)
+}
+
+func TestPod_PinnedNode(t *testing.T) {
+	podCases{
+		"in its class":                  {pod{class: "dc1", zone: "dc1", node: "n1"}, admitted(verdict.Allowed, verdict.ContractKept)},
+		"in its class, but no selector": {pod{class: "dc1", node: "n1"}, denied(verdict.ContractBroken, decide.OutsideClass)},
+		"outside its class":             {pod{class: "dc1", zone: "dc1", node: "n2"}, denied(verdict.ContractBroken, decide.WrongNode)},
+		"outside the fence":             {pod{allowed: "dc1", zone: "dc1", node: "n2"}, denied(verdict.FenceBroken, decide.WrongNode)},
+		"missing":                       {pod{allowed: "dc1", zone: "dc1", node: "gone"}, denied(verdict.FenceBroken, decide.WrongNode)},
+		"reserved":                      {pod{node: "g1"}, denied(verdict.ClassReserved, decide.WrongNode)},
+		"unreadable":                    {pod{class: "dc1", zone: "dc1", node: "n1", nodeErr: errTimeout}, unknown(verdict.ClassUnreadable, decide.WrongNode)},
+		"chosen by the scheduler":       {pod{kind: gather.StoredPod, class: "dc1", zone: "dc1", node: "n2"}, admitted(verdict.Allowed, verdict.ContractKept)},
+	}.run(t)
+}
+
+func TestPod_Obstacles(t *testing.T) {
+	podCases{
+		"missing owner":    {pod{owners: lineage.Broken{}}, denied(verdict.OwnerBroken)},
+		"unreadable owner": {pod{owners: lineage.Unknown{Err: errTimeout}}, unknown(verdict.OwnerUnreadable)},
+		"forbidden owner":  {pod{owners: lineage.Unknown{Err: lineage.ErrForbidden, Lasting: true}}, unknown(verdict.OwnerForbidden)},
+		"missing class":    {pod{class: "dc9"}, denied(verdict.ClassNotFound)},
+		"malformed class":  {pod{class: "Dc_1"}, denied(verdict.ClassMalformed)},
+		"invalid class":    {pod{class: "invalid"}, denied(verdict.ClassInvalid)},
+	}.run(t)
+}
+
+func TestPod_Waivers(t *testing.T) {
+	const outside, broken = decide.OutsideClass, verdict.ContractBroken
+	podCases{
+		"warn mode":    {pod{class: "dc1", mode: policy.Warn}, waived(verdict.Warned, broken, decide.WarnAction, outside)},
+		"audit mode":   {pod{class: "dc1", mode: policy.Audit}, waived(verdict.Allowed, broken, decide.AuditAction, outside)},
+		"warn action":  {pod{class: "warned"}, waived(verdict.Warned, broken, decide.WarnAction, outside)},
+		"audit action": {pod{class: "audited"}, waived(verdict.Allowed, broken, decide.AuditAction, outside)},
+		"exemption":    {pod{class: "dc1", exempt: true}, waived(verdict.Allowed, verdict.Exempt, decide.Exempted, outside)},
+		"gate":         {pod{class: "dc1", gated: true, exempt: true}, waived(verdict.Allowed, verdict.Gated, decide.StillGated, outside)},
+
+		"no exemption for a gate removal":  {pod{kind: gather.GateRemoval, class: "dc1", exempt: true}, denied(broken, outside)},
+		"no exemption for a missing class": {pod{class: "dc9", exempt: true}, denied(verdict.ClassNotFound)},
+		"missing class in audit mode":      {pod{class: "dc9", mode: policy.Audit}, waived(verdict.Warned, verdict.ClassNotFound, decide.ModeNotEnforced)},
+	}.run(t)
+}
+
+func TestAddedTolerations_ReservedNodes(t *testing.T) {
+	for key, want := range map[string]result{
+		"gpu":   denied(verdict.ClassReserved, decide.ReservedTaint),
+		"other": admitted(verdict.NotGoverned, verdict.Unchanged),
+	} {
+		t.Run(key, func(t *testing.T) {
+			d := pod{kind: gather.TolerationChange, exempt: true}.describe(t)
+			expect(t, decide.AddedTolerations(d, []corev1.Toleration{{Key: key, Operator: corev1.TolerationOpExists}}), want)
+		})
+	}
+}
+
+func TestUnresolvedOwner_Outcomes(t *testing.T) {
+	for name, tt := range map[string]struct {
+		admittedUnderAll bool
+		err              error
+		want             result
+	}{
+		"no owner matters":   {true, nil, waived(verdict.Warned, verdict.OwnerBroken, decide.AnyOwner)},
+		"some owner matters": {false, nil, denied(verdict.OwnerBroken)},
+		"the search failed":  {true, errTimeout, unknown(verdict.ClassUnreadable)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := pod{owners: lineage.Broken{}}.describe(t)
+			expect(t, decide.UnresolvedOwner(d, decide.Pod(d), tt.admittedUnderAll, tt.err), tt.want)
+		})
+	}
+}

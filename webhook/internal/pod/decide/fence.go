@@ -1,0 +1,50 @@
+package decide
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// The fence rule: in a restricted namespace, every node that a Pod's constraints allow must be in some class
+// of the allow-list.
+//
+// The fence is d.Tenancy, which comes from Tenants and Namespaces alone. A Pod's annotations, owners and
+// injection record can name or waive a class, but the Pod is still checked against the fence.
+
+// checkFence applies the fence rule. violated are the classes that the Pod fails to satisfy.
+func checkFence(d *gather.Description, constraints *affinityclass.Asked, violated []*affinityclass.Class) []Violation {
+	if !d.Tenancy.Restricted {
+		return nil
+	}
+	// The kubelet never checks a mirror Pod's constraints (see its HandlePodAdditions), so such a Pod could
+	// occupy any node for as long as a finalizer keeps it. A node's own mirror Pods do not get here.
+	if d.MarkedAsMirror() {
+		return []Violation{{Rule: MirrorAnnotation}}
+	}
+	for _, name := range d.Forbidden {
+		if !d.Tenancy.Allows(name) {
+			return []Violation{{Rule: UnlistedClass, Class: name}}
+		}
+	}
+	if satisfiesAllowedClass(d, violated) {
+		return nil
+	}
+	if proof, leaves := constraints.Leaves(&d.Tenancy.Fence); leaves {
+		return []Violation{{Rule: OutsideFence, Proof: proof}}
+	}
+	return nil
+}
+
+// satisfiesAllowedClass reports whether the class rule has already proven that the Pod is inside the fence.
+func satisfiesAllowedClass(d *gather.Description, violated []*affinityclass.Class) bool {
+	// The Pod may have passed the class rule through a former class, which need not be allowed, and which a
+	// forged record can name.
+	if len(d.Classes.Former) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(d.Compiled, func(class *affinityclass.Class) bool {
+		return d.Tenancy.Allows(class.Name()) && !slices.Contains(violated, class)
+	})
+}

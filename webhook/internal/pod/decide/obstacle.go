@@ -1,0 +1,76 @@
+package decide
+
+import (
+	"errors"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// findObstacle returns the finding for a Pod that cannot be checked, because its policy, its owner or its
+// class is missing or unreadable.
+func findObstacle(d *gather.Description) (Finding, bool) {
+	if d.PolicyErr != nil {
+		return policyUnreadable(d.PolicyErr), true
+	}
+	switch outcome := d.Owners.Outcome.(type) {
+	case lineage.Broken:
+		return Finding{Kind: verdict.Denied, Reason: verdict.OwnerBroken}, true
+	case lineage.Unknown:
+		if outcome.Lasting {
+			return Finding{Kind: verdict.Unknown, Reason: verdict.OwnerForbidden, Err: outcome.Err}, true
+		}
+		return Finding{Kind: verdict.Unknown, Reason: verdict.OwnerUnreadable, Err: outcome.Err}, true
+	}
+	switch {
+	case d.Classes.Awaited:
+		return Finding{Kind: verdict.Unknown, Reason: verdict.ClassAwaited}, true
+	case d.Unusable == nil:
+		return Finding{}, false
+	case d.Unusable.Malformed:
+		return Finding{Kind: verdict.Denied, Reason: verdict.ClassMalformed}, true
+	case errors.Is(d.Unusable.Err, policy.ErrClassNotFound):
+		return Finding{Kind: verdict.Denied, Reason: verdict.ClassNotFound}, true
+	}
+	return Finding{Kind: verdict.Denied, Reason: verdict.ClassInvalid}, true
+}
+
+// policyUnreadable is the finding when classes, Tenants, releases or a node could not be read.
+func policyUnreadable(err error) Finding {
+	if apierrors.IsForbidden(err) {
+		return Finding{Kind: verdict.Unknown, Reason: verdict.ClassForbidden, Err: err}
+	}
+	return Finding{Kind: verdict.Unknown, Reason: verdict.ClassUnreadable, Err: err}
+}
+
+// OwnerMayNameClass reports whether an owner could not be read for now, and its annotation would decide
+// the Pod's class.
+func OwnerMayNameClass(d *gather.Description) bool {
+	unknown, ok := d.Owners.Outcome.(lineage.Unknown)
+	return ok && !unknown.Lasting && d.AnnotatedClass() == ""
+}
+
+// MustWaitForOwner reports whether a Pod must not be admitted until its owner can be read, whatever its
+// release. It would otherwise get a default class, or no injection, for good.
+func MustWaitForOwner(d *gather.Description, policies *policy.Snapshot) bool {
+	namespace, _ := policies.Namespace(d.Namespace)
+	return OwnerMayNameClass(d) && (namespace.Inject || namespace.DefaultClass != "")
+}
+
+// UnresolvedOwner revises the decision on a Pod whose owner is unreadable or missing. admittedUnderAll says
+// that deny mode admits the Pod under every owner that it could have. err is set if that could not be
+// determined.
+func UnresolvedOwner(d *gather.Description, decision Decision, admittedUnderAll bool, err error) Decision {
+	switch {
+	case err != nil && decision.Kind == verdict.Denied:
+		return unrelaxed(policyUnreadable(err))
+	case err == nil && admittedUnderAll:
+		decision.Kind, decision.Waiver, decision.Action = verdict.Warned, AnyOwner, d.Mode.Milder(v1alpha1.Warn)
+	}
+	return decision
+}

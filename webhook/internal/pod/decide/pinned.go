@@ -1,0 +1,141 @@
+package decide
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// The rule for a Pod that is pinned to one node, by spec.nodeName or by a required node affinity that names
+// exactly one node: that node must be in each of the Pod's classes, inside the fence, and not reserved for other
+// namespaces. A Pod with spec.nodeName bypasses the scheduler and NoSchedule taints, so the other rules are not enough.
+//
+// The other rules still apply. If the Pod may use its node, the mutating webhook adds the constraints that
+// satisfy them, and the kubelet checks those against the node's labels. The exception is provenByNode.
+
+// NodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
+type NodeFit struct {
+	Inside     []*affinityclass.Class // for each class that has the node: that class, or a previous one
+	Outside    []*affinityclass.Class // the classes that lack it
+	FenceClass *affinityclass.Class   // a class of the allow-list that has it
+	Open       bool                   // the node is inside the fence and not reserved for others
+}
+
+// Usable reports whether the Pod may run on the node.
+func (f *NodeFit) Usable() bool { return f.Open && len(f.Outside) == 0 }
+
+// FitNode evaluates a node for a Pod with the given classes. node is nil if it does not exist or could not
+// be read. Such a node may get any labels later, so it counts as outside every class, and as reserved.
+func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.Class) (fit NodeFit) {
+	hasNode := func(class *affinityclass.Class) bool { return node != nil && class.Has(node) }
+	for _, class := range classes {
+		former := d.Classes.Former[class.Name()]
+		candidates := append([]*affinityclass.Class{class}, lookup.ExistingClasses(d.Policy, former)...)
+		if i := slices.IndexFunc(candidates, hasNode); i >= 0 {
+			fit.Inside = append(fit.Inside, candidates[i])
+		} else if !slices.Contains(former, policy.NoneBefore) {
+			fit.Outside = append(fit.Outside, class)
+		}
+	}
+	allowed := lookup.ExistingClasses(d.Policy, d.Tenancy.Allowed)
+	if i := slices.IndexFunc(allowed, hasNode); i >= 0 {
+		fit.FenceClass = allowed[i]
+	}
+	insideFence := !d.Tenancy.Restricted || fit.FenceClass != nil
+	mayBeReserved := len(d.Reserved) > 0 && (node == nil || slices.ContainsFunc(d.Reserved, hasNode))
+	fit.Open = insideFence && !mayBeReserved
+	return fit
+}
+
+// NodeMatters reports whether some node is closed to the Pod.
+func NodeMatters(d *gather.Description) bool {
+	return len(d.Compiled) > 0 || d.Tenancy.Restricted || len(d.Reserved) > 0
+}
+
+// violatesOnAnyNode reports whether another rule has found a violation that no node can remove.
+func violatesOnAnyNode(d *gather.Description) bool {
+	claimsToBeMirror := d.MarkedAsMirror() && d.Tenancy.Restricted
+	return len(d.Forbidden) > 0 || claimsToBeMirror
+}
+
+// provenByNode reports whether a pinned Pod lacks only the constraints that the mutating webhook would add in deny
+// mode. In warn and audit mode without injection it adds none, so the Pod's node decides.
+func provenByNode(d *gather.Description) bool {
+	if !d.KeepsSchedulingFields() || d.PinnedNode == "" || violatesOnAnyNode(d) {
+		return false
+	}
+	node, _ := d.Lookups.Node(d.PinnedNode) // an unread node is not usable
+	fit := FitNode(d, node, d.Compiled)
+	_, contradiction := d.Additions(fit.Inside)
+	return fit.Usable() && contradiction == nil
+}
+
+// wrongNode describes a pinned node that the Pod may not use, or that could not be read.
+type wrongNode struct {
+	fit NodeFit
+	err error
+}
+
+// checkPinnedNode applies the rule, and returns nil if it has nothing to add. proven says that the Pod passed
+// the other rules.
+func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
+	hasNodeName := d.Pod.Spec.NodeName != ""
+	switch {
+	case d.PinnedNode == "" || !NodeMatters(d):
+		return nil
+	case violatesOnAnyNode(d):
+		return nil
+	case proven && hasNodeName && d.Kind == gather.StoredPod && !isOnReservedNode(d):
+		return nil // it runs there, so the kubelet has checked its constraints
+	case proven && !hasNodeName && slices.ContainsFunc(d.Compiled, pinsItsPods):
+		return nil // the class chose the node
+	}
+	node, err := d.Lookups.Node(d.PinnedNode)
+	fit := FitNode(d, node, d.Compiled)
+	if fit.Usable() {
+		return nil
+	}
+	if err != nil && !proven {
+		if _, contradiction := d.Additions(d.Compiled); contradiction != nil {
+			return nil // the Pod contradicts its classes, which is a violation on any node
+		}
+	}
+	return &wrongNode{fit, err}
+}
+
+// isOnReservedNode reports whether the node of a pinned Pod is known to be reserved for other namespaces.
+func isOnReservedNode(d *gather.Description) bool {
+	return slices.ContainsFunc(d.Reserved, func(class *affinityclass.Class) bool {
+		node, _ := d.Lookups.Node(d.PinnedNode)
+		return node != nil && class.Has(node)
+	})
+}
+
+// finding reports only the wrong node. Its reason depends on the Pod and the policy alone, so that a tenant
+// cannot learn whether a node exists or which labels it has. The other violations would reveal that.
+func (w *wrongNode) finding(d *gather.Description, action v1alpha1.EnforcementAction) Finding {
+	f := Finding{Kind: verdict.Denied, Reason: verdict.ClassReserved}
+	switch {
+	case w.err != nil:
+		f = policyUnreadable(w.err)
+	case d.Tenancy.Restricted:
+		f.Reason = verdict.FenceBroken
+	case len(d.Compiled) > 0:
+		f.Reason = verdict.ContractBroken
+	}
+	f.Action, f.Violations = action, []Violation{{Rule: WrongNode}}
+	return f
+}
+
+// pinsItsPods reports whether a class selects its nodes by name.
+func pinsItsPods(class *affinityclass.Class) bool {
+	affinity := &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: class.Scheduling().NodeAffinity.Required}
+	return affinityclass.PinnedNodes(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: affinity}}) != nil
+}

@@ -1,0 +1,63 @@
+package decide
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// The rule for reserved nodes: a Pod must not reach the nodes of an exclusive class that its namespace is not
+// granted. Those nodes are tainted, so it can reach them only with a toleration, or by naming one of them,
+// which pinned.go covers.
+
+// checkEntitlement returns a violation for each exclusive class that the Pod has without a grant. A
+// release's class counts only if the Pod violates it, for lack of an injection.
+func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (violations []Violation) {
+	for _, name := range d.Classes.Names {
+		if !d.Tenancy.Allows(name) {
+			continue // a matter for the fence rule
+		}
+		requested := slices.Contains(d.Forbidden, name)
+		ofRelease := slices.ContainsFunc(violated, func(class *affinityclass.Class) bool { return class.Name() == name && !d.MayUse(class) })
+		if requested || ofRelease {
+			violations = append(violations, Violation{Rule: ReservedClass, Class: name})
+		}
+	}
+	return violations
+}
+
+// checkTolerations returns a violation for each reserved class whose taint one of the tolerations
+// tolerates, unless the Pod's constraints provably avoid its nodes.
+func checkTolerations(d *gather.Description, constraints *affinityclass.Asked, tolerations []corev1.Toleration) (violations []Violation) {
+	for _, class := range d.Reserved {
+		if slices.Contains(d.Forbidden, class.Name()) {
+			continue // naming it is the violation
+		}
+		if proof, intrudes := constraints.Intrudes(class, tolerations); intrudes {
+			violations = append(violations, Violation{Rule: ReservedTaint, Class: class.Name(), Proof: proof})
+		}
+	}
+	return violations
+}
+
+// ReachedReservations returns the ReservedTaint violations that the Pod would have with these tolerations.
+func ReachedReservations(d *gather.Description, tolerations []corev1.Toleration) []Violation {
+	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
+	return checkTolerations(d, &constraints, tolerations)
+}
+
+// AddedTolerations decides on an update that adds tolerations to a Pod.
+func AddedTolerations(d *gather.Description, added []corev1.Toleration) Decision {
+	if d.PolicyErr != nil {
+		return enforce(d, policyUnreadable(d.PolicyErr))
+	}
+	if violations := ReachedReservations(d, added); len(violations) > 0 {
+		return enforce(d, Finding{Kind: verdict.Denied, Reason: verdict.ClassReserved, Action: v1alpha1.Deny, Violations: violations})
+	}
+	return unrelaxed(Finding{Kind: verdict.NotGoverned, Reason: verdict.Unchanged})
+}

@@ -1,0 +1,55 @@
+package decide
+
+import (
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// This file concerns manifests and templates only. A Pod that is being admitted already has the selector and
+// tolerations of its RuntimeClass.
+
+// RuntimeClassEffect says how a RuntimeClass that could not be applied affects a verdict.
+type RuntimeClassEffect string
+
+// The effects. All but the first two are those of a RuntimeClass that could not be read.
+const (
+	NoEffect           RuntimeClassEffect = ""
+	Rejected           RuntimeClassEffect = "rejected"             // the API server rejects the Pod before any webhook
+	MayRemoveViolation RuntimeClassEffect = "may remove violation" // by its nodeSelector
+	MayReachReserved   RuntimeClassEffect = "may reach reserved"   // by its tolerations
+	MayContradictClass RuntimeClassEffect = "may contradict class" // by its nodeSelector
+)
+
+// NeedsWorstCase reports whether RuntimeClass needs the decision on the Pod with every toleration.
+func NeedsWorstCase(d *gather.Description, decision *Decision) bool {
+	return d.RuntimeClass.Unread && decision.Admits() && !reportsViolation(decision)
+}
+
+// RuntimeClass revises a decision for a RuntimeClass that is missing, conflicting or unread. worstCase is set
+// if NeedsWorstCase is true. injected says that injection adds something to the Pod.
+func RuntimeClass(d *gather.Description, decision Decision, worstCase *Decision, injected bool) Decision {
+	switch {
+	case d.RuntimeClass.Missing || d.RuntimeClass.Conflict != nil:
+		decision.Kind, decision.Reason, decision.RuntimeClass = verdict.Denied, verdict.RuntimeClassRejected, Rejected
+	case !d.RuntimeClass.Unread:
+	case reportsViolation(&decision):
+		decision.RuntimeClass = MayRemoveViolation
+		if decision.Kind == verdict.Denied {
+			decision.Kind, decision.Reason = verdict.Unknown, verdict.RuntimeClassUnread
+		}
+	case !decision.Admits():
+	case worstCase.Kind == verdict.Denied:
+		decision.Kind, decision.Reason, decision.RuntimeClass = verdict.Unknown, verdict.RuntimeClassUnread, MayReachReserved
+	case injected:
+		decision.RuntimeClass = MayContradictClass
+	}
+	return decision
+}
+
+// reportsViolation reports whether the verdict names something wrong in the Pod's own fields.
+func reportsViolation(decision *Decision) bool {
+	f := &decision.Finding
+	violates := f.Kind == verdict.Denied && (len(f.Violations) > 0 || f.Reason == verdict.BinaryMalformed)
+	deniedForNeighbours := decision.Unmet != nil && !decision.Unmet.Tolerated
+	return violates && decision.Waiver != Exempted && !deniedForNeighbours
+}

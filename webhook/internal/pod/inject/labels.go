@@ -1,0 +1,41 @@
+package inject
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// WrongLabel is a derived label that a Pod keeps although its lineage gives another value, or none.
+type WrongLabel struct {
+	Key, Value string
+	Derived    string // empty if the lineage gives none
+}
+
+// Labels returns the patch that gives a Pod the labels of its release and class, for the keys in keep.
+// current are the Pod's labels after its classes were injected.
+//
+// On a Pod without a controller, wrong values are replaced or removed. A Pod with a controller keeps the
+// labels that it arrived with: they may be part of the controller's selector, and a controller that does not
+// see its Pods creates more without end.
+func Labels(d *gather.Description, current map[string]string, keep decoded.LabelSet) (ops []patch.Op, wrong []WrongLabel) {
+	derived := d.DerivedLabels()
+	if !slices.ContainsFunc(d.Pod.Metadata.OwnerReferences, decoded.Controls) {
+		return patch.Map("labels", current, derived, keep), nil
+	}
+	var missing decoded.LabelSet
+	for _, key := range keep {
+		value, present := current[key]
+		want, known := derived[key]
+		switch {
+		case !present:
+			missing = append(missing, key)
+		case d.Owners.Unresolved, known && value == want:
+		default:
+			wrong = append(wrong, WrongLabel{Key: key, Value: value, Derived: want})
+		}
+	}
+	return patch.Map("labels", current, derived, missing), wrong
+}

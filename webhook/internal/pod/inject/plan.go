@@ -1,0 +1,165 @@
+// Package inject is the third stage of a Pod review. It turns a gather.Description into a changed Pod, the
+// record of that change and a JSON patch. It reads only through Description.Lookups, and never denies:
+// validation checks its result like any other Pod.
+package inject
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// Plan is what the mutating webhook does to the scheduling fields of a Pod or template.
+type Plan struct {
+	// Decided is false if the Pod is left alone: injection is off, the Pod is exempt, or its classes are
+	// not known. Only Pod is then set.
+	Decided  bool
+	Classes  []*affinityclass.Class   // the classes that the Pod now satisfies
+	Err      error                    // why the classes could not be injected
+	Reverted *affinityclass.Injection // the earlier injection that was removed, if any
+	Added    *affinityclass.Injection // nil if nothing was added
+	Pod      decoded.Pod              // the result, with its record
+	Patch    []patch.Op
+}
+
+// Classes removes an earlier injection from the Pod, and adds its classes. Where injection is off, it only
+// adds the node constraints of a pinned Pod, which cannot change where that Pod is scheduled, and only in deny
+// mode. A class that cannot be injected is left out, and validation reports why.
+func Classes(d *gather.Description) Plan {
+	if leavesAlone(d) {
+		return Plan{Pod: d.Pod}
+	}
+	if !d.Injects {
+		return replace(d, nil)
+	}
+	earlier := earlierInjection(d)
+	plan := replace(d, earlier)
+	// A manifest that may include our injection matters only if that injection changes.
+	if d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod)) {
+		earlier = withoutManifest(earlier, &d.Pod, d.Manifest)
+		plan = replace(d, earlier)
+	}
+	if changesSelectableLabel(d, &plan.Pod) {
+		return replace(d, withoutLabel(earlier))
+	}
+	return plan
+}
+
+// replace removes an injection, which may be nil, and adds the Pod's classes.
+func replace(d *gather.Description, earlier *affinityclass.Injection) Plan {
+	plan, original := Plan{Decided: true, Reverted: earlier}, d
+	if earlier != nil {
+		pod := d.Pod
+		decoded.Edit(&pod, earlier.Revert)
+		original = d.WithPod(pod, d.Record)
+	}
+
+	// The tolerations of a class that the namespace may not use could take the Pod to reserved nodes.
+	selected := selection{classes: usableOnly(d, d.Compiled)}
+	if d.Optional != nil {
+		selected = chooseDefault(original)
+	}
+
+	added, err := additions(original, selected, recordedPeers(&d.Pod, earlier))
+	_, nodeUnread := errors.AsType[*policy.Unread](err)
+	if nodeUnread || !d.Injects && added == nil {
+		return Plan{Pod: d.Pod}
+	}
+	if d.KeepsSchedulingFields() {
+		return recordNode(d)
+	}
+	if err == nil {
+		plan.Classes = selected.classes
+	}
+	plan.Err, plan.Added, plan.Pod = err, added, original.Pod
+	decoded.Edit(&plan.Pod, added.Apply)
+	setRecord(&plan.Pod, newRecord(original.WithClassesOf(&plan.Pod), added))
+
+	from := &d.Pod
+	if d.Kind == gather.StoredPod { // its replacement starts without the earlier injection
+		from = &original.Pod
+	}
+	plan.Patch = schedulingPatch(from, &plan.Pod)
+	return plan
+}
+
+// leavesAlone reports whether the Pod gets no injection, and keeps an earlier one.
+func leavesAlone(d *gather.Description) bool {
+	switch {
+	case d.Policy == nil, d.Unusable != nil, d.Classes.Awaited:
+		return true // its classes are not known
+	case !d.Injects && (d.PinnedNode == "" || d.Kind == gather.TemplateWrite):
+		return true
+	case d.IsDaemonSetTemplate() && !injectsDaemonSet(d), d.IsPerNodeTemplate():
+		return true
+	case decide.OwnerMayNameClass(d), releaseMayReplaceDefault(d):
+		return true // a default could place the Pod in the wrong class for good
+	case d.Gated(), d.Kind == gather.TemplateWrite:
+		return false // no exemption applies
+	}
+	return decide.FindExemption(d) != nil
+}
+
+// releaseMayReplaceDefault reports whether a Pod with an unresolved owner has only a default class, and may
+// belong to a release that has another.
+func releaseMayReplaceDefault(d *gather.Description) bool {
+	if d.Lookups.Deployers == nil || d.AnnotatedClass() != "" {
+		return false
+	}
+	classes := d.Classes.Names
+	if d.Optional != nil {
+		classes = []string{d.Optional.Class.Name()}
+	}
+	releases, err := d.Lookups.Deployers()
+	return err != nil || slices.ContainsFunc(releases, func(release *lineage.Object) bool {
+		own := policy.OfRelease(release)
+		mayDiffer := own.Awaited() || own.Class != "" && !slices.Contains(classes, own.Class)
+		return mayDiffer && !lookup.OfAnotherTenant(release, d.Namespace, d.Policy)
+	})
+}
+
+func usableOnly(d *gather.Description, classes []*affinityclass.Class) []*affinityclass.Class {
+	return slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !d.MayUse(class) })
+}
+
+// additions returns what is added to a Pod or template that has no earlier injection. peers may be nil.
+func additions(d *gather.Description, selected selection, peers map[string]string) (*affinityclass.Injection, error) {
+	if d.PinnedNode != "" {
+		return pinnedAdditions(d, selected.classes)
+	}
+	added, err := selected.additions(d, peers)
+	if d.Kind == gather.TemplateWrite || d.IsDaemonSetTemplate() {
+		return ForTemplate(added), err
+	}
+	relaxSpread(d, added)
+	return added, err
+}
+
+// WouldBeDenied reports whether validation would deny the planned Pod, now or when its scheduling gates are
+// removed. The caller then plans again from live data, because validation will read live data too.
+func WouldBeDenied(d *gather.Description, plan *Plan) bool {
+	couldInject := d.Injects || d.PinnedNode != ""
+	if !couldInject || d.Owners.Unresolved {
+		return false // no plan could help
+	}
+	decision := decide.Pod(d.WithPod(plan.Pod, nil))
+	return decision.NeedsLiveRead() || decision.Reason == verdict.Gated
+}
+
+// Simulate returns the description of the Pod that validation would see after the mutating webhook.
+func Simulate(d *gather.Description) (*gather.Description, Plan) {
+	plan := Classes(d)
+	if !plan.Decided {
+		return d, plan
+	}
+	return d.WithPod(plan.Pod, affinityclass.RecordedInjection(plan.Pod.Metadata.Annotations)), plan
+}

@@ -1,0 +1,64 @@
+package inject
+
+import (
+	"maps"
+
+	apivalidation "k8s.io/apimachinery/pkg/api/validation"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// newRecord returns the record of an injection, or nil if there is nothing to record. A Pod with an owner
+// gets one even without a class, because its owner may be given one before the Pod is validated.
+func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityclass.Injection {
+	isOwnedPod := d.Template == nil && len(d.Pod.Metadata.OwnerReferences) > 0
+	// A stored Pod does not show that its author set spec.nodeName, so a scan would expect it to have the default.
+	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.Tenancy.Default != ""
+	if added == nil && len(d.Classes.Names) == 0 && !isOwnedPod && !skipsDefault {
+		return nil
+	}
+	record := affinityclass.Injection{}
+	if added != nil {
+		record = *added
+	}
+	record.Node, record.Sources = d.PinnedNode, map[string]string{}
+	maps.Copy(record.Sources, d.Classes.Origins)
+	return &record
+}
+
+// sameRecord reports whether two Pods record the same injection, in the second or the third format.
+func sameRecord(a, b *decoded.Pod) bool {
+	inSecondFormat := func(p *decoded.Pod) string {
+		record := affinityclass.RecordedInjection(p.Metadata.Annotations)
+		if record == nil {
+			return ""
+		}
+		record.Requirements = nil
+		return record.Record(apivalidation.TotalAnnotationSizeLimitB)
+	}
+	return inSecondFormat(a) == inSecondFormat(b)
+}
+
+// annotationHeadroom is kept free for the other annotations that the server adds.
+const annotationHeadroom = 256
+
+// setRecord writes the injection annotation, within the API server's limit on all annotations. It
+// removes the annotation if the record is nil or does not fit.
+func setRecord(p *decoded.Pod, record *affinityclass.Injection) {
+	annotations := maps.Clone(p.Metadata.Annotations)
+	delete(annotations, affinityclass.InjectedAnnotation)
+	p.Metadata.Annotations = annotations
+	if record == nil {
+		return
+	}
+	room := apivalidation.TotalAnnotationSizeLimitB - annotationHeadroom - len(affinityclass.InjectedAnnotation) - len(annotations[binaryaffinity.Annotation])
+	for key, value := range annotations {
+		room -= len(key) + len(value)
+	}
+	if text := record.Record(room); text != "" {
+		p.Metadata.Annotations = decoded.WithEntry(annotations, affinityclass.InjectedAnnotation, text)
+	}
+}

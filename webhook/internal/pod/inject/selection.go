@@ -1,0 +1,94 @@
+package inject
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// selection is what is injected into a Pod that is not pinned.
+type selection struct {
+	classes   []*affinityclass.Class // the Pod requires their nodes
+	preferred *affinityclass.Class   // a default whose nodes the Pod only prefers, or nil
+	// alwaysExcludes keeps the Pod off reserved nodes even if the reservation is not enforced.
+	alwaysExcludes bool
+}
+
+// additions returns what the selection adds to a Pod that has no earlier injection. peers may be nil.
+//
+// A Pod that would be denied for a wildcard toleration is also kept off the reserved nodes. That is so even if
+// the Pod contradicts its classes, so the result can be set beside an error.
+func (s selection) additions(d *gather.Description, peers map[string]string) (*affinityclass.Injection, error) {
+	injected := slices.Clip(s.classes)
+	if s.preferred != nil {
+		injected = append(injected, s.preferred.AsPreference())
+	}
+	added, err := additionsWithPeers(d, injected, peers)
+	if err != nil {
+		injected = nil
+	}
+
+	// Where the reservation only warns, the Pod may be running on those nodes. An exclusion in the template of a
+	// DaemonSet would delete its Pods there. A RuntimeClass that was not read may tolerate a taint by its key.
+	wantsExclusion := d.EnforcesReservations() || s.alwaysExcludes
+	if d.Injects && wantsExclusion && !d.IsDaemonSetTemplate() && !d.RuntimeClass.Unread {
+		added = withExclusions(d, added, injected, peers)
+	}
+
+	if added != nil {
+		// Preferences and exclusions have the names of their classes, which the Pod does not satisfy.
+		added.Classes = added.Classes[:min(len(s.classes), len(injected))]
+		if s.preferred != nil {
+			added.PreferredClass = s.preferred.Name()
+		}
+	}
+	return added, err
+}
+
+// withExclusions extends what the injected classes add, so that the Pod avoids the reserved nodes which it
+// tolerates only through a wildcard or an optional default. If the Pod selects such nodes, or would get too many
+// terms, it returns added unchanged, and validation denies the Pod.
+func withExclusions(d *gather.Description, added *affinityclass.Injection, injected []*affinityclass.Class, peers map[string]string) *affinityclass.Injection {
+	if len(d.Reserved) == 0 {
+		return added
+	}
+	pod := d.Pod
+	decoded.Edit(&pod, added.Apply)
+
+	// The author asks for a pool by the key of its taint. The tolerations of a default are not such a request.
+	requested := pod.Spec.Tolerations
+	if d.Optional != nil {
+		requested = d.Pod.Spec.Tolerations
+	}
+	byKey := slices.DeleteFunc(slices.Clone(requested), func(t corev1.Toleration) bool { return t.Key == "" })
+
+	constraints := affinityclass.Ask(pod.Spec.Constraints)
+	all := slices.Clip(injected)
+	var excluded []string
+	for _, class := range d.Reserved {
+		if _, intrudes := constraints.Intrudes(class, pod.Spec.Tolerations); !intrudes {
+			continue
+		}
+		_, asksForPool := constraints.Intrudes(class, byKey)
+		exclusions := class.Exclusions()
+		if asksForPool || exclusions == nil {
+			return added // the Pod is denied anyway
+		}
+		all = append(all, exclusions...)
+		excluded = append(excluded, class.Name())
+	}
+	if len(excluded) == 0 {
+		return added
+	}
+
+	extended, _ := additionsWithPeers(d, all, peers) // nil on error
+	if extended == nil {
+		return added
+	}
+	extended.ExcludedClasses = excluded
+	return extended
+}

@@ -1,0 +1,102 @@
+package inject
+
+import (
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// relaxSpread turns the injected DoNotSchedule constraints into ScheduleAnyway, unless nothing else can tie the
+// Pod to a domain. Two hard rules that disagree would leave it Pending.
+func relaxSpread(d *gather.Description, injection *affinityclass.Injection) {
+	isHard := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
+	if injection == nil || !slices.ContainsFunc(injection.TopologySpread, isHard) {
+		return
+	}
+	injection.SpreadRelaxedBy = domainTie(d)
+	if injection.SpreadRelaxedBy == "" {
+		return
+	}
+	for i := range injection.TopologySpread {
+		c := &injection.TopologySpread[i]
+		c.WhenUnsatisfiable, c.MinDomains = corev1.ScheduleAnyway, nil // minDomains is valid only with DoNotSchedule
+	}
+}
+
+// domainTie returns a field that may tie the Pod to a domain, or "".
+func domainTie(d *gather.Description) string {
+	if field := constraintTie(d); field != "" {
+		return field
+	}
+	if !volumesFollowPod(d) {
+		return "spec.volumes"
+	}
+	return ""
+}
+
+// constraintTie is like domainTie, but leaves out the Pod's volumes, which need a read.
+func constraintTie(d *gather.Description) string {
+	if field := d.Pod.Spec.DomainTie(); field != "" {
+		return field
+	}
+	if binary := d.Binary.Value; len(binary.RequireWith)+len(binary.RequireWithout) > 0 { // its terms are added later
+		return "metadata.annotations[" + binaryaffinity.Annotation + "]"
+	}
+	return ""
+}
+
+// volumesFollowPod reports whether the Pod's volumes will be created wherever it is scheduled. That needs each
+// claim to be unbound, and to belong to this Pod alone: the first Pod of a shared claim decides for all others.
+func volumesFollowPod(d *gather.Description) bool {
+	for _, volume := range d.Pod.Spec.Claims {
+		if !decoded.IsOwnClaim(volume.Claim.Name, &d.Pod, d.Template) {
+			return false
+		}
+	}
+	if d.Lookups.Volumes == nil {
+		return true
+	}
+	bound, err := d.Lookups.Volumes()
+	return err == nil && len(bound) == 0
+}
+
+// recordedPeers returns the labels of the Pods with which a copied or restored Pod was spread, or nil. Such a Pod
+// has lost the controller from which they were derived. It must still have those labels itself.
+func recordedPeers(pod *decoded.Pod, record *affinityclass.Injection) map[string]string {
+	if record == nil || record.Workload == "" || len(record.TopologySpread) == 0 || slices.ContainsFunc(pod.Metadata.OwnerReferences, decoded.Controls) {
+		return nil
+	}
+	selector := record.TopologySpread[0].LabelSelector
+	if selector == nil || selector.MatchLabels[affinityclass.WorkloadLabel] != record.Workload {
+		return nil
+	}
+	if !labels.SelectorFromValidatedSet(selector.MatchLabels).Matches(labels.Set(pod.Metadata.Labels)) {
+		return nil
+	}
+	return maps.Clone(selector.MatchLabels)
+}
+
+// additionsWithPeers is like Description.Additions for a Pod that spreads with the given peers, if there are any.
+func additionsWithPeers(d *gather.Description, classes []*affinityclass.Class, peers map[string]string) (*affinityclass.Injection, error) {
+	if peers == nil {
+		return d.Additions(classes)
+	}
+	workload, labelled := peers[affinityclass.WorkloadLabel], d.Pod
+	labelled.Metadata.Labels = decoded.WithEntry(labelled.Metadata.Labels, affinityclass.WorkloadLabel, workload)
+	added, err := d.WithPod(labelled, d.Record).Additions(classes)
+	if added == nil {
+		return nil, err
+	}
+	for i := range added.TopologySpread {
+		added.TopologySpread[i].LabelSelector, added.Workload = &metav1.LabelSelector{MatchLabels: peers}, workload
+	}
+	return added, nil
+}

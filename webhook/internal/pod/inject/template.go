@@ -1,0 +1,156 @@
+package inject
+
+import (
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/internal/controllerfields"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// This file injects a class into the two kinds of template from which nodes are chosen before any Pod
+// exists: that of a DaemonSet which names a class, and that of a Job which Kueue manages. The record is
+// kept in the template, so a rollback restores both together.
+
+// WritesTemplate reports whether classes are injected into the template of a workload.
+func WritesTemplate(owner *lineage.Object) bool {
+	isQueuedJob := owner.GroupKind == decoded.JobKind && owner.Labels[decoded.KueueQueueLabel] != ""
+	return owner.GroupKind == decoded.DaemonSetKind || isQueuedJob
+}
+
+// TemplateCanChange reports whether an update may change the injection of such a template. old is the JSON of
+// the workload before it. A Job qualifies only if it gets another class or its first queue, while the API
+// server still allows its node constraints to change.
+func TemplateCanChange(req, before *gather.Request, old []byte) bool {
+	if req.IsDaemonSetTemplate() {
+		return true
+	}
+
+	job, err := controllerfields.Read(old)
+	if err != nil {
+		return false
+	}
+
+	getsFirstQueue := before.Template.Owner.Labels[decoded.KueueQueueLabel] == ""
+	return job.NeverStarted() && (getsFirstQueue || req.WorkloadClass() != before.WorkloadClass())
+}
+
+// IsManagedElsewhere reports whether a workload, given as JSON, is a Job that the Job controller leaves to another
+// one.
+func IsManagedElsewhere(owner *lineage.Object, object []byte) bool {
+	if owner.GroupKind != decoded.JobKind {
+		return false
+	}
+
+	job, err := controllerfields.Read(object)
+	return err == nil && job.IsManagedElsewhere()
+}
+
+// TemplateResult says what happens to the injection of a template.
+type TemplateResult int
+
+// The results of writing a template.
+const (
+	// Injected means that the template has its classes, or needs none, and has lost nothing.
+	Injected TemplateResult = iota
+	// Replaced means that constraints of an earlier class were removed, and the manifest is not known to lack them.
+	Replaced
+	// Removed means that an injection that no longer applies was removed.
+	Removed
+	// Refused means that the classes cannot be injected. The template keeps its stored injection.
+	Refused
+	// Undetermined means that the classes are not known. The template keeps its stored injection.
+	Undetermined
+)
+
+// TemplatePatch replaces the injection of a template by that of the plan, or removes one that no longer applies.
+// stored is nil for a create. The patch is relative to the template.
+func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]patch.Op, TemplateResult) {
+	shouldInject := d.Injects && (!d.IsDaemonSetTemplate() || injectsDaemonSet(d))
+	switch {
+	case plan.Decided && len(plan.Classes) < len(d.Classes.Names):
+		return keepStored(&d.Pod, stored), Refused
+	case plan.Decided:
+		return injectionPatch(d, plan, stored)
+	case d.Policy == nil || d.Owners.Unresolved || shouldInject:
+		return keepStored(&d.Pod, stored), Undetermined
+	case d.Record == nil:
+		return nil, Injected
+	}
+	return removalPatch(&d.Pod, withoutManifest(earlierInjection(d), &d.Pod, d.Manifest)), Removed
+}
+
+// RecoverRecord gives a submitted template the stored record if it has none, and returns the patch for that.
+// An apply deletes all annotations if its manifest drops the last one, or has an empty annotations key.
+func RecoverRecord(submitted, stored *decoded.Pod) []patch.Op {
+	_, hasRecord := submitted.Metadata.Annotations[affinityclass.InjectedAnnotation]
+	if hasRecord || affinityclass.RecordedInjection(stored.Metadata.Annotations) == nil {
+		return nil
+	}
+	before := *submitted
+	submitted.Metadata.Annotations = decoded.WithEntry(before.Metadata.Annotations, affinityclass.InjectedAnnotation, stored.Metadata.Annotations[affinityclass.InjectedAnnotation])
+	return schedulingPatch(&before, submitted)
+}
+
+func keepStored(submitted, stored *decoded.Pod) []patch.Op {
+	if stored == nil {
+		return nil
+	}
+	return Restore(submitted, stored)
+}
+
+func injectionPatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]patch.Op, TemplateResult) {
+	result := plan.Pod
+	if stored != nil && affinityclass.RecordedInjection(stored.Metadata.Annotations) != nil && sameRecord(stored, &result) {
+		// A new format of the same record would start a rollout.
+		text := stored.Metadata.Annotations[affinityclass.InjectedAnnotation]
+		result.Metadata.Annotations = decoded.WithEntry(result.Metadata.Annotations, affinityclass.InjectedAnnotation, text)
+	}
+	ops := schedulingPatch(&d.Pod, &result)
+	changesClass := stored != nil && d.Record != nil && !maps.Equal(d.Record.Sources, d.Classes.Origins)
+	if changesClass && d.Manifest == nil {
+		return ops, Replaced
+	}
+	return ops, Injected
+}
+
+// Remove returns the patch that removes the injection of a template, if it has one.
+func Remove(template *decoded.Pod) []patch.Op {
+	return removalPatch(template, affinityclass.RecordedInjection(template.Metadata.Annotations))
+}
+
+func removalPatch(template *decoded.Pod, injection *affinityclass.Injection) []patch.Op {
+	original := *template
+	decoded.Edit(&original, withoutLabel(injection).Revert)
+	setRecord(&original, nil)
+	return schedulingPatch(template, &original)
+}
+
+// injectsDaemonSet reports whether the template of a DaemonSet gets its classes. A default or a release's
+// class alone never changes it, because that would remove running node agents. A stored DaemonSet, which has
+// a UID, is evaluated as it is.
+func injectsDaemonSet(d *gather.Description) bool {
+	isWritten := d.Kind == gather.TemplateWrite || d.Template.Owner.UID == ""
+	return d.Injects && isWritten && slices.Contains(d.Classes.Names, d.WorkloadClass())
+}
+
+// ForTemplate keeps the parts of an injection that decide which nodes are eligible. The Pods get the
+// rest, including the tolerations that the API server and the DaemonSet controller also set.
+func ForTemplate(injection *affinityclass.Injection) *affinityclass.Injection {
+	if injection == nil {
+		return nil
+	}
+	return &affinityclass.Injection{
+		Classes: injection.Classes, NodeSelector: injection.NodeSelector, NodeAffinity: injection.NodeAffinity, Requirements: injection.Requirements,
+		ExcludedClasses: injection.ExcludedClasses,
+		Tolerations: slices.DeleteFunc(injection.Tolerations, func(t corev1.Toleration) bool {
+			return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
+		}),
+	}
+}
