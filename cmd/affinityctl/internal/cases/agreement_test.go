@@ -100,18 +100,14 @@ func storedSnapshots(t *testing.T) map[string]*snapshot {
 		all["world/"+name] = &snapshot{file: clitest.WriteFile(t, clitest.ReadSnapshot(t, "../../testdata/world/"+name))}
 	}
 
-	cases, err := filepath.Glob("testdata/*/case.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range cases {
-		c := readCaseFile(t, path)
+	for _, dir := range caseDirectories(t) {
+		c := readCase(t, dir)
 		valueOf := func(flag string) string {
 			at := slices.Index(c.Args, flag)
 			if at < 0 {
 				return ""
 			}
-			return filepath.Join(filepath.Dir(path), c.Args[at+1])
+			return filepath.Join(dir, c.Args[at+1])
 		}
 
 		file := valueOf("--snapshot")

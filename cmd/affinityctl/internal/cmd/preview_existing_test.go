@@ -100,7 +100,7 @@ func TestPreview_ExistingObjectsInvalidUsage(t *testing.T) {
 // The preview and the scan of the change both read the snapshot.
 func TestPreview_ExistingWorkloadWithSnapshotOnStdin(t *testing.T) {
 	t.Parallel()
-	const dir = "internal/cases/testdata/preview-misses-attached-disk/"
+	const dir = "internal/cases/testdata/preview/attached-disk/"
 	code, out, errs := clitest.Invoke(t, clitest.ReadSnapshot(t, dir+"snapshot.yaml"), "preview", "-f", dir+"change.yaml", "--snapshot", "-")
 	if code != 1 || !strings.HasPrefix(out, "Deployment notes/wiki: ") || strings.Contains(out, "Fits") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errs)

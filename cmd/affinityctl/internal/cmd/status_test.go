@@ -267,7 +267,7 @@ func TestStatus_InvalidUsage(t *testing.T) {
 
 func TestStatus_AssumedSettingsOfferNoRestart(t *testing.T) {
 	t.Parallel()
-	world := clitest.ReadSnapshot(t, "internal/cases/testdata/why-restart-before-adoption/snapshot.yaml")
+	world := clitest.ReadSnapshot(t, "internal/cases/testdata/why/restart-before-adoption/snapshot.yaml")
 	injectsEverywhere := func(s *settings.Settings) { s.Platform.AllMode, s.Platform.Inject = policy.Warn, true }
 
 	for name, tt := range map[string]struct {
