@@ -163,7 +163,7 @@ test-nodes: $(kubernetes) bin/helm bin/release
 
 ## test-large: run the tests at full size and with new seeds (hours); DIRS selects directories
 .PHONY: test-large
-DIRS ?= affinityclass cmd config internal lineage webhook test/quick test/integration
+DIRS ?= affinityclass cmd config lineage webhook test/quick test/integration
 test-large: export AFFINITYCLASS_TEST_SIZE = long
 test-large: export GOTESTSUM_FORMAT = standard-verbose
 test-large: large_packages = $(call packages,$(call main_dirs,$(DIRS)))
