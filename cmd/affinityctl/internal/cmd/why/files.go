@@ -74,6 +74,8 @@ func (e *explainer) explainFiles(report *Report, documents []manifest.Document) 
 // scanApplied returns the scan after applying the documents. It is empty if they change no stored object, or if the
 // stored objects could not be read.
 func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (*audit.Scan, error) {
+	// The report lists these objects as not evaluated, so a mistake in one must not stop the others.
+	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return e.hasUnknownPods(&d) })
 	if !slices.ContainsFunc(documents, impact.IsApplied) {
 		return &audit.Scan{}, nil
 	}
@@ -105,7 +107,7 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 		}
 
 		switch {
-		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
+		case e.hasUnknownPods(d):
 			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check -f FILE", d.Object))
 		case errors.Is(err, audit.ErrNoPod):
 			report.Notes = append(report.Notes, fmt.Sprintf("%s is not listed: %s", d.Object, audit.ErrNoPod))
@@ -120,6 +122,12 @@ func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) 
 		return nil, errors.New("nothing to evaluate: the files contain no Pods or workloads")
 	}
 	return subjects, nil
+}
+
+// hasUnknownPods reports whether an object may create Pods, but has no Pod template that why can evaluate.
+func (e *explainer) hasUnknownPods(d *manifest.Document) bool {
+	_, err := e.inventory.Evaluator.Asked(d)
+	return errors.Is(err, audit.ErrNoPod) && check.MakesPods(d)
 }
 
 // explainApplied adds the items and problems of one object. applied is the scan after the change.
