@@ -36,6 +36,10 @@ func concludeAll(d *Diagnosis) {
 	for _, w := range d.Workloads {
 		s := d.Summaries[w]
 		ofVerdicts := []*Finding{s.Denied, s.Tolerated, s.Outside}
+		if s.prediction != nil && s.prediction.Kind == VerdictUnknown {
+			// A Pod is admitted before it is scheduled, so this doubt comes before one about the nodes.
+			ofVerdicts = append(ofVerdicts, s.prediction)
+		}
 		s.Conclusion = conclude(slices.Concat(ofVerdicts, byObject[w.Object], ofStorage[w], []*Finding{s.prediction}))
 	}
 }

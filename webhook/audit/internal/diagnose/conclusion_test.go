@@ -72,6 +72,7 @@ func TestRun_Conclusion(t *testing.T) {
 		{"denied", runs, withVerdict(review.Denied, review.ContractBroken), answer{ResultDenied, review.ContractBroken, Warning, OutcomeDenied, true}},
 		{"a denial outranks a worse severity", tainted, withVerdict(review.Denied, review.FenceBroken), answer{ResultDenied, review.FenceBroken, Problem, OutcomeDenied, true}},
 		{"unknown verdict", runs, withVerdict(review.Unknown, review.BinaryLost), answer{ResultUnknown, review.BinaryLost, Warning, OutcomeUnknown, true}},
+		{"unknown verdict, and in doubt", restart.Result{Doubt: "unread"}, withVerdict(review.Unknown, review.BinaryLost), answer{ResultUnknown, review.BinaryLost, Warning, OutcomeUnknown, true}},
 		{"a mere doubt hides no warning", restart.Result{}, withVerdict(review.Warned, review.ContractBroken), answer{ResultTolerated, review.ContractBroken, Warning, OutcomeUnknown, true}},
 		{"finished Job", restart.Result{}, asJob(controller.Status{Idle: true, Finished: true}), answer{ResultAttention, "WouldBeDenied", Warning, OutcomeRuns, true}},
 		{"Job of another controller", restart.Result{}, asJob(controller.Status{Idle: true, Finished: true, ManagedElsewhere: true}), answer{ResultUnknown, ReasonSchedulingUnknown, Note, OutcomeUnknown, false}},
