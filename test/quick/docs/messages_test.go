@@ -22,7 +22,9 @@ func TestMessageReference_ListsExactlyTheReasonsInTheCode(t *testing.T) {
 	for _, row := range reasonRow.FindAllStringSubmatch(tables, -1) {
 		listed = append(listed, row[1])
 	}
-	for _, row := range reasonRow.FindAllStringSubmatch(read(t, "docs/reference/findings.md"), -1) {
+	results := regexp.MustCompile(`(?s)\n## Conclusions\n.*?\n## `) // its table lists results, not reasons
+	findings := results.ReplaceAllString(read(t, "docs/reference/findings.md"), "\n## ")
+	for _, row := range reasonRow.FindAllStringSubmatch(findings, -1) {
 		if !slices.Contains(listed, row[1]) {
 			listed = append(listed, row[1])
 		}
@@ -30,6 +32,22 @@ func TestMessageReference_ListsExactlyTheReasonsInTheCode(t *testing.T) {
 	slices.Sort(listed)
 	if diff := cmp.Diff(declared, listed); diff != "" {
 		t.Errorf("reasons (-in the code +in %s):\n%s", messagesPage, diff)
+	}
+}
+
+func TestFindingReference_ListsExactlyTheResultsInTheCode(t *testing.T) {
+	declared := findInSource(t, regexp.MustCompile(`\bResult\w+ +Result += "(\w+)"`))
+
+	_, section, _ := strings.Cut(read(t, "docs/reference/findings.md"), "\n## Conclusions\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	var listed []string
+	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllStringSubmatch(section, -1) {
+		listed = append(listed, row[1])
+	}
+	slices.Sort(listed)
+
+	if diff := cmp.Diff(declared, listed); diff != "" {
+		t.Errorf("results (-in the code +in findings.md):\n%s", diff)
 	}
 }
 

@@ -236,7 +236,7 @@ func TestAdopt_StopsBeforeBlockingRecovery(t *testing.T) {
 				t.Errorf("%+v in %s mode: exit code %d with --force:\n%s", tt, mode, code, out)
 			}
 			_, out, _ := clitest.Invoke(t, "", "status", "--kubeconfig", kubeconfig)
-			if strings.Contains(out, "Warning: "+tt.kind+" shop/app: in deny mode") != (tt.blocks && mode == "deny") {
+			if strings.Contains(out, "("+string(audit.BlocksRecovery)+")") != (tt.blocks && mode == "deny") {
 				t.Errorf("%+v in %s mode: status prints\n%s", tt, mode, out)
 			}
 		}

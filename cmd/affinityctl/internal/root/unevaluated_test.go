@@ -12,7 +12,7 @@ func TestRelease_DescendantsInOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	const part = `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {targetNamespace: far}}`
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+part)
-	for command, want := range map[string]string{"why": "Pod far/cache: it is on node n1, but a replacement would be denied", "depends": "far/user"} {
+	for command, want := range map[string]string{"why": "Pod far/cache: new Pods would be denied (ContractBroken)", "depends": "far/user"} {
 		if code, out, errs := clitest.Invoke(t, "", command, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 1 || !strings.Contains(out, want) {
 			t.Errorf("%s: exit code %d: %s%s", command, code, out, errs)
 		}
@@ -28,11 +28,18 @@ func TestRelease_DescendantsInOtherNamespaces(t *testing.T) {
 func TestWhy_PartlyReadableReleaseIsUnknown(t *testing.T) {
 	t.Parallel()
 	const operated = `{apiVersion: v1, kind: Pod, metadata: {name: vm, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c, controller: true}]}}`
-	for forbidden, want := range map[string]int{"nodes": 0, "cronjobs": 4, "challenges": 4} {
+	for forbidden, want := range map[string]struct {
+		code       int
+		conclusion string
+	}{
+		"nodes":      {0, "new Pods would be admitted, but may not be scheduled (SchedulingUnknown)"},
+		"cronjobs":   {4, "new Pods would run"},
+		"challenges": {4, "new Pods would run"},
+	} {
 		cluster := apiserver.New(t, clitest.CrossNamespaceRelease+operated)
 		cluster.Forbid(forbidden)
 		code, out, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-		if code != want || !strings.Contains(out, "Pod shop/good: it is on node n1, and a replacement would be admitted\n") || strings.Contains(out, "not evaluated") != (want == 4) {
+		if code != want.code || !strings.Contains(out, "Pod shop/good: "+want.conclusion+"\n") || strings.Contains(out, "not evaluated") != (want.code == 4) {
 			t.Errorf("without %s: exit code %d: %s%s", forbidden, code, out, errs)
 		}
 	}
