@@ -42,10 +42,12 @@ func PinToNode(spec *corev1.PodSpec, node string) {
 	spec.Tolerations = slices.DeleteFunc(slices.Clone(spec.Tolerations), func(own corev1.Toleration) bool {
 		return slices.ContainsFunc(added.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&own) })
 	})
+
 	spec.Affinity = spec.Affinity.DeepCopy()
 	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
 		spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
 	}
+
 	podmodel.MakeDaemonPod(spec, node)
 }
 

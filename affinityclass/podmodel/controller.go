@@ -15,7 +15,7 @@ import (
 // Controller describes a workload whose Pods are to be built.
 type Controller struct {
 	APIVersion, Kind, Name string
-	// Revision is the value of the label that tells the Pods of one template from those of another. If
+	// Revision is the value of the label that distinguishes the Pods of one template from those of another. If
 	// it is empty, that label is not set.
 	Revision string
 	// ClaimTemplates are the volumeClaimTemplates of a StatefulSet.
@@ -30,11 +30,13 @@ func (c *Controller) SetFields(pod *corev1.Pod, name string) {
 			metav1.SetMetaDataLabel(&pod.ObjectMeta, key, value)
 		}
 	}
+
 	pod.Name = name
 	owner := metav1.OwnerReference{APIVersion: c.APIVersion, Kind: c.Kind, Name: c.Name, Controller: new(true)}
 	switch c.Kind {
 	case "Deployment":
-		owner.Kind, owner.Name = "ReplicaSet", c.Name+"-"+c.Revision
+		owner.Kind = "ReplicaSet"
+		owner.Name = c.Name + "-" + c.Revision
 		label(appsv1.DefaultDeploymentUniqueLabelKey, c.Revision)
 	case "StatefulSet":
 		label(appsv1.StatefulSetPodNameLabel, name)
@@ -44,7 +46,8 @@ func (c *Controller) SetFields(pod *corev1.Pod, name string) {
 	case "DaemonSet":
 		label(appsv1.ControllerRevisionHashLabelKey, c.Revision)
 	case "Job", "CronJob":
-		owner.APIVersion, owner.Kind = batchv1.SchemeGroupVersion.String(), "Job"
+		owner.APIVersion = batchv1.SchemeGroupVersion.String()
+		owner.Kind = "Job"
 		label(batchv1.JobNameLabel, c.Name)
 		label("job-name", c.Name)
 	}
@@ -64,7 +67,8 @@ func (c *Controller) addClaimVolumes(pod *corev1.Pod) {
 
 // MakeDaemonPod adds what the DaemonSet controller adds for one node: tolerations for node conditions
 // and, unless node is empty, the node's name in every term of the required node affinity.
-// Source: the Kubernetes documentation of DaemonSets, "Taints and tolerations".
+// Source: AddOrUpdateDaemonPodTolerations and ReplaceDaemonSetPodNodeNameNodeAffinity in Kubernetes v1.37
+// (pkg/controller/daemon/util).
 func MakeDaemonPod(spec *corev1.PodSpec, node string) {
 	tolerate := func(effect corev1.TaintEffect, keys ...string) {
 		for _, key := range keys {
@@ -74,11 +78,13 @@ func MakeDaemonPod(spec *corev1.PodSpec, node string) {
 			}
 		}
 	}
+
 	tolerate(corev1.TaintEffectNoExecute, corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable)
 	tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeDiskPressure, corev1.TaintNodeMemoryPressure, corev1.TaintNodePIDPressure, corev1.TaintNodeUnschedulable)
 	if spec.HostNetwork {
 		tolerate(corev1.TaintEffectNoSchedule, corev1.TaintNodeNetworkUnavailable)
 	}
+
 	if node != "" {
 		requireNodeName(spec, node)
 	}
@@ -92,12 +98,16 @@ func requireNodeName(spec *corev1.PodSpec, node string) {
 	if spec.Affinity.NodeAffinity == nil {
 		spec.Affinity.NodeAffinity = &corev1.NodeAffinity{}
 	}
-	required := &spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution
-	if *required == nil || len((*required).NodeSelectorTerms) == 0 {
-		*required = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{}}}
+
+	affinity := spec.Affinity.NodeAffinity
+	required := affinity.RequiredDuringSchedulingIgnoredDuringExecution
+	if required == nil || len(required.NodeSelectorTerms) == 0 {
+		required = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{}}}
+		affinity.RequiredDuringSchedulingIgnoredDuringExecution = required
 	}
-	for i := range (*required).NodeSelectorTerms {
-		(*required).NodeSelectorTerms[i].MatchFields = []corev1.NodeSelectorRequirement{
+
+	for i := range required.NodeSelectorTerms {
+		required.NodeSelectorTerms[i].MatchFields = []corev1.NodeSelectorRequirement{
 			{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}},
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// This file says of every field of a PodSpec whether predictions take it into account.
+// This file records, for every field of a PodSpec, whether predictions take it into account.
 
 // fieldUse is what predictions do with a field.
 type fieldUse int
@@ -98,11 +98,16 @@ func clearIrrelevant[T any](object *T) bool {
 func Reduce(spec *corev1.PodSpec) corev1.PodSpec {
 	reduced := *spec
 	clearIrrelevant(&reduced)
+
 	reduced.SecurityContext = nil
 	if own := spec.SecurityContext; own != nil && own.SupplementalGroupsPolicy != nil {
 		reduced.SecurityContext = &corev1.PodSecurityContext{SupplementalGroupsPolicy: own.SupplementalGroupsPolicy}
 	}
-	reduced.Containers, reduced.InitContainers, reduced.Volumes = reduceContainers(spec.Containers), reduceContainers(spec.InitContainers), nil
+
+	reduced.Containers = reduceContainers(spec.Containers)
+	reduced.InitContainers = reduceContainers(spec.InitContainers)
+
+	reduced.Volumes = nil
 	for _, volume := range spec.Volumes {
 		if clearIrrelevant(&volume.VolumeSource) {
 			reduced.Volumes = append(reduced.Volumes, volume)

@@ -10,7 +10,7 @@ import (
 	resourcehelper "k8s.io/component-helpers/resource"
 )
 
-// This file models the LimitRanger admission plugin.
+// This file models the LimitRanger admission plugin of Kubernetes v1.37 (plugin/pkg/admission/limitranger).
 
 // maxLimitRangeWork limits the number of containers times the entries of all LimitRanges. A tenant
 // chooses both, and every default is copied into every container.
@@ -32,7 +32,8 @@ func isTooLarge(spec *corev1.PodSpec, ranges []*corev1.LimitRange) bool {
 // note for each LimitRange that added a request.
 func applyLimitRanges(spec *corev1.PodSpec, ranges []*corev1.LimitRange) (notes []string) {
 	for _, limitRange := range ranges {
-		defaults, added := containerDefaults(limitRange), map[string]bool{}
+		defaults := containerDefaults(limitRange)
+		added := map[string]bool{} // as name=amount
 		for _, c := range allContainers(spec) {
 			for name, amount := range defaults.Requests {
 				if _, set := c.Resources.Requests[name]; !set {
@@ -42,6 +43,7 @@ func applyLimitRanges(spec *corev1.PodSpec, ranges []*corev1.LimitRange) (notes 
 			c.Resources.Requests = withDefaults(c.Resources.Requests, defaults.Requests)
 			c.Resources.Limits = withDefaults(c.Resources.Limits, defaults.Limits)
 		}
+
 		if len(added) > 0 {
 			notes = append(notes, fmt.Sprintf("LimitRange %s sets the default request %s", limitRange.Name, strings.Join(slices.Sorted(maps.Keys(added)), ", ")))
 		}
@@ -54,11 +56,15 @@ func applyLimitRanges(spec *corev1.PodSpec, ranges []*corev1.LimitRange) (notes 
 // limit or else its minimum.
 func containerDefaults(limitRange *corev1.LimitRange) (defaults corev1.ResourceRequirements) {
 	for i := range limitRange.Spec.Limits {
-		if item := &limitRange.Spec.Limits[i]; item.Type == corev1.LimitTypeContainer {
-			limits := withDefaults(item.Default, item.Max)
-			requests := withDefaults(withDefaults(item.DefaultRequest, limits), item.Min)
-			defaults.Limits, defaults.Requests = withDefaults(limits, defaults.Limits), withDefaults(requests, defaults.Requests)
+		item := &limitRange.Spec.Limits[i]
+		if item.Type != corev1.LimitTypeContainer {
+			continue
 		}
+
+		limits := withDefaults(item.Default, item.Max)
+		requests := withDefaults(withDefaults(item.DefaultRequest, limits), item.Min)
+		defaults.Limits = withDefaults(limits, defaults.Limits)
+		defaults.Requests = withDefaults(requests, defaults.Requests)
 	}
 	return defaults
 }
@@ -70,12 +76,14 @@ func checkLimitRanges(pod *corev1.Pod, ranges []*corev1.LimitRange) error {
 		defaults := containerDefaults(limitRange)
 		for _, c := range allContainers(&pod.Spec) {
 			for _, name := range slices.Sorted(maps.Keys(defaults.Limits)) {
-				if request, limit := c.Resources.Requests[name], c.Resources.Limits[name]; request.Cmp(limit) > 0 && limit.Equal(defaults.Limits[name]) {
+				request, limit := c.Resources.Requests[name], c.Resources.Limits[name]
+				if request.Cmp(limit) > 0 && limit.Equal(defaults.Limits[name]) {
 					return fmt.Errorf("container %s requests %s %s, more than the default limit %s of LimitRange %s; set its limit",
 						c.Name, &request, name, &limit, limitRange.Name)
 				}
 			}
 		}
+
 		for i := range limitRange.Spec.Limits {
 			if err := checkLimitItem(pod, &limitRange.Spec.Limits[i]); err != nil {
 				return fmt.Errorf("LimitRange %s: %w", limitRange.Name, err)
@@ -100,25 +108,37 @@ func checkLimitItem(pod *corev1.Pod, item *corev1.LimitRangeItem) error {
 	return nil
 }
 
-// checkBounds checks the resources of a container or Pod against the minimum, maximum and ratio.
+// checkBounds checks the resources of a container or Pod against the minimum, maximum and ratio. It imitates
+// minConstraint, maxConstraint and limitRequestRatioConstraint of the plugin.
 func checkBounds(subject string, requests, limits corev1.ResourceList, item *corev1.LimitRangeItem) error {
+	// A minimum requires a request. The limit is optional.
 	for _, name := range slices.Sorted(maps.Keys(item.Min)) {
 		least := item.Min[name]
-		request, requested := requests[name]
-		if limit, limited := limits[name]; !requested || request.Cmp(least) < 0 || limited && limit.Cmp(least) < 0 {
+		request, hasRequest := requests[name]
+		limit, hasLimit := limits[name]
+		limitIsTooLow := hasLimit && limit.Cmp(least) < 0
+		if !hasRequest || request.Cmp(least) < 0 || limitIsTooLow {
 			return fmt.Errorf("%s needs a %s request and limit of at least %s", subject, name, &least)
 		}
 	}
+
+	// A maximum requires a limit. The request is optional.
 	for _, name := range slices.Sorted(maps.Keys(item.Max)) {
-		most, request := item.Max[name], requests[name]
-		if limit, limited := limits[name]; !limited || limit.Cmp(most) > 0 || request.Cmp(most) > 0 {
+		most := item.Max[name]
+		request := requests[name]
+		limit, hasLimit := limits[name]
+		if !hasLimit || limit.Cmp(most) > 0 || request.Cmp(most) > 0 {
 			return fmt.Errorf("%s needs a %s request and limit of at most %s", subject, name, &most)
 		}
 	}
+
+	// A ratio requires both.
+	const rounding = 1 + 1e-9 // tolerates the error of floating-point arithmetic
 	for _, name := range slices.Sorted(maps.Keys(item.MaxLimitRequestRatio)) {
-		ratio, request, limit := item.MaxLimitRequestRatio[name], requests[name], limits[name]
-		const rounding = 1 + 1e-9
-		if request.IsZero() || limit.IsZero() || limit.AsApproximateFloat64() > request.AsApproximateFloat64()*ratio.AsApproximateFloat64()*rounding {
+		ratio := item.MaxLimitRequestRatio[name]
+		request, limit := requests[name], limits[name]
+		maxLimit := request.AsApproximateFloat64() * ratio.AsApproximateFloat64() * rounding
+		if request.IsZero() || limit.IsZero() || limit.AsApproximateFloat64() > maxLimit {
 			return fmt.Errorf("%s needs a %s request, and a limit of at most %s times that", subject, name, &ratio)
 		}
 	}

@@ -23,8 +23,11 @@ func KeepMutations(pod, running *corev1.Pod, sameTemplate bool, from Source) {
 	if sameTemplate {
 		spec.PriorityClassName = cmp.Or(spec.PriorityClassName, running.Spec.PriorityClassName)
 	}
-	Admit(pod, from)                                                                      // the caller admits the finished Pod, and gets the result then
-	if spec.Priority == nil && spec.PriorityClassName == running.Spec.PriorityClassName { // PriorityClasses were not read
+
+	Admit(pod, from) // the caller admits the finished Pod, and gets the result then
+
+	// If PriorityClasses were not read, the running Pod shows the priority of its class.
+	if spec.Priority == nil && spec.PriorityClassName == running.Spec.PriorityClassName {
 		spec.Priority = running.Spec.Priority
 	}
 	pod.Labels = labels.Merge(running.Labels, pod.Labels)
@@ -65,9 +68,11 @@ func keepRequests(pod, running *corev1.PodSpec, larger bool) {
 			if !set {
 				own, set = resources.Limits[name] // the default for a request
 			}
-			if set && (!larger || own.Cmp(amount) >= 0) {
+			keepsOwn := set && (!larger || own.Cmp(amount) >= 0)
+			if keepsOwn {
 				continue
 			}
+
 			resources.Requests = withResource(resources.Requests, name, old.Resources.Requests)
 			delete(resources.Limits, name) // the template's limit may be below the copied request
 			resources.Limits = withResource(resources.Limits, name, old.Resources.Limits)
@@ -103,28 +108,43 @@ func keepConstraints(pod, running *corev1.PodSpec, extended bool) {
 	if len(running.NodeSelector) > 0 {
 		pod.NodeSelector = labels.Merge(running.NodeSelector, pod.NodeSelector)
 	}
-	if len(pod.TopologySpreadConstraints) == 0 || extended && len(running.TopologySpreadConstraints) > len(pod.TopologySpreadConstraints) {
+
+	gainedSpread := extended && len(running.TopologySpreadConstraints) > len(pod.TopologySpreadConstraints)
+	if len(pod.TopologySpreadConstraints) == 0 || gainedSpread {
 		pod.TopologySpreadConstraints = running.TopologySpreadConstraints
 	}
-	if running.Affinity == nil {
-		return
+
+	if running.Affinity != nil {
+		pod.Affinity = mergeAffinity(cmp.Or(pod.Affinity, &corev1.Affinity{}), running.Affinity, extended)
 	}
-	own, old := cmp.Or(pod.Affinity, &corev1.Affinity{}), running.Affinity
-	pod.Affinity = &corev1.Affinity{
-		NodeAffinity: cmp.Or(own.NodeAffinity, old.NodeAffinity), PodAffinity: cmp.Or(own.PodAffinity, old.PodAffinity),
-		PodAntiAffinity: cmp.Or(own.PodAntiAffinity, old.PodAntiAffinity),
+}
+
+// mergeAffinity returns the affinity of a template, completed by that of a running Pod as in keepConstraints.
+func mergeAffinity(template, running *corev1.Affinity, extended bool) *corev1.Affinity {
+	merged := &corev1.Affinity{
+		NodeAffinity:    cmp.Or(template.NodeAffinity, running.NodeAffinity),
+		PodAffinity:     cmp.Or(template.PodAffinity, running.PodAffinity),
+		PodAntiAffinity: cmp.Or(template.PodAntiAffinity, running.PodAntiAffinity),
 	}
 	if !extended {
-		return
+		return merged
 	}
-	pod.Affinity.NodeAffinity = cmp.Or(old.NodeAffinity, own.NodeAffinity)
-	// Equally many terms are the template's, and the running Pod's may select its own revision.
-	if a := old.PodAffinity; a != nil && len(a.RequiredDuringSchedulingIgnoredDuringExecution) > len(pod.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) {
-		pod.Affinity.PodAffinity = a
+
+	merged.NodeAffinity = cmp.Or(running.NodeAffinity, template.NodeAffinity)
+
+	// Take the running Pod's other terms only if it has more of them. Otherwise they are those of the template,
+	// and may have been narrowed to the running Pod's own revision.
+	if near := running.PodAffinity; near != nil {
+		if len(near.RequiredDuringSchedulingIgnoredDuringExecution) > len(merged.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) {
+			merged.PodAffinity = near
+		}
 	}
-	if a := old.PodAntiAffinity; a != nil && len(a.RequiredDuringSchedulingIgnoredDuringExecution) > len(pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution) {
-		pod.Affinity.PodAntiAffinity = a
+	if apart := running.PodAntiAffinity; apart != nil {
+		if len(apart.RequiredDuringSchedulingIgnoredDuringExecution) > len(merged.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution) {
+			merged.PodAntiAffinity = apart
+		}
 	}
+	return merged
 }
 
 // keepOtherFields copies the remaining fields that affect scheduling and that the template does not set.
@@ -137,11 +157,16 @@ func keepOtherFields(pod, running *corev1.PodSpec) {
 	for _, old := range allContainers(running) {
 		fillUnset(findContainer(pod, old.Name), old)
 	}
-	if pod.SchedulerName == corev1.DefaultSchedulerName {
+
+	if pod.SchedulerName == corev1.DefaultSchedulerName { // the default counts as unset
 		pod.SchedulerName = ""
 	}
+
+	// Leave out the fields that change after admission.
 	added := *running
-	added.NodeName, added.SchedulingGates, added.Tolerations = "", nil, nil // these change after admission
+	added.NodeName = ""
+	added.SchedulingGates = nil
+	added.Tolerations = nil
 	fillUnset(pod, &added)
 }
 

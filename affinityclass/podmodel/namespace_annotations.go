@@ -9,7 +9,7 @@ import (
 )
 
 // This file describes the Namespace annotations of optional admission plugins. They are not applied,
-// because no API tells which plugins an API server runs.
+// because no API reports which plugins an API server runs.
 
 // annotationEffects completes the phrase "the annotation, which ...".
 var annotationEffects = map[string]string{

@@ -68,6 +68,7 @@ var errUnread = errors.New("not read")
 // it got from objects that cannot be read now.
 func Admit(pod *corev1.Pod, from Source) Result {
 	var result Result
+	// record keeps the first rejection. kind and entry name the object that the step reads, if any.
 	record := func(kind, entry string, err error) {
 		switch {
 		case errors.Is(err, errUnread):
@@ -78,21 +79,36 @@ func Admit(pod *corev1.Pod, from Source) Result {
 			result.Rejected = err.Error()
 		}
 	}
+
+	// 1. The API server's own defaults.
 	DefaultRequests(&pod.Spec)
 	record("", "", checkRequests(&pod.Spec))
+
+	// 2. LimitRanger adds its defaults.
 	ranges, err := from.LimitRanges(pod.Namespace)
 	if err != nil || isTooLarge(&pod.Spec, ranges) {
 		ranges = nil
 		record(LimitRangeKind, LimitRangeKind, errUnread)
 	}
 	result.Notes = applyLimitRanges(&pod.Spec, ranges)
+
+	// 3. The plugins that read Namespace annotations are only noted.
 	result.Notes = append(result.Notes, annotationNotes(from, pod.Namespace)...)
-	record("PriorityClass", "PriorityClass "+pod.Spec.PriorityClassName, applyPriorityClass(pod, from))
+
+	// 4. Priority.
+	err = applyPriorityClass(pod, from)
+	record("PriorityClass", "PriorityClass "+pod.Spec.PriorityClassName, err)
+
+	// 5. DefaultTolerationSeconds and ExtendedResourceToleration.
 	DefaultTolerations(&pod.Spec)
 	applyResourceTolerations(&pod.Spec, pluginsOf(from))
+
+	// 6. RuntimeClass.
 	if name := pod.Spec.RuntimeClassName; name != nil {
 		record("RuntimeClass", "RuntimeClass "+*name, applyRuntimeClass(pod, from))
 	}
+
+	// 7. LimitRanger validates the finished Pod.
 	record("", "", checkLimitRanges(pod, ranges))
 	return result
 }
@@ -107,7 +123,9 @@ func DefaultRequests(spec *corev1.PodSpec) {
 			requested[name] = true
 		}
 	}
-	if r := spec.Resources; r != nil { // Pod-level limits are the default only for resources that no container requests
+
+	// Pod-level limits are the default only for resources that no container requests.
+	if r := spec.Resources; r != nil {
 		limits := maps.Clone(r.Limits)
 		maps.DeleteFunc(limits, func(name corev1.ResourceName, _ resource.Quantity) bool { return requested[name] })
 		r.Requests = withDefaults(r.Requests, limits)
@@ -118,7 +136,8 @@ func DefaultRequests(spec *corev1.PodSpec) {
 func checkRequests(spec *corev1.PodSpec) error {
 	for _, c := range allContainers(spec) {
 		for _, name := range slices.Sorted(maps.Keys(c.Resources.Limits)) {
-			if request, limit := c.Resources.Requests[name], c.Resources.Limits[name]; request.Cmp(limit) > 0 {
+			request, limit := c.Resources.Requests[name], c.Resources.Limits[name]
+			if request.Cmp(limit) > 0 {
 				return fmt.Errorf("container %s requests %s %s, more than its limit %s", c.Name, &request, name, &limit)
 			}
 		}

@@ -11,8 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 )
 
-// applyRuntimeClass models the RuntimeClass admission plugin.
-func applyRuntimeClass(pod *corev1.Pod, from Source) (err error) {
+// applyRuntimeClass models the RuntimeClass admission plugin of Kubernetes v1.37 (setOverhead and setScheduling in
+// plugin/pkg/admission/runtimeclass).
+func applyRuntimeClass(pod *corev1.Pod, from Source) error {
 	spec := &pod.Spec
 	class, err := from.RuntimeClass(*spec.RuntimeClassName)
 	switch {
@@ -21,6 +22,7 @@ func applyRuntimeClass(pod *corev1.Pod, from Source) (err error) {
 	case class == nil:
 		return fmt.Errorf("RuntimeClass %s does not exist", *spec.RuntimeClassName)
 	}
+
 	var overhead corev1.ResourceList
 	if class.Overhead != nil {
 		overhead = class.Overhead.PodFixed.DeepCopy()
@@ -29,6 +31,7 @@ func applyRuntimeClass(pod *corev1.Pod, from Source) (err error) {
 		return errors.New("spec.overhead differs from that of RuntimeClass " + class.Name + "; remove it")
 	}
 	spec.Overhead = overhead
+
 	spec.NodeSelector, spec.Tolerations, err = MergeScheduling(spec.NodeSelector, spec.Tolerations, class)
 	return err
 }
@@ -41,6 +44,7 @@ func MergeScheduling(selector map[string]string, tolerations []corev1.Toleration
 	if scheduling == nil {
 		return selector, tolerations, nil
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(scheduling.NodeSelector)) {
 		if own, set := selector[key]; set && own != scheduling.NodeSelector[key] {
 			return selector, tolerations, fmt.Errorf("nodeSelector %s=%s conflicts with %s=%s of RuntimeClass %s", key, own, key, scheduling.NodeSelector[key], class.Name)
@@ -51,6 +55,7 @@ func MergeScheduling(selector map[string]string, tolerations []corev1.Toleration
 		maps.Copy(merged, selector)
 		selector = merged
 	}
+
 	for _, added := range scheduling.Tolerations {
 		if !slices.ContainsFunc(tolerations, func(own corev1.Toleration) bool { return equality.Semantic.DeepEqual(own, added) }) {
 			tolerations = append(slices.Clip(tolerations), added)

@@ -26,17 +26,28 @@ func SameTemplate(applied, stored []byte) bool {
 }
 
 // normalizeTemplate decodes a template to plain values, with quantities in their canonical form.
-func normalizeTemplate(text []byte) (plain any, err error) {
+func normalizeTemplate(text []byte) (any, error) {
 	var template corev1.PodTemplateSpec
-	if err = json.Unmarshal(text, &template); err == nil {
-		text, err = json.Marshal(&template)
+	if err := json.Unmarshal(text, &template); err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = json.Unmarshal(text, &plain)
+	canonical, err := json.Marshal(&template)
+	if err != nil {
+		return nil, err
 	}
+
+	var plain any
+	err = json.Unmarshal(canonical, &plain)
 	return plain, err
 }
 
+// isDefault reports whether the API server or kubectl may have added a field with this value.
+func isDefault(key string, value any) bool {
+	usual, known := defaulted[key]
+	return known && (usual == nil || usual == value)
+}
+
+// equalButForDefaults compares two decoded JSON values. It ignores the defaults that only stored has.
 func equalButForDefaults(applied, stored any) bool {
 	switch stored := stored.(type) {
 	case map[string]any:
@@ -46,9 +57,10 @@ func equalButForDefaults(applied, stored any) bool {
 				return false
 			}
 		}
+
 		for key, value := range stored {
 			own, set := fields[key]
-			if usual, known := defaulted[key]; !set && known && (usual == nil || usual == value) {
+			if !set && isDefault(key, value) {
 				continue
 			}
 			if !equalButForDefaults(own, value) {
@@ -56,6 +68,7 @@ func equalButForDefaults(applied, stored any) bool {
 			}
 		}
 		return true
+
 	case []any:
 		items, _ := applied.([]any)
 		if len(items) != len(stored) {

@@ -24,10 +24,7 @@ const defaultTolerationSeconds = 300
 // unless it has its own.
 func DefaultTolerations(spec *corev1.PodSpec) {
 	for _, key := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
-		own := slices.ContainsFunc(spec.Tolerations, func(t corev1.Toleration) bool {
-			return (t.Key == key || t.Key == "") && (t.Effect == corev1.TaintEffectNoExecute || t.Effect == "")
-		})
-		if !own {
+		if !hasToleration(spec, key, corev1.TaintEffectNoExecute) {
 			spec.Tolerations = append(slices.Clip(spec.Tolerations), corev1.Toleration{
 				Key: key, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: new(int64(defaultTolerationSeconds)),
 			})
@@ -35,13 +32,19 @@ func DefaultTolerations(spec *corev1.PodSpec) {
 	}
 }
 
+// hasToleration reports whether a Pod has a toleration for a taint's key and effect, whatever its value.
+func hasToleration(spec *corev1.PodSpec, key string, effect corev1.TaintEffect) bool {
+	return slices.ContainsFunc(spec.Tolerations, func(t corev1.Toleration) bool {
+		return (t.Key == key || t.Key == "") && (t.Effect == effect || t.Effect == "")
+	})
+}
+
 // Plugins records what a cluster's Pods and nodes show about the optional admission plugins. The zero
 // value has seen nothing. A Source that has the method "Plugins() Plugins" provides it to Admit; for
 // any other Source, the optional plugins are off.
 type Plugins struct {
-	// added and omitted report whether a Pod was seen that ExtendedResourceToleration has changed, and
-	// one that it would have changed.
-	added, omitted bool
+	added   bool // a Pod was seen to which ExtendedResourceToleration has added a toleration
+	omitted bool // a Pod was seen to which that plugin would have added one, and has not
 	// tainted holds the extended resources after which a node's NoSchedule taint is named. Copies share it.
 	tainted []string
 }
@@ -54,9 +57,11 @@ func (p *Plugins) ObservePod(pod *corev1.Pod) {
 	if pod.UID == "" {
 		return
 	}
+
 	tolerations, runtimeClass := Evidence(pod)
 	for _, resource := range extendedResources(&pod.Spec) {
-		switch at := slices.Index(tolerations, resourceToleration(resource)); {
+		at := slices.Index(tolerations, resourceToleration(resource))
+		switch {
 		case at < 0:
 			p.omitted = true
 		case runtimeClass == nil && slices.ContainsFunc(tolerations[:at], isDefaultToleration):
@@ -71,6 +76,7 @@ func Evidence(pod *corev1.Pod) (tolerations []corev1.Toleration, runtimeClass *s
 	if len(extendedResources(&pod.Spec)) == 0 {
 		return nil, nil
 	}
+
 	original := *pod
 	affinityclass.RecordedInjection(pod.Annotations).Revert(&original)
 	return original.Spec.Tolerations, pod.Spec.RuntimeClassName
@@ -97,6 +103,7 @@ func applyResourceTolerations(spec *corev1.PodSpec, plugins Plugins) {
 	if !plugins.added || plugins.omitted {
 		return
 	}
+
 	for _, resource := range extendedResources(spec) {
 		if wanted := resourceToleration(resource); !slices.Contains(spec.Tolerations, wanted) {
 			spec.Tolerations = append(slices.Clip(spec.Tolerations), wanted)
@@ -108,21 +115,21 @@ func applyResourceTolerations(spec *corev1.PodSpec, plugins Plugins) {
 // ExtendedResourceToleration. Call it after the mutating webhooks, which may add the same toleration.
 //
 // If a node's taint is named after a resource that the Pod requests and does not tolerate, it adds
-// the toleration and names the plugin in Unread. So a Pod that then fits no node fits none either way,
-// and one that fits only may fit.
+// the toleration and names the plugin in Unread. If the Pod then fits no node, it fits none without the plugin
+// either. If it fits, the result is unknown.
 func (r *Result) AssumeTolerations(pod *corev1.Pod, from Source) {
 	plugins := pluginsOf(from)
-	if pod.UID != "" || plugins.added != plugins.omitted || len(plugins.tainted) == 0 {
+	isKnown := plugins.added != plugins.omitted // there is evidence, and it is consistent
+	if pod.UID != "" || isKnown || len(plugins.tainted) == 0 {
 		return
 	}
+
 	const plugin = "ExtendedResourceToleration"
 	for _, resource := range extendedResources(&pod.Spec) {
-		tolerated := slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool {
-			return (t.Key == resource || t.Key == "") && (t.Effect == corev1.TaintEffectNoSchedule || t.Effect == "")
-		})
-		if tolerated || !slices.Contains(plugins.tainted, resource) {
+		if hasToleration(&pod.Spec, resource, corev1.TaintEffectNoSchedule) || !slices.Contains(plugins.tainted, resource) {
 			continue
 		}
+
 		pod.Spec.Tolerations = append(slices.Clip(pod.Spec.Tolerations), resourceToleration(resource))
 		r.Notes = append(r.Notes, fmt.Sprintf("the Pod tolerates the taint %s only if the API server runs the %s admission plugin, which no existing Pod shows; add the toleration to be sure", resource, plugin))
 		if !slices.Contains(r.Unread, plugin) {
@@ -152,8 +159,11 @@ func extendedResources(spec *corev1.PodSpec) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
+// isExtendedResource imitates IsExtendedResourceName in Kubernetes v1.37 (pkg/apis/core/v1/helper), without its
+// check that the name is valid.
 func isExtendedResource(name string) bool {
-	return strings.Contains(name, "/") && !strings.Contains(name, corev1.ResourceDefaultNamespacePrefix) && !strings.HasPrefix(name, corev1.DefaultResourceRequestsPrefix)
+	isNative := !strings.Contains(name, "/") || strings.Contains(name, corev1.ResourceDefaultNamespacePrefix)
+	return !isNative && !strings.HasPrefix(name, corev1.DefaultResourceRequestsPrefix)
 }
 
 func resourceToleration(resource string) corev1.Toleration {
@@ -161,5 +171,6 @@ func resourceToleration(resource string) corev1.Toleration {
 }
 
 func isDefaultToleration(t corev1.Toleration) bool {
-	return (t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable) && t.TolerationSeconds != nil && *t.TolerationSeconds == defaultTolerationSeconds
+	hasDefaultKey := t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
+	return hasDefaultKey && t.TolerationSeconds != nil && *t.TolerationSeconds == defaultTolerationSeconds
 }

@@ -56,9 +56,11 @@ func OfDefinition(definition []byte) (Entry, error) {
 	if err := json.Unmarshal(definition, &crd); err != nil {
 		return Entry{}, fmt.Errorf("read the CustomResourceDefinition: %w", err)
 	}
+
 	entry := Entry{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind, Shown: true}
 	for _, version := range crd.Spec.Versions {
-		if spec := version.Schema.OpenAPIV3Schema.Properties[specPath]; version.Storage && spec != nil {
+		spec := version.Schema.OpenAPIV3Schema.Properties[specPath]
+		if version.Storage && spec != nil {
 			entry.Roles = spec.roles([]string{specPath}, 1)
 		}
 	}
@@ -76,6 +78,7 @@ func (n *schemaNode) roles(path []string, requiredDepth int) []Role {
 		path[len(path)-1] += "[]"
 		return n.Items.roles(path, 0)
 	}
+
 	var found []Role
 	if role, ok := n.role(path, requiredDepth); ok {
 		found = append(found, role)
@@ -83,16 +86,19 @@ func (n *schemaNode) roles(path []string, requiredDepth int) []Role {
 	if template := n.Properties[podTemplate]; template != nil && len(template.Properties) == 0 {
 		found = append(found, podSpec(strings.Join(path, "."), podTemplate+".spec")) // many CRDs omit this large schema
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(n.Properties)) {
 		if slices.Contains(podSpecFields[:], name) {
 			continue
 		}
-		known := 0
+		childDepth := 0
 		if requiredDepth == len(path) && slices.Contains(n.Required, name) {
-			known = requiredDepth + 1
+			childDepth = requiredDepth + 1
 		}
-		found = append(found, n.Properties[name].roles(append(slices.Clone(path), name), known)...)
+		childPath := append(slices.Clone(path), name)
+		found = append(found, n.Properties[name].roles(childPath, childDepth)...)
 	}
+
 	if n.AdditionalProperties != nil {
 		found = append(found, n.AdditionalProperties.roles(append(slices.Clone(path), "*"), 0)...)
 	}
@@ -105,10 +111,14 @@ var podSpecFields = [...]string{"affinity", "containers", "initContainers", "nod
 // role returns the role of this node if it directly contains scheduling fields.
 func (n *schemaNode) role(path []string, requiredDepth int) (Role, bool) {
 	role := Role{At: strings.Join(path, ".")}
-	if requiredDepth == len(path) && requiredDepth > 1 {
-		role.At, role.Pod = specPath, []string{strings.Join(path[1:], ".")}
+	if requiredDepth == len(path) && requiredDepth > 1 { // every object has this path, so the Pods always exist
+		role.At = specPath
+		role.Pod = []string{strings.Join(path[1:], ".")}
 	}
-	if selector := n.Properties[nodeSelector]; selector != nil && selector.Properties["matchLabels"] == nil { // a Pod's is not a label selector
+
+	// A field that has matchLabels is a label selector, and not the nodeSelector of a Pod.
+	if selector := n.Properties[nodeSelector]; selector != nil && selector.Properties["matchLabels"] == nil {
+
 		role.NodeSelector = []string{nodeSelector}
 	}
 	if affinity := n.Properties["affinity"]; affinity != nil && affinity.Properties["nodeAffinity"] != nil {

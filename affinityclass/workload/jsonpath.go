@@ -42,8 +42,10 @@ func (p location) firstPresent(root location, paths []string) (location, *PathEr
 	for _, path := range paths {
 		from := p
 		if absolute, ok := strings.CutPrefix(path, "/"); ok {
-			from, path = root, absolute
+			from = root
+			path = absolute
 		}
+
 		found, err := from.findAll(path)
 		if err != nil {
 			return location{}, err
@@ -62,6 +64,7 @@ func (p location) findAll(path string) ([]location, *PathError) {
 	if path == "" {
 		return places, nil
 	}
+
 	for step := range strings.SplitSeq(path, ".") {
 		var next []location
 		for _, each := range places {
@@ -81,11 +84,12 @@ func (p location) findAll(path string) ([]location, *PathError) {
 
 // step returns the values that match one path segment.
 func (p location) step(step string) ([]location, *PathError) {
-	name, each := strings.CutSuffix(step, "[]")
+	name, isList := strings.CutSuffix(step, "[]")
 	var fields map[string]jsontext.Value
 	if err := json.Unmarshal(p.value, &fields); err != nil {
 		return nil, &PathError{Path: p.path, What: "is not an object"}
 	}
+
 	if name == "*" {
 		var all []location
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
@@ -93,8 +97,9 @@ func (p location) step(step string) ([]location, *PathError) {
 		}
 		return all, nil
 	}
+
 	found := ifPresent(p.child(name).path, fields[name])
-	if !each || len(found) == 0 {
+	if !isList || len(found) == 0 {
 		return found, nil
 	}
 	return found[0].elements()

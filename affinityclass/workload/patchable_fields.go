@@ -81,6 +81,8 @@ func (r *Role) settable() (Fields, bool) {
 	if r.At != specPath || r.Enabled != "" || len(r.Unless) > 0 || r.Bare != "" {
 		return Fields{}, false
 	}
+
+	// Of several possible paths, a patch sets the last.
 	pod := location{path: r.At}
 	if len(r.Pod) > 0 {
 		pod = pod.child(r.Pod[len(r.Pod)-1])
@@ -91,12 +93,15 @@ func (r *Role) settable() (Fields, bool) {
 		}
 		return pod.child(of[len(of)-1]).path
 	}
+
 	fields := Fields{NodeSelector: path(r.NodeSelector), NodeAffinity: path(r.NodeAffinity), Tolerations: path(r.Tolerations)}
 	if parentPath(fields.NodeSelector) != parentPath(fields.Tolerations) {
 		fields.NodeSelector = "" // it is inside a Pod spec override, which has other required fields
 	}
-	all := fields.NodeSelector + fields.NodeAffinity + fields.Tolerations
-	return fields, !strings.ContainsAny(all, "[*/")
+
+	allPaths := fields.NodeSelector + fields.NodeAffinity + fields.Tolerations
+	arePlainPaths := !strings.ContainsAny(allPaths, "[*/")
+	return fields, arePlainPaths
 }
 
 // parentPath returns the path without its last segment.

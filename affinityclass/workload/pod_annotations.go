@@ -25,6 +25,7 @@ func addClassAnnotations(templates []Fragments, object []byte) {
 	if !bytes.Contains(object, []byte(classAnnotation)) || json.Unmarshal(object, &content) != nil {
 		return
 	}
+
 	for i := range templates {
 		t := &templates[i]
 		class := t.findClass(content)
@@ -32,11 +33,14 @@ func addClassAnnotations(templates []Fragments, object []byte) {
 		if class == "" || json.Unmarshal(t.JSON, &pod) != nil {
 			continue
 		}
+
 		pod["metadata"] = map[string]any{"annotations": map[string]string{classAnnotation: class}}
 		t.JSON, _ = json.Marshal(pod, json.Deterministic(true)) // it was decoded from JSON
 	}
 }
 
+// findClass returns the class that the decoded object sets for the Pods of this role, or "". It looks in the Pod
+// template, then next to the scheduling fields, and last among the annotations that all Pods inherit.
 func (f *Fragments) findClass(content any) string {
 	var paths []string
 	for _, spec := range []string{parentPath(f.NodeSelector), f.Path} {
@@ -47,6 +51,7 @@ func (f *Fragments) findClass(content any) string {
 	for _, path := range podAnnotationPaths {
 		paths = append(paths, f.Path+"."+path)
 	}
+
 	for _, path := range append(paths, inheritedAnnotationPaths...) {
 		annotations, _ := valueAt(content, path).(map[string]any)
 		if class, _ := annotations[classAnnotation].(string); class != "" {

@@ -106,6 +106,7 @@ func (t *Table) Find(kind schema.GroupKind, object []byte) ([]Fragments, bool, e
 	if !ok {
 		return nil, false, nil
 	}
+
 	var found []Fragments
 	for _, role := range entry.Roles {
 		pods, err := role.find(object)
@@ -126,6 +127,7 @@ const specPath = "spec"
 // A tenant can fit 400,000 templates into one object.
 const maxRoleBytes = 1 << 20
 
+// find returns a template for each place in the object at which the role creates Pods.
 func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 	root := location{value: object}
 	places, err := root.findAll(r.At)
@@ -135,21 +137,24 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 	if len(places) == 0 && r.At == specPath {
 		places = []location{{path: specPath, value: []byte("{}")}}
 	}
+
 	var found []Fragments
 	size := 0
 	for _, at := range places {
-		there, err := r.createsPods(at)
+		hasPods, err := r.createsPods(at)
 		if err != nil {
 			return nil, err
 		}
-		if !there {
+		if !hasPods {
 			continue
 		}
+
 		pod, err := r.fragments(root, at)
 		if err != nil {
 			return nil, err
 		}
-		if size += 1<<10 + len(pod.JSON); size > maxRoleBytes {
+		size += 1<<10 + len(pod.JSON)
+		if size > maxRoleBytes {
 			return nil, &PathError{Path: r.At, What: "has Pod templates that are too many or too large to evaluate"}
 		}
 		found = append(found, pod)
@@ -166,8 +171,8 @@ func (r *Role) createsPods(at location) (bool, *PathError) {
 		}
 	}
 	for _, path := range r.enabledPaths() {
-		by, err := at.findAll(path)
-		if len(by) == 0 || string(by[0].value) != "true" {
+		flags, err := at.findAll(path)
+		if len(flags) == 0 || string(flags[0].value) != "true" {
 			return false, err
 		}
 	}
@@ -181,18 +186,22 @@ func (r *Role) enabledPaths() []string {
 	return strings.Split(r.Enabled, ",")
 }
 
+// fragments assembles a Pod template from the role's scheduling fields at one location.
 func (r *Role) fragments(root, at location) (Fragments, *PathError) {
 	if len(r.NodeSelector)+len(r.NodeAffinity) == 0 {
 		path := at.child(r.Bare).path
 		return Fragments{Template: Template{Path: path, JSON: []byte("{}")}, NodeSelector: path, NodeAffinity: path}, nil
 	}
-	pod, err := at, (*PathError)(nil)
+
+	pod := at
 	if len(r.Pod) > 0 {
-		pod, err = at.firstPresent(root, r.Pod)
+		found, err := at.firstPresent(root, r.Pod)
+		if err != nil {
+			return Fragments{}, err
+		}
+		pod = found
 	}
-	if err != nil {
-		return Fragments{}, err
-	}
+
 	selector, err := pod.firstPresent(root, r.NodeSelector)
 	if err != nil {
 		return Fragments{}, err
@@ -201,6 +210,7 @@ func (r *Role) fragments(root, at location) (Fragments, *PathError) {
 	if err != nil {
 		return Fragments{}, err
 	}
+
 	text := fmt.Appendf(nil, `{"spec":{"nodeSelector":%s,"affinity":{"nodeAffinity":%s}}}`, selector.text(), affinity.text())
 	return Fragments{Template: Template{Path: pod.path, JSON: text}, NodeSelector: selector.path, NodeAffinity: affinity.path}, nil
 }
@@ -228,16 +238,25 @@ func (r *Role) validate() error {
 	if len(r.NodeSelector)+len(r.NodeAffinity) == 0 && r.Bare == "" {
 		return fmt.Errorf("nodeSelector: one of nodeSelector, nodeAffinity or bare is required")
 	}
-	for _, field := range []struct {
+
+	fields := []struct {
 		name  string
 		paths []string
 	}{
-		{"at", []string{r.At}}, {"enabled", r.enabledPaths()}, {"unless", r.Unless}, {"pod", r.Pod},
-		{"nodeSelector", r.NodeSelector}, {"nodeAffinity", r.NodeAffinity}, {"tolerations", r.Tolerations},
+		{"at", []string{r.At}},
+		{"enabled", r.enabledPaths()},
+		{"unless", r.Unless},
+		{"pod", r.Pod},
+		{"nodeSelector", r.NodeSelector},
+		{"nodeAffinity", r.NodeAffinity},
+		{"tolerations", r.Tolerations},
 		{"bare", optionalPath(r.Bare)},
-	} {
-		if bad := slices.IndexFunc(field.paths, func(path string) bool { return !isValidPath(path) }); bad >= 0 {
-			return fmt.Errorf("%s: %q is not a valid path (example: spec.pools[].template)", field.name, field.paths[bad])
+	}
+	for _, field := range fields {
+		for _, path := range field.paths {
+			if !isValidPath(path) {
+				return fmt.Errorf("%s: %q is not a valid path (example: spec.pools[].template)", field.name, path)
+			}
 		}
 	}
 	return nil
@@ -246,7 +265,8 @@ func (r *Role) validate() error {
 func isValidPath(path string) bool {
 	for step := range strings.SplitSeq(strings.TrimPrefix(path, "/"), ".") {
 		name := strings.TrimSuffix(step, "[]")
-		if name == "" || strings.ContainsAny(name, "[]/ ") || name != "*" && strings.Contains(name, "*") {
+		hasPartialWildcard := name != "*" && strings.Contains(name, "*")
+		if name == "" || strings.ContainsAny(name, "[]/ ") || hasPartialWildcard {
 			return false
 		}
 	}

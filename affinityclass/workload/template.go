@@ -36,10 +36,11 @@ func Find(kind schema.GroupKind, object []byte) (Template, bool, error) {
 	if at == "" {
 		return Template{}, false, nil
 	}
+
 	fields := strings.Split(at, ".")
-	value, found, what := findNestedObject(object, fields)
-	if what != "" {
-		return Template{}, false, &PathError{Kind: kind, Path: strings.Join(fields[:found+1], "."), What: what}
+	value, last, problem := findNestedObject(object, fields)
+	if problem != "" {
+		return Template{}, false, &PathError{Kind: kind, Path: strings.Join(fields[:last+1], "."), What: problem}
 	}
 	return Template{Path: at, JSON: value}, true, nil
 }
@@ -49,39 +50,59 @@ const parentNotObject = "cannot be read: its parent is not an object"
 // findNestedObject returns the object at the path of fields, as a subslice of text. On failure it
 // returns the index of the offending field and a description of the problem. It validates the
 // whole text in one pass.
-func findNestedObject(text []byte, fields []string) (value []byte, found int, what string) {
-	read := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place
-	for ; found < len(fields) && what == ""; found++ {
-		what = seekField(read, fields[found])
+func findNestedObject(text []byte, fields []string) (value []byte, last int, problem string) {
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place
+	for i, field := range fields {
+		last = i
+		problem = seekField(decoder, field)
+		if problem != "" {
+			break
+		}
 	}
-	if what == "" {
-		value, _ = read.ReadValue() // the loop below reports any error
-		end := int(read.InputOffset())
-		value = text[end-len(value) : end : end]
+
+	if problem == "" {
+		// The decoder's result is valid only until its next read, so take the same bytes from text.
+		read, _ := decoder.ReadValue() // isValidToEnd reports any error
+		end := int(decoder.InputOffset())
+		value = text[end-len(read) : end : end]
 	}
+
+	if !isValidToEnd(decoder) {
+		return nil, 0, parentNotObject
+	}
+	return value, last, problem
+}
+
+// isValidToEnd reads the rest of the decoder's input, and reports whether it is valid JSON.
+func isValidToEnd(decoder *jsontext.Decoder) bool {
 	for {
-		if _, err := read.ReadToken(); err != nil {
-			if !errors.Is(err, io.EOF) || read.StackDepth() > 0 {
-				return nil, 0, parentNotObject
-			}
-			return value, found - 1, what
+		if _, err := decoder.ReadToken(); err != nil {
+			return errors.Is(err, io.EOF) && decoder.StackDepth() == 0
 		}
 	}
 }
 
 // seekField advances the decoder to the value of a field of the next object. It returns a
 // description of the problem, or "" on success.
-func seekField(read *jsontext.Decoder, field string) string {
-	if begin, err := read.ReadToken(); err != nil || begin.Kind() != jsontext.KindBeginObject {
+func seekField(decoder *jsontext.Decoder, field string) string {
+	begin, err := decoder.ReadToken()
+	if err != nil || begin.Kind() != jsontext.KindBeginObject {
 		return parentNotObject
 	}
-	for read.PeekKind() == jsontext.KindString {
-		if name, err := read.ReadToken(); err == nil && name.String() == field {
-			if read.PeekKind() != jsontext.KindBeginObject {
+
+	for decoder.PeekKind() == jsontext.KindString {
+		name, err := decoder.ReadToken()
+		if err != nil {
+			return parentNotObject
+		}
+
+		if name.String() == field {
+			if decoder.PeekKind() != jsontext.KindBeginObject {
 				return "is not an object"
 			}
 			return ""
-		} else if err != nil || read.SkipValue() != nil {
+		}
+		if decoder.SkipValue() != nil {
 			return parentNotObject
 		}
 	}
