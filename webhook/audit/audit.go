@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
@@ -56,10 +55,12 @@ func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, pr
 		a.evaluator = new(*a.evaluator)
 		a.evaluator.options.Objects = objects
 	}
+
 	scanner := NewScanner(a.state, a.evaluator.Kinds)
 	if err := scanner.Load(ctx, objects, nil, namespace); err != nil {
 		return nil, err
 	}
+
 	defer func() { progress(a.summary.Pods) }()
 	return a.Report(ctx, scanner, namespace)
 }
@@ -80,12 +81,14 @@ func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) 
 
 // scan scans the objects and releases of the namespaces. A single "" selects all namespaces.
 func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string) (*stages, error) {
-	scanner.Adopting, scanner.RequireClassNodes = a.Adopting, a.RequireClassNodes
+	scanner.Adopting = a.Adopting
+	scanner.RequireClassNodes = a.RequireClassNodes
 	scanner.listed = nil
 	for _, namespace := range namespaces {
 		scanner.ListedIn(namespace)
 	}
 	scanner.only = slices.Sorted(slices.Values(scanner.listed))
+
 	scenario := scanner.scenario(a.evaluator)
 	if a.Inject != nil {
 		if err := scenario.AssumeInjection(a.state, *a.Inject); err != nil {
@@ -98,43 +101,60 @@ func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string
 // reportOn turns the scan of a namespace, or of all namespaces, into a Report.
 func (a *Audit) reportOn(found *stages, findings []*advise.Finding, releases []*lineage.Object, namespace string) *Report {
 	isReported := func(name string) bool { return namespace == "" || name == namespace }
-	hasDeniedPod, outdated := map[*admit.Workload]bool{}, 0
+
+	// 1. The Pods.
+	hasDeniedPod := map[*admit.Workload]bool{}
+	outdated := 0
 	for _, it := range found.admitted.Items {
 		if !it.IsPod() || !isReported(it.Object.Namespace) {
 			continue
 		}
-		if v := a.addPod(found, it); !v.Admits() {
+
+		v := a.addPod(found, it)
+		if !v.Admits() {
 			hasDeniedPod[it.Workload] = true
 		} else if it.Review.Verdict.Kind == review.Denied && it.Outdated {
 			outdated++
 		}
 	}
+
+	// 2. The templates whose denial no Pod shows.
 	for _, it := range found.admitted.Items {
 		if !it.IsPod() && isReported(it.Object.Namespace) && a.needsEntry(found, it, hasDeniedPod[it.Workload]) {
 			a.addWorkload(found, it)
 		}
 	}
+
+	// 3. The releases and the notes.
 	for _, u := range found.unread() {
 		if u.Namespace == "" || isReported(u.Namespace) {
 			a.NoteUnread(u.Namespace, u.Err.Error())
 		}
 	}
-	a.addReleases(found.admitted.Cluster, releases, namespace)
+	a.addPolicyNotes(namespace)
+	a.addUnderivedReleases(found.admitted.Cluster, releases)
 	if outdated > 0 {
 		a.Note(fmt.Sprintf("%d Pods were created from an older template; their replacements will satisfy their class", outdated))
 	}
-	return a.buildReport(findings, namespace)
+
+	// 4. The findings of the scan.
+	a.addProblems(findings)
+	return a.buildReport(namespace)
 }
 
-// addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns its verdict.
+// addPod counts a Pod in the summary, adds a Finding if it has a problem, and returns the verdict that it reports.
 func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
-	v, outside := it.Review.Verdict, it.Outside
+	// An audit shows what governing a namespace would do, so it reports the verdict itself and not its Effect.
+	v := it.Review.Verdict
+	outside := it.Outside
 	switch {
-	case a.evaluator.Never(it.Object.Namespace):
-		v, outside = &review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}, false
-	case it.Outdated && it.Kind == review.Allowed && v.Kind == review.Denied:
+	case a.evaluator.Never(it.Object.Namespace): // the namespace cannot be governed
+		v = &review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}
+		outside = false
+	case it.Outdated && it.Kind == review.Allowed && v.Kind == review.Denied: // its replacement is admitted
 		v = &review.Verdict{Kind: it.Kind, Reason: it.Reason, Facts: v.Facts}
 	}
+
 	a.summary.Pods++
 	a.summary.Count(v.Kind)
 	if outside {
@@ -143,51 +163,82 @@ func (a *Audit) addPod(found *stages, it *admit.Item) *review.Verdict {
 	if v.Reason == review.Exempt {
 		a.exempt[v.Facts.Exempt]++
 	}
+
 	group := a.groupFor(diagnose.GroupOf(it.Object.Namespace, v))
 	group.Pods++
-	if hasProblem(v) || outside {
-		controllerKind := ""
-		if kind := podrequest.ControllerKind(it.Request); kind != nil {
-			controllerKind = kind.String()
-		}
-		group.Findings = append(group.Findings, Finding{
-			Pod: it.Object.Name, Controller: controllerKind, Node: it.Node, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
-			Outside: outside, Message: v.Message, Violations: ViolationsOf(nil, v), Outdated: it.Outdated, Stranded: found.diagnosis.IsStranded(it),
-			Workload: it.Workload.Object, Advice: Advice(found.advice.OnAuditEntry(it, v)),
-		})
+	if !hasProblem(v) && !outside {
+		return v
 	}
+
+	finding := Finding{
+		Pod:        it.Object.Name,
+		Node:       it.Node,
+		Verdict:    v.Kind,
+		Reason:     v.Reason,
+		Code:       v.Code,
+		Outside:    outside,
+		Message:    v.Message,
+		Violations: ViolationsOf(nil, v),
+		Outdated:   it.Outdated,
+		Stranded:   found.diagnosis.IsStranded(it),
+		Workload:   it.Workload.Object,
+		Advice:     Advice(found.advice.OnAuditEntry(it, v)),
+	}
+	if kind := podrequest.ControllerKind(it.Request); kind != nil {
+		finding.Controller = kind.String()
+	}
+	group.Findings = append(group.Findings, finding)
 	return v
 }
 
 // needsEntry reports whether a template is not admitted, and neither its Pods nor its controller show
 // that. A denied Pod is never stored, so only its template shows the problem.
 func (a *Audit) needsEntry(found *stages, it *admit.Item, hasDeniedPod bool) bool {
-	t, v := it.Templates, it.Review.Verdict
-	switch kind := t.Owner.GroupKind; {
-	case v.Admits() || a.evaluator.Never(it.Object.Namespace):
+	v := it.Review.Verdict
+	if v.Admits() || a.evaluator.Never(it.Object.Namespace) {
 		return false
-	case kind == inventory.ReplicaSet && t.Controlled:
+	}
+
+	t := it.Templates
+	kind := t.Owner.GroupKind
+	if kind == inventory.ReplicaSet && t.Controlled {
 		worst := found.diagnosis.Summaries[it.Workload].Worst
 		isOtherTemplate := worst != nil && worst != it && !worst.IsPod()
 		controllerShowsIt := isOtherTemplate && worst.Missing() > 0 && !worst.Review.Verdict.Admits()
 		return !controllerShowsIt
-	case t.Status.Missing > 0:
+	}
+	if t.Status.Missing > 0 {
 		return true
-	case v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread && workload.Path(kind) != "" && kind.Kind != "CronJob":
-		return false // it has all its Pods, and their verdicts are unknown for the same reason
+	}
+
+	// If a workload has all its Pods, their verdicts are unknown for the same reason as that of its template.
+	hasAllPods := workload.Path(kind) != "" && kind.Kind != "CronJob"
+	if hasAllPods && v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread {
+		return false
 	}
 	return !t.Status.Finished && !hasDeniedPod
 }
 
+// addWorkload adds the entry for a template that is not admitted, and counts the Pods that it lacks.
 func (a *Audit) addWorkload(found *stages, it *admit.Item) {
-	v := it.Review.Verdict
 	if !it.IsIdle() || a.evaluator.options.Mode != "" { // an idle workload is only a warning, unless a change would deny it
 		a.summary.Missing += max(1, it.Missing())
 	}
+
+	v := it.Review.Verdict
 	group := a.groupFor(diagnose.GroupOf(it.Object.Namespace, v))
 	group.Workloads = append(group.Workloads, Workload{
-		Top: it.Workload.Object, Kind: it.Object.Kind, Name: it.Object.Name, Missing: it.Missing(), Idle: it.IsIdle(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
-		Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...), Advice: Advice(found.advice.OnAuditEntry(it, v)),
+		Top:        it.Workload.Object,
+		Kind:       it.Object.Kind,
+		Name:       it.Object.Name,
+		Missing:    it.Missing(),
+		Idle:       it.IsIdle(),
+		Verdict:    v.Kind,
+		Reason:     v.Reason,
+		Code:       v.Code,
+		Message:    v.Message,
+		Violations: ViolationsOf(nil, v),
+		Advice:     Advice(found.advice.OnAuditEntry(it, v)),
 	})
 }
 

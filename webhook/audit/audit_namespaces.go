@@ -20,8 +20,11 @@ func (a *Audit) ReportEach(ctx context.Context, scanner *Scanner, namespaces []s
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
 		one := New(a.evaluator, a.state)
-		one.notes, one.summary.unread = slices.Clone(a.notes), slices.Clone(a.summary.unread)
-		reports[i] = one.reportOn(found, findingsIn(found, namespace), a.state.Releases().Releases([]string{namespace}), namespace)
+		one.notes = slices.Clone(a.notes)
+		one.summary.unread = slices.Clone(a.summary.unread)
+
+		releases := a.state.Releases().Releases([]string{namespace})
+		reports[i] = one.reportOn(found, findingsIn(found, namespace), releases, namespace)
 		reports[i].setWorkloads(workloads)
 	}
 	return reports, nil
@@ -50,6 +53,7 @@ func findingsIn(found *stages, namespace string) []*advise.Finding {
 			releases[ReleaseOf(it.Review.Verdict)] = true
 		}
 	}
+
 	return slices.DeleteFunc(slices.Clone(found.advice.Findings), func(f *advise.Finding) bool {
 		changesClass := f.Kind == diagnose.ClassChanging || f.Kind == diagnose.ClassChangeStuck
 		movesOwnPods := changesClass && releases[f.Group.Release]

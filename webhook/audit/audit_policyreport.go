@@ -30,21 +30,32 @@ const maxResults = 500
 // The users of a namespace can read its PolicyReport, so this method first redacts r in place.
 func (r *Report) PolicyReports(name, source string, now time.Time) []*policyreport.Report {
 	r.redact()
-	reports, read := []*policyreport.Report{}, r.coveredNamespaces()
-	result := policyreport.Result{Source: source, Policy: "affinity", Scored: true, Timestamp: policyreport.Timestamp{Seconds: now.Unix()}}
-	for _, namespace := range read {
-		report := &policyreport.Report{Metadata: policyreport.Metadata{Name: name, Namespace: namespace}, Summary: map[string]int{"fail": 0, "warn": 0, "error": 0}, Results: []policyreport.Result{}}
+	common := policyreport.Result{Source: source, Policy: "affinity", Scored: true, Timestamp: policyreport.Timestamp{Seconds: now.Unix()}}
+
+	namespaces := r.coveredNamespaces()
+	reports := []*policyreport.Report{}
+	for _, namespace := range namespaces {
+		report := &policyreport.Report{
+			Metadata: policyreport.Metadata{Name: name, Namespace: namespace},
+			Summary:  map[string]int{"fail": 0, "warn": 0, "error": 0},
+			Results:  []policyreport.Result{},
+		}
 		report.SetGroupVersionKind(policyreport.GroupVersionKind)
-		if slices.Contains(r.Summary.unread, "") || slices.Contains(r.Summary.unread, namespace) {
-			unread := result
-			unread.Rule, unread.Result, unread.Message = Unread, "error", "some objects could not be read, so this report may be incomplete; run affinityctl audit or see the server log for details"
+		reports = append(reports, report)
+
+		isIncomplete := slices.Contains(r.Summary.unread, "") || slices.Contains(r.Summary.unread, namespace)
+		if isIncomplete {
+			unread := common
+			unread.Rule = Unread
+			unread.Result = "error"
+			unread.Message = "some objects could not be read, so this report may be incomplete; run affinityctl audit or see the server log for details"
 			addResult(report, &Release{}, unread, "v1", "Namespace", namespace, "")
 		}
-		reports = append(reports, report)
 	}
+
 	for i := range r.Releases {
-		at, _ := slices.BinarySearch(read, r.Releases[i].Namespace)
-		addReleaseResults(reports[at], &r.Releases[i], result)
+		at, _ := slices.BinarySearch(namespaces, r.Releases[i].Namespace)
+		addReleaseResults(reports[at], &r.Releases[i], common)
 	}
 	return reports
 }
@@ -62,52 +73,65 @@ func (r *Report) coveredNamespaces() []string {
 	return slices.Compact(names)
 }
 
-// addReleaseResults adds the results for a release's Pods, its missing Pods and the release itself.
-func addReleaseResults(r *policyreport.Report, release *Release, result policyreport.Result) {
-	result.Policy = cmp.Or(release.Class, result.Policy)
+// warningReasons are the reasons of the Problems that a PolicyReport lists as "warn". All others are "fail".
+var warningReasons = []review.Reason{ClassChangeRunning, PodsMissing, NotSpread, TemplateOutdated}
+
+// addReleaseResults adds the results for a release's Pods, its missing Pods and the release itself. common has the
+// fields that all results share.
+func addReleaseResults(r *policyreport.Report, release *Release, common policyreport.Result) {
+	common.Policy = cmp.Or(release.Class, common.Policy)
+	newResult := func(rule review.Reason, status, message string) policyreport.Result {
+		result := common
+		result.Rule = rule
+		result.Result = status
+		result.Message = message
+		return result
+	}
+
 	for i := range release.Findings {
 		f := &release.Findings[i]
-		found := result
-		found.Rule, found.Result, found.Message = f.Reason, resultOf(f.Verdict), f.Sentence()
+		result := newResult(f.Reason, resultOf(f.Verdict), f.Sentence())
 		if f.Reason == review.Exempt {
-			found.Result = "skip"
+			result.Result = "skip"
 		} else if f.Outside {
-			found.Result = "fail"
+			result.Result = "fail"
 		}
-		addResult(r, release, found, "v1", "Pod", f.Pod, f.Node)
+		addResult(r, release, result, "v1", "Pod", f.Pod, f.Node)
 	}
+
 	for i := range release.Workloads {
 		workload := &release.Workloads[i]
-		found := result
-		found.Rule, found.Result, found.Message = workload.Reason, resultOf(workload.Verdict), workload.Lacks()+": "+workload.Message
-		if workload.Idle && found.Result == "fail" {
-			found.Result = "warn"
+		result := newResult(workload.Reason, resultOf(workload.Verdict), workload.Lacks()+": "+workload.Message)
+		if workload.Idle && result.Result == "fail" {
+			result.Result = "warn"
 		}
-		addResult(r, release, found, "", workload.Kind, workload.Name, "")
+		addResult(r, release, result, "", workload.Kind, workload.Name, "")
 	}
+
 	for i := range release.Problems {
-		problem, found := &release.Problems[i], result
-		found.Rule, found.Result, found.Message = problem.Reason, "fail", problem.Message
-		if problem.Reason == ClassChangeRunning || problem.Reason == PodsMissing || problem.Reason == NotSpread || problem.Reason == TemplateOutdated {
-			found.Result = "warn"
+		problem := &release.Problems[i]
+		result := newResult(problem.Reason, "fail", problem.Message)
+		if slices.Contains(warningReasons, problem.Reason) {
+			result.Result = "warn"
 		}
 		for _, object := range problem.Objects {
 			if object.Namespace == release.Namespace { // a release can deploy into another namespace
-				addResult(r, release, found, object.APIVersion, object.Kind, object.Name, "")
+				addResult(r, release, result, object.APIVersion, object.Kind, object.Name, "")
 			}
 		}
 	}
-	if release.Underived == "" {
-		return
+
+	if release.Underived != "" {
+		result := newResult(review.ClassUnderived, "warn", "class not received: "+release.Underived)
+		if release.Lost {
+			result.Result = "fail"
+		}
+		_, name, _ := strings.Cut(release.Release, "/")
+		addResult(r, release, result, lineage.HelmRelease.Group+"/v2", lineage.HelmRelease.Kind, name, "")
 	}
-	result.Rule, result.Result, result.Message = review.ClassUnderived, "warn", "class not received: "+release.Underived
-	if release.Lost {
-		result.Result = "fail"
-	}
-	_, name, _ := strings.Cut(release.Release, "/")
-	addResult(r, release, result, lineage.HelmRelease.Group+"/v2", lineage.HelmRelease.Kind, name, "")
 }
 
+// resultOf returns the PolicyReport result for a verdict that shows a problem.
 func resultOf(verdict review.Kind) string {
 	switch verdict {
 	case review.Warned:
@@ -126,6 +150,7 @@ func addResult(r *policyreport.Report, release *Release, result policyreport.Res
 	}}
 	result.Properties = map[string]string{"release": release.Release, "node": node}
 	maps.DeleteFunc(result.Properties, func(_, value string) bool { return value == "" })
+
 	r.Summary[result.Result]++
 	if len(r.Results) < maxResults {
 		result.Message = bounded.Shorten(result.Message, 1024)
@@ -143,18 +168,22 @@ func (r *Report) redact() {
 		if !strings.HasPrefix(release.Release, release.Namespace+"/") {
 			release.Release = ""
 		}
+
 		for i := range release.Findings {
 			if f := &release.Findings[i]; f.Verdict == review.Unknown {
 				f.Message = redactedMessage
 			}
 		}
+
 		for i := range release.Problems {
-			if p := &release.Problems[i]; p.private {
+			p := &release.Problems[i]
+			if p.private {
 				p.Message = "run affinityctl audit for details"
 			} else if len(p.Fixes) > 0 && p.Fixes[0].Actor == fix.Admin { // the command may name nodes
 				p.Message = p.Problem + "; " + p.Fixes[0].Instruction()
 			}
 		}
+
 		for i := range release.Workloads {
 			if w := &release.Workloads[i]; w.Verdict == review.Unknown {
 				w.Message = redactedMessage

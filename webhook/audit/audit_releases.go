@@ -26,9 +26,8 @@ var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 // binary affinity rules than the server uses.
 var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind: "NamespaceAffinity"}
 
-// addReleases adds the notes about unread kinds, exemptions and unknown modes, and the releases
-// that name a class but have not received it.
-func (a *Audit) addReleases(c *inventory.Cluster, releases []*lineage.Object, namespace string) {
+// addPolicyNotes adds the notes about unread kinds, exemptions and unknown modes.
+func (a *Audit) addPolicyNotes(namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
 	}
@@ -38,17 +37,11 @@ func (a *Audit) addReleases(c *inventory.Cluster, releases []*lineage.Object, na
 	if missing := a.state.Unread(namespace, NamespaceAffinity); missing != nil {
 		a.NoteUnread(namespace, missing.Error())
 	}
+
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
 	}
-	for _, release := range releases {
-		if !policy.Underived(release) || !c.IsGoverned(release.Namespace) {
-			continue
-		}
-		group := a.groupFor(diagnose.Group{Namespace: release.Namespace, Release: inventory.ReleaseName(release), Class: policy.OfRelease(release).Class})
-		group.Underived, group.Lost = Underived(a.state, release)
-		a.summary.Underived++
-	}
+
 	for _, name := range a.state.Policy().UnknownModes() {
 		if namespace == "" || namespace == name {
 			a.Note(fmt.Sprintf("the label %s of namespace %s has an unknown value, which is treated as deny: set audit, deny or warn", policy.EnforceLabel, name))
@@ -56,13 +49,28 @@ func (a *Audit) addReleases(c *inventory.Cluster, releases []*lineage.Object, na
 	}
 }
 
+// addUnderivedReleases adds the releases in governed namespaces that name a class but have not received it.
+func (a *Audit) addUnderivedReleases(c *inventory.Cluster, releases []*lineage.Object) {
+	for _, release := range releases {
+		if !policy.Underived(release) || !c.IsGoverned(release.Namespace) {
+			continue
+		}
+
+		group := a.groupFor(diagnose.Group{Namespace: release.Namespace, Release: inventory.ReleaseName(release), Class: policy.OfRelease(release).Class})
+		group.Underived, group.Lost = Underived(a.state, release)
+		a.summary.Underived++
+	}
+}
+
 // Underived explains why a release has not received the class that it names. lost is true if the
 // class is missing or invalid.
 func Underived(s *state.State, release *lineage.Object) (why string, lost bool) {
-	if why, lost = classProblem(s, release); why != "" {
+	why, lost = classProblem(s, release)
+	if why != "" {
 		return why, lost
 	}
-	if governed, _ := s.Policy().Namespace(release.Namespace); governed.Mode == "" {
+
+	if settings, _ := s.Policy().Namespace(release.Namespace); settings.Mode == "" {
 		return "its namespace is not governed; the release receives its class once the namespace is governed", false
 	}
 	return "the affinity webhook has not processed the release yet (it handles about 100 releases per minute)", false
@@ -72,7 +80,8 @@ func Underived(s *state.State, release *lineage.Object) (why string, lost bool) 
 // is missing or invalid, so that Pods cannot be checked against it. Pods can still satisfy a class
 // that is disallowed or being deleted.
 func classProblem(s *state.State, release *lineage.Object) (why string, lost bool) {
-	policies, class := s.Policy(), policy.OfRelease(release).Class
+	class := policy.OfRelease(release).Class
+	policies := s.Policy()
 	found, err := policies.Class(class)
 	switch {
 	case policy.MalformedName(class) != "":
@@ -81,11 +90,17 @@ func classProblem(s *state.State, release *lineage.Object) (why string, lost boo
 		return fmt.Sprintf("AffinityClass %q not found", class), true
 	case err != nil:
 		return fmt.Sprintf("AffinityClass %q is invalid: %v", class, err), true
-	case inventory.UnreadTenants(s, release.Namespace) != nil:
-		return "cannot determine whether its tenant allows its class: " + inventory.UnreadTenants(s, release.Namespace).Error(), false
-	case !policies.Tenancy(release.Namespace).Allows(class) && policies.Tenancy(release.Namespace).RestrictedByNamespace:
+	}
+
+	if unread := inventory.UnreadTenants(s, release.Namespace); unread != nil {
+		return "cannot determine whether its tenant allows its class: " + unread.Error(), false
+	}
+
+	tenancy := policies.Tenancy(release.Namespace)
+	switch {
+	case !tenancy.Allows(class) && tenancy.RestrictedByNamespace:
 		return fmt.Sprintf("AffinityClass %q is not allowed in its namespace", class), false
-	case !policies.Tenancy(release.Namespace).Allows(class):
+	case !tenancy.Allows(class):
 		return fmt.Sprintf("AffinityClass %q is not allowed by its tenant", class), false
 	case found.Terminating():
 		return fmt.Sprintf("AffinityClass %q is being deleted", class), false

@@ -109,39 +109,52 @@ type Finding struct {
 	Advice
 }
 
-// buildReport returns the sorted findings.
-func (a *Audit) buildReport(findings []*advise.Finding, namespace string) *Report {
+// addProblems adds each finding of a scan to the entry of its release, or else to the notes.
+func (a *Audit) addProblems(findings []*advise.Finding) {
 	for _, f := range findings {
-		problem, first := newProblem(f), f.Objects[0]
+		problem := newProblem(f)
 		if f.Severity == diagnose.Note {
+			first := f.Objects[0]
 			a.Note(fmt.Sprintf("%s %s: %s", first.Kind, path.Join(first.Namespace, first.Name), problem.Message))
 			continue
 		}
+
+		group := a.groupFor(f.Group)
+		group.Problems = append(group.Problems, problem)
 		if a.summary.Problems == nil {
 			a.summary.Problems = map[review.Reason]int{}
 		}
-		group := a.groupFor(f.Group)
-		group.Problems = append(group.Problems, problem)
 		a.summary.Problems[problem.Reason]++
 	}
+}
+
+// buildReport returns the entries that have any problem, sorted.
+func (a *Audit) buildReport(namespace string) *Report {
 	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes, ProblemCounts: a.summary.Problems}
 	if namespace == "" {
 		for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
 			r.Namespaces = append(r.Namespaces, namespace.Name)
 		}
 	}
+
 	for _, group := range a.groups {
 		if len(group.Findings)+len(group.Workloads)+len(group.Problems) == 0 && group.Underived == "" {
 			continue
 		}
 		if group.Findings == nil {
-			group.Findings = []Finding{}
+			group.Findings = []Finding{} // JSON shows an empty list instead of null
 		}
 		slices.SortFunc(group.Findings, func(a, b Finding) int { return cmp.Compare(a.Pod, b.Pod) })
 		r.Releases = append(r.Releases, *group)
 	}
+
 	slices.SortFunc(r.Releases, func(a, b Release) int {
-		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Release, b.Release), cmp.Compare(a.Class, b.Class), cmp.Compare(a.ClassSource, b.ClassSource))
+		return cmp.Or(
+			cmp.Compare(a.Namespace, b.Namespace),
+			cmp.Compare(a.Release, b.Release),
+			cmp.Compare(a.Class, b.Class),
+			cmp.Compare(a.ClassSource, b.ClassSource),
+		)
 	})
 	return r
 }

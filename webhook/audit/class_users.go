@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -29,29 +30,43 @@ func (sc *Scanner) ClassUsers(ctx context.Context, evaluator *Evaluator) (users 
 	if err != nil {
 		return nil, 0, err
 	}
+
 	users = map[string][]ClassUser{}
 	for _, w := range admitted.Workloads {
-		if effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace); effect != nil && effect.Kind == review.NotGoverned {
+		effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace)
+		if effect != nil && effect.Kind == review.NotGoverned {
 			continue
 		}
-		pods, failed := map[string]int{}, false
-		for _, it := range w.Items {
-			v := it.Review.Verdict
-			failed = failed || len(v.Facts.Classes) == 0 && (v.Kind == review.Unknown || v.Facts.Err != nil)
-			if it.IsPod() {
-				for _, class := range v.Facts.Classes {
-					pods[class]++
-				}
-			}
-		}
+
+		pods := countPodsByClass(w)
 		for _, class := range w.Classes {
-			users[class] = append(users[class], ClassUser{w.Object, pods[class]})
+			users[class] = append(users[class], ClassUser{Object: w.Object, Pods: pods[class]})
 		}
-		if failed {
+		if slices.ContainsFunc(w.Items, hasUnknownClass) {
 			unknown++
 		}
 	}
 	return users, unknown, nil
+}
+
+func countPodsByClass(w *admit.Workload) map[string]int {
+	pods := map[string]int{}
+	for _, it := range w.Items {
+		if !it.IsPod() {
+			continue
+		}
+		for _, class := range it.Review.Verdict.Facts.Classes {
+			pods[class]++
+		}
+	}
+	return pods
+}
+
+// hasUnknownClass reports whether the review of a Pod or template failed before it found a class.
+func hasUnknownClass(it *admit.Item) bool {
+	v := it.Review.Verdict
+	failed := v.Kind == review.Unknown || v.Facts.Err != nil
+	return failed && len(v.Facts.Classes) == 0
 }
 
 // CountClassUsers counts the unfinished Pods that have a class, and their workloads. With an error,
@@ -61,8 +76,9 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 	if !r.Synced() {
 		return 0, 0, errUnsynced
 	}
-	known := r.State.Fork()
+
 	// A Pod that has the class only as the cluster's default can be replaced without it.
+	known := r.State.Fork()
 	if stored, ok := state.Object[*v1alpha1.AffinityClass](known, state.AffinityClass, types.NamespacedName{Name: class}); ok {
 		unmarked := stored.DeepCopy()
 		delete(unmarked.Annotations, policy.IsDefaultClassAnnotation)
@@ -70,6 +86,7 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 			return 0, 0, err
 		}
 	}
+
 	evaluator := r.newEvaluator(known)
 	scanner := NewScanner(known, evaluator.Kinds)
 	scanner.inventory.MaxBytes = maxPodBytes
@@ -82,6 +99,7 @@ func (r *Replica) CountClassUsers(ctx context.Context, class string) (workloads,
 	if err != nil {
 		return 0, 0, err
 	}
+
 	users, unknown, err := scanner.ClassUsers(ctx, evaluator)
 	for _, user := range users[class] {
 		pods += user.Pods

@@ -68,10 +68,12 @@ func (sc *Scanner) Standings(ctx context.Context, evaluator *Evaluator) ([]Stand
 	if err != nil {
 		return nil, err
 	}
+
 	sc.problems = found.Problems
 	for _, err := range found.Unread {
 		sc.inventory.NoteUnread("", err)
 	}
+
 	standings := make([]Standing, len(found.Standings))
 	for i, st := range found.Standings {
 		standings[i] = *st
@@ -101,16 +103,19 @@ func (e *Evaluator) Supersede(ctx context.Context, pod *Pod, v *review.Verdict) 
 	if pod.Node == "" || !admit.ViolatesClass(v.Kind, v.Reason) || !inventory.Kinds(*e.Kinds).ProducesPods(top.GroupKind) {
 		return false
 	}
+
 	document, _ := e.Objects().Get(ctx, top.GroupKind, top.Namespace, top.Name) // without the owner, the denial stands
 	if document == nil {
 		return false
 	}
+
 	t := e.Templates(document).compact
 	for _, request := range t.Requests {
 		if template := e.Verdict(ctx, new(*request)); !template.Admits() {
 			return false
 		}
 	}
+
 	if len(t.Requests) == 0 || t.KeepsRevision(pod.Metadata.Name) || !inventory.IsOlder(&review.Request{Pod: pod.Pod}, nil, t) {
 		return false
 	}
@@ -127,7 +132,8 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 	for _, each := range workload.BuiltIn() {
 		err := c.Each(ctx, feed.Metadata(each.GroupVersionKind), func(object client.Object) error {
 			kept := lineage.FromMeta(each.GroupKind(), object)
-			kept.Annotations, kept.Labels = lineage.OwnerAnnotations(kept.Annotations), lineage.OwnerLabels(kept.Labels)
+			kept.Annotations = lineage.OwnerAnnotations(kept.Annotations)
+			kept.Labels = lineage.OwnerLabels(kept.Labels)
 			o.known[owners.KeyOf(kept)] = kept
 			return nil
 		}, client.InNamespace(namespace))

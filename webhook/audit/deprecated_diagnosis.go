@@ -36,8 +36,10 @@ func (e *Evaluator) NewDiagnosis() *Diagnosis {
 	return &Diagnosis{evaluator: e, found: diagnose.New(diagnose.Input{Result: empty})}
 }
 
+// with returns the underlying diagnosis, updated with the exported fields and with the context for its reads.
 func (d *Diagnosis) with(ctx context.Context) *diagnose.Diagnosis {
-	d.found.Cluster.Adoption, d.found.ExtraReleases = d.Adopting, d.Releases
+	d.found.Cluster.Adoption = d.Adopting
+	d.found.ExtraReleases = d.Releases
 	d.found.Lookups = &lookups{ctx: ctx, scanner: &Scanner{}, evaluator: d.evaluator}
 	return d.found
 }
@@ -81,15 +83,21 @@ func (d *Diagnosis) Problems() []Problem {
 		group   diagnose.Group
 		message string
 	}
-	problems, positions := []Problem{}, map[key]int{}
+	positions := map[key]int{} // in problems
+
+	problems := []Problem{}
 	for _, f := range advise.Run(d.found, nil).Findings { // no fix is tried for an Item without a Workload
 		p := newProblem(f)
-		p.Workload, p.Objects = Object{}, slices.Clone(p.Objects)
-		if at, listed := positions[key{f.Group, p.Message}]; listed {
+		k := key{f.Group, p.Message}
+		if at, listed := positions[k]; listed {
 			problems[at].Objects = append(problems[at].Objects, p.Objects...)
-		} else {
-			positions[key{f.Group, p.Message}], problems = len(problems), append(problems, p)
+			continue
 		}
+
+		p.Workload = Object{}
+		p.Objects = slices.Clone(p.Objects)
+		positions[k] = len(problems)
+		problems = append(problems, p)
 	}
 	return problems
 }

@@ -7,8 +7,8 @@
 // [Scanner.Foretell] compares the scans before and after a change. A [Replica] runs both inside the
 // server.
 //
-// A scan passes through five stages under internal: inventory, admit, restart, diagnose and advise. Start
-// reading at Scanner.run in scan.go.
+// A scan passes through five stages under internal/stages: inventory, admit, restart, diagnose and advise. A
+// sixth, compare, runs only for a change. Start reading at Scanner.run in scan.go.
 //
 // The package has no admission or scheduling rules of its own and never writes to the cluster.
 // affinityctl and the server both use it, so they produce the same PolicyReports.

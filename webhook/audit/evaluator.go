@@ -69,9 +69,14 @@ func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Opti
 	if options.BoundVolumes == nil && options.Objects != nil {
 		options.BoundVolumes = e.volumes.BoundVolumesFrom(volumeLister(options.Objects))
 	}
+
 	scenario := inventory.Scenario{Mode: options.Mode, InServer: options.serverCredentials}
 	e.core = evaluate.New(inventory.NewCluster(s, scenario, options.Now), begin, evaluate.Options{
-		Options: options.Options, Creator: options.Creator, Running: options.Running, AssumeNoCreator: options.AssumeNoCreator, Refusal: options.Refusal,
+		Options:         options.Options,
+		Creator:         options.Creator,
+		Running:         options.Running,
+		AssumeNoCreator: options.AssumeNoCreator,
+		Refusal:         options.Refusal,
 	})
 	return e
 }
@@ -124,7 +129,7 @@ func (e *Evaluator) PredatesInjection(pod *review.Pod, v *review.Verdict) bool {
 // Anew returns the verdict that admission would give if the release were created now with its
 // current class.
 func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
-	return e.core.Anew(ctx, release)
+	return e.core.ReleaseVerdict(ctx, release)
 }
 
 // Labels returns the patch that admission would apply to the Pod's derived labels.
@@ -159,19 +164,21 @@ func (e *Evaluator) Reviewer() *review.Reviewer { return e.core.Reviewer }
 
 // Able returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
 // could not be read, the Reviewer ignores Tenants.
-func (e *Evaluator) Able(namespace string) *review.Reviewer { return e.core.Able(namespace) }
+func (e *Evaluator) Able(namespace string) *review.Reviewer { return e.core.ReviewerFor(namespace) }
 
 // Told calls ask with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
 // not be read, a verdict that admits the object becomes Unknown.
 func (e *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
-	return e.core.Told(namespace, ask)
+	return e.core.RunReview(namespace, ask)
 }
 
 // ExemptionsOf returns the names of the exemptions that list a ServiceAccount of the namespace. Once
 // the namespace is governed, its ServiceAccounts are no longer exempt anywhere.
 func ExemptionsOf(known *policy.Snapshot, namespace string) (names []string) {
+	prefix := "system:serviceaccount:" + namespace + ":"
+	isInNamespace := func(account string) bool { return strings.HasPrefix(account, prefix) }
 	for _, exemption := range known.Exemptions() {
-		if slices.ContainsFunc(exemption.Usernames(), func(account string) bool { return strings.HasPrefix(account, "system:serviceaccount:"+namespace+":") }) {
+		if slices.ContainsFunc(exemption.Usernames(), isInNamespace) {
 			names = append(names, exemption.Name())
 		}
 	}

@@ -18,12 +18,14 @@ func LackTenants(s *state.State) (named func(namespace string)) {
 	if s.Held(kind.GroupKind()) > 0 {
 		return func(string) {}
 	}
+
 	lacking := fmt.Errorf("%s: %w", kind.Resource, state.ErrNotInFiles)
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
 		if OfTenant(namespace) {
 			s.SetUnread(kind.GroupKind(), namespace.Name, lacking)
 		}
 	}
+
 	return func(namespace string) {
 		if tenantv1.Path(namespace) != nil {
 			s.SetUnread(kind.GroupKind(), namespace, lacking)

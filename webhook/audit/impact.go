@@ -21,7 +21,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file predicts the effect of a change by running the scans before and after it, which stage compare compares.
+// This file predicts the effect of a change. It runs a scan before and after the change, and package compare finds
+// the differences.
 
 // Change is a proposed write: the new version of an object, or its deletion if Gone is true.
 type Change struct {
@@ -176,6 +177,7 @@ func (sc *Scanner) nodeChanges(changes []Change) (nodes []inventory.NodeChange) 
 		if !isNode {
 			continue
 		}
+
 		before, _ := state.Object[*corev1.Node](sc.state, state.Node, client.ObjectKeyFromObject(after))
 		if change.Gone {
 			after = nil
@@ -201,7 +203,8 @@ func (sc *Scanner) candidateCreators(changes []Change) []string {
 	return slices.Compact(found)
 }
 
-// scanSide scans all subjects, and once more for each further account those whose creator is not known. It also
+// scanSide scans one side of a change: the cluster before it, or after it. It scans all subjects with the first
+// account as the creator. For each further account, it scans only the subjects whose creator is not known. It also
 // returns the first of those scans.
 func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, change inventory.Change, accounts []string) (*compare.Side, *stages, error) {
 	e := evaluator.core
@@ -224,7 +227,7 @@ func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inven
 	}
 
 	for _, release := range sc.Releases() {
-		side.AddRelease(e.Cluster, release, func() review.Verdict { return e.Anew(ctx, release) })
+		side.AddRelease(e.Cluster, release, func() review.Verdict { return e.ReleaseVerdict(ctx, release) })
 	}
 
 	for _, w := range sc.custom {

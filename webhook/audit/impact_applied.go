@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -23,6 +24,7 @@ import (
 
 // This file predicts the effect of applying a HelmRelease or a workload.
 
+// appliedObject is a HelmRelease or workload that a change writes.
 type appliedObject struct {
 	stored, applied *manifest.Document
 	templates       *inventory.Templates // of the applied object; nil for a release
@@ -52,10 +54,12 @@ func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in 
 		if a.templates == nil {
 			continue
 		}
+
 		t, err := sc.admittedTemplates(ctx, evaluator, a)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", a.applied.Object, err)
 		}
+
 		in = in.WithApplied(*t, func(pod *inventory.Subject) bool {
 			return passesThrough(evaluator.Lineage(ctx, pod.Request.Subject()), t.Owner)
 		})
@@ -73,16 +77,20 @@ func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, 
 	if _, governed := evaluator.Mode(object.Namespace); !governed || workload.Path(object.GroupKind) == "" {
 		return a.templates, nil
 	}
+
 	var old []byte
 	if a.stored != nil {
 		old = a.stored.JSON
 	}
-	mutation, err := evaluator.Able(object.Namespace).MutateTemplate(ctx, object.Namespace, object.Group, a.applied.JSON, old, evaluator.options.Now)
+	reviewer := evaluator.Able(object.Namespace)
+	mutation, err := reviewer.MutateTemplate(ctx, object.Namespace, object.Group, a.applied.JSON, old, evaluator.options.Now)
 	if err != nil || len(mutation.Patch) == 0 {
 		return a.templates, err
 	}
+
 	mutated := *a.applied
-	if mutated.JSON, err = Patched(mutated.JSON, mutation.Patch); err != nil {
+	mutated.JSON, err = Patched(mutated.JSON, mutation.Patch)
+	if err != nil {
 		return nil, err
 	}
 	t := sc.inventory.Kinds.Templates(&mutated)
@@ -110,19 +118,23 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 			return nil, err
 		}
 	}
+
+	// The new Evaluator reads this map, so each applied object is visible to the review of the next.
 	applied := map[owners.Key]*lineage.Object{}
 	begin := func(namespace string) review.Reads {
 		reads := evaluator.begin(namespace)
-		return changedReads{reads, reads, applied}
+		return changedReads{reads: reads, get: reads, owners: applied}
 	}
 	changed := NewEvaluator(sc.state, begin, evaluator.Kinds, evaluator.options)
 	changed.volumes = evaluator.volumes
+
 	for _, a := range objects {
 		object := a.applied.Object
 		if a.templates != nil {
 			applied[owners.KeyOf(object)] = a.templates.Owner
 			continue
 		}
+
 		if err := sc.applyRelease(ctx, changed, a); err != nil {
 			return nil, fmt.Errorf("%s: %w", object, err)
 		}
@@ -153,35 +165,33 @@ func (sc *Scanner) applyChange(ctx context.Context, change Change) error {
 func (sc *Scanner) applyRelease(ctx context.Context, evaluator *Evaluator, a appliedObject) error {
 	text := a.applied.JSON
 	if mode, governed := evaluator.Mode(a.applied.Object.Namespace); governed {
-		request, err := a.releaseRequest(text, mode)
+		mutated, v, err := a.admitRelease(ctx, evaluator, mode)
 		if err != nil {
 			return err
 		}
-		if ops := evaluator.Able(request.Namespace).CompleteRelease(ctx, request); len(ops) > 0 {
-			if text, err = Patched(text, ops); err != nil {
-				return err
-			}
-		}
-		if request, err = a.releaseRequest(text, mode); err != nil {
-			return err
-		}
-		switch v := evaluator.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, request) }); v.Kind {
+
+		switch v.Kind {
 		case review.Denied:
 			sc.Reject(v.Message)
 			return nil
 		case review.Unknown:
 			sc.Note(fmt.Sprintf("cannot determine whether %s is admitted: %s", a.applied.Object, v.Message))
 		}
+		text = mutated
 	}
-	release, stored := &unstructured.Unstructured{}, &unstructured.Unstructured{}
+
+	release := &unstructured.Unstructured{}
 	if err := release.UnmarshalJSON(text); err != nil {
 		return err
 	}
+	stored := &unstructured.Unstructured{}
 	if a.stored != nil {
 		if err := stored.UnmarshalJSON(a.stored.JSON); err != nil {
 			return err
 		}
 	}
+
+	// Like the API server, keep the status, and increment the generation if the spec changes.
 	release.SetNamespace(a.applied.Object.Namespace)
 	release.Object["status"] = stored.Object["status"]
 	release.SetGeneration(stored.GetGeneration())
@@ -192,10 +202,37 @@ func (sc *Scanner) applyRelease(ctx context.Context, evaluator *Evaluator, a app
 	return sc.state.Set(state.HelmRelease, release)
 }
 
+// admitRelease runs the mutating and then the validating review of a release. It returns the mutated release in JSON,
+// and the verdict.
+func (a *appliedObject) admitRelease(ctx context.Context, evaluator *Evaluator, mode policy.Mode) ([]byte, review.Verdict, error) {
+	text := a.applied.JSON
+	request, err := a.releaseRequest(text, mode)
+	if err != nil {
+		return nil, review.Verdict{}, err
+	}
+
+	patch := evaluator.Able(request.Namespace).CompleteRelease(ctx, request)
+	if len(patch) > 0 {
+		text, err = Patched(text, patch)
+		if err != nil {
+			return nil, review.Verdict{}, err
+		}
+	}
+
+	request, err = a.releaseRequest(text, mode)
+	if err != nil {
+		return nil, review.Verdict{}, err
+	}
+	v := evaluator.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, request) })
+	return text, v, nil
+}
+
+// releaseRequest returns the request that creates or updates the release with the JSON in text.
 func (a *appliedObject) releaseRequest(text []byte, mode policy.Mode) (*review.ReleaseRequest, error) {
 	request := &review.ReleaseRequest{Namespace: a.applied.Object.Namespace, Mode: mode, Object: &review.HelmRelease{}}
 	if a.stored != nil {
-		request.Old, request.InstalledChart = &review.HelmRelease{}, a.stored.Object.Release.InstalledChart
+		request.InstalledChart = a.stored.Object.Release.InstalledChart
+		request.Old = &review.HelmRelease{}
 		if err := json.Unmarshal(a.stored.JSON, request.Old); err != nil {
 			return nil, err
 		}
@@ -206,19 +243,25 @@ func (a *appliedObject) releaseRequest(text []byte, mode policy.Mode) (*review.R
 // changedReads returns the applied version of an owner, and passes other reads through.
 type changedReads struct {
 	reads  review.Reads
-	get    lineage.Getter
+	get    lineage.Getter // reads itself, or its Live getter
 	owners map[owners.Key]*lineage.Object
 }
 
-func (c changedReads) Live() lineage.Getter { return changedReads{c.reads, c.reads.Live(), c.owners} }
+func (c changedReads) Live() lineage.Getter {
+	return changedReads{reads: c.reads, get: c.reads.Live(), owners: c.owners}
+}
 
 func (c changedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if object := c.owners[owners.Key{GroupKind: ref.GroupKind, Namespace: ref.Namespace, Name: ref.Name}]; object != nil && ref.Application == (lineage.Application{}) {
-		return object, nil
+	isByName := ref.Application == lineage.Application{}
+	key := owners.Key{GroupKind: ref.GroupKind, Namespace: ref.Namespace, Name: ref.Name}
+	if applied := c.owners[key]; applied != nil && isByName {
+		return applied, nil
 	}
-	object, err := c.get.Get(ctx, ref)
-	if err == nil && c.owners[owners.KeyOf(object)] != nil { // application labels do not give the release's name
-		return c.owners[owners.KeyOf(object)], nil
+
+	// Application labels do not give the release's name, so only the stored release shows which one is meant.
+	stored, err := c.get.Get(ctx, ref)
+	if err != nil {
+		return stored, err
 	}
-	return object, err
+	return cmp.Or(c.owners[owners.KeyOf(stored)], stored), nil
 }

@@ -68,7 +68,7 @@ type Stand struct {
 	Injected bool `json:"injected,omitempty"`
 	// Pending explains why a new Pod would not be scheduled. It is set only for a predicted change.
 	Pending string `json:"pending,omitempty"`
-	// Preempts names the Pods that the scheduler would evict for a new Pod, and Unknown says why it could
+	// Preempts names the Pods that the scheduler would evict for a new Pod, and Unknown explains why it could
 	// not be determined whether a new Pod would be scheduled. Both are set only for a predicted change.
 	Preempts string `json:"preempts,omitempty"`
 	Unknown  string `json:"unknown,omitempty"`
@@ -135,10 +135,12 @@ const Shown = advise.MaxNames
 // Sentence describes the change. It ends with the message of the new verdict, or of the old one if
 // the new verdict has none.
 func (c *ImpactChange) Sentence() string {
-	if why := cmp.Or(c.newlyPending(), c.After.Message, c.After.Evicted, c.After.Mismatch, c.After.Preempts, c.After.Unknown, c.Before.Message, c.Effect); why != "" {
-		return c.Headline() + ": " + why
+	after := &c.After
+	why := cmp.Or(c.newlyPending(), after.Message, after.Evicted, after.Mismatch, after.Preempts, after.Unknown, c.Before.Message, c.Effect)
+	if why == "" {
+		return c.Headline()
 	}
-	return c.Headline()
+	return c.Headline() + ": " + why
 }
 
 func (c *ImpactChange) newlyPending() string {
@@ -152,7 +154,8 @@ func (c *ImpactChange) newlyPending() string {
 func (c *ImpactChange) Headline() string {
 	before, after := c.Before, c.After
 	if before.Pending != "" && after.Pending != "" { // the change is not the cause
-		before.Pending, after.Pending = "", ""
+		before.Pending = ""
+		after.Pending = ""
 	}
 	text := before.text() + " -> " + after.text()
 

@@ -7,13 +7,17 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/compare"
 )
 
-// This file copies between the results of stage compare and the public types. It decides nothing.
+// This file copies between the results of package compare and the public types. It decides nothing.
 
 // setChanges sorts, counts and copies the changes.
 func (r *ImpactReport) setChanges(compared *compare.Result) {
 	slices.SortStableFunc(compared.Changes, func(a, b *compare.Change) int {
-		return cmp.Or(cmp.Compare(a.Release, b.Release), cmp.Compare(a.Object.Namespace, b.Object.Namespace),
-			cmp.Compare(a.Object.Kind, b.Object.Kind), cmp.Compare(a.Object.Name, b.Object.Name))
+		return cmp.Or(
+			cmp.Compare(a.Release, b.Release),
+			cmp.Compare(a.Object.Namespace, b.Object.Namespace),
+			cmp.Compare(a.Object.Kind, b.Object.Kind),
+			cmp.Compare(a.Object.Name, b.Object.Name),
+		)
 	})
 
 	r.Summary.Judged = compared.Compared
@@ -47,7 +51,8 @@ func (r *ImpactReport) copyRegressions() {
 
 		// A template goes before a Pod that does equally badly, because it is what the user edits.
 		order := found[0].Compare(worst[c.Workload])
-		if order < 0 || order == 0 && c.Path != "" {
+		winsTie := order == 0 && c.Path != ""
+		if order < 0 || winsTie {
 			worst[c.Workload] = found[0]
 		}
 	}
@@ -61,12 +66,21 @@ func (r *ImpactReport) copyRegressions() {
 
 func newImpactChange(c *compare.Change) ImpactChange {
 	return ImpactChange{
-		Release: c.Release, Workload: c.Workload, Object: c.Object, Path: c.Path, Creator: c.Creator, Unless: c.Unless,
-		Before: newStand(&c.Before), After: newStand(&c.After), Effect: c.Effect, Advice: Advice(c.Advice), inDoubt: c.InDoubt,
+		Release:  c.Release,
+		Workload: c.Workload,
+		Object:   c.Object,
+		Path:     c.Path,
+		Creator:  c.Creator,
+		Unless:   c.Unless,
+		Before:   newStand(&c.Before),
+		After:    newStand(&c.After),
+		Effect:   c.Effect,
+		Advice:   Advice(c.Advice),
+		inDoubt:  c.InDoubt,
 	}
 }
 
-func newStand(s *compare.Stand) Stand {
+func newStand(s *compare.Assessment) Stand {
 	return Stand{
 		Verdict: s.Verdict, Reason: s.Reason, Code: s.Code, Class: s.Class, Message: s.Message, Injected: s.Injected, Release: s.Release,
 		Pending: s.Pending, Preempts: s.Preempts, Unknown: s.Unknown,
@@ -80,8 +94,8 @@ func (c *ImpactChange) compared() *compare.Change {
 	return &compare.Change{Before: c.Before.forComparison(), After: c.After.forComparison(), InDoubt: c.inDoubt}
 }
 
-func (s *Stand) forComparison() compare.Stand {
-	return compare.Stand{
+func (s *Stand) forComparison() compare.Assessment {
+	return compare.Assessment{
 		Verdict: s.Verdict, Reason: s.Reason, Class: s.Class, Message: s.Message, Details: s.compared,
 		Pending: s.Pending, Preempts: s.Preempts, Unknown: s.Unknown,
 		Outside: s.Outside, Reserved: s.Reserved, Evicted: s.Evicted, Mismatch: s.Mismatch,

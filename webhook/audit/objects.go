@@ -68,6 +68,7 @@ func (c ClusterObjects) Get(ctx context.Context, kind schema.GroupKind, namespac
 	if len(served) == 0 {
 		return nil, err
 	}
+
 	client, err := dynamic.NewForConfig(c.Config)
 	if err != nil {
 		return nil, err
@@ -80,6 +81,7 @@ func (c ClusterObjects) Get(ctx context.Context, kind schema.GroupKind, namespac
 	if err != nil {
 		return nil, fmt.Errorf("read %s %s: %w", kind.Kind, name, err)
 	}
+
 	text, err := object.MarshalJSON()
 	if err != nil {
 		return nil, err

@@ -23,12 +23,16 @@ type Pod struct {
 	read inventory.Pod // also has the fields that only a scan needs
 }
 
-func newPod(read inventory.Pod) Pod { return Pod{read.Pod, read.Namespace, read.Node, read.Ends, read} }
+func newPod(read inventory.Pod) Pod {
+	return Pod{Pod: read.Pod, Namespace: read.Namespace, Node: read.Node, Ends: read.Ends, read: read}
+}
 
 // forInventory returns the Pod with any changes that the caller has made.
 func (p *Pod) forInventory() inventory.Pod {
 	pod := p.read
-	pod.Pod, pod.Namespace, pod.Node = p.Pod, p.Namespace, p.Node
+	pod.Pod = p.Pod
+	pod.Namespace = p.Namespace
+	pod.Node = p.Node
 	return pod
 }
 

@@ -47,7 +47,7 @@ const (
 	ForeignPod review.Reason = "ForeignPod"
 	// SchedulingUnknown means that it could not be determined whether a new Pod would be scheduled.
 	SchedulingUnknown review.Reason = "SchedulingUnknown"
-	// WouldPreempt means that the scheduler would evict other Pods to make room for a new one.
+	// WouldPreempt means that the scheduler would evict other Pods so that a new one fits.
 	WouldPreempt review.Reason = "WouldPreempt"
 	// PodsMissing means that a controller cannot create its Pods, for another reason than their class.
 	PodsMissing review.Reason = "PodsMissing"

@@ -82,11 +82,16 @@ func (r *WorkloadRecord) Advice() Advice {
 			worst = p
 		}
 	}
+
+	// A verdict that has a message but no finding is unknown. It is more urgent than a note.
 	if worst == nil || worst.Severity == SeverityNote {
-		if at := slices.IndexFunc(r.Standings, func(st *Standing) bool { return st.Message != "" && st.Reason != review.Gated }); at >= 0 {
-			return r.Standings[at].Advice() // its verdict is unknown
+		for _, st := range r.Standings {
+			if st.Message != "" && st.Reason != review.Gated {
+				return st.Advice()
+			}
 		}
 	}
+
 	if worst == nil {
 		return Advice{}
 	}

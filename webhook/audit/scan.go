@@ -42,17 +42,26 @@ func (sc *Scanner) run(ctx context.Context, evaluator *Evaluator, in *inventory.
 	restarts := restart.Run(simulator)
 
 	// 4. Diagnose: typed findings with their severities.
-	diagnosis := diagnose.Run(diagnose.Input{Result: admitted, Restarts: restarts, Lookups: reads, Releases: sc.releasesToCheck(), ExtraReleases: sc.ExtraReleases})
+	diagnosis := diagnose.Run(diagnose.Input{
+		Result:        admitted,
+		Restarts:      restarts,
+		Lookups:       reads,
+		Releases:      sc.releasesToCheck(),
+		ExtraReleases: sc.ExtraReleases,
+	})
 
 	// 5. Advise: text and fixes. An edit is tried on stages 2 and 3 before it is offered.
-	tried := trials{simulator, ctx, e, newBudgetCache(ctx, evaluator.Objects())}
-	return &stages{admitted, diagnosis, advise.Run(diagnosis, tried), tried}, ctx.Err()
+	tried := trials{Simulator: simulator, ctx: ctx, evaluator: e, budgetCache: newBudgetCache(ctx, evaluator.Objects())}
+	advice := advise.Run(diagnosis, tried)
+	return &stages{admitted: admitted, diagnosis: diagnosis, advice: advice, trials: tried}, ctx.Err()
 }
 
 // scenario returns what the settings of the Scanner and the Evaluator assume.
 func (sc *Scanner) scenario(evaluator *Evaluator) inventory.Scenario {
 	scenario := evaluator.core.Scenario
-	scenario.Namespaces, scenario.Adoption, scenario.RequireClassNodes = sc.listed, sc.Adopting, sc.RequireClassNodes
+	scenario.Namespaces = sc.listed
+	scenario.Adoption = sc.Adopting
+	scenario.RequireClassNodes = sc.RequireClassNodes
 	scenario.AssumedSettings = sc.AssumedSettings
 	return scenario
 }
@@ -78,13 +87,16 @@ func (sc *Scanner) ScanObject(ctx context.Context, evaluator *Evaluator, d *mani
 	if d.Object.GroupKind == state.Pod {
 		requests[0].Stored = evaluator.options.Running // a UID in a file does not prove that the Pod exists
 	}
+
 	alone, err := sc.inventory.WithOnly(d, requests)
 	if err != nil {
 		return nil, err
 	}
+
 	scenario := sc.scenario(evaluator)
 	scenario.Namespaces = nil
 	scenario.Manifest = &inventory.Manifest{Document: d, Unsaved: d.Object.UID == ""}
+
 	_ = sc.loadPlacement(ctx) // built-in admission needs it too; the restart stage reports an error
 	found, err := sc.run(ctx, evaluator, alone, scenario)
 	if err != nil {
@@ -107,10 +119,11 @@ func (s *stages) unread() (all []inventory.Unread) {
 }
 
 // Lineage walks the owners of the object of s. It returns that object and the outcome of the walk.
-func (sc *Scanner) Lineage(ctx context.Context, d *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
+func (sc *Scanner) Lineage(ctx context.Context, evaluator *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
 	start := s.item.Request.Subject()
-	if s.item.Request.Template == nil {
-		start.Name, start.UID = s.Object.Name, s.item.UID // the request may be shared with a sibling Pod
+	if s.item.Request.Template == nil { // the request may be shared with a sibling Pod
+		start.Name = s.Object.Name
+		start.UID = s.item.UID
 	}
-	return start, d.Lineage(ctx, start)
+	return start, evaluator.Lineage(ctx, start)
 }

@@ -21,7 +21,7 @@ type budgetCache struct {
 }
 
 func newBudgetCache(ctx context.Context, objects Objects) *budgetCache {
-	return &budgetCache{ctx, objects, map[string]budgetsByName{}, map[string]error{}}
+	return &budgetCache{ctx: ctx, objects: objects, listed: map[string]budgetsByName{}, failed: map[string]error{}}
 }
 
 func (c *budgetCache) Budgets(namespace string) (budgetsByName, error) {

@@ -32,10 +32,14 @@ func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTempla
 		}
 	}
 
-	stored, isNeeded := d.scanner.inventory.Workloads[inventory.KeyOf(object)], d.scanner.NeedsDryRun
-	if stored == nil || d.scenario.IsUnsaved(object) || isNeeded != nil && !isNeeded(stored.Owner) {
+	stored := d.scanner.inventory.Workloads[inventory.KeyOf(object)]
+	if stored == nil || d.scenario.IsUnsaved(object) {
 		return nil, nil
 	}
+	if isNeeded := d.scanner.NeedsDryRun; isNeeded != nil && !isNeeded(stored.Owner) {
+		return nil, nil
+	}
+
 	document, err := d.evaluator.Objects().Get(ctx, stored.Owner.GroupKind, object.Namespace, object.Name)
 	if document == nil {
 		return nil, err
@@ -53,6 +57,7 @@ func templateOf(d *manifest.Document) (*corev1.PodTemplateSpec, error) {
 		}
 		text = fields[field]
 	}
+
 	template := &corev1.PodTemplateSpec{}
 	if err := json.Unmarshal(text, template); err != nil {
 		return nil, err

@@ -37,13 +37,18 @@ func (l *lookups) LoadVolumes(namespace string, claims []string) {
 	if l.scanner.state.Options().Extent == state.Everything && l.scanner.state.Unread("", state.PersistentVolumeClaim) == nil {
 		return
 	}
+
 	for _, name := range claims {
 		volume, _ := l.BoundVolume(namespace, name) // the engine reports an unread claim
 		if volume == nil {
 			continue
 		}
+
 		claim := &corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{VolumeName: volume.Name}}
-		claim.Namespace, claim.Name, claim.Status.Phase = namespace, name, corev1.ClaimBound
+		claim.Namespace = namespace
+		claim.Name = name
+		claim.Status.Phase = corev1.ClaimBound
+
 		snapshot.Set(claim)
 		snapshot.Set(volume)
 		snapshot.SetRead(placement.PersistentVolumeClaims, false)
@@ -57,6 +62,7 @@ func (l *lookups) OtherNamespaces() *admit.Result {
 		return !l.scenario.Includes(s.Object.Namespace) && inOwnModes.IsGoverned(s.Object.Namespace)
 	})
 	others.Storage = nil
+
 	admitted, err := admit.Run(l.ctx, inOwnModes, others)
 	if err != nil {
 		return &admit.Result{} // the context has ended, which fails the scan

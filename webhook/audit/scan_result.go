@@ -7,13 +7,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/advise"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file copies the results of the stages into the public types. It decides nothing.
 
 var outcomes = map[diagnose.Outcome]Outcome{
-	diagnose.OutcomeRuns: OutcomeRuns, diagnose.OutcomeUnknown: OutcomeUnknown, diagnose.OutcomePending: OutcomePending, diagnose.OutcomeDenied: OutcomeDenied,
+	diagnose.OutcomeRuns:    OutcomeRuns,
+	diagnose.OutcomeUnknown: OutcomeUnknown,
+	diagnose.OutcomePending: OutcomePending,
+	diagnose.OutcomeDenied:  OutcomeDenied,
 }
 
 func newScan(found *stages) *Scan {
@@ -21,6 +23,7 @@ func newScan(found *stages) *Scan {
 	for _, u := range found.unread() {
 		s.Unread = append(s.Unread, u.Err)
 	}
+
 	problems := map[*advise.Finding]*Problem{}
 	for _, f := range found.advice.Findings {
 		p := newProblem(f)
@@ -31,52 +34,91 @@ func newScan(found *stages) *Scan {
 			s.Problems = append(s.Problems, p)
 		}
 	}
+
 	records := map[*admit.Workload]*WorkloadRecord{}
 	for _, w := range found.admitted.Workloads {
-		summary := found.diagnosis.Summaries[w]
-		record := &WorkloadRecord{
-			Object: w.Object, Owner: w.Owner, Release: w.Release, Classes: w.Classes,
-			Conclusion: conclusionOf(found, w), Outcome: outcomes[summary.Conclusion.Outcome],
-			Observed: Observed{Pods: w.Pods, Missing: w.Missing, Pending: w.Pending, Gated: w.Gated, Idle: w.Idle, Denial: summary.Denial},
-			workload: w, advice: found.advice,
-		}
+		record := newRecord(found, w)
 		for _, f := range found.advice.ByWorkload[w] {
 			record.Problems = append(record.Problems, problems[f])
 		}
-		records[w], s.Workloads = record, append(s.Workloads, record)
+		records[w] = record
+		s.Workloads = append(s.Workloads, record)
 	}
+
 	for _, it := range found.admitted.Items {
 		if it.Redundant {
 			continue
 		}
+
 		record := records[it.Workload]
-		st := &Standing{
-			Object: it.Object, Path: it.Path(), Node: it.Node, Stand: standOf(it.Effect, it.Review.Verdict), Source: SourceOf(it.Review.Verdict),
-			Outdated: it.Outdated, Stranded: found.diagnosis.IsStranded(it), Missing: it.Missing(), Idle: it.IsIdle(), Gated: it.Gated,
-			Workload: record, item: it,
-		}
-		st.Outside = it.Outside
-		if it.IsUnschedulable() {
-			st.Unschedulable = it.Unschedulable
-			record.Observed.Unschedulable = cmp.Or(record.Observed.Unschedulable, it.Unschedulable)
-		}
-		s.Standings, record.Standings = append(s.Standings, st), append(record.Standings, st)
+		st := newStanding(found, it, record)
+		record.Observed.Unschedulable = cmp.Or(record.Observed.Unschedulable, st.Unschedulable)
+		record.Standings = append(record.Standings, st)
+		s.Standings = append(s.Standings, st)
 	}
+
 	for _, record := range s.Workloads {
 		record.setFindings(found.diagnosis.Summaries[record.workload])
 	}
 	return s
 }
 
-func standOf(e *admit.Effect, v *review.Verdict) Stand {
-	return Stand{Verdict: e.Kind, Reason: e.Reason, Code: e.Code, Message: e.Message, Injected: e.Injected, Class: v.Facts.Class(), Release: v.Facts.Release}
+// newRecord returns the record of a workload, without its Standings, Problems and Findings.
+func newRecord(found *stages, w *admit.Workload) *WorkloadRecord {
+	summary := found.diagnosis.Summaries[w]
+	return &WorkloadRecord{
+		Object:     w.Object,
+		Owner:      w.Owner,
+		Release:    w.Release,
+		Classes:    w.Classes,
+		Observed:   Observed{Pods: w.Pods, Missing: w.Missing, Pending: w.Pending, Gated: w.Gated, Idle: w.Idle, Denial: summary.Denial},
+		Conclusion: conclusionOf(found, w),
+		Outcome:    outcomes[summary.Conclusion.Outcome],
+		workload:   w,
+		advice:     found.advice,
+	}
 }
 
+// newStanding returns the result for one Pod or template.
+func newStanding(found *stages, it *admit.Item, record *WorkloadRecord) *Standing {
+	v := it.Review.Verdict
+	st := &Standing{
+		Object: it.Object,
+		Path:   it.Path(),
+		Node:   it.Node,
+		Stand: Stand{
+			Verdict:  it.Kind,
+			Reason:   it.Reason,
+			Code:     it.Code,
+			Class:    v.Facts.Class(),
+			Outside:  it.Outside,
+			Message:  it.Message,
+			Injected: it.Injected,
+			Release:  v.Facts.Release,
+		},
+		Source:   SourceOf(v),
+		Outdated: it.Outdated,
+		Stranded: found.diagnosis.IsStranded(it),
+		Missing:  it.Missing(),
+		Idle:     it.IsIdle(),
+		Gated:    it.Gated,
+		Workload: record,
+		item:     it,
+	}
+	if it.IsUnschedulable() {
+		st.Unschedulable = it.Unschedulable
+	}
+	return st
+}
+
+// setFindings sets Worst and Findings. The Standings and Problems must be complete.
 func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
+	// The Standings are in the same order as the Items.
 	standingOf := func(it *admit.Item) *Standing { return r.Standings[slices.Index(r.workload.Items, it)] }
 	if summary.Worst != nil {
 		r.Worst = standingOf(summary.Worst)
 	}
+
 	addVerdict := func(f *diagnose.Finding) {
 		if f != nil {
 			p := newProblem(&advise.Finding{Finding: f, Advice: r.advice.OnItem(f.Item)})
@@ -84,6 +126,8 @@ func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
 			r.Findings = append(r.Findings, &p)
 		}
 	}
+
+	// The sort is stable, so this order decides among findings of the same severity.
 	addVerdict(summary.Denied)
 	for _, p := range r.Problems {
 		if p.Workload == r.Object {
@@ -97,8 +141,15 @@ func (r *WorkloadRecord) setFindings(summary *diagnose.Summary) {
 
 func newProblem(f *advise.Finding) Problem {
 	p := Problem{
-		Reason: f.Reason, Severity: severities[f.Severity], Message: f.Advice.Sentence(), Advice: Advice(f.Advice), Details: f.Details,
-		Objects: f.Objects, Workload: f.Workload, release: f.Group.Release, private: f.Private,
+		Reason:     f.Reason,
+		Message:    f.Advice.Sentence(),
+		Objects:    f.Objects,
+		Advice:     Advice(f.Advice),
+		Details:    f.Details,
+		Workload:   f.Workload,
+		Severity:   severities[f.Severity],
+		release:    f.Group.Release,
+		private:    f.Private,
 		conclusion: newConclusion(f.Finding, f.Advice),
 	}
 	if c := f.Cause; c != nil {

@@ -25,7 +25,7 @@ import (
 type Scanner struct {
 	// Adopting treats namespaces as governed, so that their annotations and releases count.
 	Adopting bool
-	// AssumedSettings says that the server may not have the State's settings for the whole cluster yet. The scan then
+	// AssumedSettings is true if the server may not have the State's settings for the whole cluster yet. The scan then
 	// has the severities of an adoption, and offers no command that restarts a workload.
 	AssumedSettings bool
 	// RequireClassNodes reports NoNodeInClass for every Pod and workload whose class has no node.
@@ -81,39 +81,51 @@ func (sc *Scanner) Owners() *Owners { return &Owners{known: sc.inventory.Owners}
 // recorded as unread. Load fails if that applies to Pods and to every built-in workload.
 func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.ObjectCache, namespace string) error {
 	sc.ListedIn(namespace)
-	var forbidden []error
+
+	var forbidden []error // for Pods and the built-in workloads
 	for _, kind := range append([]schema.GroupKind{state.Pod}, sc.inventory.Kinds.WorkloadKinds()...) {
-		var err error
-		switch cached, watched := cache.List(kind, namespace); {
-		case watched:
-			for i := 0; i < len(cached) && err == nil; i++ {
-				err = sc.AddHeld(cached[i])
-			}
-		case kind == state.Pod:
-			err = objects.Pods(ctx, namespace, sc.addPod)
-		default:
-			err = objects.List(ctx, kind, namespace, sc.Add)
+		err := sc.loadKind(ctx, objects, cache, kind, namespace)
+		if err == nil {
+			continue
 		}
-		if !apierrors.IsForbidden(err) && err != nil {
+		if !apierrors.IsForbidden(err) {
 			return err
 		}
-		if err != nil {
-			sc.noteUnreadObjects(kind, namespace, err)
-			if kind == state.Pod || workload.Path(kind) != "" {
-				forbidden = append(forbidden, err)
-			}
+
+		sc.noteUnreadObjects(kind, namespace, err)
+		if kind == state.Pod || workload.Path(kind) != "" {
+			forbidden = append(forbidden, err)
 		}
 	}
+
 	if len(forbidden) > len(workload.BuiltInKinds()) {
 		return errors.Join(forbidden...)
 	}
 	return nil
 }
 
+// loadKind adds the objects of one kind. It takes them from the cache if that watches the kind.
+func (sc *Scanner) loadKind(ctx context.Context, objects Objects, cache *feed.ObjectCache, kind schema.GroupKind, namespace string) error {
+	if cached, watched := cache.List(kind, namespace); watched {
+		for _, object := range cached {
+			if err := sc.AddHeld(object); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	if kind == state.Pod {
+		return objects.Pods(ctx, namespace, sc.addPod)
+	}
+	return objects.List(ctx, kind, namespace, sc.Add)
+}
+
 // Add adds an unfinished Pod, or the Pod templates of a workload. It ignores other objects. Releases
 // come from the State.
 func (sc *Scanner) Add(d *manifest.Document) error {
-	switch kind := d.Object.GroupKind; {
+	kind := d.Object.GroupKind
+	switch {
 	case kind == state.Pod:
 		pod, finished, err := ReadPod(d)
 		if err != nil || finished {
@@ -168,10 +180,12 @@ func (sc *Scanner) Only(namespace string) {
 		sc.only = nil
 		return
 	}
+
 	sc.only = []string{namespace}
 	if len(sc.listed) > 0 {
 		return
 	}
+
 	sc.ListedIn(namespace)
 	for _, release := range sc.Releases() {
 		sc.ListedIn(release.Release.TargetNamespace)
@@ -214,7 +228,10 @@ func (sc *Scanner) NoteTaken(namespace string) {
 // noteUnreadObjects records Pods or workloads that could not be read. A release may then have Pods
 // that were not seen.
 func (sc *Scanner) noteUnreadObjects(kind schema.GroupKind, namespace string, err error) {
-	sc.inventory.Partial, sc.podsUnread = true, sc.podsUnread || kind == state.Pod
+	sc.inventory.Partial = true
+	if kind == state.Pod {
+		sc.podsUnread = true
+	}
 	sc.inventory.NoteUnread(namespace, err)
 }
 
@@ -229,6 +246,7 @@ func (sc *Scanner) Notes() (notes []string) {
 	return notes
 }
 
+// releasesToCheck returns the Releases, and those of the ExtraReleases that the State lacks.
 func (sc *Scanner) releasesToCheck() []*lineage.Object {
 	releases := slices.Clip(sc.Releases())
 	for _, release := range sc.ExtraReleases {
@@ -242,7 +260,8 @@ func (sc *Scanner) releasesToCheck() []*lineage.Object {
 // loadPlacement calls LoadPlacement once, and returns its error.
 func (sc *Scanner) loadPlacement(ctx context.Context) error {
 	if sc.LoadPlacement != nil && !sc.placementLoaded {
-		sc.placementLoaded, sc.placementErr = true, sc.LoadPlacement(ctx)
+		sc.placementErr = sc.LoadPlacement(ctx)
+		sc.placementLoaded = true
 	}
 	return sc.placementErr
 }

@@ -51,7 +51,13 @@ const (
 
 // newEvaluator returns an Evaluator for a fork of the State.
 func (r *Replica) newEvaluator(known *state.State) *Evaluator {
-	options := Options{Options: r.Options, Now: time.Now(), Running: true, Objects: ClusterObjects{Config: r.Config, Mapper: r.Mapper}, serverCredentials: true}
+	options := Options{
+		Options:           r.Options,
+		Now:               time.Now(),
+		Running:           true,
+		Objects:           ClusterObjects{Config: r.Config, Mapper: r.Mapper},
+		serverCredentials: true,
+	}
 	if len(r.Deliveries.Deliveries) > 0 {
 		options.Deliveries = r.Deliveries
 	}
@@ -68,20 +74,27 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Rep
 	if !r.Synced() {
 		return errUnsynced
 	}
+
 	operatorResources, discoveryErr := feed.Served(r.Mapper, workload.Operators().Kinds()...)
-	known, forked := r.State.Fork(), time.Now()
+	known := r.State.Fork()
+	forkedAt := time.Now()
 	for namespace := range known.Policy().Governed() {
 		if ctx.Err() != nil {
 			break
 		}
-		if time.Since(forked) > time.Second {
-			known, forked = r.State.Fork(), time.Now()
+		if time.Since(forkedAt) > time.Second { // a long audit must not use a stale policy
+			known = r.State.Fork()
+			forkedAt = time.Now()
 		}
+
 		report, err := r.auditNamespace(ctx, known, operatorResources, namespace)
-		if err = cmp.Or(err, discoveryErr); err != nil {
-			report.Summary.unread, err = []string{namespace}, fmt.Errorf("namespace %s: %w", namespace, err)
+		err = cmp.Or(err, discoveryErr)
+		if err != nil {
+			report.Summary.unread = []string{namespace}
+			err = fmt.Errorf("namespace %s: %w", namespace, err)
 		}
-		take(report.PolicyReports(policyreport.Name, policyreport.Name, time.Now())[0], err)
+		reports := report.PolicyReports(policyreport.Name, policyreport.Name, time.Now())
+		take(reports[0], err)
 	}
 	return ctx.Err()
 }
@@ -90,6 +103,7 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Rep
 func (r *Replica) auditNamespace(ctx context.Context, known *state.State, operatorResources []feed.Resource, namespace string) (*Report, error) {
 	ctx, stop := context.WithTimeout(ctx, namespaceTimeout)
 	defer stop()
+
 	evaluator := r.newEvaluator(known)
 	scanner := NewScanner(known, evaluator.Kinds)
 	scanner.inventory.MaxBytes = maxPodBytes
@@ -97,6 +111,7 @@ func (r *Replica) auditNamespace(ctx context.Context, known *state.State, operat
 	if err := scanner.Load(ctx, ClusterObjects{Config: r.Config, Custom: operatorResources}, nil, namespace); err != nil {
 		scanner.noteUnreadObjects(state.Pod, namespace, err)
 	}
+
 	report, err := New(evaluator, known).Report(ctx, scanner, namespace)
 	if err != nil {
 		return &Report{Namespace: namespace}, err

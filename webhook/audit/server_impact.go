@@ -32,16 +32,19 @@ func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []by
 		return nil, fmt.Errorf("changing a %s does not affect the verdicts of other objects", kind)
 	}
 	object, _, err := row.Decode(text, "")
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case !r.Synced():
+	}
+
+	if !r.Synced() {
 		return nil, errUnsynced
-	case !r.previewRunning.CompareAndSwap(false, true):
+	}
+	if !r.previewRunning.CompareAndSwap(false, true) {
 		return nil, errBusy
 	}
 	defer r.previewRunning.Store(false)
-	report, err := r.predictImpact(ctx, Change{kind, object, gone})
+
+	report, err := r.predictImpact(ctx, Change{Kind: kind, Object: object, Gone: gone})
 	if err != nil {
 		return nil, err
 	}
@@ -53,79 +56,106 @@ func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []by
 func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactReport, error) {
 	known := r.State.Fork()
 	evaluator := r.newEvaluator(known)
-	impact := NewScanner(known, evaluator.Kinds)
-	labelled := ""
+	scanner := NewScanner(known, evaluator.Kinds)
+
+	changedNamespace := "" // the change may make it governed
 	if change.Kind == state.Namespace {
-		labelled = change.Object.GetName()
-		impact.NoteTaken(labelled)
+		changedNamespace = change.Object.GetName()
+		scanner.NoteTaken(changedNamespace)
 	}
-	totalBytes, bytesByNamespace := 0, map[string]int{}
+
+	const maxNamespaceBytes = maxPodBytes / 2 // leave memory for the other namespaces
+	bytesByNamespace := map[string]int{}
+	totalBytes := 0
 	add := func(pod Pod) error {
-		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled && !evaluator.core.ReservesNodes(pod.Namespace) {
+		_, governed := evaluator.Mode(pod.Namespace)
+		isReviewed := governed || pod.Namespace == changedNamespace || evaluator.core.ReservesNodes(pod.Namespace)
+		if !isReviewed {
 			return nil
 		}
-		const maxNamespaceBytes = maxPodBytes / 2 // leave memory for the other namespaces
+
+		// A namespace that exceeds its limit is evaluated in part, and noted once.
 		size := inventory.EstimateSize(&pod.Pod, &pod.read.PodDetails)
 		wasWithinLimit := bytesByNamespace[pod.Namespace] <= maxNamespaceBytes
 		bytesByNamespace[pod.Namespace] += size
 		if bytesByNamespace[pod.Namespace] > maxNamespaceBytes {
 			if wasWithinLimit {
-				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, inventory.ErrMemoryLimit))
+				scanner.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, inventory.ErrMemoryLimit))
 			}
 			return nil
 		}
+
 		totalBytes += size
 		if totalBytes > maxPodBytes {
 			return inventory.ErrMemoryLimit
 		}
-		return impact.addPod(pod)
+		return scanner.addPod(pod)
 	}
+
 	for _, namespace := range change.affectedNamespaces(known.Policy()) {
 		if err := Pods(ctx, r.Config, namespace, add); err != nil {
 			return nil, err
 		}
 	}
-	return impact.Foretell(ctx, evaluator, change)
+	return scanner.Foretell(ctx, evaluator, change)
 }
 
 // affectedNamespaces returns the namespaces in which a verdict may change. "" means all of them.
 func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
+	// A Namespace affects itself and its descendants, unless its ServiceAccounts are exempt elsewhere.
 	name := c.Object.GetName()
 	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
 		return append(known.Below(name), name)
 	}
-	governs, ok := (&policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}).Governs()
-	if c.Kind != state.Tenant || !ok || governs == tenantv1.Root {
+
+	// A Tenant below the root affects its own namespace and those below that.
+	tenant := &policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}
+	top, ok := tenant.Governs()
+	if c.Kind != state.Tenant || !ok || top == tenantv1.Root {
 		return []string{""}
 	}
 	var below []string
 	for namespace := range known.Governed() {
-		if slices.Contains(tenantv1.Path(namespace), governs) {
+		if slices.Contains(tenantv1.Path(namespace), top) {
 			below = append(below, namespace)
 		}
 	}
 	return below
 }
 
-// lines formats the report as admission warnings.
+// lines formats the report as admission warnings: the summary, the regressions, the other changes and the notes.
 func (r *ImpactReport) lines() []string {
 	s := r.Summary
-	lines := []string{fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change in other ways, %d could not be evaluated; workloads without Pods and free capacity were not checked",
-		s.Judged, s.Worse, s.Other, s.Unknown+len(r.Notes))}
-	for _, worse := range []bool{true, false} {
-		var headlines []string
-		names := map[string][]string{}
-		for i := range r.Changes {
-			if c := &r.Changes[i]; c.compared().IsWorse() == worse {
-				text := cmp.Or(c.Release, "namespace "+c.Object.Namespace) + ": " + c.Headline()
-				if names[text] = append(names[text], c.Object.Kind+" "+c.Object.Name); len(names[text]) == 1 {
-					headlines = append(headlines, text)
-				}
-			}
-		}
-		for _, text := range headlines {
-			lines = append(lines, text+": "+bounded.JoinTruncated(names[text], 3, len(names[text])))
+	summary := fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change in other ways, %d could not be evaluated; workloads without Pods and free capacity were not checked",
+		s.Judged, s.Worse, s.Other, s.Unknown+len(r.Notes))
+
+	var worse, others []*ImpactChange
+	for i := range r.Changes {
+		c := &r.Changes[i]
+		if c.compared().IsWorse() {
+			worse = append(worse, c)
+		} else {
+			others = append(others, c)
 		}
 	}
-	return append(lines, r.Notes...)
+	return slices.Concat([]string{summary}, summarizeChanges(worse), summarizeChanges(others), r.Notes)
+}
+
+// summarizeChanges returns one line for the objects of each release that change in the same way.
+func summarizeChanges(changes []*ImpactChange) []string {
+	var headlines []string
+	names := map[string][]string{} // of the objects, by headline
+	for _, c := range changes {
+		headline := cmp.Or(c.Release, "namespace "+c.Object.Namespace) + ": " + c.Headline()
+		if names[headline] == nil {
+			headlines = append(headlines, headline)
+		}
+		names[headline] = append(names[headline], c.Object.Kind+" "+c.Object.Name)
+	}
+
+	var lines []string
+	for _, headline := range headlines {
+		lines = append(lines, headline+": "+bounded.JoinTruncated(names[headline], 3, len(names[headline])))
+	}
+	return lines
 }

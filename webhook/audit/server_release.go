@@ -35,26 +35,33 @@ func (r *Replica) ReleaseViolations(ctx context.Context, release *lineage.Object
 	if !r.Synced() {
 		return nil, errUnsynced
 	}
+
 	ctx, stop := context.WithTimeout(ctx, namespaceTimeout)
 	defer stop()
 	objects, err := dynamic.NewForConfig(r.Config)
 	if err != nil {
 		return nil, err
 	}
-	evaluator, namespace := r.newEvaluator(r.State.Fork()), cmp.Or(release.Release.TargetNamespace, release.Namespace)
-	var failures []error
+
+	evaluator := r.newEvaluator(r.State.Fork())
+	namespace := cmp.Or(release.Release.TargetNamespace, release.Namespace)
+	var failures []error // errors.Join drops the nil ones
 	evaluate := func(resource string, object *unstructured.Unstructured) {
 		found, err := templateViolations(ctx, evaluator, resource, object)
-		messages, failures = append(messages, found...), append(failures, err)
+		messages = append(messages, found...)
+		failures = append(failures, err)
 	}
 
+	// 1. The built-in workloads that no other workload controls.
 	deployed := metav1.ListOptions{
-		LabelSelector: labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace}.String(), Limit: workloadPageSize,
+		LabelSelector: labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace}.String(),
+		Limit:         workloadPageSize,
 	}
 	for _, kind := range workload.BuiltIn() {
 		if kind.Kind == "Job" {
 			continue
 		}
+
 		pages := pager.New(func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			return objects.Resource(kind.GroupVersion().WithResource(kind.Plural)).Namespace(namespace).List(ctx, options)
 		})
@@ -68,18 +75,21 @@ func (r *Replica) ReleaseViolations(ctx context.Context, release *lineage.Object
 		failures = append(failures, err)
 	}
 
+	// 2. The resources of operators.
 	owners, err := r.operatorResources(ctx, evaluator.Custom, namespace, release)
 	failures = append(failures, err)
 	for _, owner := range owners {
 		mapping, err := r.Mapper.RESTMapping(owner.GroupKind)
-		var object *unstructured.Unstructured
-		if err == nil {
-			object, err = objects.Resource(mapping.Resource).Namespace(namespace).Get(ctx, owner.Name, metav1.GetOptions{})
+		if err != nil {
+			failures = append(failures, client.IgnoreNotFound(err))
+			continue
 		}
-		if err == nil {
-			evaluate(mapping.Resource.Resource, object)
+		object, err := objects.Resource(mapping.Resource).Namespace(namespace).Get(ctx, owner.Name, metav1.GetOptions{})
+		if err != nil {
+			failures = append(failures, client.IgnoreNotFound(err))
+			continue
 		}
-		failures = append(failures, client.IgnoreNotFound(err))
+		evaluate(mapping.Resource.Resource, object)
 	}
 	return messages, errors.Join(failures...)
 }
@@ -90,14 +100,18 @@ func (r *Replica) operatorResources(ctx context.Context, known *workload.Table, 
 	seen := map[lineage.Ref]bool{}
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
 	err := feed.Documents(ctx, r.Config, pods, namespace, func(pod *manifest.Document) error {
+		// Look for an operator's resource directly below the release.
 		resolved, _ := lineage.Trace(ctx, pod.Object, r.Lineage.Begin(namespace)).(lineage.Resolved)
 		for i := 1; i < len(resolved.Chain); i++ {
 			below, above := resolved.Chain[i-1].Object, resolved.Chain[i].Object
 			if below == nil || above == nil || above.UID != release.UID || !known.Has(below.GroupKind) {
 				continue
 			}
-			if owner := (lineage.Ref{GroupKind: below.GroupKind, Name: below.Name}); !seen[owner] {
-				seen[owner], owners = true, append(owners, owner)
+
+			owner := lineage.Ref{GroupKind: below.GroupKind, Name: below.Name}
+			if !seen[owner] {
+				seen[owner] = true
+				owners = append(owners, owner)
 			}
 		}
 		return ctx.Err()
@@ -119,8 +133,10 @@ func templateViolations(ctx context.Context, evaluator *Evaluator, resource stri
 	if err != nil {
 		return nil, err
 	}
+
 	for _, request := range requests {
-		switch v := evaluator.Verdict(ctx, request); {
+		v := evaluator.Verdict(ctx, request)
+		switch {
 		case v.Reason == review.ContractBroken || v.Reason == review.FenceBroken || v.Reason == review.ClassesConflict:
 			messages = append(messages, v.Message)
 		case v.Facts.Err != nil:

@@ -46,7 +46,7 @@ func (s *Verdicts) Count(kind review.Kind) {
 // ReleaseOf returns the verdict's release as namespace/name, or "" if it has none.
 func ReleaseOf(v *review.Verdict) string { return inventory.ReleaseName(v.Facts.Release) }
 
-// SourceOf says where the verdict's classes come from, apart from those of its release. It returns ""
+// SourceOf describes where the verdict's classes come from, apart from those of its release. It returns ""
 // if there are no others.
 func SourceOf(v *review.Verdict) string { return admit.SourceOf(v) }
 

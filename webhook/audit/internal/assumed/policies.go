@@ -26,6 +26,7 @@ func (s ExemptAll) Current(ctx context.Context, namespace string) (*policy.Snaps
 	if err != nil {
 		return nil, err
 	}
+
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{AnyUser}}}
 	exemption.Name = AnyUser
 	return known.WithExemption(exemption), nil
@@ -46,6 +47,7 @@ func (o Tenantless) Current(_ context.Context, namespace string) (*policy.Snapsh
 	if missing := o.Unread(namespace, state.AffinityClass, state.Namespace); missing != nil {
 		return nil, missing
 	}
+
 	known := o.Policy()
 	if own, ok := known.Namespace(namespace); ok {
 		own.Tenant = false
@@ -78,12 +80,16 @@ func (l Labelled) Current(ctx context.Context, namespace string) (*policy.Snapsh
 	if err != nil {
 		return nil, err
 	}
+
 	own, listed := known.Namespace(namespace)
 	isLabelled := own.Mode != "" && !own.Unlabelled
-	if isLabelled || !listed && len(known.DefaultClasses()) == 0 || l.Excluded(namespace) {
+	hasNothingToApply := !listed && len(known.DefaultClasses()) == 0
+	if isLabelled || hasNothingToApply || l.Excluded(namespace) {
 		return known, nil
 	}
-	own.Mode, own.Unlabelled = l.Mode, false
+
+	own.Mode = l.Mode
+	own.Unlabelled = false
 	return known.WithNamespace(namespace, own), nil
 }
 

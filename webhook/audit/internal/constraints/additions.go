@@ -26,8 +26,10 @@ func Added(base, pod *corev1.PodSpec) (added Additions) {
 			added.Selector = labels.Merge(added.Selector, labels.Set{key: value})
 		}
 	}
-	terms := requiredTerms(pod)
-	added.Affinity = terms != nil && !equality.Semantic.DeepEqual(terms, requiredTerms(base))
+
+	terms := RequiredNodeAffinity(pod)
+	added.Affinity = terms != nil && !equality.Semantic.DeepEqual(terms, RequiredNodeAffinity(base))
+
 	for _, t := range pod.Tolerations {
 		covers := func(own corev1.Toleration) bool { return Covers(own, t) }
 		if !isBuiltIn(t, pod) && !slices.ContainsFunc(base.Tolerations, covers) {
@@ -39,11 +41,17 @@ func Added(base, pod *corev1.PodSpec) (added Additions) {
 
 // Covers reports whether one toleration matches every taint that another matches, for at least as long.
 func Covers(wide, narrow corev1.Toleration) bool {
-	sameOperator := cmp.Or(wide.Operator, corev1.TolerationOpEqual) == cmp.Or(narrow.Operator, corev1.TolerationOpEqual)
 	coversKey := wide.Key == "" || wide.Key == narrow.Key
-	coversValue := wide.Operator == corev1.TolerationOpExists || sameOperator && wide.Value == narrow.Value
 	coversEffect := wide.Effect == "" || wide.Effect == narrow.Effect
-	coversTime := wide.TolerationSeconds == nil || narrow.TolerationSeconds != nil && *narrow.TolerationSeconds <= *wide.TolerationSeconds
+
+	sameOperator := cmp.Or(wide.Operator, corev1.TolerationOpEqual) == cmp.Or(narrow.Operator, corev1.TolerationOpEqual)
+	sameValue := sameOperator && wide.Value == narrow.Value
+	coversValue := wide.Operator == corev1.TolerationOpExists || sameValue
+
+	coversTime := true // without tolerationSeconds, a toleration lasts forever
+	if wide.TolerationSeconds != nil {
+		coversTime = narrow.TolerationSeconds != nil && *narrow.TolerationSeconds <= *wide.TolerationSeconds
+	}
 	return coversKey && coversValue && coversEffect && coversTime
 }
 
@@ -57,7 +65,8 @@ func isBuiltIn(t corev1.Toleration, pod *corev1.PodSpec) bool {
 	return strings.HasPrefix(t.Key, "node.kubernetes.io/") || slices.ContainsFunc(pod.Containers, requests) || slices.ContainsFunc(pod.InitContainers, requests)
 }
 
-func requiredTerms(spec *corev1.PodSpec) *corev1.NodeSelector {
+// RequiredNodeAffinity returns the required node affinity of a Pod, or nil.
+func RequiredNodeAffinity(spec *corev1.PodSpec) *corev1.NodeSelector {
 	if spec.Affinity == nil || spec.Affinity.NodeAffinity == nil {
 		return nil
 	}
@@ -87,9 +96,13 @@ func (a Additions) String() string {
 // CopyNodeConstraints gives a Pod the node selector, node affinity and tolerations of another.
 func CopyNodeConstraints(to, from *corev1.PodSpec) {
 	from = from.DeepCopy()
+	to.NodeSelector = from.NodeSelector
+	to.Tolerations = from.Tolerations
+
+	// Keep the Pod affinity and anti-affinity.
 	affinity := *cmp.Or(to.Affinity, &corev1.Affinity{})
 	affinity.NodeAffinity = cmp.Or(from.Affinity, &corev1.Affinity{}).NodeAffinity
-	to.NodeSelector, to.Tolerations, to.Affinity = from.NodeSelector, from.Tolerations, nil
+	to.Affinity = nil
 	if affinity != (corev1.Affinity{}) {
 		to.Affinity = &affinity
 	}

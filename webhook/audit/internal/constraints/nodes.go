@@ -1,7 +1,6 @@
 package constraints
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -17,21 +16,30 @@ func NodeAccepts(node *corev1.Node, tolerations []corev1.Toleration, required no
 	if node.Spec.Unschedulable {
 		taints = append(slices.Clip(taints), corev1.Taint{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule})
 	}
-	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
-	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), taints, tolerations, blocks, false)
+
 	matches, _ := required.Match(node) // invalid terms match no node
-	return matches && !untolerated
+	return matches && toleratesAll(taints, tolerations)
 }
 
-// DaemonNodes returns those of the nodes for which the controller creates a Pod.
+// toleratesAll reports whether the tolerations match every taint that keeps new Pods off a node.
+func toleratesAll(taints []corev1.Taint, tolerations []corev1.Toleration) bool {
+	blocks := func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
+	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), taints, tolerations, blocks, false)
+	return !untolerated
+}
+
+// DaemonNodes returns those of the nodes for which the DaemonSet controller creates a Pod. It imitates
+// NodeShouldRunDaemonPod in Kubernetes v1.37 (pkg/controller/daemon).
 func DaemonNodes(ctx context.Context, template *corev1.Pod, nodes []*corev1.Node) (chosen []*corev1.Node) {
-	required, blocks := nodeaffinity.GetRequiredNodeAffinity(template), func(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
+	required := nodeaffinity.GetRequiredNodeAffinity(template)
 	for _, node := range nodes {
 		if ctx.Err() != nil {
 			break
 		}
-		_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, template.Spec.Tolerations, blocks, false)
-		if matches, _ := required.Match(node); matches && !untolerated && cmp.Or(template.Spec.NodeName, node.Name) == node.Name {
+
+		hasName := template.Spec.NodeName == "" || template.Spec.NodeName == node.Name
+		matches, _ := required.Match(node) // invalid terms match no node
+		if hasName && matches && toleratesAll(node.Spec.Taints, template.Spec.Tolerations) {
 			chosen = append(chosen, node)
 		}
 	}

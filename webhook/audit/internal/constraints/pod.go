@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Equal reports whether two Pods select, tolerate and spread alike.
+// Equal reports whether two Pods have the same node constraints, tolerations and topology spread.
 func Equal(a, b *corev1.Pod) bool {
 	return equality.Semantic.DeepEqual(constraintsOf(a), constraintsOf(b))
 }
@@ -31,7 +31,7 @@ type podConstraints struct {
 	Selector    map[string]string
 	Affinity    corev1.NodeAffinity
 	Tolerations map[corev1.Toleration]bool
-	Spread      map[string]string
+	Spread      map[string]string // maxSkew and minDomains, by topologyKey and whenUnsatisfiable
 }
 
 func constraintsOf(pod *corev1.Pod) podConstraints {
@@ -39,14 +39,19 @@ func constraintsOf(pod *corev1.Pod) podConstraints {
 	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil {
 		c.Affinity = *a.NodeAffinity
 	}
+
 	for _, t := range pod.Spec.Tolerations {
 		if !strings.HasPrefix(t.Key, "node.kubernetes.io/") { // Kubernetes adds those itself
-			t.Operator, t.TolerationSeconds = cmp.Or(t.Operator, corev1.TolerationOpEqual), nil
+			t.Operator = cmp.Or(t.Operator, corev1.TolerationOpEqual)
+			t.TolerationSeconds = nil
 			c.Tolerations[t] = true
 		}
 	}
+
 	for _, spread := range pod.Spec.TopologySpreadConstraints {
-		c.Spread[spread.TopologyKey+" "+string(spread.WhenUnsatisfiable)] = fmt.Sprint(spread.MaxSkew, " ", *cmp.Or(spread.MinDomains, new(int32(1))))
+		key := spread.TopologyKey + " " + string(spread.WhenUnsatisfiable)
+		minDomains := cmp.Or(spread.MinDomains, new(int32(1)))
+		c.Spread[key] = fmt.Sprint(spread.MaxSkew, " ", *minDomains)
 	}
 	return c
 }
@@ -56,11 +61,18 @@ func constraintsOf(pod *corev1.Pod) podConstraints {
 func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
 	own := len(pod.Spec.TopologySpreadConstraints)
 	injection.Apply(pod)
+
 	const label = appsv1.DefaultDeploymentUniqueLabelKey
 	revision, labelled := pod.Labels[label]
-	for i := own; labelled && i < len(pod.Spec.TopologySpreadConstraints); i++ {
+	if !labelled {
+		return
+	}
+
+	// Point the injected spread constraints at the Pod's own revision.
+	for i := own; i < len(pod.Spec.TopologySpreadConstraints); i++ {
 		constraint := &pod.Spec.TopologySpreadConstraints[i]
-		if peers := constraint.LabelSelector.MatchLabels; peers[label] != "" || injection.Workload != "" {
+		peers := constraint.LabelSelector.MatchLabels
+		if peers[label] != "" || injection.Workload != "" {
 			constraint.LabelSelector = &metav1.LabelSelector{MatchLabels: labels.Merge(peers, labels.Set{label: revision})}
 		}
 	}
@@ -72,6 +84,8 @@ func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) 
 	if len(class.Check(affinityclass.ConstraintsOf(&pod.Spec))) > 0 {
 		return
 	}
+
+	// Remove every constraint on a label that the class selects by.
 	keys := map[string]bool{}
 	for _, term := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
 		for _, requirement := range term.MatchExpressions {
@@ -79,17 +93,22 @@ func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) 
 		}
 	}
 	maps.DeleteFunc(pod.Spec.NodeSelector, func(key, _ string) bool { return keys[key] })
-	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
-		terms := a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms
-		for i := range terms {
-			terms[i].MatchExpressions = slices.DeleteFunc(terms[i].MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return keys[r.Key] })
-			if len(terms[i].MatchExpressions)+len(terms[i].MatchFields) == 0 {
-				a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
+	if required := RequiredNodeAffinity(&pod.Spec); required != nil {
+		for i := range required.NodeSelectorTerms {
+			term := &required.NodeSelectorTerms[i]
+			term.MatchExpressions = slices.DeleteFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return keys[r.Key] })
+			if len(term.MatchExpressions)+len(term.MatchFields) == 0 { // terms are ORed, so no requirement is left
+				pod.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
 			}
 		}
 	}
-	if all, _ := affinityclass.Inject(&corev1.Pod{}, class); tolerations && all != nil {
-		(&affinityclass.Injection{Tolerations: all.Tolerations}).Revert(pod)
+
+	if !tolerations {
+		return
+	}
+	if all, _ := affinityclass.Inject(&corev1.Pod{}, class); all != nil {
+		onlyTolerations := &affinityclass.Injection{Tolerations: all.Tolerations}
+		onlyTolerations.Revert(pod)
 	}
 }
 

@@ -69,7 +69,7 @@ const maxRevision = 63
 func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 	builtIn := workload.Path(owner.GroupKind) != ""
 	s := Status{Strategy: OneAtATime}
-	o, err := controllerfields.Read(text)
+	fields, err := controllerfields.Read(text)
 	if err != nil {
 		if builtIn {
 			return s, err
@@ -77,109 +77,160 @@ func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 		return s, nil // an operator may use the same field names with other types
 	}
 
-	s.Revision = bounded.Shorten(o.Revision(owner.Annotations), maxRevision)
-	s.Idle = o.Spec.Suspend
-	s.Halted = o.Spec.Paused || o.Condition("Progressing", "False") != nil || o.Status.StableRS != o.Status.CurrentPodHash
+	s.Revision = bounded.Shorten(fields.Revision(owner.Annotations), maxRevision)
+	s.Idle = fields.Spec.Suspend
+	isArgoRolloutUnfinished := fields.Status.StableRS != fields.Status.CurrentPodHash
+	s.Halted = fields.Spec.Paused || fields.Condition("Progressing", "False") != nil || isArgoRolloutUnfinished
 	if !builtIn {
-		s.Halted = s.Halted || o.Spec.UpdateStrategy.RollingUpdate.Partition > 0
+		s.Halted = s.Halted || fields.Spec.UpdateStrategy.RollingUpdate.Partition > 0
 		return s, nil
 	}
 
-	s.countPods(owner.Kind, o, controlled)
-	s.readStrategy(owner, o)
+	s.readProgress(fields)
+	if !s.Idle {
+		s.countPods(owner.Kind, fields, controlled)
+	}
+	s.readStrategy(owner, fields)
+
 	isOldReplicaSet := owner.Kind == "ReplicaSet" && controlled && s.Idle
 	if s.Finished || isOldReplicaSet {
 		return s, nil
 	}
-	return s, s.readTemplates(owner, o)
+	return s, s.readTemplates(owner, fields)
 }
 
-func (s *Status) countPods(kind string, o *controllerfields.Fields, controlled bool) {
-	spec, status, replicas := &o.Spec, &o.Status, o.Replicas()
-	s.ManagedElsewhere = o.IsManagedElsewhere()
-	s.Finished = s.ManagedElsewhere || o.Condition("Complete", "True") != nil || o.Condition("Failed", "True") != nil
-	s.Idle = s.Idle || s.Finished || replicas == 0
-	switch {
-	case s.Idle:
-	case kind == "CronJob":
+// readProgress records whether the controller still wants Pods, and why it has failed to create one.
+func (s *Status) readProgress(fields *controllerfields.Fields) {
+	s.ManagedElsewhere = fields.IsManagedElsewhere()
+	s.Finished = s.ManagedElsewhere || fields.Condition("Complete", "True") != nil || fields.Condition("Failed", "True") != nil
+	s.Idle = s.Idle || s.Finished || fields.Replicas() == 0
+
+	if failure := fields.Condition("ReplicaFailure", "True"); failure != nil {
+		s.CreateFailure = bounded.Shorten(failure.Message, 1024)
+	}
+}
+
+// countPods sets Wanted, Missing and AtSurgeLimit for a workload that is not idle.
+func (s *Status) countPods(kind string, fields *controllerfields.Fields, controlled bool) {
+	spec, status := &fields.Spec, &fields.Status
+	replicas := fields.Replicas()
+	switch kind {
+	case "CronJob":
 		s.Wanted = 1
-	case kind == "Deployment":
-		s.Wanted, s.Missing = replicas, replicas-min(status.Replicas, status.UpdatedReplicas)
-		s.AtSurgeLimit = status.Replicas >= replicas+scale(spec.Strategy.RollingUpdate.MaxSurge, "25%", replicas, true)
-	case kind == "DaemonSet":
+
+	case "Deployment":
+		s.Wanted = replicas
+		s.Missing = replicas - min(status.Replicas, status.UpdatedReplicas)
+		maxSurge := scale(spec.Strategy.RollingUpdate.MaxSurge, "25%", replicas, roundUp)
+		s.AtSurgeLimit = status.Replicas >= replicas+maxSurge
+
+	case "DaemonSet":
 		s.Missing = status.DesiredNumberScheduled - status.CurrentNumberScheduled
-	case kind == "Job":
-		s.Wanted = o.Parallelism()
-		active := o.ActivePods()
+
+	case "Job":
+		active := fields.ActivePods()
+		s.Wanted = fields.Parallelism()
 		if spec.Completions != nil {
 			s.Wanted = min(s.Wanted, *spec.Completions-status.Succeeded)
 		} else if status.Succeeded > 0 { // the first success ends a work queue, so no more Pods start
 			s.Wanted = min(s.Wanted, active)
 		}
 		s.Missing = s.Wanted - active
-	case spec.Replicas != nil || !controlled:
-		s.Wanted, s.Missing = replicas, replicas-status.Replicas
+
+	default:
+		if spec.Replicas != nil || !controlled {
+			s.Wanted = replicas
+			s.Missing = replicas - status.Replicas
+		}
 	}
 	s.Missing = max(0, s.Missing)
-	if failure := o.Condition("ReplicaFailure", "True"); failure != nil {
-		s.CreateFailure = bounded.Shorten(failure.Message, 1024)
-	}
 }
 
-func (s *Status) readStrategy(owner *lineage.Object, o *controllerfields.Fields) {
-	spec, update := &o.Spec, &o.Spec.UpdateStrategy.RollingUpdate
-	s.RollsOut = !s.Halted && spec.UpdateStrategy.Type != "OnDelete" && owner.Group == "apps" && owner.Kind != "ReplicaSet"
+// readStrategy records how a rollout replaces the Pods. Call it after countPods.
+func (s *Status) readStrategy(owner *lineage.Object, fields *controllerfields.Fields) {
+	spec := &fields.Spec
+	hasRollouts := owner.Group == "apps" && owner.Kind != "ReplicaSet"
+	s.RollsOut = hasRollouts && !s.Halted && spec.UpdateStrategy.Type != "OnDelete"
+
 	switch {
 	case owner.Kind == "StatefulSet":
+		update := &spec.UpdateStrategy.RollingUpdate
 		s.FirstOrdinal = spec.Ordinals.Start
-		s.Partition = o.Partition()
+		s.Partition = fields.Partition()
 		s.Partitioned = update.Partition > 0
 		s.Strategy.Ordered = spec.PodManagementPolicy != "Parallel"
-		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", s.Wanted, false))
+		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", s.Wanted, roundDown))
+
 	case !s.RollsOut:
+		// A person deletes its Pods, so the strategy stays OneAtATime.
+
 	case owner.Kind == "DaemonSet":
-		nodes := max(1, o.Status.DesiredNumberScheduled)
-		s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", nodes, true))
-		if surge := scale(update.MaxSurge, "0%", nodes, true); surge > 0 {
-			s.Strategy.MaxSurge, s.Strategy.MaxUnavailable = surge, 0
+		update := &spec.UpdateStrategy.RollingUpdate
+		nodes := max(1, fields.Status.DesiredNumberScheduled)
+		s.Strategy.MaxSurge = scale(update.MaxSurge, "0%", nodes, roundUp)
+		s.Strategy.MaxUnavailable = 0
+		if s.Strategy.MaxSurge == 0 {
+			s.Strategy.MaxUnavailable = max(1, scale(update.MaxUnavailable, "0%", nodes, roundUp))
 		}
+
 	case spec.Strategy.Type == "Recreate":
 		s.Strategy.MaxUnavailable = max(1, s.Wanted)
+
 	default:
-		update = &spec.Strategy.RollingUpdate
-		s.Strategy = Strategy{MaxSurge: scale(update.MaxSurge, "25%", s.Wanted, true), MaxUnavailable: scale(update.MaxUnavailable, "25%", s.Wanted, false)}
+		// This imitates ResolveFenceposts in Kubernetes v1.37 (pkg/controller/deployment/util).
+		update := &spec.Strategy.RollingUpdate
+		s.Strategy = Strategy{
+			MaxSurge:       scale(update.MaxSurge, "25%", s.Wanted, roundUp),
+			MaxUnavailable: scale(update.MaxUnavailable, "25%", s.Wanted, roundDown),
+		}
 		if s.Strategy.MaxSurge == 0 {
 			s.Strategy.MaxUnavailable = max(1, s.Strategy.MaxUnavailable)
 		}
 	}
 }
 
+// The values for the last argument of scale.
+const (
+	roundUp   = true
+	roundDown = false
+)
+
 // scale returns a number, or a percentage of total. An invalid value, which the API server rejects, is 0.
-func scale(value *intstr.IntOrString, fallback string, total int, roundUp bool) int {
-	scaled, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(value, new(intstr.FromString(fallback))), total, roundUp)
+func scale(value *intstr.IntOrString, fallback string, total int, roundsUp bool) int {
+	scaled, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(value, new(intstr.FromString(fallback))), total, roundsUp)
 	return max(0, scaled)
 }
 
-func (s *Status) readTemplates(owner *lineage.Object, o *controllerfields.Fields) error {
-	text := o.Spec.Template.Spec
+// readTemplates records what the Pod template and the claim templates need from a node.
+func (s *Status) readTemplates(owner *lineage.Object, fields *controllerfields.Fields) error {
+	text := fields.Spec.Template.Spec
 	if owner.Kind == "CronJob" {
-		text = o.Spec.JobTemplate.Spec.Template.Spec
+		text = fields.Spec.JobTemplate.Spec.Template.Spec
 	}
+
 	var pod corev1.Pod
-	if err := cmp.Or(controllerfields.Decode(text, &pod.Spec), controllerfields.Decode(o.Spec.VolumeClaimTemplates, &s.ClaimTemplates)); err != nil {
+	podErr := controllerfields.Decode(text, &pod.Spec)
+	claimsErr := controllerfields.Decode(fields.Spec.VolumeClaimTemplates, &s.ClaimTemplates)
+	if err := cmp.Or(podErr, claimsErr); err != nil {
 		return fmt.Errorf("read its templates: %w", err)
 	}
-	state.ClampQuantities(&pod)
+
 	digest := fnv.New64a()
 	_, _ = digest.Write(text) // it never fails
 	s.Digest = digest.Sum64()
-	s.Needs, s.Claims = NeedsOf(&pod.Spec), ClaimsOf(&pod.Spec)
+
+	state.ClampQuantities(&pod)
+	s.Needs = NeedsOf(&pod.Spec)
+	s.Claims = ClaimsOf(&pod.Spec)
+
 	s.ClaimTemplates = s.ClaimTemplates[:min(len(s.ClaimTemplates), MaxClaims)]
 	for i := range s.ClaimTemplates {
 		state.ClampQuantities(&s.ClaimTemplates[i])
 	}
+
+	replicas := max(1, s.Wanted) // the claims outlive a scale to zero
 	for _, prefix := range s.ClaimPrefixes(owner.Name) {
-		for n := 0; n < max(1, s.Wanted) && len(s.Claims) < MaxClaims; n++ { // the claims outlive a scale to zero
+		for n := 0; n < replicas && len(s.Claims) < MaxClaims; n++ {
 			s.Claims = append(s.Claims, fmt.Sprint(prefix, s.FirstOrdinal+n))
 		}
 	}
@@ -199,8 +250,12 @@ func (s *Status) ClaimPrefixes(name string) (prefixes []string) {
 // request holds. The Pods of one template have equal needs. The result shares memory with spec.
 func NeedsOf(spec *corev1.PodSpec) *corev1.PodSpec {
 	needs := podmodel.Reduce(spec)
-	needs.NodeName, needs.NodeSelector, needs.Affinity, needs.Tolerations = "", nil, nil, nil
-	needs.TopologySpreadConstraints, needs.SchedulingGates = nil, nil
+	needs.NodeName = ""
+	needs.NodeSelector = nil
+	needs.Affinity = nil
+	needs.Tolerations = nil
+	needs.TopologySpreadConstraints = nil
+	needs.SchedulingGates = nil
 	return &needs
 }
 

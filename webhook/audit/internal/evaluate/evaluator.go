@@ -3,7 +3,6 @@
 package evaluate
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -46,17 +45,19 @@ type DryRuns interface {
 	Create(context.Context, *corev1.Pod) (*corev1.Pod, error)
 }
 
-// Options has the fields of audit.Options that a Cluster lacks.
+// Options has the fields of audit.Options that a Cluster lacks. That type documents them in full.
 type Options struct {
 	review.Options
-	Creator                  string
-	Running, AssumeNoCreator bool
-	Refusal                  func(schema.GroupKind) error
+	Creator         string                       // the account that creates the Pods; empty if it is not known
+	Running         bool                         // the objects exist, so their controllers create the Pods
+	AssumeNoCreator bool                         // an unknown creator is never assumed to be exempt
+	Refusal         func(schema.GroupKind) error // returns an error if the server may not read owners of a kind
 }
 
 // New returns an Evaluator that reads owners through begin.
 func New(c *inventory.Cluster, begin review.Begin, options Options) *Evaluator {
-	options.Binary, begin = c.State.Options().Binary, owners.WithServerPermissions(begin, options.Refusal)
+	begin = owners.WithServerPermissions(begin, options.Refusal)
+	options.Binary = c.State.Options().Binary
 	options.ReservedNodes = c.State.Options().Scope.ReservedNodes
 	if options.Nodes == nil {
 		options.Nodes = c.Nodes
@@ -64,17 +65,24 @@ func New(c *inventory.Cluster, begin review.Begin, options Options) *Evaluator {
 	if options.Admission == nil {
 		options.Admission = c.State
 	}
+
 	build := func(policies review.Policies, tenantless *Evaluator) *Evaluator {
 		if c.Mode != "" {
 			policies = assumed.Labelled{Policies: policies, Mode: c.Mode, Excluded: c.IsExcluded}
 		}
 		return &Evaluator{
-			Cluster: c, Options: options, Tenantless: tenantless, begin: begin,
-			Reviewer: review.New(begin, policies, options.Options), exemptAllReviewer: review.New(begin, assumed.ExemptAll{Policies: policies}, options.Options),
+			Cluster:           c,
+			Options:           options,
+			Reviewer:          review.New(begin, policies, options.Options),
+			Tenantless:        tenantless,
+			exemptAllReviewer: review.New(begin, assumed.ExemptAll{Policies: policies}, options.Options),
+			begin:             begin,
 		}
 	}
+
 	known := state.Fixed{State: c.State}
-	return build(known, build(assumed.Tenantless{Fixed: known}, nil))
+	tenantless := build(assumed.Tenantless{Fixed: known}, nil)
+	return build(known, tenantless)
 }
 
 // WithScenario returns a copy of the Evaluator for a scan. The Scenario must have the Evaluator's mode, unless
@@ -101,58 +109,81 @@ func (e *Evaluator) Lineage(ctx context.Context, from *lineage.Object) lineage.O
 	return lineage.Trace(ctx, from, e.begin(from.Namespace))
 }
 
-// Anew returns the verdict that admission would give if the release were created now with its
+// ReleaseVerdict returns the verdict that admission would give if the release were created now with its
 // current class.
-func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
-	if v, ok := e.verdictWithoutTenants(release.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.Anew(ctx, release) }); ok {
+func (e *Evaluator) ReleaseVerdict(ctx context.Context, release *lineage.Object) review.Verdict {
+	evaluate := func(tenantless *Evaluator) review.Verdict { return tenantless.ReleaseVerdict(ctx, release) }
+	if v, ok := e.verdictWithoutTenants(release.Namespace, evaluate); ok {
 		return v
 	}
+
+	// Build the release as a user would write it. It names its class in its values, unless it inherits the class.
+	class := policy.OfRelease(release)
 	written := &review.HelmRelease{}
 	written.Metadata.Metadata = review.Metadata{Name: release.Name, UID: release.UID, OwnerReferences: release.Owners, Labels: maps.Clone(release.Labels)}
 	delete(written.Metadata.Labels, policy.ClassLabel)
-	if class := policy.OfRelease(release); class.Source != policy.Parent {
+	if class.Source != policy.Parent {
 		written.Spec.Values = fmt.Appendf(nil, `{"affinityClass":%q}`, class.Class)
 	}
+
 	request := &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true}
 	if release.Release != nil && release.Release.Class == "" { // the class is in the values only for this evaluation
-		source := map[policy.Source]string{policy.Default: "the default when the release was created", policy.Taken: "spec.valuesFrom"}[policy.OfRelease(release).Source]
-		request.ClassOrigin = cmp.Or(source, "annotation "+policy.ClassAnnotation)
+		request.ClassOrigin = describeClassOrigin(class.Source)
 	}
+
 	v := e.Reviewer.Release(ctx, request)
 	v.Facts.Release = release
 	return v
 }
 
-// Able returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
+// describeClassOrigin tells the user where a release got a class that is not in its values.
+func describeClassOrigin(source policy.Source) string {
+	switch source {
+	case policy.Default:
+		return "the default when the release was created"
+	case policy.Taken:
+		return "spec.valuesFrom"
+	}
+	return "annotation " + policy.ClassAnnotation
+}
+
+// ReviewerFor returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
 // could not be read, the Reviewer ignores Tenants.
-func (e *Evaluator) Able(namespace string) *review.Reviewer {
+func (e *Evaluator) ReviewerFor(namespace string) *review.Reviewer {
 	if e.Tenantless != nil && inventory.UnreadTenants(e.State, namespace) != nil {
 		return e.Tenantless.Reviewer
 	}
 	return e.Reviewer
 }
 
-// Told calls ask with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
+// RunReview calls run with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
 // not be read, a verdict that admits the object becomes Unknown.
-func (e *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
-	if v, unread := e.verdictWithoutTenants(namespace, func(tenantless *Evaluator) review.Verdict { return ask(tenantless.Reviewer) }); unread {
+func (e *Evaluator) RunReview(namespace string, run func(*review.Reviewer) review.Verdict) review.Verdict {
+	evaluate := func(tenantless *Evaluator) review.Verdict { return run(tenantless.Reviewer) }
+	if v, ok := e.verdictWithoutTenants(namespace, evaluate); ok {
 		return v
 	}
-	return ask(e.Reviewer)
+	return run(e.Reviewer)
 }
 
 // verdictWithoutTenants handles a namespace whose Tenants could not be read. It evaluates without
 // them, keeps a denial, and turns an admission into Unknown. It returns false if the Tenants were
 // read, or if classes or namespaces are unread too.
-func (e *Evaluator) verdictWithoutTenants(namespace string, ask func(*Evaluator) review.Verdict) (review.Verdict, bool) {
+func (e *Evaluator) verdictWithoutTenants(namespace string, evaluate func(*Evaluator) review.Verdict) (review.Verdict, bool) {
 	missing := inventory.UnreadTenants(e.State, namespace)
 	if e.Tenantless == nil || missing == nil || e.State.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
 		return review.Verdict{}, false
 	}
-	v := ask(e.Tenantless)
+
+	v := evaluate(e.Tenantless)
 	if v.Admits() {
-		v.Kind, v.Reason, v.Facts.Err = review.Unknown, review.ClassUnreadable, fmt.Errorf("it passes every other check, but its tenant may deny it: %w", missing)
-		v.Message, v.Problem, v.Fixes = v.Facts.Err.Error(), v.Facts.Err.Error(), nil
+		err := fmt.Errorf("it passes every other check, but its tenant may deny it: %w", missing)
+		v.Kind = review.Unknown
+		v.Reason = review.ClassUnreadable
+		v.Facts.Err = err
+		v.Message = err.Error()
+		v.Problem = err.Error()
+		v.Fixes = nil
 	}
 	return v, true
 }

@@ -19,28 +19,35 @@ import (
 // checkExemptions repeats the review with each candidate creator.
 func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	missing := e.State.Unread("", state.AffinityExemption)
-	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, assumed.AnyUser) {
-		v.Kind, v.Reason, v.Facts.Err = review.Unknown, CreatorUnknown, missing
-		doubt := "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
-		v.Message, v.Problem = v.Message+doubt, v.Problem+doubt
-		return v
+	mayExist := missing != nil && !errors.Is(missing, state.ErrNotInFiles)
+	if mayExist && exemptsCreator(ctx, e.exemptAllReviewer, request, assumed.AnyUser) {
+		v.Facts.Err = missing
+		return withUnknownCreator(v, "cannot determine whether an AffinityExemption covers it: "+missing.Error())
 	}
-	if e.Options.Creator != "" {
+
+	if e.Options.Creator != "" { // the review has applied the exemptions of that account
 		return v
 	}
 	if settled, ok := e.applyRunningExemption(request, v); ok {
 		return settled
 	}
+
 	for _, exemption := range e.State.Policy().Exemptions() {
 		for _, username := range exemption.Usernames() {
 			if exemptsCreator(ctx, e.Reviewer, request, ExampleUsername(username)) {
-				v.Kind, v.Reason = review.Unknown, CreatorUnknown
-				doubt := fmt.Sprintf("; admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name())
-				v.Message, v.Problem = v.Message+doubt, v.Problem+doubt
-				return v
+				return withUnknownCreator(v, fmt.Sprintf("admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name()))
 			}
 		}
 	}
+	return v
+}
+
+// withUnknownCreator turns a denial into Unknown, and adds the doubt to its text.
+func withUnknownCreator(v review.Verdict, doubt string) review.Verdict {
+	v.Kind = review.Unknown
+	v.Reason = CreatorUnknown
+	v.Message += "; " + doubt
+	v.Problem += "; " + doubt
 	return v
 }
 
@@ -50,14 +57,15 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 	if !e.Options.Running || e.Options.Creator != "" || len(e.State.Policy().Exemptions()) == 0 {
 		return v
 	}
+
 	created := *request
 	if created.Template != nil {
 		created.Maker = podrequest.ControllerKind(request)
 	}
+
 	var tried []string
 	for _, exemption := range e.State.Policy().Exemptions() {
-		accounts, _ := e.possibleCreators(request, exemption)
-		for _, account := range accounts {
+		for _, account := range e.possibleCreators(request, exemption) {
 			if slices.Contains(tried, account) {
 				continue
 			}
@@ -65,7 +73,8 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 
 			// An exempt Pod that lacks only an optional default violates nothing, so its reason is not Exempt.
 			exempt := e.WithCreator(ExampleUsername(account)).evaluate(ctx, &created)
-			if exempt.Reason == review.Exempt || exempt.Kind == review.NotGoverned && exempt.Facts.Injection == nil {
+			escapesDefault := exempt.Kind == review.NotGoverned && exempt.Facts.Injection == nil
+			if exempt.Reason == review.Exempt || escapesDefault {
 				return exempt
 			}
 		}
@@ -75,25 +84,34 @@ func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *revie
 
 // IsCreatorOpen reports whether the creator of the request's Pods cannot be inferred.
 func (e *Evaluator) IsCreatorOpen(request *review.Request) bool {
-	controller := podrequest.ControllerKind(request)
-	return !e.Options.Running || controller == nil || review.Creators(*controller) == nil
+	return !e.Options.Running || builtInCreators(request) == nil
 }
 
 // possibleCreators returns the accounts that may create the Pods of a running workload.
 //
 // For a built-in controller the creator is known. For other Pods, the creator is assumed to be one of
 // the exemption's users, provided that the exemption selects its Pods by ownerKind or podSelector.
-func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinityclass.Exemption) (accounts []string, known bool) {
-	if controller := podrequest.ControllerKind(request); controller != nil {
-		accounts = review.Creators(*controller)
+func (e *Evaluator) possibleCreators(request *review.Request, exemption *affinityclass.Exemption) []string {
+	if accounts := builtInCreators(request); accounts != nil {
+		return accounts
 	}
-	if accounts != nil || exemption == nil || e.Options.AssumeNoCreator {
-		return accounts, accounts != nil
+	if e.Options.AssumeNoCreator {
+		return nil
 	}
+
 	if spec := exemption.Spec(); spec.OwnerKind != nil || spec.PodSelector != nil {
-		accounts = exemption.Usernames()
+		return exemption.Usernames()
 	}
-	return accounts, false
+	return nil
+}
+
+// builtInCreators returns the accounts of the built-in controller that creates the request's Pods, or nil.
+func builtInCreators(request *review.Request) []string {
+	controller := podrequest.ControllerKind(request)
+	if controller == nil {
+		return nil
+	}
+	return review.Creators(*controller)
 }
 
 // exemptsCreator reports whether an exemption would admit the Pod if account created it.
@@ -103,8 +121,10 @@ func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *rev
 	if account == assumed.AnyUser && copied.Template != nil { // it stands for the workload's controller too
 		copied.Maker = podrequest.ControllerKind(request)
 	}
+
 	verdict := reviewer.Pod(ctx, &copied)
-	return verdict.Reason == review.Exempt || verdict.Reason == review.OwnerBroken && verdict.Admits()
+	isAdmittedDespiteOwner := verdict.Reason == review.OwnerBroken && verdict.Admits()
+	return verdict.Reason == review.Exempt || isAdmittedDespiteOwner
 }
 
 // ExampleUsername returns a concrete username that matches an exemption's username, which may end in
@@ -116,39 +136,48 @@ func ExampleUsername(username string) string {
 	return username
 }
 
-// findExemption returns the exemption that covers the Pods of a running workload, or nil. creatorKnown
-// is true for the Pods of a built-in controller.
-func (e *Evaluator) findExemption(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, creatorKnown bool) {
+// findExemption returns the exemption that covers the Pods of a running workload, or nil.
+func (e *Evaluator) findExemption(request *review.Request, labels map[string]string) *affinityclass.Exemption {
+	if len(request.Pod.Spec.SchedulingGates) > 0 { // no exemption covers a Pod that is created with gates
+		return nil
+	}
+
 	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: podrequest.ControllerKind(request), Labels: labels}
-	_, creatorKnown = e.possibleCreators(request, nil)
 	for _, exemption := range e.State.Policy().Exemptions() {
-		possible, _ := e.possibleCreators(request, exemption)
-		covers := func(account string) bool {
+		for _, account := range e.possibleCreators(request, exemption) {
 			creation.Username = ExampleUsername(account)
-			_, counts := e.State.Policy().Exempt(creation, e.Now)
-			return counts && exemption.Covers(creation, e.Now)
-		}
-		if len(request.Pod.Spec.SchedulingGates) == 0 && slices.ContainsFunc(possible, covers) {
-			return exemption, creatorKnown
+			_, canBeExempt := e.State.Policy().Exempt(creation, e.Now)
+			if canBeExempt && exemption.Covers(creation, e.Now) {
+				return exemption
+			}
 		}
 	}
-	return nil, creatorKnown
+	return nil
 }
 
 // applyRunningExemption turns a violation by a running workload into Allowed if an exemption covers
-// the workload. The second result reports whether the question of exemptions is settled. It is false
-// if the answer depends on an unknown creator, or if the verdict is not such a violation.
+// the workload. The second result reports whether the verdict is final. It is false
+// if the verdict depends on an unknown creator, or is not such a violation.
 func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verdict) (review.Verdict, bool) {
 	violationReasons := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict, review.ClassReserved}
 	if !e.Options.Running || !slices.Contains(violationReasons, v.Reason) {
 		return v, false
 	}
-	exemption, creatorKnown := e.findExemption(request, v.Facts.Labels)
+
+	exemption := e.findExemption(request, v.Facts.Labels)
 	if exemption == nil {
-		return v, creatorKnown
+		creatorIsKnown := builtInCreators(request) != nil
+		return v, creatorIsKnown
 	}
-	v.Kind, v.Reason, v.Code, v.Message, v.Violations, v.Causes = review.Allowed, review.Exempt, 0, "", nil, nil
-	v.Problem, v.Fixes = "", nil
+
+	v.Kind = review.Allowed
+	v.Reason = review.Exempt
+	v.Code = 0
+	v.Message = ""
+	v.Problem = ""
+	v.Violations = nil
+	v.Causes = nil
+	v.Fixes = nil
 	v.Facts.Exempt = exemption.Name() + ": " + exemption.Reason()
 	return v, true
 }

@@ -17,6 +17,7 @@ func findInvalidLabel(s *state.State, request *review.Request, v *review.Verdict
 	if request.Stored || !v.Admits() || v.Reason == review.Exempt {
 		return review.Verdict{}, false
 	}
+
 	spec := &request.Pod.Spec
 	// Tolerations matter only for exclusive classes, which also apply to a Pod without a class.
 	mayReachReserved := len(spec.Tolerations) > 0 && len(s.Policy().Exclusive()) > 0
@@ -30,12 +31,15 @@ func findInvalidLabel(s *state.State, request *review.Request, v *review.Verdict
 	if invalid == nil {
 		return review.Verdict{}, false
 	}
-	field, subject := invalid.Field, v.Facts.Subject
+
+	field := invalid.Field
 	if request.Template != nil {
 		field = request.Template.Field(field)
 	}
-	message := fmt.Sprintf("%s %s/%s: %s: %s", subject.Kind, subject.Namespace, subject.Name, field, invalid.Message)
-	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Problem: field + ": " + invalid.Message, Facts: v.Facts}, true
+	problem := field + ": " + invalid.Message
+	subject := v.Facts.Subject
+	message := fmt.Sprintf("%s %s/%s: %s", subject.Kind, subject.Namespace, subject.Name, problem)
+	return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Problem: problem, Facts: v.Facts}, true
 }
 
 // warnOfNamespaceSelector adds a warning for each annotation of the namespace with which an optional

@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -27,14 +25,21 @@ func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review
 // RankOf orders verdicts from the best to the worst.
 func RankOf(v *review.Verdict) review.Rank { return review.RankOf(v.Kind, v.Message) }
 
+// verdictInMode returns the verdict in the mode of the request's namespace. For an existing Pod with scheduling
+// gates, that is the verdict on the update that removes them.
 func (e *Evaluator) verdictInMode(ctx context.Context, request *review.Request) review.Verdict {
 	if !podrequest.IsGated(request) {
 		return e.VerdictOnCreation(ctx, request)
 	}
+
 	request.Mode = e.requestMode(request)
 	ungated := *request
-	ungated.Now, ungated.BeforeMutation, ungated.Pod.Spec.SchedulingGates = e.Now, false, nil
-	return e.localVerdict(e.Told(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Update(ctx, &ungated, &request.Pod) }))
+	ungated.Now = e.Now
+	ungated.BeforeMutation = false
+	ungated.Pod.Spec.SchedulingGates = nil
+
+	v := e.RunReview(request.Namespace, func(r *review.Reviewer) review.Verdict { return r.Update(ctx, &ungated, &request.Pod) })
+	return e.localVerdict(v)
 }
 
 // VerdictOnCreation returns the verdict on a new Pod, even if it has scheduling gates.
@@ -49,24 +54,34 @@ func (e *Evaluator) VerdictOnCreation(ctx context.Context, request *review.Reque
 	if v.Facts.Injection != nil {
 		return e.checkInjectionExemptions(ctx, request, v)
 	}
-	if original := podrequest.WithoutPastInjection(request); original != nil && v.Admits() {
-		if again := e.evaluate(ctx, original); review.RankOf(again.Kind, again.Message) > review.RankOf(v.Kind, v.Message) {
-			return again
-		}
+
+	// An existing Pod may pass only because of an earlier injection, which its replacement would not get.
+	original := podrequest.WithoutPastInjection(request)
+	if original == nil || !v.Admits() {
+		return v
+	}
+	withoutInjection := e.evaluate(ctx, original)
+	if RankOf(&withoutInjection) > RankOf(&v) {
+		return withoutInjection
 	}
 	return v
 }
 
+// evaluate completes the request, reviews the creation of its Pod, and applies the exemptions that may cover it.
 func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) review.Verdict {
-	if v, ok := e.verdictWithoutTenants(request.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }); ok {
+	evaluate := func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }
+	if v, ok := e.verdictWithoutTenants(request.Namespace, evaluate); ok {
 		return v
 	}
+
 	request.Mode = e.requestMode(request)
 	request.BeforeMutation = true
-	request.Now, request.Creator.Username = e.Now, e.Options.Creator
+	request.Now = e.Now
+	request.Creator.Username = e.Options.Creator
 	if request.Creator.Groups != nil && e.State.Policy().Tenancy(request.Namespace).Restricted {
 		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod
 	}
+
 	v := e.localVerdict(e.Reviewer.Pod(ctx, e.requestSeenByServer(request)))
 	if v.Kind == review.Denied {
 		return e.checkExemptions(ctx, request, v)
@@ -81,14 +96,30 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 // request for a Pod of that template. Otherwise the owner walk would start at the workload and skip
 // the read that fails on the server. Other requests are returned unchanged.
 func (e *Evaluator) requestSeenByServer(request *review.Request) *review.Request {
-	if request.Template == nil || request.ReservedNodesOnly || e.Options.Refusal == nil || e.Options.Refusal(request.Template.Owner.GroupKind) == nil {
+	if request.Template == nil || request.ReservedNodesOnly {
 		return request
 	}
-	of := request.Template.Owner
-	sent := &review.Request{Namespace: request.Namespace, Pod: request.Pod, Mode: request.Mode, Now: request.Now, Creator: request.Creator, Devices: request.Devices, BeforeMutation: true}
-	sent.Pod.Metadata.GenerateName = of.Name + "-"
+	owner := request.Template.Owner
+	if e.Options.Refusal == nil || e.Options.Refusal(owner.GroupKind) == nil {
+		return request
+	}
+
+	sent := &review.Request{
+		Namespace:      request.Namespace,
+		Pod:            request.Pod,
+		Mode:           request.Mode,
+		Now:            request.Now,
+		Creator:        request.Creator,
+		Devices:        request.Devices,
+		BeforeMutation: true,
+	}
+	sent.Pod.Metadata.GenerateName = owner.Name + "-"
 	sent.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{ // the owner is never read, so any version and UID will do
-		APIVersion: of.WithVersion("v1").GroupVersion().String(), Kind: of.Kind, Name: of.Name, UID: cmp.Or(of.UID, "new"), Controller: new(true),
+		APIVersion: owner.WithVersion("v1").GroupVersion().String(),
+		Kind:       owner.Kind,
+		Name:       owner.Name,
+		UID:        cmp.Or(owner.UID, "new"),
+		Controller: new(true),
 	}}
 	return sent
 }
@@ -101,11 +132,16 @@ func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
 			v.Facts.Err = fmt.Errorf("%s: %w", v.Problem, unread)
 		}
 	}
+
 	if e.failedLocally(&v) {
-		v.Kind, v.Warnings, v.Repeated = review.Unknown, v.Warnings[:len(v.Warnings)-v.Repeated], 0
+		v.Kind = review.Unknown
+		v.Warnings = v.Warnings[:len(v.Warnings)-v.Repeated] // drop the warnings that repeat the message
+		v.Repeated = 0
 	}
+
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
-		v.Message, v.Problem = v.Facts.Err.Error(), v.Facts.Err.Error()
+		v.Message = v.Facts.Err.Error()
+		v.Problem = v.Message
 		if _, refused := errors.AsType[owners.RefusalError](v.Facts.Err); !refused && !e.InServer {
 			v.Fixes = nil // they assume that the server's read failed
 		}
@@ -132,12 +168,15 @@ func (e *Evaluator) failedLocally(v *review.Verdict) bool {
 // applyClusterSettings revises the verdict that a Pod has in the mode of its namespace. It models the webhook
 // entries of reservedNodes and platformNamespaces.all.
 func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
-	mode, governed := e.ModeOf(request.Namespace)
-	namespace, _ := e.State.Policy().Namespace(request.Namespace)
 	isNodeAgent := podrequest.IsNodeAgent(request)
-	skipped := review.Verdict{Kind: review.NotGoverned, Reason: review.NodeAgent, Facts: review.Facts{Subject: v.Facts.Subject, Release: v.Facts.Release}}
+	skipped := review.Verdict{
+		Kind:   review.NotGoverned,
+		Reason: review.NodeAgent,
+		Facts:  review.Facts{Subject: v.Facts.Subject, Release: v.Facts.Release},
+	}
 
-	if isNodeAgent && namespace.Unlabelled && e.Mode == "" {
+	// 1. platformNamespaces.all governs the namespaces without a label, but skips their node agents.
+	if isNodeAgent && e.Settings(request.Namespace).Unlabelled && e.Mode == "" {
 		if v.Reason == review.ContractKept && request.Template != nil {
 			return v // a class that the DaemonSet names still reaches its template
 		}
@@ -146,26 +185,38 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 		}
 		return skipped
 	}
-	if !e.ReservesNodes(request.Namespace) || governed && mode == policy.Deny {
+
+	// 2. reservedNodes adds a second review in the namespaces that are not in deny mode. It skips node agents too.
+	mode, governed := e.ModeOf(request.Namespace)
+	isInDenyMode := governed && mode == policy.Deny
+	if isInDenyMode || !e.ReservesNodes(request.Namespace) {
 		return v
 	}
-
 	reserved := skipped
 	if !isNodeAgent {
 		reserved = e.reservedNodesVerdict(ctx, request, &v, governed)
 	}
-	switch {
-	case governed && RankOf(&reserved) > RankOf(&v):
-		facts := &reserved.Facts
-		facts.Classes, facts.Sources = v.Facts.Classes, v.Facts.Sources
-		facts.Reverted, facts.Injection, facts.InjectionPatch = v.Facts.Reverted, v.Facts.Injection, v.Facts.InjectionPatch
-		return reserved
-	case governed:
+
+	// 3. In a namespace that is not governed, v only says what governing it would do. The second review replaces
+	// v if it finds a violation, or if v is about nothing but reserved nodes.
+	if !governed {
+		isOnlyAboutReservation := len(v.Facts.Classes) == 0 && v.Reason == review.ClassReserved
+		if reserved.Wrong() || isOnlyAboutReservation {
+			return reserved
+		}
 		return v
-	case reserved.Wrong() || len(v.Facts.Classes) == 0 && v.Reason == review.ClassReserved:
-		return reserved // v only says what governing the namespace would do
 	}
-	return v
+
+	// 4. In a governed namespace, the worse verdict counts. The Pod keeps the classes and the injection of v.
+	if RankOf(&reserved) <= RankOf(&v) {
+		return v
+	}
+	reserved.Facts.Classes = v.Facts.Classes
+	reserved.Facts.Sources = v.Facts.Sources
+	reserved.Facts.Reverted = v.Facts.Reverted
+	reserved.Facts.Injection = v.Facts.Injection
+	reserved.Facts.InjectionPatch = v.Facts.InjectionPatch
+	return reserved
 }
 
 // ReservesNodes reports whether reservedNodes is known to apply to a namespace that is not in deny mode.
@@ -174,8 +225,7 @@ func (e *Evaluator) ReservesNodes(namespace string) bool {
 	if scope.ReservedNodes == "" || e.Options.Class != "" {
 		return false
 	}
-	object, known := state.Object[*corev1.Namespace](e.State, state.Namespace, types.NamespacedName{Name: namespace})
-	return known && !scope.Excludes(namespace, object.Labels)
+	return e.Namespace(namespace) != nil && !e.IsExcluded(namespace)
 }
 
 // reservedNodesVerdict applies the rule for reserved nodes alone. In a governed namespace, the Pod first gets
@@ -183,6 +233,7 @@ func (e *Evaluator) ReservesNodes(namespace string) bool {
 func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Request, v *review.Verdict, governed bool) review.Verdict {
 	sent := *request
 	sent.ReservedNodesOnly = true
+
 	// A Pod whose class was revoked gets no injection, and loses the tolerations of its earlier one.
 	losesTolerations := v.Facts.Reverted != nil && len(v.Facts.Reverted.Tolerations) > 0
 	if governed && (v.Facts.Injection != nil || losesTolerations) {
@@ -190,6 +241,7 @@ func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Re
 		decoded.Edit(&sent.Pod, v.Facts.Injection.Apply)
 		return e.evaluate(ctx, &sent) // verdictInMode would also try a stored Pod without its injection
 	}
+
 	if !governed && e.Tenantless != nil {
 		e = e.Tenantless // no Tenant grants a class here
 	}

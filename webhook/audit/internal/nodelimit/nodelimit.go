@@ -22,16 +22,26 @@ type Limit struct {
 }
 
 // Of returns the nodes that a Pod with this verdict may use once any class change has finished.
-func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) (limit Limit) {
-	if v.Reason == review.Exempt && (v.Facts.Release == nil || !policy.Underived(v.Facts.Release)) || v.Reason == review.MirrorPod {
-		return limit // the chart of an underived release is yet to receive the class, and may apply it
+func Of(policies *policy.Snapshot, namespace string, v *review.Verdict) Limit {
+	switch v.Reason {
+	case review.MirrorPod:
+		return Limit{}
+	case review.Exempt:
+		// An exemption lifts the limit, unless the Pod's chart is yet to receive a class, which it may then apply itself.
+		if v.Facts.Release == nil || !policy.Underived(v.Facts.Release) {
+			return Limit{}
+		}
 	}
+
+	var limit Limit
 	names := v.Facts.Classes
 	if len(names) == 0 {
 		if tenancy := policies.Tenancy(namespace); tenancy.Restricted {
-			names, limit.Fence = tenancy.Allowed, true
+			names = tenancy.Allowed
+			limit.Fence = true
 		}
 	}
+
 	for _, name := range names {
 		if class, err := policies.Class(name); err == nil {
 			limit.Classes = append(limit.Classes, class)
@@ -73,9 +83,12 @@ func (l Limit) Conflict(claim string, bound *corev1.PersistentVolume, nodes []*c
 	if !l.Fence {
 		return volume.Check(claim, bound, nodes, l.Classes...)
 	}
+
+	// A fence allows any of its classes, so the volume must conflict with all of them.
 	var names []string
 	for _, class := range l.Classes {
-		if conflict, found = volume.Check(claim, bound, nodes, class); !found {
+		conflict, found = volume.Check(claim, bound, nodes, class)
+		if !found {
 			break
 		}
 		names = append(names, class.Name())
@@ -99,7 +112,8 @@ func (l Limit) String() string {
 func (l Limit) Selector() string {
 	var all []string
 	for _, class := range l.Classes {
-		if all = append(all, class.String()); l.Fence {
+		all = append(all, class.String())
+		if l.Fence { // one of its classes is enough
 			break
 		}
 	}

@@ -45,9 +45,11 @@ func (c cachedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object,
 	if found, ok := c.cache.Get(ref); ok {
 		return found.object, found.err
 	}
+
 	object, err := c.reads.Get(ctx, ref)
-	permanent := errors.Is(err, lineage.ErrNotFound) || errors.Is(err, lineage.ErrForbidden) || errors.Is(err, lineage.ErrNoKind)
-	if permanent || err == nil && ref.UID == "" {
+	isPermanent := errors.Is(err, lineage.ErrNotFound) || errors.Is(err, lineage.ErrForbidden) || errors.Is(err, lineage.ErrNoKind)
+	foundByName := err == nil && ref.UID == ""
+	if isPermanent || foundByName {
 		c.cache.Add(ref, readResult{object, err})
 	}
 	return object, err

@@ -17,19 +17,19 @@ func WithServerPermissions(begin review.Begin, refusal func(schema.GroupKind) er
 	}
 	return func(namespace string) review.Reads {
 		reads := begin(namespace)
-		return restrictedReads{reads, reads, refusal}
+		return restrictedReads{reads: reads, get: reads, refusal: refusal}
 	}
 }
 
 // restrictedReads fails the reads of refused kinds and passes the others through.
 type restrictedReads struct {
 	reads   review.Reads
-	get     lineage.Getter
+	get     lineage.Getter // reads itself, or its Live getter
 	refusal func(schema.GroupKind) error
 }
 
 func (p restrictedReads) Live() lineage.Getter {
-	return restrictedReads{p.reads, p.reads.Live(), p.refusal}
+	return restrictedReads{reads: p.reads, get: p.reads.Live(), refusal: p.refusal}
 }
 
 func (p restrictedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {

@@ -18,6 +18,7 @@ func ForPod(namespace string, object []byte) (*review.Request, error) {
 	if err := bounded.Unmarshal(object, &request.Pod, 0); err != nil {
 		return nil, fmt.Errorf("read Pod: %w", err)
 	}
+
 	var err error
 	request.Pod, err = Completed(request.Pod)
 	request.Pod.Spec.Host = decoded.IsHostPod(object)
@@ -35,18 +36,27 @@ func Completed(pod review.Pod) (review.Pod, error) {
 	if len(ops) == 0 {
 		return pod, nil
 	}
-	text, err := json.Marshal(pod)
-	if err == nil {
-		text, err = Patched(text, ops)
-	}
-	var completed review.Pod
-	if err == nil {
-		err = json.Unmarshal(text, &completed)
-	}
+
+	completed, err := patchedPod(pod, ops)
 	if err != nil {
 		return pod, fmt.Errorf("add binary affinity terms to the Pod: %w", err)
 	}
 	return completed, nil
+}
+
+func patchedPod(pod review.Pod, ops []review.PatchOp) (review.Pod, error) {
+	text, err := json.Marshal(pod)
+	if err != nil {
+		return pod, err
+	}
+	text, err = Patched(text, ops)
+	if err != nil {
+		return pod, err
+	}
+
+	var patched review.Pod
+	err = json.Unmarshal(text, &patched)
+	return patched, err
 }
 
 // Patched applies the server's JSON patch operations to an object in JSON.
@@ -59,6 +69,7 @@ func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	options := jsonpatch.NewApplyOptions()
 	options.EscapeHTML = false // keep unchanged strings as they were written
 	return patch.ApplyWithOptions(object, options)

@@ -60,6 +60,7 @@ func ControllerKind(request *review.Request) *schema.GroupKind {
 		}
 		return &kind
 	}
+
 	for _, owner := range request.Pod.Metadata.OwnerReferences {
 		if owner.Controller != nil && *owner.Controller {
 			return new(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
@@ -78,9 +79,13 @@ func Pod(request *review.Request, needs *corev1.PodSpec) *corev1.Pod {
 	if needs != nil {
 		pod.Spec = *needs
 	}
+
 	constraints := spec.PodSpec()
-	pod.Spec.NodeSelector, pod.Spec.Affinity = constraints.NodeSelector, constraints.Affinity
-	pod.Spec.NodeName, pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = spec.NodeName, spec.Tolerations, spec.TopologySpreadConstraints
+	pod.Spec.NodeSelector = constraints.NodeSelector
+	pod.Spec.Affinity = constraints.Affinity
+	pod.Spec.NodeName = spec.NodeName
+	pod.Spec.Tolerations = spec.Tolerations
+	pod.Spec.TopologySpreadConstraints = spec.TopologySpreadConstraints
 	if spec.RuntimeClassName != "" {
 		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
 	}
@@ -105,12 +110,15 @@ func WithoutPastInjection(request *review.Request) *review.Request {
 	if !request.Stored || past == nil {
 		return nil
 	}
+
 	original := *request
 	spec := &original.Pod.Spec
 	pod := &corev1.Pod{Spec: spec.PodSpec()}
 	pod.Spec.Tolerations = spec.Tolerations
 	past.Revert(pod)
-	spec.Constraints, spec.Tolerations = affinityclass.ConstraintsOf(&pod.Spec), pod.Spec.Tolerations
+
+	spec.Constraints = affinityclass.ConstraintsOf(&pod.Spec)
+	spec.Tolerations = pod.Spec.Tolerations
 	return &original
 }
 

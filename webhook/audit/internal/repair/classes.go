@@ -18,11 +18,12 @@ import (
 // otherClasses returns the other classes that the workload may name. A release's class also applies to its other
 // workloads, so it is left alone.
 func (f *Search) otherClasses() []*affinityclass.Class {
-	if f.Limit.IsEmpty() || f.Release != nil && policy.OfRelease(f.Release).Class != "" {
+	releaseHasClass := f.Release != nil && policy.OfRelease(f.Release).Class != ""
+	if f.Limit.IsEmpty() || releaseHasClass {
 		return nil
 	}
-	policies := f.Policy
-	usable := classref.Usable(policies.Tenancy(f.Target.Namespace), policies)
+
+	usable := classref.Usable(f.Policy.Tenancy(f.Target.Namespace), f.Policy)
 	return slices.DeleteFunc(usable, func(class *affinityclass.Class) bool { return slices.Contains(f.Classes, class.Name()) })
 }
 
@@ -30,8 +31,10 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 // stands for more than its nodes show.
 func (f *Search) OtherClass() []fix.Fix { return f.chooseAmong(f.fitting(f.otherClasses()), "") }
 
+// fitting returns those of the first maxTrials classes in which the workload's Pods would run.
 func (f *Search) fitting(classes []*affinityclass.Class) []*affinityclass.Class {
-	return slices.DeleteFunc(classes[:min(len(classes), maxTrials)], func(class *affinityclass.Class) bool { return !f.runsIn(class) })
+	tried := classes[:min(len(classes), maxTrials)]
+	return slices.DeleteFunc(tried, func(class *affinityclass.Class) bool { return !f.runsIn(class) })
 }
 
 func isExclusive(class *affinityclass.Class) bool { return len(class.ExclusiveTaints()) > 0 }
@@ -44,12 +47,16 @@ func (f *Search) isReserved(node *corev1.Node, own ...*affinityclass.Class) bool
 // ClassWithResource lists the classes whose nodes have a resource that the Pod's class lacks, although it would
 // not run there now.
 func (f *Search) ClassWithResource(resource corev1.ResourceName) []fix.Fix {
-	provides := func(has func(*corev1.Node) bool) bool {
-		return slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool { return has(node) && !node.Status.Allocatable.Name(resource, "").IsZero() })
+	// provides reports whether any of the selected nodes has the resource.
+	provides := func(selects func(*corev1.Node) bool) bool {
+		return slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool {
+			return selects(node) && !node.Status.Allocatable.Name(resource, "").IsZero()
+		})
 	}
 	if provides(f.Limit.Has) {
 		return nil // it needs more than a node has
 	}
+
 	classes := slices.DeleteFunc(f.otherClasses(), func(class *affinityclass.Class) bool {
 		return !provides(func(node *corev1.Node) bool { return class.Has(node) && !f.isReserved(node, class) })
 	})
@@ -61,6 +68,7 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 	if len(classes) == 0 {
 		return nil
 	}
+
 	var names, reserved []string
 	for _, class := range classes {
 		names = append(names, class.Name())
@@ -68,8 +76,9 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 			reserved = append(reserved, class.Name())
 		}
 	}
-	w := f.Target
-	choice := w.ChooseClass(w.NameClass(classes[0].Name(), f.Own.Annotations[policy.ClassAnnotation] != ""), names)
+
+	podNamesClass := f.Own.Annotations[policy.ClassAnnotation] != ""
+	choice := f.Target.ChooseClass(f.Target.NameClass(classes[0].Name(), podNamesClass), names)
 	if !f.Limit.Fence {
 		choice.Text = fmt.Sprintf("if it may leave %s, %s", f.Limit, choice.Text)
 	}
@@ -88,42 +97,48 @@ func (f *Search) chooseAmong(classes []*affinityclass.Class, caveat string) []fi
 func (f *Search) runsIn(class *affinityclass.Class) bool {
 	pod := f.Own.DeepCopy()
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name())
-	if !f.Injects {
-		platform := platformOf(pod)
-		for _, old := range f.Limit.Classes {
-			constraints.RemoveClass(pod, old, true)
-		}
-		added, err := affinityclass.Inject(pod, class)
-		if err != nil {
-			return false
-		}
-		if added != nil {
-			(&affinityclass.Injection{NodeSelector: added.NodeSelector, NodeAffinity: added.NodeAffinity, Tolerations: added.Tolerations}).Apply(pod)
-		}
-		// The old class may select the platform too, so that constraint may be the author's own.
-		after := platformOf(pod)
-		if slices.ContainsFunc(platform, func(constraint string) bool { return !slices.Contains(after, constraint) }) {
-			return false
-		}
+	if f.Injects {
+		return f.Runs(pod)
 	}
-	return f.Runs(pod)
+
+	// Without injection, the author has to replace the constraints of the old class with those of the new one.
+	platform := platformOf(pod)
+	for _, old := range f.Limit.Classes {
+		constraints.RemoveClass(pod, old, true)
+	}
+	added, err := affinityclass.Inject(pod, class)
+	if err != nil {
+		return false
+	}
+	if added != nil {
+		written := &affinityclass.Injection{NodeSelector: added.NodeSelector, NodeAffinity: added.NodeAffinity, Tolerations: added.Tolerations}
+		written.Apply(pod)
+	}
+
+	// The old class may select the platform too, so a removed constraint on the platform may be the author's own.
+	after := platformOf(pod)
+	losesPlatform := slices.ContainsFunc(platform, func(constraint string) bool { return !slices.Contains(after, constraint) })
+	return !losesPlatform && f.Runs(pod)
 }
 
-// platformOf returns the node constraints of a Pod on its platform, as text.
-func platformOf(pod *corev1.Pod) (constraints []string) {
+// platformOf returns the node constraints of a Pod on its platform, such as the CPU architecture, as text.
+func platformOf(pod *corev1.Pod) (found []string) {
 	for key, value := range pod.Spec.NodeSelector {
 		if fixbuilder.IsPlatformLabel(key) {
-			constraints = append(constraints, key+"="+value)
+			found = append(found, key+"="+value)
 		}
 	}
-	if required := requiredNodeAffinity(pod); required != nil {
-		for _, term := range required.NodeSelectorTerms {
-			for _, r := range term.MatchExpressions {
-				if fixbuilder.IsPlatformLabel(r.Key) {
-					constraints = append(constraints, r.String())
-				}
+
+	required := constraints.RequiredNodeAffinity(&pod.Spec)
+	if required == nil {
+		return found
+	}
+	for _, term := range required.NodeSelectorTerms {
+		for _, r := range term.MatchExpressions {
+			if fixbuilder.IsPlatformLabel(r.Key) {
+				found = append(found, r.String())
 			}
 		}
 	}
-	return constraints
+	return found
 }

@@ -33,7 +33,9 @@ func (f *Search) RelaxSpread(key string) []fix.Fix {
 			others = append(others, c)
 		}
 	}
-	relaxed.WhenUnsatisfiable, relaxed.MinDomains = corev1.ScheduleAnyway, nil
+
+	relaxed.WhenUnsatisfiable = corev1.ScheduleAnyway
+	relaxed.MinDomains = nil
 	pod.Spec.TopologySpreadConstraints = append(others, relaxed)
 	return f.edit(fix.RelaxSpread, "if its Pods need not be spread over "+key+", set that spread to ScheduleAnyway", pod)
 }
@@ -60,21 +62,12 @@ func (f *Search) removeConstraint() []fix.Fix {
 	if f.Owner != nil && f.Owner.Labels["kueue.x-k8s.io/queue-name"] != "" {
 		return []fix.Fix{{Kind: fix.ChangeQueue, Actor: fix.User, Text: "use a queue whose flavors have nodes in its class"}}
 	}
-	own := f.Own.DeepCopy()
-	keys := slices.Sorted(maps.Keys(own.Spec.NodeSelector))
-	unmatched := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
-		return slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool {
-			return node.Labels[key] == own.Spec.NodeSelector[key] && f.Limit.Has(node)
-		})
-	})
-	candidates := [][]string{unmatched}
-	if len(unmatched) == 0 {
-		candidates = slices.Collect(slices.Chunk(keys[:min(len(keys), maxTrials)], 1))
-	}
-	for _, removed := range candidates {
+
+	for _, removed := range f.removableSelectorKeys() {
 		if slices.ContainsFunc(removed, fixbuilder.IsPlatformLabel) {
 			continue
 		}
+
 		pod := f.Own.DeepCopy()
 		for _, key := range removed {
 			delete(pod.Spec.NodeSelector, key)
@@ -84,12 +77,34 @@ func (f *Search) removeConstraint() []fix.Fix {
 			return found
 		}
 	}
-	required := requiredNodeAffinity(own)
+
+	required := constraints.RequiredNodeAffinity(&f.Own.Spec)
 	if required == nil || slices.ContainsFunc(required.NodeSelectorTerms, requiresPlatform) {
 		return nil
 	}
-	own.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
-	return f.edit(fix.RemoveConstraint, "if it can run without such a node, remove its required node affinity", own)
+	pod := f.Own.DeepCopy()
+	pod.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution = nil
+	return f.edit(fix.RemoveConstraint, "if it can run without such a node, remove its required node affinity", pod)
+}
+
+// removableSelectorKeys returns the sets of nodeSelector keys to try removing: all those that no node of the class
+// matches or, if each key is matched by some node, one key at a time.
+func (f *Search) removableSelectorKeys() [][]string {
+	selector := f.Own.Spec.NodeSelector
+	keys := slices.Sorted(maps.Keys(selector))
+
+	var unmatched []string
+	for _, key := range keys {
+		matches := func(node *corev1.Node) bool { return node.Labels[key] == selector[key] && f.Limit.Has(node) }
+		if !slices.ContainsFunc(f.Nodes, matches) {
+			unmatched = append(unmatched, key)
+		}
+	}
+
+	if len(unmatched) > 0 {
+		return [][]string{unmatched}
+	}
+	return slices.Collect(slices.Chunk(keys[:min(len(keys), maxTrials)], 1))
 }
 
 func requiresPlatform(term corev1.NodeSelectorTerm) bool {
@@ -121,20 +136,25 @@ func (f *Search) untolerated(node *corev1.Node) []corev1.Taint {
 	})
 }
 
-// mustNotTolerate reports whether a taint marks a node that is unhealthy, starting, leaving or part of the control
-// plane. An admin may also be emptying a node with a NoExecute taint, and no trial can show that.
-func mustNotTolerate(t corev1.Taint) bool {
-	if t.Effect == corev1.TaintEffectNoExecute {
-		return true
-	}
-	return slices.ContainsFunc([]string{
-		"node.kubernetes.io/", "node.cloudprovider.kubernetes.io/", "node-role.kubernetes.io/control-plane", "karpenter.sh/", "ToBeDeletedByClusterAutoscaler",
-	}, func(prefix string) bool { return strings.HasPrefix(t.Key, prefix) })
+// protectedTaintPrefixes mark the nodes that are unhealthy, starting, leaving or part of the control plane.
+var protectedTaintPrefixes = []string{
+	"node.kubernetes.io/",
+	"node.cloudprovider.kubernetes.io/",
+	"node-role.kubernetes.io/control-plane",
+	"karpenter.sh/",
+	"ToBeDeletedByClusterAutoscaler",
 }
 
-// Tolerate adds the tolerations for a node that has the taint. They belong in the class if it is
-// injected and all its nodes have the taint, because no other workload can run in it either.
+// mustNotTolerate reports whether no fix may add a toleration for a taint. That includes every NoExecute taint,
+// because an admin may be emptying the node, and no trial can show that.
+func mustNotTolerate(t corev1.Taint) bool {
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(t.Key, prefix) }
+	return t.Effect == corev1.TaintEffectNoExecute || slices.ContainsFunc(protectedTaintPrefixes, hasPrefix)
+}
+
+// Tolerate adds the tolerations for a node that has the taint. If they belong in the class, that fix comes first.
 func (f *Search) Tolerate(taint string) []fix.Fix {
+	// 1. Find a node that only tolerable taints keep the Pod from.
 	nodes := f.selectedNodes()
 	at := slices.IndexFunc(nodes, func(node *corev1.Node) bool {
 		return constraints.HasTaint(node, taint) && !slices.ContainsFunc(f.untolerated(node), mustNotTolerate)
@@ -145,22 +165,24 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	if at < 0 || opensReservedNode {
 		return nil
 	}
+
+	// 2. Try the workload with tolerations for all taints of that node.
 	var added []corev1.Toleration
 	for _, t := range f.untolerated(nodes[at]) {
 		added = append(added, corev1.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
 	}
-	what, pod := "that toleration", f.Own.DeepCopy()
+	text := "add that toleration"
 	if len(added) > 1 {
-		what = fmt.Sprintf("tolerations for their %d taints", len(added))
+		text = fmt.Sprintf("add tolerations for their %d taints", len(added))
 	}
+	pod := f.Own.DeepCopy()
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, added...)
-	found := f.edit(fix.AddToleration, "add "+what, pod)
-	kind := schema.GroupKind{Group: f.Target.Group, Kind: f.Target.Kind}
-	followsClass := kind != state.Pod && kind != schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
-	if found == nil || !f.Injects || f.Limit.Fence || len(f.Limit.Classes) != 1 || !followsClass ||
-		slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool { return f.Limit.Has(node) && !constraints.HasTaint(node, taint) }) {
-		return found
+	inWorkload := f.edit(fix.AddToleration, text, pod)
+	if inWorkload == nil || !f.tolerationBelongsInClass(taint) {
+		return inWorkload
 	}
+
+	// 3. Offer the same change for the class. A merge patch replaces the whole list.
 	class := f.Limit.Classes[0]
 	var all []any
 	for _, t := range class.Scheduling().Tolerations {
@@ -169,10 +191,28 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	for _, t := range added {
 		all = append(all, t)
 	}
-	inClass := fix.Fix{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: "add " + what + " to the class", Field: "spec.tolerations",
-		Object: fix.Object{Group: state.AffinityClass.Group, Kind: state.AffinityClass.Kind, Name: class.Name()}}
-	inClass = fixbuilder.WithDryRunOfPatch(f.ThenReplacePending(inClass), fix.MergePatch(map[string]any{inClass.Field: all}))
-	return append([]fix.Fix{inClass}, found...)
+	inClass := f.ThenReplacePending(fix.Fix{
+		Kind:   fix.TolerateInClass,
+		Actor:  fix.Admin,
+		Text:   text + " to the class",
+		Field:  "spec.tolerations",
+		Object: fix.Object{Group: state.AffinityClass.Group, Kind: state.AffinityClass.Kind, Name: class.Name()},
+	})
+	inClass = fixbuilder.WithDryRunOfPatch(inClass, fix.MergePatch(map[string]any{inClass.Field: all}))
+	return append([]fix.Fix{inClass}, inWorkload...)
+}
+
+// tolerationBelongsInClass reports whether the workload's only class is injected into its new Pods, and all nodes
+// of that class have the taint. No other workload can run in such a class either.
+func (f *Search) tolerationBelongsInClass(taint string) bool {
+	kind := schema.GroupKind{Group: f.Target.Group, Kind: f.Target.Kind}
+	followsClass := kind != state.Pod && kind != schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
+	if !f.Injects || !followsClass || len(f.ownClasses()) != 1 {
+		return false
+	}
+
+	lacksTaint := func(node *corev1.Node) bool { return f.Limit.Has(node) && !constraints.HasTaint(node, taint) }
+	return !slices.ContainsFunc(f.Nodes, lacksTaint)
 }
 
 // Uncordon names a cordoned node that has no other taint against the Pod. With volumes, it is not known

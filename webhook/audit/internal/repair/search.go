@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
@@ -63,12 +64,14 @@ const maxTrials = 16
 
 // edit returns the fix that changes the workload's Pods into pod, if they would then run.
 func (f *Search) edit(kind fix.Kind, text string, pod *corev1.Pod) []fix.Fix {
-	fields, w := changedFields(f.Own, pod), f.Target
+	fields := changedFields(f.Own, pod)
 	if len(fields) == 0 || !f.Runs(pod) {
 		return nil
 	}
-	found := w.Edit(fix.Fix{Kind: kind, Actor: fix.User, Text: text, Field: w.Path(slices.Min(slices.Collect(maps.Keys(fields))))}, fields)
-	if w.Kind == state.Pod.Kind {
+
+	firstField := slices.Min(slices.Collect(maps.Keys(fields)))
+	found := f.Target.Edit(fix.Fix{Kind: kind, Actor: fix.User, Text: text, Field: f.Target.Path(firstField)}, fields)
+	if f.Target.Kind == state.Pod.Kind {
 		found.Text += ", and create the Pod again"
 	}
 	return []fix.Fix{found}
@@ -85,7 +88,7 @@ func changedFields(from, to *corev1.Pod) map[string]any {
 	compareKeys := func(path string, before, after map[string]string) {
 		changes := map[string]any{}
 		for key := range before {
-			changes[key] = nil
+			changes[key] = nil // null removes a key
 		}
 		for key, value := range after {
 			if old, had := before[key]; had && old == value {
@@ -96,17 +99,13 @@ func changedFields(from, to *corev1.Pod) map[string]any {
 		}
 		compare(path, map[string]any{}, changes)
 	}
+
 	compareKeys("metadata.annotations", from.Annotations, to.Annotations)
 	compareKeys("spec.nodeSelector", from.Spec.NodeSelector, to.Spec.NodeSelector)
-	compare("spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution", requiredNodeAffinity(from), requiredNodeAffinity(to))
+	compare("spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution",
+		constraints.RequiredNodeAffinity(&from.Spec), constraints.RequiredNodeAffinity(&to.Spec))
+	// The copies make a nil list equal to an empty one.
 	compare("spec.tolerations", append([]corev1.Toleration{}, from.Spec.Tolerations...), append([]corev1.Toleration{}, to.Spec.Tolerations...))
 	compare("spec.topologySpreadConstraints", from.Spec.TopologySpreadConstraints, to.Spec.TopologySpreadConstraints)
 	return fields
-}
-
-func requiredNodeAffinity(pod *corev1.Pod) *corev1.NodeSelector {
-	if pod.Spec.Affinity == nil || pod.Spec.Affinity.NodeAffinity == nil {
-		return nil
-	}
-	return pod.Spec.Affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution
 }

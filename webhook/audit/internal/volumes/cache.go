@@ -51,6 +51,7 @@ const maxClaimOwners = 4
 func (c *Cache) claimsIn(ctx context.Context, list Lister, namespace string) *listedClaims {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.claims == nil {
 		c.claims = map[string]*listedClaims{}
 	}
@@ -70,9 +71,11 @@ func listClaims(ctx context.Context, list Lister, namespace string) *listedClaim
 		}
 		err := json.Unmarshal(d.JSON, &claim, jsontext.AllowDuplicateNames(true))
 		name := d.Object.Name
-		if listed.volumeNames[name] = claim.Spec.VolumeName; claim.Spec.VolumeName == "" {
+		listed.volumeNames[name] = claim.Spec.VolumeName
+		if claim.Spec.VolumeName == "" {
 			return err
 		}
+
 		prefix := strings.TrimRight(name, "0123456789")
 		listed.byPrefix[prefix] = append(listed.byPrefix[prefix], name)
 		for _, ref := range d.Object.Owners[:min(len(d.Object.Owners), maxClaimOwners)] {
@@ -94,6 +97,7 @@ func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim s
 	if name == "" {
 		return nil, listed.err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.volumes == nil {
@@ -108,6 +112,7 @@ func (c *Cache) BoundVolume(ctx context.Context, list Lister, namespace, claim s
 			return nil
 		})
 	}
+
 	if c.volumes[name] == nil && c.volumesErr == nil {
 		return nil, fmt.Errorf("PersistentVolume %.253s was not found", name)
 	}
@@ -144,5 +149,8 @@ func (c *Cache) Retained(ctx context.Context, list Lister, owner *lineage.Object
 // IsPinned reports whether only some nodes can mount a volume.
 func IsPinned(pv *corev1.PersistentVolume) bool {
 	zoneLabels := []string{corev1.LabelTopologyZone, corev1.LabelTopologyRegion, corev1.LabelFailureDomainBetaZone, corev1.LabelFailureDomainBetaRegion}
-	return pv.Spec.NodeAffinity != nil && pv.Spec.NodeAffinity.Required != nil || slices.ContainsFunc(zoneLabels, func(key string) bool { return pv.Labels[key] != "" })
+	if pv.Spec.NodeAffinity != nil && pv.Spec.NodeAffinity.Required != nil {
+		return true
+	}
+	return slices.ContainsFunc(zoneLabels, func(key string) bool { return pv.Labels[key] != "" })
 }

@@ -1,5 +1,9 @@
 // Package admit is the second stage of a scan. It gives each Pod and template a verdict, groups them by
 // workload, and determines the Pod that would be created in the place of each.
+//
+// An [Item] is one Pod or template. Its [Review] is the verdict that the webhook would give, and its [Effect] is
+// what that verdict means in a namespace that may not be governed. Its Replacement is the Item from which its next
+// Pod is built: a running Pod stands for its own replacement, unless the template has changed since.
 package admit
 
 import (
@@ -26,23 +30,37 @@ import (
 // Run evaluates the subjects in the Evaluator's Scenario. It fails only if ctx ends.
 func Run(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inventory) (*Result, error) {
 	r := &Result{Cluster: e.Cluster, Inventory: in, Items: selectItems(e.Cluster, in)}
+
+	// 1. Evaluate each Pod and template.
 	reviewAll(ctx, e, r)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	reviewWithPlugins(ctx, e, r)
+
+	// 2. Group them by workload, and determine what would replace each Pod.
 	byKey := groupByWorkload(r)
 	for _, w := range r.Workloads {
-		findReplacements(in, w)
-		buildDaemonPods(ctx, e, r, w)
+		stale := linkReplacements(in, w)
+		admitOutdatedPods(w, stale)
+		planDaemonPods(ctx, e, r, w)
 		w.PluginAnnotations = findAnnotations(r, w)
 	}
+
+	// 3. Find the class of each workload of which only the volumes are checked.
 	for _, t := range in.Storage {
-		if e.Includes(t.Owner.Namespace) && !e.IsExcluded(t.Owner.Namespace) {
-			it := NewItem(inventory.TemplateSubject(t, t.Storage), new(e.Verdict(ctx, new(*t.Storage))))
-			controllers := append([]*inventory.Templates{t}, in.ControllersAbove(t.Owner.Namespace, t.Owner.Owners)...)
-			r.Storage = append(r.Storage, Storage{it, byKey[controllers[len(controllers)-1].Key()]})
+		namespace := t.Owner.Namespace
+		if !e.Includes(namespace) || e.IsExcluded(namespace) {
+			continue
 		}
+
+		verdict := e.Verdict(ctx, new(*t.Storage))
+		top := t
+		if above := in.ControllersAbove(namespace, t.Owner.Owners); len(above) > 0 {
+			top = above[len(above)-1]
+		}
+		item := NewItem(inventory.TemplateSubject(t, t.Storage), &verdict)
+		r.Storage = append(r.Storage, Storage{Item: item, Controller: byKey[top.Key()]})
 	}
 	return r, ctx.Err()
 }
@@ -60,6 +78,7 @@ func selectItems(c *inventory.Cluster, in *inventory.Inventory) (items []*Item) 
 			byKind[kind] = append(byKind[kind], &Item{Subject: s})
 		}
 	}
+
 	for _, kind := range append(in.Kinds.WorkloadKinds(), state.Pod) {
 		items = append(items, byKind[kind]...)
 	}
@@ -71,6 +90,7 @@ const workers = 16 // concurrent evaluations; most of the time is spent waiting 
 // reviewAll sets the verdict of every Item. Pods that share a request share a verdict too, unless
 // its text would name each of them.
 func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
+	// Adjacent Items with the same request form a batch. starts has the index at which each batch begins.
 	var starts []int
 	for at, it := range r.Items {
 		if at == 0 || it.Request != r.Items[at-1].Request {
@@ -78,25 +98,33 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 		}
 	}
 	starts = append(starts, len(r.Items))
+
 	workqueue.ParallelizeUntil(ctx, workers, len(starts)-1, func(n int) {
 		var shared *Review
 		var effect *Effect
 		var isOutside func(node string) bool
 		for _, it := range r.Items[starts[n]:starts[n+1]] {
-			if shared == nil || namesPod(shared) {
-				shared = reviewSubject(ctx, e, r.Inventory, withLikelyPin(e.Cluster, r.Inventory, it.Subject))
-				effect, isOutside = effectOf(e.Cluster, it.Object.Namespace, shared), OutsideChecker(e.Cluster, it.Object.Namespace, shared.Verdict)
+			if shared == nil || messageNamesPod(shared) {
+				subject := withLikelyPin(e.Cluster, r.Inventory, it.Subject)
+				shared = reviewSubject(ctx, e, r.Inventory, subject)
+				effect = effectOf(e.Cluster, it.Object.Namespace, shared)
+				isOutside = OutsideChecker(e.Cluster, it.Object.Namespace, shared.Verdict)
 			}
-			it.Review, it.Effect = shared, effect
+
+			it.Review = shared
+			it.Effect = effect
 			if it.IsManagedElsewhere() { // no Pod of this template is known to reach the webhook
 				it.Effect = &Effect{Kind: review.NotGoverned}
 			}
-			it.Outside = it.Node != "" && it.Before == nil && isOutside(it.Node) // an applied template replaces the Pod
+
+			isReplacedByChange := it.Before != nil
+			it.Outside = it.Node != "" && !isReplacedByChange && isOutside(it.Node)
 		}
 	})
 }
 
-func namesPod(r *Review) bool {
+// messageNamesPod reports whether the text of a verdict contains the Pod's own name instead of its generateName.
+func messageNamesPod(r *Review) bool {
 	return r.Request.Pod.Metadata.GenerateName == "" && (r.Verdict.Wrong() || len(r.Verdict.Warnings) > 0)
 }
 
@@ -107,19 +135,24 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	if s.Failure != nil {
 		return &Review{Request: request, Verdict: s.Failure, Next: s.Failure}
 	}
+
 	if request.Stored {
-		request.Pod.Metadata.Name, request.Pod.Metadata.UID = s.Object.Name, s.UID
+		request.Pod.Metadata.Name = s.Object.Name
+		request.Pod.Metadata.UID = s.UID
 		request.Devices = func() []string { return fixbuilder.DevicesOf(&podrequest.Pod(request, s.Needs).Spec) }
-		if len(e.Nodes()) == 0 && slices.Equal(affinityclass.PinnedNodes(new(request.Pod.Spec.PodSpec())), []string{s.Node}) {
+		if len(e.Nodes()) == 0 && isPinnedTo(&request.Pod, s.Node) {
 			request.Pod.Spec.NodeName = s.Node // a pinned Pod that runs can be evaluated without reading its node
 		}
 	} else if s.Needs != nil {
 		request.Pod.Spec.Tolerations = admittedTolerations(e.State, request, s.Needs)
 	}
-	// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost those, so
-	// its template decides.
+
+	// Choose the creator, on which exemptions depend.
+	mayBeExempt := request.Stored && len(e.State.Policy().Exemptions()) > 0
 	switch {
-	case request.Stored && len(e.State.Policy().Exemptions()) > 0 && slices.ContainsFunc(in.ControllersOf(s), hasGates):
+	case mayBeExempt && slices.ContainsFunc(in.ControllersOf(s), hasGates):
+		// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost its
+		// gates, so its template decides.
 		e = e.WithCreator(assumed.AnyUser)
 	case e.Change != nil && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
 		e = e.WithCreator(e.Change.Creator)
@@ -127,10 +160,13 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 			request.Maker = podrequest.ControllerKind(request)
 		}
 	}
+
 	v := new(e.Verdict(ctx, request))
-	if !s.IsPod() && podrequest.IsDaemonTemplate(request) && (v.Wrong() || s.Missing() > 0) {
+	isDaemonSet := !s.IsPod() && podrequest.IsDaemonTemplate(request)
+	if isDaemonSet && (v.Wrong() || s.Missing() > 0) {
 		v = verdictOfDaemonPods(ctx, e, s, v)
 	}
+
 	found := &Review{Request: request, Verdict: v, Next: v}
 	if podrequest.IsGated(request) && !podrequest.IsScheduledAsIs(request) {
 		found.Next = new(e.VerdictOnCreation(ctx, new(*request)))
@@ -139,18 +175,28 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	return found
 }
 
+func isPinnedTo(pod *review.Pod, node string) bool {
+	spec := pod.Spec.PodSpec()
+	return slices.Equal(affinityclass.PinnedNodes(&spec), []string{node})
+}
+
 func hasGates(t *inventory.Templates) bool {
 	return len(t.Requests) == 1 && len(t.Requests[0].Pod.Spec.SchedulingGates) > 0
 }
 
-// withLikelyPin returns an existing Pod as a pinned one if its template sets its spec.nodeName, or if it is a
-// host Pod without an owner on a reserved node, as the helper of a volume provisioner is. The Pod alone does
-// not show whether the scheduler chose its node.
+// withLikelyPin returns a copy of an existing Pod that is pinned to its node, if the Pod was probably created
+// with spec.nodeName. The Pod alone does not show whether the scheduler chose its node, so there are two clues:
+//
+//   - Its template sets that spec.nodeName.
+//   - It is a host Pod without an owner on a reserved node, as the helper Pod of a volume provisioner is.
+//
+// Any other subject is returned unchanged.
 func withLikelyPin(c *inventory.Cluster, in *inventory.Inventory, pod *inventory.Subject) *inventory.Subject {
 	isScheduledPod := pod.Request.Stored && pod.Request.Template == nil && pod.Node != ""
 	if !isScheduledPod || pod.Request.Pod.Spec.NodeName != "" || decoded.Required(&pod.Request.Pod) != nil {
 		return pod
 	}
+
 	pins := func(t *inventory.Templates) bool {
 		return len(t.Requests) == 1 && t.Requests[0].Pod.Spec.NodeName == pod.Node
 	}
@@ -158,6 +204,7 @@ func withLikelyPin(c *inventory.Cluster, in *inventory.Inventory, pod *inventory
 	if !isHelper && !slices.ContainsFunc(in.ControllersOf(pod), pins) {
 		return pod
 	}
+
 	pinned := *pod
 	pinned.Request = new(*pod.Request)
 	pinned.Request.Pod.Spec.Affinity = constraints.PinnedTo(pod.Node, podrequest.Pod(pod.Request, nil))
@@ -167,9 +214,12 @@ func withLikelyPin(c *inventory.Cluster, in *inventory.Inventory, pod *inventory
 // admittedTolerations returns the tolerations of a template after built-in admission. It leaves out
 // those that the Reviewer accounts for itself: the RuntimeClass's, and the default ones, which expire.
 func admittedTolerations(s *state.State, template *review.Request, needs *corev1.PodSpec) []corev1.Toleration {
-	pod, own := podrequest.Pod(template, needs).DeepCopy(), template.Pod.Spec.Tolerations
+	own := template.Pod.Spec.Tolerations
+	pod := podrequest.Pod(template, needs).DeepCopy()
 	pod.Spec.RuntimeClassName = nil
 	podmodel.Admit(pod, s)
-	added := slices.DeleteFunc(pod.Spec.Tolerations[len(own):], func(t corev1.Toleration) bool { return t.TolerationSeconds != nil })
+
+	expires := func(t corev1.Toleration) bool { return t.TolerationSeconds != nil }
+	added := slices.DeleteFunc(pod.Spec.Tolerations[len(own):], expires)
 	return append(slices.Clip(own), added...)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // This file reads the Namespace annotations of PodNodeSelector, PodTolerationRestriction and OpenShift. They are
-// never applied, because no API says whether those plugins run.
+// never applied, because no API reports whether those plugins run.
 
 const (
 	projectSelector    = "openshift.io/node-selector"
@@ -24,13 +24,16 @@ const (
 var pluginAnnotations = []string{podmodel.NodeSelectorAnnotation, projectSelector, allowedTolerations, defaultTolerations}
 
 // parseAnnotation returns the node selector or the tolerations in an annotation.
-func parseAnnotation(key, value string) (spec *corev1.PodSpec, err error) {
-	spec = &corev1.PodSpec{}
-	switch {
-	case value == "":
-	case key == defaultTolerations || key == allowedTolerations:
+func parseAnnotation(key, value string) (*corev1.PodSpec, error) {
+	spec := &corev1.PodSpec{}
+	if value == "" {
+		return spec, nil
+	}
+
+	var err error
+	if key == defaultTolerations || key == allowedTolerations {
 		err = json.Unmarshal([]byte(value), &spec.Tolerations)
-	default:
+	} else {
 		spec.NodeSelector, err = labels.ConvertSelectorToLabelsMap(value)
 	}
 	return spec, err
@@ -40,40 +43,47 @@ func parseAnnotation(key, value string) (spec *corev1.PodSpec, err error) {
 // workload that has a class.
 func findAnnotations(r *Result, w *Workload) (keys []string) {
 	namespace := r.Cluster.Namespace(w.Object.Namespace)
-	if namespace == nil || !slices.ContainsFunc(pluginAnnotations, func(key string) bool { return namespace.Annotations[key] != "" }) {
+	isSet := func(key string) bool { return namespace.Annotations[key] != "" }
+	if namespace == nil || !slices.ContainsFunc(pluginAnnotations, isSet) {
 		return nil
 	}
 	if w.Plugins().Violates {
 		return nil // its verdict shows what the plugin does
 	}
+
 	var pod *corev1.Pod
 	for _, it := range slices.Backward(w.Items) { // a Pod shows more than its template
-		isFinished := !it.IsPod() && it.Templates.Status.Finished
-		if !isFinished && r.ReachesScheduler(it) && !r.LimitOf(it).IsEmpty() {
+		if !it.IsFinished() && r.ReachesScheduler(it) && !r.LimitOf(it).IsEmpty() {
 			pod = r.NextPod(Replica{Of: it}, WithPolicy)
 			break
 		}
 	}
+	if pod == nil {
+		return nil
+	}
+
 	for _, key := range pluginAnnotations {
-		if pod != nil && affects(key, namespace.Annotations[key], &pod.Spec) {
+		if affects(key, namespace.Annotations[key], &pod.Spec) {
 			keys = append(keys, key)
 		}
 	}
 	return keys
 }
 
+// affects reports whether the plugin that reads an annotation would change or reject a Pod.
 func affects(key, value string, pod *corev1.PodSpec) bool {
 	annotated, err := parseAnnotation(key, value)
-	switch {
-	case err != nil:
+	if err != nil {
 		return true // the plugin rejects every Pod
-	case key == allowedTolerations:
-		isUnlisted := func(t corev1.Toleration) bool {
-			return !slices.ContainsFunc(annotated.Tolerations, func(listed corev1.Toleration) bool { return constraints.Covers(listed, t) })
-		}
-		return len(annotated.Tolerations) > 0 && slices.ContainsFunc(pod.Tolerations, isUnlisted)
 	}
-	return !constraints.Added(pod, annotated).IsEmpty()
+	if key != allowedTolerations {
+		return !constraints.Added(pod, annotated).IsEmpty()
+	}
+
+	isUnlisted := func(t corev1.Toleration) bool {
+		return !slices.ContainsFunc(annotated.Tolerations, func(listed corev1.Toleration) bool { return constraints.Covers(listed, t) })
+	}
+	return len(annotated.Tolerations) > 0 && slices.ContainsFunc(pod.Tolerations, isUnlisted)
 }
 
 // annotationThatAdds returns the key of the annotation that has the added node selector, or "".
@@ -82,6 +92,7 @@ func annotationThatAdds(c *inventory.Cluster, name string, added constraints.Add
 	if namespace == nil || len(added.Selector) == 0 {
 		return ""
 	}
+
 	for _, key := range pluginAnnotations {
 		annotated, err := parseAnnotation(key, namespace.Annotations[key])
 		if err == nil && labels.SelectorFromValidatedSet(added.Selector).Matches(labels.Set(annotated.NodeSelector)) {

@@ -1,7 +1,6 @@
 package admit
 
 import (
-	"cmp"
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
@@ -29,94 +28,131 @@ func daemonTemplate(template *inventory.Subject) *corev1.Pod {
 	return pod
 }
 
-// reviewDaemonPod evaluates the Pod that the controller builds for a node. template has the constraints.
-func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, of *inventory.Subject, template *corev1.Pod, node string) *Review {
-	owner := of.Request.Template.Owner
-	request, v := &review.Request{Namespace: owner.Namespace, Pod: of.Request.Pod}, review.Verdict{Kind: review.Allowed}
+// reviewDaemonPod evaluates the Pod that the controller of a DaemonSet builds for a node. The Pod takes its node
+// constraints from template, and everything else from daemonSet.
+func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inventory.Subject, template *corev1.Pod, node string) *Review {
+	owner := daemonSet.Request.Template.Owner
+	request := &review.Request{Namespace: owner.Namespace, Pod: daemonSet.Request.Pod}
+
 	pod := &request.Pod
-	pod.Metadata.Name, pod.Metadata.GenerateName = "", owner.Name+"-"
+	pod.Metadata.Name = ""
+	pod.Metadata.GenerateName = owner.Name + "-"
 	pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: owner.Kind, Name: owner.Name, UID: owner.UID, Controller: new(true)}}
-	pod.Spec.NodeSelector, pod.Spec.Affinity, pod.Spec.Tolerations = template.Spec.NodeSelector, constraints.PinnedTo(node, template), template.Spec.Tolerations
-	pod.Spec.Tolerations = admittedTolerations(e.State, request, of.Needs)
-	if owner.UID != "" { // no Pod can refer to a DaemonSet that is not stored, so only its template has a verdict
+	pod.Spec.NodeSelector = template.Spec.NodeSelector
+	pod.Spec.Affinity = constraints.PinnedTo(node, template)
+	pod.Spec.Tolerations = template.Spec.Tolerations
+	pod.Spec.Tolerations = admittedTolerations(e.State, request, daemonSet.Needs) // extends those of the template
+
+	// No Pod can refer to a DaemonSet that is not stored, so only the template of such a DaemonSet is evaluated.
+	v := review.Verdict{Kind: review.Allowed}
+	if owner.UID != "" {
 		*pod, _ = podrequest.Completed(*pod) // the verdict reports missing terms
 		v = e.Verdict(ctx, request)
 	}
 	return &Review{Request: request, Verdict: &v, Next: &v}
 }
 
-// verdictOfDaemonPods returns the verdict on the template of a DaemonSet, revised by those on its Pods.
-func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, of *inventory.Subject, template *review.Verdict) *review.Verdict {
-	if of.Request.Template.Owner.UID == "" || template.Kind == review.Unknown || template.Reason == review.RuntimeClassRejected {
-		return template
+// verdictOfDaemonPods returns the worst verdict on the Pods of a DaemonSet. It returns ofTemplate, the verdict on
+// its template, if the Pods cannot be evaluated or their verdict is neither better nor worse.
+func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *inventory.Subject, ofTemplate *review.Verdict) *review.Verdict {
+	isStored := daemonSet.Request.Template.Owner.UID != ""
+	if !isStored || ofTemplate.Kind == review.Unknown || ofTemplate.Reason == review.RuntimeClassRejected {
+		return ofTemplate
 	}
-	pod := daemonTemplate(of)
+
+	pod := daemonTemplate(daemonSet)
 	var worst *review.Verdict
 	for _, node := range constraints.DaemonNodes(ctx, pod, e.Nodes()) {
-		if v := reviewDaemonPod(ctx, e, of, pod, node.Name).Verdict; worst == nil || evaluate.RankOf(v) > evaluate.RankOf(worst) {
+		v := reviewDaemonPod(ctx, e, daemonSet, pod, node.Name).Verdict
+		if worst == nil || evaluate.RankOf(v) > evaluate.RankOf(worst) {
 			worst = v
 		}
 		if !worst.Admits() || ctx.Err() != nil {
 			break
 		}
 	}
-	if worst == nil || worst.Reason == review.Gated || evaluate.RankOf(worst) == evaluate.RankOf(template) {
-		return template
+
+	if worst == nil || worst.Reason == review.Gated || evaluate.RankOf(worst) == evaluate.RankOf(ofTemplate) {
+		return ofTemplate
 	}
-	worst.Facts.InjectionPatch = template.Facts.InjectionPatch // the Pod's patch is only for its node
+	worst.Facts.InjectionPatch = ofTemplate.Facts.InjectionPatch // the Pod's patch is only for its node
 	return worst
 }
 
-// buildDaemonPods decides which Pods the DaemonSets of a workload would have. An existing Pod has a
-// replacement only if its node is chosen again.
-func buildDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Workload) {
-	existing := map[string]*Item{} // by node
+// planDaemonPods decides which Pods the controller of a DaemonSet would replace, add and delete.
+//
+// For example, a DaemonSet has Pods on the nodes a and b, and its template now selects b and c. The Pod on a is
+// marked as Deleted, the Pod on b gets a Replacement, and a Pod for c is added to w.DaemonPods.
+func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Workload) {
+	// 1. Index the existing Pods by node. A Pod stands for its own replacement only if it shows the current template.
+	existing := map[string]*Item{}
 	for _, it := range w.Items {
 		if !it.IsDaemonPod() {
 			continue
 		}
-		if _, class := r.redelivery(it); it.Replacement != it || it.Before != nil || class != nil {
-			it.Replacement = nil // it does not show what the template is now
+
+		_, nextClasses := r.redelivery(it)
+		showsTemplate := it.Replacement == it && it.Before == nil && nextClasses == nil
+		if !showsTemplate {
+			it.Replacement = nil
 		}
+
 		if it.Node != "" {
 			existing[it.Node] = it
 		} else if pinned := affinityclass.PinnedNodes(new(it.Request.Pod.Spec.PodSpec())); len(pinned) == 1 {
 			existing[pinned[0]] = it
 		}
 	}
-	template := cmp.Or(w.Items...)
-	isDaemonSet := template != nil && !template.IsPod() && podrequest.IsDaemonTemplate(template.Request) && !template.Templates.Controlled
+
+	// 2. Choose the nodes from the template.
+	if len(w.Items) == 0 {
+		return
+	}
+	template := w.Items[0]
+	isDaemonSet := !template.IsPod() && podrequest.IsDaemonTemplate(template.Request) && !template.Templates.Controlled
 	if !isDaemonSet || !r.ReachesScheduler(template) || len(e.Nodes()) == 0 {
 		return
 	}
 	pod := r.NextPod(Replica{Of: template}, WithPolicy)
-	chosen, injected := constraints.DaemonNodes(ctx, pod, e.Nodes()), affinityclass.RecordedInjection(pod.Annotations)
+	chosen := constraints.DaemonNodes(ctx, pod, e.Nodes())
 	if len(chosen) == 0 {
 		w.DaemonPods = []*Item{template} // the scheduler's filters then show why
 	}
+
+	// 3. Build a Pod for each chosen node, unless the existing Pod stands for it. That is never so if the template
+	// has injected tolerations, because a Pod's injection record does not distinguish the tolerations of its
+	// template from those that were added to the Pod itself.
+	injected := affinityclass.RecordedInjection(pod.Annotations)
+	hasInjectedTolerations := injected != nil && len(injected.Tolerations) > 0
 	remaining := maxDaemonPodBytes / inventory.EstimateSize(&template.Request.Pod, &template.PodDetails)
 	for _, node := range chosen {
-		it := existing[node.Name]
+		old := existing[node.Name]
 		delete(existing, node.Name)
-		// A Pod's record does not distinguish the tolerations of its template from those that were added to it.
-		if it != nil && it.Replacement == it && (injected == nil || len(injected.Tolerations) == 0) {
+		if old != nil && old.Replacement == old && !hasInjectedTolerations {
 			continue
 		}
+
 		remaining--
 		if remaining < 0 || ctx.Err() != nil {
 			w.TooManyDaemonPods = true
 			return
 		}
+
 		built := new(*template)
 		built.Subject = new(*template.Subject)
-		built.Node, built.Replacement, built.Review = node.Name, built, reviewDaemonPod(ctx, e, template.Subject, pod, node.Name)
-		if it != nil {
-			it.Replacement = built
+		built.Node = node.Name
+		built.Review = reviewDaemonPod(ctx, e, template.Subject, pod, node.Name)
+		built.Replacement = built
+		if old != nil {
+			old.Replacement = built
 		} else if r.ReachesScheduler(built) {
 			w.DaemonPods = append(w.DaemonPods, built)
 		}
 	}
+
+	// 4. The remaining Pods are on nodes that were not chosen.
 	for _, it := range existing {
-		it.Replacement, it.Deleted = nil, true
+		it.Replacement = nil
+		it.Deleted = true
 	}
 }

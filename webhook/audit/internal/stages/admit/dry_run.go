@@ -28,12 +28,14 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 	hasPlugin := map[string]bool{}
 	for _, f := range families {
 		namespace := f.template.Object.Namespace
-		hasPlugin[namespace] = hasPlugin[namespace] || f.template.plugins != nil || len(r.Cluster.State.AdmissionNotes(namespace)) > 0
+		if !hasPlugin[namespace] {
+			hasPlugin[namespace] = f.template.plugins != nil || len(r.Cluster.State.AdmissionNotes(namespace)) > 0
+		}
 	}
+
 	workqueue.ParallelizeUntil(ctx, workers, len(families), func(n int) {
 		f := families[n]
-		isFinished := !f.template.IsPod() && f.template.Templates.Status.Finished
-		if !hasPlugin[f.template.Object.Namespace] || isFinished {
+		if !hasPlugin[f.template.Object.Namespace] || f.template.IsFinished() {
 			return
 		}
 		if err := f.dryRun(ctx, e, r); err != nil {
@@ -42,6 +44,7 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 			f.template.plugins = &assumed
 		}
 	})
+
 	for _, f := range families { // a Pod can be in two families, so this is not done in parallel
 		f.markSuperseded(r.Cluster)
 	}
@@ -50,15 +53,22 @@ func dryRunAll(ctx context.Context, e *evaluate.Evaluator, r *Result, families [
 // markSuperseded marks the running Pods that no longer stand for their replacements. If only one of the two
 // violates its class, the Pod gets the verdict of its replacement.
 func (f *family) markSuperseded(c *inventory.Cluster) {
-	observed, next := f.template.Plugins().observed, f.template.Review.Verdict
+	observed := f.template.Plugins().observed
+	if observed == nil {
+		return
+	}
+
+	next := f.template.Review.Verdict
 	for _, it := range f.pods {
-		if observed == nil || f.template.Templates.Controlled || !f.differs(submitted(it), observed) {
+		if f.template.Templates.Controlled || !f.differs(submitted(it), observed) {
 			continue
 		}
+
 		it.superseded = true
 		if next.Wrong() != it.Review.Verdict.Wrong() && !f.isDaemonSet() {
 			revised := *it.Review
-			revised.Verdict, revised.Next = next, next
+			revised.Verdict = next
+			revised.Next = next
 			it.setReview(c, &revised)
 			it.Outdated = !next.Wrong()
 		}
@@ -119,6 +129,7 @@ func (f *family) dryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) e
 func (f *family) newPod(written *corev1.PodTemplateSpec) *corev1.Pod {
 	object := f.template.Object
 	pod := &corev1.Pod{Spec: written.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: object.Namespace, Labels: written.Labels, Annotations: written.Annotations}}
+
 	var owners []metav1.OwnerReference
 	if t := f.template.Templates; t != nil {
 		controller := podmodel.Controller{Kind: object.Kind, Name: object.Name, ClaimTemplates: t.Status.ClaimTemplates}
@@ -127,13 +138,17 @@ func (f *family) newPod(written *corev1.PodTemplateSpec) *corev1.Pod {
 			owners = []metav1.OwnerReference{{APIVersion: object.APIVersion, Kind: object.Kind, Name: object.Name, UID: t.Owner.UID, Controller: new(true)}}
 		}
 	}
+
 	if len(f.pods) > 0 {
 		owners = slices.Clone(f.pods[0].Request.Pod.Metadata.OwnerReferences)
 	}
 	for i := range owners {
 		owners[i].BlockOwnerDeletion = nil // it can need a permission that the user lacks
 	}
-	pod.Name, pod.GenerateName, pod.OwnerReferences = "", strings.TrimSuffix(object.Name, "*")+"-", owners
+	pod.Name = ""
+	pod.GenerateName = strings.TrimSuffix(object.Name, "*") + "-"
+	pod.OwnerReferences = owners
+
 	if pod.Spec.NodeName == "" { // a Pod cannot have both
 		pod.Spec.SchedulingGates = append(pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: dryRunGate})
 	}

@@ -41,21 +41,29 @@ func (r *Result) ReachesScheduler(it *Item) bool {
 	if from == nil || from.Failure != nil {
 		return false
 	}
-	_, class := r.redelivery(from)
-	return from.Kind == review.NotGoverned || from.Review.Next.Admits() || class != nil
+
+	_, nextClasses := r.redelivery(from)
+	return from.Kind == review.NotGoverned || from.Review.Next.Admits() || nextClasses != nil
 }
 
-// GetsOtherConstraints reports whether the replacement of a Pod of the current revision would select,
-// tolerate or spread otherwise.
+// GetsOtherConstraints reports whether the replacement of a Pod of the current revision would have other node
+// constraints, tolerations or topology spread.
 func (r *Result) GetsOtherConstraints(it *Item) bool {
-	request := it.Request
-	previous, next := r.redelivery(it.Replacement)
-	injects := it.Replacement.Review.Next.Facts.Injection != nil || request.Pod.Metadata.Annotations[affinityclass.InjectedAnnotation] != ""
-	if !injects && len(previous)+len(next) == 0 && it.Replacement == it || !request.Stored {
+	if !it.Request.Stored {
 		return false
 	}
-	now, then := it.ExistingPod(), r.NextPod(Replica{Of: it}, WithPolicy)
-	return !constraints.Equal(now, then)
+
+	// Building the next Pod is expensive, so first check whether anything could make it differ.
+	previous, next := r.redelivery(it.Replacement)
+	isRedelivered := len(previous) > 0 || len(next) > 0
+	wasInjected := it.Request.Pod.Metadata.Annotations[affinityclass.InjectedAnnotation] != ""
+	willBeInjected := it.Replacement.Review.Next.Facts.Injection != nil
+	mayDiffer := wasInjected || willBeInjected || isRedelivered || it.Replacement != it
+	if !mayDiffer {
+		return false
+	}
+
+	return !constraints.Equal(it.ExistingPod(), r.NextPod(Replica{Of: it}, WithPolicy))
 }
 
 // NextPod returns the next Pod of a replica, which the caller may modify. For the template of a DaemonSet,
@@ -68,34 +76,48 @@ func (r *Result) NextPod(next Replica, with Variant) *corev1.Pod {
 // AdmitNextPod is like NextPod, and also returns the result of built-in admission.
 func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel.Result) {
 	from := cmp.Or(next.Of.Replacement, next.Of)
-	request, v := from.Review.Request, from.Review.Next
-	mutated := from.Governed
+	request := from.Review.Request
+	reverted := from.Review.Next.Facts.Reverted // an earlier injection that the webhook would remove
+	if with == WithPolicy && podrequest.IsScheduledAsIs(request) {
+		return from.ExistingPod().DeepCopy(), podmodel.Result{}
+	}
+
+	// Build the Pod as its controller would, and apply built-in admission.
 	var pod *corev1.Pod
 	var admission podmodel.Result
+	webhookMutates := from.Governed
 	switch {
-	case with == WithPolicy && podrequest.IsScheduledAsIs(request):
-		return from.ExistingPod().DeepCopy(), admission
 	case request.Stored:
 		pod = r.podLike(from, next)
 		admission = podmodel.Admit(pod, r.Cluster.State)
+
 	case podrequest.IsDaemonTemplate(request):
-		pod, mutated = daemonTemplate(from.Subject), mutated && request.Template.Owner.UID == ""
-		if with != WithPolicy || mutated && v.Facts.Reverted != nil {
+		// The webhook changes the template of a DaemonSet only when the DaemonSet is written.
+		isBeingWritten := request.Template.Owner.UID == ""
+		webhookMutates = webhookMutates && isBeingWritten
+		webhookReverts := webhookMutates && reverted != nil
+
+		pod = daemonTemplate(from.Subject)
+		if with != WithPolicy || webhookReverts {
 			affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 		}
+
 	default:
-		pod = podrequest.Pod(request, from.Needs).DeepCopy()
 		// The node of a DaemonSet's Pod was chosen with the injection in its template, so the Pod keeps
-		// that even without the policy.
-		if mutated && (with == WithPolicy || !podrequest.IsDaemonTemplate(from.Request)) {
-			v.Facts.Reverted.Revert(pod)
+		// that injection even without the policy.
+		keepsInjection := with != WithPolicy && podrequest.IsDaemonTemplate(from.Request)
+
+		pod = podrequest.Pod(request, from.Needs).DeepCopy()
+		if webhookMutates && !keepsInjection {
+			reverted.Revert(pod)
 		}
 		if t := templatesOf(from); t != nil {
 			r.completePod(pod, t, next)
 		}
 		admission = podmodel.Admit(pod, r.Cluster.State)
 	}
-	r.applyClasses(pod, from, with, mutated)
+
+	r.applyClasses(pod, from, with, webhookMutates)
 	if !podrequest.IsDaemonTemplate(request) {
 		admission.AssumeTolerations(pod, r.Cluster.State)
 	}
@@ -109,6 +131,7 @@ func (r *Result) podLike(it *Item, next Replica) *corev1.Pod {
 	if !it.Workload.RollsOut() || podrequest.IsDaemonTemplate(template.Request) || template.Templates.KeepsRevision(it.Object.Name) {
 		return asCreated(it.Subject)
 	}
+
 	pod := podrequest.Pod(template.Request, template.Needs).DeepCopy()
 	r.completePod(pod, template.Templates, next)
 	return pod
@@ -118,7 +141,9 @@ func (r *Result) podLike(it *Item, next Replica) *corev1.Pod {
 // UID, which tells package podmodel that it has passed admission.
 func asCreated(existing *inventory.Subject) *corev1.Pod {
 	pod := existing.ExistingPod().DeepCopy()
-	pod.UID, pod.Spec.NodeName, pod.DeletionTimestamp = cmp.Or(pod.UID, "stored"), "", nil
+	pod.UID = cmp.Or(pod.UID, "stored")
+	pod.Spec.NodeName = ""
+	pod.DeletionTimestamp = nil
 	affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
 	return pod
 }
@@ -126,9 +151,18 @@ func asCreated(existing *inventory.Subject) *corev1.Pod {
 // completePod turns a copy of a template into the Pod of a replica.
 func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, next Replica) {
 	spec := nextpod.Spec{
-		Name:       cmp.Or(next.Name, next.Of.Object.Name),
-		Controller: &podmodel.Controller{APIVersion: t.Object.APIVersion, Kind: t.Owner.Kind, Name: t.Owner.Name, Revision: next.Revision, ClaimTemplates: t.Status.ClaimTemplates},
+		Name: cmp.Or(next.Name, next.Of.Object.Name),
+		Controller: &podmodel.Controller{
+			APIVersion:     t.Object.APIVersion,
+			Kind:           t.Owner.Kind,
+			Name:           t.Owner.Name,
+			Revision:       next.Revision,
+			ClaimTemplates: t.Status.ClaimTemplates,
+		},
 	}
+
+	// A running Pod shows what other webhooks add to the template.
+
 	sample := next.Sample
 	if next.Of.IsPod() {
 		sample = next.Of
@@ -143,31 +177,37 @@ func (r *Result) completePod(pod *corev1.Pod, t *inventory.Templates, next Repli
 			constraints.CopyNodeConstraints(&spec.Sample.Pod.Spec, &pod.Spec) // the template has those of the dry run
 		}
 	}
+
 	nextpod.Build(pod, spec, r.Cluster.State)
 }
 
-// applyClasses adds to a Pod the classes that its chart or the webhook would, or removes them.
-func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, mutated bool) {
+// applyClasses adds to a Pod the classes that its chart and the webhook would add. For the variants without the
+// policy, it removes classes instead.
+func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, webhookMutates bool) {
 	v := from.Review.Next
-	previous, class := r.redelivery(from)
+	previous, next := r.redelivery(from)
 	for _, old := range previous {
 		constraints.RemoveClass(pod, old, true)
 	}
+
 	if with == WithPolicy {
-		if delivered, err := affinityclass.Inject(pod, class...); err == nil && delivered != nil {
+		delivered, err := affinityclass.Inject(pod, next...)
+		if err == nil && delivered != nil {
 			delivered.TopologySpread = nil // a chart spreads by its own labels, if at all
 			delivered.Apply(pod)
 		}
-		if mutated {
+		if webhookMutates {
 			constraints.InjectRevision(pod, v.Facts.Injection)
 		}
 		return
 	}
-	// Where injection is on, nobody has to repeat the class in a template.
-	namespace, _ := r.Cluster.State.Policy().Namespace(pod.Namespace)
-	for _, each := range r.Cluster.LimitOf(pod.Namespace, v).Classes {
-		if each == r.Cluster.ClassOfRelease(v.Facts.Release) || with == WithoutClass && !namespace.Inject {
-			constraints.RemoveClass(pod, each, false)
+
+	// Where injection is on, nobody has to repeat the class in a template, so no constraint was written for it.
+	removesWritten := with == WithoutClass && !r.Cluster.Settings(pod.Namespace).Inject
+	for _, class := range r.Cluster.LimitOf(pod.Namespace, v).Classes {
+		isDelivered := class == r.Cluster.ClassOfRelease(v.Facts.Release)
+		if isDelivered || removesWritten {
+			constraints.RemoveClass(pod, class, false)
 		}
 	}
 }
@@ -177,15 +217,18 @@ func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, mutated
 func (r *Result) redelivery(from *Item) (previous, next []*affinityclass.Class) {
 	v := from.Review.Next
 	release := v.Facts.Release
-	if release == nil || v.Reason == review.Exempt || v.Facts.Injection != nil && from.Governed {
+	isInjected := v.Facts.Injection != nil && from.Governed
+	if release == nil || v.Reason == review.Exempt || isInjected {
 		return nil, nil
 	}
+
 	class := r.Cluster.ClassOfRelease(release)
 	if change := r.Cluster.Change; change != nil {
 		if old := change.Delivered[inventory.ReleaseName(release)]; old != nil && old != class {
 			previous = append(previous, old)
 		}
 	}
+
 	if inventory.IsChangingClass(release) {
 		for _, name := range policy.OfRelease(release).Previous {
 			if old, err := r.Cluster.State.Policy().Class(name); err == nil {
@@ -193,7 +236,11 @@ func (r *Result) redelivery(from *Item) (previous, next []*affinityclass.Class) 
 			}
 		}
 	}
-	if class != nil && (len(previous) > 0 || inventory.IsChangingClass(release) || policy.Underived(release)) {
+
+	if class == nil {
+		return previous, nil
+	}
+	if len(previous) > 0 || inventory.IsChangingClass(release) || policy.Underived(release) {
 		next = append(next, class)
 	}
 	return previous, next

@@ -60,24 +60,35 @@ func reviewWithPlugins(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 	}
 }
 
-func findFamilies(r *Result) (all []*family) {
+// findFamilies returns a family for each template of a built-in workload, and for each Pod from a file.
+func findFamilies(r *Result) []*family {
+	var all []*family
 	byTemplate := map[*inventory.Templates]*family{}
 	for _, it := range r.Items { // the templates come first
-		switch {
-		case it.Needs == nil || it.Failure != nil:
-		case !it.IsPod():
-			byTemplate[it.Templates] = &family{template: it, bare: it.Review}
-			all = append(all, byTemplate[it.Templates])
-		case it.Before != nil:
-		case !it.Request.Stored:
-			all = append(all, &family{template: it, bare: it.Review})
-		case it.Generation <= 1 && !it.Gated: // otherwise its constraints may have changed since admission
-			controllers := r.Inventory.ControllersOf(it.Subject)
-			for i, t := range controllers {
-				isCurrent := inventory.IsBuiltFrom(it.Subject, controllers[:i+1]) || t.HasCurrentDaemonPod(it.Subject)
-				if f := byTemplate[t]; f != nil && isCurrent {
-					f.pods = append(f.pods, it)
-				}
+		isIncomplete := it.Needs == nil || it.Failure != nil
+		isReplacedByChange := it.IsPod() && it.Before != nil
+		if isIncomplete || isReplacedByChange {
+			continue
+		}
+
+		if !it.IsPod() || !it.Request.Stored {
+			f := &family{template: it, bare: it.Review}
+			all = append(all, f)
+			if !it.IsPod() {
+				byTemplate[it.Templates] = f
+			}
+			continue
+		}
+
+		mayHaveChangedSinceAdmission := it.Generation > 1 || it.Gated
+		if mayHaveChangedSinceAdmission {
+			continue
+		}
+		controllers := r.Inventory.ControllersOf(it.Subject)
+		for i, t := range controllers {
+			isCurrent := inventory.IsBuiltFrom(it.Subject, controllers[:i+1]) || t.HasCurrentDaemonPod(it.Subject)
+			if f := byTemplate[t]; f != nil && isCurrent {
+				f.pods = append(f.pods, it)
 			}
 		}
 	}
@@ -99,8 +110,10 @@ func (f *family) addedTo(c *inventory.Cluster, pod *corev1.PodSpec) constraints.
 	if f.difference(&own.Spec, pod).IsEmpty() {
 		return constraints.Additions{}
 	}
+
 	own = own.DeepCopy()
-	if _, unread := podmodel.Admit(own, c.State).UnreadKinds["RuntimeClass"]; unread {
+	admission := podmodel.Admit(own, c.State)
+	if _, unread := admission.UnreadKinds["RuntimeClass"]; unread { // the RuntimeClass may explain the difference
 		return constraints.Additions{}
 	}
 	return f.difference(&own.Spec, pod)
@@ -120,23 +133,28 @@ func submitted(it *Item) *corev1.PodSpec {
 func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 	template := f.template
 	for i, it := range f.pods {
-		if i > 0 && it.Request == f.pods[i-1].Request || it.Review.Verdict.Reason == review.Exempt {
+		repeatsPrevious := i > 0 && it.Request == f.pods[i-1].Request
+		if repeatsPrevious || it.Review.Verdict.Reason == review.Exempt {
 			continue
 		}
+
 		pod := submitted(it)
 		added := f.addedTo(r.Cluster, pod)
-		passes := !it.Review.Verdict.Wrong()
-		if passes && template.Review.Verdict.Wrong() && !f.isDaemonSet() {
-			if revised := f.reviewAs(ctx, e, r, pod); !revised.Verdict.Wrong() {
+		onlyPodPasses := !it.Review.Verdict.Wrong() && template.Review.Verdict.Wrong()
+		if onlyPodPasses && !f.isDaemonSet() {
+			revised := f.reviewAs(ctx, e, r, pod)
+			if !revised.Verdict.Wrong() {
 				revised.Request.Pod.Spec = f.bare.Request.Pod.Spec // NextPod adds the constraints itself
 				template.setReview(r.Cluster, revised)
 			}
 		}
-		if !added.IsEmpty() {
-			template.plugins = f.describe(r, added, it.Review.Verdict)
-			if template.plugins.Needed || template.plugins.Violates {
-				return
-			}
+
+		if added.IsEmpty() {
+			continue
+		}
+		template.plugins = f.describe(r, added, it.Review.Verdict)
+		if template.plugins.Needed || template.plugins.Violates {
+			return
 		}
 	}
 }
@@ -145,23 +163,28 @@ func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *
 func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Result, pod *corev1.PodSpec) *Review {
 	mutated := *f.template.Subject
 	mutated.Request = new(*mutated.Request)
+
 	spec := mutated.Request.Pod.Spec.PodSpec()
 	constraints.CopyNodeConstraints(&spec, pod)
-	mutated.Request.Pod.Spec.Constraints, mutated.Request.Pod.Spec.Tolerations = affinityclass.ConstraintsOf(&spec), spec.Tolerations
+	mutated.Request.Pod.Spec.Constraints = affinityclass.ConstraintsOf(&spec)
+	mutated.Request.Pod.Spec.Tolerations = spec.Tolerations
 	return reviewSubject(ctx, e, r.Inventory, &mutated)
 }
 
-// describe says what depends on the additions of a Pod that has the verdict v.
+// describe reports whether the template needs the added constraints, or violates its class because of them.
+// v is the verdict on a Pod that has them.
 func (f *family) describe(r *Result, added constraints.Additions, v *review.Verdict) *Plugins {
 	if added.IsEmpty() {
 		return &Plugins{}
 	}
+
 	bareIsWrong := f.bare.Verdict.Wrong()
 	satisfiesClass := bareIsWrong && !f.template.Review.Verdict.Wrong()
 	return &Plugins{
-		Added: added, Annotation: annotationThatAdds(r.Cluster, f.template.Object.Namespace, added),
-		Needed:   !v.Wrong() && (satisfiesClass || f.gainsNodes(r, added.Tolerations)),
-		Violates: v.Wrong() && len(v.Violations) > 0 && !bareIsWrong,
+		Added:      added,
+		Annotation: annotationThatAdds(r.Cluster, f.template.Object.Namespace, added),
+		Needed:     !v.Wrong() && (satisfiesClass || f.gainsNodes(r, added.Tolerations)),
+		Violates:   v.Wrong() && len(v.Violations) > 0 && !bareIsWrong,
 	}
 }
 
@@ -171,11 +194,13 @@ func (f *family) gainsNodes(r *Result, added []corev1.Toleration) bool {
 	if len(added) == 0 || limit.IsEmpty() {
 		return false
 	}
+
 	own := f.bare.Request.Pod.Spec.Tolerations
 	if injection := f.bare.Next.Facts.Injection; injection != nil {
 		own = slices.Concat(own, injection.Tolerations)
 	}
 	all := slices.Concat(own, added)
+
 	var anywhere nodeaffinity.RequiredNodeAffinity
 	return slices.ContainsFunc(r.Cluster.Nodes(), func(node *corev1.Node) bool {
 		return limit.Has(node) && !constraints.NodeAccepts(node, own, anywhere) && constraints.NodeAccepts(node, all, anywhere)

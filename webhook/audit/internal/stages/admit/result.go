@@ -57,7 +57,8 @@ func (it *Item) Plugins() Plugins {
 }
 
 func (it *Item) setReview(c *inventory.Cluster, r *Review) {
-	it.Review, it.Effect = r, effectOf(c, it.Object.Namespace, r)
+	it.Review = r
+	it.Effect = effectOf(c, it.Object.Namespace, r)
 }
 
 // Review is what the webhook would answer if it were called. Similar Pods share one.
@@ -92,7 +93,10 @@ func (it *Item) IsOlder() bool { return it.older || it.Before != nil }
 
 // IsDenied reports whether the server denies the Pod. It does so too if it may not read the owner.
 func (it *Item) IsDenied() bool {
-	return it.Kind == review.Denied || it.Kind == review.Unknown && it.ForbiddenOwner() != ""
+	if it.Kind == review.Unknown {
+		return it.ForbiddenOwner() != ""
+	}
+	return it.Kind == review.Denied
 }
 
 // ForbiddenOwner returns the kind of owner that the server may not read, if that is behind the verdict.
@@ -120,9 +124,11 @@ type Workload struct {
 	// Controllers has the workload itself, and those that it controls and that lack Pods.
 	Controllers []*inventory.Templates
 
-	// The fields of audit.Observed.
-	Pods, Missing, Pending, Gated int
-	Idle                          bool
+	Pods    int  // the number of its existing Pods
+	Missing int  // the Pods that its controllers want and do not have
+	Pending int  // the Pods for which the scheduler has found no node
+	Gated   int  // the Pods that have scheduling gates
+	Idle    bool // it has no Pods, and is suspended, finished or scaled to zero
 
 	// DaemonPods holds the Pods that a DaemonSet lacks, or its template if it selects no node.
 	DaemonPods []*Item

@@ -26,7 +26,7 @@ func TopKey(v *review.Verdict) owners.Key {
 	return owners.KeyOf(v.Facts.Top.Object)
 }
 
-// SourceOf says where the verdict's classes come from, apart from those of its release. It returns ""
+// SourceOf describes where the verdict's classes come from, apart from those of its release. It returns ""
 // if there are no others.
 func SourceOf(v *review.Verdict) string {
 	var sources []string
@@ -55,11 +55,13 @@ func PredatesInjection(c *inventory.Cluster, pod *review.Pod, v *review.Verdict)
 // OutsideChecker returns a function that reports whether a node is outside the verdict's class. For
 // a Pod without a class, it reports whether the node is outside every class that the tenant allows.
 func OutsideChecker(c *inventory.Cluster, namespace string, v *review.Verdict) func(node string) bool {
-	if (v.Reason == inventory.ReasonUnread || v.Reason == review.BinaryLost || v.Reason == evaluate.CreatorUnknown) && inventory.UnreadTenants(c.State, namespace) == nil {
+	failedOnPod := v.Reason == inventory.ReasonUnread || v.Reason == review.BinaryLost || v.Reason == evaluate.CreatorUnknown
+	if failedOnPod && inventory.UnreadTenants(c.State, namespace) == nil {
 		v = &review.Verdict{Facts: v.Facts} // the allowed nodes are known even though the verdict is not
 	}
-	beyond := v.Outside(c.State.Policy(), namespace)
-	return func(node string) bool { return beyond(c.Node(node)) }
+
+	isOutside := v.Outside(c.State.Policy(), namespace)
+	return func(node string) bool { return isOutside(c.Node(node)) }
 }
 
 // Ungoverned returns the Effect in a namespace that is not governed or was not read. Otherwise it returns nil.
@@ -73,13 +75,15 @@ func Ungoverned(c *inventory.Cluster, namespace string) *Effect {
 	return nil
 }
 
-// Governed returns the Effect of a verdict that counts.
+// Governed returns the Effect of a verdict in a namespace for which the API server calls the webhook.
 func Governed(v *review.Verdict) *Effect {
 	return &Effect{Governed: true, Kind: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Injected: v.Facts.Injection != nil}
 }
 
+// effectOf returns what a Review means in a namespace, which may not be governed.
 func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
-	v, effect := r.Verdict, Ungoverned(c, namespace)
+	v := r.Verdict
+	effect := Ungoverned(c, namespace)
 	reachesReservedNodes := v.Facts.ReservedNodesOnly && v.Wrong() // that rule applies in every namespace
 	switch {
 	case v.Reason == review.NodeAgent:
@@ -87,8 +91,10 @@ func effectOf(c *inventory.Cluster, namespace string, r *Review) *Effect {
 	case effect == nil || reachesReservedNodes:
 		effect = Governed(v)
 	}
+
 	if r.Request.Stored {
-		effect.Outdated, effect.Gated = PredatesInjection(c, &r.Request.Pod, v), podrequest.IsGated(r.Request)
+		effect.Outdated = PredatesInjection(c, &r.Request.Pod, v)
+		effect.Gated = podrequest.IsGated(r.Request)
 	}
 	return effect
 }

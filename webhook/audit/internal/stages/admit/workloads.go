@@ -16,22 +16,24 @@ import (
 
 // groupByWorkload creates the Workloads, and returns them by key.
 func groupByWorkload(r *Result) map[owners.Key]*Workload {
-	byKey, hasDeniedTemplate := map[owners.Key]*Workload{}, map[owners.Key]bool{}
+	byKey := map[owners.Key]*Workload{}
+	hasDeniedTemplate := map[owners.Key]bool{}
 	for _, it := range r.Items {
-		object, owner, v := cmp.Or(it.Review.top, it.Object), it.Review.topOwner, it.Review.Verdict
-		key := inventory.KeyOf(object)
-		if it.IsPod() && it.Before != nil && object == it.Object { // an applied template replaces the Pod
-			key = owners.KeyOf(it.Request.Template.Owner)
-		}
-		if t := r.Inventory.Workloads[key]; t != nil {
-			object, owner = t.Object, t.Owner
-		}
+		key, object, owner := identifyWorkload(r.Inventory, it)
 		w := byKey[key]
 		if w == nil {
 			w = &Workload{Object: object, Kind: inventory.KeyOf(object).GroupKind, Owner: owner, Idle: true}
-			byKey[key], r.Workloads = w, append(r.Workloads, w)
+			byKey[key] = w
+			r.Workloads = append(r.Workloads, w)
 		}
-		it.Workload, w.Release, w.Missing = w, cmp.Or(w.Release, v.Facts.Release), max(w.Missing, it.Missing())
+
+		v := it.Review.Verdict
+		it.Workload = w
+		w.Release = cmp.Or(w.Release, v.Facts.Release)
+		w.Missing = max(w.Missing, it.Missing())
+
+		// A controlled template, such as that of a ReplicaSet, is listed only if it shows a new denial. A Job
+		// always does, because a fix to its CronJob does not change the Job.
 		if t := it.Templates; t != nil {
 			if !v.Admits() {
 				hasDeniedTemplate[t.Key()] = true
@@ -47,13 +49,32 @@ func groupByWorkload(r *Result) map[owners.Key]*Workload {
 	return byKey
 }
 
+// identifyWorkload returns the workload to which an Item belongs: its top-level owner, or else the Item itself.
+func identifyWorkload(in *inventory.Inventory, it *Item) (owners.Key, inventory.Object, *lineage.Object) {
+	object := cmp.Or(it.Review.top, it.Object)
+	key := inventory.KeyOf(object)
+
+	// A Pod that a change replaces is evaluated as the applied template, so it belongs to that template's owner.
+	if it.IsPod() && it.Before != nil && object == it.Object {
+		key = owners.KeyOf(it.Request.Template.Owner)
+	}
+
+	if t := in.Workloads[key]; t != nil {
+		return key, t.Object, t.Owner
+	}
+	return key, object, it.Review.topOwner
+}
+
+// add lists an Item in the workload, and updates the workload's classes and counts.
 func (w *Workload) add(it *Item) {
-	w.Items, w.Idle = append(w.Items, it), w.Idle && it.IsIdle()
+	w.Items = append(w.Items, it)
+	w.Idle = w.Idle && it.IsIdle()
 	for _, class := range it.Review.Verdict.Facts.Classes {
 		if !slices.Contains(w.Classes, class) {
 			w.Classes = append(w.Classes, class)
 		}
 	}
+
 	if it.IsPod() {
 		w.Pods++
 	}
@@ -66,68 +87,107 @@ func (w *Workload) add(it *Item) {
 
 // topOf returns the last owner below the first release of a walk. If the walk could not read that
 // owner's controller, it returns the controller's identity and no object.
-func topOf(start *lineage.Object, outcome lineage.Outcome) (top inventory.Object, owner *lineage.Object) {
-	owner = start
+func topOf(start *lineage.Object, outcome lineage.Outcome) (inventory.Object, *lineage.Object) {
+	var top inventory.Object // stays zero if start has no owner below its release
+	owner := start
 	for _, hop := range walk.Chain(outcome) {
-		next := hop.Object
-		if hop.Bypassed != nil {
-			next = hop.Bypassed
-		}
+		next := cmp.Or(hop.Bypassed, hop.Object)
 		if next == nil || next.GroupKind == lineage.HelmRelease {
 			break
 		}
+
 		if next != start {
-			top = inventory.Object{APIVersion: schema.GroupVersion{Group: next.Group, Version: "v1"}.String(), Kind: next.Kind, Namespace: start.Namespace, Name: next.Name}
-			if at := slices.IndexFunc(owner.Owners, func(ref metav1.OwnerReference) bool { return ref.UID == next.UID }); at >= 0 {
-				top.APIVersion = owner.Owners[at].APIVersion
-			}
+			top = inventory.Object{APIVersion: apiVersionOf(next, owner.Owners), Kind: next.Kind, Namespace: start.Namespace, Name: next.Name}
 		}
-		if owner = next; hop.Bypassed != nil {
+		owner = next
+		if hop.Bypassed != nil {
 			break
 		}
 	}
+
 	if _, failed := outcome.(lineage.Unknown); failed {
-		if ref := owners.Controller(owner.Owners); ref != nil && ref.Kind != lineage.HelmRelease.Kind {
+		ref := owners.Controller(owner.Owners)
+		if ref != nil && ref.Kind != lineage.HelmRelease.Kind {
 			return inventory.Object{APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: start.Namespace, Name: ref.Name}, nil
 		}
 	}
 	return top, owner
 }
 
-// findReplacements decides from what each Pod of a workload would be created again: the current
-// template if the Pod's revision is older or a dry run supersedes it, or else the Pod itself.
-// A denied Pod that an admitted
-// template would replace is outdated. An unscheduled one stays denied, because it can still be
-// scheduled outside its class.
-func findReplacements(in *inventory.Inventory, w *Workload) {
-	var template *Item // the first of the topmost workload that has any
+// apiVersionOf returns the API version by which refs refer to an owner. It assumes v1 if they do not.
+func apiVersionOf(owner *lineage.Object, refs []metav1.OwnerReference) string {
+	for _, ref := range refs {
+		if ref.UID == owner.UID {
+			return ref.APIVersion
+		}
+	}
+	return schema.GroupVersion{Group: owner.Group, Version: "v1"}.String()
+}
+
+// topTemplate returns the first template that no other workload controls, or nil.
+func (w *Workload) topTemplate() *Item {
 	for _, it := range w.Items {
 		if !it.IsPod() && !it.Templates.Controlled {
-			template = cmp.Or(template, it)
+			return it
 		}
+	}
+	return nil
+}
+
+// linkReplacements sets the Replacement of each Item of a workload. A Pod stands for its own replacement unless
+// it is stale, which means that its revision is older or that a dry run supersedes it. The current template
+// replaces the stale Pods, and linkReplacements returns them.
+func linkReplacements(in *inventory.Inventory, w *Workload) (stale []*Item) {
+	for _, it := range w.Items {
 		if it.Needs != nil {
 			it.Replacement = it
 		}
 	}
+
+	template := w.topTemplate()
 	if template == nil {
-		return
+		return nil
 	}
 	t := template.Templates
-	isDenied := slices.ContainsFunc(w.Items, func(it *Item) bool { return it.Templates == t && !it.Review.Verdict.Admits() })
+
 	for _, it := range w.Items {
 		if !it.IsPod() || it.Before != nil || it.Failure != nil {
 			continue
 		}
+
 		controllers := in.ControllersOf(it.Subject)
-		isOlder := !t.KeepsRevision(it.Object.Name) && slices.Contains(controllers, t) && inventory.IsOlder(it.Request, controllers, t)
+		followsTemplate := !t.KeepsRevision(it.Object.Name) && slices.Contains(controllers, t)
+		isOlder := followsTemplate && inventory.IsOlder(it.Request, controllers, t)
 		if !isOlder && !it.superseded {
 			continue
 		}
-		if it.Node != "" && ViolatesClass(it.Kind, it.Reason) && !isDenied {
-			it.Effect = &Effect{Governed: true, Kind: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
+
+		stale = append(stale, it)
+		if t.Needs != nil { // no Pod can be built from the incomplete template of an operator's resource
+			it.Replacement = template
+			it.older = isOlder
 		}
-		if t.Needs != nil {
-			it.Replacement, it.older = template, isOlder
+	}
+	return stale
+}
+
+// admitOutdatedPods turns the denial of a stale Pod into an admission, if the template that replaces it is
+// admitted. The Pod is then only outdated. An unscheduled Pod stays denied, because it can still be scheduled
+// outside its class.
+func admitOutdatedPods(w *Workload, stale []*Item) {
+	if len(stale) == 0 {
+		return
+	}
+
+	t := w.topTemplate().Templates
+	isDeniedTemplate := func(it *Item) bool { return it.Templates == t && !it.Review.Verdict.Admits() }
+	if slices.ContainsFunc(w.Items, isDeniedTemplate) {
+		return
+	}
+
+	for _, it := range stale {
+		if it.Node != "" && ViolatesClass(it.Kind, it.Reason) {
+			it.Effect = &Effect{Governed: true, Kind: review.Allowed, Reason: review.ContractKept, Outdated: true, Injected: it.Injected, Gated: it.Gated}
 		}
 	}
 }

@@ -47,8 +47,8 @@ type Finding struct {
 	Advice  Advice
 	Details []string // further causes of the same kind, such as the volumes of other replicas
 
-	direct   Advice // the advice before forScenario
-	sentence string
+	direct   Advice // the advice before forScenario adapts it
+	sentence string // direct on one line, by which the findings are sorted
 }
 
 // Result holds the advice of a scan. It is safe for concurrent use.
@@ -69,7 +69,14 @@ type Result struct {
 func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	a := newAdviser(d, trials)
 	a.examineRestarts()
-	r := &Result{cluster: d.Cluster, restarts: a.restarts, verdicts: a.adviseOnVerdicts(), ByWorkload: map[*admit.Workload][]*Finding{}, Owners: map[inventory.Object]*admit.Workload{}}
+	r := &Result{
+		ByWorkload: map[*admit.Workload][]*Finding{},
+		Owners:     map[inventory.Object]*admit.Workload{},
+		cluster:    d.Cluster,
+		restarts:   a.restarts,
+		verdicts:   a.adviseOnVerdicts(),
+	}
+
 	var last []*Finding
 	for _, f := range d.Findings {
 		advice := a.describe(f)
@@ -78,32 +85,49 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 		}
 		advice.Fixes = a.offer(f.Item, advice.Fixes)
 
-		advised := &Finding{Finding: f, Advice: r.forScenario(f.Group.Namespace, advice), Details: detailsOf(f), direct: advice, sentence: advice.Sentence()}
+		advised := &Finding{
+			Finding:  f,
+			Advice:   r.forScenario(f.Group.Namespace, advice),
+			Details:  detailsOf(f),
+			direct:   advice,
+			sentence: advice.Sentence(),
+		}
 		if f.Kind == diagnose.QueuedByKueue {
 			last = append(last, advised)
 		} else {
 			r.Findings = append(r.Findings, advised)
 		}
 	}
+
 	slices.SortStableFunc(r.Findings, func(a, b *Finding) int {
 		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.sentence, b.sentence))
 	})
 	r.Findings = append(r.Findings, last...)
+
 	r.indexByWorkload(d.Result)
 	return r
 }
 
+// indexByWorkload fills ByWorkload and Owners.
 func (r *Result) indexByWorkload(admitted *admit.Result) {
+	// Index the findings by the objects that they name, with the notes last.
 	named := map[inventory.Object][]*Finding{}
-	for _, notes := range []bool{false, true} { // the notes come last
-		for _, f := range r.Findings {
-			if (f.Severity == diagnose.Note) == notes {
-				for _, object := range f.Objects {
-					named[object] = append(named[object], f)
-				}
-			}
+	index := func(f *Finding) {
+		for _, object := range f.Objects {
+			named[object] = append(named[object], f)
 		}
 	}
+	for _, f := range r.Findings {
+		if f.Severity != diagnose.Note {
+			index(f)
+		}
+	}
+	for _, f := range r.Findings {
+		if f.Severity == diagnose.Note {
+			index(f)
+		}
+	}
+
 	attach := func(w *admit.Workload, object inventory.Object) {
 		for _, f := range named[object] {
 			r.Owners[object] = w
@@ -137,10 +161,10 @@ func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
 
 // GapError describes a check that could not be made.
 func GapError(gap diagnose.Gap) error {
-	question := [...]string{
+	check := [...]string{
 		diagnose.CheckVolumes:    "bound volumes are outside their class",
 		diagnose.CheckClassNodes: "every class has nodes",
 		diagnose.CheckPending:    "Pods are Pending because of their class",
 	}[gap.Check]
-	return fmt.Errorf("cannot determine whether %s: %w", question, gap.Err)
+	return fmt.Errorf("cannot determine whether %s: %w", check, gap.Err)
 }

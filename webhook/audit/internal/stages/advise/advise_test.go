@@ -103,7 +103,7 @@ func TestOnItem_PodOutsideItsClass(t *testing.T) {
 	}
 }
 
-func TestOnItem_RestartCommandIsEarned(t *testing.T) {
+func TestOnItem_OffersRestartCommandOnlyIfHarmless(t *testing.T) {
 	type diagnosis = *diagnose.Diagnosis
 	ownedBy := func(apiVersion, kind string) func(diagnosis) {
 		return func(d diagnosis) {

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// addCapacity returns the fix that makes room for the Pods of a workload that find none. It names their whole
-// requests, because what is free now is spread over nodes on which they do not fit. failure may be nil.
+// addCapacity returns the fix that adds capacity for the Pods of a workload that do not fit. It names their whole
+// requests, because the free capacity is spread over nodes on which they do not fit. failure may be nil.
 func addCapacity(it *admit.Item, failure *restart.Failure) fix.Fix {
 	pod := podrequest.Pod(it.Request, it.Needs)
 	count := countArriving(it.Workload)

@@ -45,7 +45,7 @@ func fixObject(o inventory.Object) fix.Object {
 
 func (w target) isPod() bool { return w.Object.Kind == state.Pod.Kind }
 
-// editable says where the workload's Pods can be edited.
+// editable describes where the workload's Pods can be edited.
 func (w target) editable() fixbuilder.Workload {
 	found := fixbuilder.Workload{Object: fixObject(w.Object), Unsaved: w.unsaved}
 	if t := w.Template(); t != nil {
@@ -66,18 +66,24 @@ func needsDecision(kind fix.Kind) bool {
 // previewFix returns the fix that shows what rejects each node for a Pod or template.
 func previewFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 	f := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText}
-	if o := fixObject(it.Object); targetOf(c, it).unsaved {
+	if targetOf(c, it).unsaved {
 		f.Text += " with affinityctl preview -f FILE --explain"
-	} else if unread := c.State.Unread("", state.Node, state.Pod, state.PriorityClass, state.PersistentVolume); unread != nil && apierrors.IsForbidden(unread) {
-		f.Actor, f.Text = fix.Admin, f.Text+" with affinityctl preview KIND/NAME -n NAMESPACE --explain"
-	} else {
-		resource := strings.ToLower(o.Kind)
-		if strings.Contains(o.Group, ".") {
-			resource += "." + o.Group
-		}
-		return fixbuilder.WithAffinityctl(f, "preview -n %s %s/%s --explain", o.Namespace, resource, o.Name)
+		return f
 	}
-	return f
+
+	unread := c.State.Unread("", state.Node, state.Pod, state.PriorityClass, state.PersistentVolume)
+	if unread != nil && apierrors.IsForbidden(unread) { // the user may not read what a preview needs
+		f.Actor = fix.Admin
+		f.Text += " with affinityctl preview KIND/NAME -n NAMESPACE --explain"
+		return f
+	}
+
+	object := fixObject(it.Object)
+	resource := strings.ToLower(object.Kind)
+	if strings.Contains(object.Group, ".") {
+		resource += "." + object.Group
+	}
+	return fixbuilder.WithAffinityctl(f, "preview -n %s %s/%s --explain", object.Namespace, resource, object.Name)
 }
 
 // changingLabels differ between the revisions of a workload, so an exemption must not select by them.
@@ -88,40 +94,56 @@ var changingLabels = []string{
 // exemptionFix returns the fix that exempts the Pods of this Pod's workload. A built-in controller creates
 // the Pods of all workloads of its kind, so there is a command only if labels can select these.
 func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
-	workload, t, controller := it.Workload.Object, it.Workload.Template(), podrequest.ControllerKind(it.Review.Request)
-	f := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: fmt.Sprintf(
-		"exempt %s %s with an AffinityExemption for the user who creates its Pods, with namespaces: [%s] and a podSelector", workload.Kind, workload.Name, workload.Namespace)}
-	if t == nil || controller == nil {
+	workload := it.Workload.Object
+	f := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin}
+	f.Text = fmt.Sprintf("exempt %s %s with an AffinityExemption for the user who creates its Pods, with namespaces: [%s] and a podSelector",
+		workload.Kind, workload.Name, workload.Namespace)
+
+	template := it.Workload.Template()
+	controller := podrequest.ControllerKind(it.Review.Request)
+	if template == nil || controller == nil {
 		return f
 	}
-	selector := maps.Clone(t.Review.Request.Pod.Metadata.Labels)
+
+	selector := maps.Clone(template.Review.Request.Pod.Metadata.Labels)
 	for _, key := range slices.Concat(changingLabels, review.ClassLabels(), review.ApplicationLabels()) {
 		delete(selector, key)
 	}
 	if len(selector) == 0 {
 		return f
 	}
-	name := strings.ToLower(workload.Namespace + "." + workload.Kind + "." + workload.Name)
-	object, _ := json.Marshal(map[string]any{ // plain data
-		"apiVersion": v1alpha1.GroupVersion.String(), "kind": state.AffinityExemption.Kind, "metadata": map[string]string{"name": name},
-		"spec": map[string]any{
-			"usernames": review.Creators(*controller), "namespaces": []string{workload.Namespace}, "podSelector": map[string]any{"matchLabels": selector},
-			"ownerKind": v1alpha1.OwnerKind{Group: controller.Group, Kind: controller.Kind}, "reason": "it ran before its namespace was governed",
-		},
-	}, json.Deterministic(true))
+
 	f.Text = fmt.Sprintf("exempt %s %s, and with it every Pod of a %s in namespace %s that is labelled %s",
 		workload.Kind, workload.Name, controller.Kind, workload.Namespace, labels.FormatLabels(selector))
 	if reachesReservedNodes(c, it) {
 		return withCost(f, "this may let Pods use reserved nodes")
 	}
-	return fixbuilder.WithDryRunOfCreation(f, string(object))
+
+	exemption := map[string]any{
+		"apiVersion": v1alpha1.GroupVersion.String(),
+		"kind":       state.AffinityExemption.Kind,
+		"metadata":   map[string]string{"name": strings.ToLower(workload.Namespace + "." + workload.Kind + "." + workload.Name)},
+		"spec": map[string]any{
+			"usernames":   review.Creators(*controller),
+			"namespaces":  []string{workload.Namespace},
+			"podSelector": map[string]any{"matchLabels": selector},
+			"ownerKind":   v1alpha1.OwnerKind{Group: controller.Group, Kind: controller.Kind},
+			"reason":      "it ran before its namespace was governed",
+		},
+	}
+	text, _ := json.Marshal(exemption, json.Deterministic(true)) // plain data cannot fail to encode
+	return fixbuilder.WithDryRunOfCreation(f, string(text))
 }
 
 // reachesReservedNodes reports whether a Pod could run on nodes that are reserved for other namespaces.
 func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
-	policies, spec := c.State.Policy(), &it.Workload.Template().Request.Pod.Spec
-	asked := affinityclass.Ask(spec.Constraints)
-	return it.Reason == review.ClassReserved || slices.ContainsFunc(policies.Exclusive(), func(class *affinityclass.Class) bool {
+	if it.Reason == review.ClassReserved {
+		return true
+	}
+
+	policies := c.State.Policy()
+	asked := affinityclass.Ask(it.Workload.Template().Request.Pod.Spec.Constraints)
+	return slices.ContainsFunc(policies.Exclusive(), func(class *affinityclass.Class) bool {
 		_, intrudes := asked.Intrudes(class, it.Request.Pod.Spec.Tolerations)
 		return intrudes && !policies.Tenancy(it.Object.Namespace).Entitles(class.Name())
 	})

@@ -3,7 +3,6 @@ package advise
 import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
 // OnConclusion explains the finding that decides the conclusion about a workload. The workload must have one.
@@ -40,15 +39,15 @@ func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	return newAdvice(describeObstacle(&obstacle).Problem)
 }
 
-// describeUnverified says why nothing shows that a new Pod would run.
+// describeUnverified explains why nothing shows that a new Pod would run.
 func describeUnverified(f *diagnose.Fact) Advice {
 	switch {
 	case f.Item != nil && f.Item.IsManagedElsewhere():
 		return newAdvice("spec.managedBy leaves it to another controller, which may run its Pods in another cluster")
 	case f.Restart.Doubt != "":
-		return describeDoubt(f.Restart)
+		return OfDoubt(f.Restart.Doubt)
 	case f.Err != nil:
-		return describeDoubt(restart.Result{Doubt: f.Err.Error()})
+		return OfDoubt(f.Err.Error())
 	}
-	return describeDoubt(restart.Result{Doubt: "its next Pod could not be built"})
+	return OfDoubt("its next Pod could not be built")
 }

@@ -19,6 +19,7 @@ import (
 // This file finds out what a change costs the Pods that exist. Each cost is a clause for the text of a fix, and is
 // empty if nothing is lost.
 
+// withCost appends a cost to the text of a fix.
 func withCost(f fix.Fix, cost string) fix.Fix {
 	if cost != "" {
 		f.Text += "; " + cost
@@ -42,19 +43,21 @@ func runningPods(w *admit.Workload) []*admit.Item {
 	return slices.DeleteFunc(slices.Clone(w.Items), func(it *admit.Item) bool { return !it.IsPod() || it.Node == "" })
 }
 
-// costOfRestart is empty only if kubectl rollout restart is known to replace every Pod while the
-// workload keeps serving.
+// costOfRestart returns the cost of restarting a workload. It is empty only if kubectl rollout restart is known to
+// replace every Pod while the workload keeps serving.
 func (a *adviser) costOfRestart(w *admit.Workload) string {
 	const mayStayPending = "its new Pods are not known to fit, so they may stay Pending"
+
+	// 1. Would every Pod come back?
+	running := runningPods(w)
+	if cost := costOfDeleting(running); cost != "" {
+		return cost
+	}
 	isUncertain := func(it *admit.Item) bool {
 		createsPods := it.IsPod() || it == w.Template()
 		return createsPods && a.mayNotRunAgain(it)
 	}
-	running := runningPods(w)
-	loss := costOfDeleting(running)
 	switch {
-	case loss != "":
-		return loss
 	case w.Kind == inventory.DaemonSet:
 		return fixbuilder.RestartsDaemonSet
 	case slices.ContainsFunc(w.Items, isUncertain):
@@ -63,9 +66,11 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 		return "each Pod is down until its replacement is ready"
 	}
 
+	// 2. Would the rollout finish, and leave a Pod running at all times?
 	status := &w.Template().Templates.Status
 	stopped := min(status.Strategy.MaxUnavailable, len(running))
 	stopsAll := stopped > 0 && stopped >= min(len(running), status.Wanted)
+	isPostponed := awaitsSettings(a.Cluster, w.Object.Namespace) // forScenario then removes the command anyway
 	switch {
 	case status.Partitioned:
 		return "a rollout skips the Pods below its partition, so you would have to delete those one at a time"
@@ -75,9 +80,11 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 		return fmt.Sprintf("its update strategy stops all %d Pods at once, so it is down until a new one is ready", stopped)
 	case slices.ContainsFunc(running, func(it *admit.Item) bool { return it.Unready }):
 		return "some of its Pods are not ready, so the rollout may not finish"
-	case !awaitsSettings(a.Cluster, w.Object.Namespace) && !a.trials.FinishesRollout(w): // forScenario postpones the others
+	case !isPostponed && !a.trials.FinishesRollout(w):
 		return mayStayPending
 	}
+
+	// 3. Would enough Pods keep running?
 	return costOfBudgets(a.trials, running[:stopped])
 }
 
@@ -91,23 +98,26 @@ func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 	if err != nil {
 		return "its PodDisruptionBudgets could not be read, so this may stop more Pods than they allow"
 	}
+
 	var pods []*corev1.Pod
 	for _, it := range stopped {
 		pod := it.ExistingPod()
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 		pods = append(pods, pod)
 	}
+
 	if holds := surge.Holds(budgets, pods); len(holds) > 0 {
 		return fmt.Sprintf("this stops more Pods than PodDisruptionBudget %s allows", holds[0].Budget.Name)
 	}
 	return ""
 }
 
-// costOfDeleting is empty if the Pods' controllers replace them, and lose no work. It does not
-// consider downtime.
+// costOfDeleting returns the cost of deleting Pods. It is empty if their controllers replace them and no work is
+// lost. It does not consider downtime.
 func costOfDeleting(pods []*admit.Item) string {
 	for _, it := range pods {
-		loss, controller := surge.Losses([]*corev1.Pod{it.ExistingPod()}, nil)[0], podrequest.ControllerKind(it.Request)
+		loss := surge.Losses([]*corev1.Pod{it.ExistingPod()}, nil)[0]
+		controller := podrequest.ControllerKind(it.Request)
 		switch {
 		case loss.Unmanaged || controller == nil:
 			return "no controller replaces a deleted Pod"

@@ -20,47 +20,48 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
 )
 
-// describe returns the text of a finding, and the fixes that need no simulation.
+// describe returns the text of a finding, and the fixes that need no simulation. The cases are grouped like the
+// kinds in package diagnose.
 func (a *adviser) describe(f *diagnose.Finding) Advice {
-	c, restarts := a.Cluster, a.restarts
-	it, object := f.Item, f.Objects[0]
+	it := f.Item
+	object := f.Objects[0]
 	switch f.Kind {
+	// A new Pod finds no node.
 	case diagnose.VolumeUnreachable:
 		return newAdvice(f.Volume.String(), moveData)
 	case diagnose.NoFit, diagnose.ClassFull, diagnose.OwnConstraints, diagnose.CannotMove, diagnose.CannotStart,
 		diagnose.EmptyClass, diagnose.EmptyClassWhileRunning, diagnose.LacksResource:
-		advice := describeCause(f.Fact)
-		return Advice{describeSymptom(f.Fact) + ": " + advice.Problem, advice.Fixes}
+		cause := describeCause(f.Fact)
+		return Advice{describeSymptom(f.Fact) + ": " + cause.Problem, cause.Fixes}
 	case diagnose.NeedsReserved:
 		problem := fmt.Sprintf("its new Pods would stay Pending: they tolerate every taint, but are kept off the reserved nodes of class %q, and no other node suits them", f.Class.Name())
 		return newAdvice(problem, classref.Grant(object.Namespace, f.Class.Name()))
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(f.Fact))
 
+	// A restart is not known to be safe.
 	case diagnose.Displaces:
 		rival := describeObjects([]inventory.Object{f.Restart.Displaces.Object})
-		return newAdvice(fmt.Sprintf("%s may have no room both for it and for %s, which has yet to move there", f.Limit, rival), addCapacity(it, nil))
+		problem := fmt.Sprintf("%s may have no room both for it and for %s, which has yet to move there", f.Limit, rival)
+		return newAdvice(problem, addCapacity(it, nil))
 	case diagnose.Preempts:
-		return describePreemption(it, f.Restart)
+		return OfPreemption(it, f.Restart)
 	case diagnose.InDoubt, diagnose.InDoubtWhileIdle:
-		return describeDoubt(f.Restart)
+		return OfDoubt(f.Restart.Doubt)
 
+	// A Pod is Pending now.
 	case diagnose.PendingWithoutClass:
 		return newAdvice("Pending, but not because of its class: " + bounded.Shorten(f.Restart.Failure.Reason.Summary(), 256))
-	case diagnose.PendingOlderInjection:
-		return newAdvice(fmt.Sprintf("Pending, as it would be without a class, but its replacement fits in %s", f.Limit), a.replacePending(targetOf(c, it)))
-	case diagnose.PendingWithoutTolerations:
-		return newAdvice(fmt.Sprintf("Pending: it lacks the tolerations of %s, which its replacement gets", f.Limit), a.replacePending(targetOf(c, it)))
-	case diagnose.PendingBeforeClass:
-		return newAdvice(fmt.Sprintf("Pending: it was created before %s applied, and its replacement fits", f.Limit), a.replacePending(targetOf(c, it)))
-	case diagnose.PendingBeforeTolerations:
-		return newAdvice(fmt.Sprintf("Pending: it was created before %s got its tolerations", f.Limit), a.replacePending(targetOf(c, it)))
+	case diagnose.PendingOlderInjection, diagnose.PendingWithoutTolerations, diagnose.PendingBeforeClass, diagnose.PendingBeforeTolerations:
+		problem := fmt.Sprintf(staleInjectionFormats[f.Kind], f.Limit)
+		return newAdvice(problem, a.replacePending(targetOf(a.Cluster, it)))
 
+	// Events show that Pods were not created.
 	case diagnose.DeniedDespiteTemplate:
 		return describeObservedDenial(it.Workload, f.Event)
 	case diagnose.DeniedUnknownOwner:
-		return newAdvice(fmt.Sprintf("the server denied one of its Pods at %s: %s", f.Event.LastTimestamp.UTC().Format(time.RFC3339), f.Event.Message),
-			correctIn(object, "make the change that the denial names in its Pod template, unless that was done since"))
+		problem := fmt.Sprintf("the server denied one of its Pods at %s: %s", f.Event.LastTimestamp.UTC().Format(time.RFC3339), f.Event.Message)
+		return newAdvice(problem, correctIn(object, "make the change that the denial names in its Pod template, unless that was done since"))
 	case diagnose.DeniedWithoutOwner:
 		return describeOwnerless(f.Objects)
 	case diagnose.CreateFailed:
@@ -68,43 +69,49 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	case diagnose.CreateFailedEarlier:
 		return newAdvice(fmt.Sprintf("it %s, and its template passes now. Its controller reports: %s", DescribeMissing(it.Workload.Missing), f.Failure))
 
-	case diagnose.KeyIgnored:
+	// A class annotation or label has no effect.
+	case diagnose.KeyIgnored, diagnose.ReleaseKeyMistake:
 		if f.Mistake == nil {
 			return newAdvice(f.Source)
 		}
 		return newAdvice(f.Mistake.Problem, f.Mistake.Fix)
 	case diagnose.NamespaceExcluded:
-		return newAdvice(fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace), correct("remove the annotation"))
+		problem := fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace)
+		return newAdvice(problem, correct("remove the annotation"))
 	case diagnose.NamespaceUngoverned:
 		return notGovernedAdvice(f.Source, object.Namespace, it.Review.Verdict.Wrong())
 
+	// The result depends on another admission plugin.
 	case diagnose.NeedsAssumedConstraint, diagnose.NeedsAddedConstraint, diagnose.LimitedByAddedConstraint,
 		diagnose.ConflictsWithInjection, diagnose.RejectedByPlugin, diagnose.AnnotationInactive:
 		return describePlugins(f.Fact)
 
+	// Other faults of a workload.
 	case diagnose.OnReservedNode:
-		return Advice{describeReservedNode(f.Fact), reservedNodeFixes(c, restarts, f.Fact)}
+		return Advice{describeReservedNode(f.Fact), reservedNodeFixes(a.Cluster, a.restarts, f.Fact)}
 	case diagnose.JobDenied:
-		return Advice{fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed", it.Templates.Owner.Name), jobFixes(it)}
+		problem := fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed", it.Templates.Owner.Name)
+		return Advice{problem, jobFixes(it)}
 	case diagnose.HookUnlabelled:
 		return newAdvice("a Helm hook has no Flux label, so the class of its release does not apply to it",
 			correct("in the chart, give the hook the label "+lineage.LabelFluxName+" with the name of its HelmRelease"))
 	case diagnose.Skewed:
-		return newAdvice(fmt.Sprintf("its Pods were created before %s spread them over %s: their skew is %d, and maxSkew is %d", f.Limit, f.Spread.Key, f.Spread.Skew, f.Spread.MaxSkew),
-			restarts.fixFor(targetOf(c, it)))
+		problem := fmt.Sprintf("its Pods were created before %s spread them over %s: their skew is %d, and maxSkew is %d", f.Limit, f.Spread.Key, f.Spread.Skew, f.Spread.MaxSkew)
+		return newAdvice(problem, a.restarts.fixFor(targetOf(a.Cluster, it)))
 	case diagnose.NodeAgentInDeny:
 		return newAdvice("in deny mode, a new node does not get this node agent while the admission server is down. If nodes need the agent to run Pods, the server may be unable to start again", leaveDenyMode)
 	case diagnose.CertManagerInDeny:
 		return newAdvice("in deny mode, cert-manager gets no new Pod while the admission server is down. If it issues the server's certificate and that expires, neither can recover", leaveDenyMode)
 	case diagnose.TemplateOutdated:
-		return newAdvice(fmt.Sprintf("its template was injected before %s was edited, so its Pods may be missing on some nodes or remain on others", f.Limit), restarts.fixFor(targetOf(c, it)))
+		problem := fmt.Sprintf("its template was injected before %s was edited, so its Pods may be missing on some nodes or remain on others", f.Limit)
+		return newAdvice(problem, a.restarts.fixFor(targetOf(a.Cluster, it)))
 	case diagnose.QueuedByKueue:
 		return describeQueue(f.Queue)
 
-	case diagnose.ReleaseKeyMistake:
-		return newAdvice(f.Mistake.Problem, f.Mistake.Fix)
+	// Faults of a release.
 	case diagnose.ReleaseUngoverned:
-		return notGovernedAdvice("annotation "+policy.ClassAnnotation+" of HelmRelease "+object.Name, inventory.TargetNamespace(f.Release.Object), false)
+		source := "annotation " + policy.ClassAnnotation + " of HelmRelease " + object.Name
+		return notGovernedAdvice(source, inventory.TargetNamespace(f.Release.Object), false)
 	case diagnose.ClassChanging, diagnose.ClassChangeStuck:
 		return describeClassChange(f.Release, f.Group.Class)
 	case diagnose.SchemaClosed:
@@ -115,32 +122,48 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	return Advice{} // OnItem explains the findings that a verdict shows
 }
 
-// detailsOf returns what the facts of a finding add to its text.
-func detailsOf(f *diagnose.Finding) (details []string) {
+// staleInjectionFormats describes the Pending Pods that only have to be replaced. The argument is the Pod's class.
+var staleInjectionFormats = map[diagnose.Kind]string{
+	diagnose.PendingOlderInjection:     "Pending, as it would be without a class, but its replacement fits in %s",
+	diagnose.PendingWithoutTolerations: "Pending: it lacks the tolerations of %s, which its replacement gets",
+	diagnose.PendingBeforeClass:        "Pending: it was created before %s applied, and its replacement fits",
+	diagnose.PendingBeforeTolerations:  "Pending: it was created before %s got its tolerations",
+}
+
+// constraintCauses are the causes for which one Pod is enough to explain a constraint of the whole workload.
+var constraintCauses = []restart.CauseKind{restart.CauseSpread, restart.CauseAntiAffinity, restart.CauseResource}
+
+// detailsOf returns what the facts of a finding add to its text: each volume and reserved node, and the
+// scheduler's summary for the last Pod that fails on each constraint.
+func detailsOf(f *diagnose.Finding) []string {
 	type constraint struct {
 		kind     restart.CauseKind
 		term     string
 		observed bool
 	}
-	positions := map[constraint]int{}
+	positions := map[constraint]int{} // in details
+
+	var details []string
 	for _, fact := range f.Facts {
-		detail := describePlace(fact)
-		if c := fact.Cause; c != nil && slices.Contains([]restart.CauseKind{restart.CauseSpread, restart.CauseAntiAffinity, restart.CauseResource}, c.Kind) {
+		if c := fact.Cause; c != nil && slices.Contains(constraintCauses, c.Kind) {
 			key := constraint{c.Kind, c.Term, fact.Observed}
-			if at, listed := positions[key]; listed { // one Pod is enough to explain a constraint
+			if at, listed := positions[key]; listed {
 				details[at] = c.Detail
 			} else {
-				positions[key], details = len(details), append(details, c.Detail)
+				positions[key] = len(details)
+				details = append(details, c.Detail)
 			}
-		} else if detail != "" && !slices.Contains(details, detail) {
-			details = append(details, detail)
+		} else if place := describePlace(fact); place != "" && !slices.Contains(details, place) {
+			details = append(details, place)
 		}
+
 		if len(details) == MaxNames {
 			break
 		}
 	}
-	own := describePlace(f.Fact)
-	return slices.DeleteFunc(slices.Compact(details), func(detail string) bool { return detail == own })
+
+	inText := describePlace(f.Fact)
+	return slices.DeleteFunc(slices.Compact(details), func(detail string) bool { return detail == inText })
 }
 
 // describePlace describes the volume or the reserved node of a fact, or returns "".
@@ -154,8 +177,10 @@ func describePlace(f *diagnose.Fact) string {
 	return ""
 }
 
+// correct returns a fix that asks the user for a change, and has only text.
 func correct(text string) fix.Fix { return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: text} }
 
+// correctIn is like correct, and names the object to change.
 func correctIn(object inventory.Object, text string) fix.Fix {
 	return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: text, Object: fixObject(object)}
 }
@@ -188,11 +213,13 @@ func DescribeMissing(pods int) string {
 	return fmt.Sprintf("is missing %d Pods", pods)
 }
 
+// jobFixes returns the fixes for a Job whose Pods are denied. The template of a Job is immutable.
 func jobFixes(job *admit.Item) []fix.Fix {
 	isTopLevel := job.Workload != nil && job.Workload.Object == job.Object
 	if isTopLevel && len(job.Review.Verdict.Fixes) > 0 {
 		return job.Review.Verdict.Fixes
 	}
+
 	f := correct("correct its manifest, delete the Job and create it again")
 	if refs := job.Templates.Owner.Owners; len(refs) > 0 {
 		f.Text = fmt.Sprintf("correct %s %s first, and then delete the Job, so that it is replaced", refs[0].Kind, refs[0].Name)
@@ -205,8 +232,10 @@ func describeObservedDenial(w *admit.Workload, denial *corev1.Event) Advice {
 	if w.Gated > 0 {
 		effect = fmt.Sprintf("%d of its Pods stay gated", w.Gated)
 	}
-	return newAdvice(fmt.Sprintf("%s, and the server has denied them although the template passes. The last denial was: %s", effect, bounded.Shorten(denial.Message, 1024)),
-		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "if the cause was just fixed, wait for the controller's next attempt; otherwise look for another webhook or controller that changes the Pods"})
+
+	problem := fmt.Sprintf("%s, and the server has denied them although the template passes. The last denial was: %s", effect, bounded.Shorten(denial.Message, 1024))
+	const next = "if the cause was just fixed, wait for the controller's next attempt; otherwise look for another webhook or controller that changes the Pods"
+	return newAdvice(problem, fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: next})
 }
 
 func describeOwnerless(pods []inventory.Object) Advice {

@@ -42,14 +42,8 @@ func (o *Obstacles) Describe(it *admit.Item) (pending *Advice, waiting string) {
 	return nil, ""
 }
 
-// OfPreemption explains a restart that has Victims.
-func OfPreemption(it *admit.Item, result restart.Result) Advice {
-	return describePreemption(it, result)
-}
-
-// OfDoubt explains a restart that has a Doubt.
-func OfDoubt(result restart.Result) Advice { return describeDoubt(result) }
-
+// describeObstacle describes a result of Diagnosis.Obstacle. For a Pod without a class, it mostly just quotes the
+// scheduler's reason.
 func describeObstacle(f *diagnose.Fact) Advice {
 	if f.Kind == diagnose.VolumeUnreachable {
 		return newAdvice(f.Volume.String(), moveData)

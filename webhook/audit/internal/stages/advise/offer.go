@@ -66,6 +66,7 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 // offerPatch keeps the patch of a fix only if all Pods of the workload are known to run with it. The fix also gets
 // a command if that stops no running Pod, gives up nothing that somebody chose, and would not be reverted.
 func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
+	// 1. Try the patch.
 	edited := w.editable()
 	patch, understood := splitPatch(f.Patch, edited.Template)
 	outcome := restart.Unknown
@@ -76,10 +77,10 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		}
 		outcome = a.patches[key]
 	}
+
 	if outcome != restart.Runs {
 		f.Patch = ""
 	}
-
 	if outcome == restart.Pending {
 		f.Text += "; that alone would not let all its Pods run"
 		return f
@@ -88,30 +89,30 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		return f
 	}
 
-	// Only a Deployment and a DaemonSet replace their Pending Pods themselves. An existing Job keeps its template.
+	// 2. Add what else the change requires and costs. Only a Deployment and a DaemonSet replace their Pending Pods
+	// themselves. An existing Job keeps its template.
 	isEditable := edited.Source == "" && w.Kind != inventory.Job
 	keepsPending := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
 	deletesPending := patch.pod != nil && isEditable && keepsPending && w.Pending > 0
 	if deletesPending {
 		f.Text += ", and delete the Pending Pods"
 	}
-
-	cost := costOfEdit(w.Workload, patch)
-	if cost != "" {
+	if cost := costOfEdit(w.Workload, patch); cost != "" {
 		return withCost(f, cost)
 	}
+
+	// 3. Add the command, if it is harmless.
 	if outcome != restart.Runs || !isEditable || a.overridesChoice(w, f.Kind) {
 		return f
 	}
-
-	command := f.Object.PatchCommand(f.Patch)
 	if patch.pod == nil {
-		command = f.Object.Kubectl("annotate --overwrite", policy.ClassAnnotation+"="+patch.class)
+		f.Command = f.Object.Kubectl("annotate --overwrite", policy.ClassAnnotation+"="+patch.class)
+	} else {
+		f.Command = f.Object.PatchCommand(f.Patch)
 	}
 	if deletesPending {
-		command = sequence(command, deleteCommand(w, unschedulablePods(w.Workload)))
+		f.Command = sequence(f.Command, deleteCommand(w, unschedulablePods(w.Workload)))
 	}
-	f.Command = command
 	return f
 }
 

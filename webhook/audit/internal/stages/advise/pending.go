@@ -19,45 +19,57 @@ var moveData = fix.Fix{Kind: fix.MoveData, Actor: fix.User, Text: "move the data
 
 // describeCause returns the cause in words, and the fix to offer if findFixes finds no better one.
 func describeCause(f *diagnose.Fact) Advice {
-	c, limit := f.Cause, f.Limit
-	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
+	c := f.Cause
+	limit := f.Limit
 	if len(c.Rivals) > 0 && c.Kind != restart.CauseQuota {
-		return newAdvice(fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail),
-			addCapacity(f.Item, f.Restart.Failure))
+		problem := fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail)
+		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
 	}
+
+	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
 	switch c.Kind {
 	case restart.CauseQuota:
-		return newAdvice(fmt.Sprintf("a ResourceQuota would reject a new Pod (%s)", c.Detail), fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "raise the quota"})
+		return newAdvice(fmt.Sprintf("a ResourceQuota would reject a new Pod (%s)", c.Detail),
+			fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "raise the quota"})
 	case restart.CauseRollout:
 		if c.VolumeInUse {
 			return newAdvice(fmt.Sprintf("its rollout would stall, because an old Pod keeps its volume until a new one is ready (%s)", c.Detail),
 				correct("use the update strategy Recreate; it is then down during each rollout"))
 		}
 		return newAdvice(fmt.Sprintf("its rollout would stall, because a new Pod does not fit while the old ones run (%s)", c.Detail),
-			fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "replace all its Pods at once, for example by scaling it to zero and back; it is down meanwhile"})
+			correct("replace all its Pods at once, for example by scaling it to zero and back; it is down meanwhile"))
 	case restart.CauseNoNode:
-		return newAdvice(fmt.Sprintf("there is no node in %s", limit), addNodes("add or label a node that matches "+limit.Selector()))
+		return newAdvice(fmt.Sprintf("there is no node in %s", limit),
+			addNodes("add or label a node that matches "+limit.Selector()))
 	case restart.CauseSelector:
-		return newAdvice(fmt.Sprintf("its %s excludes every node in %s", c.Term, limit), addNodes("add such a node to the class"))
+		return newAdvice(fmt.Sprintf("its %s excludes every node in %s", c.Term, limit),
+			addNodes("add such a node to the class"))
 	case restart.CauseTaint:
-		return newAdvice(fmt.Sprintf("the nodes in %s that suit it have the taint %s", limit, c.Term), addNodes("provide a node without that taint in the class"))
+		return newAdvice(fmt.Sprintf("the nodes in %s that suit it have the taint %s", limit, c.Term),
+			addNodes("provide a node without that taint in the class"))
 	case restart.CauseCordon:
-		return newAdvice(fmt.Sprintf("the nodes in %s that suit it are cordoned", limit), fix.Fix{Kind: fix.Uncordon, Actor: fix.Admin, Text: "uncordon one once its maintenance is over"})
+		return newAdvice(fmt.Sprintf("the nodes in %s that suit it are cordoned", limit),
+			fix.Fix{Kind: fix.Uncordon, Actor: fix.Admin, Text: "uncordon one once its maintenance is over"})
 	case restart.CauseVolume:
 		return newAdvice(fmt.Sprintf("no node in %s that suits it can reach its volume (%s)", limit, c.Detail), moveData)
 	case restart.CauseSpread:
-		return newAdvice(fmt.Sprintf("the nodes in %s cannot satisfy its spread over %s", limit, c.Term), addNodes("add a suitable node to each domain"))
+		return newAdvice(fmt.Sprintf("the nodes in %s cannot satisfy its spread over %s", limit, c.Term),
+			addNodes("add a suitable node to each domain"))
 	case restart.CauseAntiAffinity:
-		return newAdvice(fmt.Sprintf("%s has too few nodes for its Pod anti-affinity", limit), addNodes("add a node with another "+cmp.Or(c.Term, "topology domain")+" to the class"))
+		return newAdvice(fmt.Sprintf("%s has too few nodes for its Pod anti-affinity", limit),
+			addNodes("add a node with another "+cmp.Or(c.Term, "topology domain")+" to the class"))
 	case restart.CauseCapacity:
-		return newAdvice(fmt.Sprintf("the nodes in %s are full (%s)", limit, c.Detail), addCapacity(f.Item, f.Restart.Failure))
+		return newAdvice(fmt.Sprintf("the nodes in %s are full (%s)", limit, c.Detail),
+			addCapacity(f.Item, f.Restart.Failure))
 	case restart.CauseResource:
-		return newAdvice(fmt.Sprintf("no node in %s has the %s that it requests", limit, c.Term), addNodes("add such a node to the class"))
+		return newAdvice(fmt.Sprintf("no node in %s has the %s that it requests", limit, c.Term),
+			addNodes("add such a node to the class"))
 	}
 	return newAdvice(fmt.Sprintf("no node in %s fits (%s)", limit, c.Detail),
 		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText})
 }
 
+// describeSymptom returns the clause that comes before the cause.
 func describeSymptom(f *diagnose.Fact) string {
 	switch {
 	case f.Kind == diagnose.CannotMove:
@@ -79,14 +91,17 @@ func describeScaling(f *diagnose.Fact) string {
 	return fmt.Sprintf("no node fits now, but %s has scalesFromZero, so an autoscaler may add one", f.Limit)
 }
 
-func describePreemption(it *admit.Item, r restart.Result) Advice {
+// OfPreemption explains a restart that has Victims.
+func OfPreemption(it *admit.Item, r restart.Result) Advice {
 	verb := "would"
 	if r.Doubt != "" {
 		verb = "may"
 	}
-	return newAdvice(fmt.Sprintf("to make room for a new Pod, the scheduler %s evict Pods of a lower priority, such as %s", verb, describeObjects(r.Victims)), addCapacity(it, nil))
+	problem := fmt.Sprintf("to make room for a new Pod, the scheduler %s evict Pods of a lower priority, such as %s", verb, describeObjects(r.Victims))
+	return newAdvice(problem, addCapacity(it, nil))
 }
 
-func describeDoubt(r restart.Result) Advice {
-	return newAdvice("could not determine whether a new Pod would be scheduled (" + r.Doubt + ")")
+// OfDoubt explains a restart whose outcome could not be determined.
+func OfDoubt(doubt string) Advice {
+	return newAdvice("could not determine whether a new Pod would be scheduled (" + doubt + ")")
 }

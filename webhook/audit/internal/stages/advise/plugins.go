@@ -37,7 +37,7 @@ func describePlugins(f *diagnose.Fact) Advice {
 		correctIn(w.Object, "before that plugin's rule is removed, add the constraint to the template, or have the class inject it"))
 }
 
-// describeOrigin says how the added constraints are known.
+// describeOrigin describes the evidence for the added constraints.
 func describeOrigin(plugins admit.Plugins) string {
 	const assumed = "another admission plugin added it to the running Pods, and may no longer do so"
 	switch {
@@ -49,6 +49,7 @@ func describeOrigin(plugins admit.Plugins) string {
 	return assumed
 }
 
+// retireRule returns the fix that changes the rule by which another plugin adds constraints.
 func retireRule(plugins admit.Plugins) fix.Fix {
 	text := "change or remove the admission rule that adds it"
 	if plugins.Annotation != "" {

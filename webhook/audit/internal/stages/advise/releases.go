@@ -14,12 +14,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
+// describeClassChange describes a release that has not finished changing to the class.
 func describeClassChange(release *diagnose.ReleaseFact, class string) Advice {
 	names := slices.Clone(release.Previous)
 	if at := slices.Index(names, policy.NoneBefore); at >= 0 {
 		names[at] = "no class"
 	}
 	change := fmt.Sprintf("the change from %s to %s", strings.Join(names, ", "), class)
+
 	pods := fmt.Sprintf("Pods outside %s: %d", class, len(release.Pods))
 	switch {
 	case release.TargetUnscanned:
@@ -27,19 +29,26 @@ func describeClassChange(release *diagnose.ReleaseFact, class string) Advice {
 	case release.PodsUnknown:
 		pods = fmt.Sprintf("Pods outside %s: could not be determined", class)
 	}
-	failure, todo := "The release is not Ready", "repair the upgrade, or restore the previous class"
-	switch c := release.Upgrade.Condition; {
-	case release.Upgrade.Suspended:
-		failure, todo = "The release is suspended", "resume the release"
-	case !release.Upgrade.Failed:
+
+	upgrade := release.Upgrade
+	if !upgrade.Suspended && !upgrade.Failed {
 		return newAdvice(fmt.Sprintf("%s is in progress until the release is Ready. %s", change, pods))
-	case c != nil:
-		failure = bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, strings.Join(strings.Fields(c.Message), " ")), 400)
 	}
-	return newAdvice(fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted. %s. %s", change, pods, failure),
-		correctIn(inventory.ReleaseObject(release.Object), todo))
+
+	failure := "The release is not Ready"
+	todo := "repair the upgrade, or restore the previous class"
+	if upgrade.Suspended {
+		failure = "The release is suspended"
+		todo = "resume the release"
+	} else if c := upgrade.Condition; c != nil {
+		oneLine := strings.Join(strings.Fields(c.Message), " ")
+		failure = bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, oneLine), 400)
+	}
+	problem := fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted. %s. %s", change, pods, failure)
+	return newAdvice(problem, correctIn(inventory.ReleaseObject(release.Object), todo))
 }
 
+// describeClosedSchema describes a release whose chart rejects the values that pass the class to it.
 func describeClosedSchema(release *lineage.Object, class string) Advice {
 	var steps []string
 	for _, key := range release.Release.RejectedValues {
@@ -52,6 +61,7 @@ func describeClosedSchema(release *lineage.Object, class string) Advice {
 			steps = append(steps, fmt.Sprintf("remove the entry of spec.valuesFrom that sets %s", key))
 		}
 	}
+
 	keys := strings.Join(release.Release.RejectedValues, ", ")
 	return newAdvice("the release has failed, because its chart's values schema rejects "+keys,
 		correctIn(inventory.ReleaseObject(release), "in the HelmRelease, "+strings.Join(steps, ", and ")),
@@ -64,12 +74,15 @@ func describeUnreached(classless []inventory.Object, class string) Advice {
 	if len(classless) == 0 {
 		return newAdvice(problem, correct("if the chart has no Pods, remove the class"))
 	}
+
 	var names []string
 	for _, pod := range classless[:min(len(classless), MaxNames)] {
 		names = append(names, pod.Name)
 	}
-	return newAdvice(problem+". Pods without a release or class: "+bounded.JoinTruncated(names, MaxNames, len(classless)),
-		correct(fmt.Sprintf("if its operator creates these Pods without owner references, have it annotate them with %s=%s", policy.ClassAnnotation, class)),
-		fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: fmt.Sprintf(
-			"put all Pods of the namespace that name no class into it, with the annotation %s=%s and the label %s=true", policy.DefaultClassAnnotation, class, policy.InjectLabel)})
+	problem += ". Pods without a release or class: " + bounded.JoinTruncated(names, MaxNames, len(classless))
+
+	annotate := fmt.Sprintf("if its operator creates these Pods without owner references, have it annotate them with %s=%s", policy.ClassAnnotation, class)
+	setDefault := fmt.Sprintf("put all Pods of the namespace that name no class into it, with the annotation %s=%s and the label %s=true",
+		policy.DefaultClassAnnotation, class, policy.InjectLabel)
+	return newAdvice(problem, correct(annotate), fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: setDefault})
 }

@@ -22,19 +22,21 @@ func describeReservedNode(f *diagnose.Fact) string {
 	return fmt.Sprintf("node %s is reserved for class %q, which namespace %s may not use", f.Item.Node, f.Class.Name(), f.Item.Object.Namespace)
 }
 
-// reservedNodeFixes starts with the first step that keeps the replacement of a Pod off a reserved node.
+// reservedNodeFixes returns the fixes for a Pod on a reserved node. A restart helps only once something keeps the
+// new Pod off that node, so a change to the workload or a taint comes first.
 func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact) []fix.Fix {
-	w, fixes := targetOf(c, f.Item), f.Item.Review.Verdict.Fixes
+	w := targetOf(c, f.Item)
+	fixes := f.Item.Review.Verdict.Fixes
 	if t := w.Template(); t != nil && t.Review.Verdict.Wrong() {
 		fixes = t.Review.Verdict.Fixes // a running Pod does not show which field pins it to its node
 	}
-	if len(fixes) == 0 || fixes[0].Kind == fix.TaintNodes {
-		node := c.Node(f.Item.Node)
-		if lacksTaint(node, f.Class) {
-			return []fix.Fix{TaintFix(f.Class, []*corev1.Node{node})} // the next scan can then predict the restart
-		}
-	} else if fixes[0].Kind != fix.Recreate {
+
+	onlyTaintHelps := len(fixes) == 0 || fixes[0].Kind == fix.TaintNodes
+	if !onlyTaintHelps && fixes[0].Kind != fix.Recreate {
 		return w.intruderFixes(fixes)
+	}
+	if node := c.Node(f.Item.Node); onlyTaintHelps && lacksTaint(node, f.Class) {
+		return []fix.Fix{TaintFix(f.Class, []*corev1.Node{node})} // the next scan can then predict the restart
 	}
 	return []fix.Fix{restarts.fixFor(w)}
 }
@@ -46,6 +48,7 @@ func (w target) intruderFixes(fixes []fix.Fix) []fix.Fix {
 	if staysOnNodes {
 		return fixes
 	}
+
 	first := fixes[0]
 	if w.isPod() {
 		first.Text += ", and create the Pod again"

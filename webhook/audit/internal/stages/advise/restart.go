@@ -23,6 +23,7 @@ func (a *adviser) examineRestarts() {
 			a.restarts[w] = a.costOfRestart(w)
 		}
 	}
+
 	for _, it := range a.Items {
 		if isAdmittedElsewhere(it) && it.Reason != review.Exempt {
 			examine(it.Workload)
@@ -43,27 +44,34 @@ func isAdmittedElsewhere(it *admit.Item) bool {
 // explainOutside explains why an admitted Pod is on a node outside its class, or may be. If another finding
 // stands in the way of a restart, it offers the fixes of that finding.
 func (r *Result) explainOutside(it *admit.Item) Advice {
-	w, problem := it.Workload, "it was created before its class applied"
-	switch {
-	case it.Reason == review.Exempt:
+	switch it.Reason {
+	case review.Exempt:
 		return newAdvice("an AffinityExemption allows it outside its class or tenant fence")
-	case it.Reason == review.ClassChanging:
+	case review.ClassChanging:
 		return newAdvice("it satisfies a previous class of its release, which is accepted until the release is Ready")
-	case !it.Outdated:
-		problem = "its constraints satisfy the class, but its node is outside the class"
 	}
+
+	problem := "its constraints satisfy the class, but its node is outside the class"
+	if it.Outdated {
+		problem = "it was created before its class applied"
+	}
+
+	// Advise a restart only if nothing stands in its way.
+	w := it.Workload
 	if t := w.Template(); t != nil && t != it && t.Message != "" && t.Reason != review.Gated {
 		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
 	}
-	if p := r.find(w, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending); p != nil {
-		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", p.Fixes}
+	pending := r.find(w, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending)
+	if pending != nil {
+		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", pending.Fixes}
 	}
-	if p := r.find(w, diagnose.ReasonWouldPreempt); p != nil {
-		return Advice{problem + "; do not delete it yet, because a replacement would evict other Pods", p.Fixes}
+	if preempts := r.find(w, diagnose.ReasonWouldPreempt); preempts != nil {
+		return Advice{problem + "; do not delete it yet, because a replacement would evict other Pods", preempts.Fixes}
 	}
 	for _, other := range w.Items {
 		if other.IsUnschedulable() && !other.Outdated {
-			return newAdvice(fmt.Sprintf("%s; a restart would not help, because the new Pod %s is Pending", problem, other.Object.Name), previewFix(r.cluster, other))
+			problem += fmt.Sprintf("; a restart would not help, because the new Pod %s is Pending", other.Object.Name)
+			return newAdvice(problem, previewFix(r.cluster, other))
 		}
 	}
 	return newAdvice(problem, r.restarts.fixFor(targetOf(r.cluster, it)))
@@ -78,6 +86,8 @@ func (r *Result) forScenario(namespace string, advice Advice) Advice {
 	if !awaitsSettings(r.cluster, namespace) {
 		return advice
 	}
+
+	// A restart would not move the Pods until the assumed settings apply.
 	first := "adopt the namespace"
 	if r.cluster.Change != nil {
 		first = "apply the change"
@@ -87,7 +97,8 @@ func (r *Result) forScenario(namespace string, advice Advice) Advice {
 	advice.Fixes = slices.Clone(advice.Fixes)
 	for i := range advice.Fixes {
 		if f := &advice.Fixes[i]; f.Kind == fix.Recreate {
-			f.Text, f.Command = first+" first, and only then "+f.Text, ""
+			f.Text = first + " first, and only then " + f.Text
+			f.Command = ""
 		}
 	}
 	return advice

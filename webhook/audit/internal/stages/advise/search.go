@@ -34,36 +34,16 @@ func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 		return []fix.Fix{previewFix(a.Cluster, f.Item)}
 	}
 
-	c, source := f.Cause, cmp.Or(f.Item.Workload.Template(), f.Item)
-	modelShowsFault := f.Restart.Failure != nil || c.Kind == restart.CauseVolume
-	needsRecreate := c.Kind == restart.CauseRollout && c.VolumeInUse
-	if source.Needs == nil || a.Cluster.UnreadNodes() != nil || !modelShowsFault || needsRecreate {
+	// Search only if the simulation can reproduce the failure, and an edit of the constraints could end it.
+	cause := f.Cause
+	source := cmp.Or(f.Item.Workload.Template(), f.Item)
+	canSimulate := source.Needs != nil && a.Cluster.UnreadNodes() == nil
+	modelShowsFault := f.Restart.Failure != nil || cause.Kind == restart.CauseVolume
+	needsRecreate := cause.Kind == restart.CauseRollout && cause.VolumeInUse
+	if !canSimulate || !modelShowsFault || needsRecreate {
 		return slices.Concat(leave, fallback)
 	}
-
-	search := a.newSearch(f, source)
-	var found []fix.Fix
-	switch c.Kind {
-	case restart.CauseRollout:
-		found = slices.Concat(allowUnavailable(a.trials, targetOf(a.Cluster, source)), search.RelaxInjectedSpread())
-	case restart.CauseTaint:
-		found = search.Tolerate(c.Term)
-	case restart.CauseCordon:
-		found = search.Uncordon()
-	case restart.CauseSpread:
-		found = search.RelaxSpread(c.Term)
-	case restart.CauseAntiAffinity:
-		found = search.RelaxInjectedSpread()
-	case restart.CauseVolume:
-		found = slices.Concat(search.RelaxInjectedSpread(), search.OtherClass())
-	case restart.CauseResource:
-		found = search.OtherClass()
-		if found == nil {
-			found = search.ClassWithResource(corev1.ResourceName(c.Term))
-		}
-	case restart.CauseSelector:
-		found = search.ClassOrConstraint(hasDefaultClass(f.Item))
-	}
+	found := a.searchByCause(f, source)
 
 	// What the author wrote outranks a default, so neither its constraints nor its data have to go first.
 	if len(found) == 0 || found[0].Kind == fix.RemoveConstraint {
@@ -75,18 +55,48 @@ func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 	return found
 }
 
+// searchByCause tries the changes that can remove the cause of a fact. source is the template to change, or else
+// the Pod.
+func (a *adviser) searchByCause(f *diagnose.Fact, source *admit.Item) []fix.Fix {
+	search := a.newSearch(f, source)
+	switch f.Cause.Kind {
+	case restart.CauseRollout:
+		return slices.Concat(allowUnavailable(a.trials, targetOf(a.Cluster, source)), search.RelaxInjectedSpread())
+	case restart.CauseTaint:
+		return search.Tolerate(f.Cause.Term)
+	case restart.CauseCordon:
+		return search.Uncordon()
+	case restart.CauseSpread:
+		return search.RelaxSpread(f.Cause.Term)
+	case restart.CauseAntiAffinity:
+		return search.RelaxInjectedSpread()
+	case restart.CauseVolume:
+		return slices.Concat(search.RelaxInjectedSpread(), search.OtherClass())
+	case restart.CauseResource:
+		if found := search.OtherClass(); found != nil {
+			return found
+		}
+		return search.ClassWithResource(corev1.ResourceName(f.Cause.Term))
+	case restart.CauseSelector:
+		return search.ClassOrConstraint(hasDefaultClass(f.Item))
+	}
+	return nil
+}
+
 // hasDefaultClass reports whether a Pod or template has a class that nobody named for it.
 func hasDefaultClass(it *admit.Item) bool {
 	facts := &it.Review.Verdict.Facts
-	return facts.DefaultClass || len(facts.Classes) == 1 && fixbuilder.HasDefaultClass(facts.Release)
+	if facts.DefaultClass {
+		return true
+	}
+	return len(facts.Classes) == 1 && fixbuilder.HasDefaultClass(facts.Release)
 }
 
 // leaveDefault returns the fixes that take a default class away from a workload, if that class lacks the nodes
 // which the workload's constraints, volumes or requests need. Otherwise it returns nil.
 func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
-	lacksNodes := slices.Contains([]restart.CauseKind{restart.CauseSelector, restart.CauseVolume, restart.CauseResource}, f.Cause.Kind)
 	failsWithoutClass := f.Restart.Failure != nil && f.Restart.Failure.Blame == restart.BlameOther
-	if !lacksNodes || failsWithoutClass || !hasDefaultClass(f.Item) {
+	if !f.Cause.LacksSuitableNodes() || failsWithoutClass || !hasDefaultClass(f.Item) {
 		return nil
 	}
 
@@ -105,13 +115,20 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search {
 	c := a.Cluster
 	w := targetOf(c, source)
+	namespaceInjects := c.Settings(w.Object.Namespace).Inject && source.Governed
+
 	search := &repair.Search{
-		Target: w.editable(), Owner: w.Owner, Release: w.Release, Classes: w.Classes, Limit: f.Limit,
-		Own:       ownPod(source),
-		Injection: f.Item.Review.Next.Facts.Injection,
-		Injects:   c.Settings(w.Object.Namespace).Inject && source.Governed || source.Injected,
-		HasClaims: len(f.Item.Claims) > 0,
-		Nodes:     c.Nodes(), Policy: c.State.Policy(),
+		Target:             w.editable(),
+		Owner:              w.Owner,
+		Release:            w.Release,
+		Classes:            w.Classes,
+		Limit:              f.Limit,
+		Own:                ownPod(source),
+		Injection:          f.Item.Review.Next.Facts.Injection,
+		Injects:            namespaceInjects || source.Injected,
+		HasClaims:          len(f.Item.Claims) > 0,
+		Nodes:              c.Nodes(),
+		Policy:             c.State.Policy(),
 		Runs:               func(pod *corev1.Pod) bool { return a.tryEdit(source, pod) != restart.Pending },
 		ThenReplacePending: w.thenReplacePending,
 	}
@@ -126,10 +143,12 @@ func allowUnavailable(trials Trials, w target) []fix.Fix {
 	if w.Kind != inventory.Deployment || w.Template() == nil || !trials.FitsWithOneUnavailable(w.Workload) {
 		return nil
 	}
+
 	const field = "spec.strategy.rollingUpdate.maxUnavailable"
 	f := correctIn(w.Object, "set "+field+" to 1, so that an old Pod stops first")
 	f.Text += w.editable().Source
 	f.Field = field
+
 	cost := "each rollout then runs with one Pod fewer"
 	if w.Template().Templates.Status.Wanted == 1 {
 		cost = "it is then down during each rollout"

@@ -106,8 +106,8 @@ type workloadPatch struct {
 // triedFields are the fields of a Pod spec that admit.Edited applies.
 var triedFields = []string{"affinity", "nodeName", "nodeSelector", "tolerations", "topologySpreadConstraints"}
 
-// splitPatch reports false if the patch changes anything but the workload's class and its Pod template. template is
-// the path of that template, and is empty for a Pod.
+// splitPatch splits a JSON merge patch of a workload. It returns false if the patch changes anything but the
+// workload's class and its Pod template. template is the path of that template, and is empty for a Pod.
 func splitPatch(patch, template string) (split workloadPatch, ok bool) {
 	if template == "" {
 		return workloadPatch{pod: jsontext.Value(patch)}, true
@@ -122,16 +122,22 @@ func splitPatch(patch, template string) (split workloadPatch, ok bool) {
 	if json.Unmarshal([]byte(patch), &top, json.RejectUnknownMembers(true)) != nil {
 		return split, false
 	}
+
 	split.class = top.Metadata.Annotations[policy.ClassAnnotation]
 	onlyNamesClass := len(top.Metadata.Annotations) == 1 && split.class != ""
 	if len(top.Metadata.Annotations) > 0 && !onlyNamesClass {
 		return split, false
 	}
 
+	// Descend to the template. Each level must have no other member than the next one on the path.
 	split.pod = top.Spec
+	if split.pod == nil {
+		return split, true
+	}
 	for _, name := range strings.Split(template, ".")[1:] {
 		var members map[string]jsontext.Value
-		if split.pod != nil && (json.Unmarshal(split.pod, &members) != nil || len(members) != 1 || members[name] == nil) {
+		err := json.Unmarshal(split.pod, &members)
+		if err != nil || len(members) != 1 || members[name] == nil {
 			return split, false
 		}
 		split.pod = members[name]
@@ -145,6 +151,7 @@ func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
 	if p.pod != nil {
 		patch = p.pod
 	}
+
 	var changed struct {
 		Metadata struct {
 			Annotations jsontext.Value `json:"annotations"`
@@ -161,11 +168,15 @@ func (p workloadPatch) applyTo(pod *corev1.Pod) *corev1.Pod {
 	}
 
 	text, err := stdjson.Marshal(pod)
-	if err == nil {
-		text, err = jsonpatch.MergePatch(text, patch)
+	if err != nil {
+		return nil
+	}
+	text, err = jsonpatch.MergePatch(text, patch)
+	if err != nil {
+		return nil
 	}
 	patched := &corev1.Pod{}
-	if err != nil || stdjson.Unmarshal(text, patched) != nil {
+	if stdjson.Unmarshal(text, patched) != nil {
 		return nil
 	}
 

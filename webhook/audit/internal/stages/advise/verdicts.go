@@ -20,10 +20,13 @@ func (r *Result) OnAuditEntry(it *admit.Item, v *review.Verdict) Advice {
 	if !it.Governed {
 		return r.forScenario(it.Object.Namespace, OfVerdict(v))
 	}
+
 	advice := r.OnItem(it)
-	if r.cluster.Adoption && it.IsPod() && !it.Gated && admit.ViolatesClass(v.Kind, v.Reason) {
+	isDeniedPod := it.IsPod() && !it.Gated && admit.ViolatesClass(v.Kind, v.Reason)
+	if r.cluster.Adoption && isDeniedPod {
 		best := advice.Fixes[:min(len(advice.Fixes), 1)]
-		advice.Fixes = slices.Concat(best, without(advice.Fixes[len(best):], fix.Exempt), []fix.Fix{exemptionFix(r.cluster, it)})
+		others := without(advice.Fixes[len(best):], fix.Exempt)
+		advice.Fixes = slices.Concat(best, others, []fix.Fix{exemptionFix(r.cluster, it)})
 	}
 	return advice
 }
@@ -52,6 +55,7 @@ func (a *adviser) adviseOnVerdicts() map[*admit.Item]Advice {
 	return all
 }
 
+// adviseOnVerdict returns the cause of a violation, and its fixes as a report may print them.
 func (a *adviser) adviseOnVerdict(it *admit.Item) Advice {
 	advice := OfVerdict(it.Review.Verdict)
 	if len(advice.Fixes) == 0 {
@@ -59,8 +63,9 @@ func (a *adviser) adviseOnVerdict(it *admit.Item) Advice {
 	}
 
 	proposed := slices.Clone(it.Review.Verdict.Fixes)
+	isCreatedPod := it.Request.Stored && !it.Gated
 	for i, f := range proposed {
-		if it.Request.Stored && !it.Gated && f.Patch != "" && f.Object == fixObject(it.Object) {
+		if isCreatedPod && f.Patch != "" && f.Object == fixObject(it.Object) {
 			proposed[i].Text += ", and create the Pod again" // its constraints are immutable
 		}
 	}
@@ -98,13 +103,17 @@ func (r *Result) explain(it *admit.Item) Advice {
 	}
 
 	advice := withPlugins(r.verdicts[it], targetOf(r.cluster, it).Plugins())
+
+	// Admission reads no volumes, so its fix would leave these Pods Pending.
 	stranded := r.find(it.Workload, diagnose.ReasonVolumeOutsideClass)
 	if stranded != nil && (it.Reason == review.ContractBroken || it.Reason == review.FenceBroken) {
-		return Advice{advice.Problem + ", and " + stranded.Problem, stranded.Fixes} // admission reads no volumes, and its fix would leave these Pods Pending
+		return Advice{advice.Problem + ", and " + stranded.Problem, stranded.Fixes}
 	}
+
+	// A denial does not take the running Pods off the reserved nodes.
 	foreign := r.find(it.Workload, diagnose.ReasonForeignPod)
 	if foreign != nil && admit.ViolatesClass(it.Review.Verdict.Kind, it.Reason) && foreign.Fixes[0].Kind != fix.Recreate {
-		return Advice{advice.Problem, foreign.Fixes} // a denial does not take its running Pods off the reserved nodes
+		return Advice{advice.Problem, foreign.Fixes}
 	}
 	return advice
 }

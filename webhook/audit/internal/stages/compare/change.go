@@ -10,14 +10,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Change is an object whose result differs or could not be determined. audit.ImpactChange documents the fields.
+// Change is an object whose result differs or could not be determined. audit.ImpactChange documents the fields
+// in full.
 type Change struct {
 	Release       string
 	Object        inventory.Object
-	Path          string
-	Creator       string
-	Unless        []string
-	Before, After Stand
+	Path          string   // of the template in the Object
+	Creator       string   // the exempt account to which the Change applies; empty for any other creator
+	Unless        []string // the exempt accounts to which it does not apply
+	Before, After Assessment
 	Effect        string
 	Workload      inventory.Object
 	Advice        advise.Advice
@@ -86,7 +87,12 @@ func (c *Change) IsWorse() bool {
 }
 
 // IsUnknown reports whether it could not be determined if the change makes the object's result worse.
-func (c *Change) IsUnknown() bool { return c.isUnevaluated() || c.addsDoubt() && !c.IsWorse() }
+func (c *Change) IsUnknown() bool {
+	if c.isUnevaluated() {
+		return true
+	}
+	return c.addsDoubt() && !c.IsWorse()
+}
 
 func (c *Change) isUnevaluated() bool {
 	return c.InDoubt || c.Before.Verdict == review.Unknown || c.After.Verdict == review.Unknown

@@ -11,20 +11,20 @@ import (
 )
 
 var (
-	allowed  = Stand{Verdict: review.Allowed, Reason: review.ContractKept}
-	recorded = Stand{Verdict: review.Allowed, Reason: review.ContractBroken, Message: "violates"}
-	warned   = Stand{Verdict: review.Warned, Reason: review.ContractBroken, Message: "violates"}
-	denied   = Stand{Verdict: review.Denied, Reason: review.ContractBroken, Message: "violates"}
-	pending  = Stand{Verdict: review.Allowed, Reason: review.ContractKept, Pending: "no node fits"}
+	allowed  = Assessment{Verdict: review.Allowed, Reason: review.ContractKept}
+	recorded = Assessment{Verdict: review.Allowed, Reason: review.ContractBroken, Message: "violates"}
+	warned   = Assessment{Verdict: review.Warned, Reason: review.ContractBroken, Message: "violates"}
+	denied   = Assessment{Verdict: review.Denied, Reason: review.ContractBroken, Message: "violates"}
+	pending  = Assessment{Verdict: review.Allowed, Reason: review.ContractKept, Pending: "no node fits"}
 )
 
-func withDetails(s Stand, details Details) Stand {
+func withDetails(s Assessment, details Details) Assessment {
 	s.Details = &details
 	return s
 }
 
-func doubted(class string) Stand {
-	return Stand{Verdict: review.Allowed, Unknown: "unread", Details: &Details{doubted: doubtedPod{class: class}}}
+func doubted(class string) Assessment {
+	return Assessment{Verdict: review.Allowed, Unknown: "unread", Details: &Details{doubted: doubtedPod{class: class}}}
 }
 
 func TestChange_Regressions(t *testing.T) {
@@ -34,14 +34,14 @@ func TestChange_Regressions(t *testing.T) {
 	type results []diagnose.Result
 	for _, tt := range []struct {
 		name          string
-		before, after Stand
+		before, after Assessment
 		listed        bool
 		want          results
 	}{
 		{"no difference", allowed, allowed, false, nil},
 		{"denied", allowed, denied, true, results{diagnose.ResultDenied}},
 		{"denied before too", denied, denied, false, nil},
-		{"a new object is denied", absentStand, denied, true, results{diagnose.ResultDenied}},
+		{"a new object is denied", absentAssessment, denied, true, results{diagnose.ResultDenied}},
 		{"from deny to warn", denied, warned, true, nil},
 		{"from audit to warn", recorded, warned, true, results{diagnose.ResultTolerated}},
 		{"Pending", allowed, pending, true, results{diagnose.ResultPending}},
@@ -50,15 +50,15 @@ func TestChange_Regressions(t *testing.T) {
 		{"its rollout stalls before too", withDetails(allowed, stalls), withDetails(pending, stalls), false, nil},
 		{"the same doubt", doubted("a"), doubted("a"), false, nil},
 		{"a doubt about another Pod", doubted("a"), doubted("b"), true, results{diagnose.ResultUnknown}},
-		{"an unknown verdict is never safe", Stand{Verdict: review.Unknown}, Stand{Verdict: review.Unknown}, true, results{diagnose.ResultUnknown}},
-		{"exempt outside its class", allowed, Stand{Verdict: review.Allowed, Reason: review.Exempt, Outside: true}, true, nil},
+		{"an unknown verdict is never safe", Assessment{Verdict: review.Unknown}, Assessment{Verdict: review.Unknown}, true, results{diagnose.ResultUnknown}},
+		{"exempt outside its class", allowed, Assessment{Verdict: review.Allowed, Reason: review.Exempt, Outside: true}, true, nil},
 		{
-			"several, the worst first", allowed, Stand{Verdict: review.Allowed, Outside: true, Reserved: "gpu", Evicted: "tainted"}, true,
+			"several, the worst first", allowed, Assessment{Verdict: review.Allowed, Outside: true, Reserved: "gpu", Evicted: "tainted"}, true,
 			results{diagnose.ResultEvicted, diagnose.ResultForeign, diagnose.ResultOutside},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			changes := changesByCreator([]string{"anyone"}, []Stand{tt.before}, []Stand{tt.after})
+			changes := changesByCreator([]string{"anyone"}, []Assessment{tt.before}, []Assessment{tt.after})
 
 			var got results
 			for _, c := range changes {
@@ -76,7 +76,7 @@ func TestChange_Regressions(t *testing.T) {
 func TestChangesByCreator_NamesExemptAccounts(t *testing.T) {
 	accounts := []string{"anyone", "exempt", "other"}
 
-	changes := changesByCreator(accounts, []Stand{allowed}, []Stand{denied, allowed, denied})
+	changes := changesByCreator(accounts, []Assessment{allowed}, []Assessment{denied, allowed, denied})
 
 	if len(changes) != 1 || changes[0].Creator != "" || !slices.Equal(changes[0].Unless, []string{"exempt"}) {
 		t.Errorf("got %+v, want one change that applies unless \"exempt\" creates the Pod", changes)
@@ -84,7 +84,7 @@ func TestChangesByCreator_NamesExemptAccounts(t *testing.T) {
 }
 
 func TestResult_AddDoubts(t *testing.T) {
-	resultOf := func(after Stand) *Result {
+	resultOf := func(after Assessment) *Result {
 		return &Result{Changes: []*Change{{Object: inventory.PodObject("shop", "web"), Before: allowed, After: after}}}
 	}
 

@@ -47,12 +47,13 @@ func Run(in Input) *Result {
 
 func (r *Result) compareSubject(in *Input, s *inventory.Subject) {
 	stored := cmp.Or(s.Before, s)
-	was, is := in.Before.stands[stored], in.After.stands[s]
+	was := in.Before.subjects[stored]
+	is := in.After.subjects[s]
 	if is == nil {
 		return
 	}
 	if was == nil {
-		was = []Stand{absentStand}
+		was = []Assessment{absentAssessment}
 	}
 
 	changes := changesByCreator(in.Accounts, was, is)
@@ -67,9 +68,9 @@ func (r *Result) compareSubject(in *Input, s *inventory.Subject) {
 
 func (r *Result) compareReleases(in *Input) {
 	compareRelease := func(object inventory.Object) {
-		was := cmp.Or(in.Before.releases[object], absentStand)
-		is := cmp.Or(in.After.releases[object], absentStand)
-		changes := changesByCreator(in.Accounts, []Stand{was}, []Stand{is})
+		was := cmp.Or(in.Before.releases[object], absentAssessment)
+		is := cmp.Or(in.After.releases[object], absentAssessment)
+		changes := changesByCreator(in.Accounts, []Assessment{was}, []Assessment{is})
 		r.add(changes, object, "", "Flux upgrades the release if its chart receives the class")
 	}
 
@@ -95,9 +96,9 @@ func (r *Result) add(changes []*Change, object inventory.Object, path, hintsEffe
 }
 
 // changesByCreator returns the changes for one object: first the change for an arbitrary creator,
-// then one for each exempt account whose outcome differs. A list with a single Stand applies to all
+// then one for each exempt account whose outcome differs. A list with a single Assessment applies to all
 // accounts.
-func changesByCreator(accounts []string, before, after []Stand) (found []*Change) {
+func changesByCreator(accounts []string, before, after []Assessment) (found []*Change) {
 	changeFor := func(account int) Change {
 		c := Change{Before: before[min(account, len(before)-1)], After: after[min(account, len(after)-1)]}
 		stall := c.Before.details().stall

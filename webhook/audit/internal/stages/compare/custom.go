@@ -15,23 +15,23 @@ import (
 
 // customPolicy is the policy that applies to the Pods of a custom workload.
 type customPolicy struct {
-	stand Stand // of a Pod without constraints
-	mode  policy.Mode
-	limit nodelimit.Limit
+	assessment Assessment // of a Pod without constraints
+	mode       policy.Mode
+	limit      nodelimit.Limit
 }
 
 // AddCustom adds a custom workload without Pods. evaluate returns the verdict on a Pod of it that has no constraints.
 func (s *Side) AddCustom(c *inventory.Cluster, workload inventory.Object, evaluate func() review.Verdict) {
 	if effect := admit.Ungoverned(c, workload.Namespace); effect != nil {
-		s.custom[workload] = customPolicy{stand: Stand{Verdict: effect.Kind}}
+		s.custom[workload] = customPolicy{assessment: Assessment{Verdict: effect.Kind}}
 		return
 	}
 
 	v := evaluate()
 	limit := c.LimitOf(workload.Namespace, &v)
-	stand := standOfVerdict(admit.Governed(&v), &v)
-	stand.Details = &Details{hints: s.hintsOf(limit)}
-	s.custom[workload] = customPolicy{stand: stand, mode: c.Settings(workload.Namespace).Mode, limit: limit}
+	assessment := assessVerdict(admit.Governed(&v), &v)
+	assessment.Details = &Details{hints: s.hintsOf(limit)}
+	s.custom[workload] = customPolicy{assessment: assessment, mode: c.Settings(workload.Namespace).Mode, limit: limit}
 }
 
 // compareCustom returns the change for a custom workload, or nil if the change does not concern it.
@@ -42,17 +42,19 @@ func compareCustom(workload inventory.Object, was, is customPolicy, nodes []inve
 		}
 		return node.After == nil || !is.limit.Has(node.After) || !reflect.DeepEqual(node.Before.Spec, node.After.Spec)
 	})
-	samePolicy := was.stand.equivalent(&is.stand) && was.mode == is.mode && was.limit.String() == is.limit.String()
-	if is.stand.Verdict == review.NotGoverned || samePolicy && !losesNode {
+
+	samePolicy := was.assessment.equivalent(&is.assessment) && was.mode == is.mode && was.limit.String() == is.limit.String()
+	isUnaffected := samePolicy && !losesNode
+	if isUnaffected || is.assessment.Verdict == review.NotGoverned {
 		return nil
 	}
 
 	change := &Change{
 		Object:   workload,
 		Workload: workload,
-		Release:  inventory.ReleaseName(is.stand.Release),
-		Before:   Stand{Verdict: review.Unknown, Class: was.stand.Class},
-		After:    Stand{Verdict: review.Unknown, Class: is.stand.Class},
+		Release:  inventory.ReleaseName(is.assessment.Release),
+		Before:   Assessment{Verdict: review.Unknown, Class: was.assessment.Class},
+		After:    Assessment{Verdict: review.Unknown, Class: is.assessment.Class},
 	}
 	change.setDoubt("the change affects its class or namespace, but it has no Pods to evaluate, and the Pod template of a " + workload.Kind + " cannot be read")
 	return change

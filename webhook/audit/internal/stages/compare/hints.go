@@ -10,27 +10,39 @@ import (
 
 // This file predicts the effects of a class on scheduling that no verdict shows.
 
-// classHints holds, as JSON, the settings of a Pod's classes that are outside the contract. It is zero
+// classHints holds, as JSON, the settings of a Pod's classes that affect scheduling but are not enforced. It is zero
 // if the Pod has no class.
 type classHints struct{ tolerations, preferred, spread string }
 
-func (s *Side) hintsOf(l nodelimit.Limit) (hints classHints) {
+// hintsOf returns the hints of all classes in a limit. A fence has none, because its classes are only allowed.
+func (s *Side) hintsOf(l nodelimit.Limit) classHints {
+	var all classHints
 	if l.Fence {
-		return hints
+		return all
 	}
-	encode := func(value any) string {
-		text, _ := json.Marshal(value) // plain data
-		return string(text)
-	}
+
 	for _, class := range l.Classes {
 		own, cached := s.hints[class]
-		if scheduling := class.Scheduling(); !cached {
-			own = classHints{encode(scheduling.Tolerations), encode(scheduling.NodeAffinity.Preferred), encode(scheduling.TopologySpread)}
+		if !cached {
+			scheduling := class.Scheduling()
+			own = classHints{
+				tolerations: encode(scheduling.Tolerations),
+				preferred:   encode(scheduling.NodeAffinity.Preferred),
+				spread:      encode(scheduling.TopologySpread),
+			}
 			s.hints[class] = own
 		}
-		hints = classHints{hints.tolerations + own.tolerations, hints.preferred + own.preferred, hints.spread + own.spread}
+
+		all.tolerations += own.tolerations
+		all.preferred += own.preferred
+		all.spread += own.spread
 	}
-	return hints
+	return all
+}
+
+func encode(value any) string {
+	text, _ := json.Marshal(value) // plain data cannot fail to encode
+	return string(text)
 }
 
 // diff names the settings that differ, or returns "".

@@ -17,50 +17,67 @@ import (
 
 // This file predicts what a change of Nodes does to the Pods that run on them.
 
-// describeLoss returns the fields Evicted and Mismatch of a Pod's Stand after a change.
+// describeLoss describes how a change of its node harms a running Pod. evicted says what removes the Pod, and
+// mismatch says that the node no longer matches its constraints. Each is empty if that does not happen.
 func describeLoss(c *inventory.Cluster, it *admit.Item) (evicted, mismatch string) {
-	at := slices.IndexFunc(c.Change.Nodes, func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == it.Node })
+	isOwnNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == it.Node }
+	at := slices.IndexFunc(c.Change.Nodes, isOwnNode)
 	if at < 0 || !c.Change.Applied || !it.IsPod() {
 		return "", ""
 	}
-	before, after, pod := c.Change.Nodes[at].Before, c.Node(it.Node), it.ExistingPod()
+
+	const notRecreated = ", and no controller recreates the Pod"
 	isBare := podrequest.ControllerKind(it.Request) == nil
-	switch {
-	case after != nil:
-		evicted = describeEviction(pod, before, after)
-	case isBare: // the restart stage covers the Pods that are replaced
-		evicted = "node " + it.Node + " is deleted"
+	before, after := c.Change.Nodes[at].Before, c.Node(it.Node)
+	if after == nil {
+		if isBare {
+			return "node " + it.Node + " is deleted" + notRecreated, ""
+		}
+		return "", "" // the restart stage covers the Pods that are replaced
 	}
+
+	evicted = describeEviction(it.ExistingPod(), before, after)
 	if evicted != "" && isBare {
-		evicted += ", and no controller recreates the Pod"
+		evicted += notRecreated
 	}
-	if after == nil || it.Before != nil { // an applied template replaces the Pod
+	if it.Before != nil { // an applied template replaces the Pod
 		return evicted, ""
 	}
+	return evicted, describeMismatch(it, before, after)
+}
+
+// describeMismatch describes a node that stops matching the constraints of a Pod that runs on it, or returns "".
+func describeMismatch(it *admit.Item, before, after *corev1.Node) string {
+	pod := it.ExistingPod()
 	required := nodeaffinity.GetRequiredNodeAffinity(pod)
 	matched, _ := required.Match(before) // invalid terms match no node
 	matches, _ := required.Match(after)
-	if matched && !matches {
-		result := "the Pod may fail when the kubelet next restarts"
-		if it.Deleted {
-			result = "the DaemonSet deletes the Pod"
-		}
-		pod.Spec.NodeName = ""
-		mismatch = fmt.Sprintf("node %s would no longer match the running Pod's %s, so %s", it.Node, constraints.Describe(pod), result)
+	if !matched || matches {
+		return ""
 	}
-	return evicted, mismatch
+
+	result := "the Pod may fail when the kubelet next restarts"
+	if it.Deleted {
+		result = "the DaemonSet deletes the Pod"
+	}
+	pod.Spec.NodeName = "" // so that Describe leaves it out
+	return fmt.Sprintf("node %s would no longer match the running Pod's %s, so %s", it.Node, constraints.Describe(pod), result)
 }
 
-// describeEviction names a new NoExecute taint that a Pod does not tolerate for good, or returns "".
-func describeEviction(pod *corev1.Pod, before, after *corev1.Node) (delayed string) {
+// describeEviction names a new NoExecute taint that a Pod does not tolerate indefinitely, or returns "". It prefers
+// a taint that evicts the Pod at once.
+func describeEviction(pod *corev1.Pod, before, after *corev1.Node) string {
 	if _, isStatic := pod.Annotations[lineage.AnnotationMirrorPod]; isStatic {
 		return ""
 	}
+
+	var delayed string
 	for _, taint := range after.Spec.Taints {
 		evicts, seconds := constraints.Evicts(&taint, pod.Spec.Tolerations)
 		if !evicts || constraints.HasTaint(before, taint.ToString()) {
 			continue
 		}
+
 		text := fmt.Sprintf("the taint %s on node %s evicts it", taint.ToString(), after.Name)
 		if seconds == nil {
 			return text

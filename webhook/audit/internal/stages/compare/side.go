@@ -34,9 +34,9 @@ type Side struct {
 	// Delivered has the class of each release, by namespace/name.
 	Delivered map[string]*affinityclass.Class
 
-	// stands has a Stand for every candidate creator, or only one if the subject's creator is known.
-	stands   map[*inventory.Subject][]Stand
-	releases map[inventory.Object]Stand
+	// subjects has an Assessment for every candidate creator, or only one if the subject's creator is known.
+	subjects map[*inventory.Subject][]Assessment
+	releases map[inventory.Object]Assessment
 	unread   map[*inventory.Subject]error        // why it is not known whether its volumes are outside its class
 	hints    map[*affinityclass.Class]classHints // a cache
 	hasPods  map[owners.Key]bool                 // by workload
@@ -47,8 +47,8 @@ type Side struct {
 func NewSide() *Side {
 	return &Side{
 		Delivered: map[string]*affinityclass.Class{},
-		stands:    map[*inventory.Subject][]Stand{},
-		releases:  map[inventory.Object]Stand{},
+		subjects:  map[*inventory.Subject][]Assessment{},
+		releases:  map[inventory.Object]Assessment{},
 		unread:    map[*inventory.Subject]error{},
 		hints:     map[*affinityclass.Class]classHints{},
 		hasPods:   map[owners.Key]bool{},
@@ -73,6 +73,7 @@ func (s *Side) AddScan(scan Scan) {
 	}
 }
 
+// addWorkload adds the result of each Pod and template of a workload.
 func (s *Side) addWorkload(scan Scan, w *admit.Workload) {
 	common := Details{workload: new(w.Object), stall: stallOf(scan, w), failure: failureOf(scan, w)}
 	obstacles := advise.NewObstacles(scan.Diagnosis, scan.Trials)
@@ -91,21 +92,22 @@ func (s *Side) addWorkload(scan Scan, w *admit.Workload) {
 			details.waiting = cmp.Or(details.waiting, ofPods.waiting)
 		}
 
-		stand := s.standOfExisting(scan, it, &details)
-		addRestart(scan, it, &stand, &details)
+		assessment := s.assessExisting(scan, it, &details)
+		addRestart(scan, it, &assessment, &details)
 		if details != *shared { // the Pods of a workload usually agree
 			shared = new(details)
 		}
-		stand.Details = shared
+		assessment.Details = shared
 
-		s.stands[it.Subject] = append(s.stands[it.Subject], stand)
+		s.subjects[it.Subject] = append(s.subjects[it.Subject], assessment)
 		if err := scan.UnreadVolumes[it.Object]; err != nil {
 			s.unread[it.Subject] = err
 		}
 	}
 }
 
-// stallOf returns the field stall for the Pods and templates of a workload.
+// stallOf returns why the rollout of a workload stalls on the changed nodes, or "". For the scan before the change,
+// it returns why the rollout stalls already.
 func stallOf(scan Scan, w *admit.Workload) restart.CauseKind {
 	if !scan.Cluster.Change.Applied {
 		return scan.Simulator.StallBeforeChange(w)
@@ -120,7 +122,8 @@ func stallOf(scan Scan, w *admit.Workload) restart.CauseKind {
 	return ""
 }
 
-// failureOf returns the field failure for the Pods and templates of a workload.
+// failureOf returns the conclusion about a workload if its Pods would stay Pending, and that is a problem.
+// Otherwise the result is zero.
 func failureOf(scan Scan, w *admit.Workload) Regression {
 	c := scan.Summaries[w].Conclusion
 	if c.Outcome != diagnose.OutcomePending || c.Finding.Severity != diagnose.Problem {
@@ -129,45 +132,46 @@ func failureOf(scan Scan, w *admit.Workload) Regression {
 	return Regression{Result: c.Finding.Result(), Severity: diagnose.Problem, Reason: c.Finding.Reason}
 }
 
-// standOfExisting returns the verdict on a Pod or template, and what holds for the Pod where it runs.
-func (s *Side) standOfExisting(scan Scan, it *admit.Item, details *Details) Stand {
-	stand := Stand{Verdict: it.Kind, Message: it.Message}
+// assessExisting returns the verdict on a Pod or template, and what holds for the Pod where it runs.
+func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Assessment {
+	assessment := Assessment{Verdict: it.Kind, Message: it.Message}
 	if it.Governed {
-		stand = standOfVerdict(it.Effect, it.Review.Verdict)
-		stand.Outside = it.Outside
+		assessment = assessVerdict(it.Effect, it.Review.Verdict)
+		assessment.Outside = it.Outside
 		details.hints = s.hintsOf(scan.LimitOf(it))
 
 		reserved := diagnose.ReservedFor(scan.Cluster, it)
 		if reserved != nil && it.Before == nil { // an applied template replaces the Pod
-			stand.Reserved = reserved.Name()
+			assessment.Reserved = reserved.Name()
 		}
 	}
 
-	stand.Evicted, stand.Mismatch = describeLoss(scan.Cluster, it)
+	assessment.Evicted, assessment.Mismatch = describeLoss(scan.Cluster, it)
 	if it.Message != "" {
 		details.verdict = new(scan.Advice.OnItem(it))
 	}
-	return stand
+	return assessment
 }
 
 // addRestart adds what would happen to the new Pod of a Pod or template.
-func addRestart(scan Scan, it *admit.Item, stand *Stand, details *Details) {
+func addRestart(scan Scan, it *admit.Item, assessment *Assessment, details *Details) {
 	result := scan.RestartOf(it)
 	if result.Victims != nil {
 		details.preempts = new(advise.OfPreemption(it, result))
-		stand.Preempts = details.preempts.Problem
+		assessment.Preempts = details.preempts.Problem
 	}
 
 	switch {
 	case details.pending != nil:
-		stand.Pending = details.pending.Sentence()
+		assessment.Pending = details.pending.Sentence()
 	case result.Doubt != "":
-		details.unknown = new(advise.OfDoubt(result))
-		details.doubted = doubtedPodOf(scan, it, stand.Class, details.hints)
-		stand.Unknown = details.unknown.Problem
+		details.unknown = new(advise.OfDoubt(result.Doubt))
+		details.doubted = doubtedPodOf(scan, it, assessment.Class, details.hints)
+		assessment.Unknown = details.unknown.Problem
 	}
 }
 
+// doubtedPodOf identifies the new Pod of a Pod or template whose restart has an unknown result.
 func doubtedPodOf(scan Scan, it *admit.Item, class string, hints classHints) doubtedPod {
 	change := scan.Cluster.Change
 	onChangedNodes := len(change.Nodes) > 0 && change.Applied
@@ -180,8 +184,16 @@ func doubtedPodOf(scan Scan, it *admit.Item, class string, hints classHints) dou
 	return doubtedPod{onChangedNodes: onChangedNodes, specDigest: sha256.Sum256(spec)}
 }
 
-func standOfVerdict(e *admit.Effect, v *review.Verdict) Stand {
-	return Stand{Verdict: e.Kind, Reason: e.Reason, Code: e.Code, Message: e.Message, Injected: e.Injected, Class: v.Facts.Class(), Release: v.Facts.Release}
+func assessVerdict(e *admit.Effect, v *review.Verdict) Assessment {
+	return Assessment{
+		Verdict:  e.Kind,
+		Reason:   e.Reason,
+		Code:     e.Code,
+		Message:  e.Message,
+		Injected: e.Injected,
+		Class:    v.Facts.Class(),
+		Release:  v.Facts.Release,
+	}
 }
 
 // AddRelease adds a release, if it has a class. evaluate returns its verdict as if it were created now.
@@ -202,8 +214,8 @@ func (s *Side) AddRelease(c *inventory.Cluster, release *lineage.Object, evaluat
 	}
 	details.verdict = new(advise.OfVerdict(&v))
 
-	stand := standOfVerdict(effect, &v)
-	stand.Release = release
-	stand.Details = details
-	s.releases[inventory.ReleaseObject(release)] = stand
+	assessment := assessVerdict(effect, &v)
+	assessment.Release = release
+	assessment.Details = details
+	s.releases[inventory.ReleaseObject(release)] = assessment
 }

@@ -118,7 +118,7 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 	switch {
 	case it.IsManagedElsewhere():
 		return Unverified
-	case isFinished(it):
+	case it.IsFinished():
 		return 0
 	case it.IsDenied():
 		return DeniedLater
@@ -135,9 +135,6 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 	}
 	return Unverified
 }
-
-// isFinished reports whether an Item is the template of a Job that creates no more Pods in this cluster.
-func isFinished(it *admit.Item) bool { return !it.IsPod() && it.Templates.Status.Finished }
 
 // failedRead returns the error behind an unknown prediction, or nil.
 func failedRead(d *Diagnosis, it *admit.Item, prediction Kind) error {

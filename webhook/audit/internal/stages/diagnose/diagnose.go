@@ -58,11 +58,19 @@ type Diagnosis struct {
 // New returns a Diagnosis that has checked nothing yet.
 func New(in Input) *Diagnosis {
 	return &Diagnosis{
-		Input:      in,
-		findingSet: findingSet{scenario: &in.Cluster.Scenario, restarts: in.Restarts, byKey: map[findingKey]*Finding{}, listed: map[findingObject]bool{}},
-		Summaries:  map[*admit.Workload]*Summary{},
-		Stranded:   map[inventory.Object]*volume.Conflict{}, UnreadVolumes: map[inventory.Object]error{},
-		mounted: map[types.NamespacedName]bool{}, withPods: map[owners.Key]bool{}, releases: newReleaseUsage(),
+		Input: in,
+		findingSet: findingSet{
+			scenario: &in.Cluster.Scenario,
+			restarts: in.Restarts,
+			byKey:    map[findingKey]*Finding{},
+			listed:   map[findingObject]bool{},
+		},
+		Summaries:     map[*admit.Workload]*Summary{},
+		Stranded:      map[inventory.Object]*volume.Conflict{},
+		UnreadVolumes: map[inventory.Object]error{},
+		mounted:       map[types.NamespacedName]bool{},
+		withPods:      map[owners.Key]bool{},
+		releases:      newReleaseUsage(),
 	}
 }
 

@@ -50,7 +50,7 @@ func pending(cause restart.CauseKind, blame restart.Blame) restart.Result {
 	}}
 }
 
-func TestRun(t *testing.T) {
+func TestRun_Findings(t *testing.T) {
 	adopting := func(in *Input) { in.Cluster.Adoption = true }
 	pendingNow := func(in *Input) {
 		in.Items[0].Node, in.Items[0].Unschedulable, in.Workloads[0].Pending = "", "no node fits", 1

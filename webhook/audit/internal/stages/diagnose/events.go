@@ -25,20 +25,29 @@ func checkDenialEvents(d *Diagnosis) {
 			exists[w.Object] = true
 		}
 	}
+
 	ownerless := map[string][]inventory.Object{} // by namespace
 	for _, key := range slices.SortedFunc(maps.Keys(d.Inventory.Denials), compareObjects) {
-		event, object, pod := d.Inventory.Denials[key], key, inventory.PodObject(key.Namespace, key.Name)
+		event := d.Inventory.Denials[key]
+		isRecent := d.Cluster.Now.Sub(event.LastTimestamp.Time) < recentDenial
+		isAboutClass := admit.ViolatesClass(review.Denied, review.Reason(event.Reason))
+		if !isRecent || !isAboutClass || !d.Cluster.Includes(key.Namespace) {
+			continue
+		}
+
+		object := key
 		object.APIVersion = event.InvolvedObject.APIVersion
 		kind := inventory.KeyOf(object).GroupKind
-		isRecent := d.Cluster.Now.Sub(event.LastTimestamp.Time) < recentDenial
+		pod := inventory.PodObject(key.Namespace, key.Name)
 		switch {
-		case !isRecent || !admit.ViolatesClass(review.Denied, review.Reason(event.Reason)) || !d.Cluster.Includes(object.Namespace):
 		case kind == state.Pod && !exists[pod]:
 			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
 		case kind.Group != "" && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
-			d.addFinding(Fact{Kind: DeniedUnknownOwner, Event: event}, Group{Namespace: object.Namespace}, object).Workload = object
+			finding := d.addFinding(Fact{Kind: DeniedUnknownOwner, Event: event}, Group{Namespace: object.Namespace}, object)
+			finding.Workload = object
 		}
 	}
+
 	for _, namespace := range slices.Sorted(maps.Keys(ownerless)) {
 		d.addFinding(Fact{Kind: DeniedWithoutOwner}, Group{Namespace: namespace}, ownerless[namespace]...)
 	}

@@ -115,6 +115,7 @@ func (s *findingSet) addFinding(f Fact, group Group, objects ...inventory.Object
 func (s *findingSet) add(f Fact) {
 	it := f.Item
 	reason, severity := classify(&f, s.scenario)
+
 	key := findingKey{workload: it.Object, group: GroupOf(it.Object.Namespace, it.Review.Verdict), reason: reason}
 	if it.Workload != nil {
 		key.workload = it.Workload.Object
@@ -125,17 +126,24 @@ func (s *findingSet) add(f Fact) {
 	if f.Kind == KeyIgnored && f.Mistake == nil {
 		key.field = f.Source
 	}
+
 	finding := s.byKey[key]
 	if finding == nil {
 		finding = &Finding{Fact: &f, Reason: reason, Group: key.group, Workload: key.workload}
-		s.byKey[key], s.Findings = finding, append(s.Findings, finding)
+		s.byKey[key] = finding
+		s.Findings = append(s.Findings, finding)
 	}
-	finding.Facts, finding.Severity = append(finding.Facts, &f), max(finding.Severity, severity)
+
+	finding.Facts = append(finding.Facts, &f)
+	finding.Severity = max(finding.Severity, severity)
 	if s.exampleRank(it, key.workload) > s.exampleRank(finding.Item, key.workload) {
 		finding.Fact = &f
 	}
-	if entry := (findingObject{finding, it.Object}); !s.listed[entry] {
-		s.listed[entry], finding.Objects = true, append(finding.Objects, it.Object)
+
+	entry := findingObject{finding, it.Object}
+	if !s.listed[entry] {
+		s.listed[entry] = true
+		finding.Objects = append(finding.Objects, it.Object)
 	}
 }
 

@@ -21,24 +21,34 @@ type Queue struct {
 func checkKueue(d *Diagnosis) {
 	fails := map[inventory.Object]bool{}
 	for _, f := range d.Findings {
-		if f.Reason == ReasonPodsDenied || f.Kind == NoFit && f.Cause.Kind == restart.CauseSelector {
+		selectsNoNode := f.Kind == NoFit && f.Cause.Kind == restart.CauseSelector
+		if selectsNoNode || f.Reason == ReasonPodsDenied {
 			fails[f.Workload] = true
 		}
 	}
+
 	isDenied := func(it *admit.Item) bool { return admit.ViolatesClass(it.Kind, it.Reason) && !it.IsIdle() }
 	for _, w := range d.Workloads {
-		if !fails[w.Object] && !slices.ContainsFunc(w.Items, isDenied) || queueOf(w) == "" {
+		cannotRun := fails[w.Object] || slices.ContainsFunc(w.Items, isDenied)
+		if !cannotRun || queueOf(w) == "" {
 			continue
 		}
+
+		// List each object once. The templates of one object are adjacent.
 		members := []inventory.Object{w.Object}
 		for _, it := range w.Items {
 			if it.Object != w.Object && it.Object != members[len(members)-1] {
 				members = append(members, it.Object)
 			}
 		}
-		if flavors, ok := d.Lookups.KueueFlavors(members); ok {
-			d.addFinding(Fact{Kind: QueuedByKueue, Queue: &Queue{queueOf(w), flavors}}, Group{Namespace: w.Object.Namespace}, members...).Workload = w.Object
+
+		flavors, ok := d.Lookups.KueueFlavors(members)
+		if !ok {
+			continue
 		}
+		fact := Fact{Kind: QueuedByKueue, Queue: &Queue{Name: queueOf(w), Flavors: flavors}}
+		finding := d.addFinding(fact, Group{Namespace: w.Object.Namespace}, members...)
+		finding.Workload = w.Object
 	}
 }
 

@@ -18,48 +18,75 @@ import (
 
 // This file checks one existing Pod or template.
 
-// CheckPod finds the faults of an existing Pod.
+// CheckPod finds the faults of an existing Pod. It also records the Pod's release, owner and claims for later checks.
 func CheckPod(d *Diagnosis, it *admit.Item) {
-	c, namespace, v := d.Cluster, it.Object.Namespace, it.Review.Verdict
+	namespace := it.Object.Namespace
 	CheckIgnored(d, it, it.Request.Pod.Metadata.Annotations)
-	if c.IsExcluded(namespace) {
+	if d.Cluster.IsExcluded(namespace) {
 		return
 	}
-	d.releases.add(c, it)
-	if v.Facts.Top != nil {
+
+	d.releases.add(d.Cluster, it)
+	if v := it.Review.Verdict; v.Facts.Top != nil {
 		d.withPods[admit.TopKey(v)] = true
 	}
 	for _, claim := range it.Claims {
 		d.mounted[types.NamespacedName{Namespace: namespace, Name: claim}] = true
 	}
+
 	checkHook(d, it)
-	if class := ReservedFor(c, it); class != nil && (c.IsGoverned(namespace) || !it.IsDaemonPod()) {
+	checkReservedNode(d, it)
+	checkAgainstClass(d, it)
+}
+
+// checkReservedNode finds a Pod on a node of an exclusive class that it may not use. It skips the Pods of
+// DaemonSets in namespaces that are not governed.
+func checkReservedNode(d *Diagnosis, it *admit.Item) {
+	class := ReservedFor(d.Cluster, it)
+	if class == nil {
+		return
+	}
+	if d.Cluster.IsGoverned(it.Object.Namespace) || !it.IsDaemonPod() {
 		d.add(Fact{Kind: OnReservedNode, Item: it, Class: class})
 	}
+}
 
+// checkAgainstClass finds what keeps an existing Pod out of its class: the class has no nodes, the Pod's volumes
+// are elsewhere, or the scheduler rejects the Pod.
+func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 	limit := d.LimitOf(it)
 	if limit.IsEmpty() {
 		return
 	}
-	node, predatesClass := c.Node(it.Node), admit.PredatesInjection(c, &it.Request.Pod, v)
-	if it.Node != "" && (c.RequireClassNodes || predatesClass) {
+
+	v := it.Review.Verdict
+	isScheduled := it.Node != ""
+	predatesClass := admit.PredatesInjection(d.Cluster, &it.Request.Pod, v)
+	if isScheduled && (d.Cluster.RequireClassNodes || predatesClass) {
 		checkClassNodes(d, it, limit)
 	}
-	isInside := node != nil && limit.Has(node)
-	if node == nil && it.Node != "" { // its node was not read, but its own constraints may put it inside
-		isInside = (v.Reason == review.ContractKept || v.Reason == review.FenceKept) && !predatesClass
-	}
-	if isInside {
-		return
-	}
-	if node != nil {
+
+	// The other checks are for Pods that do not run inside their class.
+	if node := d.Cluster.Node(it.Node); node != nil {
+		if limit.Has(node) {
+			return
+		}
 		d.releases.addOutside(it)
+	} else if isScheduled {
+		// Its node was not read, but its own constraints may prove that the node is inside.
+		satisfiesClass := v.Reason == review.ContractKept || v.Reason == review.FenceKept
+		if satisfiesClass && !predatesClass {
+			return
+		}
 	}
+
+	// If the Pod is Pending without its class too, it is not the class that keeps it from its volumes.
 	failure := d.Restarts.Of(it).Failure
-	isPendingAnyway := failure != nil && failure.Blame == restart.BlameOther && it.Node == ""
-	if !isPendingAnyway { // otherwise it is not the class that keeps it from its volumes
+	isPendingAnyway := !isScheduled && failure != nil && failure.Blame == restart.BlameOther
+	if !isPendingAnyway {
 		checkVolumes(d, it, limit, it.Claims)
 	}
+
 	isExplained := failure != nil || d.IsStranded(it)
 	if it.IsUnschedulable() && v.Admits() && !isExplained {
 		checkUnexplainedPending(d, it, limit)
@@ -68,19 +95,26 @@ func CheckPod(d *Diagnosis, it *admit.Item) {
 
 // CheckTemplate finds the faults of a Pod template. Check the Pods first.
 func CheckTemplate(d *Diagnosis, it *admit.Item) {
-	c, owner, v := d.Cluster, it.Templates.Owner, it.Review.Verdict
+	c := d.Cluster
+	owner := it.Templates.Owner
 	if !it.Templates.Controlled {
 		CheckIgnored(d, it, owner.Annotations)
 	}
 	if c.IsExcluded(owner.Namespace) {
 		return
 	}
+
 	d.releases.add(c, it)
 	checkHook(d, it)
-	if owner.GroupKind == inventory.Job && it.Missing() > 0 && admit.ViolatesClass(v.Kind, v.Reason) && c.IsGoverned(owner.Namespace) {
+
+	v := it.Review.Verdict
+	isJobWithoutPods := owner.GroupKind == inventory.Job && it.Missing() > 0
+	if isJobWithoutPods && admit.ViolatesClass(v.Kind, v.Reason) && c.IsGoverned(owner.Namespace) {
 		d.add(Fact{Kind: JobDenied, Item: it})
 	}
-	if limit := d.LimitOf(it); !limit.IsEmpty() && c.RequireClassNodes && !it.IsIdle() {
+
+	limit := d.LimitOf(it)
+	if !limit.IsEmpty() && c.RequireClassNodes && !it.IsIdle() {
 		checkClassNodes(d, it, limit)
 	}
 	CheckUnmountedClaims(d, it)
@@ -88,22 +122,28 @@ func CheckTemplate(d *Diagnosis, it *admit.Item) {
 
 // CheckIgnored finds the class annotations and labels that have no effect on an object.
 func CheckIgnored(d *Diagnosis, it *admit.Item, annotations map[string]string) {
-	c, facts := d.Cluster, &it.Review.Verdict.Facts
+	facts := &it.Review.Verdict.Facts
 	for i := range facts.Mistakes {
 		d.add(Fact{Kind: KeyIgnored, Item: it, Mistake: &facts.Mistakes[i]})
 	}
-	for _, warning := range facts.Ignored[min(len(facts.Mistakes), len(facts.Ignored)):] {
+	// Ignored starts with one warning for each of the mistakes.
+	alreadyAdded := min(len(facts.Mistakes), len(facts.Ignored))
+	for _, warning := range facts.Ignored[alreadyAdded:] {
 		d.add(Fact{Kind: KeyIgnored, Item: it, Source: warning})
 	}
+
+	// A class has no effect in a namespace that is not governed.
+	namespace := it.Object.Namespace
 	namesClass := len(facts.Sources) > 0 || annotations[policy.ClassAnnotation] != ""
-	switch {
-	case !namesClass || c.IsGoverned(it.Object.Namespace) || namespacesUnread(c):
-	case c.IsExcluded(it.Object.Namespace):
+	if !namesClass || d.Cluster.IsGoverned(namespace) || namespacesUnread(d.Cluster) {
+		return
+	}
+	if d.Cluster.IsExcluded(namespace) {
 		d.add(Fact{Kind: NamespaceExcluded, Item: it})
-	default:
-		for _, class := range slices.Sorted(maps.Keys(facts.Sources)) {
-			d.add(Fact{Kind: NamespaceUngoverned, Item: it, Source: facts.Sources[class]})
-		}
+		return
+	}
+	for _, class := range slices.Sorted(maps.Keys(facts.Sources)) {
+		d.add(Fact{Kind: NamespaceUngoverned, Item: it, Source: facts.Sources[class]})
 	}
 }
 
@@ -112,13 +152,16 @@ func namespacesUnread(c *inventory.Cluster) bool { return c.State.Unread("", sta
 
 // checkHook finds a Helm hook without a release or class, if a release with a class deploys into its namespace.
 func checkHook(d *Diagnosis, it *admit.Item) {
-	facts, namespace := &it.Review.Verdict.Facts, it.Object.Namespace
+	facts := &it.Review.Verdict.Facts
+	namespace := it.Object.Namespace
 	isClassless := facts.Release == nil && len(facts.Classes) == 0 && facts.Err == nil
 	if !it.Hook || !isClassless || !d.Cluster.IsGoverned(namespace) {
 		return
 	}
+
 	hasClass := func(release *lineage.Object) bool { return policy.OfRelease(release).Class != "" }
-	if slices.ContainsFunc(slices.Concat(d.Cluster.State.Releases().Deploying(namespace), d.ExtraReleases), hasClass) {
+	releases := slices.Concat(d.Cluster.State.Releases().Deploying(namespace), d.ExtraReleases)
+	if slices.ContainsFunc(releases, hasClass) {
 		d.add(Fact{Kind: HookUnlabelled, Item: it})
 	}
 }

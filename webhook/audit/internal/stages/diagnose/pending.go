@@ -21,17 +21,23 @@ import (
 // Obstacle returns what keeps the new Pod of a Pod or template from a node, whether or not the policy is the
 // cause. Its Kind is VolumeUnreachable, EmptyClass, AwaitsAutoscaler or NoFit, and zero if there is none.
 func (d *Diagnosis) Obstacle(it *admit.Item) Fact {
-	limit, result := d.LimitOf(it), d.Restarts.Of(it)
-	isUnsimulated := it.Replacement == nil && it.Governed && !it.IsIdle()
-	switch failure := result.Failure; {
-	case d.Stranded[it.Object] != nil && !staysOutside(it, result):
-		return volumeFact(d, it, limit, d.Stranded[it.Object])
-	case failure != nil:
-		if pools, scales := findAutoscaler(d, failure.Pod, limit, failure.Cause); scales {
+	limit := d.LimitOf(it)
+	result := d.Restarts.Of(it)
+	if conflict := d.Stranded[it.Object]; conflict != nil && !staysOutside(it, result) {
+		return volumeFact(d, it, limit, conflict)
+	}
+
+	if failure := result.Failure; failure != nil {
+		pools, scales := findAutoscaler(d, failure.Pod, limit, failure.Cause)
+		if scales {
 			return Fact{Kind: AwaitsAutoscaler, Item: it, Limit: limit, Restart: result, Pools: pools}
 		}
 		return Fact{Kind: NoFit, Item: it, Limit: limit, Restart: result, Cause: failure.Cause, Observed: it.IsUnschedulable()}
-	case isUnsimulated && staysEmpty(d, limit):
+	}
+
+	// Even without a simulation, no Pod fits in a class that has no nodes.
+	isUnsimulated := it.Replacement == nil && it.Governed && !it.IsIdle()
+	if isUnsimulated && staysEmpty(d, limit) {
 		return emptyClassFact(it, limit)
 	}
 	return Fact{}
@@ -39,36 +45,54 @@ func (d *Diagnosis) Obstacle(it *admit.Item) Fact {
 
 // checkRestart reports a Pod or template whose new Pod would not fit, would preempt others, or may not fit.
 func checkRestart(d *Diagnosis, it *admit.Item) {
-	c, result := d.Cluster, d.RestartOf(it)
+	result := d.RestartOf(it)
 	isSafe := result.Failure == nil && result.Victims == nil && result.Doubt == ""
-	if isSafe || c.IsExcluded(it.Object.Namespace) {
+	if isSafe || d.Cluster.IsExcluded(it.Object.Namespace) {
 		return
 	}
+
+	// The policy can be the cause of a failure through the Pod's own class, through other workloads that move
+	// into theirs, or through a reservation.
 	hasClass := !d.LimitOf(it).IsEmpty()
 	if result.Failure != nil && (hasClass || len(result.Failure.Cause.Rivals) > 0) {
 		checkFailure(d, it)
 	} else if class := neededReservation(d, it); class != nil {
 		d.add(Fact{Kind: NeedsReserved, Item: it, Restart: result, Class: class})
 	}
-	if result.Victims != nil && (hasClass || c.Adoption) {
+
+	if result.Victims != nil && (hasClass || d.Cluster.Adoption) {
 		d.add(Fact{Kind: Preempts, Item: it, Restart: result})
 	}
-	matters := hasClass || c.Adoption && it.Node != ""
-	reportedForScan := c.State.Unread("", state.Pod) != nil && !c.Adoption
-	knownToBePending := d.IsStranded(it) || it.IsUnschedulable()
-	switch {
-	case result.Doubt == "" || !matters || reportedForScan || knownToBePending:
-	case it.Workload.Pods == 0:
-		d.add(Fact{Kind: InDoubtWhileIdle, Item: it, Restart: result})
-	default:
-		d.add(Fact{Kind: InDoubt, Item: it, Restart: result})
+
+	if result.Doubt != "" && doubtNeedsFinding(d, it) {
+		kind := InDoubt
+		if it.Workload.Pods == 0 {
+			kind = InDoubtWhileIdle
+		}
+		d.add(Fact{Kind: kind, Item: it, Restart: result})
 	}
+}
+
+// doubtNeedsFinding reports whether an unknown restart result of a Pod or template is worth a finding.
+func doubtNeedsFinding(d *Diagnosis, it *admit.Item) bool {
+	isKnownToBePending := d.IsStranded(it) || it.IsUnschedulable()
+	if isKnownToBePending {
+		return false
+	}
+
+	hasClass := !d.LimitOf(it).IsEmpty()
+	if d.Cluster.Adoption {
+		return hasClass || it.Node != ""
+	}
+	// Unread Pods are reported once for the whole scan.
+	return hasClass && d.Cluster.State.Unread("", state.Pod) == nil
 }
 
 // neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node,
 // or nil. If several are excluded, it prefers the one in which the Pod runs now.
 func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
-	failure, injection := d.RestartOf(it).Failure, it.Review.Next.Facts.Injection
+	failure := d.RestartOf(it).Failure
+	injection := it.Review.Next.Facts.Injection
 	if failure == nil || failure.Blame != restart.BlamePolicy || injection == nil || len(injection.ExcludedClasses) == 0 {
 		return nil
 	}
@@ -80,17 +104,21 @@ func neededReservation(d *Diagnosis, it *admit.Item) *affinityclass.Class {
 	return class
 }
 
+// checkFailure reports a Pod or template whose new Pod finds no node.
 func checkFailure(d *Diagnosis, it *admit.Item) {
 	f := d.Obstacle(it)
 	if f.Kind == NoFit {
 		f.Kind = kindOfFailure(it, f.Restart.Failure)
 	}
-	if (f.Kind == LacksResource || f.Kind == PendingWithoutClass) && isDownInWrongClass(d, &f) {
+
+	seemsUnrelatedToClass := f.Kind == LacksResource || f.Kind == PendingWithoutClass
+	if seemsUnrelatedToClass && isDownInWrongClass(d, &f) {
 		f.Kind = NoFit
 	}
 	if f.Kind == PendingWithoutClass {
 		f.Cause = nil // a Cause is about the nodes of a class
 	}
+
 	if f.Kind != 0 && f.Kind != VolumeUnreachable { // checkVolumes has reported that
 		d.add(f)
 	}
@@ -100,23 +128,27 @@ func checkFailure(d *Diagnosis, it *admit.Item) {
 // for or that reach its volumes. Without any class it may be Pending too, because only that class tolerates their
 // taints.
 func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
-	lacksNodes := slices.Contains([]restart.CauseKind{restart.CauseResource, restart.CauseSelector, restart.CauseVolume}, f.Cause.Kind)
-	if !lacksNodes || slices.ContainsFunc(f.Item.Workload.Items, func(it *admit.Item) bool { return it.Node != "" }) {
+	isScheduled := func(it *admit.Item) bool { return it.Node != "" }
+	if !f.Cause.LacksSuitableNodes() || slices.ContainsFunc(f.Item.Workload.Items, isScheduled) {
 		return false
 	}
-	own, policies := d.NextPod(admit.Replica{Of: f.Item}, admit.WithoutClass), d.Cluster.State.Policy()
+
+	own := d.NextPod(admit.Replica{Of: f.Item}, admit.WithoutClass)
 	requests := resourcehelpers.PodRequests(own, resourcehelpers.PodResourcesOptions{})
+	policies := d.Cluster.State.Policy()
 	return slices.ContainsFunc(policies.Names(), func(name string) bool {
 		class, err := policies.Class(name)
 		if err != nil {
 			return false
 		}
+
 		pod := own.DeepCopy()
 		injection, err := affinityclass.Inject(pod, class)
 		if err != nil {
 			return false
 		}
 		injection.Apply(pod)
+
 		required := nodeaffinity.GetRequiredNodeAffinity(pod)
 		return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
 			return isLargeEnough(node, requests) && constraints.NodeAccepts(node, pod.Spec.Tolerations, required) && !losesVolume(d, pod, node)
@@ -135,23 +167,13 @@ func isLargeEnough(node *corev1.Node, requests corev1.ResourceList) bool {
 
 // kindOfFailure says what a Pod that finds no node means for the user. It returns zero if it needs no finding.
 func kindOfFailure(it *admit.Item, failure *restart.Failure) Kind {
-	w, isPendingNow := it.Workload, it.IsUnschedulable()
 	if failure.Blame == restart.BlameOther {
-		switch {
-		case failure.Trigger == restart.Moves && w.Pending+w.Missing == 0:
-			return CannotMove
-		case failure.Trigger == restart.Idle && w.Pods == 0:
-			return CannotStart
-		case isPendingNow && failure.Cause.Kind == restart.CauseResource:
-			return LacksResource
-		case isPendingNow:
-			return PendingWithoutClass
-		}
-		return 0
+		return kindOfUnrelatedFailure(it, failure)
 	}
+
 	isEmpty := failure.Cause.Kind == restart.CauseNoNode
 	switch {
-	case isPendingNow:
+	case it.IsUnschedulable():
 		return NoFit
 	case isEmpty && failure.Blame == restart.BlameConstraint:
 		return 0
@@ -167,6 +189,22 @@ func kindOfFailure(it *admit.Item, failure *restart.Failure) Kind {
 	return NoFit
 }
 
+// kindOfUnrelatedFailure is kindOfFailure for a Pod that would find no node without its class either.
+func kindOfUnrelatedFailure(it *admit.Item, failure *restart.Failure) Kind {
+	w := it.Workload
+	switch {
+	case failure.Trigger == restart.Moves && w.Pending+w.Missing == 0:
+		return CannotMove
+	case failure.Trigger == restart.Idle && w.Pods == 0:
+		return CannotStart
+	case !it.IsUnschedulable():
+		return 0
+	case failure.Cause.Kind == restart.CauseResource:
+		return LacksResource
+	}
+	return PendingWithoutClass
+}
+
 // findAutoscaler reports whether an autoscaler may add a node for a Pod that finds none, and returns its node
 // pools if they are known.
 func findAutoscaler(d *Diagnosis, pod *corev1.Pod, limit nodelimit.Limit, cause *restart.Cause) (pools []string, scales bool) {
@@ -177,10 +215,15 @@ func findAutoscaler(d *Diagnosis, pod *corev1.Pod, limit nodelimit.Limit, cause 
 		pools = poolsAtVolumes(d, pod)
 		return pools, len(pools) > 0
 	}
+
 	pools = d.Lookups.NodePools(pod)
-	// The autoscaler's next node resembles those that the class has, if any.
+	if len(pools) > 0 {
+		return pools, true
+	}
+
+	// No pool is known, so assume that the autoscaler's next node resembles those that the class has, if any.
 	moreNodesHelp := cause.Kind == restart.CauseCapacity || cause.Kind == restart.CauseAntiAffinity || cause.Kind == restart.CauseRollout
-	return pools, len(pools) > 0 || limit.ScalesFromZero() && (moreNodesHelp || d.Cluster.LacksNodes(limit))
+	return pools, limit.ScalesFromZero() && (moreNodesHelp || d.Cluster.LacksNodes(limit))
 }
 
 // checkClassNodes reports an object whose class has no node.
@@ -199,7 +242,11 @@ func emptyClassFact(it *admit.Item, limit nodelimit.Limit) Fact {
 
 // staysEmpty reports whether a limit has no node, and no autoscaler could add one, whatever its taints.
 func staysEmpty(d *Diagnosis, limit nodelimit.Limit) bool {
-	return d.Cluster.LacksNodes(limit) && !slices.ContainsFunc(limit.Classes, func(class *affinityclass.Class) bool {
+	if !d.Cluster.LacksNodes(limit) {
+		return false
+	}
+
+	return !slices.ContainsFunc(limit.Classes, func(class *affinityclass.Class) bool {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}}
 		injection, _ := affinityclass.Inject(pod, class)
 		injection.Apply(pod)
@@ -212,42 +259,67 @@ func staysEmpty(d *Diagnosis, limit nodelimit.Limit) bool {
 // replacement, for example because the Pods of other namespaces were not read. Its class is a cause if the
 // scheduler ruled out nodes by affinity while there are nodes outside the class.
 func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit) {
-	c, pod := d.Cluster, &it.Request.Pod
+	c := d.Cluster
 	if missing := c.UnreadNodes(); missing != nil {
 		d.addGap(CheckPending, missing)
 		return
 	}
+
 	rejection := restart.ParseRejection(it.Unschedulable, limit)
-	past, next := affinityclass.RecordedInjection(pod.Metadata.Annotations), it.Review.Verdict.Facts.Injection
-	gainsTolerations := next != nil && slices.ContainsFunc(next.Tolerations, func(wanted corev1.Toleration) bool {
-		return !slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&wanted) })
-	})
-	hasOlderInjection := past != nil && next != nil && (!slices.Equal(past.Classes, next.Classes) || gainsTolerations)
-	hasNodesOutside := slices.ContainsFunc(c.Nodes(), func(node *corev1.Node) bool { return !limit.Has(node) })
 	pools, scales := findAutoscaler(d, podrequest.Pod(it.Request, it.Needs), limit, rejection.Cause)
+	isOutside := func(node *corev1.Node) bool { return !limit.Has(node) }
 
 	f := Fact{Item: it, Limit: limit, Observed: true}
+	kind, isStale := kindOfStaleInjection(d, it, rejection)
 	switch {
-	case d.Restarts.Of(it).NeedsClass && hasOlderInjection:
-		f.Kind = PendingOlderInjection
-	case d.Restarts.Of(it).NeedsClass && gainsTolerations:
-		f.Kind = PendingBeforeTolerations
-	case past == nil && next != nil && len(next.Tolerations) > 0:
-		f.Kind = PendingWithoutTolerations
-	case admit.PredatesInjection(c, pod, it.Review.Verdict):
-		if rejection.ByAffinity {
-			f.Kind = PendingBeforeClass
-		}
-	case rejection.ByTaint && gainsTolerations:
-		f.Kind = PendingBeforeTolerations
+	case isStale:
+		f.Kind = kind
 	case scales:
-		f.Kind, f.Pools = AwaitsAutoscaler, pools
+		f.Kind = AwaitsAutoscaler
+		f.Pools = pools
 	case c.LacksNodes(limit):
-		f.Kind, f.Cause = NoFit, restart.NewCause(restart.CauseNoNode, limit)
-	case rejection.ByAffinity && hasNodesOutside:
-		f.Kind, f.Cause = NoFit, rejection.Cause
+		f.Kind = NoFit
+		f.Cause = restart.NewCause(restart.CauseNoNode, limit)
+	case rejection.ByAffinity && slices.ContainsFunc(c.Nodes(), isOutside):
+		f.Kind = NoFit
+		f.Cause = rejection.Cause
 	}
+
 	if f.Kind != 0 {
 		d.add(f)
 	}
+}
+
+// kindOfStaleInjection reports whether a Pending Pod lacks something that its replacement would get by injection,
+// and returns the Kind of finding for that. The Kind is zero if the difference does not explain the rejection.
+func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Rejection) (kind Kind, isStale bool) {
+	pod := &it.Request.Pod
+	past := affinityclass.RecordedInjection(pod.Metadata.Annotations)
+	next := it.Review.Verdict.Facts.Injection
+	if next == nil {
+		return 0, false
+	}
+
+	gainsTolerations := slices.ContainsFunc(next.Tolerations, func(wanted corev1.Toleration) bool {
+		return !slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&wanted) })
+	})
+	hasOlderInjection := past != nil && (gainsTolerations || !slices.Equal(past.Classes, next.Classes))
+	fitsOnlyWithClass := d.Restarts.Of(it).NeedsClass
+
+	switch {
+	case fitsOnlyWithClass && hasOlderInjection:
+		return PendingOlderInjection, true
+	case fitsOnlyWithClass && gainsTolerations:
+		return PendingBeforeTolerations, true
+	case past == nil && len(next.Tolerations) > 0:
+		return PendingWithoutTolerations, true
+	case admit.PredatesInjection(d.Cluster, pod, it.Review.Verdict):
+		if rejection.ByAffinity {
+			return PendingBeforeClass, true
+		}
+		return 0, true
+	case rejection.ByTaint && gainsTolerations:
+		return PendingBeforeTolerations, true
+	}
+	return 0, false
 }

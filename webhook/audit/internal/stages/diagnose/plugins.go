@@ -19,16 +19,20 @@ func checkPlugins(d *Diagnosis) {
 		if len(w.Items) == 0 || !w.Items[0].Governed {
 			continue
 		}
+
 		if kind := kindOfPlugins(d, w); kind != 0 {
 			for _, it := range w.Items {
 				d.add(Fact{Kind: kind, Item: it})
 			}
 		}
+
+		// If a dry run shows that the Namespace's annotations have no effect, report that once for the namespace.
 		plugins := w.Plugins()
 		hadNoEffect := plugins.Confirmed && plugins.Rejection == nil && plugins.Added.IsEmpty()
 		if len(w.PluginAnnotations) == 0 || !hadNoEffect {
 			continue
 		}
+
 		name := w.Object.Namespace
 		if cleared[name] == nil {
 			namespace := inventory.Object{APIVersion: "v1", Kind: state.Namespace.Kind, Name: name}
@@ -38,6 +42,7 @@ func checkPlugins(d *Diagnosis) {
 	}
 }
 
+// kindOfPlugins returns the Kind of finding for what other admission plugins do to a workload, or zero.
 func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 	plugins := w.Plugins()
 	findsNoNode := func(it *admit.Item) bool {
@@ -61,7 +66,8 @@ func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 // mayNarrowClass reports whether added constraints may exclude a node that the policy allows. A selector that only
 // repeats the class does not.
 func mayNarrowClass(d *Diagnosis, it *admit.Item, added constraints.Additions) bool {
-	limit, selector := d.LimitOf(it), added.Selector.AsSelectorPreValidated()
+	limit := d.LimitOf(it)
+	selector := added.Selector.AsSelectorPreValidated()
 	isExcluded := func(node *corev1.Node) bool { return limit.Has(node) && !selector.Matches(labels.Set(node.Labels)) }
 	return !limit.IsEmpty() && (added.Affinity || slices.ContainsFunc(d.Cluster.Nodes(), isExcluded))
 }

@@ -40,29 +40,41 @@ type strayPods struct {
 }
 
 func newReleaseUsage() releaseUsage {
-	return releaseUsage{map[string]bool{}, map[string]*admit.Item{}, map[string][]inventory.Object{}, map[string]*strayPods{}}
+	return releaseUsage{
+		reached:  map[string]bool{},
+		changing: map[string]*admit.Item{},
+		outside:  map[string][]inventory.Object{},
+		strays:   map[string]*strayPods{},
+	}
 }
 
+// add records the release that a Pod or template leads to.
 func (u releaseUsage) add(c *inventory.Cluster, it *admit.Item) {
 	v := it.Review.Verdict
-	release, name := v.Facts.Release, inventory.ReleaseName(v.Facts.Release)
+	release := v.Facts.Release
 	if release == nil {
 		if it.IsPod() {
 			u.addStray(it)
 		}
 		return
 	}
+
 	// An operator may not link its Pods to its resource, so that alone does not count.
+	name := inventory.ReleaseName(release)
 	if it.IsPod() || workload.Path(it.Templates.Owner.GroupKind) != "" || !v.Admits() {
 		u.reached[name] = true
 	}
-	if inventory.IsChangingClass(release) && policy.OfRelease(release).Class != "" && !release.Release.Terminating && c.IsGoverned(it.Object.Namespace) {
+
+	getsNewClass := inventory.IsChangingClass(release) && policy.OfRelease(release).Class != ""
+	if getsNewClass && !release.Release.Terminating && c.IsGoverned(it.Object.Namespace) {
 		u.changing[name] = it
 	}
 }
 
+// addStray records a Pod that leads to no release.
 func (u releaseUsage) addStray(pod *admit.Item) {
-	strays, v := u.straysOf(pod.Object.Namespace), pod.Review.Verdict
+	strays := u.straysOf(pod.Object.Namespace)
+	v := pod.Review.Verdict
 	switch {
 	case v.Facts.Err != nil || v.Reason == inventory.ReasonUnread:
 		strays.unknown = true
@@ -82,6 +94,7 @@ func (u releaseUsage) straysOf(namespace string) *strayPods {
 	return u.strays[namespace]
 }
 
+// addOutside records a Pod that runs outside its class, if its release is changing its class.
 func (u releaseUsage) addOutside(pod *admit.Item) {
 	if release := pod.Review.Verdict.Facts.Release; release != nil && inventory.IsChangingClass(release) {
 		name := inventory.ReleaseName(release)
@@ -97,8 +110,10 @@ func checkReleases(d *Diagnosis) {
 		CheckRelease(d, release, d.Cluster.Includes(inventory.TargetNamespace(release)))
 		delete(others, inventory.ReleaseName(release))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		release, namespace := others[name].Review.Verdict.Facts.Release, others[name].Object.Namespace
+		release := others[name].Review.Verdict.Facts.Release
+		namespace := others[name].Object.Namespace
 		addClassChange(d, release, namespace, namespace == inventory.TargetNamespace(release))
 	}
 }
@@ -110,15 +125,21 @@ func releaseGroup(release *lineage.Object, namespace string) Group {
 // CheckRelease finds the faults of a release. targetScanned is true if the Pods and templates of its target
 // namespace were checked before.
 func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
-	c, group, target := d.Cluster, releaseGroup(release, release.Namespace), inventory.TargetNamespace(release)
+	c := d.Cluster
+	group := releaseGroup(release, release.Namespace)
 	add := func(kind Kind, pods []inventory.Object) *Finding {
 		return d.addFinding(Fact{Kind: kind, Release: &ReleaseFact{Object: release, Pods: pods}}, group, inventory.ReleaseObject(release))
 	}
+
 	for _, m := range review.KeyMistakes(release) {
 		d.addFinding(Fact{Kind: ReleaseKeyMistake, Mistake: &m}, group, inventory.ReleaseObject(release))
 	}
+	if group.Class == "" || release.Release.Remote || release.Release.Terminating {
+		return
+	}
+
+	target := inventory.TargetNamespace(release)
 	switch {
-	case group.Class == "" || release.Release.Remote || release.Release.Terminating:
 	case !c.IsGoverned(release.Namespace) && !c.IsGoverned(target):
 		if release.Annotations[policy.ClassAnnotation] != "" && !namespacesUnread(c) {
 			add(ReleaseUngoverned, nil)
@@ -128,10 +149,12 @@ func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
 	case len(release.Release.RejectedValues) > 0: // it may have no Pod or workload that would show the failure
 		add(SchemaClosed, nil)
 	case targetScanned && isUnreached(d, release):
-		add(ReleaseUnreached, d.releases.straysOf(target).classless).Private = target != release.Namespace
+		finding := add(ReleaseUnreached, d.releases.straysOf(target).classless)
+		finding.Private = target != release.Namespace
 	}
 }
 
+// mayLackPods reports whether the scan may not have seen every Pod.
 func mayLackPods(d *Diagnosis) bool {
 	return d.Inventory.Partial || d.Cluster.State.Unread("", state.Pod) != nil
 }
@@ -141,21 +164,30 @@ func mayLackPods(d *Diagnosis) bool {
 func addClassChange(d *Diagnosis, release *lineage.Object, namespace string, targetScanned bool) {
 	group := releaseGroup(release, namespace)
 	change := &ReleaseFact{
-		Object: release, Previous: policy.OfRelease(release).Previous, Upgrade: d.Lookups.Upgrade(release),
-		Pods: d.releases.outside[group.Release], TargetUnscanned: !targetScanned, PodsUnknown: mayLackPods(d) || d.Cluster.UnreadNodes() != nil,
+		Object:          release,
+		Previous:        policy.OfRelease(release).Previous,
+		Upgrade:         d.Lookups.Upgrade(release),
+		Pods:            d.releases.outside[group.Release],
+		TargetUnscanned: !targetScanned,
+		PodsUnknown:     mayLackPods(d) || d.Cluster.UnreadNodes() != nil,
 	}
+
 	kind := ClassChanging
 	if change.Upgrade.Suspended || change.Upgrade.Failed {
 		kind = ClassChangeStuck
 	}
+
 	objects := append([]inventory.Object{inventory.ReleaseObject(release)}, change.Pods...)
-	d.addFinding(Fact{Kind: kind, Release: change}, group, objects...).Private = namespace != release.Namespace
+	finding := d.addFinding(Fact{Kind: kind, Release: change}, group, objects...)
+	finding.Private = namespace != release.Namespace
 }
 
 // isUnreached reports whether no Pod leads to a release although one should. Many charts have no Pods, so a release
 // that merely took a default class counts only if its namespace has Pods that might be its own.
 func isUnreached(d *Diagnosis, release *lineage.Object) bool {
-	strays, derived := d.releases.straysOf(inventory.TargetNamespace(release)), policy.OfRelease(release)
+	strays := d.releases.straysOf(inventory.TargetNamespace(release))
+	derived := policy.OfRelease(release)
+
 	mayHavePods := d.releases.reached[inventory.ReleaseName(release)] || mayLackPods(d) || strays.unknown
 	isDeployed := release.Release.Ready && !policy.Underived(release)
 	needsNoPods := len(strays.classless) == 0 && (strays.classes[derived.Class] || derived.Source == policy.Default)

@@ -51,7 +51,7 @@ const (
 	AwaitsAutoscaler
 
 	// A restart is not known to be safe.
-	Displaces // it may take the room of a workload of another namespace
+	Displaces // it may take the capacity that a workload of another namespace needs
 	Preempts
 	InDoubt
 	InDoubtWhileIdle
@@ -209,6 +209,7 @@ func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 	case ReleaseKeyMistake:
 		rule.reason = f.Mistake.Reason
 	}
+
 	isNewObject := scenario.Manifest != nil && scenario.Manifest.Unsaved
 	if scenario.RestartsNamespaces() || isNewObject {
 		return rule.reason, rule.inChange

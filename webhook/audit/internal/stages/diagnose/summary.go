@@ -90,6 +90,7 @@ func createFailure(in *inventory.Inventory, w *admit.Workload) (message string) 
 	return message
 }
 
+// summarizeVerdicts returns a Summary with the findings that the verdicts of a workload show.
 func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 	first := func(kind Kind, matches func(*admit.Item) bool) *Finding { // templates come first
 		at := slices.IndexFunc(w.Items, matches)
@@ -100,7 +101,7 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 		finding.Workload = w.Object
 		return finding
 	}
-	isDeniedLater := func(it *admit.Item) bool { return it.IsDenied() && !isFinished(it) }
+	isDeniedLater := func(it *admit.Item) bool { return it.IsDenied() && !it.IsFinished() }
 
 	s := &Summary{Denied: first(Blocked, blocksWorkload), Tolerated: first(Tolerated, isTolerated)}
 	if s.Denied == nil {
@@ -119,11 +120,13 @@ func blocksWorkload(it *admit.Item) bool {
 	return it.IsDenied() && !it.IsIdle()
 }
 
+// isTolerated reports whether a Pod or template is admitted despite a violation.
 func isTolerated(it *admit.Item) bool {
 	isAdmitted := it.Kind != review.Denied && it.Kind != review.Unknown
 	return isAdmitted && it.Message != "" && it.Reason != review.Gated && it.ForbiddenOwner() == ""
 }
 
+// isAdmittedOutside reports whether a Pod runs outside its class although its verdict shows no violation.
 func isAdmittedOutside(it *admit.Item) bool {
 	hasViolation := it.Message != "" && it.Kind != review.Unknown // that has the same fix as the node that it leads to
 	return it.Outside && it.Governed && it.Reason != review.Exempt && !hasViolation

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
@@ -22,12 +23,15 @@ func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 	if limit.IsEmpty() {
 		return
 	}
+
 	retained, err := d.Lookups.RetainedClaims(it.Templates)
 	// A workload that has Pods is checked through them, so a snapshot need not include its claims.
 	hasPods := d.withPods[admit.TopKey(it.Review.Verdict)] || d.withPods[it.Templates.Key()]
-	if !hasPods || d.Cluster.Adoption && apierrors.IsForbidden(err) {
+	isForbiddenInAdoption := d.Cluster.Adoption && apierrors.IsForbidden(err)
+	if !hasPods || isForbiddenInAdoption {
 		noteUnreadVolumes(d, it, err)
 	}
+
 	claims := slices.DeleteFunc(slices.Concat(it.Claims, retained), func(claim string) bool {
 		return d.mounted[types.NamespacedName{Namespace: it.Object.Namespace, Name: claim}]
 	})
@@ -37,18 +41,25 @@ func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 
 // checkVolumes finds the claims whose bound volumes cannot be reached from the allowed nodes.
 func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []string) {
-	var unread error
+	// If a node pool can add a node that reaches the volumes of the new Pod, those volumes are not a fault.
+	var reachable []string
 	failure := d.Restarts.Of(it).Failure
-	awaitsNode := len(claims) > 0 && failure != nil && len(poolsAtVolumes(d, failure.Pod)) > 0
+	if len(claims) > 0 && failure != nil && len(poolsAtVolumes(d, failure.Pod)) > 0 {
+		reachable = controller.ClaimsOf(&failure.Pod.Spec)
+	}
+
+	var unread error
 	for _, claim := range claims {
 		bound, err := d.Lookups.BoundVolume(it.Object.Namespace, claim)
 		if err != nil {
 			unread = err
 		}
-		if bound == nil || awaitsNode && slices.Contains(controller.ClaimsOf(&failure.Pod.Spec), claim) {
+		if bound == nil || slices.Contains(reachable, claim) {
 			continue
 		}
-		if conflict, found := limit.Conflict(claim, bound, d.Cluster.Nodes()); found {
+
+		conflict, found := limit.Conflict(claim, bound, d.Cluster.Nodes())
+		if found {
 			d.add(volumeFact(d, it, limit, &conflict))
 			d.Stranded[it.Object] = cmp.Or(d.Stranded[it.Object], &conflict)
 		} else if missing := d.Cluster.UnreadNodes(); missing != nil && volumes.IsPinned(bound) {
@@ -64,39 +75,61 @@ const maxTerms = 64
 // poolsAtVolumes returns the node pools that could add a node which suits a Pod and reaches all its volumes.
 func poolsAtVolumes(d *Diagnosis, pod *corev1.Pod) []string {
 	terms := []corev1.NodeSelectorTerm{{}}
-	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
-		terms = a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms
+	if required := constraints.RequiredNodeAffinity(&pod.Spec); required != nil {
+		terms = required.NodeSelectorTerms
 	}
+
+	// Narrow the Pod's node affinity by that of each volume.
 	isPinned := false
 	for _, claim := range controller.ClaimsOf(&pod.Spec) {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
-		switch {
-		case bound != nil && !volumes.IsPinned(bound):
-		case bound == nil || bound.Spec.NodeAffinity == nil || bound.Spec.NodeAffinity.Required == nil || len(terms) > maxTerms:
+		if bound == nil {
 			return nil
-		default:
-			isPinned, terms = true, intersectTerms(terms, bound.Spec.NodeAffinity.Required.NodeSelectorTerms)
 		}
+		if !volumes.IsPinned(bound) {
+			continue
+		}
+
+		affinity := bound.Spec.NodeAffinity
+		if affinity == nil || affinity.Required == nil || len(terms) > maxTerms {
+			return nil
+		}
+		terms = intersectTerms(terms, affinity.Required.NodeSelectorTerms)
+		isPinned = true
 	}
 	if !isPinned {
 		return nil
 	}
+
 	limited := *pod
-	limited.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: terms}}}
+	limited.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
+		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: terms},
+	}}
 	return d.Lookups.NodePools(&limited)
 }
 
+// intersectTerms returns terms that select the nodes which both first and second select.
 func intersectTerms(first, second []corev1.NodeSelectorTerm) (both []corev1.NodeSelectorTerm) {
 	for _, a := range first {
 		for _, b := range second {
-			both = append(both, corev1.NodeSelectorTerm{MatchExpressions: slices.Concat(a.MatchExpressions, b.MatchExpressions), MatchFields: slices.Concat(a.MatchFields, b.MatchFields)})
+			both = append(both, corev1.NodeSelectorTerm{
+				MatchExpressions: slices.Concat(a.MatchExpressions, b.MatchExpressions),
+				MatchFields:      slices.Concat(a.MatchFields, b.MatchFields),
+			})
 		}
 	}
 	return both
 }
 
 func volumeFact(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, conflict *volume.Conflict) Fact {
-	return Fact{Kind: VolumeUnreachable, Item: it, Limit: limit, Volume: conflict, Cause: restart.NewCause(restart.CauseVolume, limit), Restart: d.Restarts.Of(it)}
+	return Fact{
+		Kind:    VolumeUnreachable,
+		Item:    it,
+		Limit:   limit,
+		Volume:  conflict,
+		Cause:   restart.NewCause(restart.CauseVolume, limit),
+		Restart: d.Restarts.Of(it),
+	}
 }
 
 func noteUnreadVolumes(d *Diagnosis, it *admit.Item, err error) {

@@ -40,19 +40,28 @@ func checkSpread(d *Diagnosis, w *admit.Workload) {
 			pods = append(pods, it)
 		}
 	}
-	if len(pods) < 2 || !pods[0].Governed || pods[0].Review.Next.Facts.Injection == nil {
+	if len(pods) < 2 || !pods[0].Governed {
 		return
 	}
+	injection := pods[0].Review.Next.Facts.Injection
+	if injection == nil {
+		return
+	}
+
 	limit := d.LimitOf(pods[0])
-	for _, wanted := range pods[0].Review.Next.Facts.Injection.TopologySpread {
-		lacks := func(it *admit.Item) bool {
-			return !slices.ContainsFunc(it.Request.Pod.Spec.TopologySpreadConstraints, func(c corev1.TopologySpreadConstraint) bool { return c.TopologyKey == wanted.TopologyKey })
+	for _, wanted := range injection.TopologySpread {
+		key := wanted.TopologyKey
+		hasKey := func(c corev1.TopologySpreadConstraint) bool { return c.TopologyKey == key }
+		lacksSpread := func(it *admit.Item) bool {
+			return !slices.ContainsFunc(it.Request.Pod.Spec.TopologySpreadConstraints, hasKey)
 		}
-		if !limit.SpreadsOver(wanted.TopologyKey) || !slices.ContainsFunc(pods, lacks) {
+		if !limit.SpreadsOver(key) || !slices.ContainsFunc(pods, lacksSpread) {
 			continue
 		}
-		if skew := skewOf(d, pods, wanted.TopologyKey); skew > int(wanted.MaxSkew) {
-			d.add(Fact{Kind: Skewed, Item: pods[0], Limit: limit, Spread: &Spread{wanted.TopologyKey, skew, int(wanted.MaxSkew)}})
+
+		spread := Spread{Key: key, Skew: skewOf(d, pods, key), MaxSkew: int(wanted.MaxSkew)}
+		if spread.Skew > spread.MaxSkew {
+			d.add(Fact{Kind: Skewed, Item: pods[0], Limit: limit, Spread: &spread})
 			return
 		}
 	}
@@ -69,11 +78,13 @@ func skewOf(d *Diagnosis, pods []*admit.Item, key string) int {
 			counts[domain] = 0
 		}
 	}
+
 	for _, it := range pods {
 		if node := d.Cluster.Node(it.Node); node != nil {
 			counts[node.Labels[key]]++
 		}
 	}
+
 	if len(counts) == 0 {
 		return 0
 	}
@@ -85,13 +96,16 @@ func skewOf(d *Diagnosis, pods []*admit.Item, key string) int {
 // The API server creates no Pod there while the server is down. An exemption does not change that, because the
 // server evaluates exemptions.
 func checkRecovery(d *Diagnosis, w *admit.Workload) {
+	if d.Cluster.Settings(w.Object.Namespace).Mode != policy.Deny && !d.Cluster.Adoption {
+		return
+	}
+
 	isNodeAgent := func(it *admit.Item) bool { return it.Governed && podrequest.IsNodeAgent(it.Request) }
 	// This is the label of its controller. Its webhook and its CA injector run in the same namespace.
 	isCertManager := func(it *admit.Item) bool {
 		return it.Request.Pod.Metadata.Labels["app.kubernetes.io/name"] == "cert-manager"
 	}
 	switch {
-	case d.Cluster.Settings(w.Object.Namespace).Mode != policy.Deny && !d.Cluster.Adoption:
 	case slices.ContainsFunc(w.Items, isNodeAgent):
 		d.add(Fact{Kind: NodeAgentInDeny, Item: w.Items[0]})
 	case slices.ContainsFunc(w.Items, isCertManager):
@@ -102,10 +116,12 @@ func checkRecovery(d *Diagnosis, w *admit.Workload) {
 // checkInjectedTemplate reports a DaemonSet whose template has an earlier version of its classes. Its controller
 // chooses the nodes by that version until the DaemonSet is written again.
 func checkInjectedTemplate(d *Diagnosis, w *admit.Workload) {
-	c, template := d.Cluster, w.Template()
+	c := d.Cluster
+	template := w.Template()
 	if template == nil || w.Kind != inventory.DaemonSet || c.IsUnsaved(w.Object) {
 		return
 	}
+
 	restartUpdatesIt := c.Settings(w.Object.Namespace).Inject && c.IsGoverned(w.Object.Namespace)
 	hasOwnFinding := template.Review.Verdict.Wrong()
 	limit := d.LimitOf(template)
@@ -121,7 +137,9 @@ func hasOutdatedInjection(template *decoded.Pod, classes []*affinityclass.Class)
 	if past == nil || len(classes) == 0 || slices.ContainsFunc(classes, isNew) {
 		return false
 	}
-	stored, next := decoded.Core(template), decoded.Core(template)
+
+	stored := decoded.Core(template)
+	next := decoded.Core(template)
 	past.Revert(next)
 	added, err := affinityclass.Inject(next, classes...)
 	if err != nil {
@@ -144,5 +162,6 @@ func allowsAtLeast(a, b *corev1.PodSpec) bool {
 }
 
 func selectedNodes(spec *corev1.PodSpec) nodeset.Set {
-	return nodeset.Of(spec.NodeSelector, decoded.Required(&decoded.Pod{Spec: decoded.Spec{Constraints: affinityclass.ConstraintsOf(spec)}}))
+	pod := &decoded.Pod{Spec: decoded.Spec{Constraints: affinityclass.ConstraintsOf(spec)}}
+	return nodeset.Of(spec.NodeSelector, decoded.Required(pod))
 }

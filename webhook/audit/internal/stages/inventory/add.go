@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// NoteUnread records something that could not be read.
+// NoteUnread records something that could not be read, unless the same message is already recorded.
 func (in *Inventory) NoteUnread(namespace string, err error) {
 	if !slices.ContainsFunc(in.Unread, func(u Unread) bool { return u.Err.Error() == err.Error() }) {
 		in.Unread = append(in.Unread, Unread{namespace, err})
@@ -30,8 +30,11 @@ func (in *Inventory) AddEvent(event *corev1.Event) {
 	if event.Reason == "FailedCreate" {
 		latest = in.Failures
 	}
+
 	key := Object{Kind: event.InvolvedObject.Kind, Namespace: event.Namespace, Name: event.InvolvedObject.Name}
-	if known := latest[key]; !event.LastTimestamp.IsZero() && (known == nil || known.LastTimestamp.Before(&event.LastTimestamp)) {
+	known := latest[key]
+	isLatest := known == nil || known.LastTimestamp.Before(&event.LastTimestamp)
+	if isLatest && !event.LastTimestamp.IsZero() {
 		latest[key] = event
 	}
 }
@@ -50,12 +53,15 @@ func (in *Inventory) AddTemplates(t *Templates) error {
 	if known := in.Workloads[t.Key()]; known != nil && owner.UID != "" && known.Owner.UID == owner.UID {
 		return nil // it was listed twice
 	}
-	in.Workloads[t.Key()], in.Owners[t.Key()] = t, owner
+
+	in.Workloads[t.Key()] = t
+	in.Owners[t.Key()] = owner
 	if t.Err != nil { // one bad object must not stop the evaluation of the others
 		in.Partial = true
 		in.NoteUnread(owner.Namespace, fmt.Errorf("cannot determine whether the Pods of %s would be denied: %w", owner, t.Err))
 		return nil
 	}
+
 	if t.Storage != nil {
 		in.Storage = append(in.Storage, t)
 	}
@@ -65,19 +71,25 @@ func (in *Inventory) AddTemplates(t *Templates) error {
 			return err
 		}
 	}
-	return in.reserveMemory(&review.Pod{Metadata: review.Metadata{Labels: owner.Labels, Annotations: owner.Annotations, OwnerReferences: owner.Owners}}, &t.PodDetails)
+
+	// The workload's own metadata is kept too.
+	metadata := review.Metadata{Labels: owner.Labels, Annotations: owner.Annotations, OwnerReferences: owner.Owners}
+	return in.reserveMemory(&review.Pod{Metadata: metadata}, &t.PodDetails)
 }
 
-// AddCachedPod adds a decoded Pod, unless it has finished. kin is its group in the cache, or nil.
+// AddCachedPod adds a decoded Pod, unless it has finished. kin identifies the group of equivalent Pods to which it
+// belongs in the cache, and may be nil. Of consecutive Pods in one group, only the first is converted in full.
 func (in *Inventory) AddCachedPod(whole *corev1.Pod, kin *feed.Kin) error {
 	if finished(whole.Status.Phase) {
 		return nil
 	}
+
 	if kin != nil && kin == in.kin {
 		in.last.readIdentity(whole)
 		in.addSibling()
 		return nil
 	}
+
 	in.kin = nil
 	err := in.AddPod(podFromObject(whole))
 	if err == nil && !in.last.requiresNeighbours() {
@@ -93,10 +105,12 @@ func (in *Inventory) AddPod(pod Pod) error {
 	if err := in.reserveMemory(&in.last.Pod, &in.last.PodDetails); err != nil {
 		return err
 	}
+
 	if len(in.Subjects) > 0 && in.last.isSiblingOf(in.Subjects[len(in.Subjects)-1]) {
 		in.addSibling()
 		return nil
 	}
+
 	s := PodSubject(&in.last)
 	s.Needs = in.internNeeds(s.Needs)
 	in.placePod(s)
@@ -107,17 +121,23 @@ func (in *Inventory) AddPod(pod Pod) error {
 func (in *Inventory) addSibling() {
 	previous := in.Subjects[len(in.Subjects)-1]
 	s := newPodSubject(&in.last, previous.Request)
-	s.Needs, s.Failure = previous.Needs, previous.Failure
+	s.Needs = previous.Needs
+	s.Failure = previous.Failure
 	in.placePod(s)
 }
 
-// placePod adds the subject of in.last, and puts it on its node.
+// placePod adds the subject of in.last. If the State does not hold the Pods itself, placePod also puts the Pod on
+// its node in the State's placement snapshot.
 func (in *Inventory) placePod(s *Subject) {
 	in.Subjects = append(in.Subjects, s)
-	in.placesPods = in.placesPods || in.state.Options().Extent != state.Everything || in.state.Held(state.Pod) == 0
+
+	if !in.placesPods {
+		in.placesPods = in.state.Options().Extent != state.Everything || in.state.Held(state.Pod) == 0
+	}
 	if !in.placesPods {
 		return
 	}
+
 	placed := s.ExistingPod()
 	if in.last.resizing != nil {
 		placed.Status = *in.last.resizing
@@ -164,7 +184,9 @@ func (in *Inventory) reserveMemory(pod *review.Pod, details *PodDetails) error {
 	if in.MaxBytes == 0 {
 		return nil
 	}
-	if in.usedBytes += EstimateSize(pod, details); in.usedBytes > in.MaxBytes {
+
+	in.usedBytes += EstimateSize(pod, details)
+	if in.usedBytes > in.MaxBytes {
 		return ErrMemoryLimit
 	}
 	return nil

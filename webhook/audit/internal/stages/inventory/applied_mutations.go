@@ -26,21 +26,33 @@ func keepMutations(in *Inventory, applied *Templates) {
 	if applied.Needs == nil || stored.Needs == nil || applied.Owner.GroupKind == DaemonSet { // the template of a DaemonSet chooses its nodes
 		return
 	}
+
+	// Find a running Pod that comes from the stored template, and has not changed since admission.
 	pods := in.PodsOf(stored.Object)
 	at := slices.IndexFunc(pods, func(pod *Subject) bool {
 		return pod.Needs != nil && pod.Generation <= 1 && !IsOlder(pod.Request, in.ControllersOf(pod), stored)
 	})
-	old, request := stored.Requests[0], new(*applied.Requests[0])
+	old := stored.Requests[0]
+	request := new(*applied.Requests[0])
 	if at < 0 || !getsSameBuiltInConstraints(&old.Pod, &request.Pod) {
 		return
 	}
-	template, running := &podrequest.Pod(old, stored.Needs).Spec, &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
+
+	template := &podrequest.Pod(old, stored.Needs).Spec
+	running := &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
 	next := podrequest.Pod(request, nil).Spec.DeepCopy()
 	addConstraints(next, template, running)
+
+	// With a RuntimeClass, the additions may come from built-in admission instead of a webhook.
 	spec := &request.Pod.Spec
 	applied.Mutated = spec.RuntimeClassName == "" && !constraints.Equal(&corev1.Pod{Spec: *next}, podrequest.Pod(request, nil))
-	spec.Constraints, spec.Tolerations, spec.TopologySpreadConstraints = affinityclass.ConstraintsOf(next), next.Tolerations, next.TopologySpreadConstraints
-	applied.Requests, applied.Needs = []*review.Request{request}, applied.Needs.DeepCopy()
+
+	spec.Constraints = affinityclass.ConstraintsOf(next)
+	spec.Tolerations = next.Tolerations
+	spec.TopologySpreadConstraints = next.TopologySpreadConstraints
+	applied.Requests = []*review.Request{request}
+
+	applied.Needs = applied.Needs.DeepCopy()
 	addNeeds(applied.Needs, template, running)
 }
 
@@ -49,11 +61,14 @@ func keepMutations(in *Inventory, applied *Templates) {
 func addNeeds(next, template, running *corev1.PodSpec) {
 	keepAdded(&next.SchedulerName, template.SchedulerName, running.SchedulerName)
 	keepAdded(&next.PriorityClassName, template.PriorityClassName, running.PriorityClassName)
+
 	for i := range next.Containers {
 		own := &next.Containers[i]
 		hasName := func(c corev1.Container) bool { return c.Name == own.Name }
-		stored, mutated := slices.IndexFunc(template.Containers, hasName), slices.IndexFunc(running.Containers, hasName)
-		if stored >= 0 && mutated >= 0 && len(own.Resources.Requests) > 0 { // otherwise today's LimitRange comes first
+		stored := slices.IndexFunc(template.Containers, hasName)
+		mutated := slices.IndexFunc(running.Containers, hasName)
+		// A container without requests gets those of the current LimitRange instead.
+		if stored >= 0 && mutated >= 0 && len(own.Resources.Requests) > 0 {
 			keepAdded(&own.Resources, template.Containers[stored].Resources, running.Containers[mutated].Resources)
 		}
 	}
@@ -61,7 +76,8 @@ func addNeeds(next, template, running *corev1.PodSpec) {
 
 // getsSameBuiltInConstraints reports whether RuntimeClasses and binary affinity add the same to two templates.
 func getsSameBuiltInConstraints(a, b *review.Pod) bool {
-	return a.Spec.RuntimeClassName == b.Spec.RuntimeClassName && a.Metadata.Annotations[binaryaffinity.Annotation] == b.Metadata.Annotations[binaryaffinity.Annotation]
+	return a.Spec.RuntimeClassName == b.Spec.RuntimeClassName &&
+		a.Metadata.Annotations[binaryaffinity.Annotation] == b.Metadata.Annotations[binaryaffinity.Annotation]
 }
 
 // addConstraints adds to next what running has and template lacks, unless next sets that itself.
@@ -71,15 +87,18 @@ func addConstraints(next, template, running *corev1.PodSpec) {
 			next.NodeSelector = labels.Merge(labels.Set{key: value}, next.NodeSelector)
 		}
 	}
+
 	for _, toleration := range running.Tolerations {
 		isOwn := slices.ContainsFunc(template.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&toleration) })
 		if !isOwn && toleration.TolerationSeconds == nil { // built-in admission adds the expiring ones again
 			next.Tolerations = append(next.Tolerations, toleration)
 		}
 	}
+
 	if len(template.TopologySpreadConstraints)+len(next.TopologySpreadConstraints) == 0 {
 		next.TopologySpreadConstraints = running.TopologySpreadConstraints
 	}
+
 	if running.Affinity == nil {
 		return
 	}

@@ -65,7 +65,10 @@ func (c *Cluster) IsExcluded(namespace string) bool {
 
 // IsGoverned reports whether a namespace is governed now, or is being adopted.
 func (c *Cluster) IsGoverned(namespace string) bool {
-	return c.Settings(namespace).Mode != "" || c.Adoption && !c.IsExcluded(namespace)
+	if c.Settings(namespace).Mode != "" {
+		return true
+	}
+	return c.Adoption && !c.IsExcluded(namespace)
 }
 
 // ModeOf returns the mode in which a namespace is evaluated, and whether its verdicts count. An ungoverned
@@ -81,7 +84,8 @@ func (c *Cluster) ModeOf(namespace string) (mode policy.Mode, counts bool) {
 // LimitOf returns the nodes to check a Pod against. A release that has received its class applies it
 // even in a namespace that is not governed.
 func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
-	if c.Mode == "" && !c.IsGoverned(namespace) && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
+	isUngoverned := c.Mode == "" && !c.IsGoverned(namespace)
+	if isUngoverned && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
 		return nodelimit.Limit{}
 	}
 	return nodelimit.Of(c.State.Policy(), namespace, v)
@@ -98,7 +102,9 @@ func (c *Cluster) ClassOfRelease(release *lineage.Object) *affinityclass.Class {
 	if release == nil {
 		return nil
 	}
-	if _, governed := c.ModeOf(release.Namespace); policy.Underived(release) && !governed {
+
+	_, governed := c.ModeOf(release.Namespace)
+	if policy.Underived(release) && !governed {
 		return nil
 	}
 	class, _ := c.State.Policy().Class(policy.OfRelease(release).Class)
@@ -107,10 +113,12 @@ func (c *Cluster) ClassOfRelease(release *lineage.Object) *affinityclass.Class {
 
 // ReservedFor returns the exclusive class of a Pod's node, if the Pod's namespace may not use it, or nil.
 func (c *Cluster) ReservedFor(pod *Subject) *affinityclass.Class {
-	policies, namespace := c.State.Policy(), pod.Object.Namespace
+	policies := c.State.Policy()
+	namespace := pod.Object.Namespace
 	if len(policies.Exclusive()) == 0 || UnreadTenants(c.State, namespace) != nil {
 		return nil
 	}
+
 	node := c.Node(pod.Node)
 	for _, class := range policies.Exclusive() {
 		if node != nil && class.Has(node) && !policies.Tenancy(namespace).Entitles(class.Name()) {

@@ -24,7 +24,8 @@ func (in *Inventory) Filter(keep func(*Subject) bool) *Inventory {
 func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) (*Inventory, error) {
 	object := ObjectOf(d)
 	alone := *in
-	alone.Storage, alone.Unread = nil, nil
+	alone.Storage = nil
+	alone.Unread = nil
 
 	if d.Object.GroupKind == state.Pod {
 		pod, _, err := ReadPod(d.JSON)
@@ -32,7 +33,9 @@ func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) 
 			return nil, err
 		}
 		subject := &Subject{Object: object, UID: d.Object.UID, Request: requests[0]}
-		subject.Claims, subject.Needs, subject.Generation = pod.Claims, pod.Needs, pod.Generation
+		subject.Claims = pod.Claims
+		subject.Needs = pod.Needs
+		subject.Generation = pod.Generation
 		alone.Subjects = []*Subject{subject}
 		return &alone, nil
 	}
@@ -49,35 +52,50 @@ func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) 
 // WithApplied returns the Inventory after a workload is applied. If its template changes, that also replaces
 // the Pods for which owns returns true.
 func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *Inventory {
-	t, after := &applied, *in
-	after.Subjects, after.Workloads = slices.Clone(in.Subjects), maps.Clone(in.Workloads)
+	t := &applied
+	after := *in
+	after.Subjects = slices.Clone(in.Subjects)
+	after.Workloads = maps.Clone(in.Workloads)
 	after.Workloads[t.Key()] = t
+
+	// 1. Replace the stored templates, and add the new ones.
 	for _, request := range t.Requests {
 		next := TemplateSubject(t, request)
-		at := slices.IndexFunc(after.Subjects, func(s *Subject) bool { return !s.IsPod() && s.Templates.Key() == t.Key() && s.Path() == next.Path() })
+		at := slices.IndexFunc(after.Subjects, func(s *Subject) bool {
+			return !s.IsPod() && s.Templates.Key() == t.Key() && s.Path() == next.Path()
+		})
 		if at < 0 {
 			after.Subjects = append(after.Subjects, next)
 			continue
 		}
+
 		current := after.Subjects[at]
-		next.Before, after.Subjects[at] = cmp.Or(current.Before, current), next
+		next.Before = cmp.Or(current.Before, current)
+		after.Subjects[at] = next
+
 		isUnchanged := reflect.DeepEqual(current.Request.Pod, request.Pod) && reflect.DeepEqual(current.Needs, t.Needs)
-		t.applied = len(t.Requests) == 1 && !isUnchanged // with several roles, it is not known which Pods are replaced
+		t.replacesPods = len(t.Requests) == 1 && !isUnchanged // with several roles, it is not known which Pods are replaced
 	}
-	if !t.applied {
+	if !t.replacesPods {
 		if stored := in.Workloads[t.Key()]; stored != nil {
 			t.Status.Digest = stored.Status.Digest
 		}
 		return &after
 	}
+
+	// 2. Give the template what other webhooks add, and put it in the place of each of its Pods.
 	keepMutations(in, t)
 	for i, s := range after.Subjects {
 		if s.Templates == t {
-			s.Request, s.Needs = t.Requests[0], t.Needs
+			s.Request = t.Requests[0]
+			s.Needs = t.Needs
 		}
 		if s.IsPod() && s.Object.Namespace == t.Owner.Namespace && owns(s) {
 			pod := *s
-			pod.Before, pod.Request, pod.Needs, pod.Unschedulable = cmp.Or(s.Before, s), t.Requests[0], cmp.Or(t.Needs, s.Needs), ""
+			pod.Before = cmp.Or(s.Before, s)
+			pod.Request = t.Requests[0]
+			pod.Needs = cmp.Or(t.Needs, s.Needs)
+			pod.Unschedulable = ""
 			after.Subjects[i] = &pod
 		}
 	}

@@ -55,8 +55,13 @@ func (e Events) Of(o Object) *corev1.Event {
 // New returns an empty Inventory, which adds its Pods to the placement snapshot of the State.
 func New(s *state.State, kinds Kinds) *Inventory {
 	return &Inventory{
-		state: s, Kinds: kinds, Workloads: map[owners.Key]*Templates{}, Owners: map[owners.Key]*lineage.Object{},
-		Denials: Events{}, Failures: Events{}, needs: map[string]*corev1.PodSpec{},
+		Kinds:     kinds,
+		Workloads: map[owners.Key]*Templates{},
+		Owners:    map[owners.Key]*lineage.Object{},
+		Denials:   Events{},
+		Failures:  Events{},
+		state:     s,
+		needs:     map[string]*corev1.PodSpec{},
 	}
 }
 
@@ -70,12 +75,14 @@ func (in *Inventory) ControllersOf(pod *Subject) []*Templates {
 
 // ControllersAbove is like ControllersOf for an object with the given owners.
 func (in *Inventory) ControllersAbove(namespace string, refs []metav1.OwnerReference) (controllers []*Templates) {
-	for ref := owners.Controller(refs); ref != nil; {
+	ref := owners.Controller(refs)
+	for ref != nil {
 		t := in.Workloads[KeyOf(Object{ref.APIVersion, ref.Kind, namespace, ref.Name})]
-		if t == nil || slices.Contains(controllers, t) {
+		if t == nil || slices.Contains(controllers, t) { // owner references can form a cycle
 			break
 		}
-		controllers, ref = append(controllers, t), owners.Controller(t.Owner.Owners)
+		controllers = append(controllers, t)
+		ref = owners.Controller(t.Owner.Owners)
 	}
 	return controllers
 }
@@ -84,7 +91,10 @@ func (in *Inventory) ControllersAbove(namespace string, refs []metav1.OwnerRefer
 func (in *Inventory) PodsOf(object Object) (pods []*Subject) {
 	t := in.Workloads[KeyOf(object)]
 	for _, s := range in.Subjects {
-		if s.IsPod() && s.Object.Namespace == object.Namespace && (s.Object == object || slices.Contains(in.ControllersOf(s), t)) {
+		if !s.IsPod() || s.Object.Namespace != object.Namespace {
+			continue
+		}
+		if s.Object == object || slices.Contains(in.ControllersOf(s), t) {
 			pods = append(pods, s)
 		}
 	}

@@ -60,19 +60,30 @@ func (d *PodDetails) EndsSoon(now time.Time) bool {
 
 // readIdentity sets the fields in which the Pods of one template differ.
 func (p *Pod) readIdentity(whole *corev1.Pod) {
-	p.Metadata.Name, p.Metadata.UID, p.Node, p.Generation = whole.Name, whole.UID, whole.Spec.NodeName, whole.Generation
-	p.Unschedulable, p.Ends, p.resizing = "", time.Time{}, nil
+	p.Metadata.Name = whole.Name
+	p.Metadata.UID = whole.UID
+	p.Node = whole.Spec.NodeName
+	p.Generation = whole.Generation
+
+	// p may still hold the values of the previous Pod, so every field is reset.
+	p.Ends = time.Time{}
 	if whole.DeletionTimestamp != nil {
 		p.Ends = whole.DeletionTimestamp.Time
 	}
+
+	p.Unschedulable = ""
+	p.Unready = false
 	for i := range whole.Status.Conditions {
-		if c := &whole.Status.Conditions[i]; c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
+		c := &whole.Status.Conditions[i]
+		switch {
+		case c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable:
 			p.Unschedulable = bounded.Shorten(cmp.Or(c.Message, c.Reason), 512)
+		case c.Type == corev1.PodReady && c.Status != corev1.ConditionTrue:
+			p.Unready = true
 		}
 	}
-	p.Unready = slices.ContainsFunc(whole.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status != corev1.ConditionTrue
-	})
+
+	p.resizing = nil
 	if podIsResizing(whole) {
 		p.resizing = &whole.Status
 	}
@@ -117,9 +128,10 @@ func (i *podItem[Spec]) object(spec *corev1.PodSpec) *corev1.Pod {
 	return pod
 }
 
-// ReadPod decodes a Pod from JSON and reports whether it has finished. If only admission can decode
-// the Pod, it has no needs. If admission cannot either, it is returned with its unread field set.
+// ReadPod decodes a Pod from JSON and reports whether it has finished. A Pod can be too large to decode, so
+// ReadPod tries three times, each time with fewer fields.
 func ReadPod(text []byte) (Pod, bool, error) {
+	// 1. The whole spec.
 	var item podItem[corev1.PodSpec]
 	if bounded.Unmarshal(text, &item, 0) == nil {
 		whole := item.object(&item.Spec)
@@ -133,32 +145,40 @@ func ReadPod(text []byte) (Pod, bool, error) {
 		state.ClampQuantities(whole)
 		return podFromObject(whole), finished(item.Status.Phase), nil
 	}
+
+	// 2. The fields that a review needs. The Pod gets a verdict, but its restart cannot be simulated.
 	var reviewed podItem[review.Spec]
 	unread := bounded.Unmarshal(text, &reviewed, 0)
 	if unread == nil {
 		pod := podFromObject(reviewed.object(&corev1.PodSpec{NodeName: reviewed.Spec.NodeName}))
-		pod.Spec, pod.Needs = reviewed.Spec, nil
+		pod.Needs = nil
+		pod.Spec = reviewed.Spec
 		pod.Spec.NodeName = ""
 		return pod, finished(reviewed.Status.Phase), nil
 	}
+
+	// 3. Only its name and its node, so that it can be reported as unread.
 	var head struct {
 		Metadata struct{ Name, Namespace string }
 		Spec     struct{ NodeName string }
 	}
 	err := json.Unmarshal(text, &head, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
 	pod := Pod{Namespace: head.Metadata.Namespace, Node: head.Spec.NodeName}
-	pod.Metadata.Name, pod.unread = head.Metadata.Name, fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, unread.Error())
+	pod.Metadata.Name = head.Metadata.Name
+	pod.unread = fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, unread.Error())
 	return pod, false, err
 }
 
 // EstimateSize returns the approximate memory use of a Pod and its verdict in bytes. A typical Pod
 // takes 4 KiB.
 func EstimateSize(pod *review.Pod, details *PodDetails) int {
-	const each, value = 1 << 10, 96
+	const bytesPerPod = 1 << 10
+	const bytesPerValue = 96
+
 	text, _ := json.Marshal([]any{pod, details.Needs}, json.OmitZeroStructFields(true)) // cannot fail: the Pod was decoded from JSON
-	size := each + len(text) + value*bounded.Values(text)
+	size := bytesPerPod + len(text) + bytesPerValue*bounded.Values(text)
 	for _, claim := range details.Claims {
-		size += value + len(claim)
+		size += bytesPerValue + len(claim)
 	}
 	return size
 }
@@ -170,17 +190,27 @@ func finished(phase corev1.PodPhase) bool {
 // podFromObject converts a decoded Pod for a Scanner. The result shares maps and slices with it.
 func podFromObject(whole *corev1.Pod) Pod {
 	pod := Pod{Namespace: whole.Namespace}
-	pod.Metadata = review.Metadata{GenerateName: whole.GenerateName, Labels: whole.Labels,
-		Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
-	pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.Tolerations, whole.Spec.SchedulingGates
-	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
-	_, pod.Hook = whole.Annotations[helmHookAnnotation]
+	pod.Metadata = review.Metadata{
+		GenerateName:    whole.GenerateName,
+		Labels:          whole.Labels,
+		Annotations:     review.RelevantAnnotations(whole.Annotations),
+		OwnerReferences: whole.OwnerReferences,
+	}
 	pod.readIdentity(whole)
-	pod.Spec.Constraints, pod.Needs, pod.Claims = affinityclass.ConstraintsOf(&whole.Spec), controller.NeedsOf(&whole.Spec), controller.ClaimsOf(&whole.Spec)
+
+	pod.Needs = controller.NeedsOf(&whole.Spec)
+	pod.Claims = controller.ClaimsOf(&whole.Spec)
+	_, pod.Hook = whole.Annotations[helmHookAnnotation]
 	_, pod.autoscaled = whole.Annotations[autoscalerAnnotation]
+
+	pod.Spec.Constraints = affinityclass.ConstraintsOf(&whole.Spec)
+	pod.Spec.Tolerations = whole.Spec.Tolerations
+	pod.Spec.SchedulingGates = whole.Spec.SchedulingGates
+	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
 	if name := whole.Spec.RuntimeClassName; name != nil {
 		pod.Spec.RuntimeClassName = *name
 	}
+
 	mayBePinned := strings.Contains(whole.Annotations[affinityclass.InjectedAnnotation], `"node":`)
 	if mayBePinned {
 		pod.Spec.NodeName = whole.Spec.NodeName // the review compares it with the record
@@ -211,8 +241,17 @@ func (p *Pod) creator() review.Creator {
 // isSiblingOf reports whether the Pod differs from another only in identity, node and status.
 // Identity matters for required binary affinity.
 func (p *Pod) isSiblingOf(other *Subject) bool {
+	if !other.IsPod() || other.Failure != nil || p.unread != nil {
+		return false
+	}
+
 	own, theirs := &p.Metadata, &other.Request.Pod.Metadata
-	return other.Templates == nil && other.Failure == nil && p.unread == nil && own.GenerateName == theirs.GenerateName && p.Namespace == other.Object.Namespace &&
-		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && !p.requiresNeighbours() &&
-		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) && reflect.DeepEqual(&p.Spec, &other.Request.Pod.Spec) && reflect.DeepEqual(p.Needs, other.Needs)
+	return p.Namespace == other.Object.Namespace &&
+		own.GenerateName == theirs.GenerateName &&
+		maps.Equal(own.Labels, theirs.Labels) &&
+		maps.Equal(own.Annotations, theirs.Annotations) &&
+		!p.requiresNeighbours() &&
+		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) &&
+		reflect.DeepEqual(&p.Spec, &other.Request.Pod.Spec) &&
+		reflect.DeepEqual(p.Needs, other.Needs)
 }

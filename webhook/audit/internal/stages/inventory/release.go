@@ -51,10 +51,13 @@ func ReadUpgrade(release *lineage.Object, document *manifest.Document) Upgrade {
 		Spec   struct{ Suspend bool }
 		Status struct{ Conditions []Condition }
 	}
-	if document == nil || json.Unmarshal(document.JSON, &whole, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)) != nil {
+	isRead := document != nil &&
+		json.Unmarshal(document.JSON, &whole, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)) == nil
+	if !isRead {
 		r := release.Release
 		return Upgrade{Failed: !r.Ready && r.ObservedGeneration == r.Generation}
 	}
+
 	for _, c := range whole.Status.Conditions {
 		if (c.Type == "Ready" || c.Type == "Released") && c.Status == "False" {
 			return Upgrade{Suspended: whole.Spec.Suspend, Failed: true, Condition: &c}

@@ -22,17 +22,20 @@ func (t *Templates) KeepsRevision(pod string) bool {
 	return t.Status.Halted || nextpod.Template{Partition: t.Status.Partition}.KeepsRevision(pod)
 }
 
+// originOf reports whether a Pod comes from the current template of t, its direct controller.
 func (t *Templates) originOf(pod *review.Request) nextpod.Origin {
 	if workload.Path(t.Owner.GroupKind) == "" {
 		return nextpod.Unknown
 	}
-	template := nextpod.Template{Kind: t.Owner.Kind, Revision: t.Status.Revision, NeverEdited: t.Owner.GroupKind == ReplicaSet && t.Controlled}
+
+	belongsToDeployment := t.Owner.GroupKind == ReplicaSet && t.Controlled
+	template := nextpod.Template{Kind: t.Owner.Kind, Revision: t.Status.Revision, NeverEdited: belongsToDeployment}
 	return template.OriginOf(pod.Pod.Metadata.Labels)
 }
 
 // HasCurrentDaemonPod reports whether a Pod of a DaemonSet is known to come from its current template.
 func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
-	return t.Owner.GroupKind == DaemonSet && !t.applied && t.originOf(pod.Request) == nextpod.Current
+	return t.Owner.GroupKind == DaemonSet && !t.replacesPods && t.originOf(pod.Request) == nextpod.Current
 }
 
 // IsOlder reports whether a Pod comes from an older revision than the current one of the workload t.
@@ -48,6 +51,7 @@ func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 	if origin != nextpod.Unknown {
 		return origin == nextpod.Older
 	}
+
 	have := &cmp.Or(podrequest.WithoutPastInjection(pod), pod).Pod
 	return !slices.ContainsFunc(t.Requests, func(template *review.Request) bool {
 		required := decoded.Required(&template.Pod)
@@ -57,16 +61,18 @@ func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 }
 
 // IsBuiltFrom reports whether a Pod is known to show the current template of the last of its
-// controllers. Unlike IsOlder, it gives no benefit of the doubt.
+// controllers. Unlike IsOlder, it never guesses from the Pod's constraints.
 func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
 	if len(controllers) == 0 {
 		return false
 	}
+
 	direct, top := controllers[0], controllers[len(controllers)-1]
 	kind := direct.Owner.GroupKind
-	if kind == DaemonSet || top.applied { // a DaemonSet's Pod shows the constraints for one node only
+	if kind == DaemonSet || top.replacesPods { // a DaemonSet's Pod shows the constraints for one node only
 		return false
 	}
-	hasTemplateOfTop := direct == top || kind != StatefulSet && direct.Status.Digest == top.Status.Digest
-	return hasTemplateOfTop && direct.originOf(pod.Request) == nextpod.Current
+
+	copiesTop := kind != StatefulSet && direct.Status.Digest == top.Status.Digest
+	return (direct == top || copiesTop) && direct.originOf(pod.Request) == nextpod.Current
 }

@@ -68,7 +68,10 @@ func (s *Scenario) RestartsNamespaces() bool {
 
 // IsUnsaved reports whether a workload comes from a file, so that no command can fix it.
 func (s *Scenario) IsUnsaved(workload Object) bool {
-	return s.Manifest != nil && s.Manifest.Unsaved || s.Change != nil && slices.Contains(s.Change.Workloads, KeyOf(workload))
+	if s.Manifest != nil && s.Manifest.Unsaved {
+		return true
+	}
+	return s.Change != nil && slices.Contains(s.Change.Workloads, KeyOf(workload))
 }
 
 // AssumeInjection gives the State's copies of the Scenario's namespaces the inject label, and records for which of
@@ -80,9 +83,11 @@ func (s *Scenario) AssumeInjection(st *state.State, on bool) error {
 		if !found {
 			continue
 		}
+
 		if present, _ := st.Policy().Namespace(name); present.Inject != on {
 			s.Injection[name] = on
 		}
+
 		object = object.DeepCopy()
 		metav1.SetMetaDataLabel(&object.ObjectMeta, policy.InjectLabel, strconv.FormatBool(on))
 		if err := st.Set(state.Namespace, object); err != nil {

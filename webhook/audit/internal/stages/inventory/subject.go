@@ -65,6 +65,9 @@ func (s *Subject) IsDaemonPod() bool {
 // IsIdle reports whether the subject is the template of a workload that is suspended, finished or scaled to zero.
 func (s *Subject) IsIdle() bool { return !s.IsPod() && s.Templates.Status.Idle }
 
+// IsFinished reports whether the subject is the template of a Job that creates no more Pods in this cluster.
+func (s *Subject) IsFinished() bool { return !s.IsPod() && s.Templates.Status.Finished }
+
 // IsManagedElsewhere reports whether the subject is the template of a Job that another controller runs.
 func (s *Subject) IsManagedElsewhere() bool { return !s.IsPod() && s.Templates.Status.ManagedElsewhere }
 
@@ -88,7 +91,11 @@ func (s *Subject) Path() string {
 func (s *Subject) ExistingPod() *corev1.Pod {
 	s = cmp.Or(s.Before, s)
 	pod := podrequest.Pod(s.Request, s.Needs)
-	pod.Name, pod.UID, pod.Generation, pod.Spec.NodeName = s.Object.Name, s.UID, s.Generation, s.Node
+	pod.Name = s.Object.Name
+	pod.UID = s.UID
+	pod.Generation = s.Generation
+	pod.Spec.NodeName = s.Node
+
 	if !s.Ends.IsZero() {
 		pod.DeletionTimestamp = &metav1.Time{Time: s.Ends}
 	}

@@ -37,7 +37,7 @@ type Templates struct {
 	// Mutated is true if an applied template includes node constraints that another webhook is assumed to add.
 	Mutated bool
 
-	applied bool // it is part of a change, and has no Pods yet
+	replacesPods bool // a change applies this template, so no existing Pod comes from it
 }
 
 // Kinds extracts Pod templates from built-in workloads and from the custom resources of a table.
@@ -52,25 +52,37 @@ func (k Kinds) Has(kind schema.GroupKind) bool {
 // is evaluated through that workload, so its templates are omitted unless it is missing Pods. Those
 // Pods come from its own template, which may be older than that of its controller.
 func (k Kinds) Templates(d *manifest.Document) *Templates {
-	owner, reduced := *d.Object, *d
+	owner := *d.Object
 	t := &Templates{Object: ObjectOf(d), Owner: &owner, Controlled: k.hasWorkloadController(&owner)}
 	_, t.Hook = owner.Annotations[helmHookAnnotation]
 	if k.Has(owner.GroupKind) {
 		t.Status, t.Err = controller.Read(&owner, d.JSON, t.Controlled)
-		t.Needs, t.Claims, t.Status.Needs = t.Status.Needs, t.Status.Claims, nil // an Inventory replaces the needs with an equal value
+		t.Claims = t.Status.Claims
+		t.Needs = t.Status.Needs
+		t.Status.Needs = nil // an Inventory replaces t.Needs with a shared value, and this would keep the original in memory
 	}
-	owner.Annotations, reduced.Object = keptAnnotations(owner.Annotations), &owner
-	switch {
-	case t.Err != nil:
-	case !t.Controlled || t.Status.Missing > 0 || workload.Path(owner.GroupKind) == "":
-		t.Requests, t.Err = k.Requests(&reduced)
-	case len(t.Claims) > 0 && owner.GroupKind != ReplicaSet: // an old ReplicaSet names claims that are no longer used
-		var requests []*review.Request
-		requests, t.Err = k.Requests(&reduced)
-		t.Storage = cmp.Or(requests...)
-	}
+
+	owner.Annotations = keptAnnotations(owner.Annotations)
 	if t.Err != nil {
-		t.Requests = nil // it may hold a nil request
+		return t
+	}
+
+	isCustom := workload.Path(owner.GroupKind) == ""
+	needsVerdict := !t.Controlled || t.Status.Missing > 0 || isCustom
+	needsVolumeCheck := len(t.Claims) > 0 && owner.GroupKind != ReplicaSet // an old ReplicaSet names claims that are no longer used
+	if !needsVerdict && !needsVolumeCheck {
+		return t
+	}
+
+	reduced := *d
+	reduced.Object = &owner
+	requests, err := k.Requests(&reduced)
+	t.Err = err
+	switch {
+	case !needsVerdict:
+		t.Storage = cmp.Or(requests...)
+	case err == nil:
+		t.Requests = requests
 	}
 	return t
 }
@@ -93,6 +105,7 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 		request, err := podrequest.ForPod(document.Object.Namespace, document.JSON)
 		return []*review.Request{request}, err
 	}
+
 	if name := document.DisplayName(); name != object.Name {
 		object = new(*object)
 		object.Name = name
@@ -104,6 +117,7 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 		}
 		return []*review.Request{request}, err
 	}
+
 	roles, _, err := k.Custom.Find(object.GroupKind, document.JSON)
 	if err != nil {
 		return nil, err
@@ -128,7 +142,8 @@ func (k Kinds) ProducesPods(kind schema.GroupKind) bool {
 // object is evaluated through its controller.
 func (k Kinds) hasWorkloadController(object *lineage.Object) bool {
 	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
-		return owner.Controller != nil && *owner.Controller && k.ProducesPods(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
+		isController := owner.Controller != nil && *owner.Controller
+		return isController && k.ProducesPods(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
 	})
 }
 

@@ -13,14 +13,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// Cause says why a Pod finds no node. audit.Cause documents its fields and kinds.
+// Cause explains why a Pod finds no node. audit.Cause documents its fields and kinds in full.
 type Cause struct {
-	Kind         CauseKind
-	Term, Detail string
-	Classes      []string
-	Fence        bool
-	Rivals       []inventory.Object
-	VolumeInUse  bool // another Pod holds one of its volumes, so more nodes would not help
+	Kind        CauseKind
+	Term        string // the resource, taint, topology key or node constraint that the Kind is about
+	Detail      string // the scheduler's summary
+	Classes     []string
+	Fence       bool
+	Rivals      []inventory.Object
+	VolumeInUse bool // another Pod holds one of its volumes, so more nodes would not help
 }
 
 // CauseKind names the filter that rejects the nodes of a class.
@@ -52,40 +53,66 @@ func NewCause(kind CauseKind, l nodelimit.Limit) *Cause {
 	return c
 }
 
-// causeOf classifies the reason why no node fits a new Pod.
-func causeOf(admitted *admit.Result, next admit.Replica, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) *Cause {
-	c := NewCause(CauseOther, limit)
-	c.Detail = bounded.Shorten(reason.Summary(), 256)
-	c.VolumeInUse = reason.Stage == "volume_restrictions"
+// LacksSuitableNodes reports whether no node of the class matches the Pod's own constraints, volumes or requests,
+// however much capacity is free.
+func (c *Cause) LacksSuitableNodes() bool {
+	return c.Kind == CauseSelector || c.Kind == CauseVolume || c.Kind == CauseResource
+}
+
+// causeByStage has the scheduler's filters that imply a kind of Cause.
+var causeByStage = map[string]CauseKind{
+	placement.StageNodeSelector:  CauseSelector,
+	placement.StageNodeName:      CauseSelector,
+	placement.StageTaints:        CauseTaint,
+	placement.StageUnschedulable: CauseCordon,
+	placement.StageVolumeBinding: CauseVolume,
+	placement.StageVolumeZone:    CauseVolume,
+	placement.StageSpread:        CauseSpread,
+	placement.StageAntiAffinity:  CauseAntiAffinity,
+	placement.StageAffinity:      CauseAffinity,
+	placement.StageTags:          CauseAffinity,
+}
+
+// causeKindOf classifies the reason why no node fits a new Pod. What the restart as a whole shows takes
+// precedence over the filter that rejected the Pod.
+func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) CauseKind {
 	fitsWithoutOldPods := !result.Displaced && result.Pending+result.Conflicts == 0
-	switch stage := reason.Stage; {
-	case !slices.ContainsFunc(admitted.Cluster.Nodes(), limit.Has):
-		c.Kind, c.Detail = CauseNoNode, ""
-	case stage == placement.StageQuota:
-		c.Kind = CauseQuota
+	switch {
+	case !slices.ContainsFunc(c.Nodes(), limit.Has):
+		return CauseNoNode
+	case reason.Stage == placement.StageQuota:
+		return CauseQuota
 	case fitsWithoutOldPods:
-		c.Kind = CauseRollout
+		return CauseRollout
 	case result.Full:
-		c.Kind = CauseCapacity
+		return CauseCapacity
+	case reason.Stage == placement.StageResources && len(reason.Short) > 0:
+		return CauseResource
+	}
+	return cmp.Or(causeByStage[reason.Stage], CauseOther)
+}
+
+// causeOf explains why no node fits a new Pod.
+func causeOf(admitted *admit.Result, next admit.Replica, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) *Cause {
+	c := NewCause(causeKindOf(admitted.Cluster, limit, reason, result), limit)
+	c.VolumeInUse = reason.Stage == "volume_restrictions"
+	if c.Kind != CauseNoNode && c.Kind != CauseSelector {
+		c.Detail = bounded.Shorten(reason.Summary(), 256)
+	}
+
+	switch c.Kind {
+	case CauseCapacity, CauseResource:
 		if len(reason.Short) > 0 {
 			c.Term = reason.Short[0].Resource
 		}
-	case stage == placement.StageNodeSelector || stage == placement.StageNodeName:
-		c.Kind, c.Term, c.Detail = CauseSelector, constraints.Describe(admitted.NextPod(next, admit.WithoutPolicy)), ""
-	case stage == placement.StageResources && len(reason.Short) > 0:
-		c.Kind, c.Term = CauseResource, reason.Short[0].Resource
-	case stage == placement.StageTaints:
-		c.Kind, c.Term = CauseTaint, reason.Term
-	case stage == placement.StageUnschedulable:
-		c.Kind = CauseCordon
-	case stage == placement.StageVolumeBinding || stage == placement.StageVolumeZone:
-		c.Kind = CauseVolume
-	case stage == placement.StageSpread:
-		c.Kind, c.Term = CauseSpread, cmp.Or(reason.TopologyKey, reason.Lacks)
-	case stage == placement.StageAntiAffinity:
-		c.Kind, c.Term = CauseAntiAffinity, reason.TopologyKey
-	case stage == placement.StageAffinity || stage == placement.StageTags:
-		c.Kind, c.Term = CauseAffinity, reason.TopologyKey
+	case CauseSelector:
+		c.Term = constraints.Describe(admitted.NextPod(next, admit.WithoutPolicy))
+	case CauseTaint:
+		c.Term = reason.Term
+	case CauseSpread:
+		c.Term = cmp.Or(reason.TopologyKey, reason.Lacks)
+	case CauseAntiAffinity, CauseAffinity:
+		c.Term = reason.TopologyKey
 	}
 	return c
 }
@@ -104,5 +131,10 @@ func ParseRejection(message string, limit nodelimit.Limit) Rejection {
 	if strings.Contains(reasons, "Insufficient") || strings.Contains(reasons, "Too many pods") {
 		c.Kind = CauseCapacity
 	}
-	return Rejection{Cause: c, ByAffinity: strings.Contains(reasons, "node affinity"), ByTaint: strings.Contains(reasons, "untolerated taint")}
+
+	return Rejection{
+		Cause:      c,
+		ByAffinity: strings.Contains(reasons, "node affinity"),
+		ByTaint:    strings.Contains(reasons, "untolerated taint"),
+	}
 }

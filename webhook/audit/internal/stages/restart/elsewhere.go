@@ -8,20 +8,25 @@ import (
 // This file adds to an adoption the Pods that other namespaces have yet to move into their classes. Those Pods
 // do not occupy the nodes of a class yet, so each adoption would otherwise count on the same free capacity.
 
+// addMovesElsewhere adds a plan for each workload of another namespace that has a Pod outside its class.
 func (r *run) addMovesElsewhere() {
 	others := r.Simulator
 	others.Admitted = r.Lookups.OtherNamespaces()
+
 	for _, w := range others.Admitted.Workloads {
 		if !w.HasPodOutside() {
 			continue
 		}
+
 		p := planner{others.Admitted}.planWorkload(w)
 		input, err := others.inputOf(p, admit.WithPolicy)
 		if err != nil || len(p.replicas) == 0 {
 			continue // it gets no new Pods, so the running ones stay where they are
 		}
-		p.optional = true // the adoption must not rely on the room that it leaves
-		r.plans, r.inputs = append(r.plans, p), append(r.inputs, input)
+
+		p.optional = true // the adoption must not rely on the capacity that this workload frees
+		r.plans = append(r.plans, p)
+		r.inputs = append(r.inputs, input)
 	}
 }
 
@@ -33,6 +38,7 @@ func (r *run) findDisplaced(plans []*plan, results []placement.RestartResult) ma
 		if !results[i].Displaced {
 			continue
 		}
+
 		limit := r.Admitted.LimitOf(p.workload.Items[0])
 		for _, node := range r.cluster.Nodes() {
 			if limit.Has(node) {
@@ -44,11 +50,12 @@ func (r *run) findDisplaced(plans []*plan, results []placement.RestartResult) ma
 }
 
 // recordDisplacing marks a workload that moves to the nodes of a displaced one. Its own result does not show the
-// conflict if it gets its room first.
+// conflict if its Pods are placed first.
 func (r *run) recordDisplacing(p *plan, displaced map[string]*admit.Workload) {
 	if len(displaced) == 0 || p.trigger == Idle || !p.workload.HasPodOutside() {
 		return
 	}
+
 	first := p.workload.Items[0]
 	limit := r.Admitted.LimitOf(first)
 	for _, node := range r.cluster.Nodes() {

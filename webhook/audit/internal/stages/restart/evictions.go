@@ -18,55 +18,73 @@ func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 	if !r.planner.isAfterChange() {
 		return
 	}
-	inputs, evicts := slices.Clone(r.inputs), false
+
+	// Give each evicted Pod an interim replacement, which runs until the rollout reaches it.
+	inputs := slices.Clone(r.inputs)
+	evicts := false
 	for i, p := range r.plans {
 		if r.planner.staysInRollouts(p) {
 			inputs[i].Replicas = nil
 			continue
 		}
+
 		inputs[i].Replicas = slices.Clone(inputs[i].Replicas)
 		for at, each := range p.replicas {
 			if each.Of == nil || !r.planner.isEvicted(each) {
 				continue
 			}
-			each.Revision, each.isInterim = "", true
+
+			each.Revision = ""
+			each.isInterim = true
 			interim, err := r.newRequest(each, admit.WithPolicy)
 			if err != nil {
 				r.setDoubt(err.Error(), p.items()...)
 			}
-			inputs[i].Replicas[at].Interim, evicts = interim, true
+			inputs[i].Replicas[at].Interim = interim
+			evicts = true
 		}
 	}
 	if !evicts {
 		return
 	}
+
 	for i, after := range r.simulate(inputs...) {
-		reason := cmp.Or(after.Reasons...)
-		switch {
-		case !isSafe(&results[i]):
-		case reason != nil:
-			results[i].Unknown = []string{"it may find no node once the evicted Pods are replaced: " + reason.Summary()}
-		case len(after.Victims) > 0:
-			results[i].Unknown = []string{"it may preempt other Pods because of the evictions"}
-		default:
-			results[i].Unknown = after.Unknown
+		if isSafe(&results[i]) {
+			results[i].Unknown = doubtsAfterEvictions(&after)
 		}
 	}
 }
 
+// doubtsAfterEvictions returns why a restart may not be safe, given its result with the interim Pods.
+func doubtsAfterEvictions(after *placement.RestartResult) []string {
+	if reason := cmp.Or(after.Reasons...); reason != nil {
+		return []string{"it may find no node once the evicted Pods are replaced: " + reason.Summary()}
+	}
+	if len(after.Victims) > 0 {
+		return []string{"it may preempt other Pods because of the evictions"}
+	}
+	return after.Unknown
+}
+
 // isEvicted reports whether the change deletes the node of a replica, or leaves it with a NoExecute taint that the
-// Pod does not tolerate for good.
+// Pod does not tolerate indefinitely.
 func (p planner) isEvicted(each replica) bool {
 	pod := each.old
 	if pod == nil || !p.isAfterChange() {
 		return false
 	}
+
 	changesNode := func(node inventory.NodeChange) bool { return node.Before != nil && node.Before.Name == pod.Node }
 	if !slices.ContainsFunc(p.Cluster.Change.Nodes, changesNode) {
 		return false
 	}
-	node, tolerations := p.Cluster.Node(pod.Node), pod.ExistingPod().Spec.Tolerations
-	return node == nil || slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool {
+
+	node := p.Cluster.Node(pod.Node)
+	if node == nil {
+		return true
+	}
+	tolerations := pod.ExistingPod().Spec.Tolerations
+	return slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool {
 		evicts, _ := constraints.Evicts(&taint, tolerations)
 		return evicts
 	})

@@ -35,13 +35,17 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 	if !p.changesNodes() || w.Pods == 0 {
 		return false
 	}
+
 	pod := sampleOf(w).ExistingPod()
-	required, keys := nodeaffinity.GetRequiredNodeAffinity(pod), topologyKeys(&pod.Spec)
+	required := nodeaffinity.GetRequiredNodeAffinity(pod)
+	keys := topologyKeys(&pod.Spec)
 	accepts := func(node *corev1.Node) bool {
 		return node != nil && constraints.NodeAccepts(node, pod.Spec.Tolerations, required)
 	}
+
 	return slices.ContainsFunc(p.Cluster.Change.Nodes, func(node inventory.NodeChange) bool {
-		before, after := cmp.Or(node.Before, &corev1.Node{}), cmp.Or(node.After, &corev1.Node{})
+		before := cmp.Or(node.Before, &corev1.Node{})
+		after := cmp.Or(node.After, &corev1.Node{})
 		changesDomain := slices.ContainsFunc(keys, func(key string) bool { return before.Labels[key] != after.Labels[key] })
 		changesCapacity := accepts(node.After) && !equality.Semantic.DeepEqual(before.Status.Allocatable, after.Status.Allocatable)
 		return accepts(node.Before) != accepts(node.After) || changesDomain || changesCapacity
@@ -55,9 +59,11 @@ func topologyKeys(spec *corev1.PodSpec) (keys []string) {
 			keys = append(keys, spread.TopologyKey)
 		}
 	}
+
 	affinity := cmp.Or(spec.Affinity, &corev1.Affinity{})
-	near, apart := cmp.Or(affinity.PodAffinity, &corev1.PodAffinity{}), cmp.Or(affinity.PodAntiAffinity, &corev1.PodAntiAffinity{})
-	for _, term := range slices.Concat(near.RequiredDuringSchedulingIgnoredDuringExecution, apart.RequiredDuringSchedulingIgnoredDuringExecution) {
+	near := cmp.Or(affinity.PodAffinity, &corev1.PodAffinity{}).RequiredDuringSchedulingIgnoredDuringExecution
+	apart := cmp.Or(affinity.PodAntiAffinity, &corev1.PodAntiAffinity{}).RequiredDuringSchedulingIgnoredDuringExecution
+	for _, term := range slices.Concat(near, apart) {
 		keys = append(keys, term.TopologyKey)
 	}
 	return keys
@@ -76,17 +82,19 @@ func (s Simulator) StallBeforeChange(w *admit.Workload) CauseKind {
 	if p.isAfterChange() || !p.rollsOutOnChangedNodes(w) {
 		return ""
 	}
+
 	rollout := p.planRollout(w, NodesChange, everyPod)
 	result, err := s.simulateAlone(rollout, admit.WithPolicy)
 	if err != nil {
 		return ""
 	}
+
 	for i, reason := range result.Reasons {
 		if reason == nil {
 			continue
 		}
-		next := rollout.replicas[i].Replica
-		kind := causeOf(s.Admitted, next, s.Admitted.LimitOf(next.Of), reason, result).Kind
+		limit := s.Admitted.LimitOf(rollout.replicas[i].Of)
+		kind := causeKindOf(p.Cluster, limit, reason, result)
 		if kind == CauseRollout || kind == CauseQuota {
 			return kind
 		}

@@ -15,6 +15,16 @@ import (
 )
 
 // This file decides which Pods a restart deletes and creates, and in which order.
+//
+// For example, the StatefulSet db wants four Pods. db-0 and db-1 run, db-2 is Pending, and db-3 does not exist.
+// The plan for its rollout has four replicas, in the order in which the controller handles them:
+//
+//	db-2  replaces the Pending Pod
+//	db-3  is added, and has no old Pod
+//	db-1  replaces the running Pod
+//	db-0  replaces the running Pod
+//
+// If db wanted only one Pod, db-1 would be deleted without a replacement.
 
 // maxMissingReplicas limits the Pods that are built for one workload, because a tenant chooses their number.
 const maxMissingReplicas = 1000
@@ -22,13 +32,16 @@ const maxMissingReplicas = 1000
 // restartedRevision is the revision of the Pods that a rollout creates.
 const restartedRevision = "restarted"
 
-// replica is one Pod of a workload. Its Of is nil if old is only deleted.
+// replica is one step of a plan: it deletes an old Pod, creates a new one, or does both.
 type replica struct {
-	admit.Replica
-	old *inventory.Subject // the existing Pod, or nil
+	admit.Replica                    // the new Pod; Of is nil if there is none
+	old           *inventory.Subject // the existing Pod, or nil
 	// isInterim is true if the Pod replaces an evicted one until the next rollout.
 	isInterim bool
 }
+
+// oldPodRuns reports whether the replica has an existing Pod that is on a node.
+func (r replica) oldPodRuns() bool { return r.old != nil && r.old.Node != "" }
 
 // plan says which Pods of a workload are replaced or added.
 type plan struct {
@@ -40,6 +53,7 @@ type plan struct {
 	optional bool
 }
 
+// replaceAtOnce changes the strategy so that all old Pods may be unavailable at the same time.
 func (p *plan) replaceAtOnce() {
 	p.strategy = controller.Strategy{MaxUnavailable: len(p.replicas), Paired: true, Ordered: p.strategy.Ordered}
 }
@@ -60,25 +74,32 @@ func (p *plan) items() (all []*admit.Item) {
 // planRollout plans a rollout that replaces the selected Pods. If it leaves some of the current revision,
 // the new Pods join that revision.
 func (p planner) planRollout(w *admit.Workload, trigger Trigger, selects func(*admit.Item) bool) *plan {
-	keepsSome := slices.ContainsFunc(w.Items, func(it *admit.Item) bool { return it.IsPod() && !selects(it) })
-	revision, current := restartedRevision, sampleOf(w)
 	if !w.RollsOut() {
-		revision = ""
-	} else if keepsSome && !current.IsOlder() {
-		own := current.Request.Pod.Metadata.Labels
-		revision = cmp.Or(own[appsv1.DefaultDeploymentUniqueLabelKey], own[appsv1.ControllerRevisionHashLabelKey])
+		return p.planReplacement(w, trigger, selects, "")
+	}
+
+	revision := restartedRevision
+	keepsSome := slices.ContainsFunc(w.Items, func(it *admit.Item) bool { return it.IsPod() && !selects(it) })
+	if current := sampleOf(w); keepsSome && !current.IsOlder() {
+		labels := current.Request.Pod.Metadata.Labels
+		revision = cmp.Or(labels[appsv1.DefaultDeploymentUniqueLabelKey], labels[appsv1.ControllerRevisionHashLabelKey])
 	}
 	return p.planReplacement(w, trigger, selects, revision)
 }
 
 // sampleOf returns a Pod of a workload, if possible of its current revision, or nil.
-func sampleOf(w *admit.Workload) (sample *admit.Item) {
+func sampleOf(w *admit.Workload) *admit.Item {
+	var older *admit.Item
 	for _, it := range w.Items {
-		if it.IsPod() && (sample == nil || sample.IsOlder() && !it.IsOlder()) {
-			sample = it
+		if !it.IsPod() {
+			continue
 		}
+		if !it.IsOlder() {
+			return it
+		}
+		older = cmp.Or(older, it)
 	}
-	return sample
+	return older
 }
 
 // planReplacement returns a plan for the selected Pods of a workload, for those without a node and for
@@ -90,18 +111,21 @@ func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects fun
 		case it.Deleted:
 			own.replicas = append(own.replicas, replica{old: it.Subject})
 		case it.IsPod() && p.ReachesScheduler(it) && (it.Node == "" || selects(it)):
-			own.replicas = append(own.replicas, replica{Replica: admit.Replica{Of: it, Name: it.Object.Name, Revision: revision}, old: it.Subject})
+			next := admit.Replica{Of: it, Name: it.Object.Name, Revision: revision}
+			own.replicas = append(own.replicas, replica{Replica: next, old: it.Subject})
 		}
 	}
-	// Running Pods come first, so that a lack of room falls on those that are Pending already.
-	slices.SortStableFunc(own.replicas, func(a, b replica) int { return min(len(b.old.Node), 1) - min(len(a.old.Node), 1) })
+	slices.SortStableFunc(own.replicas, runningFirst)
+
 	if template := w.Template(); template != nil {
 		own.strategy = template.Templates.Status.Strategy
 		if p.ReachesScheduler(template) && w.Kind != inventory.CronJob {
 			own.adjustToWanted(template, revision)
 		}
 	}
-	if !slices.ContainsFunc(own.replicas, func(r replica) bool { return r.Of != nil }) {
+
+	createsPods := slices.ContainsFunc(own.replicas, func(r replica) bool { return r.Of != nil })
+	if !createsPods {
 		own.replicas = nil
 	}
 	if w.Kind == inventory.StatefulSet {
@@ -110,16 +134,28 @@ func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects fun
 	return own
 }
 
+// runningFirst sorts running Pods before the others, so that a lack of capacity affects those that are Pending
+// already.
+func runningFirst(a, b replica) int {
+	switch {
+	case a.oldPodRuns() == b.oldPodRuns():
+		return 0
+	case a.oldPodRuns():
+		return -1
+	}
+	return 1
+}
+
 // byStatefulSetOrder sorts missing Pods by ascending ordinal, and then running ones by descending ordinal.
 func byStatefulSetOrder(a, b replica) int {
-	ascending := cmp.Or(len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name))
-	switch aRuns, bRuns := a.old != nil && a.old.Node != "", b.old != nil && b.old.Node != ""; {
-	case aRuns && bRuns:
+	if order := runningFirst(a, b); order != 0 {
+		return -order
+	}
+
+	// The names differ only in the ordinal, so the shorter name has the lower one.
+	ascending := cmp.Or(cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
+	if a.oldPodRuns() {
 		return -ascending
-	case aRuns:
-		return 1
-	case bRuns:
-		return -1
 	}
 	return ascending
 }
@@ -127,31 +163,44 @@ func byStatefulSetOrder(a, b replica) int {
 // adjustToWanted adds the Pods that a workload lacks. During a rollout or a scale-down it has more than it
 // wants, and the surplus Pods get no replacement.
 func (p *plan) adjustToWanted(template *admit.Item, revision string) {
-	w, status, sample := p.workload, &template.Templates.Status, sampleOf(p.workload)
+	w := p.workload
+	status := &template.Templates.Status
+	sample := sampleOf(w)
 	add := func(of *admit.Item, name string) {
 		p.replicas = append(p.replicas, replica{Replica: admit.Replica{Of: of, Name: name, Revision: revision, Sample: sample}})
 	}
+
 	for _, built := range w.DaemonPods {
 		add(built, template.Object.Name+"-"+built.Node)
 	}
-	missing := min(status.Wanted-w.Pods, maxMissingReplicas)
-	if missing == 0 {
+
+	if w.Pods >= status.Wanted {
+		p.dropSurplus(template, w.Pods-status.Wanted)
 		return
 	}
+
+	// Name the missing Pods as a StatefulSet would, because the names of their claims depend on that.
 	exists := map[string]bool{}
 	for _, it := range w.Items {
 		exists[it.Object.Name] = it.IsPod()
 	}
-	for n := 0; missing > 0; n++ {
-		if name := fmt.Sprint(template.Object.Name, "-", status.FirstOrdinal+n); !exists[name] {
+	missing := min(status.Wanted-w.Pods, maxMissingReplicas)
+	for ordinal := status.FirstOrdinal; missing > 0; ordinal++ {
+		name := fmt.Sprint(template.Object.Name, "-", ordinal)
+		if !exists[name] {
 			add(template, name)
 			missing--
 		}
 	}
-	for i := 0; missing < 0 && i < len(p.replicas); i++ {
-		if r := &p.replicas[i]; r.Of != nil && r.Of.Node != "" && mayBeSurplus(r, template) {
+}
+
+// dropSurplus removes the replacements of up to surplus running Pods, so that those Pods are only deleted.
+func (p *plan) dropSurplus(template *admit.Item, surplus int) {
+	for i := 0; surplus > 0 && i < len(p.replicas); i++ {
+		r := &p.replicas[i]
+		if r.Of != nil && r.Of.Node != "" && mayBeSurplus(r, template) {
 			r.Of = nil
-			missing++
+			surplus--
 		}
 	}
 }
@@ -171,11 +220,12 @@ func mayBeSurplus(r *replica, template *admit.Item) bool {
 }
 
 // withStayingPods returns a plan that also replaces the Pods which the given one leaves on their nodes.
-// Without the class they would run elsewhere, and might take the room of the others there.
+// Without the class they would run elsewhere, and might take the capacity that the others need there.
 func (p planner) withStayingPods(part *plan) *plan {
 	if part.trigger == Idle {
 		return part
 	}
+
 	whole := p.planReplacement(part.workload, NeedsNodes, everyPod, restartedRevision)
 	if len(whole.replicas) <= len(part.replicas) {
 		return part

@@ -9,8 +9,11 @@ import (
 )
 
 // pluginDoubt says how another admission plugin may keep the next Pod of a workload from running, or returns "".
-func pluginDoubt(c *inventory.Cluster, w *admit.Workload) (doubt string) {
+func pluginDoubt(c *inventory.Cluster, w *admit.Workload) string {
 	plugins := w.Plugins()
+	needsUnexplainedConstraint := plugins.Needed && plugins.Annotation == ""
+
+	var doubt string
 	switch {
 	case plugins.Confirmed:
 		return ""
@@ -18,11 +21,12 @@ func pluginDoubt(c *inventory.Cluster, w *admit.Workload) (doubt string) {
 		key := w.PluginAnnotations[0]
 		value := bounded.Shorten(c.Namespace(w.Object.Namespace).Annotations[key], 100)
 		doubt = fmt.Sprintf("another admission plugin may change or reject it, because its Namespace has the annotation %s=%s", key, value)
-	case c.Change != nil && plugins.Needed && plugins.Annotation == "" && w.Items[0].Governed: // other scans have a finding for this
+	case c.Change != nil && needsUnexplainedConstraint && w.Items[0].Governed: // other scans have a finding for this
 		doubt = fmt.Sprintf("it needs %s, which its template lacks and another admission plugin may no longer add", plugins.Added)
 	default:
 		return ""
 	}
+
 	if plugins.DryRunErr != nil {
 		doubt += "; a dry run failed: " + plugins.DryRunErr.Error()
 	}

@@ -56,7 +56,7 @@ func admitObjects(t *testing.T, objects ...string) *admit.Result {
 	return admitted
 }
 
-func TestRun(t *testing.T) {
+func TestRun_OutcomeAndTrigger(t *testing.T) {
 	node := func(pool, cpu, spec string) string {
 		return fmt.Sprintf(`{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {pool: %[1]s}}, spec: {%s}, status: {allocatable: {cpu: %q, pods: "9"}}}`, pool, spec, cpu)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// Outcome says whether a new Pod would be scheduled.
+// Outcome reports whether a new Pod would be scheduled.
 type Outcome int
 
 // The outcomes. The zero value is Unknown, so a Pod that nothing has examined never counts as safe.
@@ -59,7 +59,7 @@ type Failure struct {
 	NoDaemonNodes bool
 }
 
-// Blame says what keeps a Pod from being scheduled.
+// Blame identifies what keeps a Pod from being scheduled.
 type Blame int
 
 // The values of Blame.

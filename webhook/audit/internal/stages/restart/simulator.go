@@ -1,6 +1,8 @@
 package restart
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -9,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/controller"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
@@ -63,7 +66,7 @@ func (s Simulator) FitsWithOneUnavailable(w *admit.Workload) bool {
 	return s.succeeds(p)
 }
 
-// FinishesRollout reports whether a rollout of all Pods is known to finish, even if no other workload makes room.
+// FinishesRollout reports whether a rollout of all Pods is known to finish, even if no other workload frees capacity.
 func (s Simulator) FinishesRollout(w *admit.Workload) bool {
 	if s.unreadNeighbours(w.Object.Namespace) != nil {
 		return false
@@ -90,32 +93,44 @@ func (s Simulator) simulate(inputs ...placement.Restart) []placement.RestartResu
 	if len(inputs) == 0 {
 		return nil
 	}
-	return s.Admitted.Cluster.State.Placement().Restart(inputs, placement.Options{Scheduler: s.Scheduler, Limit: maxSchedulingSteps, Done: s.Done})
+	options := placement.Options{Scheduler: s.Scheduler, Limit: maxSchedulingSteps, Done: s.Done}
+	return s.Admitted.Cluster.State.Placement().Restart(inputs, options)
 }
 
 // inputOf builds the input of the placement engine.
 func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, error) {
 	_ = s.Lookups.LoadPlacement() // unreadNeighbours reports the error
-	object, strategy := p.workload.Object, p.strategy
+
 	input := placement.Restart{
-		Name: fmt.Sprint(object, p.trigger == Idle), Replicas: make([]placement.Replica, len(p.replicas)), Idle: p.trigger == Idle, Later: p.trigger == Follows,
-		MaxSurge: strategy.MaxSurge, MaxUnavailable: strategy.MaxUnavailable, Paired: strategy.Paired, Ordered: strategy.Ordered,
+		Name:           fmt.Sprint(p.workload.Object, p.trigger == Idle), // a CronJob has an idle plan and another one
+		Replicas:       make([]placement.Replica, len(p.replicas)),
+		Idle:           p.trigger == Idle,
+		Later:          p.trigger == Follows,
+		MaxSurge:       p.strategy.MaxSurge,
+		MaxUnavailable: p.strategy.MaxUnavailable,
+		Paired:         p.strategy.Paired,
+		Ordered:        p.strategy.Ordered,
 	}
+
 	for i, r := range p.replicas {
 		var err error
 		built := &input.Replicas[i]
 		switch {
-		case r.Of == nil:
+		case r.Of == nil: // the old Pod is only deleted
 		case i > 0 && sharesPod(r, p.replicas[i-1], input.Replicas[i-1].Request):
 			built.Request = input.Replicas[i-1].Request
 		default:
 			built.Request, err = s.newRequest(r, with)
 		}
-		if err == nil && r.old != nil {
-			built.Old, err = placement.FromPod(r.old.ExistingPod())
-		}
 		if err != nil {
 			return input, err
+		}
+
+		if r.old != nil {
+			built.Old, err = placement.FromPod(r.old.ExistingPod())
+			if err != nil {
+				return input, err
+			}
 		}
 		if r.Of != nil && p.workload.Kind == inventory.DaemonSet {
 			built.Node = r.Of.Node
@@ -124,14 +139,22 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 	return input, nil
 }
 
-// sharesPod reports whether a replica can use the request of another.
+// sharesPod reports whether a replica can reuse request, which was built for another replica.
 func sharesPod(r, other replica, request *placement.Request) bool {
-	if request == nil || len(request.Volumes)+len(request.Claims) > 0 || request.Labels[appsv1.StatefulSetPodNameLabel] != "" {
+	if request == nil {
 		return false
 	}
+	dependsOnName := len(request.Volumes)+len(request.Claims) > 0 || request.Labels[appsv1.StatefulSetPodNameLabel] != ""
+	if dependsOnName {
+		return false
+	}
+
 	own, theirs := r.Of, other.Of
-	return r.Of.Replacement.Review == other.Of.Replacement.Review && own.Request == theirs.Request && own.Needs == theirs.Needs &&
-		own.Before == theirs.Before && own.Generation == theirs.Generation
+	return own.Replacement.Review == theirs.Replacement.Review &&
+		own.Request == theirs.Request &&
+		own.Needs == theirs.Needs &&
+		own.Before == theirs.Before &&
+		own.Generation == theirs.Generation
 }
 
 // newRequest returns the next Pod of a replica. Its scheduling gates count as removed.
@@ -140,14 +163,19 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 	if r.isInterim {
 		renameEphemeralVolumes(&pod.Spec)
 	}
+
 	request, err := placement.FromAdmittedPod(pod, func(*corev1.Pod) podmodel.Result { return admission })
 	if err != nil {
 		return nil, err
 	}
-	request.Generated, request.UID = true, "" // the engine deletes the old Pod of the same name itself
+	request.Generated = true
+	request.UID = "" // the engine deletes the old Pod of the same name itself
+
+	// Link each volume to its claim template, from which the controller creates a claim that does not exist.
 	if t := r.Of.Workload.Template(); t != nil {
+		templates := t.Templates.Status.ClaimTemplates
 		for i := range request.Volumes {
-			volume, templates := &request.Volumes[i], t.Templates.Status.ClaimTemplates
+			volume := &request.Volumes[i]
 			isTemplate := func(claim corev1.PersistentVolumeClaim) bool {
 				return claim.Name+"-"+pod.Name == volume.Claim(pod.Name)
 			}
@@ -156,11 +184,12 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 			}
 		}
 	}
+
 	s.Lookups.LoadVolumes(pod.Namespace, controller.ClaimsOf(&pod.Spec))
 	return request, nil
 }
 
-// blameFor tries a plan that fails without the policy, to find out whether that is the cause.
+// blameFor repeats a failed plan without the policy, and then without the class, to find the cause of the failure.
 func (s Simulator) blameFor(p *plan, failed *placement.RestartResult) Blame {
 	p = planner{s.Admitted}.withStayingPods(p)
 	doesBetter := func(with admit.Variant) bool {
@@ -175,6 +204,7 @@ func (s Simulator) blameFor(p *plan, failed *placement.RestartResult) Blame {
 		}
 		return other.Pending < failed.Pending
 	}
+
 	switch {
 	case failed.Displaced || doesBetter(admit.WithoutPolicy):
 		return BlamePolicy
@@ -182,4 +212,21 @@ func (s Simulator) blameFor(p *plan, failed *placement.RestartResult) Blame {
 		return BlameConstraint
 	}
 	return BlameOther
+}
+
+// unreadNeighbours returns why the State may lack Pods or quotas, or nil. Files without quotas count as
+// having none.
+func (s Simulator) unreadNeighbours(namespace string) error {
+	read := s.Admitted.Cluster.State
+	if read.Options().Extent != state.Everything {
+		return errors.New("the Pods of other namespaces and quotas were not read")
+	}
+
+	if unread := read.Unread(namespace, state.Pod); unread != nil {
+		return unread
+	}
+	if unread := read.Unread(namespace, state.ResourceQuota); unread != nil && !errors.Is(unread, state.ErrNotInFiles) {
+		return cmp.Or(s.Lookups.LoadPlacement(), error(unread))
+	}
+	return s.Lookups.LoadPlacement()
 }

@@ -34,48 +34,99 @@ const (
 type planner struct{ *admit.Result }
 
 // planAll returns a plan for each workload that has a Trigger.
-func (p planner) planAll() (plans []*plan) {
-	var staying []*plan // of workloads whose Pods all run, and that nothing makes roll out
-	var leaders []*plan
+//
+// For example, a namespace is being adopted into a class, and has four workloads:
+//
+//	Deployment db     gets the class by injection                  step 1: Moves
+//	CronJob backup    has no Pods now                              step 1: Idle
+//	Deployment cache  is exempt, and requires Pod affinity to db   step 2: Follows
+//	Deployment agent  is exempt                                    step 3: Bystander
+//
+// db is a leader, because its Pods may move to other nodes. cache and agent start as staying workloads, because
+// nothing about their own Pods calls for a restart.
+func (p planner) planAll() []*plan {
+	// 1. Plan each workload on its own.
+	plans, leaders, staying := p.planEachWorkload()
+
+	// 2. Roll out the staying workloads that have a Pod affinity to a leader.
+	followers, staying := p.planFollowers(leaders, staying)
+
+	// 3. Roll out the other staying workloads in the namespaces that the user restarts.
+	bystanders := p.planBystanders(leaders, staying)
+
+	isEmpty := func(each *plan) bool { return len(each.replicas) == 0 }
+	return slices.DeleteFunc(slices.Concat(plans, followers, bystanders), isEmpty)
+}
+
+// planEachWorkload returns the plans that the workloads need regardless of each other. leaders are the plans
+// whose Pods may move to other nodes. staying are the plans, possibly empty, of the workloads whose Pods all run
+// and that have no reason of their own to roll out.
+func (p planner) planEachWorkload() (plans, leaders, staying []*plan) {
 	for _, w := range p.Workloads {
 		own := p.planWorkload(w)
-		if len(own.replicas) > 0 {
+		hasReplicas := len(own.replicas) > 0
+		if hasReplicas {
 			plans = append(plans, own)
+			if p.mayChangeNodes(own) {
+				leaders = append(leaders, own)
+			}
 		}
-		if len(own.replicas) > 0 && p.mayChangeNodes(own) {
-			leaders = append(leaders, own)
-		}
-		if w.Pods > 0 && (len(own.replicas) == 0 || own.optional && p.isAfterChange()) {
+
+		mayStayAfterChange := own.optional && p.isAfterChange()
+		if w.Pods > 0 && (!hasReplicas || mayStayAfterChange) {
 			staying = append(staying, own)
 		}
+
 		if t := w.Template(); t != nil && p.ReachesScheduler(t) && wantsPodsLater(t) {
 			plans = append(plans, planIdle(t))
 		}
 	}
-	restarted := map[string]bool{}      // namespaces
-	for i := 0; i < len(leaders); i++ { // a follower may have followers
-		leader := leaders[i]
-		if leader.trigger == NodesChange || leader.trigger == Moves && p.Cluster.RestartsNamespaces() {
+	return plans, leaders, staying
+}
+
+// planFollowers returns a rollout for each staying workload that has a Pod affinity to a leader or to another
+// follower. It empties the plan that such a rollout replaces, and also returns the plans that still stay.
+func (p planner) planFollowers(leaders, staying []*plan) (followers, stillStaying []*plan) {
+	queue := slices.Clone(leaders)
+	for len(queue) > 0 {
+		leader := queue[0].workload
+		queue = queue[1:]
+
+		remaining := staying[:0]
+		for _, own := range staying {
+			if own.workload == leader || !hasAffinityTo(own.workload, leader) {
+				remaining = append(remaining, own)
+				continue
+			}
+
+			own.replicas = nil
+			rollout := p.planRollout(own.workload, Follows, everyPod)
+			followers = append(followers, rollout)
+			queue = append(queue, rollout)
+		}
+		staying = remaining
+	}
+	return followers, staying
+}
+
+// planBystanders returns a rollout for each staying workload whose namespace the user restarts because of a leader.
+func (p planner) planBystanders(leaders, staying []*plan) (bystanders []*plan) {
+	restarted := map[string]bool{} // by namespace
+	for _, leader := range leaders {
+		movesByPolicyChange := leader.trigger == Moves && p.Cluster.RestartsNamespaces()
+		if movesByPolicyChange || leader.trigger == NodesChange {
 			restarted[leader.workload.Object.Namespace] = true
 		}
-		staying = slices.DeleteFunc(staying, func(own *plan) bool {
-			follows := own.workload != leader.workload && hasAffinityTo(own.workload, leader.workload)
-			if follows {
-				rollout := p.planRollout(own.workload, Follows, everyPod)
-				own.replicas = nil // the rollout takes the place of this plan
-				plans, leaders = append(plans, rollout), append(leaders, rollout)
-			}
-			return follows
-		})
 	}
+
 	for _, own := range staying {
 		w := own.workload
 		keepsPods := len(own.replicas) == 0 || p.isUnaffected(own)
 		if restarted[w.Object.Namespace] && w.RollsOut() && keepsPods {
-			plans = append(plans, p.planRollout(w, Bystander, everyPod))
+			bystanders = append(bystanders, p.planRollout(w, Bystander, everyPod))
 		}
 	}
-	return slices.DeleteFunc(plans, func(each *plan) bool { return len(each.replicas) == 0 })
+	return bystanders
 }
 
 // isAfterChange reports whether this is the scan after a predicted change.
@@ -94,11 +145,11 @@ func (p planner) staysInRollouts(own *plan) bool {
 // mayChangeNodes reports whether the policy or the predicted change may move the Pods of a plan, so that those with
 // an affinity to them have to follow.
 func (p planner) mayChangeNodes(own *plan) bool {
-	if own.trigger == Moves {
+	isReplacedByChange := func(it *admit.Item) bool { return it.IsPod() && it.Before != nil }
+	if own.trigger == Moves || slices.ContainsFunc(own.workload.Items, isReplacedByChange) {
 		return true
 	}
-	hasAppliedTemplate := slices.ContainsFunc(own.workload.Items, func(it *admit.Item) bool { return it.IsPod() && it.Before != nil })
-	return hasAppliedTemplate || p.isAfterChange() && p.nodesChangeFor(own.workload)
+	return p.isAfterChange() && p.nodesChangeFor(own.workload)
 }
 
 func everyPod(*admit.Item) bool { return true }
@@ -108,8 +159,11 @@ func (p planner) planWorkload(w *admit.Workload) *plan {
 	var compared *admit.Review // similar Pods share a Review, so one comparison is enough
 	hasOlderPods := false
 	for _, it := range w.Items {
+		if !it.IsPod() || !p.ReachesScheduler(it) {
+			continue
+		}
+
 		switch {
-		case !it.IsPod() || !p.ReachesScheduler(it):
 		case it.IsOlder():
 			hasOlderPods = true
 		case it.Replacement.Review != compared:
@@ -122,11 +176,13 @@ func (p planner) planWorkload(w *admit.Workload) *plan {
 	if hasOlderPods {
 		return p.planRollout(w, HasOlderPods, (*admit.Item).IsOlder)
 	}
+
+	// No rollout is due. Replace only the Pods that are missing, Pending, or could not return to their nodes.
 	own := p.planReplacement(w, NeedsNodes, p.mayLoseNode, "")
 	own.replaceAtOnce()
-	own.optional = !slices.ContainsFunc(own.replicas, func(r replica) bool {
-		return r.Of == nil || r.old == nil || p.Cluster.Node(r.old.Node) == nil
-	})
+	isRequired := func(r replica) bool { return r.Of == nil || r.old == nil || p.Cluster.Node(r.old.Node) == nil }
+	own.optional = !slices.ContainsFunc(own.replicas, isRequired)
+
 	if p.isAfterChange() && p.rollsOutOnChangedNodes(w) {
 		rollout := p.planRollout(w, NodesChange, everyPod)
 		rollout.optional = own.optional
@@ -139,33 +195,47 @@ func (p planner) planWorkload(w *admit.Workload) *plan {
 // scaled to zero.
 func wantsPodsLater(template *admit.Item) bool {
 	t := template.Templates
-	return t.Owner.GroupKind == inventory.CronJob || t.Status.Idle && !t.Status.Finished && template.Workload.Pods == 0
+	isDormant := t.Status.Idle && !t.Status.Finished && template.Workload.Pods == 0
+	return isDormant || t.Owner.GroupKind == inventory.CronJob
 }
 
 // mayLoseNode reports whether the replacement of a Pod could not return to the Pod's node.
 func (p planner) mayLoseNode(it *admit.Item) bool {
-	spec, node := &it.Request.Pod.Spec, p.Cluster.Node(it.Node)
-	mustSpread := slices.ContainsFunc(spec.TopologySpreadConstraints, func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule })
-	dependsOnTopology := mustSpread || len(it.Claims) > 0 || spec.Affinity != nil
-	if node == nil || p.changesNodes() && dependsOnTopology {
+	node := p.Cluster.Node(it.Node)
+	if node == nil {
 		return true
 	}
-	return !constraints.NodeAccepts(node, spec.Tolerations, nodeaffinity.GetRequiredNodeAffinity(&corev1.Pod{Spec: spec.PodSpec()}))
+
+	// A change of other nodes can also keep the Pod from its own.
+	spec := &it.Request.Pod.Spec
+	isRequired := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
+	dependsOnTopology := slices.ContainsFunc(spec.TopologySpreadConstraints, isRequired) || len(it.Claims) > 0 || spec.Affinity != nil
+	if p.changesNodes() && dependsOnTopology {
+		return true
+	}
+
+	required := nodeaffinity.GetRequiredNodeAffinity(&corev1.Pod{Spec: spec.PodSpec()})
+	return !constraints.NodeAccepts(node, spec.Tolerations, required)
 }
 
 // hasAffinityTo reports whether a required Pod affinity of one workload may select the Pods of another.
 func hasAffinityTo(w, target *admit.Workload) bool {
+	// The last Item is a Pod if the workload has any.
 	spec := &w.Items[len(w.Items)-1].Request.Pod.Spec
 	if spec.Affinity == nil || spec.Affinity.PodAffinity == nil {
 		return false
 	}
+
 	podLabels := labels.Set(target.Items[len(target.Items)-1].Request.Pod.Metadata.Labels)
-	return slices.ContainsFunc(spec.PodSpec().Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution, func(term corev1.PodAffinityTerm) bool {
+	terms := spec.PodSpec().Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+	return slices.ContainsFunc(terms, func(term corev1.PodAffinityTerm) bool {
 		namespaces := term.Namespaces
 		if len(namespaces) == 0 {
 			namespaces = []string{w.Object.Namespace}
 		}
+		maySelectNamespace := term.NamespaceSelector != nil || slices.Contains(namespaces, target.Object.Namespace)
+
 		selector, err := metav1.LabelSelectorAsSelector(term.LabelSelector)
-		return err == nil && selector.Matches(podLabels) && (term.NamespaceSelector != nil || slices.Contains(namespaces, target.Object.Namespace))
+		return err == nil && maySelectNamespace && selector.Matches(podLabels)
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Stand is what one scan says about a Pod, template or release. audit.Stand documents the fields.
-type Stand struct {
+// Assessment is what one scan concludes about a Pod, template or release. It becomes an audit.Stand in a report.
+type Assessment struct {
 	Verdict  review.Kind
 	Reason   review.Reason
 	Code     int32
@@ -21,20 +21,25 @@ type Stand struct {
 	Injected bool
 	Release  *lineage.Object
 
-	Pending, Preempts, Unknown  string // about its new Pod
-	Outside                     bool
-	Reserved, Evicted, Mismatch string // about the running Pod
+	// What would happen to its new Pod. Each is a message, or empty.
+	Pending, Preempts, Unknown string
+
+	// What holds for the running Pod.
+	Outside  bool   // its node is outside its class
+	Reserved string // the class for which its node is reserved, if the Pod may not use that class
+	Evicted  string // why the change removes it from its node
+	Mismatch string // why its node no longer matches its constraints
 
 	Details *Details // may be nil; the Pods of a workload usually share one
 }
 
-// Details holds the parts of a Stand that only a comparison needs.
+// Details holds the parts of an Assessment that only a comparison needs.
 type Details struct {
 	workload *inventory.Object
 	// failure is the conclusion about the workload, if that is a problem with the scheduling of its Pods.
 	failure Regression
 
-	// The advice on the Message, Pending, Preempts and Unknown of the Stand. Each may be nil.
+	// The advice on the Message, Pending, Preempts and Unknown of the Assessment. Each may be nil.
 	verdict, pending, preempts, unknown *advise.Advice
 
 	waiting string // for which autoscaler its new Pod would wait
@@ -54,70 +59,70 @@ type doubtedPod struct {
 	hints          classHints
 }
 
-// absentStand is the result for an object that does not exist, or a release that has no class.
-var absentStand = Stand{Verdict: review.NotGoverned, Details: &Details{absent: true}}
+// absentAssessment is the result for an object that does not exist, or a release that has no class.
+var absentAssessment = Assessment{Verdict: review.NotGoverned, Details: &Details{absent: true}}
 
-func (s *Stand) details() Details {
-	if s.Details == nil {
+func (a *Assessment) details() Details {
+	if a.Details == nil {
 		return Details{}
 	}
-	return *s.Details
+	return *a.Details
 }
 
-func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
+func (a *Assessment) rank() review.Rank { return review.RankOf(a.Verdict, a.Message) }
 
 // Has reports whether a result holds for the object. Several can hold at once.
-func (s *Stand) Has(result diagnose.Result) bool {
+func (a *Assessment) Has(result diagnose.Result) bool {
 	switch result {
 	case diagnose.ResultDenied:
-		return s.Verdict == review.Denied
+		return a.Verdict == review.Denied
 	case diagnose.ResultPending:
-		return s.Pending != ""
+		return a.Pending != ""
 	case diagnose.ResultEvicted:
-		return s.Evicted != ""
+		return a.Evicted != ""
 	case diagnose.ResultPreempts:
-		return s.Preempts != ""
+		return a.Preempts != ""
 	case diagnose.ResultMismatched:
-		return s.Mismatch != ""
+		return a.Mismatch != ""
 	case diagnose.ResultUnknown:
-		return s.Verdict == review.Unknown || s.Unknown != ""
+		return a.Verdict == review.Unknown || a.Unknown != ""
 	case diagnose.ResultTolerated:
-		return s.rank() == review.OnlyRecorded || s.rank() == review.WarnedOf
+		return a.rank() == review.OnlyRecorded || a.rank() == review.WarnedOf
 	case diagnose.ResultForeign:
-		return s.Reserved != ""
+		return a.Reserved != ""
 	case diagnose.ResultOutside:
-		return s.Outside
+		return a.Outside
 	}
 	return false
 }
 
 // equivalent reports whether two results have the same effect. Reasons are ignored for objects that
 // are admitted without a message.
-func (s *Stand) equivalent(after *Stand) bool {
+func (a *Assessment) equivalent(after *Assessment) bool {
 	for _, regression := range regressions {
-		if s.Has(regression.Result) != after.Has(regression.Result) {
+		if a.Has(regression.Result) != after.Has(regression.Result) {
 			return false
 		}
 	}
 
-	was, is := s.details(), after.details()
-	sameReason := s.rank() == review.Clean || s.Reason == after.Reason
-	sameVerdict := s.rank() == after.rank() && sameReason && s.Injected == after.Injected
-	sameClass := !s.ChangesClass(after) && s.changedHints(after) == "" && s.Reserved == after.Reserved
+	was, is := a.details(), after.details()
+	sameReason := a.rank() == review.Clean || a.Reason == after.Reason
+	sameVerdict := a.rank() == after.rank() && sameReason && a.Injected == after.Injected
+	sameClass := !a.ChangesClass(after) && a.changedHints(after) == "" && a.Reserved == after.Reserved
 	sameRestart := (was.waiting == "") == (is.waiting == "") && was.doubted == is.doubted
 	return sameVerdict && sameClass && sameRestart
 }
 
 // ChangesClass reports whether an object gets another class, other than by becoming governed.
-func (s *Stand) ChangesClass(after *Stand) bool {
-	wasEvaluated := s.Reason != "" || s.details().absent
-	return wasEvaluated && after.Reason != "" && s.Class != after.Class
+func (a *Assessment) ChangesClass(after *Assessment) bool {
+	wasEvaluated := a.Reason != "" || a.details().absent
+	return wasEvaluated && after.Reason != "" && a.Class != after.Class
 }
 
-// changedHints names the settings outside the contract that change in an object's class.
-func (s *Stand) changedHints(after *Stand) string {
-	was, is := s.details().hints, after.details().hints
-	keepsClass := s.Class != "" && s.Class == after.Class
+// changedHints names the classHints that change in an object's class, or returns "".
+func (a *Assessment) changedHints(after *Assessment) string {
+	was, is := a.details().hints, after.details().hints
+	keepsClass := a.Class != "" && a.Class == after.Class
 	if !keepsClass || was == (classHints{}) || is == (classHints{}) {
 		return ""
 	}

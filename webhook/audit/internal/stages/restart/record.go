@@ -1,0 +1,100 @@
+package restart
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/podrequest"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
+	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
+)
+
+// This file turns the placement engine's result for a plan into the Result of each Pod and template.
+
+// record copies the result of a plan to its Pods and templates.
+func (r *run) record(p *plan, result *placement.RestartResult) {
+	items := p.items()
+	if unread := r.unreadNeighbours(p.workload.Object.Namespace); unread != nil {
+		result.Unknown = append([]string{unread.Error()}, result.Unknown...)
+		reason := cmp.Or(result.Reasons...)
+		failsOnAffinity := reason != nil && reason.Stage == placement.StageAffinity
+		if failsOnAffinity && slices.ContainsFunc(items, selectsOtherNamespaces) {
+			result.Reasons = nil // the Pod that it needs may be among the unread ones
+		}
+	}
+
+	switch {
+	case result.Reasons != nil:
+		r.recordFailures(p, result)
+	case len(result.Unknown) > 0:
+		r.setDoubt(strings.Join(result.Unknown, "; "), items...)
+	}
+
+	// If Pods are Pending now and their replacements fit, find out whether the class makes the difference.
+	needsClass := false
+	if result.Reasons == nil && p.workload.Pending > 0 {
+		without, err := r.simulateAlone(p, admit.WithoutPolicy)
+		needsClass = err == nil && without.Conflicts >= p.workload.Pending
+	}
+
+	var victims []inventory.Object
+	for _, key := range result.Victims {
+		victims = append(victims, inventory.PodObject(key.Namespace, key.Name))
+	}
+
+	// The template of a CronJob is in two plans, so keep what the other plan has recorded.
+	for _, it := range items {
+		own := r.resultOf(it)
+		own.Trigger = p.trigger
+		own.NeedsClass = own.NeedsClass || needsClass
+		if victims != nil {
+			own.Victims = victims
+		}
+	}
+}
+
+// recordFailures sets the Failure of each Pod or template whose new Pod finds no node.
+func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
+	blame := r.blameFor(p, result)
+	var rivals []inventory.Object
+	for _, i := range result.Rivals {
+		rivals = append(rivals, r.plans[i].workload.Object)
+	}
+
+	for i, reason := range result.Reasons {
+		if reason == nil {
+			continue
+		}
+
+		next := p.replicas[i].Replica
+		it := next.Of
+		if !it.IsPod() {
+			it = p.workload.Template() // it stands for the missing Pods, including those built for a DaemonSet
+		}
+		own := r.resultOf(it)
+		if own.Failure != nil {
+			continue
+		}
+
+		cause := causeOf(r.Admitted, next, r.Admitted.LimitOf(it), reason, result)
+		cause.Rivals = rivals
+		own.Failure = &Failure{
+			Cause:         cause,
+			Blame:         blame,
+			Reason:        reason,
+			Pod:           r.Admitted.NextPod(next, admit.WithPolicy),
+			Trigger:       p.trigger,
+			Unplaced:      result.Pending,
+			FullForNow:    result.Full && !result.Exceeds,
+			NoDaemonNodes: slices.Contains(p.workload.DaemonPods, it),
+		}
+	}
+}
+
+// selectsOtherNamespaces reports whether a Pod affinity can select Pods of other namespaces.
+func selectsOtherNamespaces(it *admit.Item) bool {
+	request, err := placement.FromPod(podrequest.Pod(it.Request, nil))
+	return err != nil || request.Crosses()
+}
