@@ -22,7 +22,7 @@ func (a Amounts) Add(more Amounts) {
 
 // Requests returns what a Pod would request if it were recreated, including init and sidecar
 // containers, overhead and Pod-level requests. Zero requests are omitted.
-// Source: PodRequests of k8s.io/component-helpers/resource.
+// Source: PodRequests of k8s.io/component-helpers/resource, v0.37.2.
 func Requests(pod *v1.Pod) Amounts { return amountsOf(podinfo.PodRequests(pod, podinfo.Requested())) }
 
 // InUse returns what a scheduled Pod occupies on its node, including a resize in progress.

@@ -62,8 +62,10 @@ func (s *Snapshot) Constrain(request *Request) *Constraint {
 	if !request.Binary.Requires() {
 		return nil
 	}
+
 	c := s.NewOverlay(maxConstrainSteps).NewCycle(request, "")
 	stages, left := filter.Run(c, filter.BinaryAffinityPlugins(), s.Order, false)
+
 	found := &Constraint{Total: len(s.Order), Left: len(left), Stages: stages, Neighbours: c.NeighboursRead()}
 	found.Before = found.Left + len(found.Refused())
 	found.FirstOfGroup = c.FirstOfGroup()
@@ -85,9 +87,10 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 			}
 		}
 	}
-	in := s.NewOverlay(0).NamespaceOf(of.Namespace)
+
+	namespace := s.NewOverlay(0).NamespaceOf(of.Namespace)
 	for _, t := range r.RequiredAffinity {
-		if t.Reaches(&in.Namespace) && t.Selector.Matches(labels.Set(of.Labels)) {
+		if t.Reaches(&namespace.Namespace) && t.Selector.Matches(labels.Set(of.Labels)) {
 			met = append(met, t.Text)
 		}
 	}

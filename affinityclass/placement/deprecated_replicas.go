@@ -20,15 +20,21 @@ type ReplicaOptions struct {
 //
 // Deprecated: Use Snapshot.Restart, which also follows the update strategy.
 func (s *Snapshot) FitReplicas(replicas []Replica, options ReplicaOptions) bool {
-	t := (&restartSimulation{snapshot: s, options: options.Options}).newTrial(0, asItIs)
+	load := withActualLoad
 	if options.Vacant {
-		t.setting = withFreeResources
+		load = withFreeResources
 	}
+	sim := &restartSimulation{snapshot: s, options: options.Options}
+	t := sim.newTrial(0, load)
 	t.overlay.Drain("", options.Replaced, nil)
+
 	all := make([]int, len(replicas))
 	for i := range all {
 		all[i] = i
 	}
-	t.placeInTurn(replicas, all, options.Ordered, func(i int, node string, reason *Reason) { replicas[i].Node, replicas[i].Reason = node, reason })
+	t.placeInTurn(replicas, all, options.Ordered, func(i int, node string, reason *Reason) {
+		replicas[i].Node = node
+		replicas[i].Reason = reason
+	})
 	return !t.overlay.Exhausted()
 }

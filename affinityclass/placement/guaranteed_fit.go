@@ -27,24 +27,28 @@ import (
 // candidates than that.
 func (d *Overlay) Assured(r *Request, others []*Request) bool {
 	o := d.overlay()
-	o.ClaimQuota(cmp.Or(r.Replaces, r), -1, nil)
+	o.ClaimQuota(cmp.Or(r.Replaces, r), -1, nil) // release the quota of the Pod that r replaces
+
 	c := o.NewCycle(r, "")
 	rows := filter.WithQuotas(c)
-	_, left := filter.Run(c, rows, o.Considered(nil), false)
+	_, candidates := filter.Run(c, rows, o.Considered(nil), false)
+
 	var rivals []*Request // requests that compete with r for a node
-	kept := 0             // number of rivals that can exclude r from a node regardless of resources
+	conflicts := 0        // number of rivals that can exclude r from a node regardless of resources
 	for _, other := range others {
 		if r.Kind == podinfo.Pod && other.Kind == podinfo.Machine {
-			continue
+			continue // kube-scheduler does not see Machines
 		}
 		rivals = append(rivals, other)
-		if keeps := mayConflict(c, rows, other); keeps && mayConflictAcrossNodes(c, other) {
-			return false
-		} else if keeps {
-			kept++
+
+		if mayConflict(c, rows, other) {
+			if mayConflictAcrossNodes(c, other) {
+				return false
+			}
+			conflicts++
 		}
 	}
-	return kept < len(left) && hasRoomInWorstCase(c, left, rivals, kept)
+	return conflicts < len(candidates) && hasRoomInWorstCase(c, candidates, rivals, conflicts)
 }
 
 // mayConflict reports whether other can exclude the request from a node that has resources for
@@ -52,63 +56,85 @@ func (d *Overlay) Assured(r *Request, others []*Request) bool {
 func mayConflict(c *cluster.Cycle, rows []filter.Row, other *Request) bool {
 	placed := c.Assumed(other)
 	for _, row := range rows {
-		if f, depends := row.Plugin.(filter.PreFilterExtensions); depends && f.Concerns(placed) {
+		if plugin, dependsOnPods := row.Plugin.(filter.PreFilterExtensions); dependsOnPods && plugin.Concerns(placed) {
 			return true
 		}
 	}
-	port := func(p podinfo.HostPort) bool { return slices.ContainsFunc(other.Ports, p.Conflicts) }
-	return slices.ContainsFunc(c.Pod.Ports, port) || len(c.Pod.Volumes) > 0 && len(other.Volumes) > 0 || len(c.Pod.Claims) > 0 && len(other.Claims) > 0
+
+	sharePort := slices.ContainsFunc(c.Pod.Ports, func(p podinfo.HostPort) bool { return slices.ContainsFunc(other.Ports, p.Conflicts) })
+	bothHaveVolumes := len(c.Pod.Volumes) > 0 && len(other.Volumes) > 0
+	bothHaveDevices := len(c.Pod.Claims) > 0 && len(other.Claims) > 0
+	return sharePort || bothHaveVolumes || bothHaveDevices
 }
 
 // mayConflictAcrossNodes reports whether a conflict with other can affect more than one node.
 func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
-	wide := func(t *podinfo.Term) bool { return t.TopologyKey != v1.LabelHostname }
-	own := func(v podinfo.Volume) bool { return v.Ephemeral } // provisioned from shared capacity
-	return len(c.Pod.RequiredAffinity) > 0 || len(c.Pod.Claims) > 0 || slices.ContainsFunc(c.Pod.Volumes, own) ||
-		slices.ContainsFunc(c.Pod.RequiredAntiAffinity, wide) || slices.ContainsFunc(other.RequiredAntiAffinity, wide) ||
-		slices.ContainsFunc(c.Constraints(true), func(s *podinfo.SpreadConstraint) bool { return s.Key != v1.LabelHostname })
+	termSpansNodes := func(t *podinfo.Term) bool { return t.TopologyKey != v1.LabelHostname }
+	spreadSpansNodes := func(s *podinfo.SpreadConstraint) bool { return s.Key != v1.LabelHostname }
+	usesSharedCapacity := func(v podinfo.Volume) bool { return v.Ephemeral }
+
+	return len(c.Pod.RequiredAffinity) > 0 ||
+		len(c.Pod.Claims) > 0 ||
+		slices.ContainsFunc(c.Pod.Volumes, usesSharedCapacity) ||
+		slices.ContainsFunc(c.Pod.RequiredAntiAffinity, termSpansNodes) ||
+		slices.ContainsFunc(other.RequiredAntiAffinity, termSpansNodes) ||
+		slices.ContainsFunc(c.Constraints(true), spreadSpansNodes)
 }
 
 // hasRoomInWorstCase reports whether some node has room for the request however the others are
-// distributed, even if they also exclude it from the kept nodes with the most room.
-func hasRoomInWorstCase(c *cluster.Cycle, nodes []*cluster.NodeInfo, others []*Request, kept int) bool {
-	taken, resources := map[podinfo.Resource]int64{}, 1.0 // Pod slots count as one resource
+// distributed, even if each of the conflicts also excludes it from one of the nodes with the most room.
+//
+// To fill a node, the others must spend some fraction of their total request for one resource there. They
+// can spend at most 1 for each resource, so the request fits if the fractions add up to more than that.
+//
+// For example, the others request 4 CPUs in total, and each of three nodes is full once they put 3 CPUs
+// on it. Filling all nodes costs 3 × 0.75 = 2.25. With CPUs and Pod slots they have only 2 to spend.
+func hasRoomInWorstCase(c *cluster.Cycle, nodes []*cluster.NodeInfo, others []*Request, conflicts int) bool {
+	totals := map[podinfo.Resource]int64{}
 	for _, other := range others {
-		for _, asked := range other.Requests {
-			taken[asked.Resource] += asked.Amount
+		for _, request := range other.Requests {
+			totals[request.Resource] += request.Amount
 		}
 	}
-	for _, asked := range c.Pod.Requests {
-		if taken[asked.Resource] > 0 {
-			resources++
+
+	contestedResources := 1.0 // Pod slots count as one resource
+	for _, request := range c.Pod.Requests {
+		if totals[request.Resource] > 0 {
+			contestedResources++
 		}
 	}
-	shares := make([]float64, 0, len(nodes))
+
+	fractions := make([]float64, 0, len(nodes))
 	for _, n := range nodes {
-		shares = append(shares, fractionToFill(c, n, taken, int64(len(others))))
+		fractions = append(fractions, fractionToFill(c, n, totals, int64(len(others))))
 	}
-	slices.Sort(shares)
-	sum := 0.0
-	for _, share := range shares[:len(shares)-kept] {
-		sum += share
+	slices.Sort(fractions)
+
+	costToFillAll := 0.0
+	for _, fraction := range fractions[:len(fractions)-conflicts] {
+		costToFillAll += fraction
 	}
-	return sum > resources
+	return costToFillAll > contestedResources
 }
 
 // fractionToFill returns the smallest fraction of the others' total request for any one resource
 // that leaves no room for the request on n. It is infinite if the request fits next to all of them.
-func fractionToFill(c *cluster.Cycle, n *cluster.NodeInfo, taken map[podinfo.Resource]int64, pods int64) float64 {
-	on, least := c.Others(n), math.Inf(1)
-	fill := func(spare, all int64) {
-		if all > spare {
-			least = min(least, float64(max(spare+1, 0))/float64(all))
+func fractionToFill(c *cluster.Cycle, n *cluster.NodeInfo, totals map[podinfo.Resource]int64, pods int64) float64 {
+	smallest := math.Inf(1)
+	// spare is what the node has left once the request is on it. One unit more than that fills the node.
+	consider := func(spare, total int64) {
+		if total > spare {
+			smallest = min(smallest, float64(max(spare+1, 0))/float64(total))
 		}
 	}
+
+	used := c.Others(n)
 	if c.Pod.Kind == podinfo.Pod {
-		fill(n.MaxPods-on.Count-1, pods)
+		consider(n.MaxPods-used.Count-1, pods)
 	}
-	for _, asked := range c.Pod.Requests {
-		fill(n.Allocatable.Of(asked.Resource)-on.Of(asked.Resource)-asked.Amount, taken[asked.Resource])
+	for _, request := range c.Pod.Requests {
+		free := n.Allocatable.Of(request.Resource) - used.Of(request.Resource)
+		consider(free-request.Amount, totals[request.Resource])
 	}
-	return least
+	return smallest
 }

@@ -136,19 +136,21 @@ func (p *Preview) Reasons() []string { return p.summarizeReasons(maxReasonGroups
 // AllReasons is like Reasons but lists every group.
 func (p *Preview) AllReasons() []string { return p.summarizeReasons(math.MaxInt) }
 
-func (p *Preview) summarizeReasons(most int) []string {
+func (p *Preview) summarizeReasons(maxGroups int) []string {
 	groups := p.groupReasons()
+
 	var texts []string
 	rest := 0
 	for i, g := range groups {
-		if i >= most {
+		if i >= maxGroups {
 			rest += g.nodes
 			continue
 		}
 		texts = append(texts, fmt.Sprintf("%d node(s): %s", g.nodes, g.text))
 	}
+
 	if rest > 0 {
-		texts = append(texts, fmt.Sprintf("%d more reason(s) for %d node(s)", len(groups)-most, rest))
+		texts = append(texts, fmt.Sprintf("%d more reason(s) for %d node(s)", len(groups)-maxGroups, rest))
 	}
 	return texts
 }
@@ -160,7 +162,8 @@ func (p *Preview) Aggregate() string {
 
 // groupReasons counts the dropped nodes by the reason of their first failing stage.
 func (p *Preview) groupReasons() []reasonGroup {
-	counts, seen := map[string]int{}, map[string]bool{}
+	counts := map[string]int{}
+	seen := map[string]bool{}
 	texts := map[*Reason]string{} // nodes share reasons, so format each only once
 	for _, stage := range p.Stages {
 		for _, drop := range stage.Dropped {
@@ -170,12 +173,14 @@ func (p *Preview) groupReasons() []reasonGroup {
 			if p.Matrix != nil { // without Explain, a node is dropped only once
 				seen[drop.Node] = true
 			}
+
 			if texts[drop.Reason] == "" {
 				texts[drop.Reason] = drop.Reason.Summary()
 			}
 			counts[texts[drop.Reason]]++
 		}
 	}
+
 	groups := make([]reasonGroup, 0, len(counts))
 	for text, nodes := range counts {
 		groups = append(groups, reasonGroup{text, nodes})

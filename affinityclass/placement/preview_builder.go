@@ -24,51 +24,65 @@ type previewBuilder struct {
 }
 
 // buildPreview runs the filters and then scores the remaining nodes.
+// Source: schedulePod of k8s.io/kubernetes/pkg/scheduler, v1.37.2.
 func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	o.CountPods = options.CountPods
 	c := o.NewCycle(r, options.Heard)
-	m := &previewBuilder{Cycle: c, options: options, considered: o.Considered(options.Nodes)}
-	m.Preview = &Preview{
-		Object: r.Object, Profile: score.ProfileOf(r, options.Profile), Priority: o.Priority(r),
-		Forced: options.Nodes != nil, Informative: true,
-		Total: len(m.considered),
+	considered := o.Considered(options.Nodes)
+
+	p := &Preview{
+		Object:      r.Object,
+		Profile:     score.ProfileOf(r, options.Profile),
+		Priority:    o.Priority(r),
+		Forced:      options.Nodes != nil,
+		Informative: true,
+		Total:       len(considered),
 	}
 	if c.Elsewhere {
-		m.Scheduler = r.Scheduler
+		p.Scheduler = r.Scheduler
 	}
-	found, left := filter.Run(c, filter.WithQuotas(c), m.considered, options.Explain)
-	beside, points := score.Unmodelled(c, m.Preview.Profile)
-	m.UnmodelledPoints, m.Preview.Unread = points, c.Lacking()
-	m.Preview.Unmodelled = slices.Sorted(slices.Values(slices.Concat(c.Unmodelled(), beside)))
+
+	// Filter the nodes. The plugins record in the cycle what they could not read or evaluate.
+	stages, feasible := filter.Run(c, filter.WithQuotas(c), considered, options.Explain)
+	unscored, points := score.Unmodelled(c, p.Profile)
+	p.UnmodelledPoints = points
+	p.Unread = c.Lacking()
+	p.Unmodelled = slices.Sorted(slices.Values(slices.Concat(c.Unmodelled(), unscored)))
 	if c.Exhausted() {
-		return m.withoutResults()
+		return p.withoutResults()
 	}
-	m.Stages = found
+	p.Stages = stages
+
+	// Score the feasible nodes, or explain why there are none.
+	m := &previewBuilder{Cycle: c, Preview: p, options: options, considered: considered}
 	if options.Explain {
 		m.fillMatrix()
 	}
-	m.setVerdict(left)
+	m.setVerdict(feasible)
 	m.annotateBinaryAffinity()
 	if c.Exhausted() {
-		return m.withoutResults()
+		return p.withoutResults()
 	}
-	return m.Preview
+	return p
 }
 
 // setVerdict sets the verdict and ranks the remaining nodes, if any.
-func (m *previewBuilder) setVerdict(left []*cluster.NodeInfo) {
-	if len(left) > 0 || m.noNodeSuits() {
+func (m *previewBuilder) setVerdict(feasible []*cluster.NodeInfo) {
+	// Preemption is not modelled, but that matters only if it could change the result.
+	if len(feasible) > 0 || m.preemptionCannotHelp() {
 		m.Preview.Unmodelled = slices.DeleteFunc(m.Preview.Unmodelled, func(what string) bool { return what == podinfo.Preemption })
 	}
-	if len(left) == 0 {
+	if len(feasible) == 0 {
 		m.diagnoseNoCandidates()
 		return
 	}
+
 	m.Verdict = Fits
 	if m.Doubtful() {
 		m.Verdict = MayFit
 	}
-	m.Candidates, m.Tied = score.Rank(m.Cycle, left, m.Preview.Profile)
+
+	m.Candidates, m.Tied = score.Rank(m.Cycle, feasible, m.Preview.Profile)
 	switch {
 	case len(m.Candidates) == 0: // the step limit was exceeded
 	case m.Scheduler != "":
@@ -78,9 +92,8 @@ func (m *previewBuilder) setVerdict(left []*cluster.NodeInfo) {
 	}
 }
 
-// noNodeSuits reports whether every node fails on its name, labels or taints. Evicting Pods would not
-// help then.
-func (p *Preview) noNodeSuits() bool {
+// preemptionCannotHelp reports whether every node fails on its name, labels or taints.
+func (p *Preview) preemptionCannotHelp() bool {
 	return slices.ContainsFunc(p.Stages, func(s Stage) bool {
 		return s.Remaining == 0 && slices.Contains([]string{StageNodeName, StageUnschedulable, StageNodeSelector, StageTaints}, s.Name)
 	})
@@ -103,22 +116,27 @@ func (m *previewBuilder) fillMatrix() {
 		m.Matrix[i].Node = n.Name
 		rows[n.Name] = &m.Matrix[i]
 	}
+
 	for _, stage := range m.Stages {
 		for _, drop := range stage.Dropped {
 			rows[drop.Node].Reasons = append(rows[drop.Node].Reasons, drop.Reason)
 		}
 	}
+
 	for _, row := range rows {
-		if len(row.Reasons) == 1 || len(row.Reasons) == 2 && isOnlyCordoned(row.Reasons) {
+		if len(row.Reasons) == 1 || isOnlyCordoned(row.Reasons) {
 			row.Fix = row.Reasons[0].Fix()
 		}
 	}
 }
 
-// isOnlyCordoned reports whether the two reasons are spec.unschedulable and its corresponding
-// taint.
+// isOnlyCordoned reports whether the only reasons are spec.unschedulable and its corresponding taint.
 func isOnlyCordoned(reasons []*Reason) bool {
-	return reasons[0].Stage == StageUnschedulable && reasons[1].Term == v1.TaintNodeUnschedulable+":"+string(v1.TaintEffectNoSchedule) && reasons[1].Fix() != ""
+	if len(reasons) != 2 || reasons[0].Stage != StageUnschedulable {
+		return false
+	}
+	const cordonTaint = v1.TaintNodeUnschedulable + ":" + string(v1.TaintEffectNoSchedule)
+	return reasons[1].Term == cordonTaint && reasons[1].Fix() != ""
 }
 
 // diagnoseNoCandidates chooses between Unsatisfiable and NoCapacity. It runs the filters again as
@@ -126,33 +144,43 @@ func isOnlyCordoned(reasons []*Reason) bool {
 // shortage cannot hide a conflict.
 func (m *previewBuilder) diagnoseNoCandidates() {
 	m.Verdict = Unsatisfiable
-	_, could := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, false)
-	if len(could) == 0 || !m.Spend(len(could)*(podinfo.DropSteps+m.Pod.FilterSteps())) {
+
+	_, fullNodes := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, false)
+	if len(fullNodes) == 0 {
 		return
 	}
-	m.Verdict, m.Transient = NoCapacity, true
-	m.Shortfall = findShortfall(m.Cycle, could)
-	m.Full = describeFullNodes(m.Pod.Binary, len(could), m.Shortfall)
+	if !m.Spend(len(fullNodes) * (podinfo.DropSteps + m.Pod.FilterSteps())) {
+		return
+	}
+
+	m.Verdict = NoCapacity
+	m.Transient = true
+	m.Shortfall = findShortfall(m.Cycle, fullNodes)
+	m.Full = describeFullNodes(m.Pod.Binary, len(fullNodes), m.Shortfall)
 }
 
 // findShortfall returns the limiting resource on the node that is closest to fitting, measured by
 // the missing fraction of the request. If no node is short, it returns the limiting quota.
-func findShortfall(c *cluster.Cycle, could []*cluster.NodeInfo) *Shortfall {
-	plugins := filter.CapacityPlugins(c, could)
-	missing := func(a Amount) float64 { return float64(a.Need-a.Have) / float64(max(a.Need, 1)) }
-	more := func(a, b Amount) int { return cmp.Compare(missing(a), missing(b)) }
+func findShortfall(c *cluster.Cycle, fullNodes []*cluster.NodeInfo) *Shortfall {
+	plugins := filter.CapacityPlugins(c, fullNodes)
+	missingFraction := func(a Amount) float64 { return float64(a.Need-a.Have) / float64(max(a.Need, 1)) }
+	byMissingFraction := func(a, b Amount) int { return cmp.Compare(missingFraction(a), missingFraction(b)) }
+
 	var nearest *Shortfall
-	for _, n := range could {
+	for _, n := range fullNodes {
 		reason := filter.FirstFailure(plugins, n)
 		if reason == nil || len(reason.Short) == 0 {
 			continue
 		}
-		if most := slices.MaxFunc(reason.Short, more); nearest == nil || more(most, nearest.Amount) < 0 {
-			nearest = &Shortfall{Node: n.Name, Amount: most}
+		scarcest := slices.MaxFunc(reason.Short, byMissingFraction)
+		if nearest == nil || byMissingFraction(scarcest, nearest.Amount) < 0 {
+			nearest = &Shortfall{Node: n.Name, Amount: scarcest}
 		}
 	}
-	if reason := filter.OverQuota(c); nearest == nil && reason != nil && len(reason.Short) > 0 {
-		return &Shortfall{Amount: reason.Short[0], Quota: reason.Term}
+
+	overQuota := filter.OverQuota(c)
+	if nearest == nil && overQuota != nil && len(overQuota.Short) > 0 {
+		return &Shortfall{Amount: overQuota.Short[0], Quota: overQuota.Term}
 	}
 	return nearest
 }
@@ -216,34 +244,38 @@ func (m *previewBuilder) explainNoChoice() string {
 	if len(m.Candidates) < 2 {
 		return fmt.Sprintf("only %d candidates", len(m.Candidates))
 	}
-	node, how := m.findPreferredNonCandidate()
+	node, why := m.findPreferredNonCandidate()
 	if node == "" {
 		return ""
 	}
 	m.AffineNode = node
-	return "preferred node not a candidate: " + how
+	return "preferred node not a candidate: " + why
 }
 
 // findPreferredNonCandidate returns the non-candidate with the best binary affinity score, if it
 // beats every candidate, and the reason why it is not a candidate.
-func (m *previewBuilder) findPreferredNonCandidate() (node, how string) {
+func (m *previewBuilder) findPreferredNonCandidate() (node, why string) {
 	best := m.Candidates[0].Tier
 	for i := range m.Candidates {
 		best = max(best, m.Candidates[i].Tier)
 	}
+
 	for _, stage := range m.Stages {
 		for _, drop := range stage.Dropped {
 			if score := m.Cycle.Neighbours().At(m.NodeOf(drop.Node)).Score; score > best {
-				best, node, how = score, drop.Node, "dropped by "+stage.Name
+				best = score
+				node, why = drop.Node, "dropped by "+stage.Name
 			}
 		}
 	}
+
 	for _, n := range m.unconsideredNodes() {
 		if score := m.Cycle.Neighbours().At(n).Score; score > best {
-			best, node, how = score, n.Name, "not among the selected nodes"
+			best = score
+			node, why = n.Name, "not among the selected nodes"
 		}
 	}
-	return node, how
+	return node, why
 }
 
 // unconsideredNodes returns the nodes that Options.Nodes leaves out.
@@ -252,7 +284,7 @@ func (m *previewBuilder) unconsideredNodes() []*cluster.NodeInfo {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(m.Order), func(n *cluster.NodeInfo) bool {
-		_, asked := slices.BinarySearchFunc(m.considered, n.Name, func(n *cluster.NodeInfo, name string) int { return cmp.Compare(n.Name, name) })
-		return asked
+		_, isConsidered := slices.BinarySearchFunc(m.considered, n.Name, func(n *cluster.NodeInfo, name string) int { return cmp.Compare(n.Name, name) })
+		return isConsidered
 	})
 }

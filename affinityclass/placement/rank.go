@@ -32,7 +32,7 @@ func byPriority(s *cluster.Snapshot, requests []*Request) []int {
 
 func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*Preview {
 	previews := make([]*Preview, 0, len(requests))
-	progress := rollouts{}
+	progress := rolloutTracker{}
 	for _, i := range byPriority(o.Snapshot, requests) {
 		p := progress.preview(o, requests[i], options)
 		p.Index = i
@@ -40,6 +40,7 @@ func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*
 		if p.Cut {
 			break
 		}
+
 		if node := p.Assumed(); node != "" && !p.Running {
 			o.Spend(len(requests[i].Labels)) // the labels are copied for each placed Pod
 			assumePlaced(o, requests[i], node)

@@ -79,9 +79,11 @@ func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 	if ExceedsLimits(pod) {
 		return nil, ErrTooMuch
 	}
-	free := *pod
-	free.Spec.NodeName = ""
-	request, err := FromPodBounded(&free)
+
+	// Preview the Pod as the scheduler saw it.
+	unbound := *pod
+	unbound.Spec.NodeName = ""
+	request, err := FromPodBounded(&unbound)
 	if err != nil {
 		return nil, err
 	}
@@ -89,6 +91,7 @@ func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 	if p.Cut {
 		return nil, fmt.Errorf("record Pod %s/%s: evaluation exceeded the work limit", pod.Namespace, pod.Name)
 	}
+
 	r := &Record{
 		Namespace: pod.Namespace, Pod: pod.Name, UID: string(pod.UID), Version: pod.ResourceVersion, Node: pod.Spec.NodeName,
 		Nodes: p.Total, Candidates: len(p.Candidates), Best: []string{}, Dropped: map[string]int{}, Unknown: p.Unknown(),
@@ -98,13 +101,17 @@ func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 			r.Dropped[stage.Name] = len(stage.Dropped)
 		}
 	}
-	room := maxBestBytes
+
+	nameBytes := 0
 	for _, c := range p.Candidates {
-		if room -= len(c.Node); room < 0 {
+		nameBytes += len(c.Node)
+		if nameBytes > maxBestBytes {
 			break
 		}
 		r.Best = append(r.Best, c.Node)
 	}
+
+	// Compare the Pod's actual node with the prediction.
 	at := slices.IndexFunc(p.Candidates, func(c Candidate) bool { return c.Node == r.Node })
 	if at >= 0 {
 		r.Odds = p.Candidates[at].Odds
@@ -124,10 +131,13 @@ func (p *Preview) binaryOutcome(at int, value *binaryaffinity.Value) (Outcome, s
 	case p.AffineNode != "":
 		return CouldNot, p.AffineNode + " has the best binary affinity score: " + p.InformativeReason
 	}
+
 	best, worst := p.Candidates[0].Tier, p.Candidates[0].Tier
 	for _, c := range p.Candidates {
-		best, worst = max(best, c.Tier), min(worst, c.Tier)
+		best = max(best, c.Tier)
+		worst = min(worst, c.Tier)
 	}
+
 	taken := p.Candidates[at].Tier
 	switch {
 	case taken < best:

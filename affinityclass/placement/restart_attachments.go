@@ -10,8 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// This file plays the attach-detach controller's part in a restart. The scheduler ignores where a ReadWriteOnce
+// This file simulates the attach-detach controller in a restart. The scheduler ignores where a ReadWriteOnce
 // disk is attached, so a new Pod can get a node on which it does not start until another Pod has gone.
+// The Pod then has a Multi-Attach error.
 
 // claimNodes lists the nodes on which a claim is or was mounted.
 type claimNodes map[types.NamespacedName][]string
@@ -27,25 +28,36 @@ func (c claimNodes) add(pod types.NamespacedName, volumes []podinfo.Volume, node
 
 // diskWait describes a new Pod that may have to wait for a disk.
 type diskWait struct {
-	reason    *Reason // its Blocking is the Pod that holds the disk
-	reachable bool    // the scheduler may also choose the node that has the disk
+	reason         *Reason // its Blocking is the Pod that holds the disk
+	canUseDiskNode bool    // the scheduler may also choose the node that has the disk
 }
 
-// findDiskWait returns nil unless the scheduler may put a Pod on another node than the one that has its disk.
+// findDiskWait returns a diskWait if the scheduler may put a Pod on another node than the one that has its
+// disk, and nil otherwise. chosen is the Pod's node in this trial.
+// Source: attachDesiredVolumes of k8s.io/kubernetes/pkg/controller/volume/attachdetach/reconciler, v1.37.2.
 func (t *trial) findDiskWait(request *Request, chosen *cluster.NodeInfo) *diskWait {
 	for i := range request.Volumes {
-		claim := types.NamespacedName{Namespace: request.Object.Namespace, Name: request.Volumes[i].Claim(request.Object.Name)}
-		if request.Volumes[i].Ephemeral || !attachesToOneNode(t.overlay.Storage, claim) {
+		volume := &request.Volumes[i]
+		claim := types.NamespacedName{Namespace: request.Object.Namespace, Name: volume.Claim(request.Object.Name)}
+		if volume.Ephemeral || !attachesToOneNode(t.overlay.Storage, claim) {
 			continue
 		}
-		holder, node := t.findHolder(request, claim)
+		holder, diskNode := t.findHolder(request, claim)
 		if holder == nil {
 			continue
 		}
+
+		// Even if this trial chose the disk's node, the scheduler may choose any other feasible node.
 		s := t.newSearch(request)
-		if node.Name != chosen.Name || slices.ContainsFunc(t.overlay.Order, func(n *cluster.NodeInfo) bool { return n.Name != node.Name && s.visit(n) }) {
-			rule := "claim " + claim.String() + " is ReadWriteOnce and attached to node " + node.Name
-			return &diskWait{&Reason{Stage: "volume_restrictions", Rule: rule, Blocking: holder.Key()}, node.Node != nil && s.visit(node)}
+		isFeasibleAlternative := func(n *cluster.NodeInfo) bool { return n.Name != diskNode.Name && s.visit(n) }
+		if chosen.Name == diskNode.Name && !slices.ContainsFunc(t.overlay.Order, isFeasibleAlternative) {
+			continue
+		}
+
+		rule := "claim " + claim.String() + " is ReadWriteOnce and attached to node " + diskNode.Name
+		return &diskWait{
+			reason:         &Reason{Stage: "volume_restrictions", Rule: rule, Blocking: holder.Key()},
+			canUseDiskNode: diskNode.Node != nil && s.visit(diskNode),
 		}
 	}
 	return nil
@@ -59,6 +71,7 @@ func (t *trial) findHolder(request *Request, claim types.NamespacedName) (*clust
 			t.mountedBefore.add(p.Key(), p.Extra.Volumes, node)
 		}
 	}
+
 	c := t.overlay.NewCycle(request, "")
 	for _, name := range slices.Concat(t.mountedBefore[claim], t.mountedSince[claim]) {
 		node := t.overlay.NodeOf(name)
@@ -73,37 +86,51 @@ func (t *trial) findHolder(request *Request, claim types.NamespacedName) (*clust
 }
 
 // attachesToOneNode reports whether a claim is bound to a disk that only one node can have attached.
+// Source: for the access modes, IsMultiAttachAllowed of k8s.io/kubernetes/pkg/volume/util, v1.37.2.
 func attachesToOneNode(storage *cluster.StorageView, key types.NamespacedName) bool {
 	claim := storage.Claim(key)
-	if claim == nil || storage.Volume(claim.Spec.VolumeName) == nil {
+	if claim == nil {
 		return false
 	}
-	spec := &storage.Volume(claim.Spec.VolumeName).Spec
-	if len(spec.AccessModes) == 0 || slices.Contains(spec.AccessModes, v1.ReadWriteMany) || slices.Contains(spec.AccessModes, v1.ReadOnlyMany) {
+	volume := storage.Volume(claim.Spec.VolumeName)
+	if volume == nil {
 		return false
 	}
+
+	spec := &volume.Spec
+	allowsManyNodes := slices.Contains(spec.AccessModes, v1.ReadWriteMany) || slices.Contains(spec.AccessModes, v1.ReadOnlyMany)
+	if len(spec.AccessModes) == 0 || allowsManyNodes {
+		return false
+	}
+
+	// A CSI volume is attached unless its CSIDriver says otherwise.
 	if spec.CSI != nil {
 		driver := storage.Driver(spec.CSI.Driver)
 		return driver == nil || driver.Spec.AttachRequired == nil || *driver.Spec.AttachRequired
 	}
+
+	// Of the in-tree volumes, these block devices are attached.
 	return spec.AWSElasticBlockStore != nil || spec.GCEPersistentDisk != nil || spec.AzureDisk != nil || spec.Cinder != nil ||
 		spec.VsphereVolume != nil || spec.ISCSI != nil || spec.FC != nil || spec.RBD != nil
 }
 
-func (w *diskWait) doubt() string {
+// describe returns the text for RestartResult.Unknown.
+func (w *diskWait) describe() string {
 	return "a new Pod on another node would wait for its disk: " + w.reason.Rule
 }
 
-// doubtDiskWait turns a wait that is left after a trial into a doubt. Only a Pod that waits for an old Pod of its
-// own workload, and cannot use that Pod's node, is certain to fail.
-func (r *rollout) doubtDiskWait() {
+// dismissUncertainDiskWait turns the rollout's failure into an unknown if a Pod still waits for a disk at the
+// end of a trial. It keeps the failure only if that is certain: the Pod waits for an old Pod of its own
+// workload, and cannot use that Pod's node.
+func (r *rollout) dismissUncertainDiskWait() {
 	wait := r.diskWait
 	if wait == nil || !slices.Contains(r.failures, wait.reason) {
 		return
 	}
+
 	waitsForOwnPod := slices.ContainsFunc(r.toDelete, func(i int) bool { return r.Replicas[i].Old.Object.Name == wait.reason.Blocking.Name })
-	if wait.reachable || !waitsForOwnPod {
-		r.doubts[wait.doubt()] = true
+	if wait.canUseDiskNode || !waitsForOwnPod {
+		r.addUnknown(wait.describe())
 		clear(r.failures)
 	}
 }

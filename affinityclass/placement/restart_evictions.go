@@ -1,46 +1,54 @@
 package placement
 
+// This file simulates the evictions that precede a restart, for example after a node gets a NoExecute
+// taint. Each evicted Pod gets an interim replacement, which the restart later replaces again.
+
 // interim locates the Pod that has replaced an evicted one.
 type interim struct {
 	rollout *rollout
-	index   int
+	index   int // in rollout.Replicas
 }
 
 // replaceEvicted deletes the evicted Pods, and places their interim replacements while all other Pods stay.
 func (t *trial) replaceEvicted(workloads []Restart, tallies []*tally) {
-	var all []*rollout
+	// The replacements of each workload form a rollout that has no old Pods.
+	var rollouts []*rollout
 	interims := map[*Request]interim{}
-	for i, w := range workloads {
+	for i, workload := range workloads {
 		var evicted []*Request
-		replacements := &Restart{Name: w.Name + " evicted", Paired: true, Ordered: w.Ordered}
-		for _, r := range w.Replicas {
-			if r.Interim != nil && r.Old != nil {
-				t.deleteOld(r.Old)
-				evicted = append(evicted, r.Old)
-				replacements.Replicas = append(replacements.Replicas, Replica{Request: r.Interim, Node: r.Node})
+		replacements := &Restart{Name: workload.Name + " evicted", Paired: true, Ordered: workload.Ordered}
+		for _, replica := range workload.Replicas {
+			if replica.Interim != nil && replica.Old != nil {
+				t.deleteOld(replica.Old)
+				evicted = append(evicted, replica.Old)
+				replacements.Replicas = append(replacements.Replicas, Replica{Request: replica.Interim, Node: replica.Node})
 			}
 		}
 		if len(evicted) == 0 {
 			continue
 		}
-		r := t.newRollout(replacements, tallies[i])
-		all = append(all, r)
+
+		r := t.startRollout(replacements, tallies[i])
+		rollouts = append(rollouts, r)
 		for index, old := range evicted {
-			interims[old] = interim{r, index}
+			interims[old] = interim{rollout: r, index: index}
 		}
 	}
-	t.shuffle(all)
-	t.settle(all)
-	for _, r := range all {
+
+	t.orderControllers(rollouts)
+	t.runControllers(rollouts)
+	for _, r := range rollouts {
 		if reason := firstReason(r.failures); reason != nil {
-			r.doubts["the replacement of an evicted Pod may find no node: "+reason.Summary()] = true
+			r.addUnknown("the replacement of an evicted Pod may find no node: " + reason.Summary())
 		}
 	}
+
+	// From now on, deleteOld deletes the replacement in place of the evicted Pod.
 	t.interims = interims
 }
 
 // lacksInterim reports whether a Pod was evicted, and its replacement has no node.
 func (t *trial) lacksInterim(old *Request) bool {
-	in, wasEvicted := t.interims[old]
-	return wasEvicted && in.rollout.placed[in.index] == nil
+	replacement, wasEvicted := t.interims[old]
+	return wasEvicted && replacement.rollout.placed[replacement.index] == nil
 }

@@ -17,32 +17,36 @@ type rolloutProgress struct {
 	available    int               // requests that have a node
 }
 
-// rollouts holds the progress of each workload.
-type rollouts map[*podinfo.Rollout]*rolloutProgress
+// rolloutTracker holds the progress of each workload.
+type rolloutTracker map[*podinfo.Rollout]*rolloutProgress
 
 // preview returns the preview of the next Pod of a workload. A Pod that already has the new template
 // stays where it is. Otherwise the controller first deletes as many old Pods as its strategy allows.
 // A new Pod that is created earlier waits for that, so the order does not change whether it fits.
-func (all rollouts) preview(o *cluster.Overlay, r *Request, options Options) *Preview {
+func (tracker rolloutTracker) preview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	if r.Rollout == nil {
 		return buildPreview(o, r, options)
 	}
-	progress := all[r.Rollout]
+
+	progress := tracker[r.Rollout]
 	if progress == nil {
 		progress = &rolloutProgress{}
 		progress.current, progress.old = o.PodsOf(r.Rollout)
-		all[r.Rollout] = progress
+		tracker[r.Rollout] = progress
 	}
+
 	if len(progress.current) > 0 && r.Admission.Rejected == "" {
 		running := progress.current[0]
 		progress.current = progress.current[1:]
 		progress.available++
 		return previewRunning(o, r, running, options)
 	}
+
 	for len(progress.old) > 0 && len(progress.old)+progress.available > r.Rollout.MinAvailable {
 		o.Retire(progress.old[0], r)
 		progress.old = progress.old[1:]
 	}
+
 	p := buildPreview(o, r, options)
 	if len(p.Candidates) > 0 {
 		progress.available++

@@ -114,19 +114,24 @@ func (d *Overlay) Reaching(r *Request, like string) []*v1.NodeSelector {
 // spread constraint, so those filters assume the best case.
 func (d *Overlay) Possible(r *Request, others []*Request) []string {
 	o := d.overlay()
-	among, c := o.Considered(nil), o.NewCycle(r, "")
-	help := make([]*cluster.Placed, len(others))
+	nodes := o.Considered(nil)
+	c := o.NewCycle(r, "")
+	rows := filter.RunPreFilters(c, filter.Plugins(c), nodes)
+
+	// Let each plugin that depends on other Pods assume the best case for the requests that affect it.
+	otherPods := make([]*cluster.Placed, len(others))
 	for i, other := range others {
-		help[i] = o.Assumed(other)
+		otherPods[i] = o.Assumed(other)
 	}
-	rows := filter.RunPreFilters(c, filter.Plugins(c), among)
 	for _, row := range rows {
-		if f, depends := row.Plugin.(filter.PreFilterExtensions); depends {
-			f.Relax(slices.DeleteFunc(slices.Clone(help), func(p *cluster.Placed) bool { return !c.Knows(p) || !f.Concerns(p) }))
+		if plugin, dependsOnPods := row.Plugin.(filter.PreFilterExtensions); dependsOnPods {
+			irrelevant := func(p *cluster.Placed) bool { return !c.Knows(p) || !plugin.Concerns(p) }
+			plugin.Relax(slices.DeleteFunc(slices.Clone(otherPods), irrelevant))
 		}
 	}
+
 	var names []string
-	for _, n := range among {
+	for _, n := range nodes {
 		if filter.FirstFailure(rows, n) == nil {
 			names = append(names, n.Name)
 		}
@@ -166,10 +171,10 @@ func (d *Overlay) Together(requests []*Request, nodes []string) []OnNode {
 // simulatedPod is the state of one request during Together.
 type simulatedPod struct {
 	*cluster.Cycle
-	index    int
-	placed   *cluster.Placed // the request as a scheduled Pod
-	rows     []filter.Row
-	concerns []filter.PreFilterExtensions // plugins of later requests to notify when this one is placed
+	index      int                          // in the list passed to Together
+	placed     *cluster.Placed              // the request as a scheduled Pod
+	rows       []filter.Row                 // the filters that apply to the request
+	dependents []filter.PreFilterExtensions // plugins of later requests to notify when this one is placed
 }
 
 // prepareSimulation runs PreFilter for the requests in priority order. It keeps each plugin that
@@ -178,19 +183,22 @@ func prepareSimulation(o *cluster.Overlay, requests []*Request, among []*cluster
 	pods := make([]*simulatedPod, 0, len(requests))
 	for _, i := range byPriority(o.Snapshot, requests) {
 		p := &simulatedPod{Cycle: o.NewCycle(requests[i], ""), index: i, placed: o.Assumed(requests[i])}
+
 		for _, row := range filter.Plugins(p.Cycle) {
-			asked := row.PreFilter(p.Cycle, among)
-			if f, depends := row.Plugin.(filter.PreFilterExtensions); depends {
+			applies := row.PreFilter(p.Cycle, among)
+			if plugin, dependsOnPods := row.Plugin.(filter.PreFilterExtensions); dependsOnPods {
 				for _, earlier := range pods {
-					if p.Knows(earlier.placed) && f.Concerns(earlier.placed) {
-						earlier.concerns, asked = append(earlier.concerns, f), true
+					if p.Knows(earlier.placed) && plugin.Concerns(earlier.placed) {
+						earlier.dependents = append(earlier.dependents, plugin)
+						applies = true
 					}
 				}
 			}
-			if asked {
+			if applies {
 				p.rows = append(p.rows, row)
 			}
 		}
+
 		pods = append(pods, p)
 	}
 	return pods
@@ -198,26 +206,31 @@ func prepareSimulation(o *cluster.Overlay, requests []*Request, among []*cluster
 
 // simulateOnNode adds the Pods to a node one at a time, then restores the overlay.
 func simulateOnNode(o *cluster.Overlay, pods []*simulatedPod, n *cluster.NodeInfo) OnNode {
-	found, storage := OnNode{Node: n.Name}, o.Storage
+	result := OnNode{Node: n.Name}
+	storageBefore := o.Storage
+
 	var accepted []*simulatedPod
 	for _, p := range pods {
+		// Look the node up again, because the overlay copies it when the first Pod is added.
 		if reason := filter.FirstFailure(p.rows, o.Slots[n.Slot]); reason != nil {
-			found.Refused = append(found.Refused, Refused{p.index, reason})
+			result.Refused = append(result.Refused, Refused{Request: p.index, Reason: reason})
 			continue
 		}
+
 		filter.Reserve(o, p.Pod, n)
 		o.AddPod(p.placed, n)
-		accepted = append(accepted, p)
-		for _, f := range p.concerns {
-			f.AddPod(p.placed)
+		for _, plugin := range p.dependents {
+			plugin.AddPod(p.placed)
 		}
+		accepted = append(accepted, p)
 	}
+
 	for _, p := range accepted {
-		for _, f := range p.concerns {
-			f.RemovePod(p.placed)
+		for _, plugin := range p.dependents {
+			plugin.RemovePod(p.placed)
 		}
 		o.RemovePod(p.placed)
 	}
-	o.Storage = storage
-	return found
+	o.Storage = storageBefore
+	return result
 }

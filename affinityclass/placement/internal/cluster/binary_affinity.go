@@ -16,10 +16,10 @@ import (
 // namespace.
 type Neighbours struct {
 	ask    binaryaffinity.Ask
-	On     map[int32][]*binaryaffinity.Placed // keyed by node slot, like Sights
-	Sights map[int32]binaryaffinity.Sight
-	Alone  binaryaffinity.Sight // result for a node without neighbours
-	read   int                  // number of scheduled Pods examined
+	On     map[int32][]*binaryaffinity.Placed // the neighbours on each node, by node slot
+	Sights map[int32]binaryaffinity.Sight     // the result for each node that has neighbours, by node slot
+	Alone  binaryaffinity.Sight               // result for a node without neighbours
+	read   int                                // number of scheduled Pods examined
 }
 
 // NeighboursRead returns the number of scheduled Pods examined for binary affinity.
@@ -44,6 +44,8 @@ func (c *Cycle) readNeighbours() *Neighbours {
 		On:     map[int32][]*binaryaffinity.Placed{},
 		Sights: map[int32]binaryaffinity.Sight{},
 	}
+
+	// Collect the tagged Pods of the snapshot.
 	for group := range c.NamespaceOf(c.Pod.Object.Namespace).tagged {
 		if !c.Spend(1 + 4*len(group.Tags)) {
 			break
@@ -54,19 +56,25 @@ func (c *Cycle) readNeighbours() *Neighbours {
 		if !c.Spend(4 * len(group.members)) {
 			break
 		}
+
 		for _, p := range group.members {
 			// Skip the Pod that a DaemonSet's Pod replaces. Its name differs, so Meet would count
 			// it.
-			if replaced := c.Pod.Daemon.Set != "" && c.IsSelf(p); !replaced && !c.isGone(p) {
+			replaced := c.Pod.Daemon.Set != "" && c.IsSelf(p)
+			if !replaced && !c.isGone(p) {
 				found.Meet(p)
 			}
 		}
 	}
+
+	// Collect the Pods that were placed in the overlay.
 	for _, p := range c.added.all {
 		if !c.isGone(p) {
 			found.Meet(p)
 		}
 	}
+
+	// Evaluate each node once. All nodes without neighbours share one result.
 	found.Alone = found.Look(nil)
 	for slot, pods := range found.On {
 		found.Sights[slot] = found.Look(pods)
@@ -79,10 +87,11 @@ func (of *Neighbours) Look(pods []*binaryaffinity.Placed) binaryaffinity.Sight {
 	return of.ask.Look(slices.Values(pods))
 }
 
-// Concern reports whether the value mentions any of the sorted tags. It is only an optimization for
-// skipping irrelevant Pods.
+// Concern reports whether the request's annotation mentions any of the sorted tags. It is only an
+// optimization for skipping irrelevant Pods.
 func (of *Neighbours) Concern(tags []string) bool {
-	tagged := binaryaffinity.Placed{Tags: tags} // search tags, which can number thousands, for the value's few
+	// A Pod can have thousands of tags and an annotation has few, so look up the annotation's tags.
+	tagged := binaryaffinity.Placed{Tags: tags}
 	return len(tags) > 0 && slices.ContainsFunc(binaryaffinity.Words(), func(word binaryaffinity.Word) bool {
 		return slices.ContainsFunc(of.ask.Value.Tags(word), tagged.Bears)
 	})
@@ -94,12 +103,13 @@ func (of *Neighbours) Meet(p *Placed) {
 	if p.Kind != podinfo.Pod || !of.Concern(p.Group.Tags) {
 		return
 	}
+
 	of.read++
-	there := &binaryaffinity.Placed{
+	neighbour := &binaryaffinity.Placed{
 		Namespace: p.Group.In.Name, Name: p.Name, UID: string(p.uid), Node: p.Node.Name, Tags: p.Group.Tags,
 	}
-	if of.ask.Asker.Neighbour(there) {
-		of.On[p.Node.Slot] = append(of.On[p.Node.Slot], there)
+	if of.ask.Asker.Neighbour(neighbour) {
+		of.On[p.Node.Slot] = append(of.On[p.Node.Slot], neighbour)
 	}
 }
 
@@ -115,9 +125,9 @@ func (of *Neighbours) At(n *NodeInfo) binaryaffinity.Sight {
 // node has. A Pod can outlive its deleted node for a while, and nothing can be scheduled next to
 // it.
 func (c *Cycle) FirstOfGroup() []string {
-	around := c.Neighbours()
-	return around.ask.FirstOfGroup(c.Pod.Tags, func(tag string) bool {
-		for slot, pods := range around.On {
+	neighbours := c.Neighbours()
+	return neighbours.ask.FirstOfGroup(c.Pod.Tags, func(tag string) bool {
+		for slot, pods := range neighbours.On {
 			if c.Slots[slot].Node != nil && slices.ContainsFunc(pods, func(p *binaryaffinity.Placed) bool { return p.Bears(tag) }) {
 				return true
 			}

@@ -26,7 +26,7 @@ var translator = translation.New()
 
 // isCSIMigrationOn reports whether kube-scheduler treats an in-tree plugin's volumes as CSI
 // volumes.
-// Source: isCSIMigrationOn of kube-scheduler's plugin nodevolumelimits.
+// Source: isCSIMigrationOn of kube-scheduler's plugin nodevolumelimits, v1.37.2.
 func isCSIMigrationOn(plugin string) bool {
 	return slices.Contains([]string{
 		plugins.AWSEBSInTreePluginName, plugins.GCEPDInTreePluginName, plugins.AzureDiskInTreePluginName,
@@ -47,38 +47,52 @@ func csiDriverName(provisioner string) string {
 func (a *Attached) CSI() bool { return !strings.Contains(a.Driver, "/") }
 
 // Attached returns the CSI volume for an inline disk or a claim. It returns false if no CSI driver
-// counts the volume.
+// counts the volume. node is the CSINode, or nil. Without one, in-tree volumes are not translated.
+// Source: checkAttachableInlineVolume and getCSIDriverInfo of kube-scheduler's plugin nodevolumelimits, v1.37.2.
 func (v *StorageView) Attached(of *podinfo.Volume, claim *v1.PersistentVolumeClaim, namespace string, node *storagev1.CSINode) (Attached, bool) {
-	var pv *v1.PersistentVolume
-	var err error
-	switch {
-	case of.Disk != nil:
-		if plugin, _ := translator.GetInTreePluginNameFromSpec(nil, of.Disk); node != nil && isCSIMigrationOn(plugin) {
-			pv, err = translator.TranslateInTreeInlineVolumeToCSI(logr.Discard(), of.Disk, namespace)
+	if of.Disk != nil {
+		plugin, _ := translator.GetInTreePluginNameFromSpec(nil, of.Disk)
+		if node == nil || !isCSIMigrationOn(plugin) {
+			return Attached{}, false
 		}
-	case claim != nil:
-		if pv = v.Volume(claim.Spec.VolumeName); pv == nil {
-			return v.attachedByClass(claim, node)
-		}
-		if pv.Spec.CSI == nil && node != nil && VolumePlugin(pv) != "" {
-			pv, err = TranslatedVolume(pv)
-		}
+		return csiIdentity(translator.TranslateInTreeInlineVolumeToCSI(logr.Discard(), of.Disk, namespace))
 	}
-	if err != nil || pv == nil || pv.Spec.CSI == nil {
+
+	if claim == nil {
 		return Attached{}, false
 	}
-	found := Attached{pv.Spec.CSI.Driver, pv.Spec.CSI.VolumeHandle}
+	pv := v.Volume(claim.Spec.VolumeName)
+	if pv == nil {
+		return v.attachedByClass(claim, node)
+	}
+
+	if pv.Spec.CSI == nil && node != nil && VolumePlugin(pv) != "" {
+		return csiIdentity(TranslatedVolume(pv))
+	}
+	return csiIdentity(pv, nil)
+}
+
+// csiIdentity returns the driver and handle of a volume. It returns false if the volume lacks either, or
+// if its translation to CSI failed.
+func csiIdentity(pv *v1.PersistentVolume, translationErr error) (Attached, bool) {
+	if translationErr != nil || pv == nil || pv.Spec.CSI == nil {
+		return Attached{}, false
+	}
+	found := Attached{Driver: pv.Spec.CSI.Driver, Handle: pv.Spec.CSI.VolumeHandle}
 	return found, found.Driver != "" && found.Handle != ""
 }
 
 // attachedByClass identifies the volume of an unbound claim, using the provisioner of its
 // StorageClass.
+// Source: getCSIDriverInfoFromSC of kube-scheduler's plugin nodevolumelimits, v1.37.2.
 func (v *StorageView) attachedByClass(claim *v1.PersistentVolumeClaim, node *storagev1.CSINode) (Attached, bool) {
 	class := v.Class(volume.GetPersistentVolumeClaimClass(claim))
 	if class == nil || class.Provisioner == "" {
 		return Attached{}, false
 	}
-	if translator.IsMigratableIntreePluginByName(class.Provisioner) && (node == nil || !isCSIMigrationOn(class.Provisioner)) {
+
+	isMigrated := node != nil && isCSIMigrationOn(class.Provisioner)
+	if translator.IsMigratableIntreePluginByName(class.Provisioner) && !isMigrated {
 		return Attached{}, false
 	}
 	return Attached{csiDriverName(class.Provisioner), "(of " + claim.Namespace + "/" + claim.Name + ")"}, true
@@ -95,6 +109,7 @@ func VolumePlugin(pv *v1.PersistentVolume) string {
 }
 
 // Migrated reports whether the node has migrated the in-tree plugin to CSI.
+// Source: isPluginMigratedToCSIOnNode of kube-scheduler's plugin volumebinding, v1.37.2.
 func Migrated(node *storagev1.CSINode, plugin string) bool {
 	return node != nil && plugin != "" && slices.Contains(strings.Split(node.Annotations[v1.MigratedPluginsAnnotationKey], ","), plugin)
 }
@@ -126,12 +141,15 @@ func (v *StorageView) withNode(n *v1.Node, like string) *StorageView {
 		node.Name = n.Name
 		objects = append(objects, node)
 	}
+
 	for slice := range allObjects[*resourcev1.ResourceSlice](v) {
 		if slice.Spec.NodeName == nil || *slice.Spec.NodeName != like {
 			continue
 		}
 		slice = slice.DeepCopy()
-		slice.Name, slice.Spec.NodeName, slice.Spec.Pool.Name = n.Name+"/"+slice.Name, &n.Name, n.Name+"/"+slice.Spec.Pool.Name
+		slice.Name = n.Name + "/" + slice.Name
+		slice.Spec.NodeName = &n.Name
+		slice.Spec.Pool.Name = n.Name + "/" + slice.Spec.Pool.Name
 		objects = append(objects, slice)
 	}
 	return v.with(objects...)

@@ -16,39 +16,55 @@ import (
 // cycle in kube-scheduler.
 type Cycle struct {
 	*Overlay
-	Pod            *podinfo.PodInfo
-	Profile        *Profile // the profile named by the Pod's schedulerName, or the default
-	Elsewhere      bool     // no profile matches, so another scheduler places the Pod
-	Idle           bool     // treat all resources as free, to distinguish a shortage from a conflict
-	usePodTotal    bool     // Others can return the node's Pod total unchanged
-	heardNamespace string   // if set, only this namespace's existing Pods apply their terms
-	Self           *Placed  // the Pod's existing entry if it is already scheduled
-	NodeSteps      int      // per-node step cost of the plugin whose PreFilter is running
-	topologyCache  map[string]*Topology
-	// namelessNode is passed to the affinity matcher when no term uses matchFields. The matcher
-	// allocates a map for every node that has a name.
-	namelessNode *v1.Node
+	Pod       *podinfo.PodInfo
+	Self      *Placed  // the Pod's existing entry if it is already scheduled
+	Profile   *Profile // the profile named by the Pod's schedulerName, or the default
+	Elsewhere bool     // no profile matches, so another scheduler places the Pod
+	Idle      bool     // treat all resources as free, to distinguish a shortage from a conflict
+	NodeSteps int      // per-node step cost of the plugin whose PreFilter is running
+
+	// termsNamespace, if set, is the only namespace whose existing Pods apply their terms to the Pod.
+	termsNamespace string
+
 	// Bindings holds, per node, the storage found for unbound volume claims. Allocations holds, per
 	// node, the allocation for each of DeviceClaims. Filters set them and score plugins read them.
 	Bindings     map[*NodeInfo][]Binding
 	DeviceClaims []*resourcev1.ResourceClaim
 	Allocations  map[*NodeInfo][]*resourcev1.AllocationResult
-	neighbours   *Neighbours // binary affinity neighbours, loaded on first use
-	unread       map[ObjectKind]bool
-	unsure       map[string]bool // features that a plugin could not evaluate
+
+	// The plugins record here why the result is incomplete.
+	unread     map[ObjectKind]bool // kinds that a plugin needed and the snapshot lacks
+	unmodelled map[string]bool     // features that a plugin could not evaluate
+
+	// The remaining fields only save work.
+	usePodTotal   bool // Others can return the node's Pod total unchanged
+	topologyCache map[string]*Topology
+	neighbours    *Neighbours // binary affinity neighbours, loaded on first use
+	// namelessNode is passed to the affinity matcher when no term uses matchFields. The matcher
+	// allocates a map for every node that has a name.
+	namelessNode *v1.Node
 }
 
-// NewCycle starts evaluating r. If heard is not empty, only existing Pods in that namespace apply
-// their terms to r.
-func (o *Overlay) NewCycle(r *podinfo.PodInfo, heard string) *Cycle {
+// NewCycle starts evaluating r. If termsNamespace is not empty, only existing Pods in that namespace
+// apply their terms to r.
+func (o *Overlay) NewCycle(r *podinfo.PodInfo, termsNamespace string) *Cycle {
 	profile, known := o.Scheduler.Profiles[r.Scheduler]
 	if !known {
 		profile = defaultScheduler.Profiles[v1.DefaultSchedulerName]
 	}
+
 	c := &Cycle{
-		Overlay: o, Pod: r, Profile: profile, Elsewhere: !known && r.Kind == podinfo.Pod && !r.BypassesScheduler(), heardNamespace: heard, Self: o.findExisting(r),
-		topologyCache: map[string]*Topology{}, unread: map[ObjectKind]bool{}, unsure: map[string]bool{},
-		Bindings: map[*NodeInfo][]Binding{}, Allocations: map[*NodeInfo][]*resourcev1.AllocationResult{},
+		Overlay:        o,
+		Pod:            r,
+		Self:           o.findExisting(r),
+		Profile:        profile,
+		Elsewhere:      !known && r.Kind == podinfo.Pod && !r.BypassesScheduler(),
+		termsNamespace: termsNamespace,
+		Bindings:       map[*NodeInfo][]Binding{},
+		Allocations:    map[*NodeInfo][]*resourcev1.AllocationResult{},
+		unread:         map[ObjectKind]bool{},
+		unmodelled:     map[string]bool{},
+		topologyCache:  map[string]*Topology{},
 	}
 	c.usePodTotal = r.Kind == podinfo.Pod && c.Self == nil && r.Daemon.Set == ""
 	if r.AffinityOfLabels() {
@@ -59,9 +75,10 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, heard string) *Cycle {
 
 // Vacant returns a copy of the cycle that treats all resources as free.
 func (c *Cycle) Vacant() *Cycle {
-	again := *c
-	again.Idle, again.usePodTotal = true, false
-	return &again
+	vacant := *c
+	vacant.Idle = true
+	vacant.usePodTotal = false
+	return &vacant
 }
 
 // Matches reports whether the node satisfies the Pod's nodeSelector and required node affinity.
@@ -70,9 +87,11 @@ func (c *Cycle) Matches(n *NodeInfo) bool {
 	if !c.Pod.Selects() {
 		return true
 	}
+
 	node := n.Node
 	if c.namelessNode != nil && node != nil {
-		node, c.namelessNode.Labels = c.namelessNode, node.Labels
+		c.namelessNode.Labels = node.Labels
+		node = c.namelessNode
 	}
 	ok, _ := c.Pod.NodeAffinity.Match(node)
 	return ok
@@ -95,6 +114,7 @@ func (c *Cycle) sumOthers(n *NodeInfo) *Load {
 	case self == nil && c.Pod.Kind == podinfo.Pod:
 		return &n.pods
 	}
+
 	sum := &Load{}
 	sum.add(&n.pods, 1)
 	if c.Pod.Kind == podinfo.Machine {
@@ -136,15 +156,22 @@ func (c *Cycle) replacedOn(n *NodeInfo) *Placed {
 
 // IsSelf reports whether the request would replace p.
 func (c *Cycle) IsSelf(p *Placed) bool {
-	d := c.Pod.Daemon
-	return p == c.Self || d.Set != "" && d.Node == podinfo.AnyNode && p.Extra != nil &&
-		p.Extra.daemon.Namespace == d.Namespace && p.Extra.daemon.Set == d.Set
+	if p == c.Self {
+		return true
+	}
+
+	// A DaemonSet's Pod that is not yet pinned to a node stands for the DaemonSet's Pods on all nodes.
+	daemon := c.Pod.Daemon
+	if daemon.Set == "" || daemon.Node != podinfo.AnyNode || p.Extra == nil {
+		return false
+	}
+	return p.Extra.daemon.Namespace == daemon.Namespace && p.Extra.daemon.Set == daemon.Set
 }
 
 // Expected reports whether the request's controller would create the Pod. A DaemonSet skips nodes
 // that do not match its node affinity or that have untolerated taints. Other controllers always
 // create their Pods.
-// Source: NodeShouldRunDaemonPod of k8s.io/kubernetes/pkg/controller/daemon.
+// Source: NodeShouldRunDaemonPod of k8s.io/kubernetes/pkg/controller/daemon, v1.37.2.
 func (s *Snapshot) Expected(r *podinfo.PodInfo) bool {
 	if r.Daemon.Set == "" || r.Daemon.Node == podinfo.AnyNode {
 		return true
@@ -153,7 +180,8 @@ func (s *Snapshot) Expected(r *podinfo.PodInfo) bool {
 	if n == nil || n.Node == nil {
 		return false
 	}
-	r = cmp.Or(r.Unadmitted, r)
+
+	r = cmp.Or(r.Unadmitted, r) // the controller sees the Pod before admission changes it
 	matches, _ := r.NodeAffinity.Match(n.Node)
 	return matches && r.Admits(n.Taints)
 }
@@ -169,7 +197,7 @@ func (c *Cycle) Unread(kind ObjectKind) bool {
 }
 
 // Unsure records a feature of the Pod that a plugin could not evaluate.
-func (c *Cycle) Unsure(of string) { c.unsure[of] = true }
+func (c *Cycle) Unsure(feature string) { c.unmodelled[feature] = true }
 
 // Lacking returns the sorted kinds that Unread recorded, and what admission could not read.
 func (c *Cycle) Lacking() []string {
@@ -186,32 +214,34 @@ func (c *Cycle) Lacks(kind ObjectKind) bool { return c.unread[kind] }
 
 // Unmodelled returns the features that the request uses and no stage evaluates in this snapshot.
 func (c *Cycle) Unmodelled() []string {
-	found := maps.Clone(c.unsure)
+	matters := maps.Clone(c.unmodelled)
 	for _, name := range c.Pod.Unmodelled {
-		found[name] = name != podinfo.Eviction || c.hasExpiringToleration()
+		matters[name] = true
 	}
-	found[podinfo.Allocation] = found[podinfo.Allocation] || c.mayNeedDevices()
-	found[podinfo.Preemption] = c.mayPreempt(found[podinfo.Preemption])
-	found["scheduled Pods that are too large to read"] = slices.ContainsFunc(c.partlyRead, c.isNeighbour)
-	maps.DeleteFunc(found, func(_ string, used bool) bool { return !used })
-	return slices.Sorted(maps.Keys(found))
+
+	// Whether these features matter depends on the cluster.
+	if slices.Contains(c.Pod.Unmodelled, podinfo.Eviction) {
+		matters[podinfo.Eviction] = c.hasExpiringToleration()
+	}
+	matters[podinfo.Allocation] = matters[podinfo.Allocation] || c.mayNeedDevices()
+	matters[podinfo.Preemption] = c.mayPreempt(matters[podinfo.Preemption])
+	matters["scheduled Pods that are too large to read"] = slices.ContainsFunc(c.partlyRead, c.isNeighbour)
+
+	maps.DeleteFunc(matters, func(_ string, used bool) bool { return !used })
+	return slices.Sorted(maps.Keys(matters))
 }
 
-// mayPreempt reports whether the scheduler might evict Pods to make room for this one. presumed is
-// true if the Pod has a priority that need not be known.
-func (c *Cycle) mayPreempt(presumed bool) bool {
+// mayPreempt reports whether the scheduler might evict Pods to make room for this one. hasPriority is
+// true if the Pod declares a priority. Its value may be unknown, so such a Pod is assumed to preempt.
+func (c *Cycle) mayPreempt(hasPriority bool) bool {
 	r := c.Pod
-	if r.Kind != podinfo.Pod || r.BypassesScheduler() || r.Admission.Rejected != "" ||
-		r.Pod.Spec.PreemptionPolicy != nil && *r.Pod.Spec.PreemptionPolicy == v1.PreemptNever {
+	if r.Kind != podinfo.Pod || r.BypassesScheduler() || r.Admission.Rejected != "" {
 		return false
 	}
-	own := c.Priority(r)
-	for priority := range c.priorities {
-		if int64(priority) < own {
-			return true
-		}
+	if policy := r.Pod.Spec.PreemptionPolicy; policy != nil && *policy == v1.PreemptNever {
+		return false
 	}
-	return presumed
+	return HasLowerPriority(c.Snapshot, c.Priority(r)) || hasPriority
 }
 
 // mayNeedDevices reports whether the Pod requests an extended resource that no node has. A
@@ -228,7 +258,8 @@ func (c *Cycle) mayNeedDevices() bool {
 func (c *Cycle) hasExpiringToleration() bool {
 	lasting := slices.DeleteFunc(slices.Clone(c.Pod.Tolerations), podinfo.Expires)
 	return slices.ContainsFunc(c.Order, func(n *NodeInfo) bool {
-		left := podinfo.Untolerated(n.Taints, lasting, v1.TaintEffectNoExecute)
-		return len(left) > len(podinfo.Untolerated(left, c.Pod.Tolerations, v1.TaintEffectNoExecute))
+		untoleratedLater := podinfo.Untolerated(n.Taints, lasting, v1.TaintEffectNoExecute)
+		untoleratedNow := podinfo.Untolerated(untoleratedLater, c.Pod.Tolerations, v1.TaintEffectNoExecute)
+		return len(untoleratedLater) > len(untoleratedNow)
 	})
 }

@@ -26,16 +26,17 @@ func (v *StorageView) DeviceClaim(key types.NamespacedName) *resourcev1.Resource
 // Templated returns the claim that would be created from a ResourceClaimTemplate, or nil if the
 // template does not exist.
 func (v *StorageView) Templated(key types.NamespacedName, template string) *resourcev1.ResourceClaim {
-	of := getObject[*resourcev1.ResourceClaimTemplate](v, key.Namespace, template)
-	if of == nil {
+	found := getObject[*resourcev1.ResourceClaimTemplate](v, key.Namespace, template)
+	if found == nil {
 		return nil
 	}
-	return &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Spec: of.Spec.Spec}
+	return &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Spec: found.Spec.Spec}
 }
 
 // defaultDeviceRequests applies the API server's default of exactly one device per request.
+// Source: SetDefaults_ExactDeviceRequest of k8s.io/kubernetes/pkg/apis/resource/v1, v1.37.2.
 func defaultDeviceRequests(requests []resourcev1.DeviceRequest) {
-	one := func(mode *resourcev1.DeviceAllocationMode, count *int64) {
+	setDefaults := func(mode *resourcev1.DeviceAllocationMode, count *int64) {
 		if *mode == "" {
 			*mode = resourcev1.DeviceAllocationModeExactCount
 		}
@@ -43,13 +44,14 @@ func defaultDeviceRequests(requests []resourcev1.DeviceRequest) {
 			*count = max(*count, 1)
 		}
 	}
+
 	for i := range requests {
 		if r := requests[i].Exactly; r != nil {
-			one(&r.AllocationMode, &r.Count)
+			setDefaults(&r.AllocationMode, &r.Count)
 		}
 		for j := range requests[i].FirstAvailable {
 			r := &requests[i].FirstAvailable[j]
-			one(&r.AllocationMode, &r.Count)
+			setDefaults(&r.AllocationMode, &r.Count)
 		}
 	}
 }
@@ -83,7 +85,11 @@ func (v *StorageView) PoolOwner(driver, pool string) string {
 		if slice.Spec.Driver != driver || slice.Spec.Pool.Name != pool {
 			continue
 		}
-		if slice.Spec.NodeName == nil || known && owner != *slice.Spec.NodeName {
+
+		if slice.Spec.NodeName == nil {
+			return ""
+		}
+		if known && owner != *slice.Spec.NodeName {
 			return ""
 		}
 		owner, known = *slice.Spec.NodeName, true
@@ -92,10 +98,11 @@ func (v *StorageView) PoolOwner(driver, pool string) string {
 }
 
 // DeviceResource reports whether a DeviceClass provides the extended resource.
-// Source: shouldDelegateResourceToDRA of kube-scheduler's plugin noderesources.
+// Source: shouldDelegateResourceToDRA of kube-scheduler's plugin noderesources, v1.37.2.
 func (v *StorageView) DeviceResource(name string) bool {
 	for class := range allObjects[*resourcev1.DeviceClass](v) {
-		if of := class.Spec.ExtendedResourceName; of != nil && *of == name || name == resourcev1.ResourceDeviceClassPrefix+class.Name {
+		hasExplicitName := class.Spec.ExtendedResourceName != nil && *class.Spec.ExtendedResourceName == name
+		if hasExplicitName || name == resourcev1.ResourceDeviceClassPrefix+class.Name {
 			return true
 		}
 	}
@@ -106,24 +113,29 @@ func (v *StorageView) DeviceResource(name string) bool {
 // are too few devices, and an error if a claim cannot be allocated at all.
 type Allocate func(n *v1.Node, claims []*resourcev1.ResourceClaim) ([]resourcev1.AllocationResult, error)
 
-// Allocator returns kube-scheduler's device allocator. If all is true, it treats allocated devices
+// Allocator returns kube-scheduler's device allocator. If allFree is true, it treats allocated devices
 // as free.
-func (v *StorageView) Allocator(all bool) Allocate {
-	ctx := logr.NewContext(context.Background(), logr.Discard())
-	taken := structured.AllocatedState{AllocatedDevices: sets.New[structured.DeviceID](),
-		AllocatedSharedDeviceIDs: sets.New[structured.SharedDeviceID](), AggregatedCapacity: structured.NewConsumedCapacityCollection()}
+func (v *StorageView) Allocator(allFree bool) Allocate {
+	taken := structured.AllocatedState{
+		AllocatedDevices:         sets.New[structured.DeviceID](),
+		AllocatedSharedDeviceIDs: sets.New[structured.SharedDeviceID](),
+		AggregatedCapacity:       structured.NewConsumedCapacityCollection(),
+	}
 	for claim := range allObjects[*resourcev1.ResourceClaim](v) {
-		if claim.Status.Allocation == nil || all {
+		if claim.Status.Allocation == nil || allFree {
 			continue
 		}
 		for _, d := range claim.Status.Allocation.Devices.Results {
 			markAllocated(&taken, d)
 		}
 	}
+
 	published := sortedObjects(v, func(*resourcev1.ResourceSlice) bool { return true })
 	for i := range published {
 		published[i] = v.applyTaintRules(published[i])
 	}
+
+	ctx := logr.NewContext(context.Background(), logr.Discard())
 	allocator, err := structured.NewAllocator(ctx, defaultAllocatorFeatures(), taken, deviceClasses{v}, published, celCache())
 	return func(n *v1.Node, claims []*resourcev1.ResourceClaim) ([]resourcev1.AllocationResult, error) {
 		if err != nil {
@@ -134,7 +146,7 @@ func (v *StorageView) Allocator(all bool) Allocate {
 }
 
 // defaultAllocatorFeatures returns the allocator features that kube-scheduler enables by default.
-// Source: AllocatorFeatures of its plugin dynamicresources, and its feature gates.
+// Source: AllocatorFeatures of its plugin dynamicresources, and its feature gates, v1.37.2.
 func defaultAllocatorFeatures() structured.Features {
 	return structured.Features{AdminAccess: true, ConsumableCapacity: true, DeviceBindingAndStatus: true, DeviceTaints: true,
 		FractionalCapacityRange: true, PartitionableDevices: true, PrioritizedList: true}
@@ -144,7 +156,7 @@ func defaultAllocatorFeatures() structured.Features {
 var celCache = sync.OnceValue(func() *cel.Cache { return cel.NewCache(100, cel.Features{EnableConsumableCapacity: true}) })
 
 // markAllocated records an allocated device. Admin access does not consume the device.
-// Source: foreachAllocatedDevice of kube-scheduler's plugin dynamicresources.
+// Source: foreachAllocatedDevice of kube-scheduler's plugin dynamicresources, v1.37.2.
 func markAllocated(taken *structured.AllocatedState, d resourcev1.DeviceRequestAllocationResult) {
 	id := structured.MakeDeviceID(d.Driver, d.Pool, d.Device)
 	switch {
@@ -159,23 +171,26 @@ func markAllocated(taken *structured.AllocatedState, d resourcev1.DeviceRequestA
 
 // applyTaintRules returns the slice with taints from DeviceTaintRules added to its devices.
 func (v *StorageView) applyTaintRules(slice *resourcev1.ResourceSlice) *resourcev1.ResourceSlice {
-	is := func(wanted *string, name string) bool { return wanted == nil || *wanted == name }
-	own := slice
+	matches := func(wanted *string, name string) bool { return wanted == nil || *wanted == name }
+
+	tainted := slice // copied when the first rule applies
 	for rule := range allObjects[*resourcev1.DeviceTaintRule](v) {
-		of := rule.Spec.DeviceSelector
-		if of == nil || !is(of.Driver, slice.Spec.Driver) || !is(of.Pool, slice.Spec.Pool.Name) {
+		selector := rule.Spec.DeviceSelector
+		if selector == nil || !matches(selector.Driver, slice.Spec.Driver) || !matches(selector.Pool, slice.Spec.Pool.Name) {
 			continue
 		}
-		if own == slice {
-			own = slice.DeepCopy()
+
+		if tainted == slice {
+			tainted = slice.DeepCopy()
 		}
-		for i := range own.Spec.Devices {
-			if d := &own.Spec.Devices[i]; is(of.Device, d.Name) {
-				d.Taints = append(d.Taints, rule.Spec.Taint)
+		for i := range tainted.Spec.Devices {
+			device := &tainted.Spec.Devices[i]
+			if matches(selector.Device, device.Name) {
+				device.Taints = append(device.Taints, rule.Spec.Taint)
 			}
 		}
 	}
-	return own
+	return tainted
 }
 
 // deviceClasses implements the allocator's DeviceClass lister.

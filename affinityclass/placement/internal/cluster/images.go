@@ -14,11 +14,13 @@ type image struct {
 // setImages replaces the list of images on a node.
 func (s *Snapshot) setImages(n *NodeInfo, list []v1.ContainerImage) {
 	for _, old := range n.images {
-		if delete(old.sizes, n.Slot); len(old.sizes) == 0 {
+		delete(old.sizes, n.Slot)
+		if len(old.sizes) == 0 {
 			delete(s.images, old.name)
 		}
 	}
 	n.images = nil
+
 	for i := range list {
 		for _, name := range list[i].Names {
 			found := s.images[name]
@@ -35,7 +37,7 @@ func (s *Snapshot) setImages(n *NodeInfo, list []v1.ContainerImage) {
 // ImageBytes adds the image's size to sums, which is indexed by node slot and allocated when first
 // needed. The size is scaled by the fraction of nodes that have the image, so that its Pods do not
 // all go to the same few nodes.
-// Source: scaledImageScore of kube-scheduler's plugin imagelocality.
+// Source: scaledImageScore of kube-scheduler's plugin imagelocality, v1.37.2.
 func (o *Overlay) ImageBytes(name string, sums []int64) []int64 {
 	found := o.images[name]
 	if found == nil {
@@ -44,8 +46,10 @@ func (o *Overlay) ImageBytes(name string, sums []int64) []int64 {
 	if sums == nil {
 		sums = make([]int64, len(o.Slots))
 	}
+
+	fractionOfNodes := float64(len(found.sizes)) / float64(len(o.Order))
 	for slot, size := range found.sizes {
-		sums[slot] += int64(float64(size) * (float64(len(found.sizes)) / float64(len(o.Order))))
+		sums[slot] += int64(float64(size) * fractionOfNodes)
 	}
 	return sums
 }

@@ -65,8 +65,9 @@ func (n *NodeInfo) add(p *Placed) {
 		if n.ports == nil {
 			n.ports = map[podinfo.HostPort][]*Placed{}
 		}
-		if by := n.ports[port]; len(by) == 0 || by[len(by)-1] != p { // sidecars may repeat a port
-			n.ports[port] = append(by, p)
+		holders := n.ports[port]
+		if len(holders) == 0 || holders[len(holders)-1] != p { // sidecars may repeat a port
+			n.ports[port] = append(holders, p)
 		}
 	}
 	if len(p.Extra.Volumes) > 0 {
@@ -84,7 +85,8 @@ func (n *NodeInfo) remove(p *Placed) {
 		return
 	}
 	for _, port := range p.Extra.ports {
-		if n.ports[port] = deletePod(n.ports[port], p); len(n.ports[port]) == 0 {
+		n.ports[port] = deletePod(n.ports[port], p)
+		if len(n.ports[port]) == 0 {
 			delete(n.ports, port)
 		}
 	}
@@ -95,15 +97,18 @@ func (n *NodeInfo) remove(p *Placed) {
 
 // Clone returns a copy that can be modified independently.
 func (n *NodeInfo) Clone() *NodeInfo {
-	next := *n
-	next.nodeResources = new(*n.nodeResources)
-	next.nodeDetails = new(*n.nodeDetails)
-	next.ports, next.mounts = maps.Clone(n.ports), slices.Clone(n.mounts)
-	for port, by := range next.ports {
-		next.ports[port] = slices.Clone(by)
+	clone := *n
+	clone.nodeResources = new(*n.nodeResources)
+	clone.nodeDetails = new(*n.nodeDetails)
+
+	clone.pods.more = maps.Clone(n.pods.more)
+	clone.machines.more = maps.Clone(n.machines.more)
+	clone.mounts = slices.Clone(n.mounts)
+	clone.ports = maps.Clone(n.ports)
+	for port, holders := range clone.ports {
+		clone.ports[port] = slices.Clone(holders)
 	}
-	next.pods.more, next.machines.more = maps.Clone(n.pods.more), maps.Clone(n.machines.more)
-	return &next
+	return &clone
 }
 
 // PortsInUse returns the number of host ports in use, which is the cost of PortHolders.
@@ -123,14 +128,19 @@ func (n *NodeInfo) PortHolders(port podinfo.HostPort) []*Placed {
 // copyFrom copies the fields that plugins need from a Node.
 func (n *NodeInfo) copyFrom(object *v1.Node) {
 	n.Node = &v1.Node{}
-	n.Node.Name, n.Node.Labels = object.Name, maps.Clone(object.Labels)
+	n.Node.Name = object.Name
+	n.Node.Labels = maps.Clone(object.Labels)
 	n.Node.Status.DeclaredFeatures = slices.Clone(object.Status.DeclaredFeatures)
-	n.Node.Status.Features, n.Node.Status.RuntimeHandlers = object.Status.Features.DeepCopy(), slices.Clone(object.Status.RuntimeHandlers)
-	n.Taints, n.Tainted = slices.Clone(object.Spec.Taints), len(object.Spec.Taints) > 0
+	n.Node.Status.Features = object.Status.Features.DeepCopy()
+	n.Node.Status.RuntimeHandlers = slices.Clone(object.Status.RuntimeHandlers)
+
+	n.Taints = slices.Clone(object.Spec.Taints)
+	n.Tainted = len(object.Spec.Taints) > 0
 	n.Unschedulable = object.Spec.Unschedulable
 	n.Ready = slices.ContainsFunc(object.Status.Conditions, func(c v1.NodeCondition) bool {
 		return c.Type == v1.NodeReady && c.Status == v1.ConditionTrue
 	})
+
 	n.MaxPods = object.Status.Allocatable.Pods().Value()
 	n.Allocatable = resourcesOf(slices.DeleteFunc(podinfo.AmountsOf(object.Status.Allocatable), func(one podinfo.ResourceAmount) bool {
 		return !podinfo.Counted(v1.ResourceName(one.Name))
@@ -167,26 +177,35 @@ func (s *nodeIndex) ensureNode(name string) *NodeInfo {
 	if n := s.NodeOf(name); n != nil {
 		return n
 	}
+
 	if len(s.free) == 0 {
 		s.grow()
 	}
 	n := s.free[len(s.free)-1]
+	s.free = s.free[:len(s.free)-1]
+
+	// Reset the entry, but keep its slot and its memory.
 	*n.nodeResources = nodeResources{nodeDetails: &nodeDetails{}}
 	*n = NodeInfo{Name: name, Slot: n.Slot, nodeResources: n.nodeResources}
-	s.free, s.Slots[n.Slot], s.slots[name] = s.free[:len(s.free)-1], n, n.Slot
+
+	s.Slots[n.Slot] = n
+	s.slots[name] = n.Slot
 	return n
 }
 
 // grow adds free slots. It allocates their entries contiguously so that a pass over all nodes reads
 // memory in order.
 func (s *nodeIndex) grow() {
-	many := min(len(s.Slots)+1, 256)
-	infos, resources := make([]NodeInfo, many), make([]nodeResources, many)
+	count := min(len(s.Slots)+1, 256)
+	infos := make([]NodeInfo, count)
+	resources := make([]nodeResources, count)
+
 	for i := range infos {
 		infos[i] = NodeInfo{Slot: int32(len(s.Slots)), nodeResources: &resources[i]}
-		s.Slots, s.free = append(s.Slots, nil), append(s.free, &infos[i])
+		s.Slots = append(s.Slots, nil)
+		s.free = append(s.free, &infos[i])
 	}
-	slices.Reverse(s.free)
+	slices.Reverse(s.free) // ensureNode takes the last entry first
 }
 
 // set adds or updates a node and returns its entry.
@@ -216,9 +235,13 @@ func (s *Snapshot) RemoveNode(name string) {
 	if !ok {
 		return
 	}
+
 	n := s.Order[i]
 	s.Order = slices.Delete(s.Order, i, i+1)
-	n.Node, n.Allocatable, n.MaxPods = nil, Resources{}, 0
+	n.Node = nil
+	n.Allocatable = Resources{}
+	n.MaxPods = 0
+
 	s.topologies.Clear()
 	s.setImages(n, nil)
 	s.releaseNodeIfUnused(n)

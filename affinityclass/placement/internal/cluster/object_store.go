@@ -52,20 +52,21 @@ func newObjectStore() *objectStore {
 func (s *Snapshot) Set(object metav1.Object) { s.put(kindOf(object), copyWithDefaults(object)) }
 
 func (s *Snapshot) put(kind ObjectKind, object metav1.Object) {
-	of := s.storage
-	if of.objects[kind] == nil {
-		of.objects[kind] = map[types.NamespacedName]metav1.Object{}
+	store := s.storage
+	if store.objects[kind] == nil {
+		store.objects[kind] = map[types.NamespacedName]metav1.Object{}
 	}
-	of.objects[kind][keyOf(object)] = object
-	if _, told := of.read[kind]; !told {
-		of.read[kind] = true
+	store.objects[kind][keyOf(object)] = object
+
+	if _, declared := store.read[kind]; !declared {
+		store.read[kind] = true
 	}
 }
 
 // Expect stores an object that is about to be created. It keeps an existing object with the same
 // name.
 func (s *Snapshot) Expect(object metav1.Object) {
-	if _, there := s.storage.objects[kindOf(object)][keyOf(object)]; there {
+	if _, exists := s.storage.objects[kindOf(object)][keyOf(object)]; exists {
 		return
 	}
 	if claim, ok := object.(*v1.PersistentVolumeClaim); ok {
@@ -114,8 +115,8 @@ func keyOf(object metav1.Object) types.NamespacedName {
 
 // copyWithDefaults returns a deep copy of the object with the API server's defaults applied.
 func copyWithDefaults(object metav1.Object) metav1.Object {
-	of, _ := object.(runtime.Object)
-	copied, _ := of.DeepCopyObject().(metav1.Object)
+	original, _ := object.(runtime.Object)
+	copied, _ := original.DeepCopyObject().(metav1.Object)
 	switch o := copied.(type) {
 	case *resourcev1.ResourceClaim:
 		defaultDeviceRequests(o.Spec.Devices.Requests)

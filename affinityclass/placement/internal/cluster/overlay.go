@@ -16,10 +16,12 @@ import (
 type Overlay struct {
 	*Snapshot
 	*nodeIndex // shared with the snapshot until a node is modified
-	added      addedPods
-	gone       map[*Placed]struct{}
-	drains     bool                           // some node is drained
-	claimed    map[objectKey]map[string]int64 // usage added to each quota
+
+	added   addedPods
+	gone    map[*Placed]struct{}           // Pods that were evicted in this overlay
+	drains  bool                           // some node is drained
+	claimed map[objectKey]map[string]int64 // usage added to each quota
+
 	// Storage is the storage state, including claims bound in this overlay.
 	Storage *StorageView
 	// Scheduler is kube-scheduler's configuration.
@@ -46,7 +48,8 @@ func (a *addedPods) add(p *Placed) {
 		a.byNamespace = map[string][]*Placed{}
 	}
 	namespace := p.Group.In.Name
-	a.all, a.byNamespace[namespace] = append(a.all, p), append(a.byNamespace[namespace], p)
+	a.all = append(a.all, p)
+	a.byNamespace[namespace] = append(a.byNamespace[namespace], p)
 	if len(p.Extra.Terms) > 0 {
 		a.withTerms = append(a.withTerms, p)
 	}
@@ -91,20 +94,24 @@ func (o *Overlay) done() bool {
 
 // mutableNode returns the overlay's own copy of n, cloning it on first use.
 func (o *Overlay) mutableNode(n *NodeInfo) *NodeInfo {
+	// Before the first change, the overlay shares the snapshot's lists of nodes.
 	if o.nodeIndex == o.Snapshot.nodeIndex {
-		own := *o.nodeIndex
-		own.Slots, own.Order = slices.Clone(own.Slots), slices.Clone(own.Order)
-		o.nodeIndex = &own
+		index := *o.nodeIndex
+		index.Slots = slices.Clone(index.Slots)
+		index.Order = slices.Clone(index.Order)
+		o.nodeIndex = &index
 	}
-	own := o.Slots[n.Slot]
-	if int(n.Slot) < len(o.Snapshot.Slots) && own == o.Snapshot.Slots[n.Slot] {
-		own = own.Clone()
-		o.Slots[n.Slot] = own
+
+	node := o.Slots[n.Slot]
+	sharedWithSnapshot := int(n.Slot) < len(o.Snapshot.Slots) && node == o.Snapshot.Slots[n.Slot]
+	if sharedWithSnapshot {
+		node = node.Clone()
+		o.Slots[n.Slot] = node
 		if i, exists := o.find(n.Name); exists {
-			o.Order[i] = own
+			o.Order[i] = node
 		}
 	}
-	return own
+	return node
 }
 
 // NamespaceOf returns the named namespace, or an empty entry if the snapshot has none.
@@ -175,16 +182,24 @@ func (o *Overlay) findExisting(r *podinfo.PodInfo) *Placed {
 	var p *Placed
 	key := types.NamespacedName{Namespace: r.Object.Namespace, Name: r.Object.Name}
 	switch {
-	case r.Surges:
+	case r.Surges: // the new Pod runs next to the old one
+		return nil
 	case r.Daemon.Set != "":
 		p = o.daemons.podToReplace(r.Daemon)
-	case r.Generated:
+	case r.Generated: // the name is made up, so it identifies no existing Pod
+		return nil
 	case r.Kind == podinfo.Machine:
 		p = o.machines[key]
 	default:
 		p = o.pods[key]
 	}
-	if p == nil || o.isGone(p) || r.Daemon.Set == "" && p.uid != "" && r.UID != "" && p.uid != r.UID {
+	if p == nil || o.isGone(p) {
+		return nil
+	}
+
+	matchedByName := r.Daemon.Set == ""
+	uidsDiffer := p.uid != "" && r.UID != "" && p.uid != r.UID
+	if matchedByName && uidsDiffer {
 		return nil
 	}
 	return p
@@ -199,15 +214,18 @@ func (o *Overlay) Considered(only []string) []*NodeInfo {
 	names := slices.Sorted(slices.Values(only))
 	return slices.DeleteFunc(slices.Clone(o.Order), func(n *NodeInfo) bool {
 		_, named := slices.BinarySearch(names, n.Name)
-		return n.drained || only != nil && !named
+		selected := only == nil || named
+		return n.drained || !selected
 	})
 }
 
 // Drain marks a node as drained and removes the given Pods and Machines.
 func (o *Overlay) Drain(nodeName string, pods, machines []types.NamespacedName) {
 	if i, ok := o.find(nodeName); ok {
-		o.mutableNode(o.Order[i]).drained, o.drains = true, true
+		o.mutableNode(o.Order[i]).drained = true
+		o.drains = true
 	}
+
 	for _, key := range pods {
 		o.evict(o.pods[key])
 	}
@@ -233,6 +251,7 @@ func (o *Overlay) RemoveNode(name string) {
 	if n == nil {
 		return
 	}
+
 	for _, p := range o.added.all {
 		if p.Node == n {
 			o.evict(p)
@@ -245,6 +264,7 @@ func (o *Overlay) RemoveNode(name string) {
 			}
 		}
 	}
+
 	if i, exists := o.find(name); exists {
 		o.Order = slices.Delete(o.Order, i, i+1)
 	}

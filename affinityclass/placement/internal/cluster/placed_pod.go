@@ -43,16 +43,18 @@ type podExtra struct {
 
 // newPodExtra returns the Pod's extra fields, or nil if it has none. Invalid terms are ignored.
 func (s *Snapshot) newPodExtra(object *v1.Pod) *podExtra {
-	e := podExtra{ports: podinfo.HostPorts(object), Volumes: podinfo.Volumes(object)}
+	daemon, isDaemon := podinfo.DaemonOf(object)
+	extra := podExtra{ports: podinfo.HostPorts(object), Volumes: podinfo.Volumes(object), daemon: daemon}
+
 	terms, _ := podinfo.PodTerms(object.Spec.Affinity, object.Namespace)
 	for _, t := range terms {
-		e.Terms = append(e.Terms, s.internTerm(t))
+		extra.Terms = append(extra.Terms, s.internTerm(t))
 	}
-	var made bool
-	if e.daemon, made = podinfo.DaemonOf(object); !made && len(e.ports)+len(e.Volumes)+len(e.Terms) == 0 {
+
+	if !isDaemon && len(extra.ports)+len(extra.Volumes)+len(extra.Terms) == 0 {
 		return nil
 	}
-	return new(e)
+	return new(extra)
 }
 
 // Key returns the namespace and name.
@@ -98,14 +100,16 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 	if object.Spec.NodeName == "" || object.Status.Phase == v1.PodSucceeded || object.Status.Phase == v1.PodFailed {
 		return
 	}
-	needs, counts := podinfo.InUseOf(object)
+
+	requests, nonZero := podinfo.InUseOf(object)
 	p := &Placed{
 		Name: object.Name, uid: object.UID, Extra: s.newPodExtra(object), terminating: object.DeletionTimestamp != nil,
-		Usage: Load{Count: 1, Resources: resourcesOf(needs), NonZero: counts},
+		Usage: Load{Count: 1, Resources: resourcesOf(requests), NonZero: nonZero},
 	}
 	if object.Spec.Priority != nil {
 		p.priority = *object.Spec.Priority
 	}
+
 	s.pods[key] = p
 	s.priorities[p.priority]++
 	if _, partly := object.Labels[podinfo.PartlyRead]; partly {
@@ -118,15 +122,19 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 // RemovePod removes a Pod.
 func (s *Snapshot) RemovePod(key types.NamespacedName) {
 	s.generation++
-	if p, ok := s.pods[key]; ok {
-		delete(s.pods, key)
-		if s.priorities[p.priority]--; s.priorities[p.priority] == 0 {
-			delete(s.priorities, p.priority)
-		}
-		s.partlyRead = slices.DeleteFunc(s.partlyRead, func(other *Placed) bool { return other == p })
-		s.daemons.remove(p)
-		s.removeFromIndexes(p)
+	p, ok := s.pods[key]
+	if !ok {
+		return
 	}
+
+	delete(s.pods, key)
+	s.priorities[p.priority]--
+	if s.priorities[p.priority] == 0 {
+		delete(s.priorities, p.priority)
+	}
+	s.partlyRead = slices.DeleteFunc(s.partlyRead, func(other *Placed) bool { return other == p })
+	s.daemons.remove(p)
+	s.removeFromIndexes(p)
 }
 
 // SetMachine adds or updates a Kairon Machine, given as JSON. A Machine without a node is removed
@@ -141,13 +149,15 @@ func (s *Snapshot) SetMachine(object []byte) error {
 	if m.Spec.NodeName == "" {
 		return nil
 	}
+
 	p := &Placed{
-		Name: key.Name, uid: m.Metadata.UID, Kind: podinfo.Machine,
+		Name: key.Name, uid: m.Metadata.UID, Kind: podinfo.Machine, stopped: m.Stopped(),
 		Usage: Load{Count: 1, Resources: resourcesOf(m.Requests()), Pinned: m.Pinned()},
 	}
-	if p.stopped = m.Stopped(); p.stopped {
+	if p.stopped {
 		p.Usage.Resources = Resources{}
 	}
+
 	s.machines[key] = p
 	s.addToIndexes(p, key.Namespace, m.Metadata.Labels, m.Spec.NodeName)
 	return nil
@@ -166,9 +176,11 @@ func (s *Snapshot) RemoveMachine(key types.NamespacedName) {
 func (s *Snapshot) addToIndexes(p *Placed, inNamespace string, labels map[string]string, nodeName string) {
 	p.Node = s.ensureNode(nodeName)
 	p.Node.add(p)
+
 	p.Group = s.ensureGroup(inNamespace, labels)
 	p.groupIndex = int32(len(p.Group.members)) //nolint:gosec // no cluster has so many Pods
 	p.Group.members = append(p.Group.members, p)
+
 	if p.Extra != nil {
 		for _, t := range p.Extra.Terms {
 			t.addHolder(p)
@@ -185,12 +197,18 @@ func (s *Snapshot) removeFromIndexes(p *Placed) {
 			s.releaseTerm(t, p)
 		}
 	}
-	last := len(p.Group.members) - 1
-	p.Group.members[p.groupIndex] = p.Group.members[last]
-	p.Group.members[p.groupIndex].groupIndex = p.groupIndex
-	p.Group.members[last] = nil
-	if p.Group.members = p.Group.members[:last]; last == 0 {
-		s.dropGroup(p.Group)
+
+	// Move the group's last member into the position of p.
+	group := p.Group
+	last := len(group.members) - 1
+	moved := group.members[last]
+	group.members[p.groupIndex] = moved
+	moved.groupIndex = p.groupIndex
+	group.members[last] = nil
+	group.members = group.members[:last]
+
+	if len(group.members) == 0 {
+		s.dropGroup(group)
 	}
 }
 
@@ -208,8 +226,8 @@ type daemonIndex map[podinfo.Daemon][]*Placed
 
 // podToReplace returns the Pod that the DaemonSet's next Pod on that node would replace, or nil.
 func (d daemonIndex) podToReplace(place podinfo.Daemon) *Placed {
-	if there := d[place]; len(there) > 0 {
-		return there[0]
+	if pods := d[place]; len(pods) > 0 {
+		return pods[0]
 	}
 	return nil
 }

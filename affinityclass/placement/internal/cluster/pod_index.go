@@ -33,9 +33,9 @@ type labelGroup struct {
 // sharedTerm is one affinity term with all the scheduled Pods that have an equivalent term.
 type sharedTerm struct {
 	*podinfo.Term
-	id      string
-	holders []holder
-	held    int // sum of holders' times
+	id          string // the result of Term.Identity
+	holders     []holder
+	occurrences int // sum of holders' times
 }
 
 // holder is a Pod that has a term. Each repetition of the term counts in scores.
@@ -50,19 +50,21 @@ func (t *sharedTerm) addHolder(p *Placed) {
 		t.holders = append(t.holders, holder{Placed: p})
 	}
 	t.holders[len(t.holders)-1].times++
-	t.held++
+	t.occurrences++
 }
 
 // SetNamespace records a namespace's labels.
 func (s *Snapshot) SetNamespace(object *v1.Namespace) {
 	ns := s.ensureNamespace(object.Name)
-	ns.Present, ns.Labels = true, maps.Clone(object.Labels)
+	ns.Present = true
+	ns.Labels = maps.Clone(object.Labels)
 }
 
 // RemoveNamespace removes a namespace's labels. Its Pods stay until they are removed individually.
 func (s *Snapshot) RemoveNamespace(name string) {
 	if ns, ok := s.namespaces[name]; ok {
-		ns.Present, ns.Labels = false, nil
+		ns.Present = false
+		ns.Labels = nil
 		s.deleteNamespaceIfUnused(ns)
 	}
 }
@@ -88,11 +90,13 @@ func (s *Snapshot) deleteNamespaceIfUnused(ns *namespace) {
 }
 
 // ensureGroup returns the group for a namespace and labels, creating it if necessary.
-func (s *Snapshot) ensureGroup(inNamespace string, of map[string]string) *labelGroup {
-	ns, set := s.ensureNamespace(inNamespace), newLabelSet(of)
+func (s *Snapshot) ensureGroup(inNamespace string, labels map[string]string) *labelGroup {
+	ns := s.ensureNamespace(inNamespace)
+	set := newLabelSet(labels)
+
 	group, ok := ns.groups[set]
 	if !ok {
-		group = &labelGroup{In: ns, Labels: set, Tags: binaryaffinity.TagsOf(of)}
+		group = &labelGroup{In: ns, Labels: set, Tags: binaryaffinity.TagsOf(labels)}
 		ns.groups[set] = group
 		if len(group.Tags) > 0 {
 			ns.tagged[group] = struct{}{}
@@ -113,10 +117,11 @@ func (s *Snapshot) internTerm(of *podinfo.Term) *sharedTerm {
 	if shared, ok := s.terms[id]; ok {
 		return shared
 	}
+
 	t := &sharedTerm{Term: of, id: id}
 	s.terms[id] = t
 	if t.NamespaceSelector != nil {
-		s.wideTerms[t] = struct{}{}
+		s.namespaceSelectorTerms[t] = struct{}{}
 	}
 	for _, name := range t.Namespaces {
 		s.ensureNamespace(name).existingTerms[t] = struct{}{}
@@ -128,14 +133,18 @@ func (s *Snapshot) internTerm(of *podinfo.Term) *sharedTerm {
 // the last one.
 func (s *Snapshot) releaseTerm(t *sharedTerm, p *Placed) {
 	i := slices.IndexFunc(t.holders, func(h holder) bool { return h.Placed == p })
-	if t.holders[i].times--; t.holders[i].times == 0 {
+	t.holders[i].times--
+	if t.holders[i].times == 0 {
 		t.holders = slices.Delete(t.holders, i, i+1)
 	}
-	if t.held--; t.held > 0 {
+
+	t.occurrences--
+	if t.occurrences > 0 {
 		return
 	}
+
 	delete(s.terms, t.id)
-	delete(s.wideTerms, t)
+	delete(s.namespaceSelectorTerms, t)
 	for _, name := range t.Namespaces {
 		ns := s.namespaces[name]
 		delete(ns.existingTerms, t)

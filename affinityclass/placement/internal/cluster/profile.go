@@ -66,7 +66,7 @@ type ShapePoint struct{ Utilization, Score int64 }
 
 // DefaultProfile returns kube-scheduler's default profile.
 // Source: getDefaultPlugins and the defaults of k8s.io/kubernetes/pkg/scheduler/apis/config/v1,
-// and systemDefaultConstraints of its plugin podtopologyspread, 1.37.
+// and systemDefaultConstraints of its plugin podtopologyspread, v1.37.2.
 func DefaultProfile() *Profile {
 	resources := []WeightedResource{{string(v1.ResourceCPU), 1}, {string(v1.ResourceMemory), 1}}
 	return &Profile{
@@ -98,25 +98,30 @@ func (p *Profile) Ignores(resource string) bool {
 // Constraints returns the Pod's hard or soft spread constraints. A Pod that has none gets the
 // profile's defaults, with its controller's selector. kube-scheduler also uses the selectors of
 // matching Services, which are not modelled.
+// Source: getConstraints and buildDefaultConstraints of kube-scheduler's plugin podtopologyspread, v1.37.2.
 func (c *Cycle) Constraints(hard bool) []*podinfo.SpreadConstraint {
-	all, none := c.Pod.Spread, len(c.Pod.Spread) == 0 && c.Pod.Kind == podinfo.Pod
-	if none {
-		all = slices.Clone(c.Profile.DefaultConstraints)
+	if len(c.Pod.Spread) > 0 || c.Pod.Kind != podinfo.Pod {
+		return selectConstraints(c.Pod.Spread, hard)
 	}
+
+	selector := c.Pod.Controlled
+	if selector == nil || selector.Empty() {
+		return nil
+	}
+	defaults := selectConstraints(slices.Clone(c.Profile.DefaultConstraints), hard)
+	for _, constraint := range defaults {
+		constraint.Selector = selector
+	}
+	return defaults
+}
+
+// selectConstraints returns pointers to the hard or the soft constraints of a list.
+func selectConstraints(all []podinfo.SpreadConstraint, hard bool) []*podinfo.SpreadConstraint {
 	var found []*podinfo.SpreadConstraint
 	for i := range all {
 		if all[i].Hard == hard {
 			found = append(found, &all[i])
 		}
-	}
-	switch {
-	case !none:
-		return found
-	case c.Pod.Controlled == nil || c.Pod.Controlled.Empty():
-		return nil
-	}
-	for _, constraint := range found {
-		constraint.Selector = c.Pod.Controlled
 	}
 	return found
 }
@@ -124,6 +129,7 @@ func (c *Cycle) Constraints(hard bool) []*podinfo.SpreadConstraint {
 // Priority returns the request's priority. For a Pod it uses spec.priority, then the named
 // PriorityClass, then the global default, then 0. If there are several defaults, the lowest
 // applies, as in the API server.
+// Source: getDefaultPriorityClass of k8s.io/kubernetes/plugin/pkg/admission/priority, v1.37.2.
 func (s *Snapshot) Priority(r *podinfo.PodInfo) int64 {
 	switch {
 	case r.PriorityOverride != nil:
@@ -133,6 +139,7 @@ func (s *Snapshot) Priority(r *podinfo.PodInfo) int64 {
 	case r.Pod.Spec.Priority != nil:
 		return int64(*r.Pod.Spec.Priority)
 	}
+
 	var defaults []int64
 	for key, object := range s.storage.objects[PriorityClasses] {
 		class, _ := object.(*schedulingv1.PriorityClass)
@@ -143,6 +150,7 @@ func (s *Snapshot) Priority(r *podinfo.PodInfo) int64 {
 			defaults = append(defaults, int64(class.Value))
 		}
 	}
+
 	if r.Pod.Spec.PriorityClassName != "" || defaults == nil {
 		return 0
 	}

@@ -37,29 +37,34 @@ func (o *Overlay) QuotasOf(r *podinfo.PodInfo) []*Quota {
 	if r.Kind == podinfo.Machine {
 		kind = MachineQuotas
 	}
+
 	var found []*Quota
 	for key, object := range o.storage.objects[kind] {
 		q, _ := object.(*v1.ResourceQuota)
 		if key.Namespace != r.Object.Namespace || !r.InScopes(&q.Spec) {
 			continue
 		}
+
 		hard := q.Status.Hard
 		if len(hard) == 0 {
 			hard = q.Spec.Hard
 		}
-		found = append(found, &Quota{objectKey{kind, key}, podinfo.AmountsOf(hard), o.currentUsage(objectKey{kind, key}, q.Status.Used)})
+		id := objectKey{kind, key}
+		found = append(found, &Quota{objectKey: id, Hard: podinfo.AmountsOf(hard), Used: o.currentUsage(id, q.Status.Used)})
 	}
+
 	slices.SortFunc(found, func(a, b *Quota) int { return cmp.Compare(a.Name, b.Name) })
 	return found
 }
 
 // currentUsage returns a quota's reported usage plus changes in this overlay. For a MachineQuota it
 // sums the scheduled Machines.
-func (o *Overlay) currentUsage(q objectKey, told v1.ResourceList) map[string]int64 {
+func (o *Overlay) currentUsage(q objectKey, reported v1.ResourceList) map[string]int64 {
 	used := map[string]int64{}
-	for _, one := range podinfo.AmountsOf(told) {
+	for _, one := range podinfo.AmountsOf(reported) {
 		used[one.Name] = one.Amount
 	}
+
 	add := func(more map[string]int64) {
 		for name, amount := range more {
 			used[name] += amount
@@ -100,16 +105,23 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 	usage := r.QuotaUsage()
 	for i := range r.Volumes {
 		v := &r.Volumes[i]
-		if v.Template == nil || v.Ephemeral || !o.Storage.Read(PersistentVolumeClaims) ||
-			o.Storage.Claim(types.NamespacedName{Namespace: r.Object.Namespace, Name: v.Claim(r.Object.Name)}) != nil {
+		fromStatefulSet := v.Template != nil && !v.Ephemeral
+		if !fromStatefulSet || !o.Storage.Read(PersistentVolumeClaims) {
 			continue
 		}
+		key := types.NamespacedName{Namespace: r.Object.Namespace, Name: v.Claim(r.Object.Name)}
+		if o.Storage.Claim(key) != nil {
+			continue // the quota already counts the claim
+		}
+
+		// A claim counts towards the totals, and again towards those of its StorageClass.
 		claim := v.Template.DeepCopy()
 		o.Storage.Complete(claim)
 		prefixes := []string{""}
 		if class := claim.Spec.StorageClassName; class != nil {
 			prefixes = append(prefixes, *class+".storageclass.storage.k8s.io/")
 		}
+
 		usage["count/persistentvolumeclaims"]++
 		for _, prefix := range prefixes {
 			usage[prefix+"persistentvolumeclaims"]++

@@ -36,10 +36,12 @@ func (r *Resources) addAmount(of podinfo.Resource, amount int64) {
 		r.fixed[of.Number] += amount
 		return
 	}
+
 	if r.more == nil {
 		r.more = map[string]int64{}
 	}
-	if r.more[of.Name] += amount; r.more[of.Name] == 0 {
+	r.more[of.Name] += amount
+	if r.more[of.Name] == 0 {
 		delete(r.more, of.Name)
 	}
 }

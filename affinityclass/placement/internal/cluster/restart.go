@@ -26,7 +26,8 @@ func Restore(o *Overlay, p *Placed) {
 	o.mutableNode(p.Node).add(p)
 }
 
-// EmptyNodes frees the resources of all Pods but the given ones. The others must not be evicted afterwards.
+// EmptyNodes frees the resources of all Pods but the kept ones. Only kept Pods may be evicted afterwards,
+// or the resources of the others would be subtracted twice.
 func EmptyNodes(o *Overlay, kept []*Placed) {
 	for _, n := range o.Order {
 		o.mutableNode(n).pods = Load{}
@@ -37,8 +38,9 @@ func EmptyNodes(o *Overlay, kept []*Placed) {
 }
 
 // SetSpent sets the number of steps that count against the limit, and returns the previous number.
-func SetSpent(o *Overlay, steps int64) (previous int64) {
-	previous, o.spent = o.spent, steps
+func SetSpent(o *Overlay, steps int64) int64 {
+	previous := o.spent
+	o.spent = steps
 	return previous
 }
 

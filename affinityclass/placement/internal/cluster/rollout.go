@@ -11,36 +11,57 @@ import (
 )
 
 // PodsOf returns the running Pods of a rollout: those that stay, sorted by name, and the old ones in
-// the order of their deletion. Like a ReplicaSet, it deletes from the most crowded nodes first.
+// the order of their deletion.
 func (o *Overlay) PodsOf(r *podinfo.Rollout) (current, old []*Placed) {
 	for _, group := range o.NamespaceOf(r.Namespace).groups {
 		if !o.Spend(group.Labels.LookSteps()) || !r.Selector.Matches(&group.Labels) {
 			continue
 		}
 		o.Spend(len(group.members))
-		prefix, into := r.NamePrefix, &old
-		if hash, ok := group.Labels.Lookup("pod-template-hash"); ok && !strings.HasSuffix(prefix, "-"+hash+"-") {
-			prefix += hash + "-"
-		}
-		prefix = prefix[:min(len(prefix), maxGeneratedPrefix)]
-		if r.Current.Matches(&group.Labels) {
-			into = &current
-		}
+
+		// The snapshot has no owner references, so the name shows whether the workload owns a Pod.
+		prefix := podNamePrefix(r, group.Labels)
+		isCurrent := r.Current.Matches(&group.Labels)
 		for _, p := range group.members {
-			if p.Kind == podinfo.Pod && !p.terminating && !o.isGone(p) && strings.HasPrefix(p.Name, prefix) {
-				*into = append(*into, p)
+			if p.Kind != podinfo.Pod || p.terminating || o.isGone(p) || !strings.HasPrefix(p.Name, prefix) {
+				continue
+			}
+			if isCurrent {
+				current = append(current, p)
+			} else {
+				old = append(old, p)
 			}
 		}
 	}
+
 	slices.SortFunc(current, ByName)
-	slices.SortFunc(old, ByName)
-	onNode, crowd := map[*NodeInfo]int{}, map[*Placed]int{}
-	for _, p := range slices.Concat(current, old) {
-		onNode[p.Node]++
-		crowd[p] = onNode[p.Node]
-	}
-	slices.SortStableFunc(old, func(a, b *Placed) int { return cmp.Compare(crowd[b], crowd[a]) })
+	sortForDeletion(old, current)
 	return current, old
+}
+
+// podNamePrefix returns how the names of the rollout's Pods with the given labels start. The Pods of a
+// Deployment are named after their ReplicaSet, whose name ends with the template hash.
+func podNamePrefix(r *podinfo.Rollout, labels labelSet) string {
+	prefix := r.NamePrefix
+	if hash, ok := labels.Lookup("pod-template-hash"); ok && !strings.HasSuffix(prefix, "-"+hash+"-") {
+		prefix += hash + "-"
+	}
+	return prefix[:min(len(prefix), maxGeneratedPrefix)]
+}
+
+// sortForDeletion sorts the old Pods so that those on the nodes with the most Pods of the workload come
+// first. Ties are sorted by name.
+// Source: getPodsRankedByRelatedPodsOnSameNode of k8s.io/kubernetes/pkg/controller/replicaset, v1.37.2.
+func sortForDeletion(old, current []*Placed) {
+	slices.SortFunc(old, ByName)
+
+	podsOnNode := map[*NodeInfo]int{}
+	positionOnNode := map[*Placed]int{}
+	for _, p := range slices.Concat(current, old) {
+		podsOnNode[p.Node]++
+		positionOnNode[p] = podsOnNode[p.Node]
+	}
+	slices.SortStableFunc(old, func(a, b *Placed) int { return cmp.Compare(positionOnNode[b], positionOnNode[a]) })
 }
 
 // maxGeneratedPrefix is the length to which the API server shortens a generateName.
@@ -49,8 +70,10 @@ const maxGeneratedPrefix = 58
 // Retire deletes an old Pod of the workload of r, and releases its quota usage. The snapshot does
 // not store limits, so they are assumed to be those of r.
 func (o *Overlay) Retire(p *Placed, r *podinfo.PodInfo) {
+	// ClaimQuota takes only requests. Charging r minus p, and then releasing r, releases the usage of p.
 	o.ClaimQuota(r, 1, p.quotaUsage(r.Limits))
 	o.ClaimQuota(r, -1, nil)
+
 	o.evict(p)
 	if p.Extra != nil && len(p.Extra.Volumes) > 0 {
 		o.Storage = o.Storage.Left([]types.NamespacedName{p.Key()})

@@ -31,7 +31,8 @@ type Snapshot struct {
 	machines   map[types.NamespacedName]*Placed
 	daemons    daemonIndex
 	terms      map[string]*sharedTerm // terms of scheduled Pods, by Term.Identity
-	wideTerms  map[*sharedTerm]struct{}
+	// namespaceSelectorTerms holds the terms that have a namespaceSelector, and so may match any namespace.
+	namespaceSelectorTerms map[*sharedTerm]struct{}
 
 	images  map[string]*image // by name
 	storage *objectStore
@@ -40,16 +41,16 @@ type Snapshot struct {
 // NewSnapshot returns an empty snapshot.
 func NewSnapshot() *Snapshot {
 	return &Snapshot{
-		nodeIndex:  &nodeIndex{slots: map[string]int32{}, topologies: &sync.Map{}},
-		namespaces: map[string]*namespace{},
-		pods:       map[types.NamespacedName]*Placed{},
-		priorities: map[int32]int{},
-		machines:   map[types.NamespacedName]*Placed{},
-		daemons:    daemonIndex{},
-		terms:      map[string]*sharedTerm{},
-		wideTerms:  map[*sharedTerm]struct{}{},
-		images:     map[string]*image{},
-		storage:    newObjectStore(),
+		nodeIndex:              &nodeIndex{slots: map[string]int32{}, topologies: &sync.Map{}},
+		namespaces:             map[string]*namespace{},
+		pods:                   map[types.NamespacedName]*Placed{},
+		priorities:             map[int32]int{},
+		machines:               map[types.NamespacedName]*Placed{},
+		daemons:                daemonIndex{},
+		terms:                  map[string]*sharedTerm{},
+		namespaceSelectorTerms: map[*sharedTerm]struct{}{},
+		images:                 map[string]*image{},
+		storage:                newObjectStore(),
 	}
 }
 
@@ -79,14 +80,21 @@ type Resident struct {
 
 // Residents yields the Pods on the given nodes, in no particular order.
 func (s *Snapshot) Residents(nodes []string) iter.Seq[Resident] {
-	asked := map[*NodeInfo]bool{}
+	wanted := map[*NodeInfo]bool{}
 	for _, name := range nodes {
-		asked[s.NodeOf(name)] = true
+		wanted[s.NodeOf(name)] = true
 	}
 	cpu, memory := podinfo.ResourceOf(string(v1.ResourceCPU)), podinfo.ResourceOf(string(v1.ResourceMemory))
+
 	return func(yield func(Resident) bool) {
+		if len(wanted) == 0 {
+			return
+		}
 		for key, p := range s.pods {
-			if len(asked) == 0 || asked[p.Node] && !yield(Resident{key, p.Node.Name, p.Usage.Of(cpu), p.Usage.Of(memory)}) {
+			if !wanted[p.Node] {
+				continue
+			}
+			if !yield(Resident{key, p.Node.Name, p.Usage.Of(cpu), p.Usage.Of(memory)}) {
 				return
 			}
 		}

@@ -60,6 +60,7 @@ func allObjects[T metav1.Object](v *StorageView) iter.Seq[T] {
 				return
 			}
 		}
+
 		kind := ObjectKind(reflect.TypeFor[T]().Elem().Name())
 		for key, object := range v.objects[kind] {
 			if _, changed := v.overrides[objectKey{kind, key}]; changed {
@@ -144,10 +145,11 @@ func (v *StorageView) Attachments() map[string][]*storagev1.VolumeAttachment {
 
 // Complete sets the default StorageClass on a new claim that names none, as the API server does.
 // Among several defaults it picks the newest, then the first by name.
-// Source: GetDefaultClass of k8s.io/kubernetes/pkg/volume/util.
+// Source: GetDefaultClass of k8s.io/kubernetes/pkg/volume/util, v1.37.2.
 func (v *StorageView) Complete(claim *v1.PersistentVolumeClaim) {
 	classes := sortedObjects(v, func(class *storagev1.StorageClass) bool {
-		return class.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" || class.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
+		return class.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" ||
+			class.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
 	})
 	if len(classes) > 0 && !volume.PersistentVolumeClaimHasClass(claim) {
 		newest := slices.MaxFunc(classes, func(a, b *storagev1.StorageClass) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
@@ -180,16 +182,20 @@ func (v *StorageView) With(claim *v1.PersistentVolumeClaim, pv *v1.PersistentVol
 func (v *StorageView) Provisioned(claim *v1.PersistentVolumeClaim, node *v1.Node) *v1.PersistentVolume {
 	pv := &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "(of " + claim.Namespace + "/" + claim.Name + ")"}}
 	pv.Spec.StorageClassName = volume.GetPersistentVolumeClaimClass(claim)
-	pv.Spec.Capacity, pv.Spec.AccessModes, pv.Spec.VolumeMode = claim.Spec.Resources.Requests, claim.Spec.AccessModes, claim.Spec.VolumeMode
+	pv.Spec.Capacity = claim.Spec.Resources.Requests
+	pv.Spec.AccessModes = claim.Spec.AccessModes
+	pv.Spec.VolumeMode = claim.Spec.VolumeMode
 	driver := csiDriverName(v.Class(pv.Spec.StorageClassName).Provisioner)
 	pv.Spec.CSI = &v1.CSIPersistentVolumeSource{Driver: driver, VolumeHandle: pv.Name}
-	there := FindNodeDriver(v.Node(node.Name), driver)
-	if there == nil {
+
+	nodeDriver := FindNodeDriver(v.Node(node.Name), driver)
+	if nodeDriver == nil {
 		metav1.SetMetaDataAnnotation(&pv.ObjectMeta, unknownTopologyAnnotation, "")
 		return pv
 	}
+
 	var same []v1.NodeSelectorRequirement
-	for _, key := range there.TopologyKeys {
+	for _, key := range nodeDriver.TopologyKeys {
 		if value, ok := node.Labels[key]; ok {
 			same = append(same, v1.NodeSelectorRequirement{Key: key, Operator: v1.NodeSelectorOpIn, Values: []string{value}})
 		}

@@ -26,6 +26,7 @@ func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
 			c.eachMatchingIn(c.NamespaceOf(name), t, f)
 		}
 	}
+
 	added := c.added.reachedBy(t)
 	c.Spend(len(added) * t.Steps)
 	for _, p := range added {
@@ -60,37 +61,47 @@ func (c *Cycle) isNeighbour(p *Placed) bool {
 // Knows reports whether the request's terms can match p. Pods match only Pods, and Machines match
 // only Machines unless CountPods is set.
 func (c *Cycle) Knows(p *Placed) bool {
-	return p.Kind == c.Pod.Kind || c.CountPods && c.Pod.Kind == podinfo.Machine
+	matchesBothKinds := c.CountPods && c.Pod.Kind == podinfo.Machine
+	return p.Kind == c.Pod.Kind || matchesBothKinds
 }
 
-// EachExisting calls f for every term of a scheduled Pod that matches the request. If refusing is
+// EachExisting calls f for every term of a scheduled Pod that matches the request. If antiAffinity is
 // true it visits required anti-affinity terms. Otherwise it visits the terms that affect scores.
-func (c *Cycle) EachExisting(refusing bool, f func(*Placed, *podinfo.Term)) {
-	in := c.NamespaceOf(c.Pod.Object.Namespace)
-	speaks := func(t *sharedTerm) bool {
-		return t.Refuses() == refusing && c.Spend(t.Steps) && t.Matches(&in.Namespace, c.Pod.Labels)
+// Source: getExistingAntiAffinityCounts and processExistingPod of kube-scheduler's plugin interpodaffinity, v1.37.2.
+func (c *Cycle) EachExisting(antiAffinity bool, f func(*Placed, *podinfo.Term)) {
+	ns := c.NamespaceOf(c.Pod.Object.Namespace)
+	matchesRequest := func(t *sharedTerm) bool {
+		return t.Refuses() == antiAffinity && c.Spend(t.Steps) && t.Matches(&ns.Namespace, c.Pod.Labels)
 	}
-	from := func(t *sharedTerm) {
-		if !speaks(t) || !c.Spend(2*t.held) {
+	visitHolders := func(t *sharedTerm) {
+		if !matchesRequest(t) || !c.Spend(2*t.occurrences) {
 			return
 		}
 		for _, h := range t.holders {
-			for i := 0; i < h.times && c.isNeighbour(h.Placed) && c.Hears(h.Placed); i++ {
+			if !c.isNeighbour(h.Placed) || !c.Hears(h.Placed) {
+				continue
+			}
+			for range h.times {
 				f(h.Placed, t.Term)
 			}
 		}
 	}
-	for t := range in.existingTerms {
-		from(t)
+
+	// The snapshot indexes the terms that name the request's namespace, and those that may select it. A
+	// term can be in both indexes.
+	for t := range ns.existingTerms {
+		visitHolders(t)
 	}
-	for t := range c.wideTerms {
-		if _, named := in.existingTerms[t]; !named {
-			from(t)
+	for t := range c.namespaceSelectorTerms {
+		if _, visited := ns.existingTerms[t]; !visited {
+			visitHolders(t)
 		}
 	}
+
+	// The terms of Pods that were placed in the overlay are not indexed.
 	for _, p := range c.added.withTerms {
 		for _, t := range p.Extra.Terms {
-			if speaks(t) && !c.isGone(p) {
+			if matchesRequest(t) && !c.isGone(p) {
 				f(p, t.Term)
 			}
 		}
@@ -99,21 +110,29 @@ func (c *Cycle) EachExisting(refusing bool, f func(*Placed, *podinfo.Term)) {
 
 // Hears reports whether p's terms apply to the request. See placement.Options.Heard.
 func (c *Cycle) Hears(p *Placed) bool {
-	return c.heardNamespace == "" || c.heardNamespace == p.Group.In.Name
+	return c.termsNamespace == "" || c.termsNamespace == p.Group.In.Name
 }
 
 // Eligible returns, by node slot, which nodes count for a spread constraint. They must satisfy its
 // node inclusion policies and have all the topology keys.
+// Source: matchNodeInclusionPolicies of kube-scheduler's plugin podtopologyspread, v1.37.2.
 func (c *Cycle) Eligible(s *podinfo.SpreadConstraint, keys []*Topology) []bool {
-	in := make([]bool, len(c.Slots))
+	eligible := make([]bool, len(c.Slots))
 	if !c.Spend(len(c.Order) * (len(keys) + c.Pod.FilterSteps())) {
-		return in
+		return eligible
 	}
+
 	for _, n := range c.Order {
-		in[n.Slot] = !LacksAnyKey(n, keys) && (!s.HonorAffinity || c.Matches(n)) &&
-			(!s.HonorTaints || c.Pod.Admits(n.Taints) && (!n.drained || c.Pod.ToleratesCordon()))
+		switch {
+		case LacksAnyKey(n, keys):
+		case s.HonorAffinity && !c.Matches(n):
+		case s.HonorTaints && !c.Pod.Admits(n.Taints):
+		case s.HonorTaints && n.drained && !c.Pod.ToleratesCordon(): // a drain adds the cordon taint
+		default:
+			eligible[n.Slot] = true
+		}
 	}
-	return in
+	return eligible
 }
 
 // LacksAnyKey reports whether the node is missing any of the topology keys.

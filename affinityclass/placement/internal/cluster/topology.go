@@ -19,16 +19,19 @@ type Topology struct {
 }
 
 func (s *nodeIndex) newTopology(key string) *Topology {
-	t, domains := &Topology{of: slices.Repeat([]int32{NoDomain}, len(s.Slots))}, map[string]int32{}
+	t := &Topology{of: slices.Repeat([]int32{NoDomain}, len(s.Slots))}
+	domains := map[string]int32{} // by label value
 	for _, n := range s.Order {
 		value, ok := n.Node.Labels[key]
 		if !ok {
 			continue
 		}
+
 		domain, known := domains[value]
 		if !known {
 			domain = int32(len(t.Values))
-			domains[value], t.Values = domain, append(t.Values, value)
+			domains[value] = domain
+			t.Values = append(t.Values, value)
 		}
 		t.of[n.Slot] = domain
 	}
@@ -76,16 +79,19 @@ func (c *Cycle) Topology(key string) *Topology {
 	if c.Exhausted() {
 		return &Topology{} // the result will be discarded
 	}
-	kept := key == v1.LabelHostname || key == v1.LabelTopologyZone || key == v1.LabelTopologyRegion
+
 	found, ok := c.topologies.Load(key)
 	if !ok {
 		found = c.newTopology(key)
 	}
-	if kept {
+
+	isWellKnown := key == v1.LabelHostname || key == v1.LabelTopologyZone || key == v1.LabelTopologyRegion
+	if isWellKnown {
 		c.topologies.Store(key, found)
 	} else {
 		c.Spend(2 * len(c.Order))
 	}
+
 	t, _ := found.(*Topology)
 	c.topologyCache[key] = t
 	return t
@@ -95,9 +101,9 @@ func (c *Cycle) Topology(key string) *Topology {
 // the one named in a reason.
 type Domains struct {
 	Topology *Topology
-	pods     []*Placed
-	several  []bool // the domain has more than one Pod
-	found    bool
+	pods     []*Placed // by domain, the first Pod that Note recorded
+	several  []bool    // by domain, whether Note recorded more than one Pod
+	found    bool      // Note recorded a Pod in some domain
 	added    []*Placed // Pods added by Add
 }
 
@@ -115,8 +121,11 @@ func (d *Domains) Note(p *Placed) {
 		return
 	}
 	d.found = true
+
 	first := d.pods[domain]
-	d.several[domain] = d.several[domain] || first != nil && first != p
+	if first != nil && first != p {
+		d.several[domain] = true
+	}
 	if first == nil || ByName(p, first) < 0 {
 		d.pods[domain] = p
 	}
@@ -163,5 +172,9 @@ func (d *Domains) Only(n *NodeInfo, p *Placed) bool {
 			return false
 		}
 	}
-	return d.pods[domain] == nil || d.pods[domain] == p && !d.several[domain]
+
+	if d.pods[domain] == nil {
+		return true
+	}
+	return d.pods[domain] == p && !d.several[domain]
 }

@@ -61,8 +61,15 @@ func (c *Cycle) Claim(v *podinfo.Volume) *v1.PersistentVolumeClaim {
 	if claim != nil && v.Ephemeral && c.Pod.New && c.ownedByPreviousPod(claim) {
 		claim = nil // the claim is deleted with the old Pod
 	}
-	if claim != nil || !c.Pod.New || v.Template == nil || !v.Ephemeral && !c.Storage.Read(PersistentVolumeClaims) {
+	if claim != nil {
 		return claim
+	}
+
+	if !c.Pod.New || v.Template == nil {
+		return nil
+	}
+	if !v.Ephemeral && !c.Storage.Read(PersistentVolumeClaims) {
+		return nil // the StatefulSet's claim may exist already
 	}
 	return c.claimFromTemplate(key, v)
 }

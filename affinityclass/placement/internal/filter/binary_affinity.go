@@ -29,7 +29,11 @@ func (f *nodeTags) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	if !c.Pod.Binary.Requires() {
 		return false
 	}
-	f.Cycle, f.Neighbours, f.reasonCache, f.missingLabel = c, c.Neighbours(), reasonCache[binaryaffinity.Refusal]{}, missingLabelReason(v1.LabelHostname)
+
+	f.Cycle = c
+	f.Neighbours = c.Neighbours()
+	f.reasonCache = reasonCache[binaryaffinity.Refusal]{}
+	f.missingLabel = missingLabelReason(v1.LabelHostname)
 	return true
 }
 
@@ -37,15 +41,20 @@ func (f *nodeTags) Filter(n *cluster.NodeInfo) *Reason {
 	if _, ok := n.Node.Labels[v1.LabelHostname]; !ok && len(f.Pod.Binary.RequireWith) > 0 {
 		return f.missingLabel
 	}
-	broken := f.At(n).Refusal
-	if broken == (binaryaffinity.Refusal{}) || f.relaxed && broken.Word == binaryaffinity.RequireWith {
+
+	violation := f.At(n).Refusal
+	if violation == (binaryaffinity.Refusal{}) {
 		return nil
 	}
-	reason := f.get(broken, func() *Reason {
-		return &Reason{Term: strings.TrimSpace(string(broken.Word) + " " + broken.Tag), Rule: broken.String()}
+	if f.relaxed && violation.Word == binaryaffinity.RequireWith {
+		return nil
+	}
+
+	reason := f.get(violation, func() *Reason {
+		return &Reason{Term: strings.TrimSpace(string(violation.Word) + " " + violation.Tag), Rule: violation.String()}
 	})
-	if broken.Word == binaryaffinity.RequireWithout {
-		return f.withBlockingPod(n, broken.Tag, *reason)
+	if violation.Word == binaryaffinity.RequireWithout {
+		return f.withBlockingPod(n, violation.Tag, *reason)
 	}
 	return reason
 }
@@ -53,14 +62,16 @@ func (f *nodeTags) Filter(n *cluster.NodeInfo) *Reason {
 // withBlockingPod returns a copy of reason that names the first Pod, by name, with the forbidden
 // tag.
 func (f *nodeTags) withBlockingPod(n *cluster.NodeInfo, tag string, reason Reason) *Reason {
-	var by *binaryaffinity.Placed
+	var blocking *binaryaffinity.Placed
 	for _, p := range f.On[n.Slot] {
-		if p.Bears(tag) && (by == nil || p.Name < by.Name) {
-			by = p
+		if p.Bears(tag) && (blocking == nil || p.Name < blocking.Name) {
+			blocking = p
 		}
 	}
-	others := slices.DeleteFunc(slices.Clone(f.On[n.Slot]), func(p *binaryaffinity.Placed) bool { return p == by })
-	reason.Blocking = types.NamespacedName{Namespace: by.Namespace, Name: by.Name}
+	reason.Blocking = types.NamespacedName{Namespace: blocking.Namespace, Name: blocking.Name}
+
+	// Moving that Pod is a fix only if the node passes without it.
+	others := slices.DeleteFunc(slices.Clone(f.On[n.Slot]), func(p *binaryaffinity.Placed) bool { return p == blocking })
 	reason.Alone = f.Look(others).Refusal == (binaryaffinity.Refusal{})
 	return &reason
 }

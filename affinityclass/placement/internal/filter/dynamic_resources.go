@@ -12,13 +12,14 @@ import (
 
 // dynamicResources implements kube-scheduler's DynamicResources filter. The node must have access
 // to the devices of allocated claims, and free devices for unallocated claims.
+// Source: DynamicResources.PreFilter and Filter of its plugin dynamicresources, v1.37.2.
 type dynamicResources struct {
 	*cluster.Cycle
-	view    *cluster.StorageView // the view that the fields below were computed from
-	reason  *Reason              // if set, applies to every node
-	bound   []*accessRule
-	waiting []*resourcev1.ResourceClaim
-	last    string // name of the last claim in waiting
+	view        *cluster.StorageView        // the view that the fields below were computed from
+	reason      *Reason                     // if set, applies to every node
+	bound       []*accessRule               // the nodes that can access each allocated claim
+	waiting     []*resourcev1.ResourceClaim // the unallocated claims
+	lastWaiting string                      // name of the last of those, which reasons mention
 	// allocate finds devices for waiting. It is nil if there are no such claims or a required kind
 	// was not loaded.
 	allocate cluster.Allocate
@@ -38,51 +39,63 @@ func (f *dynamicResources) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 func (f *dynamicResources) loadClaims() {
 	*f = dynamicResources{Cycle: f.Cycle, view: f.Storage}
 	f.DeviceClaims = nil
-	for _, of := range f.Pod.Claims {
-		if problem := f.classifyClaim(of); problem != "" {
-			f.reason = &Reason{Rule: "claim " + of.String() + " " + problem}
+
+	for _, ref := range f.Pod.Claims {
+		if problem := f.classifyClaim(ref); problem != "" {
+			f.reason = &Reason{Rule: "claim " + ref.String() + " " + problem}
 			return
 		}
 	}
 	if len(f.waiting) == 0 {
 		return
 	}
-	known := true
+
+	// Check every kind, because Unread also records the missing ones for the preview.
+	allRead := true
 	for _, kind := range []cluster.ObjectKind{cluster.ResourceClaims, cluster.DeviceClasses, cluster.ResourceSlices, cluster.DeviceTaintRules} {
-		known = !f.Unread(kind) && known
+		if f.Unread(kind) {
+			allRead = false
+		}
 	}
-	if known {
+	if allRead {
 		f.allocate = f.Storage.Allocator(f.Idle)
 	}
 }
 
 // classifyClaim records a claim as allocated or waiting. If the claim rules out every node, it
 // returns the problem.
-func (f *dynamicResources) classifyClaim(of podinfo.DeviceClaim) string {
-	claim, kind := f.Storage.DeviceClaim(of.NamespacedName), cluster.ResourceClaims
-	if claim == nil && of.Template != "" {
-		claim, kind = f.Storage.Templated(of.NamespacedName, of.Template), cluster.ResourceClaimTemplates
+func (f *dynamicResources) classifyClaim(ref podinfo.DeviceClaim) string {
+	kind := cluster.ResourceClaims
+	claim := f.Storage.DeviceClaim(ref.NamespacedName)
+	if claim == nil && ref.Template != "" {
+		kind = cluster.ResourceClaimTemplates
+		claim = f.Storage.Templated(ref.NamespacedName, ref.Template)
 	}
+
 	switch {
 	case claim == nil && f.Unread(kind):
 		return ""
-	case claim == nil && of.Template != "":
-		return "needs ResourceClaimTemplate " + of.Template + ", which does not exist"
+	case claim == nil && ref.Template != "":
+		return "needs ResourceClaimTemplate " + ref.Template + ", which does not exist"
 	case claim == nil:
 		return "does not exist"
 	case claim.DeletionTimestamp != nil:
 		return "is being deleted"
 	}
 	f.DeviceClaims = append(f.DeviceClaims, claim)
-	devices := claim.Status.Allocation
-	if devices == nil {
-		f.waiting, f.last = append(f.waiting, claim), of.String()
+
+	allocation := claim.Status.Allocation
+	if allocation == nil {
+		f.waiting = append(f.waiting, claim)
+		f.lastWaiting = ref.String()
 		return ""
 	}
-	if slices.ContainsFunc(devices.Devices.Results, func(d resourcev1.DeviceRequestAllocationResult) bool { return len(d.BindingConditions) > 0 }) {
+
+	hasBindingConditions := func(d resourcev1.DeviceRequestAllocationResult) bool { return len(d.BindingConditions) > 0 }
+	if slices.ContainsFunc(allocation.Devices.Results, hasBindingConditions) {
 		f.Unsure(podinfo.Allocation) // the driver has not prepared the devices yet
 	}
-	f.bound = append(f.bound, newAccessRule("claim "+of.String()+" has devices that are", devices.NodeSelector))
+	f.bound = append(f.bound, newAccessRule("claim "+ref.String()+" has devices that are", allocation.NodeSelector))
 	return ""
 }
 
@@ -93,22 +106,30 @@ func (f *dynamicResources) Filter(n *cluster.NodeInfo) *Reason {
 	if f.reason != nil {
 		return f.reason
 	}
-	if reason := checkAccess(f.bound, n.Node); reason != nil || f.allocate == nil {
+	if reason := checkAccess(f.bound, n.Node); reason != nil {
 		return reason
 	}
-	found, err := f.allocate(n.Node, f.waiting)
+	if f.allocate == nil {
+		return nil
+	}
+
+	results, err := f.allocate(n.Node, f.waiting)
 	if err != nil {
-		return &Reason{Rule: "claim " + f.last + " cannot be allocated: " + strings.TrimPrefix(err.Error(), "claim "+f.last+", ")}
+		return &Reason{Rule: "claim " + f.lastWaiting + " cannot be allocated: " + strings.TrimPrefix(err.Error(), "claim "+f.lastWaiting+", ")}
 	}
-	if len(found) < len(f.waiting) {
-		return &Reason{Rule: "claim " + f.last + " needs more devices than are free"}
+	if len(results) < len(f.waiting) {
+		return &Reason{Rule: "claim " + f.lastWaiting + " needs more devices than are free"}
 	}
-	all := make([]*resourcev1.AllocationResult, len(f.DeviceClaims)) // the allocations if the Pod runs on this node
+
+	// For the score plugin, record the allocation that each claim has if the Pod runs on this node.
+	allocations := make([]*resourcev1.AllocationResult, len(f.DeviceClaims))
 	for i, claim := range f.DeviceClaims {
-		if all[i] = claim.Status.Allocation; all[i] == nil {
-			all[i], found = &found[0], found[1:]
+		allocations[i] = claim.Status.Allocation
+		if allocations[i] == nil {
+			allocations[i] = &results[0]
+			results = results[1:]
 		}
 	}
-	f.Allocations[n] = all
+	f.Allocations[n] = allocations
 	return nil
 }

@@ -45,17 +45,9 @@ type Row struct {
 // affinity comes after the standard filters.
 func Plugins(c *cluster.Cycle) []Row {
 	if c.Pod.Kind == podinfo.Machine {
-		rows := []Row{
-			{StageNodeName, "", &nodeName{}}, {"node_ready", "", &nodeReady{}}, {StageUnschedulable, "", &nodeUnschedulable{}},
-			{"architecture", "", &architecture{}}, {StageNodeSelector, "", &nodeAffinity{}}, {StageTaints, "", &taintToleration{}},
-			{"cpu_pinning", "", &cpuPinning{}}, {StageResources, "", &nodeResourcesFit{}},
-			{StageAffinity, "", &podAffinity{}}, {StageAntiAffinity, "", &podAntiAffinity{}}, {StageSpread, "", &podTopologySpread{}},
-		}
-		if anyNodeHas(c, capableLabel) {
-			rows = slices.Insert(rows, 3, Row{"capable", "", &capable{}})
-		}
-		return rows
+		return machinePlugins(c)
 	}
+
 	rows := append(nodePropertyPlugins(),
 		Row{StageResources, "NodeResourcesFit", &nodeResourcesFit{}},
 		Row{StageHostPorts, "NodePorts", &nodePorts{}},
@@ -72,12 +64,15 @@ func Plugins(c *cluster.Cycle) []Row {
 	if len(c.Pod.Features) > 0 {
 		rows = append(rows, Row{"declared_features", "NodeDeclaredFeatures", &nodeDeclaredFeatures{}})
 	}
-	if c.Pod.Pod != nil && c.Pod.Pod.Spec.OS != nil { // last, to see the nodes that the scheduler may choose
+
+	// The kubelet's checks come last, so that they see the nodes that the scheduler may choose.
+	if c.Pod.Pod != nil && c.Pod.Pod.Spec.OS != nil {
 		rows = append(rows, Row{StageOS, "", &nodeOS{}})
 	}
 	if needed := runtimeFeaturesOf(c.Pod.Pod); needed != (runtimeFeatures{}) {
 		rows = append(rows, Row{StageRuntime, "", needed})
 	}
+
 	if c.Pod.BypassesScheduler() {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return onlyScheduler[row.Name] })
 	} else {
@@ -86,8 +81,30 @@ func Plugins(c *cluster.Cycle) []Row {
 			rows = append(rows, Row{"readable", "", &validTerms{}})
 		}
 	}
+
 	if c.Pod.Admission.Rejected != "" {
 		rows = slices.Insert(rows, 0, Row{StageAdmission, "", &admission{}})
+	}
+	return rows
+}
+
+// machinePlugins returns the filters for a Kairon Machine (a virtual machine).
+func machinePlugins(c *cluster.Cycle) []Row {
+	rows := []Row{
+		{StageNodeName, "", &nodeName{}},
+		{"node_ready", "", &nodeReady{}},
+		{StageUnschedulable, "", &nodeUnschedulable{}},
+		{"architecture", "", &architecture{}},
+		{StageNodeSelector, "", &nodeAffinity{}},
+		{StageTaints, "", &taintToleration{}},
+		{"cpu_pinning", "", &cpuPinning{}},
+		{StageResources, "", &nodeResourcesFit{}},
+		{StageAffinity, "", &podAffinity{}},
+		{StageAntiAffinity, "", &podAntiAffinity{}},
+		{StageSpread, "", &podTopologySpread{}},
+	}
+	if anyNodeHas(c, capableLabel) {
+		rows = slices.Insert(rows, 3, Row{"capable", "", &capable{}}) // before architecture
 	}
 	return rows
 }
@@ -146,32 +163,35 @@ type Drop struct {
 
 // Run passes nodes through the filters and returns the stages and the remaining nodes. Normally it
 // stops evaluating a node at its first failure. If explain is true, every stage evaluates every
-// node.
+// node. Run returns nil if the step limit is exceeded.
+// Source: findNodesThatFitPod of k8s.io/kubernetes/pkg/scheduler, v1.37.2.
 func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) ([]Stage, []*cluster.NodeInfo) {
-	var found []Stage
-	left := nodes
 	c.Spend(len(nodes) * c.Pod.FilterSteps())
+
+	var stages []Stage
+	remaining := nodes
 	for _, row := range rows {
-		asked := row.PreFilter(c, left)
-		if !c.Spend(len(left) * c.NodeSteps) {
+		applies := row.PreFilter(c, remaining)
+		if !c.Spend(len(remaining) * c.NodeSteps) {
 			return nil, nil
 		}
 		c.NodeSteps = 0
-		if len(left) == 0 && !explain {
+		if len(remaining) == 0 && !explain {
 			continue // keep running PreFilter, which records unloaded kinds and unmodelled features
 		}
+
 		stage := Stage{Name: row.Name}
-		if asked {
-			left, stage.Dropped = partitionNodes(c, row, left)
+		if applies {
+			remaining, stage.Dropped = partitionNodes(c, row, remaining)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
+			if explain {
+				_, stage.Dropped = partitionNodes(c, row, nodes)
+			}
 		}
-		if asked && explain {
-			_, stage.Dropped = partitionNodes(c, row, nodes)
-		}
-		stage.Remaining = len(left)
-		found = append(found, stage)
+		stage.Remaining = len(remaining)
+		stages = append(stages, stage)
 	}
-	return found, left
+	return stages, remaining
 }
 
 // freeRuleBytes is the length up to which a reason's text costs no steps.
@@ -181,9 +201,11 @@ const freeRuleBytes = 256
 // slice once.
 const dropSampleSize = 64
 
-// partitionNodes splits nodes into those that pass the plugin and those that do not.
+// partitionNodes splits nodes into those that pass the plugin and those that do not. It allocates nothing
+// if all nodes pass.
 func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
-	from, plugin := 0, row.Plugin // nodes[from:i] passed but are not in kept yet
+	plugin := row.Plugin
+	uncopied := 0 // nodes[uncopied:i] passed but are not in kept yet
 	for i, n := range nodes {
 		if c.Exhausted() {
 			return nil, nil
@@ -192,22 +214,32 @@ func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept 
 		if reason == nil {
 			continue
 		}
+		reason.Stage = row.Name
+
+		// The preview retains the text of each distinct reason, which can quote large parts of the Pod.
+		sameAsPrevious := len(dropped) > 0 && dropped[len(dropped)-1].Reason == reason
+		if !sameAsPrevious {
+			c.Spend(max(0, len(reason.Rule)-freeRuleBytes) / 4)
+		}
+
+		// Assume that the other nodes fail at the same rate, plus a quarter. Repeated growth by append
+		// would create four times as much garbage.
+		if len(dropped) == dropSampleSize {
+			dropped = slices.Grow(dropped, min(i, dropSampleSize*5/4)*(len(nodes)-i)/i)
+		}
+		dropped = append(dropped, Drop{Node: n.Name, Reason: reason})
+
 		if kept == nil {
 			kept = make([]*cluster.NodeInfo, 0, len(nodes))
 		}
-		if last := len(dropped) - 1; last < 0 || dropped[last].Reason != reason {
-			c.Spend(max(0, len(reason.Rule)-freeRuleBytes) / 4) // the text is retained and can quote large parts of the Pod
-		}
-		if len(dropped) == dropSampleSize { // repeated growth by append would create four times as much garbage
-			dropped = slices.Grow(dropped, min(i, dropSampleSize*5/4)*(len(nodes)-i)/i)
-		}
-		reason.Stage = row.Name
-		kept, dropped, from = append(kept, nodes[from:i]...), append(dropped, Drop{n.Name, reason}), i+1
+		kept = append(kept, nodes[uncopied:i]...)
+		uncopied = i + 1
 	}
+
 	if dropped == nil {
 		return nodes, nil
 	}
-	return append(kept, nodes[from:]...), dropped
+	return append(kept, nodes[uncopied:]...), dropped
 }
 
 // FirstFailure returns the reason from the first plugin that drops the node, or nil.
@@ -224,15 +256,18 @@ func FirstFailure(rows []Row, n *cluster.NodeInfo) *Reason {
 // Unfit returns the reasons why a Pod no longer fits the node it runs on: labels that no longer
 // match, and untolerated NoExecute taints.
 func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
-	bare := n.Clone()
-	bare.Taints = podinfo.Untolerated(n.Taints, nil, v1.TaintEffectNoExecute)
+	// Only NoExecute taints affect a running Pod.
+	node := n.Clone()
+	node.Taints = podinfo.Untolerated(n.Taints, nil, v1.TaintEffectNoExecute)
+
 	rows := []Row{{StageNodeSelector, "", &nodeAffinity{}}, {StageTaints, "", &taintToleration{}}}
 	if c.Pod.Kind == podinfo.Machine {
 		rows = append(rows, Row{"architecture", "", &architecture{}})
 	}
+
 	var reasons []*Reason
 	for _, row := range RunPreFilters(c, rows, nil) {
-		if reason := FirstFailure([]Row{row}, bare); reason != nil {
+		if reason := FirstFailure([]Row{row}, node); reason != nil {
 			reasons = append(reasons, reason)
 		}
 	}

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -82,7 +83,8 @@ type cpuPinning struct {
 }
 
 func (f *cpuPinning) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle, f.labelled = c, c.Pod.Pinned > 0 && anyNodeHas(c, pinnableLabel)
+	f.Cycle = c
+	f.labelled = c.Pod.Pinned > 0 && anyNodeHas(c, pinnableLabel)
 	return c.Pod.Pinned > 0
 }
 
@@ -91,6 +93,7 @@ func (f *cpuPinning) Filter(n *cluster.NodeInfo) *Reason {
 	if f.labelled {
 		pinnable = countCPUs(n.Node.Labels[pinnableLabel])
 	}
+
 	free := pinnable - f.Others(n).Pinned
 	if f.Pod.Pinned <= free {
 		return nil
@@ -103,8 +106,10 @@ func (f *cpuPinning) Filter(n *cluster.NodeInfo) *Reason {
 
 // countCPUs returns the number of CPUs in a list such as 2_4-8, or 0 if the list is invalid. Entries
 // are separated by underscores, because a label value cannot contain commas.
-func countCPUs(list string) (count int64) {
-	var ranges [][2]uint64
+func countCPUs(list string) int64 {
+	type cpuRange struct{ start, end uint64 } // end is exclusive
+
+	var ranges []cpuRange
 	for entry := range strings.SplitSeq(list, "_") {
 		from, to, isRange := strings.Cut(entry, "-")
 		if !isRange {
@@ -115,13 +120,17 @@ func countCPUs(list string) (count int64) {
 		if firstErr != nil || lastErr != nil || first > last {
 			return 0
 		}
-		ranges = append(ranges, [2]uint64{first, last + 1})
+		ranges = append(ranges, cpuRange{start: first, end: last + 1})
 	}
-	slices.SortFunc(ranges, func(a, b [2]uint64) int { return slices.Compare(a[:], b[:]) })
-	var counted uint64 // the CPUs below this number are counted; ranges may overlap
+
+	// Ranges may overlap, so count only the part of each that lies beyond the earlier ones.
+	slices.SortFunc(ranges, func(a, b cpuRange) int { return cmp.Compare(a.start, b.start) })
+	var count int64
+	var countedUpTo uint64
 	for _, r := range ranges {
-		if r[1] > counted {
-			count, counted = count+int64(r[1]-max(r[0], counted)), r[1]
+		if r.end > countedUpTo {
+			count += int64(r.end - max(r.start, countedUpTo))
+			countedUpTo = r.end
 		}
 	}
 	return count

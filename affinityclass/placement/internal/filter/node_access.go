@@ -17,14 +17,19 @@ type accessRule struct {
 	reason *Reason          // reason for all other nodes
 }
 
-// newAccessRule returns the rule for a selector, where of describes the volume or devices in
-// messages. A nil selector yields a nil rule, which allows every node.
-func newAccessRule(of string, wanted *v1.NodeSelector) *accessRule {
+// newAccessRule returns the rule for a selector. subject starts the message, for example "volume
+// pv1 of claim shop/data is". A nil selector yields a nil rule, which allows every node.
+func newAccessRule(subject string, wanted *v1.NodeSelector) *accessRule {
 	if wanted == nil {
 		return nil
 	}
+
 	text := podinfo.SelectorText(wanted)
-	return &accessRule{nodeaffinity.NewLazyErrorNodeSelector(wanted), wanted, &Reason{Term: text, TopologyKey: topologyKeyOf(wanted), Rule: of + " only at " + text}}
+	return &accessRule{
+		nodes:  nodeaffinity.NewLazyErrorNodeSelector(wanted),
+		wanted: wanted,
+		reason: &Reason{Term: text, TopologyKey: topologyKeyOf(wanted), Rule: subject + " only at " + text},
+	}
 }
 
 // checkAccess returns the reason of the first rule that the node fails, or nil.
@@ -49,12 +54,16 @@ func topologyKeyOf(s *v1.NodeSelector) string {
 			keys = append(keys, r.Key)
 		}
 	}
+
 	for _, key := range append([]string{v1.LabelHostname}, zoneLabels()...) {
 		if slices.Contains(keys, key) {
 			return key
 		}
 	}
-	if slices.Sort(keys); len(slices.Compact(keys)) == 1 {
+
+	// A driver's own topology label counts only if it is the only key.
+	slices.Sort(keys)
+	if len(slices.Compact(keys)) == 1 {
 		return keys[0]
 	}
 	return ""
@@ -73,6 +82,7 @@ func AccessSelectors(c *cluster.Cycle, like *cluster.NodeInfo) []*v1.NodeSelecto
 	if f := (&dynamicResources{}); f.PreFilter(c, nil) {
 		all = append(all, f.bound...)
 	}
+
 	var found []*v1.NodeSelector
 	for _, r := range all {
 		if r != nil {

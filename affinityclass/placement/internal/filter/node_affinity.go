@@ -13,6 +13,7 @@ import (
 
 // nodeAffinity implements kube-scheduler's NodeAffinity filter: nodeSelector and required node
 // affinity.
+// Source: NodeAffinity.Filter of its plugin nodeaffinity, v1.37.2.
 type nodeAffinity struct {
 	*cluster.Cycle
 	keys []string // nodeSelector keys, sorted
@@ -28,7 +29,9 @@ type selectorMismatch struct {
 }
 
 func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle, f.reasonCache, f.keys = c, reasonCache[selectorMismatch]{}, slices.Sorted(maps.Keys(c.Pod.NodeSelector))
+	f.Cycle = c
+	f.keys = slices.Sorted(maps.Keys(c.Pod.NodeSelector))
+	f.reasonCache = reasonCache[selectorMismatch]{}
 	f.added = &Reason{Term: "addedAffinity", Rule: "addedAffinity of the scheduler profile not satisfied"}
 	return c.Pod.Selects() || c.Profile.AddedAffinity != nil
 }
@@ -40,30 +43,34 @@ func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
 	if f.Matches(n) {
 		return nil
 	}
-	var how selectorMismatch
+
+	var mismatch selectorMismatch
 	for _, key := range f.keys {
 		if value, ok := n.Node.Labels[key]; ok && value == f.Pod.NodeSelector[key] {
 			continue
 		}
-		if how.key == "" {
-			how.key = key
+		if mismatch.key == "" {
+			mismatch.key = key
 		} else {
-			how.more++
+			mismatch.more++
 		}
 	}
-	return f.get(how, func() *Reason { return f.newReason(how) })
+	return f.get(mismatch, func() *Reason { return f.newReason(mismatch) })
 }
 
-func (f *nodeAffinity) newReason(how selectorMismatch) *Reason {
-	reason, label := &Reason{Term: f.Pod.AffinityText}, how.key+"="+f.Pod.NodeSelector[how.key]
+func (f *nodeAffinity) newReason(mismatch selectorMismatch) *Reason {
+	reason := &Reason{Term: f.Pod.AffinityText}
+	label := mismatch.key + "=" + f.Pod.NodeSelector[mismatch.key]
+
 	switch {
-	case how.key == "":
+	case mismatch.key == "":
 		reason.Rule = "node affinity " + reason.Term + " not satisfied"
-	case how.more > 0:
-		reason.Rule = fmt.Sprintf("nodeSelector %s (and %d more) not satisfied", label, how.more)
+	case mismatch.more > 0:
+		reason.Rule = fmt.Sprintf("nodeSelector %s (and %d more) not satisfied", label, mismatch.more)
 	default:
 		reason.Rule = "nodeSelector " + label + " not satisfied"
-		if reason.Term == "" && !isKubeletLabel(how.key) && !isProvisionerLabel(how.key) { // with node affinity, adding the label might not be enough
+		hasNodeAffinity := f.Pod.AffinityText != "" // adding the label might then not be enough
+		if !hasNodeAffinity && !isKubeletLabel(mismatch.key) && !isProvisionerLabel(mismatch.key) {
 			reason.Mend = "label the node " + label
 		}
 	}
@@ -82,7 +89,7 @@ func isProvisionerLabel(key string) bool {
 
 // isKubeletLabel reports whether the kubelet or the cloud provider sets the label. Such labels
 // describe the node, so changing them is never suggested as a fix.
-// Source: IsKubeletLabel of k8s.io/kubernetes/pkg/kubelet/apis.
+// Source: IsKubeletLabel of k8s.io/kubelet/pkg/apis, v0.37.2.
 func isKubeletLabel(key string) bool {
 	switch key {
 	case v1.LabelHostname, v1.LabelOSStable, v1.LabelArchStable, v1.LabelInstanceType, v1.LabelInstanceTypeStable,

@@ -8,13 +8,15 @@ import (
 
 // nodeDeclaredFeatures implements kube-scheduler's NodeDeclaredFeatures filter. The node must
 // declare every optional kubelet feature that the Pod uses.
+// Source: NodeDeclaredFeatures.Filter of its plugin nodedeclaredfeatures, v1.37.2.
 type nodeDeclaredFeatures struct {
 	wanted []string
 	reasonCache[string]
 }
 
 func (f *nodeDeclaredFeatures) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.wanted, f.reasonCache = c.Pod.Features, reasonCache[string]{}
+	f.wanted = c.Pod.Features
+	f.reasonCache = reasonCache[string]{}
 	return len(f.wanted) > 0
 }
 

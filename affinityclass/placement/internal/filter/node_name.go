@@ -4,13 +4,15 @@ import "github.com/cozystack/affinityclass/affinityclass/placement/internal/clus
 
 // nodeName implements kube-scheduler's NodeName filter. A Pod with spec.nodeName fits only that
 // node.
+// Source: Fits of its plugin nodename, v1.37.2.
 type nodeName struct {
 	name   string
 	reason *Reason
 }
 
 func (f *nodeName) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.name, f.reason = c.Pod.NodeName, &Reason{Term: "nodeName", Rule: "nodeName " + c.Pod.NodeName + " asked"}
+	f.name = c.Pod.NodeName
+	f.reason = &Reason{Term: "nodeName", Rule: "nodeName " + c.Pod.NodeName + " asked"}
 	return f.name != ""
 }
 

@@ -11,6 +11,7 @@ const UnmodelledOSChoice = "whether the scheduler picks a node with another OS"
 
 // nodeOS implements the kubelet's check of spec.os.name. kube-scheduler ignores that field, so it can
 // choose a node whose kubelet rejects the Pod. A node without the OS label passes.
+// Source: rejectPodAdmissionBasedOnOSField of k8s.io/kubernetes/pkg/kubelet/lifecycle, v1.37.2.
 type nodeOS struct {
 	name   string
 	reason *Reason

@@ -11,6 +11,7 @@ import (
 
 // nodeResourcesFit implements kube-scheduler's NodeResourcesFit filter. The node must have room for
 // the Pod's requests and a free Pod slot. The summary names the first insufficient resource.
+// Source: fitsRequest of its plugin noderesources, v1.37.2.
 type nodeResourcesFit struct {
 	*cluster.Cycle
 	requests               []resourceRequest
@@ -23,36 +24,46 @@ type resourceRequest struct {
 }
 
 func (f *nodeResourcesFit) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle, f.reasonCache, f.requests = c, reasonCache[[2]Amount]{}, make([]resourceRequest, 0, len(c.Pod.Requests))
-	for _, n := range c.Pod.Requests {
-		if !c.Profile.Ignores(n.Name) {
-			f.requests = append(f.requests, resourceRequest{n, n.Number == podinfo.FixedResources && c.Storage.DeviceResource(n.Name)})
+	f.Cycle = c
+	f.reasonCache = reasonCache[[2]Amount]{}
+
+	f.requests = make([]resourceRequest, 0, len(c.Pod.Requests))
+	for _, request := range c.Pod.Requests {
+		if c.Profile.Ignores(request.Name) {
+			continue
 		}
+		isExtended := request.Number == podinfo.FixedResources
+		f.requests = append(f.requests, resourceRequest{ResourceAmount: request, devices: isExtended && c.Storage.DeviceResource(request.Name)})
 	}
 	return true
 }
 
 func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
-	var few [2]Amount
-	short := few[:0]
-	others := f.Others(n)
+	// The first two shortages are stored in cacheKey, which avoids an allocation for each node.
+	var cacheKey [2]Amount
+	short := cacheKey[:0]
+
+	used := f.Others(n)
 	for i := range f.requests {
 		r := &f.requests[i]
-		all := n.Allocatable.Of(r.Resource)
-		free := all - others.Of(r.Resource)
-		if r.Amount > free && (!r.devices || all != 0) { // if the node has none, a device may provide it
-			short = append(short, Amount{r.Name, r.Amount, free})
+		allocatable := n.Allocatable.Of(r.Resource)
+		if r.devices && allocatable == 0 {
+			continue // a device may provide the resource
+		}
+		if free := allocatable - used.Of(r.Resource); r.Amount > free {
+			short = append(short, Amount{Resource: r.Name, Need: r.Amount, Have: free})
 		}
 	}
-	if room := n.MaxPods - others.Count; f.Pod.Kind == podinfo.Pod && room < 1 {
-		short = append(short, Amount{string(v1.ResourcePods), 1, room})
+	if freeSlots := n.MaxPods - used.Count; f.Pod.Kind == podinfo.Pod && freeSlots < 1 {
+		short = append(short, Amount{Resource: string(v1.ResourcePods), Need: 1, Have: freeSlots})
 	}
-	write := func() *Reason { return &Reason{Short: slices.Clone(short), Alone: len(short) == 1} }
-	switch {
-	case len(short) == 0:
+	if len(short) == 0 {
 		return nil
-	case len(short) > len(few):
-		return write()
 	}
-	return f.get(few, write)
+
+	newReason := func() *Reason { return &Reason{Short: slices.Clone(short), Alone: len(short) == 1} }
+	if len(short) > len(cacheKey) {
+		return newReason()
+	}
+	return f.get(cacheKey, newReason)
 }

@@ -9,12 +9,15 @@ import (
 
 // nodeUnschedulable implements kube-scheduler's NodeUnschedulable filter. It drops cordoned nodes
 // unless the Pod tolerates the unschedulable taint.
+// Source: NodeUnschedulable.Filter of its plugin nodeunschedulable, v1.37.2.
 type nodeUnschedulable struct{ reason *Reason }
 
 func (f *nodeUnschedulable) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.reason = &Reason{Rule: "node unschedulable", Mend: "uncordon the node"}
-	return (c.Pod.Kind == podinfo.Machine || !c.Pod.ToleratesCordon()) &&
-		slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { return n.Unschedulable })
+	if c.Pod.Kind != podinfo.Machine && c.Pod.ToleratesCordon() {
+		return false
+	}
+	return slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { return n.Unschedulable })
 }
 
 func (f *nodeUnschedulable) Filter(n *cluster.NodeInfo) *Reason {

@@ -6,6 +6,7 @@ import (
 
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
@@ -13,21 +14,26 @@ import (
 // nodeVolumeLimits implements kube-scheduler's NodeVolumeLimits filter, which enforces each CSI
 // driver's attach limit. A volume shared by several Pods counts once. A volume that is still
 // attached but unused also counts.
+// Source: CSILimits.Filter of its plugin nodevolumelimits, v1.37.2.
 type nodeVolumeLimits struct {
 	*cluster.Cycle
 	attachments map[string][]*storagev1.VolumeAttachment // by node name, loaded on first use
 }
 
 func (f *nodeVolumeLimits) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	if f.Cycle = c; len(c.Pod.Volumes) == 0 {
+	f.Cycle = c
+	if len(c.Pod.Volumes) == 0 {
 		return false
 	}
+
+	// Record the kinds that the result depends on, if they were not loaded.
 	wanted := f.requestedVolumes(&storagev1.CSINode{})
 	for volume := range wanted {
-		if !volume.CSI() || f.Unread(cluster.CSINodes) {
+		if !volume.CSI() || c.Unread(cluster.CSINodes) {
 			continue
 		}
-		if c.Driver(volume.Driver); c.Storage.Serves(volume.Driver) {
+		c.Driver(volume.Driver) // records CSIDrivers
+		if c.Storage.Serves(volume.Driver) {
 			c.Unread(cluster.VolumeAttachments)
 		}
 	}
@@ -35,27 +41,30 @@ func (f *nodeVolumeLimits) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 }
 
 func (f *nodeVolumeLimits) Filter(n *cluster.NodeInfo) *Reason {
-	node := f.Storage.Node(n.Name)
-	wanted := f.requestedVolumes(node)
+	csiNode := f.Storage.Node(n.Name)
+	wanted := f.requestedVolumes(csiNode)
 	if len(wanted) == 0 {
 		return nil
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(countByDriver(wanted))) {
 		driver := f.Storage.Driver(name)
-		if driver != nil && driver.Spec.PreventPodSchedulingIfMissing != nil && *driver.Spec.PreventPodSchedulingIfMissing && cluster.FindNodeDriver(node, name) == nil {
+		mustBeInstalled := driver != nil && ptr.Deref(driver.Spec.PreventPodSchedulingIfMissing, false)
+		if mustBeInstalled && cluster.FindNodeDriver(csiNode, name) == nil {
 			return &Reason{Term: name, Rule: "the node has no CSI driver " + name}
 		}
 	}
-	if node == nil || !slices.ContainsFunc(node.Spec.Drivers, hasAttachLimit) {
+	if csiNode == nil || !slices.ContainsFunc(csiNode.Spec.Drivers, hasAttachLimit) {
 		return nil
 	}
-	there, foreign := f.volumesInUse(n, node)
-	if foreign != nil {
-		return foreign
+
+	attached, reason := f.volumesInUse(n, csiNode)
+	if reason != nil {
+		return reason
 	}
-	wanted = wanted.Difference(there)
-	f.addAttachments(there, n)
-	return checkAttachLimits(countByDriver(wanted), countByDriver(there), node)
+	wanted = wanted.Difference(attached) // a volume that a Pod on the node uses needs no new attachment
+	f.addAttachments(attached, n)
+	return checkAttachLimits(countByDriver(wanted), countByDriver(attached), csiNode)
 }
 
 func hasAttachLimit(d storagev1.CSINodeDriver) bool {
@@ -108,7 +117,7 @@ func (f *nodeVolumeLimits) volumesInUse(n *cluster.NodeInfo, node *storagev1.CSI
 }
 
 // addAttachments adds the volumes that have a VolumeAttachment to the node.
-func (f *nodeVolumeLimits) addAttachments(there sets.Set[cluster.Attached], n *cluster.NodeInfo) {
+func (f *nodeVolumeLimits) addAttachments(attached sets.Set[cluster.Attached], n *cluster.NodeInfo) {
 	if f.Idle {
 		return
 	}
@@ -117,20 +126,23 @@ func (f *nodeVolumeLimits) addAttachments(there sets.Set[cluster.Attached], n *c
 	}
 	for _, a := range f.attachments[n.Name] {
 		if pv := f.Storage.Volume(*a.Spec.Source.PersistentVolumeName); pv != nil && pv.Spec.CSI != nil {
-			there.Insert(cluster.Attached{Driver: a.Spec.Attacher, Handle: pv.Spec.CSI.VolumeHandle})
+			attached.Insert(cluster.Attached{Driver: a.Spec.Attacher, Handle: pv.Spec.CSI.VolumeHandle})
 		}
 	}
 }
 
 // checkAttachLimits returns a reason for the first driver whose limit would be exceeded, or nil.
-func checkAttachLimits(more, count map[string]int64, node *storagev1.CSINode) *Reason {
-	for _, name := range slices.Sorted(maps.Keys(more)) {
+func checkAttachLimits(wanted, attached map[string]int64, node *storagev1.CSINode) *Reason {
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		driver := cluster.FindNodeDriver(node, name)
 		if driver == nil || !hasAttachLimit(*driver) {
 			continue
 		}
-		if free := int64(*driver.Allocatable.Count) - count[name]; more[name] > free {
-			return &Reason{Term: name, Short: []Amount{{"volumes of " + name, more[name], free}}, Alone: len(more) == 1}
+
+		free := int64(*driver.Allocatable.Count) - attached[name]
+		if wanted[name] > free {
+			short := Amount{Resource: "volumes of " + name, Need: wanted[name], Have: free}
+			return &Reason{Term: name, Short: []Amount{short}, Alone: len(wanted) == 1}
 		}
 	}
 	return nil

@@ -14,6 +14,8 @@ import (
 //
 // A Kairon Machine (a virtual machine) differs in two ways: matching its own terms does not help it,
 // and each of its terms may be satisfied by a different neighbour.
+//
+// Source: InterPodAffinity.Filter of kube-scheduler's plugin interpodaffinity, v1.37.2.
 type podAffinity struct{ groups []*affinityGroup }
 
 // affinityGroup holds terms that a single neighbour must match together.
@@ -26,10 +28,12 @@ type affinityGroup struct {
 }
 
 func (f *podAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
+	// A Pod's terms form one group. Each term of a Machine is a group of its own.
 	size := max(len(c.Pod.RequiredAffinity), 1)
 	if c.Pod.Kind == podinfo.Machine {
 		size = 1
 	}
+
 	for terms := range slices.Chunk(c.Pod.RequiredAffinity, size) {
 		f.groups = append(f.groups, newAffinityGroup(c, terms))
 	}
@@ -37,7 +41,8 @@ func (f *podAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 }
 
 func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
-	g, steps := &affinityGroup{terms: terms}, 0
+	g := &affinityGroup{terms: terms}
+	steps := 0 // the cost of matching a Pod against all terms but the first
 	for i, t := range terms {
 		if c.Exhausted() {
 			return g
@@ -49,6 +54,8 @@ func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
 			steps += t.Steps
 		}
 	}
+
+	// Find the Pods that match the first term, and keep those that also match the others.
 	c.EachMatching(terms[0], func(p *cluster.Placed) {
 		if !c.Spend(steps*p.Group.Labels.LookSteps()) || !p.MatchedByAll(terms[1:]) {
 			return
@@ -57,6 +64,7 @@ func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
 			d.Note(p)
 		}
 	})
+
 	g.matchesSelf = c.Pod.Kind == podinfo.Pod && c.Assumed(c.Pod).MatchedByAll(terms)
 	return g
 }
@@ -71,16 +79,17 @@ func (f *podAffinity) Filter(n *cluster.NodeInfo) *Reason {
 }
 
 func (g *affinityGroup) filter(n *cluster.NodeInfo) *Reason {
-	anybody := g.relaxed
 	for i, d := range g.found {
 		if d.Topology.At(n) == cluster.NoDomain {
 			return missingLabelReason(g.terms[i].TopologyKey)
 		}
-		anybody = anybody || d.Any()
 	}
-	if g.relaxed || g.matchesSelf && !anybody {
+
+	isFirstOfGroup := g.matchesSelf && !slices.ContainsFunc(g.found, (*cluster.Domains).Any)
+	if g.relaxed || isFirstOfGroup {
 		return nil
 	}
+
 	for i, d := range g.found {
 		if d.In(n) == nil {
 			return g.reasons[i]

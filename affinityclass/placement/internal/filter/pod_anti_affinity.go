@@ -11,73 +11,87 @@ import (
 // podAntiAffinity enforces required Pod anti-affinity in both directions: the new Pod's terms
 // against existing Pods, and their terms against the new Pod. For a Kairon Machine (a virtual
 // machine), only its own terms apply.
+// Source: satisfyPodAntiAffinity and satisfyExistingPodsAntiAffinity of kube-scheduler's plugin
+// interpodaffinity, v1.37.2.
 type podAntiAffinity struct {
 	*cluster.Cycle
-	terms []antiAffinityTerm    // the request's own terms come first
-	at    map[*podinfo.Term]int // index in terms of each existing Pod's term
+	terms   []antiAffinityTerm    // the request's own terms come first
+	indexOf map[*podinfo.Term]int // index in terms of each existing Pod's term
 }
 
 // antiAffinityTerm is a term with the conflicting Pods in each domain.
 type antiAffinityTerm struct {
 	*podinfo.Term
-	by     *cluster.Domains
-	reason Reason // template without the Blocking field
+	conflicts *cluster.Domains
+	reason    Reason // template without the Blocking field
 }
 
 func (f *podAntiAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle, f.at = c, map[*podinfo.Term]int{}
+	f.Cycle = c
+	f.indexOf = map[*podinfo.Term]int{}
+
 	for _, t := range c.Pod.RequiredAntiAffinity {
 		if c.Exhausted() {
 			return false
 		}
-		c.EachMatching(t, f.add(t, "pod anti-affinity "+t.Text+" not satisfied").Note)
+		conflicts := f.addTerm(t, "pod anti-affinity "+t.Text+" not satisfied")
+		c.EachMatching(t, conflicts.Note)
 		c.NodeSteps += t.TextSteps()
 	}
+
 	if c.Pod.Kind == podinfo.Pod {
 		c.EachExisting(true, func(p *cluster.Placed, t *podinfo.Term) { f.domainsForExistingTerm(t).Note(p) })
 	}
+
 	c.NodeSteps += 2 * len(f.terms) // each term is visited again to find a fix
 	return len(f.terms) > 0
 }
 
-func (f *podAntiAffinity) add(t *podinfo.Term, rule string) *cluster.Domains {
-	d := f.Domains(t.TopologyKey)
-	f.terms = append(f.terms, antiAffinityTerm{t, d, Reason{Term: t.Text, TopologyKey: t.TopologyKey, Rule: rule}})
-	return d
+// addTerm adds a term with the text of its reason, and returns the place to record its conflicting Pods.
+func (f *podAntiAffinity) addTerm(t *podinfo.Term, rule string) *cluster.Domains {
+	conflicts := f.Domains(t.TopologyKey)
+	f.terms = append(f.terms, antiAffinityTerm{Term: t, conflicts: conflicts, reason: Reason{Term: t.Text, TopologyKey: t.TopologyKey, Rule: rule}})
+	return conflicts
 }
 
 // domainsForExistingTerm returns the domains of the Pods that have an existing term, creating the
 // entry if necessary.
 func (f *podAntiAffinity) domainsForExistingTerm(t *podinfo.Term) *cluster.Domains {
-	if at, known := f.at[t]; known {
-		return f.terms[at].by
+	if i, known := f.indexOf[t]; known {
+		return f.terms[i].conflicts
 	}
-	f.at[t] = len(f.terms)
-	d := f.add(t, "excluded by the anti-affinity of an existing Pod: "+t.Text)
-	f.terms[f.at[t]].reason.Existing = true
-	return d
+
+	i := len(f.terms)
+	f.indexOf[t] = i
+	conflicts := f.addTerm(t, "excluded by the anti-affinity of an existing Pod: "+t.Text)
+	f.terms[i].reason.Existing = true
+	return conflicts
 }
 
+// Filter reports the first of the request's own terms that the node violates. If there is none, it reports
+// the term of the first existing Pod by name, because those terms are in no fixed order.
 func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
-	var by *cluster.Placed
-	var why *antiAffinityTerm
+	var firstPod *cluster.Placed
+	var firstTerm *antiAffinityTerm
 	for i := range f.terms {
 		t := &f.terms[i]
-		p := t.by.In(n)
+		p := t.conflicts.In(n)
 		if p == nil {
 			continue
 		}
+
 		if !t.reason.Existing {
 			return f.blockedBy(n, p, t)
 		}
-		if by == nil || cmp.Or(cluster.ByName(p, by), cmp.Compare(t.Text, why.Text)) < 0 {
-			by, why = p, t
+		if firstPod == nil || cmp.Or(cluster.ByName(p, firstPod), cmp.Compare(t.Text, firstTerm.Text)) < 0 {
+			firstPod, firstTerm = p, t
 		}
 	}
-	if by == nil {
+
+	if firstPod == nil {
 		return nil
 	}
-	return f.blockedBy(n, by, why)
+	return f.blockedBy(n, firstPod, firstTerm)
 }
 
 // blockedBy returns the reason for a conflict with p. If p is the only conflicting Pod, moving it
@@ -85,7 +99,7 @@ func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 func (f *podAntiAffinity) blockedBy(n *cluster.NodeInfo, p *cluster.Placed, t *antiAffinityTerm) *Reason {
 	reason := t.reason
 	reason.Blocking = p.Key()
-	reason.Alone = !slices.ContainsFunc(f.terms, func(t antiAffinityTerm) bool { return !t.by.Only(n, p) })
+	reason.Alone = !slices.ContainsFunc(f.terms, func(t antiAffinityTerm) bool { return !t.conflicts.Only(n, p) })
 	return &reason
 }
 
@@ -104,7 +118,7 @@ func (f *podAntiAffinity) termsAgainstRequest(p *cluster.Placed) []*podinfo.Term
 func (f *podAntiAffinity) AddPod(p *cluster.Placed) {
 	for i, t := range f.Pod.RequiredAntiAffinity {
 		if p.MatchedBy(t) {
-			f.terms[i].by.Add(p)
+			f.terms[i].conflicts.Add(p)
 		}
 	}
 	for _, t := range f.termsAgainstRequest(p) {
@@ -114,7 +128,7 @@ func (f *podAntiAffinity) AddPod(p *cluster.Placed) {
 
 func (f *podAntiAffinity) RemovePod(p *cluster.Placed) {
 	for _, t := range f.terms {
-		t.by.Drop(p)
+		t.conflicts.Drop(p)
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 // Machines follow Kairon's rule instead. The domains come from the remaining candidates only. A
 // domain may exceed the smallest other domain by at most maxSkew, so 0 means perfect balance. A
 // node without the key passes.
+//
+// Source: PodTopologySpread.calPreFilterState and Filter of kube-scheduler's plugin podtopologyspread, v1.37.2.
 type podTopologySpread struct{ constraints []*spreadState }
 
 // spreadState is the state of one constraint.
@@ -59,106 +61,121 @@ func (f *podTopologySpread) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo
 	return len(hard) > 0
 }
 
-func newSpreadState(c *cluster.Cycle, s *podinfo.SpreadConstraint, left []*cluster.NodeInfo, keys []*cluster.Topology) *spreadState {
-	k := &spreadState{SpreadConstraint: s, scope: c.SpreadTerm(s), machine: c.Pod.Kind == podinfo.Machine, reasonCache: reasonCache[skew]{}}
-	if !k.machine {
-		left, k.eligible, k.missingLabel = c.Order, c.Eligible(s, keys), missingLabelReason(s.Key)
+func newSpreadState(c *cluster.Cycle, constraint *podinfo.SpreadConstraint, candidates []*cluster.NodeInfo, keys []*cluster.Topology) *spreadState {
+	state := &spreadState{
+		SpreadConstraint: constraint,
+		scope:            c.SpreadTerm(constraint),
+		machine:          c.Pod.Kind == podinfo.Machine,
+		reasonCache:      reasonCache[skew]{},
 	}
-	k.Counts = c.CountMatching(s, k.eligible)
-	k.present = make([]bool, len(k.Values))
-	for _, n := range left {
-		if domain := k.At(n); domain != cluster.NoDomain && k.isEligible(n) && !k.present[domain] {
-			k.present[domain] = true
-			k.domains++
+
+	nodes := candidates
+	if !state.machine {
+		nodes = c.Order
+		state.eligible = c.Eligible(constraint, keys)
+		state.missingLabel = missingLabelReason(constraint.Key)
+	}
+	state.Counts = c.CountMatching(constraint, state.eligible)
+
+	// Only the domains that have an eligible node count for the minimum.
+	state.present = make([]bool, len(state.Values))
+	for _, n := range nodes {
+		if domain := state.At(n); domain != cluster.NoDomain && state.isEligible(n) && !state.present[domain] {
+			state.present[domain] = true
+			state.domains++
 		}
 	}
-	k.minimum = k.minCount(cluster.NoDomain)
-	if k.machine || s.Selector.Matches(c.Pod.Labels) {
-		k.self = 1
+	state.minimum = state.minCount(cluster.NoDomain)
+
+	if state.machine || constraint.Selector.Matches(c.Pod.Labels) {
+		state.self = 1
 	}
-	return k
+	return state
 }
 
 // isEligible reports whether Pods on the node count for the constraint.
-func (k *spreadState) isEligible(n *cluster.NodeInfo) bool {
-	return k.eligible == nil || k.eligible[n.Slot]
+func (state *spreadState) isEligible(n *cluster.NodeInfo) bool {
+	return state.eligible == nil || state.eligible[n.Slot]
 }
 
 // belowMinDomains reports whether there are fewer domains than minDomains.
-func (k *spreadState) belowMinDomains() bool { return k.domains < k.MinDomains }
+func (state *spreadState) belowMinDomains() bool { return state.domains < state.MinDomains }
 
 // minCount returns the smallest count among the present domains, ignoring the domain except. It
 // returns 0 if there are too few domains, and a large number if there are none to compare.
-func (k *spreadState) minCount(except int32) int64 {
-	if k.belowMinDomains() {
+func (state *spreadState) minCount(except int32) int64 {
+	if state.belowMinDomains() {
 		return 0
 	}
 	least := int64(math.MaxInt32)
-	for domain, there := range k.present {
-		if there && int32(domain) != except {
-			least = min(least, k.In[domain])
+	for domain, present := range state.present {
+		if present && int32(domain) != except {
+			least = min(least, state.In[domain])
 		}
 	}
 	return least
 }
 
 func (f *podTopologySpread) Filter(n *cluster.NodeInfo) *Reason {
-	for _, k := range f.constraints {
-		if reason := k.filter(n); reason != nil {
+	for _, state := range f.constraints {
+		if reason := state.filter(n); reason != nil {
 			return reason
 		}
 	}
 	return nil
 }
 
-func (k *spreadState) filter(n *cluster.NodeInfo) *Reason {
-	domain := k.At(n)
+func (state *spreadState) filter(n *cluster.NodeInfo) *Reason {
+	domain := state.At(n)
 	if domain == cluster.NoDomain {
-		return k.missingLabel
+		return state.missingLabel
 	}
-	how := skew{domain, k.In[domain] + k.self, k.minimum}
-	if k.machine {
-		how.least = min(how.count, k.minCount(domain))
+
+	result := skew{domain: domain, count: state.In[domain] + state.self, least: state.minimum}
+	if state.machine {
+		result.least = min(result.count, state.minCount(domain))
 	}
-	if how.count-how.least <= k.MaxSkew+k.pendingHelpers {
+	if result.count-result.least <= state.MaxSkew+state.pendingHelpers {
 		return nil
 	}
-	return k.get(how, func() *Reason { return k.newReason(how) })
+	return state.get(result, func() *Reason { return state.newReason(result) })
 }
 
-func (k *spreadState) newReason(how skew) *Reason {
+func (state *spreadState) newReason(result skew) *Reason {
 	reason := &Reason{
-		Term: k.String(), TopologyKey: k.Key, Rule: fmt.Sprintf("topology spread %s, maxSkew %d, not satisfied", k, k.MaxSkew),
-		Detail: fmt.Sprintf(": %s would have %d, the minimum is %d", k.Values[how.domain], how.count, how.least),
+		Term: state.String(), TopologyKey: state.Key, Rule: fmt.Sprintf("topology spread %s, maxSkew %d, not satisfied", state, state.MaxSkew),
+		Detail: fmt.Sprintf(": %s would have %d, the minimum is %d", state.Values[result.domain], result.count, result.least),
 	}
-	if k.belowMinDomains() {
-		reason.Rule += fmt.Sprintf(" (minDomains is %d but the domain count is %d, so the minimum counts as 0)", k.MinDomains, k.domains)
+	if state.belowMinDomains() {
+		reason.Rule += fmt.Sprintf(" (minDomains is %d but the domain count is %d, so the minimum counts as 0)", state.MinDomains, state.domains)
 	}
 	return reason
 }
 
 func (f *podTopologySpread) Concerns(p *cluster.Placed) bool {
-	return slices.ContainsFunc(f.constraints, func(k *spreadState) bool { return p.MatchedBy(k.scope) })
+	return slices.ContainsFunc(f.constraints, func(state *spreadState) bool { return p.MatchedBy(state.scope) })
 }
 
 func (f *podTopologySpread) AddPod(p *cluster.Placed) { f.change(p, 1) }
 
 func (f *podTopologySpread) RemovePod(p *cluster.Placed) { f.change(p, -1) }
 
-func (f *podTopologySpread) change(p *cluster.Placed, by int64) {
-	for _, k := range f.constraints {
-		domain := k.At(p.Node)
-		if domain == cluster.NoDomain || !k.isEligible(p.Node) || !p.MatchedBy(k.scope) {
+// change adds delta to the count of p's domain in each constraint that counts p, and updates the minimum.
+func (f *podTopologySpread) change(p *cluster.Placed, delta int64) {
+	for _, state := range f.constraints {
+		domain := state.At(p.Node)
+		if domain == cluster.NoDomain || !state.isEligible(p.Node) || !p.MatchedBy(state.scope) {
 			continue
 		}
-		last := k.In[domain] == k.minimum // this may be the last domain with the smallest count
-		k.In[domain] += by
+
+		wasSmallest := state.In[domain] == state.minimum
+		state.In[domain] += delta
 		switch {
-		case k.belowMinDomains():
-		case by < 0:
-			k.minimum = min(k.minimum, k.In[domain])
-		case last:
-			k.minimum = k.minCount(cluster.NoDomain)
+		case state.belowMinDomains(): // the minimum stays 0
+		case delta < 0:
+			state.minimum = min(state.minimum, state.In[domain])
+		case wasSmallest:
+			state.minimum = state.minCount(cluster.NoDomain)
 		}
 	}
 }
@@ -166,10 +183,10 @@ func (f *podTopologySpread) change(p *cluster.Placed, by int64) {
 // Relax assumes that all matching pending Pods go to the smallest domain. That helps only if there
 // are at least minDomains domains.
 func (f *podTopologySpread) Relax(others []*cluster.Placed) {
-	for _, k := range f.constraints {
+	for _, state := range f.constraints {
 		for _, p := range others {
-			if !k.belowMinDomains() && p.MatchedBy(k.scope) {
-				k.pendingHelpers++
+			if !state.belowMinDomains() && p.MatchedBy(state.scope) {
+				state.pendingHelpers++
 			}
 		}
 	}

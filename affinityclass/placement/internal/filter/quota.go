@@ -14,24 +14,33 @@ func (f *resourceQuota) Filter(*cluster.NodeInfo) *Reason { return f.reason }
 
 // OverQuota returns a reason for the first quota limit that the request would exceed, or nil.
 // The reason has no Short if the quota rejects the Pod for not stating its resources.
+// Source: CheckRequest of k8s.io/apiserver/pkg/admission/plugin/resourcequota, v0.37.2.
 func OverQuota(c *cluster.Cycle) *Reason {
-	takes, own := c.QuotaUsageOf(c.Pod), c.OwnUsage(c.Pod)
+	requested := c.QuotaUsageOf(c.Pod)
+	alreadyCharged := c.OwnUsage(c.Pod)
+
 	for _, q := range c.QuotasOf(c.Pod) {
 		for _, limit := range q.Hard {
 			if container := c.Pod.UnstatedFor(limit.Name); container != "" {
 				return &Reason{
-					Stage: StageQuota, Term: q.String(),
-					Rule: "quota " + q.Name + ": container " + container + " must specify " + limit.Name, Mend: "set " + limit.Name + " on every container, or add a LimitRange with a default",
+					Stage: StageQuota,
+					Term:  q.String(),
+					Rule:  "quota " + q.Name + ": container " + container + " must specify " + limit.Name,
+					Mend:  "set " + limit.Name + " on every container, or add a LimitRange with a default",
 				}
 			}
-			short := Amount{limit.Name, takes[limit.Name], limit.Amount}
+
+			amount := Amount{Resource: limit.Name, Need: requested[limit.Name], Have: limit.Amount}
 			if !c.Idle {
-				short.Have -= q.Used[limit.Name] - own[limit.Name]
+				amount.Have -= q.Used[limit.Name] - alreadyCharged[limit.Name]
 			}
-			if short.Need > 0 && short.Need > short.Have { // a limit applies only to resources that the Pod uses
+			if amount.Need > 0 && amount.Need > amount.Have { // a limit applies only to resources that the Pod uses
 				return &Reason{
-					Stage: StageQuota, Term: q.String(), Short: []Amount{short},
-					Rule: "quota " + q.Name + ": " + short.String(), Mend: short.Short() + " short in quota " + q.Name,
+					Stage: StageQuota,
+					Term:  q.String(),
+					Short: []Amount{amount},
+					Rule:  "quota " + q.Name + ": " + amount.String(),
+					Mend:  amount.Short() + " short in quota " + q.Name,
 				}
 			}
 		}

@@ -112,12 +112,12 @@ func (r *Reason) Fix() string {
 // reasonCache lets nodes that fail in the same way share one Reason. K identifies the way.
 type reasonCache[K comparable] map[K]*Reason
 
-// get returns the cached reason for a key, calling write to create it if necessary.
-func (r reasonCache[K]) get(way K, write func() *Reason) *Reason {
-	reason, ok := r[way]
+// get returns the cached reason for a key, calling newReason to create it if necessary.
+func (r reasonCache[K]) get(key K, newReason func() *Reason) *Reason {
+	reason, ok := r[key]
 	if !ok {
-		reason = write()
-		r[way] = reason
+		reason = newReason()
+		r[key] = reason
 	}
 	return reason
 }

@@ -7,24 +7,29 @@ import (
 
 // Reserve binds the Pod's pending volume and device claims on the given node, so that later
 // requests see them as taken.
-func Reserve(o *cluster.Overlay, r *podinfo.PodInfo, on *cluster.NodeInfo) {
+// Source: VolumeBinding.Reserve and DynamicResources.Reserve of kube-scheduler's plugins, v1.37.2.
+func Reserve(o *cluster.Overlay, r *podinfo.PodInfo, node *cluster.NodeInfo) {
 	if r.Kind == podinfo.Machine || len(r.Volumes)+len(r.Claims) == 0 {
 		return
 	}
 	c := o.NewCycle(r, "")
-	if f := (&volumeBinding{}); f.PreFilter(c, nil) {
-		found, _ := f.findBindings(on)
-		for _, b := range found {
+
+	volumes := &volumeBinding{}
+	if volumes.PreFilter(c, nil) {
+		bindings, _ := volumes.findBindings(node)
+		for _, b := range bindings {
 			if b.Volume == nil {
-				b.Volume = o.Storage.Provisioned(b.Claim, on.Node)
+				b.Volume = o.Storage.Provisioned(b.Claim, node.Node)
 			}
 			o.Storage = o.Storage.With(b.Claim, b.Volume)
 		}
 	}
-	if f := (&dynamicResources{}); f.PreFilter(c, nil) && f.allocate != nil {
-		found, _ := f.allocate(on.Node, f.waiting)
-		for i := range found {
-			o.Storage = o.Storage.WithDevices(f.waiting[i], &found[i])
+
+	devices := &dynamicResources{}
+	if devices.PreFilter(c, nil) && devices.allocate != nil {
+		allocations, _ := devices.allocate(node.Node, devices.waiting)
+		for i := range allocations {
+			o.Storage = o.Storage.WithDevices(devices.waiting[i], &allocations[i])
 		}
 	}
 }

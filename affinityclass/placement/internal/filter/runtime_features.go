@@ -11,6 +11,8 @@ import (
 
 // runtimeFeatures implements the kubelet's checks of what its container runtime supports. kube-scheduler ignores
 // them, so it can choose a node that does not start the Pod. A node that reports no features passes.
+// Source: for supplemental groups, rejectPodAdmissionBasedOnSupplementalGroupsPolicy of
+// k8s.io/kubernetes/pkg/kubelet/lifecycle, v1.37.2.
 type runtimeFeatures struct {
 	strictGroups, userNamespaces, recursiveReadOnly bool
 }
@@ -20,10 +22,12 @@ func runtimeFeaturesOf(pod *v1.Pod) (f runtimeFeatures) {
 	if pod == nil {
 		return f
 	}
+
 	spec := &pod.Spec
 	isRecursive := func(c v1.Container) bool {
 		return slices.ContainsFunc(c.VolumeMounts, func(m v1.VolumeMount) bool { return ptr.Deref(m.RecursiveReadOnly, "") == v1.RecursiveReadOnlyEnabled })
 	}
+
 	f.strictGroups = spec.SecurityContext != nil && ptr.Deref(spec.SecurityContext.SupplementalGroupsPolicy, "") == v1.SupplementalGroupsPolicyStrict
 	if spec.RuntimeClassName == nil { // the handler of a RuntimeClass is not known here
 		f.userNamespaces = !ptr.Deref(spec.HostUsers, true)
@@ -57,6 +61,8 @@ func (f runtimeFeatures) Filter(n *cluster.NodeInfo) *Reason {
 	return nil
 }
 
+// rejectsOnlySome reports whether a filter rejects some of the nodes and accepts others. For a check that
+// only the kubelet makes, the outcome then depends on the scheduler's choice.
 func rejectsOnlySome(filter func(*cluster.NodeInfo) *Reason, nodes []*cluster.NodeInfo) bool {
 	return slices.ContainsFunc(nodes, func(n *cluster.NodeInfo) bool { return filter(n) != nil }) &&
 		slices.ContainsFunc(nodes, func(n *cluster.NodeInfo) bool { return filter(n) == nil })

@@ -12,12 +12,14 @@ import (
 
 // taintToleration implements kube-scheduler's TaintToleration filter for NoSchedule and NoExecute
 // taints. The reason names the first untolerated taint.
+// Source: TaintToleration.Filter of its plugin tainttoleration, v1.37.2.
 type taintToleration struct {
 	tolerations []v1.Toleration
 	effects     []v1.TaintEffect
 	reasonCache[untolerated]
 }
 
+// untolerated is the first taint of a node that the Pod does not tolerate.
 type untolerated struct {
 	key, value string
 	effect     v1.TaintEffect
@@ -25,7 +27,8 @@ type untolerated struct {
 }
 
 func (f *taintToleration) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.tolerations, f.reasonCache = c.Pod.Tolerations, reasonCache[untolerated]{}
+	f.tolerations = c.Pod.Tolerations
+	f.reasonCache = reasonCache[untolerated]{}
 	f.effects = []v1.TaintEffect{v1.TaintEffectNoExecute, v1.TaintEffectNoSchedule}
 	if c.Pod.BypassesScheduler() {
 		f.effects = f.effects[:1] // the kubelet ignores NoSchedule
@@ -41,15 +44,20 @@ func (f *taintToleration) Filter(n *cluster.NodeInfo) *Reason {
 	if len(taints) == 0 {
 		return nil
 	}
-	return f.get(untolerated{taints[0].Key, taints[0].Value, taints[0].Effect, len(taints) > 1}, func() *Reason {
-		text := taints[0].Key
-		if taints[0].Value != "" {
-			text += "=" + taints[0].Value
-		}
-		reason := &Reason{Term: text + ":" + string(taints[0].Effect), Rule: fmt.Sprintf("untolerated %s taint %s", taints[0].Effect, text)}
-		if len(taints) == 1 {
-			reason.Mend = "tolerate " + reason.Term
-		}
-		return reason
-	})
+
+	first := untolerated{key: taints[0].Key, value: taints[0].Value, effect: taints[0].Effect, more: len(taints) > 1}
+	return f.get(first, first.newReason)
+}
+
+func (u untolerated) newReason() *Reason {
+	text := u.key
+	if u.value != "" {
+		text += "=" + u.value
+	}
+
+	reason := &Reason{Term: text + ":" + string(u.effect), Rule: fmt.Sprintf("untolerated %s taint %s", u.effect, text)}
+	if !u.more {
+		reason.Mend = "tolerate " + reason.Term
+	}
+	return reason
 }

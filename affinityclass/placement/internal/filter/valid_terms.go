@@ -7,17 +7,23 @@ import (
 
 // validTerms drops every node if the Pod has terms that kube-scheduler cannot parse. kube-scheduler
 // parses preferred node affinity only when more than one node is feasible.
+// Source: NodeAffinity.PreScore of its plugin nodeaffinity, and schedulePod, v1.37.2.
 type validTerms struct{ reason *Reason }
 
-func (f *validTerms) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo) bool {
-	wrong := c.Pod.Unreadable
-	if wrong == nil && len(left) > 1 && c.Profile.Weights["NodeAffinity"] > 0 && c.Pod.Daemon == (podinfo.Daemon{}) {
-		wrong = c.Pod.Unranked
+func (f *validTerms) PreFilter(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool {
+	// A DaemonSet's Pod is pinned to one node, so the scheduler never scores nodes for it.
+	isDaemon := c.Pod.Daemon != (podinfo.Daemon{})
+	scoresNodeAffinity := len(nodes) > 1 && c.Profile.Weights["NodeAffinity"] > 0 && !isDaemon
+
+	err := c.Pod.Unreadable
+	if err == nil && scoresNodeAffinity {
+		err = c.Pod.Unranked
 	}
-	if wrong == nil {
+	if err == nil {
 		return false
 	}
-	f.reason = &Reason{Rule: "kube-scheduler cannot parse the Pod, so it stays pending: " + wrong.Error()}
+
+	f.reason = &Reason{Rule: "kube-scheduler cannot parse the Pod, so it stays pending: " + err.Error()}
 	return true
 }
 

@@ -11,11 +11,12 @@ import (
 // volumeRestrictions implements kube-scheduler's VolumeRestrictions filter. It rejects
 // ReadWriteOncePod claims that are in use anywhere, and inline disks that another Pod on the node
 // has mounted.
+// Source: satisfyReadWriteOncePod and satisfyVolumeConflicts of its plugin volumerestrictions, v1.37.2.
 type volumeRestrictions struct {
 	*cluster.Cycle
 	exclusiveClaims []string // names of ReadWriteOncePod claims
 	disks           []*v1.Volume
-	used            *Reason // if set, applies to every node
+	claimInUse      *Reason // if set, applies to every node
 }
 
 func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -24,23 +25,42 @@ func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) 
 		v := &c.Pod.Volumes[i]
 		if v.Disk != nil {
 			f.disks = append(f.disks, v.Disk)
-		} else if claim := c.Claim(v); claim != nil && !v.Ephemeral && slices.Contains(claim.Spec.AccessModes, v1.ReadWriteOncePod) {
+			continue
+		}
+		claim := c.Claim(v)
+		if claim != nil && !v.Ephemeral && slices.Contains(claim.Spec.AccessModes, v1.ReadWriteOncePod) {
 			f.exclusiveClaims = append(f.exclusiveClaims, claim.Name)
 		}
 	}
-	for i := 0; len(f.exclusiveClaims) > 0 && i < len(c.Slots); i++ {
-		if n := c.Slots[i]; n != nil && c.Spend(1) {
-			if user := f.findConflict(n, nil); user != nil && (f.used == nil || user.Blocking.Name < f.used.Blocking.Name) { // slot order depends on insertion order, so choose by name
-				f.used = user
-			}
-		}
+
+	if len(f.exclusiveClaims) > 0 {
+		f.claimInUse = f.findClaimInUse()
 	}
 	return len(f.exclusiveClaims)+len(f.disks) > 0
 }
 
+// findClaimInUse returns a reason if a Pod on any node uses one of the request's ReadWriteOncePod claims.
+// It chooses among such Pods by name, because the order of slots depends on how the snapshot was filled.
+func (f *volumeRestrictions) findClaimInUse() *Reason {
+	var first *Reason
+	for _, n := range f.Slots {
+		if n == nil || !f.Spend(1) {
+			continue
+		}
+		conflict := f.findConflict(n, nil)
+		if conflict == nil {
+			continue
+		}
+		if first == nil || conflict.Blocking.Name < first.Blocking.Name {
+			first = conflict
+		}
+	}
+	return first
+}
+
 func (f *volumeRestrictions) Filter(n *cluster.NodeInfo) *Reason {
-	if f.used != nil {
-		return f.used
+	if f.claimInUse != nil {
+		return f.claimInUse
 	}
 	return f.findConflict(n, f.disks) // a Pod may have been added since PreFilter
 }
@@ -48,22 +68,29 @@ func (f *volumeRestrictions) Filter(n *cluster.NodeInfo) *Reason {
 // findConflict returns a reason if a Pod on the node uses one of the request's ReadWriteOncePod
 // claims or conflicts with one of the disks.
 func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volume) *Reason {
+	namespace := f.Pod.Object.Namespace
 	for _, p := range f.Mounts(n) {
 		if !f.Spend(len(p.Extra.Volumes) * (len(disks) + len(f.exclusiveClaims))) {
 			return nil
 		}
+
 		for i := range p.Extra.Volumes {
-			v := &p.Extra.Volumes[i]
-			if v.Disk != nil {
+			mounted := &p.Extra.Volumes[i]
+			if mounted.Disk != nil {
 				for _, disk := range disks {
-					if f.Hears(p) && f.Spend(countMonitors(disk)*countMonitors(v.Disk)/16) && isVolumeConflict(disk, v.Disk) {
+					if f.Hears(p) && f.Spend(countMonitors(disk)*countMonitors(mounted.Disk)/16) && isVolumeConflict(disk, mounted.Disk) {
 						return &Reason{Rule: "volume " + disk.Name + " is already mounted by a Pod on the node", Blocking: p.Key()}
 					}
 				}
-			} else if name := v.Claim(p.Name); !v.Ephemeral && p.Group.In.Name == f.Pod.Object.Namespace && slices.Contains(f.exclusiveClaims, name) {
+				continue
+			}
+
+			claim := mounted.Claim(p.Name)
+			if !mounted.Ephemeral && p.Group.In.Name == namespace && slices.Contains(f.exclusiveClaims, claim) {
 				return &Reason{
-					Rule:     "claim " + f.Pod.Object.Namespace + "/" + name + " is ReadWriteOncePod and already in use",
-					Blocking: p.Key(), Alone: len(f.exclusiveClaims) == 1,
+					Rule:     "claim " + namespace + "/" + claim + " is ReadWriteOncePod and already in use",
+					Blocking: p.Key(),
+					Alone:    len(f.exclusiveClaims) == 1,
 				}
 			}
 		}
@@ -73,23 +100,35 @@ func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volum
 
 // isVolumeConflict reports whether two volumes refer to the same disk and at least one is writable.
 // An AWS EBS disk conflicts even when read-only.
-// Source: isVolumeConflict of kube-scheduler's plugin volumerestrictions.
+// Source: isVolumeConflict of kube-scheduler's plugin volumerestrictions, v1.37.2.
 func isVolumeConflict(a, b *v1.Volume) bool {
+	var sameDisk, bothReadOnly bool
 	switch {
 	case a.GCEPersistentDisk != nil && b.GCEPersistentDisk != nil:
-		x, y := a.GCEPersistentDisk, b.GCEPersistentDisk
-		return x.PDName == y.PDName && (!x.ReadOnly || !y.ReadOnly)
+		sameDisk = a.GCEPersistentDisk.PDName == b.GCEPersistentDisk.PDName
+		bothReadOnly = a.GCEPersistentDisk.ReadOnly && b.GCEPersistentDisk.ReadOnly
+
 	case a.AWSElasticBlockStore != nil && b.AWSElasticBlockStore != nil:
-		return a.AWSElasticBlockStore.VolumeID == b.AWSElasticBlockStore.VolumeID
+		sameDisk = a.AWSElasticBlockStore.VolumeID == b.AWSElasticBlockStore.VolumeID
+
 	case a.ISCSI != nil && b.ISCSI != nil:
-		return a.ISCSI.IQN == b.ISCSI.IQN && (!a.ISCSI.ReadOnly || !b.ISCSI.ReadOnly)
+		sameDisk = a.ISCSI.IQN == b.ISCSI.IQN
+		bothReadOnly = a.ISCSI.ReadOnly && b.ISCSI.ReadOnly
+
 	case a.RBD != nil && b.RBD != nil:
-		x, y := a.RBD, b.RBD
-		return x.RBDPool == y.RBDPool && x.RBDImage == y.RBDImage && (!x.ReadOnly || !y.ReadOnly) &&
-			slices.ContainsFunc(x.CephMonitors, func(m string) bool { return slices.Contains(y.CephMonitors, m) })
-	default:
+		sameDisk = isSameRBDImage(a.RBD, b.RBD)
+		bothReadOnly = a.RBD.ReadOnly && b.RBD.ReadOnly
+	}
+	return sameDisk && !bothReadOnly
+}
+
+// isSameRBDImage reports whether two volumes name the same image in the same Ceph cluster, which is the
+// case if they share a monitor.
+func isSameRBDImage(a, b *v1.RBDVolumeSource) bool {
+	if a.RBDPool != b.RBDPool || a.RBDImage != b.RBDImage {
 		return false
 	}
+	return slices.ContainsFunc(a.CephMonitors, func(monitor string) bool { return slices.Contains(b.CephMonitors, monitor) })
 }
 
 // countMonitors returns the number of Ceph monitors of an RBD volume. Comparing two volumes

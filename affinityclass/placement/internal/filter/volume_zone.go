@@ -12,7 +12,14 @@ import (
 // volumeZone implements kube-scheduler's VolumeZone filter. If a volume has a zone or region label,
 // the node must be in that zone or region. These labels predate volume node affinity. A node
 // without any such label passes.
+// Source: VolumeZone.Filter of its plugin volumezone, v1.37.2.
 type volumeZone struct{ zones []*accessRule }
+
+// stableZoneLabels maps the beta zone and region labels to their stable successors.
+var stableZoneLabels = map[string]string{
+	v1.LabelFailureDomainBetaZone:   v1.LabelTopologyZone,
+	v1.LabelFailureDomainBetaRegion: v1.LabelTopologyRegion,
+}
 
 // zoneLabels returns the zone and region labels, finest first.
 func zoneLabels() []string {
@@ -30,8 +37,11 @@ func (f *volumeZone) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 		if pv == nil {
 			continue
 		}
+
 		for _, key := range zoneLabels() {
-			if zones := strings.Split(pv.Labels[key], "__"); !slices.Contains(zones, "") {
+			// The label of a regional disk lists several zones. Skip a missing or malformed label.
+			zones := strings.Split(pv.Labels[key], "__")
+			if !slices.Contains(zones, "") {
 				f.zones = append(f.zones, newAccessRule(describeVolume(claim, pv.Name)+" is", zoneSelector(key, zones)))
 			}
 		}
@@ -46,9 +56,10 @@ func zoneSelector(key string, zones []string) *v1.NodeSelector {
 		return v1.NodeSelectorRequirement{Key: key, Operator: v1.NodeSelectorOpIn, Values: zones}
 	}
 	terms := []v1.NodeSelectorTerm{{MatchExpressions: []v1.NodeSelectorRequirement{in(key)}}}
-	if next := map[string]string{v1.LabelFailureDomainBetaZone: v1.LabelTopologyZone, v1.LabelFailureDomainBetaRegion: v1.LabelTopologyRegion}[key]; next != "" {
+
+	if stable, isBeta := stableZoneLabels[key]; isBeta {
 		lacks := v1.NodeSelectorRequirement{Key: key, Operator: v1.NodeSelectorOpDoesNotExist}
-		terms = append(terms, v1.NodeSelectorTerm{MatchExpressions: []v1.NodeSelectorRequirement{lacks, in(next)}})
+		terms = append(terms, v1.NodeSelectorTerm{MatchExpressions: []v1.NodeSelectorRequirement{lacks, in(stable)}})
 	}
 	return &v1.NodeSelector{NodeSelectorTerms: terms}
 }

@@ -19,10 +19,12 @@ func (r *PodInfo) isBinaryTranslation(t rawTerm) bool {
 	if !t.near {
 		required, preferred = binaryaffinity.RequireWithout, binaryaffinity.PreferWithout
 	}
+
 	if t.weight == 0 {
 		return r.Binary.Own(required, t.PodAffinityTerm)
 	}
-	return r.Binary.OwnPreferred(preferred, &v1.WeightedPodAffinityTerm{Weight: int32(max(t.weight, -t.weight)), PodAffinityTerm: *t.PodAffinityTerm})
+	absoluteWeight := int32(max(t.weight, -t.weight))
+	return r.Binary.OwnPreferred(preferred, &v1.WeightedPodAffinityTerm{Weight: absoluteWeight, PodAffinityTerm: *t.PodAffinityTerm})
 }
 
 // binaryTerms returns the terms that admission adds for the Pod's binary affinity. They are always
@@ -31,10 +33,17 @@ func (r *PodInfo) binaryTerms(object *v1.Pod) []*Term {
 	if r.Binary.Empty() {
 		return nil
 	}
-	t := binaryaffinity.Translate(r.Binary, nil)
+
+	translated := binaryaffinity.Translate(r.Binary, nil)
 	terms, _ := PodTerms(&v1.Affinity{
-		PodAffinity:     &v1.PodAffinity{RequiredDuringSchedulingIgnoredDuringExecution: t.RequiredAffinity, PreferredDuringSchedulingIgnoredDuringExecution: t.PreferredAffinity},
-		PodAntiAffinity: &v1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: t.RequiredAntiAffinity, PreferredDuringSchedulingIgnoredDuringExecution: t.PreferredAntiAffinity},
+		PodAffinity: &v1.PodAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution:  translated.RequiredAffinity,
+			PreferredDuringSchedulingIgnoredDuringExecution: translated.PreferredAffinity,
+		},
+		PodAntiAffinity: &v1.PodAntiAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution:  translated.RequiredAntiAffinity,
+			PreferredDuringSchedulingIgnoredDuringExecution: translated.PreferredAntiAffinity,
+		},
 	}, object.Namespace)
 	return terms
 }

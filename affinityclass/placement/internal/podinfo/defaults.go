@@ -21,11 +21,13 @@ type AdmitFunc func(*v1.Pod) podmodel.Result
 func FromNewPod(pod *v1.Pod, admit AdmitFunc) (*PodInfo, error) {
 	pod.Namespace = cmp.Or(pod.Namespace, metav1.NamespaceDefault)
 	applyDefaults(pod)
+
 	var admission *podmodel.Result
 	if admit != nil {
 		admission = new(admit(pod))
 	}
 	stripUnusedFields(pod)
+
 	r, err := fromUnstoredPod(pod)
 	if err != nil {
 		return nil, err
@@ -40,15 +42,20 @@ func (r *PodInfo) setAdmission(result *podmodel.Result) {
 	if result == nil {
 		return
 	}
-	r.Admission, r.Admitted = *result, true
-	r.Unmodelled = slices.DeleteFunc(r.Unmodelled, func(what string) bool {
-		return what == runtimeOverhead || what == Preemption && r.Pod.Spec.Priority != nil
+
+	r.Admitted = true
+	r.Admission = *result
+	r.Unmodelled = slices.DeleteFunc(r.Unmodelled, func(feature string) bool {
+		if feature == Preemption {
+			return r.Pod.Spec.Priority != nil // admission has resolved the PriorityClass
+		}
+		return feature == runtimeOverhead
 	})
 }
 
 // applyDefaults applies the API server defaults that affect placement: requests from limits, host
 // ports for hostNetwork, and five-minute tolerations for not-ready and unreachable nodes.
-// Source: the defaults of k8s.io/kubernetes/pkg/apis/core/v1.
+// Source: SetDefaults_Pod of k8s.io/kubernetes/pkg/apis/core/v1, v1.37.2.
 func applyDefaults(pod *v1.Pod) {
 	podmodel.DefaultRequests(&pod.Spec)
 	if pod.Spec.HostNetwork {
@@ -64,7 +71,7 @@ func applyDefaults(pod *v1.Pod) {
 // mergeLabelKeys converts matchLabelKeys and mismatchLabelKeys into selector requirements, as the
 // API server does on creation. A stored Pod already has them, based on its labels at that time.
 // Source: applyMatchLabelKeysAndMismatchLabelKeys of
-// k8s.io/kubernetes/pkg/registry/core/pod.
+// k8s.io/kubernetes/pkg/registry/core/pod, v1.37.2.
 func mergeLabelKeys(pod *v1.Pod) {
 	if pod.UID != "" {
 		return
@@ -73,7 +80,8 @@ func mergeLabelKeys(pod *v1.Pod) {
 		if t.LabelSelector == nil {
 			continue
 		}
-		demand := func(keys []string, operator metav1.LabelSelectorOperator) {
+
+		addRequirements := func(keys []string, operator metav1.LabelSelectorOperator) {
 			for _, key := range keys {
 				if value, ok := pod.Labels[key]; ok {
 					t.LabelSelector.MatchExpressions = append(t.LabelSelector.MatchExpressions,
@@ -81,18 +89,20 @@ func mergeLabelKeys(pod *v1.Pod) {
 				}
 			}
 		}
-		demand(t.MatchLabelKeys, metav1.LabelSelectorOpIn)
-		demand(t.MismatchLabelKeys, metav1.LabelSelectorOpNotIn)
+		addRequirements(t.MatchLabelKeys, metav1.LabelSelectorOpIn)
+		addRequirements(t.MismatchLabelKeys, metav1.LabelSelectorOpNotIn)
 	}
 }
 
 // stripUnusedFields removes the fields that do not affect placement. Arguments, environment and
 // mounts can be most of a template and would be kept once per Pod.
 func stripUnusedFields(pod *v1.Pod) {
-	value, asks := pod.Annotations[binaryaffinity.Annotation]
-	pod.Annotations, pod.ManagedFields = nil, nil
-	if asks {
+	value, hasBinaryAffinity := pod.Annotations[binaryaffinity.Annotation]
+	pod.Annotations = nil
+	if hasBinaryAffinity {
 		pod.Annotations = map[string]string{binaryaffinity.Annotation: value}
 	}
+
+	pod.ManagedFields = nil
 	pod.Spec = podmodel.Reduce(&pod.Spec)
 }

@@ -17,16 +17,19 @@ var ErrTooMuch = errors.New("the Pod's scheduling constraints are too large to e
 // CheckAffinitySize returns ErrTooMuch if the Pod's node affinity takes longer to parse than one
 // term with 512 requirements. kube-scheduler's parser is quadratic in the requirements of a term.
 func CheckAffinitySize(pod *v1.Pod) error {
-	left := 512 * 512
-	take := func(term v1.NodeSelectorTerm) { left -= len(term.MatchExpressions) * len(term.MatchExpressions) }
+	const maxCost = 512 * 512
+	parseCost := func(term v1.NodeSelectorTerm) int { return len(term.MatchExpressions) * len(term.MatchExpressions) }
+
+	cost := 0
 	required, preferred := nodeTerms(pod)
 	for _, term := range required {
-		take(term)
+		cost += parseCost(term)
 	}
 	for _, term := range preferred {
-		take(term.Preference)
+		cost += parseCost(term.Preference)
 	}
-	if left < 0 {
+
+	if cost > maxCost {
 		return ErrTooMuch
 	}
 	return nil

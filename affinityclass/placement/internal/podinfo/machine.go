@@ -142,38 +142,62 @@ func (m *MachineObject) toPodInfo() (*PodInfo, error) {
 		Claims:       m.claims(),
 		Stopped:      m.Stopped(),
 	}
-	var err error
-	terms := func(field string, raw []machineTerm, sign int64) (all []*Term) {
-		for i, t := range raw {
-			if t.TopologyKey == "" && err == nil {
-				err = fmt.Errorf("read Machine %s/%s: spec.placement.%s[%d].topologyKey: required", m.Metadata.Namespace, m.Metadata.Name, field, i)
-			}
-			all = append(all, t.toTerm(sign))
-		}
-		return all
-	}
-	r.RequiredAffinity, r.RequiredAntiAffinity = terms("affinity", p.Affinity, 0), terms("antiAffinity", p.AntiAffinity, 0)
-	r.Preferred = append(terms("preferredAffinity", p.Preferred, 1), terms("preferredAntiAffinity", p.Avoided, -1)...)
-	for i, t := range terms("topologySpreadConstraints", p.Spread, 0) {
+
+	r.RequiredAffinity = toTerms(p.Affinity, 0)
+	r.RequiredAntiAffinity = toTerms(p.AntiAffinity, 0)
+	r.Preferred = append(toTerms(p.Preferred, 1), toTerms(p.Avoided, -1)...)
+	for _, t := range p.Spread {
 		r.Spread = append(r.Spread, SpreadConstraint{
-			Key: t.TopologyKey, Selector: t.Selector, MaxSkew: p.Spread[i].MaxSkew, Hard: p.Spread[i].WhenUnsatisfiable == v1.DoNotSchedule,
+			Key:      t.TopologyKey,
+			Selector: labels.SelectorFromSet(t.LabelSelector),
+			MaxSkew:  t.MaxSkew,
+			Hard:     t.WhenUnsatisfiable == v1.DoNotSchedule,
 		})
 	}
-	return r, err
+	return r, m.validateTopologyKeys()
+}
+
+// validateTopologyKeys returns an error for the first term that has no topologyKey.
+func (m *MachineObject) validateTopologyKeys() error {
+	p := &m.Spec.Placement
+	for _, field := range []struct {
+		name  string
+		terms []machineTerm
+	}{
+		{"affinity", p.Affinity},
+		{"antiAffinity", p.AntiAffinity},
+		{"preferredAffinity", p.Preferred},
+		{"preferredAntiAffinity", p.Avoided},
+		{"topologySpreadConstraints", p.Spread},
+	} {
+		for i, t := range field.terms {
+			if t.TopologyKey == "" {
+				return fmt.Errorf("read Machine %s/%s: spec.placement.%s[%d].topologyKey: required", m.Metadata.Namespace, m.Metadata.Name, field.name, i)
+			}
+		}
+	}
+	return nil
 }
 
 // maxWeight caps a Machine's weights, which have no limit of their own, so that the sum of a
 // thousand cannot overflow.
 const maxWeight = int64(1) << 52
 
-// toTerm returns a required term if sign is 0, and a preferred term otherwise. The term matches all
-// namespaces.
-func (t *machineTerm) toTerm(sign int64) *Term {
-	selector := labels.SelectorFromSet(t.LabelSelector)
-	return &Term{
-		TopologyKey: t.TopologyKey, Selector: selector, NamespaceSelector: labels.Everything(),
-		Text: formatSelector(selector) + " on " + t.TopologyKey, Weight: sign * max(min(t.Weight, maxWeight), -maxWeight),
+// toTerms converts a Machine's terms, which match all namespaces. sign multiplies their weights: it is 0
+// for required terms, 1 for preferred affinity and -1 for preferred anti-affinity.
+func toTerms(raw []machineTerm, sign int64) []*Term {
+	var terms []*Term
+	for _, t := range raw {
+		selector := labels.SelectorFromSet(t.LabelSelector)
+		terms = append(terms, &Term{
+			TopologyKey:       t.TopologyKey,
+			Selector:          selector,
+			NamespaceSelector: labels.Everything(),
+			Text:              formatSelector(selector) + " on " + t.TopologyKey,
+			Weight:            sign * max(min(t.Weight, maxWeight), -maxWeight),
+		})
 	}
+	return terms
 }
 
 // machineSet holds the fields of a Kairon MachineSet that affect placement. The template's labels
@@ -199,22 +223,25 @@ func fromMachineSet(object []byte, copies Copies) ([]*PodInfo, error) {
 	if err := json.UnmarshalCaseSensitivePreserveInts(object, &set); err != nil {
 		return nil, fmt.Errorf("read MachineSet: %w", err)
 	}
-	many := 1
-	for _, asked := range []*int{set.Spec.Replicas, copies.Replicas} {
-		if asked != nil {
-			many = max(*asked, 0)
-		}
+
+	count := 1
+	if replicas := cmp.Or(copies.Replicas, set.Spec.Replicas); replicas != nil {
+		count = max(*replicas, 0)
 	}
-	if err := copies.Bound(many); err != nil {
+	if err := copies.Bound(count); err != nil {
 		return nil, fmt.Errorf("MachineSet %s: %w", set.Metadata.Name, err)
 	}
+
 	labels := map[string]string{machineSetLabel: set.Metadata.Name}
 	maps.Copy(labels, set.Spec.Template.Labels)
-	all := make([]*PodInfo, 0, many)
-	for i := range many {
+
+	all := make([]*PodInfo, 0, count)
+	for i := range count {
 		m := &MachineObject{APIVersion: set.APIVersion, Kind: "Machine", Spec: set.Spec.Template.Spec}
-		m.Metadata.Namespace, m.Metadata.Name = cmp.Or(set.Metadata.Namespace, metav1.NamespaceDefault), set.Metadata.Name+"-"+strconv.Itoa(i)
+		m.Metadata.Namespace = cmp.Or(set.Metadata.Namespace, metav1.NamespaceDefault)
+		m.Metadata.Name = set.Metadata.Name + "-" + strconv.Itoa(i)
 		m.Metadata.Labels = labels
+
 		r, err := m.toPodInfo()
 		if err != nil {
 			return nil, err

@@ -13,7 +13,7 @@ import (
 var schedulerVersion = version.MustParse("1.37.0")
 
 // requiredNodeFeatures returns the features that a node must declare to run the Pod.
-// Source: PreFilter of kube-scheduler's plugin nodedeclaredfeatures.
+// Source: PreFilter of kube-scheduler's plugin nodedeclaredfeatures, v1.37.2.
 func requiredNodeFeatures(spec *v1.PodSpec) []string {
 	framework := nodedeclaredfeatures.DefaultFramework
 	wanted, err := framework.InferForPodScheduling(&types.PodInfo{Spec: spec}, schedulerVersion)

@@ -17,20 +17,24 @@ import (
 // defaultSpreadSelector infers the controller's selector from a Pod, for default topology
 // spreading. It uses pod-template-hash if present, and otherwise the labels that come from the
 // template. It returns nil if kube-scheduler does not spread Pods by this kind of controller.
+// Source: DefaultSelector of kube-scheduler's package helper, v1.37.2, which reads the controller instead.
 func defaultSpreadSelector(pod *v1.Pod) labels.Selector {
-	const revision = "pod-template-hash"
+	spreadingKinds := []string{"v1 ReplicationController", "apps/v1 ReplicaSet", "apps/v1 StatefulSet"}
 	owner := metav1.GetControllerOfNoCopy(pod)
-	if owner == nil || !slices.Contains([]string{"v1 ReplicationController", "apps/v1 ReplicaSet", "apps/v1 StatefulSet"}, owner.APIVersion+" "+owner.Kind) {
+	if owner == nil || !slices.Contains(spreadingKinds, owner.APIVersion+" "+owner.Kind) {
 		return nil
 	}
-	if value, ok := pod.Labels[revision]; ok {
-		return labels.SelectorFromSet(labels.Set{revision: value})
+
+	const hashLabel = "pod-template-hash"
+	if hash, ok := pod.Labels[hashLabel]; ok {
+		return labels.SelectorFromSet(labels.Set{hashLabel: hash})
 	}
-	own := maps.Clone(pod.Labels)
-	for _, given := range []string{"statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index", "controller-revision-hash"} {
-		delete(own, given)
+
+	fromTemplate := maps.Clone(pod.Labels)
+	for _, addedByController := range []string{"statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index", "controller-revision-hash"} {
+		delete(fromTemplate, addedByController)
 	}
-	return labels.SelectorFromSet(own)
+	return labels.SelectorFromSet(fromTemplate)
 }
 
 // spreadSelector returns the workload's selector. It returns nil if the selector is invalid or is

@@ -41,7 +41,7 @@ type PodInfo struct {
 	NonZero              NonZero  // requests as counted for scoring
 	Images               []string // one entry per container and image volume
 	Limits               []ResourceAmount
-	Pinned               int64
+	Pinned               int64 // whole CPUs that a Machine uses exclusively
 	Ports                []HostPort
 	Spread               []SpreadConstraint
 	RequiredAffinity     []*Term
@@ -68,10 +68,10 @@ type PodInfo struct {
 	Unranked         error    // an invalid preferred term that makes scoring fail
 	Priority         int64    // Machines only
 	PriorityOverride *int64   // set by WithPriority
-	Unmodelled       []string
+	Unmodelled       []string // features of the Pod that the filters do not evaluate, sorted
 
 	// Admitted is true if admission was modelled for this Pod, and Admission is then its result. A
-	// rejected Pod has no candidates, and a Pod with unread inputs at best may fit.
+	// rejected Pod has no candidates, and a Pod with unread inputs gets MayFit at best.
 	Admitted  bool
 	Admission podmodel.Result
 	// Replaces is the evicted Pod whose quota usage is released for this one. If it is nil, that
@@ -130,18 +130,20 @@ func (r *PodInfo) BypassesScheduler() bool {
 // and with new ephemeral claims.
 func (r *PodInfo) Anew() *PodInfo {
 	next := *r
-	next.UID, next.NodeName, next.New = "", "", true
+	next.UID = ""
+	next.NodeName = ""
+	next.New = true
 	return &next
 }
 
 // Crosses reports whether any of the Pod's required or preferred terms can match Pods in another
 // namespace.
 func (r *PodInfo) Crosses() bool {
-	out := func(t *Term) bool {
+	crosses := func(t *Term) bool {
 		return t.NamespaceSelector != nil || slices.ContainsFunc(t.Namespaces, func(name string) bool { return name != r.Object.Namespace })
 	}
-	return slices.ContainsFunc(r.RequiredAffinity, out) || slices.ContainsFunc(r.RequiredAntiAffinity, out) ||
-		slices.ContainsFunc(r.Preferred, out)
+	return slices.ContainsFunc(r.RequiredAffinity, crosses) || slices.ContainsFunc(r.RequiredAntiAffinity, crosses) ||
+		slices.ContainsFunc(r.Preferred, crosses)
 }
 
 // Selects reports whether the Pod has a nodeSelector or required node affinity.
@@ -169,12 +171,13 @@ func fromUnstoredPod(object *v1.Pod) (*PodInfo, error) {
 		return nil, err
 	}
 	mergeLabelKeys(object)
+
 	r, err := fromOwnedPod(object)
-	if err == nil && r.Unreadable != nil {
-		err = fmt.Errorf("read Pod %s/%s: %w", object.Namespace, r.Object.Name, r.Unreadable)
-	}
 	if err != nil {
 		return nil, err
+	}
+	if r.Unreadable != nil {
+		return nil, fmt.Errorf("read Pod %s/%s: %w", object.Namespace, r.Object.Name, r.Unreadable)
 	}
 	r.New = true
 	return r, nil
@@ -205,29 +208,38 @@ func fromOwnedPod(object *v1.Pod) (*PodInfo, error) {
 		Features:     requiredNodeFeatures(&object.Spec),
 	}
 	if object.Name == "" {
-		r.Generated, r.Object.Name = true, object.GenerateName+"0"
+		r.Generated = true
+		r.Object.Name = object.GenerateName + "0"
 	}
+
 	parsed, _ := binaryaffinity.Of(object.Annotations, binaryaffinity.Path(nil)) // empty on error
-	r.Binary, r.Tags = parsed.Value, binaryaffinity.TagsOf(object.Labels)
+	r.Binary = parsed.Value
+	r.Tags = binaryaffinity.TagsOf(object.Labels)
+
 	for _, n := range r.Requests {
 		if n.Amount < 0 {
 			return nil, fmt.Errorf("read Pod %s/%s: requests of %s: %s must not be negative", object.Namespace, r.Object.Name, n.Name, Quantity(n.Name, n.Amount))
 		}
 	}
+
 	r.countSteps()
 	r.Unreadable = r.compile(object)
 	return r, nil
 }
 
+// compile parses the Pod's affinity terms and spread constraints into r. It returns an error for a term that
+// makes scheduling fail. An invalid preferred node affinity term is stored in Unranked instead.
 func (r *PodInfo) compile(object *v1.Pod) error {
 	err := r.compilePodTerms(object)
 	if err != nil {
 		return err
 	}
 	r.flagMixedAffinity()
+
 	if r.Spread, err = compileSpreadConstraints(object); err != nil {
 		return fmt.Errorf("topologySpreadConstraints: %w", err)
 	}
+
 	if a := object.Spec.Affinity; a != nil && a.NodeAffinity != nil {
 		terms := a.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
 		r.PreferredNodes, r.Unranked = nodeaffinity.NewPreferredSchedulingTerms(terms, field.WithPath(field.NewPath("preferredDuringSchedulingIgnoredDuringExecution")))

@@ -25,6 +25,7 @@ func (p HostPort) String() string {
 }
 
 // Conflicts reports whether two ports have the same number and protocol and overlapping addresses.
+// Source: HostPortInfo.CheckConflict of k8s.io/kube-scheduler/framework, v0.37.2.
 func (p HostPort) Conflicts(other HostPort) bool {
 	return p.port == other.port && p.protocol == other.protocol &&
 		(p.ip == other.ip || p.ip == anyAddress || other.ip == anyAddress)

@@ -14,6 +14,7 @@ import (
 // This file computes how much a Pod or a Kairon Machine (a virtual machine) counts against a quota.
 
 // QuotaUsage returns the request's usage by quota resource name.
+// Source: for a Pod, podComputeUsageHelper of k8s.io/kubernetes/pkg/quota/v1/evaluator/core, v1.37.2.
 func (r *PodInfo) QuotaUsage() map[string]int64 {
 	if r.Kind == Machine {
 		all := map[string]int64{"machines": 1}
@@ -22,6 +23,7 @@ func (r *PodInfo) QuotaUsage() map[string]int64 {
 		}
 		return all
 	}
+
 	all := map[string]int64{"pods": 1, "count/pods": 1}
 	for _, n := range r.Requests {
 		all["requests."+n.Name] = n.Amount
@@ -40,15 +42,22 @@ func (r *PodInfo) QuotaUsage() map[string]int64 {
 // UnstatedFor returns a container that does not state the request or limit that a quota counts
 // under the given name, or "". A quota on cpu or memory rejects such a Pod, unless it has Pod-level
 // resources. UnstatedFor returns "" if the defaults of LimitRanges are unknown.
-// Source: Constraints of k8s.io/kubernetes/pkg/quota/v1/evaluator/core.
+// Source: Constraints of k8s.io/kubernetes/pkg/quota/v1/evaluator/core, v1.37.2.
 func (r *PodInfo) UnstatedFor(quotaName string) string {
-	name, limited := strings.CutPrefix(strings.TrimPrefix(quotaName, "requests."), "limits.")
-	if !r.Admitted || ResourceOf(name).Number > memory || resource.IsPodLevelResourcesSet(r.Pod) || slices.Contains(r.Admission.Unread, podmodel.LimitRangeKind) {
+	defaultsAreKnown := r.Admitted && !slices.Contains(r.Admission.Unread, podmodel.LimitRangeKind)
+	if !defaultsAreKnown {
 		return ""
 	}
+
+	name, isLimit := strings.CutPrefix(strings.TrimPrefix(quotaName, "requests."), "limits.")
+	isCPUOrMemory := ResourceOf(name).Number <= memory
+	if !isCPUOrMemory || resource.IsPodLevelResourcesSet(r.Pod) {
+		return ""
+	}
+
 	for _, c := range slices.Concat(r.Pod.Spec.Containers, r.Pod.Spec.InitContainers) {
 		stated := c.Resources.Requests
-		if limited {
+		if isLimit {
 			stated = c.Resources.Limits
 		}
 		if _, ok := stated[v1.ResourceName(name)]; !ok {
@@ -69,9 +78,12 @@ func (r *PodInfo) InScopes(quota *v1.ResourceQuotaSpec) bool {
 		func(scope v1.ScopedResourceSelectorRequirement) bool { return !r.inScope(&scope) })
 }
 
+// inScope reports whether the Pod matches one scope.
+// Source: podMatchesScopeFunc of k8s.io/kubernetes/pkg/quota/v1/evaluator/core, v1.37.2.
 func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
 	terminating := r.Pod.Spec.ActiveDeadlineSeconds != nil
 	bestEffort := !slices.ContainsFunc(slices.Concat(r.Requests, r.Limits), affectsQOS)
+
 	switch scope.ScopeName {
 	case v1.ResourceQuotaScopeTerminating:
 		return terminating
@@ -92,7 +104,7 @@ func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
 
 // affectsQOS reports whether a request or limit takes a Pod out of the BestEffort class. Only cpu
 // and memory do.
-// Source: ComputePodQOS of k8s.io/kubernetes/pkg/apis/core/v1/helper/qos.
+// Source: ComputePodQOS of k8s.io/kubernetes/pkg/apis/core/v1/helper/qos, v1.37.2.
 func affectsQOS(n ResourceAmount) bool { return n.Number <= memory && n.Amount > 0 }
 
 // crossesNamespaces reports whether any Pod affinity term sets namespaces or namespaceSelector.

@@ -86,9 +86,12 @@ func InUse() resource.PodResourcesOptions {
 // names, such as storage.
 func Counted(name v1.ResourceName) bool {
 	text := string(name)
-	return ResourceOf(text).Number < FixedResources ||
-		strings.Contains(text, "/") && !strings.HasPrefix(text, v1.DefaultResourceRequestsPrefix) ||
-		strings.HasPrefix(text, v1.ResourceHugePagesPrefix) || strings.HasPrefix(text, v1.ResourceAttachableVolumesPrefix)
+	if ResourceOf(text).Number < FixedResources {
+		return true
+	}
+
+	isExtended := strings.Contains(text, "/") && !strings.HasPrefix(text, v1.DefaultResourceRequestsPrefix)
+	return isExtended || strings.HasPrefix(text, v1.ResourceHugePagesPrefix) || strings.HasPrefix(text, v1.ResourceAttachableVolumesPrefix)
 }
 
 // AmountOf converts a quantity to kube-scheduler's units: millicores for cpu, including its quota

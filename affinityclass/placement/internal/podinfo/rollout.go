@@ -56,43 +56,61 @@ func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
 	if update == nil {
 		return nil, nil
 	}
+
+	// Only a Deployment replaces running Pods. For the other kinds, all of them count as current.
 	r := &Rollout{Namespace: w.template.Namespace, NamePrefix: w.Metadata.Name + "-", Current: labels.Everything()}
 	switch w.Kind {
 	case "ReplicaSet", "ReplicationController":
 		r.Selector = w.spreadSelector()
+
 	case "Job":
 		r.Selector = labels.SelectorFromSet(labels.Set{"batch.kubernetes.io/job-name": w.Metadata.Name})
+
 	case "Deployment":
-		var raw metav1.LabelSelector
-		if json.Unmarshal(w.Spec.Selector, &raw) == nil {
-			raw.MatchExpressions = append(raw.MatchExpressions,
-				metav1.LabelSelectorRequirement{Key: appsv1.DefaultDeploymentUniqueLabelKey, Operator: metav1.LabelSelectorOpExists})
-			r.Selector, _ = metav1.LabelSelectorAsSelector(&raw) // nil if it is invalid
-		}
+		r.Selector = w.deploymentPodSelector()
 		r.Current = labels.Nothing()
 		if update.Revision != "" {
 			r.Current = labels.SelectorFromSet(labels.Set{appsv1.DefaultDeploymentUniqueLabelKey: update.Revision})
 		}
+
 		unavailable, err := w.strategies.Spec.Strategy.maxUnavailable(replicas)
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: spec.strategy.rollingUpdate.%w", w.Kind, w.Metadata.Name, err)
 		}
-		if !update.Unchanged || update.Revision != "" {
+		placeAllAtOnce := update.Unchanged && update.Revision == ""
+		if !placeAllAtOnce {
 			r.MinAvailable = replicas - unavailable
 		}
 	}
+
 	if r.Selector == nil {
 		return nil, nil
 	}
 	return r, nil
 }
 
+// deploymentPodSelector returns a Deployment's selector, restricted to Pods that have a pod-template-hash.
+// It returns nil if the selector is invalid.
+func (w *Workload) deploymentPodSelector() labels.Selector {
+	var raw metav1.LabelSelector
+	if json.Unmarshal(w.Spec.Selector, &raw) != nil {
+		return nil
+	}
+
+	hasHash := metav1.LabelSelectorRequirement{Key: appsv1.DefaultDeploymentUniqueLabelKey, Operator: metav1.LabelSelectorOpExists}
+	raw.MatchExpressions = append(raw.MatchExpressions, hasHash)
+	selector, _ := metav1.LabelSelectorAsSelector(&raw) // nil if it is invalid
+	return selector
+}
+
 // maxUnavailable returns how many Pods a Deployment may lack during a rollout. Both limits default
 // to 25%. If both round to zero, the controller allows one unavailable Pod.
+// Source: ResolveFenceposts of k8s.io/kubernetes/pkg/controller/deployment/util, v1.37.2.
 func (s *updateStrategy) maxUnavailable(replicas int) (int, error) {
 	if s.Type == string(appsv1.RecreateDeploymentStrategyType) {
 		return replicas, nil
 	}
+
 	quarter := new(intstr.FromString("25%"))
 	surge, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(s.RollingUpdate.MaxSurge, quarter), replicas, true)
 	if err != nil {
@@ -102,6 +120,7 @@ func (s *updateStrategy) maxUnavailable(replicas int) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("maxUnavailable: %w", err)
 	}
+
 	if surge == 0 {
 		return max(unavailable, 1), nil
 	}
@@ -114,6 +133,8 @@ func (w *Workload) surges(update *Update) bool {
 	if w.Kind != "DaemonSet" || update == nil || update.Unchanged || strategy.Type == string(appsv1.OnDeleteDaemonSetStrategyType) {
 		return false
 	}
+
+	// Any positive number or percentage means a surge, so the total of 100 is arbitrary.
 	surge, err := intstr.GetScaledValueFromIntOrPercent(strategy.RollingUpdate.MaxSurge, 100, true)
 	return err == nil && surge > 0
 }

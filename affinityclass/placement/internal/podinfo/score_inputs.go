@@ -16,7 +16,7 @@ import (
 type NonZero [2]int64
 
 // The defaults for a container without a request.
-// Source: DefaultMilliCPURequest and DefaultMemoryRequest of kube-scheduler's package util.
+// Source: DefaultMilliCPURequest and DefaultMemoryRequest of kube-scheduler's package util, v1.37.2.
 const (
 	defaultCPU    = 100
 	defaultMemory = 200 * 1024 * 1024
@@ -31,19 +31,21 @@ func defaultRequests() v1.ResourceList {
 
 // NonZeroRequests returns a scheduled Pod's requests for scoring. If the Pod has Pod-level
 // requests, defaults apply only to resources that nothing in the Pod requests.
-// Source: CalculateResource of kube-scheduler's framework.
+// Source: CalculateResource of kube-scheduler's framework, v1.37.2.
 func NonZeroRequests(pod *v1.Pod, options helper.PodResourcesOptions) NonZero {
-	whole := helper.IsPodLevelRequestsSet(pod)
-	if !whole && !options.UseStatusResources {
+	hasPodLevelRequests := helper.IsPodLevelRequestsSet(pod)
+	if !hasPodLevelRequests && !options.UseStatusResources {
 		return ContainerRequests(pod)
 	}
-	supposed := defaultRequests()
-	if whole {
+
+	defaults := defaultRequests()
+	if hasPodLevelRequests {
 		for name := range helper.PodRequests(pod, options) {
-			delete(supposed, name)
+			delete(defaults, name)
 		}
 	}
-	options.NonMissingContainerRequests = supposed
+	options.NonMissingContainerRequests = defaults
+
 	requests := helper.PodRequests(pod, options)
 	return NonZero{AmountOf(v1.ResourceCPU, requests[v1.ResourceCPU]), AmountOf(v1.ResourceMemory, requests[v1.ResourceMemory])}
 }
@@ -52,45 +54,52 @@ func NonZeroRequests(pod *v1.Pod, options helper.PodResourcesOptions) NonZero {
 // requests cpu and memory, the second follows from the first, which halves the cost of SetPod.
 func InUseOf(pod *v1.Pod) ([]ResourceAmount, NonZero) {
 	needs := PodRequests(pod, InUse())
-	silent := func(c v1.Container) bool {
+	lacksRequest := func(c v1.Container) bool {
 		_, cpu := c.Resources.Requests[v1.ResourceCPU]
 		_, memory := c.Resources.Requests[v1.ResourceMemory]
 		return !cpu || !memory
 	}
-	if slices.ContainsFunc(pod.Spec.Containers, silent) || slices.ContainsFunc(pod.Spec.InitContainers, silent) {
+	if slices.ContainsFunc(pod.Spec.Containers, lacksRequest) || slices.ContainsFunc(pod.Spec.InitContainers, lacksRequest) {
 		return needs, NonZeroRequests(pod, InUse())
 	}
-	var counts NonZero
+
+	var nonZero NonZero
 	for _, need := range needs {
-		switch v1.ResourceName(need.Name) {
-		case v1.ResourceCPU:
-			counts[0] = need.Amount
-		case v1.ResourceMemory:
-			counts[1] = need.Amount
+		if need.Number == CPU || need.Number == memory {
+			nonZero[need.Number] = need.Amount
 		}
 	}
-	return needs, counts
+	return needs, nonZero
 }
 
 // ContainerRequests returns the scoring requests of a Pod being placed, ignoring Pod-level
 // requests. It does not call the library, which copies each container's requests and would exceed a
 // preview's memory limit for a Pod with a thousand containers.
-// Source: AggregateContainerRequests of k8s.io/component-helpers/resource.
+// Source: AggregateContainerRequests of k8s.io/component-helpers/resource, v0.37.2.
 func ContainerRequests(pod *v1.Pod) NonZero {
-	var sum, beside, most NonZero // all running containers; sidecars so far; peak during init
+	// Each init container runs next to the sidecars that started before it.
+	var sidecars, initPeak NonZero
 	for i := range pod.Spec.InitContainers {
 		c := &pod.Spec.InitContainers[i]
-		own := requestsWithDefaults(c)
-		starting := beside.Plus(own, 1)
+		whileStarting := sidecars.Plus(requestsWithDefaults(c), 1)
+		initPeak = largerOfEach(initPeak, whileStarting)
 		if c.RestartPolicy != nil && *c.RestartPolicy == v1.ContainerRestartPolicyAlways {
-			beside, sum = starting, sum.Plus(own, 1)
+			sidecars = whileStarting
 		}
-		most = NonZero{max(most[0], starting[0]), max(most[1], starting[1])}
 	}
+
+	running := sidecars
 	for i := range pod.Spec.Containers {
-		sum = sum.Plus(requestsWithDefaults(&pod.Spec.Containers[i]), 1)
+		running = running.Plus(requestsWithDefaults(&pod.Spec.Containers[i]), 1)
 	}
-	return NonZero{max(most[0], sum[0]), max(most[1], sum[1])}.Plus(cpuAndMemory(pod.Spec.Overhead, NonZero{}), 1)
+
+	overhead := cpuAndMemory(pod.Spec.Overhead, NonZero{})
+	return largerOfEach(initPeak, running).Plus(overhead, 1)
+}
+
+// largerOfEach returns the larger cpu and the larger memory of a and b.
+func largerOfEach(a, b NonZero) NonZero {
+	return NonZero{max(a[CPU], b[CPU]), max(a[memory], b[memory])}
 }
 
 // Plus returns n plus other multiplied by times.
@@ -138,6 +147,7 @@ func podImages(pod *v1.Pod) []string {
 }
 
 // normalizeImageName appends ":latest" to a name without a tag.
+// Source: normalizedImageName of kube-scheduler's plugin imagelocality, v1.37.2.
 func normalizeImageName(name string) string {
 	if strings.LastIndex(name, ":") <= strings.LastIndex(name, "/") {
 		return name + ":latest"

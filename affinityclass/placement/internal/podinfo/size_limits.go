@@ -27,33 +27,44 @@ const PartlyRead = "?partly-read"
 func ExceedsLimits(object any) bool {
 	s := sizeCounter{resources: map[string]bool{}}
 	s.add(reflect.ValueOf(object))
-	return s.elements > maxElements || s.inits*len(s.resources) > 2*maxElements
+	return s.elements > maxElements || s.initContainers*len(s.resources) > 2*maxElements
 }
 
 // sizeCounter accumulates the counts for ExceedsLimits.
 type sizeCounter struct {
-	elements, inits int
-	resources       map[string]bool
+	elements       int
+	initContainers int
+	resources      map[string]bool // the distinct resource names
 }
 
+// add counts a value and everything in it. It stops early once there are more than maxElements.
 func (s *sizeCounter) add(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		s.add(v.Elem())
+
 	case reflect.Struct:
 		s.addFields(v)
+
 	case reflect.Map:
-		for each := v.MapRange(); s.elements <= maxElements && each.Next(); s.elements++ {
-			if v.Type() == reflect.TypeFor[v1.ResourceList]() {
-				s.resources[each.Key().String()] = true
+		isResourceList := v.Type() == reflect.TypeFor[v1.ResourceList]()
+		for entry := v.MapRange(); s.elements <= maxElements && entry.Next(); {
+			if isResourceList {
+				s.resources[entry.Key().String()] = true
 			}
-			s.add(each.Value())
+			s.add(entry.Value())
+			s.elements++
 		}
+
 	case reflect.Slice:
-		for i := 0; s.elements <= maxElements && i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			return // a []byte is one value, like a string
+		}
+		for i := 0; s.elements <= maxElements && i < v.Len(); i++ {
 			s.elements++
 			s.add(v.Index(i))
 		}
+
 	default:
 	}
 }
@@ -61,12 +72,13 @@ func (s *sizeCounter) add(v reflect.Value) {
 func (s *sizeCounter) addFields(v reflect.Value) {
 	if q, is := reflect.TypeAssert[resource.Quantity](v); is {
 		if IsHugeQuantity(&q) {
-			s.elements += maxElements + 1
+			s.elements += maxElements + 1 // one such quantity exceeds the limit
 		}
 		return
 	}
+
 	if v.Type() == reflect.TypeFor[v1.PodSpec]() {
-		s.inits += v.FieldByName("InitContainers").Len()
+		s.initContainers += v.FieldByName("InitContainers").Len()
 	}
 	for i := range v.NumField() {
 		if field := v.Field(i); field.CanInterface() {

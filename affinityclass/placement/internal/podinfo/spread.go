@@ -20,6 +20,7 @@ type SpreadConstraint struct {
 func (c *SpreadConstraint) String() string { return formatSelector(c.Selector) + " on " + c.Key }
 
 // compileSpreadConstraints compiles a Pod's topology spread constraints.
+// Source: filterTopologySpreadConstraints of kube-scheduler's plugin podtopologyspread, v1.37.2.
 func compileSpreadConstraints(object *v1.Pod) ([]SpreadConstraint, error) {
 	var all []SpreadConstraint
 	for _, raw := range object.Spec.TopologySpreadConstraints {
@@ -49,14 +50,15 @@ func NewSpreadConstraint(raw *v1.TopologySpreadConstraint, selector labels.Selec
 
 // addMatchLabelKeys adds the Pod's own values for keys to a selector. A selector that matches
 // nothing is returned unchanged.
-func addMatchLabelKeys(selector labels.Selector, keys []string, of map[string]string) labels.Selector {
+func addMatchLabelKeys(selector labels.Selector, keys []string, podLabels map[string]string) labels.Selector {
 	requirements, selectable := selector.Requirements()
 	if !selectable {
 		return selector
 	}
+
 	own := labels.Set{}
 	for _, key := range keys {
-		if value, ok := of[key]; ok {
+		if value, ok := podLabels[key]; ok {
 			own[key] = value
 		}
 	}

@@ -37,11 +37,13 @@ type Namespace struct {
 
 // compileTerm compiles a term as kube-scheduler does. A term that names no namespace means the
 // Pod's own. Its matchLabelKeys must already be merged into the selector.
+// Source: newAffinityTerm of k8s.io/kube-scheduler/framework, v0.37.2.
 func compileTerm(raw *rawTerm, inNamespace string) (*Term, error) {
 	selector, err := metav1.LabelSelectorAsSelector(raw.LabelSelector)
 	if err != nil {
 		return nil, err
 	}
+
 	t := &Term{
 		TopologyKey: raw.TopologyKey, Selector: selector, Near: raw.near, Weight: raw.weight,
 		Namespaces: slices.Compact(slices.Sorted(slices.Values(raw.Namespaces))),
@@ -53,6 +55,7 @@ func compileTerm(raw *rawTerm, inNamespace string) (*Term, error) {
 	} else if len(raw.Namespaces) == 0 {
 		t.Namespaces = []string{inNamespace}
 	}
+
 	t.Text = formatSelector(selector) + " on " + t.TopologyKey
 	t.Steps = t.MatchSteps()
 	return t, nil
@@ -71,17 +74,28 @@ func formatSelector(selector labels.Selector) string {
 }
 
 // Matches reports whether an existing Pod's term matches a Pod with the given namespace and labels.
-func (t *Term) Matches(in *Namespace, of labels.Labels) bool {
-	reached := slices.Contains(t.Namespaces, in.Name) || t.NamespaceSelector != nil && t.NamespaceSelector.Matches(in.Labels)
-	return reached && t.Selector.Matches(of)
+func (t *Term) Matches(in *Namespace, podLabels labels.Labels) bool {
+	coversNamespace := slices.Contains(t.Namespaces, in.Name)
+	if !coversNamespace && t.NamespaceSelector != nil {
+		coversNamespace = t.NamespaceSelector.Matches(in.Labels)
+	}
+	return coversNamespace && t.Selector.Matches(podLabels)
 }
 
 // Reaches reports whether a request's own term covers the namespace. kube-scheduler resolves a
 // namespaceSelector by listing Namespace objects, so only an empty selector covers a namespace
 // whose object is missing.
 func (t *Term) Reaches(in *Namespace) bool {
-	return slices.Contains(t.Namespaces, in.Name) ||
-		t.NamespaceSelector != nil && (t.NamespaceSelector.Empty() || in.Present && t.NamespaceSelector.Matches(in.Labels))
+	switch {
+	case slices.Contains(t.Namespaces, in.Name):
+		return true
+	case t.NamespaceSelector == nil:
+		return false
+	case t.NamespaceSelector.Empty():
+		return true
+	default:
+		return in.Present && t.NamespaceSelector.Matches(in.Labels)
+	}
 }
 
 // Refuses reports whether the term is required anti-affinity. That is the only kind of term by
@@ -90,12 +104,12 @@ func (t *Term) Refuses() bool { return !t.Near && t.Weight == 0 }
 
 // Identity returns a key that is equal for equivalent terms.
 func (t *Term) Identity() string {
-	wide := "-"
+	namespaceSelector := "-"
 	if t.NamespaceSelector != nil {
-		wide = "+" + formatSelector(t.NamespaceSelector)
+		namespaceSelector = "+" + formatSelector(t.NamespaceSelector)
 	}
 	kind := strconv.FormatBool(t.Near) + strconv.FormatInt(t.Weight, 10)
-	id, _ := json.Marshal([]string{t.TopologyKey, formatSelector(t.Selector), wide, strings.Join(t.Namespaces, ","), kind})
+	id, _ := json.Marshal([]string{t.TopologyKey, formatSelector(t.Selector), namespaceSelector, strings.Join(t.Namespaces, ","), kind})
 	return string(id)
 }
 
@@ -112,12 +126,13 @@ func rawTerms(a *v1.Affinity) []rawTerm {
 	var all []rawTerm
 	add := func(required []v1.PodAffinityTerm, preferred []v1.WeightedPodAffinityTerm, field string, sign int64) {
 		for i := range required {
-			all = append(all, rawTerm{&required[i], field, sign > 0, 0})
+			all = append(all, rawTerm{PodAffinityTerm: &required[i], field: field, near: sign > 0})
 		}
 		for i := range preferred {
-			all = append(all, rawTerm{&preferred[i].PodAffinityTerm, field, sign > 0, sign * int64(preferred[i].Weight)})
+			all = append(all, rawTerm{PodAffinityTerm: &preferred[i].PodAffinityTerm, field: field, near: sign > 0, weight: sign * int64(preferred[i].Weight)})
 		}
 	}
+
 	if a != nil && a.PodAffinity != nil {
 		add(a.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution, a.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution, "podAffinity", 1)
 	}
@@ -135,16 +150,16 @@ func PodTerms(a *v1.Affinity, inNamespace string) ([]*Term, error) {
 
 func compileTerms(all []rawTerm, inNamespace string) ([]*Term, error) {
 	var terms []*Term
-	var wrong error
+	var invalid error
 	for _, raw := range all {
 		t, err := compileTerm(&raw, inNamespace)
 		if err != nil {
-			wrong = errors.Join(wrong, fmt.Errorf("%s: %w", raw.field, err))
+			invalid = errors.Join(invalid, fmt.Errorf("%s: %w", raw.field, err))
 			continue
 		}
 		terms = append(terms, t)
 	}
-	return terms, wrong
+	return terms, invalid
 }
 
 // compilePodTerms fills RequiredAffinity, RequiredAntiAffinity, Preferred and PlacedTerms.
@@ -153,6 +168,7 @@ func (r *PodInfo) compilePodTerms(object *v1.Pod) error {
 	if err != nil {
 		return err
 	}
+
 	for _, t := range own {
 		switch {
 		case t.Weight != 0:

@@ -16,13 +16,15 @@ import (
 // unmodelledFeatures returns the features that the Pod uses and no stage evaluates.
 func unmodelledFeatures(object *v1.Pod) []string {
 	spec := &object.Spec
+	hasPositivePriority := spec.Priority != nil && *spec.Priority > 0
 	uses := map[string]bool{
 		Allocation:         slices.ContainsFunc(PodRequests(object, Requested()), isDeviceClassResource),
 		"scheduling gates": len(spec.SchedulingGates) > 0,
-		Preemption:         spec.PriorityClassName != "" || spec.Priority != nil && *spec.Priority > 0,
+		Preemption:         spec.PriorityClassName != "" || hasPositivePriority,
 		runtimeOverhead:    spec.RuntimeClassName != nil && spec.Overhead == nil && object.UID == "",
 		Eviction:           slices.ContainsFunc(spec.Tolerations, Expires),
 	}
+
 	names := podmodel.Unmodelled(spec)
 	for name, used := range uses {
 		if used {
@@ -33,6 +35,7 @@ func unmodelledFeatures(object *v1.Pod) []string {
 	return names
 }
 
+// The names of unmodelled features that other code refers to.
 const (
 	// Allocation is device allocation for extended resources, which only kube-scheduler performs.
 	Allocation = "DRA allocation"

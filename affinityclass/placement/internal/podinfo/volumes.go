@@ -67,13 +67,16 @@ func deviceClaims(object *v1.Pod) []DeviceClaim {
 	for i := range object.Spec.ResourceClaims {
 		claim := &object.Spec.ResourceClaims[i]
 		next := DeviceClaim{NamespacedName: types.NamespacedName{Namespace: object.Namespace}}
-		switch name, _, err := resourceclaim.Name(object, claim); {
+
+		name, _, err := resourceclaim.Name(object, claim)
+		switch {
 		case err == nil && name == nil:
 			continue // the Pod's status shows that no claim is needed
 		case err == nil:
 			next.Name = *name
-		case claim.ResourceClaimTemplateName != nil:
-			next.Name, next.Template = object.Name+"-"+claim.Name, *claim.ResourceClaimTemplateName
+		case claim.ResourceClaimTemplateName != nil: // the claim has not been created yet
+			next.Name = object.Name + "-" + claim.Name
+			next.Template = *claim.ResourceClaimTemplateName
 		}
 		claims = append(claims, next)
 	}

@@ -91,23 +91,25 @@ type job struct {
 
 // FromObject builds requests from a JSON object. See placement.FromObject.
 func FromObject(object []byte, copies Copies) ([]*PodInfo, bool, error) {
-	one := func(r *PodInfo, err error) ([]*PodInfo, bool, error) {
+	single := func(r *PodInfo, err error) ([]*PodInfo, bool, error) {
 		if err != nil {
 			return nil, false, err
 		}
 		return []*PodInfo{r}, true, nil
 	}
+
 	var head metav1.TypeMeta
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(object, &head); err != nil {
 		return nil, false, fmt.Errorf("read object: %w", err)
 	}
+
 	switch head.GroupVersionKind().GroupKind() {
 	case schema.GroupKind{Group: "kairon.zyvor.dev", Kind: "Machine"}:
 		m, err := ReadMachine(object)
 		if err != nil {
 			return nil, false, err
 		}
-		return one(m.toPodInfo())
+		return single(m.toPodInfo())
 	case schema.GroupKind{Group: "kairon.zyvor.dev", Kind: "MachineSet"}:
 		requests, err := fromMachineSet(object, copies)
 		return requests, err == nil, err
@@ -116,8 +118,9 @@ func FromObject(object []byte, copies Copies) ([]*PodInfo, bool, error) {
 		if err := kjson.UnmarshalCaseSensitivePreserveInts(object, &pod); err != nil {
 			return nil, false, fmt.Errorf("read Pod: %w", err)
 		}
-		return one(FromNewPod(&pod, copies.Admit))
+		return single(FromNewPod(&pod, copies.Admit))
 	}
+
 	w, ok, err := ReadWorkload(object)
 	if !ok || err != nil {
 		return nil, false, err
@@ -132,6 +135,7 @@ func ReadWorkload(object []byte) (*Workload, bool, error) {
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(object, &w.owner); err != nil {
 		return nil, false, fmt.Errorf("read object: %w", err)
 	}
+
 	template, ok, err := workload.Find(schema.FromAPIVersionAndKind(w.APIVersion, w.Kind).GroupKind(), object)
 	if !ok || err != nil {
 		return nil, false, err
@@ -142,6 +146,7 @@ func ReadWorkload(object []byte) (*Workload, bool, error) {
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(object, &w.strategies); err != nil {
 		return nil, false, fmt.Errorf("read %s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
+
 	w.SetNamespace(w.Metadata.Namespace)
 	w.Metadata.Name = cmp.Or(w.Metadata.Name, w.Metadata.GenerateName+"*")
 	return &w, true, nil
@@ -155,19 +160,24 @@ func (w *Workload) SetNamespace(name string) {
 // Count returns the number of Pods that the workload runs at once. It returns false for a
 // DaemonSet, whose count depends on the nodes.
 func (w *Workload) Count() (int, bool) {
-	many, most := w.Spec.Replicas, (*int)(nil)
+	var wanted, completions *int
 	switch w.Kind {
 	case "Job":
-		many, most = w.Spec.Parallelism, w.Spec.Completions
+		wanted = w.Spec.Parallelism
+		completions = w.Spec.Completions
 	case "CronJob":
-		many, most = w.Spec.JobTemplate.Spec.Parallelism, w.Spec.JobTemplate.Spec.Completions
+		wanted = w.Spec.JobTemplate.Spec.Parallelism
+		completions = w.Spec.JobTemplate.Spec.Completions
+	default:
+		wanted = w.Spec.Replicas
 	}
+
 	count := 1
-	if many != nil {
-		count = *many
+	if wanted != nil {
+		count = *wanted
 	}
-	if most != nil {
-		count = min(count, *most)
+	if completions != nil {
+		count = min(count, *completions)
 	}
 	return max(count, 0), w.Kind != "DaemonSet"
 }
@@ -175,8 +185,9 @@ func (w *Workload) Count() (int, bool) {
 // Requests returns one request for each Pod that the workload's controller would create.
 func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	w.prepareTemplate(copies)
-	count, known := w.Count()
-	if !known {
+
+	count, isReplicated := w.Count()
+	if !isReplicated {
 		count = len(copies.Nodes)
 	} else if copies.Replicas != nil {
 		count = max(*copies.Replicas, 0)
@@ -184,6 +195,8 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	if err := copies.Bound(count); err != nil {
 		return nil, fmt.Errorf("%s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
+
+	// The rollout depends on the full number of Pods, even if only the first are generated.
 	rollout, err := w.rollout(copies.Update, count)
 	if err != nil {
 		return nil, err
@@ -191,23 +204,28 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	if copies.First > 0 {
 		count = min(count, copies.First)
 	}
+
 	requests := make([]*PodInfo, 0, count)
 	for i := range count {
-		if i > 0 && known && w.Kind != "StatefulSet" && len(requests[0].Claims) == 0 { // the Pods differ only in name
-			next := *requests[0]
-			next.Object.Name = w.podName(i)
-			requests = append(requests, &next)
+		// If the Pods differ only in name, copying the first is much cheaper than parsing each.
+		sameAsFirst := i > 0 && isReplicated && w.Kind != "StatefulSet" && len(requests[0].Claims) == 0
+		if sameAsFirst {
+			copied := *requests[0]
+			copied.Object.Name = w.podName(i)
+			requests = append(requests, &copied)
 			continue
 		}
+
 		node := AnyNode
-		if !known {
+		if !isReplicated {
 			node = copies.Nodes[i]
 		}
 		r, err := w.buildRequest(i, node)
 		if err != nil {
 			return nil, err
 		}
-		r.Rollout, r.Surges = rollout, w.surges(copies.Update)
+		r.Rollout = rollout
+		r.Surges = w.surges(copies.Update)
 		requests = append(requests, r)
 	}
 	return requests, nil
@@ -227,6 +245,7 @@ func (w *Workload) AnyNodeAdmitted(admit AdmitFunc) (*PodInfo, error) {
 // templates get equal revisions, but the revision is not the hash that the real controllers compute.
 func (w *Workload) prepareTemplate(copies Copies) {
 	applyDefaults(&w.template)
+
 	hash := fnv.New32a()
 	text, _ := json.Marshal(w.template.Spec)
 	_, _ = hash.Write(text)
@@ -234,26 +253,38 @@ func (w *Workload) prepareTemplate(copies Copies) {
 	if update := copies.Update; update != nil && update.Revision != "" {
 		w.revision = update.Revision
 	}
-	if admit := copies.Admit; admit != nil {
-		w.template.UID = ""
-		volumes := slices.Clone(w.template.Spec.Volumes)
-		w.setControllerFields(&w.template, 0)
-		if w.Kind == "DaemonSet" && w.template.Spec.RuntimeClassName != nil {
-			w.unadmitted, _ = w.buildRequest(0, AnyNode) // building the requests reports an error
-		}
-		sent := w.template.DeepCopy()
-		w.admission = new(admit(&w.template))
-		if len(w.Spec.VolumeClaimTemplates) > 0 && len(w.template.Spec.TopologySpreadConstraints) > len(sent.Spec.TopologySpreadConstraints) {
-			w.spreadOf = func(i int) []v1.TopologySpreadConstraint {
-				pod := sent.DeepCopy()
-				w.setControllerFields(pod, i)
-				admit(pod)
-				return pod.Spec.TopologySpreadConstraints
-			}
-		}
-		w.template.Spec.Volumes = volumes // claims are named after each Pod
+
+	if copies.Admit != nil {
+		w.admitTemplate(copies.Admit)
 	}
 	stripUnusedFields(&w.template)
+}
+
+// admitTemplate sends the workload's first Pod through admission, and keeps the result as the template of
+// all its Pods.
+func (w *Workload) admitTemplate(admit AdmitFunc) {
+	templateVolumes := slices.Clone(w.template.Spec.Volumes)
+	w.template.UID = ""
+	w.setControllerFields(&w.template, 0)
+	if w.Kind == "DaemonSet" && w.template.Spec.RuntimeClassName != nil {
+		w.unadmitted, _ = w.buildRequest(0, AnyNode) // building the requests reports an error
+	}
+
+	sent := w.template.DeepCopy()
+	w.admission = new(admit(&w.template))
+
+	// Injected spread depends on where a Pod's volumes are, so Pods with their own claims are admitted one by one.
+	spreadWasInjected := len(w.template.Spec.TopologySpreadConstraints) > len(sent.Spec.TopologySpreadConstraints)
+	if spreadWasInjected && len(w.Spec.VolumeClaimTemplates) > 0 {
+		w.spreadOf = func(i int) []v1.TopologySpreadConstraint {
+			pod := sent.DeepCopy()
+			w.setControllerFields(pod, i)
+			admit(pod)
+			return pod.Spec.TopologySpreadConstraints
+		}
+	}
+
+	w.template.Spec.Volumes = templateVolumes // drop the first Pod's claims, which are named after it
 }
 
 // buildRequest builds the request for the i-th Pod. The node is used only for a DaemonSet.
@@ -269,10 +300,12 @@ func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 	if node != AnyNode {
 		pod.Name += "-" + node
 	}
+
 	r, err := fromUnstoredPod(pod)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
+
 	r.Generated = w.Kind != "StatefulSet"
 	w.setClaimTemplates(r)
 	r.setAdmission(w.admission)
@@ -280,7 +313,8 @@ func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 		r.Controlled = own
 	}
 	if w.Kind == "DaemonSet" {
-		r.Daemon, r.Unadmitted = Daemon{pod.Namespace, w.Metadata.Name, node}, w.unadmitted
+		r.Daemon = Daemon{Namespace: pod.Namespace, Set: w.Metadata.Name, Node: node}
+		r.Unadmitted = w.unadmitted
 	}
 	return r, nil
 }

@@ -44,9 +44,18 @@ type Affinity struct {
 // maxPlugins is the largest number of score plugins in a profile.
 const maxPlugins = 9
 
-// scoreRow holds a node's raw scores. Element 0 is the tier. Element 1 is the node's slot plus 1 if
-// neighbours contributed to the tier, and 0 otherwise. The plugin scores follow.
-type scoreRow [2 + maxPlugins]int64
+// scoreRow holds a node's raw scores, in the columns below. It is an array so that it can be a map key.
+type scoreRow [firstPluginColumn + maxPlugins]int64
+
+const (
+	// tierColumn holds the binary affinity score.
+	tierColumn = iota
+	// neighboursColumn holds the node's slot plus 1 if neighbours contributed to that score, and 0
+	// otherwise. Such a node needs its own row, because its NodeScore lists those neighbours.
+	neighboursColumn
+	// firstPluginColumn is followed by the scores of the other plugins.
+	firstPluginColumn
+)
 
 // scoreTable stores each distinct scoreRow once. Most nodes have the same scores, so this saves
 // both normalization work and memory in the preview.
@@ -56,38 +65,47 @@ type scoreTable struct {
 	rows    []scoreRow
 }
 
-// scoreNodes scores the nodes and returns the index of each node's row. It compares with the
-// previous node first, because adjacent nodes often have equal scores.
+// scoreNodes scores the nodes and returns the index of each node's row.
 func (t *scoreTable) scoreNodes(nodes []*cluster.NodeInfo) []int32 {
-	var row scoreRow
-	of, numbers, prefers := make([]int32, len(nodes)), map[scoreRow]int32{}, t.Pod.Binary.Prefers()
-	for at, n := range nodes {
-		alike := at > 0
-		set := func(column int, value int64) { alike, row[column] = alike && row[column] == value, value }
-		if prefers {
-			tier, whose := t.tierColumns(n)
-			set(0, tier)
-			set(1, whose)
+	rowOfNode := make([]int32, len(nodes))
+	indexOfRow := map[scoreRow]int32{}
+	hasPreferences := t.Pod.Binary.Prefers()
+
+	var row scoreRow // still holds the previous node's scores at the start of each iteration
+	for i, n := range nodes {
+		sameAsPrevious := i > 0
+		set := func(column int, value int64) {
+			sameAsPrevious = sameAsPrevious && row[column] == value
+			row[column] = value
 		}
-		for i := range t.plugins {
-			set(2+i, t.plugins[i].Score(n))
+		if hasPreferences {
+			tier, neighbours := t.tierColumns(n)
+			set(tierColumn, tier)
+			set(neighboursColumn, neighbours)
 		}
-		if alike {
-			of[at] = of[at-1]
+		for plugin := range t.plugins {
+			set(firstPluginColumn+plugin, t.plugins[plugin].Score(n))
+		}
+
+		// Adjacent nodes often have equal scores, which saves the map lookup.
+		if sameAsPrevious {
+			rowOfNode[i] = rowOfNode[i-1]
 			continue
 		}
-		number, known := numbers[row]
+
+		index, known := indexOfRow[row]
 		if !known {
-			number = int32(len(t.rows))
-			numbers[row], t.rows = number, append(t.rows, row)
+			index = int32(len(t.rows))
+			indexOfRow[row] = index
+			t.rows = append(t.rows, row)
 		}
-		of[at] = number
+		rowOfNode[i] = index
 	}
-	return of
+	return rowOfNode
 }
 
-// tierColumns returns the first two elements of the node's row.
-func (t *scoreTable) tierColumns(n *cluster.NodeInfo) (tier, whose int64) {
+// tierColumns returns the node's values for tierColumn and neighboursColumn.
+func (t *scoreTable) tierColumns(n *cluster.NodeInfo) (tier, neighbours int64) {
 	if sight := t.Neighbours().At(n); sight.InstanceCount > 0 {
 		return sight.Score, 1 + int64(n.Slot)
 	}
@@ -96,68 +114,84 @@ func (t *scoreTable) tierColumns(n *cluster.NodeInfo) (tier, whose int64) {
 
 // nodeScores converts each row to a normalized and weighted NodeScore.
 func (t *scoreTable) nodeScores() []NodeScore {
-	list, terms := make([]NodeScore, len(t.rows)), make([]Term, len(t.rows)*len(t.plugins))
+	scores := make([]NodeScore, len(t.rows))
+	terms := make([]Term, len(t.rows)*len(t.plugins)) // one allocation for the Terms of all rows
 	for i, row := range t.rows {
-		list[i].Tier, list[i].Terms = row[0], terms[:0:len(t.plugins)]
+		scores[i].Terms = terms[:0:len(t.plugins)]
 		terms = terms[len(t.plugins):]
+
+		scores[i].Tier = row[tierColumn]
 		if t.Pod.Binary.Prefers() {
-			sight := t.Neighbours().Sights[int32(row[1]-1)] // slot -1 yields the zero value
-			list[i].Affinity = &Affinity{sight.InstanceCount, sight.Considered}
+			sight := t.Neighbours().Sights[int32(row[neighboursColumn]-1)] // slot -1 yields the zero value
+			scores[i].Affinity = &Affinity{InstanceCount: sight.InstanceCount, Considered: sight.Considered}
 		}
 	}
-	for i := range t.plugins {
-		for at, value := range t.normalizedScores(i) {
-			term := Term{Name: t.plugins[i].Name, Raw: t.rows[at][2+i], Value: t.plugins[i].Weight * value}
+
+	for plugin := range t.plugins {
+		for i, value := range t.normalizedScores(plugin) {
+			term := Term{Name: t.plugins[plugin].Name, Raw: t.rows[i][firstPluginColumn+plugin], Value: t.plugins[plugin].Weight * value}
 			if term.Raw == Ignored {
 				term.Raw = 0
 			}
-			list[at].Score += term.Value
-			if term.Value != 0 || term.Raw != 0 || i == 0 {
-				list[at].Terms = append(list[at].Terms, term)
+			scores[i].Score += term.Value
+
+			// List the first plugin always, and the others only if they contribute.
+			if plugin == 0 || term.Value != 0 || term.Raw != 0 {
+				scores[i].Terms = append(scores[i].Terms, term)
 			}
 		}
 	}
-	return list
+	return scores
 }
 
 // normalizedScores returns one plugin's normalized score for each row, before weighting.
 func (t *scoreTable) normalizedScores(plugin int) []int64 {
-	values, counted := make([]int64, len(t.rows)), make([]int64, 0, len(t.rows))
+	// Normalize only the scores that are not Ignored.
+	values := make([]int64, len(t.rows))
+	counted := make([]int64, 0, len(t.rows))
 	for i := range t.rows {
-		if values[i] = t.rows[i][2+plugin]; values[i] != Ignored {
+		values[i] = t.rows[i][firstPluginColumn+plugin]
+		if values[i] != Ignored {
 			counted = append(counted, values[i])
 		}
 	}
-	if n, ok := t.plugins[plugin].Plugin.(Normalizer); ok && len(counted) > 0 {
-		n.NormalizeScore(counted)
+	if normalizer, ok := t.plugins[plugin].Plugin.(Normalizer); ok && len(counted) > 0 {
+		normalizer.NormalizeScore(counted)
 	}
+
+	// Put them back in their rows.
 	for i := range values {
 		if values[i] == Ignored {
 			values[i] = 0
 			continue
 		}
-		values[i], counted = counted[0], counted[1:]
+		values[i] = counted[0]
+		counted = counted[1:]
 	}
 	return values
 }
 
-// computeRanks returns each row's dense rank, starting at 0 for the best. Rows are compared by tier
-// first if tiers is true, and then by score.
-func computeRanks(list []NodeScore, tiers bool) []int32 {
-	compare := func(a, b int32) int {
-		if by := cmp.Compare(list[b].Tier, list[a].Tier); tiers && by != 0 {
-			return by
+// computeRanks returns each row's dense rank, starting at 0 for the best. For example, the scores 70, 90,
+// 70 and 10 have the ranks 1, 0, 1 and 2. If tierFirst is true, the tier counts before the score.
+func computeRanks(scores []NodeScore, tierFirst bool) []int32 {
+	bestFirst := func(a, b int32) int {
+		if tierFirst && scores[a].Tier != scores[b].Tier {
+			return cmp.Compare(scores[b].Tier, scores[a].Tier)
 		}
-		return cmp.Compare(list[b].Score, list[a].Score)
+		return cmp.Compare(scores[b].Score, scores[a].Score)
 	}
-	order, ranks := make([]int32, len(list)), make([]int32, len(list))
+
+	order := make([]int32, len(scores))
 	for i := range order {
 		order[i] = int32(i)
 	}
-	slices.SortFunc(order, compare)
-	for i, row := range order[1:] {
-		ranks[row] = ranks[order[i]]
-		if compare(order[i], row) != 0 {
+	slices.SortFunc(order, bestFirst)
+
+	ranks := make([]int32, len(scores))
+	for i := 1; i < len(order); i++ {
+		previous, row := order[i-1], order[i]
+		ranks[row] = ranks[previous]
+		if bestFirst(previous, row) != 0 {
 			ranks[row]++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 )
 
 // dynamicResources prefers nodes that can satisfy earlier entries of a claim's firstAvailable list.
+// Source: computeScore of kube-scheduler's plugin dynamicresources, v1.37.2.
 type dynamicResources struct{ *cluster.Cycle }
 
 func (s *dynamicResources) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -22,12 +23,12 @@ func (s *dynamicResources) Score(n *cluster.NodeInfo) int64 {
 	sum := int64(0)
 	for i, devices := range s.Allocations[n] {
 		for _, request := range s.DeviceClaims[i].Spec.Devices.Requests {
-			for at, choice := range request.FirstAvailable {
-				taken := func(d resourcev1.DeviceRequestAllocationResult) bool {
+			for position, choice := range request.FirstAvailable {
+				isChosen := func(d resourcev1.DeviceRequestAllocationResult) bool {
 					return d.Request == request.Name+"/"+choice.Name
 				}
-				if slices.ContainsFunc(devices.Devices.Results, taken) {
-					sum += int64(resourcev1.FirstAvailableDeviceRequestMaxSize - at)
+				if slices.ContainsFunc(devices.Devices.Results, isChosen) {
+					sum += int64(resourcev1.FirstAvailableDeviceRequestMaxSize - position)
 				}
 			}
 		}

@@ -3,10 +3,10 @@ package score
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
 // imageLocality prefers nodes that already have the Pod's images, weighted by size.
-// Source: kube-scheduler's plugin imagelocality.
+// Source: sumImageScores and calculatePriority of kube-scheduler's plugin imagelocality, v1.37.2.
 type imageLocality struct {
-	bytes []int64 // by node slot
-	most  int64
+	bytes    []int64 // by node slot
+	maxBytes int64
 }
 
 const (
@@ -15,7 +15,7 @@ const (
 )
 
 func (s *imageLocality) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	s.most = maxBytesPerImage * int64(len(c.Pod.Images))
+	s.maxBytes = maxBytesPerImage * int64(len(c.Pod.Images))
 	for _, name := range c.Pod.Images {
 		s.bytes = c.ImageBytes(name, s.bytes)
 	}
@@ -23,6 +23,6 @@ func (s *imageLocality) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 }
 
 func (s *imageLocality) Score(n *cluster.NodeInfo) int64 {
-	bytes := min(max(s.bytes[n.Slot], minImageBytes), s.most)
-	return MaxNodeScore * (bytes - minImageBytes) / (s.most - minImageBytes)
+	bytes := min(max(s.bytes[n.Slot], minImageBytes), s.maxBytes)
+	return MaxNodeScore * (bytes - minImageBytes) / (s.maxBytes - minImageBytes)
 }

@@ -15,6 +15,7 @@ import (
 // interPodAffinity sums, per domain, the weights of the Pod's preferred terms that match existing
 // Pods and of their terms that match the Pod. The required affinity of existing Pods counts with
 // HardPodAffinityWeight.
+// Source: InterPodAffinity.PreScore, Score and NormalizeScore of the plugin interpodaffinity, v1.37.2.
 type interPodAffinity struct{ sums []*cluster.Counts }
 
 func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -25,7 +26,9 @@ func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 		}
 		sums[t.TopologyKey].Add(p.Node, weight)
 	}
-	preferring := false
+
+	// The Pod's own preferred terms. A required term has the weight 0.
+	hasPreferences := false
 	for _, t := range c.Pod.PlacedTerms {
 		if t.Weight == 0 {
 			continue
@@ -33,13 +36,18 @@ func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 		if c.Exhausted() {
 			return false
 		}
-		preferring = true
+		hasPreferences = true
 		c.EachMatching(t, func(p *cluster.Placed) { add(p, t, t.Weight) })
 	}
-	if !preferring && c.Profile.OwnPreferencesOnly {
+	if !hasPreferences && c.Profile.OwnPreferencesOnly {
 		return false
 	}
-	c.EachExisting(false, func(p *cluster.Placed, t *podinfo.Term) { add(p, t, cmp.Or(t.Weight, c.Profile.HardPodAffinityWeight)) })
+
+	// The terms of existing Pods.
+	c.EachExisting(false, func(p *cluster.Placed, t *podinfo.Term) {
+		add(p, t, cmp.Or(t.Weight, c.Profile.HardPodAffinityWeight))
+	})
+
 	s.sums = slices.Collect(maps.Values(sums))
 	return len(s.sums) > 0
 }

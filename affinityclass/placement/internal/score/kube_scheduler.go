@@ -8,6 +8,7 @@ import (
 )
 
 // kubeSchedulerPlugins returns kube-scheduler's score plugins with their weights in the profile.
+// Source: getDefaultPlugins of k8s.io/kubernetes/pkg/scheduler/apis/config/v1, v1.37.2.
 func kubeSchedulerPlugins(p *cluster.Profile) []Row {
 	rows := []Row{
 		{Name: "NodeResourcesFit", Plugin: &nodeResourcesFit{}},
@@ -27,7 +28,7 @@ func kubeSchedulerPlugins(p *cluster.Profile) []Row {
 }
 
 // normalize scales scores so that the highest becomes MaxNodeScore.
-// Source: DefaultNormalizeScore of kube-scheduler's package helper.
+// Source: DefaultNormalizeScore of kube-scheduler's package helper, v1.37.2.
 func normalize(scores []int64) {
 	most := slices.Max(scores)
 	for i := range scores {
@@ -47,21 +48,24 @@ func Unmodelled(c *cluster.Cycle, profile Profile) (names []string, points int64
 	if c.Elsewhere {
 		return []string{"scheduler " + c.Pod.Scheduler}, 0
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.Profile.Extenders)) {
-		names, points = append(names, name), points+c.Profile.Extenders[name]
+		names = append(names, name)
+		points += c.Profile.Extenders[name]
 	}
-	blind := func(plugin string, kinds ...cluster.ObjectKind) {
+
+	addIfUnread := func(plugin string, kinds ...cluster.ObjectKind) {
 		if weight := c.Profile.Weights[plugin]; weight > 0 && slices.ContainsFunc(kinds, c.Lacks) {
 			points += MaxNodeScore * weight
 		}
 	}
-	blind("VolumeBinding", cluster.PersistentVolumeClaims, cluster.StorageClasses, cluster.CSIStorageCapacities)
-	blind("DynamicResources", cluster.ResourceClaims, cluster.ResourceClaimTemplates, cluster.ResourceSlices, cluster.DeviceClasses, cluster.DeviceTaintRules)
+	addIfUnread("VolumeBinding", cluster.PersistentVolumeClaims, cluster.StorageClasses, cluster.CSIStorageCapacities)
+	addIfUnread("DynamicResources", cluster.ResourceClaims, cluster.ResourceClaimTemplates, cluster.ResourceSlices, cluster.DeviceClasses, cluster.DeviceTaintRules)
 	return names, points
 }
 
 // Parameters for the number of feasible nodes after which kube-scheduler stops searching.
-// Source: numFeasibleNodesToFind of kube-scheduler.
+// Source: numFeasibleNodesToFind of kube-scheduler, v1.37.2.
 const (
 	minNodesToScore = 100
 	minPercent      = 5
@@ -76,6 +80,7 @@ func numNodesToScore(c *cluster.Cycle, feasible int) int {
 	if nodes < minNodesToScore {
 		return feasible
 	}
+
 	percent := int(c.Profile.PercentageOfNodesToScore)
 	if percent == 0 {
 		percent = max(basePercent-nodes/nodesPerPercent, minPercent)
@@ -90,22 +95,30 @@ const negligibleOdds = 1e-18
 // setOdds computes the probability of each candidate. kube-scheduler's tie-breaking and sampling
 // cannot be observed, so both are treated as random. Tied nodes are equally likely, and a node with
 // a lower score wins if the sample contains no better node.
-func setOdds(list []NodeScore, ranks, many []int32, looked int) {
-	left := 0
-	for _, n := range many {
-		left += int(n)
+//
+// For example, the scheduler scores 100 of 200 feasible nodes, and two nodes are best. The sample misses
+// both with the probability 100/200 × 99/199, or about 0.25. So each has odds of about 0.375, and the
+// lower ranks share the remaining 0.25.
+func setOdds(scores []NodeScore, ranks, nodesPerRank []int32, sampleSize int) {
+	remaining := 0 // nodes that the loop below has not passed yet
+	for _, nodes := range nodesPerRank {
+		remaining += int(nodes)
 	}
-	unseen := left - looked
-	odds, none := make([]float64, len(many)), 1.0
-	for rank, n := range many {
-		before := none
-		for ; n > 0 && none > negligibleOdds; n-- {
-			none *= float64(max(unseen, 0)) / float64(left)
-			unseen, left = unseen-1, left-1
+	unsampled := remaining - sampleSize
+
+	oddsOfRank := make([]float64, len(nodesPerRank))
+	missesAll := 1.0 // the probability that the sample has none of the nodes passed so far
+	for rank, nodes := range nodesPerRank {
+		missesBetterRanks := missesAll
+		for i := int32(0); i < nodes && missesAll > negligibleOdds; i++ {
+			missesAll *= float64(max(unsampled, 0)) / float64(remaining)
+			unsampled--
+			remaining--
 		}
-		odds[rank] = (before - none) / float64(many[rank])
+		oddsOfRank[rank] = (missesBetterRanks - missesAll) / float64(nodes)
 	}
-	for i := range list {
-		list[i].Odds = odds[ranks[i]]
+
+	for i := range scores {
+		scores[i].Odds = oddsOfRank[ranks[i]]
 	}
 }

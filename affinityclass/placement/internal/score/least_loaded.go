@@ -10,9 +10,12 @@ import "github.com/cozystack/affinityclass/affinityclass/placement/internal/clus
 func leastLoadedPlugins() []Row {
 	return []Row{
 		{"load", &load{}, 1},
-		{"preferredAffinity", &softTerms{sign: 1}, 1}, {"preferredAntiAffinity", &softTerms{sign: -1}, 1},
-		{"topologySpread", &matchingPods{}, 1}, {"taints", &softTaints{}, 1},
-		{"deviceHint", &deviceHint{}, 1}, {"nodeAffinity", &softNodes{}, 1},
+		{"preferredAffinity", &softTerms{sign: 1}, 1},
+		{"preferredAntiAffinity", &softTerms{sign: -1}, 1},
+		{"topologySpread", &matchingPods{}, 1},
+		{"taints", &softTaints{}, 1},
+		{"deviceHint", &deviceHint{}, 1},
+		{"nodeAffinity", &softNodeAffinity{}, 1},
 	}
 }
 
@@ -38,9 +41,9 @@ func (s *load) Score(n *cluster.NodeInfo) int64 { return -s.Neighbouring(n) }
 // softTerms adds the weight of each preferred term of one sign that matches a neighbour in the
 // node's domain.
 type softTerms struct {
-	sign    int64
+	sign    int64 // 1 for affinity terms, and -1 for anti-affinity terms, whose weights are negative
 	weights []int64
-	near    []*cluster.Domains // parallel to weights
+	domains []*cluster.Domains // parallel to weights
 }
 
 func (s *softTerms) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -51,16 +54,18 @@ func (s *softTerms) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 		if c.Exhausted() {
 			return false
 		}
+
 		d := c.Domains(t.TopologyKey)
 		c.EachMatching(t, d.Note)
-		s.weights, s.near = append(s.weights, t.Weight), append(s.near, d)
+		s.weights = append(s.weights, t.Weight)
+		s.domains = append(s.domains, d)
 	}
-	return len(s.near) > 0
+	return len(s.domains) > 0
 }
 
 func (s *softTerms) Score(n *cluster.NodeInfo) int64 {
 	total := int64(0)
-	for i, d := range s.near {
+	for i, d := range s.domains {
 		if d.In(n) != nil {
 			total += s.weights[i]
 		}
@@ -100,8 +105,8 @@ func (s *softTaints) Score(n *cluster.NodeInfo) int64 {
 // NormalizeScore leaves the scores as they are.
 func (*softTaints) NormalizeScore([]int64) {}
 
-// softNodes scores preferred node affinity without normalization.
-type softNodes struct{ nodeAffinity }
+// softNodeAffinity scores preferred node affinity without normalization.
+type softNodeAffinity struct{ nodeAffinity }
 
 // NormalizeScore leaves the scores as they are.
-func (*softNodes) NormalizeScore([]int64) {}
+func (*softNodeAffinity) NormalizeScore([]int64) {}

@@ -8,6 +8,7 @@ import (
 
 // nodeAffinity sums the weights of the preferred node affinity terms that a node matches, including
 // those that the profile adds.
+// Source: NodeAffinity.Score of kube-scheduler's plugin nodeaffinity, v1.37.2.
 type nodeAffinity struct {
 	terms []*nodeaffinity.PreferredSchedulingTerms
 }

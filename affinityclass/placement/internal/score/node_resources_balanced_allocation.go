@@ -8,6 +8,7 @@ import (
 
 // nodeResourcesBalancedAllocation prefers nodes whose resource usage becomes more balanced with the
 // Pod. It skips a Pod that requests none of the configured resources.
+// Source: balancedResourceScorer of kube-scheduler's plugin noderesources, v1.37.2.
 type nodeResourcesBalancedAllocation struct {
 	*cluster.Cycle
 	resources []scoredResource
@@ -18,7 +19,9 @@ func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluste
 	for _, r := range c.Pod.Requests {
 		requests[r.Name] = r.Amount
 	}
-	s.Cycle, s.resources = c, scoredResources(c.Profile.Balanced, requests)
+	s.Cycle = c
+	s.resources = scoredResources(c.Profile.Balanced, requests)
+
 	for _, r := range c.Profile.Balanced {
 		if requests[r.Name] != 0 {
 			return true
@@ -29,7 +32,10 @@ func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluste
 
 func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
 	others := s.Others(n)
-	with, without := make([]float64, 0, 4), make([]float64, 0, 4) // large enough to stay on the stack for most profiles
+
+	// The used fraction of each resource, with and without the Pod. Both slices stay on the stack for most profiles.
+	with := make([]float64, 0, 4)
+	without := make([]float64, 0, 4)
 	for i := range s.resources {
 		r := &s.resources[i]
 		if capacity := float64(n.Allocatable.Of(r.Resource)); capacity != 0 {
@@ -38,7 +44,10 @@ func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
 			without = append(without, min(float64(used)/capacity, 1))
 		}
 	}
-	return MaxNodeScore/2 + (MaxNodeScore/2+balanceScore(with)-balanceScore(without))/2
+
+	// No change scores 75, the best possible one 100, and the worst 50.
+	improvement := balanceScore(with) - balanceScore(without)
+	return MaxNodeScore/2 + (MaxNodeScore/2+improvement)/2
 }
 
 // balanceScore returns MaxNodeScore for equal usage fractions, reduced in proportion to their
@@ -50,11 +59,13 @@ func balanceScore(shares []float64) int64 {
 	case 2: // equivalent to the general case, but rounds as kube-scheduler does
 		deviation = math.Abs((shares[0] - shares[1]) / 2)
 	default:
-		mean, squares := 0.0, 0.0
+		mean := 0.0
 		for _, share := range shares {
 			mean += share
 		}
 		mean /= float64(len(shares))
+
+		squares := 0.0
 		for _, share := range shares {
 			squares += (share - mean) * (share - mean)
 		}

@@ -11,6 +11,8 @@ import (
 )
 
 // nodeResourcesFit scores a node's utilization with the Pod added, using the profile's strategy.
+// Source: leastResourceScorer, mostResourceScorer and requestedToCapacityRatioScorer of kube-scheduler's
+// plugin noderesources, v1.37.2.
 type nodeResourcesFit struct {
 	*cluster.Cycle
 	resources []scoredResource
@@ -19,7 +21,8 @@ type nodeResourcesFit struct {
 }
 
 func (s *nodeResourcesFit) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	s.Cycle, s.shape = c, c.Profile.Strategy.Shape
+	s.Cycle = c
+	s.shape = c.Profile.Strategy.Shape
 	s.least = s.shape == nil && c.Profile.Strategy.Type != "MostAllocated"
 	s.resources = scoredResources(c.Profile.Strategy.Resources, s.containerRequests())
 	return true
@@ -27,19 +30,22 @@ func (s *nodeResourcesFit) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 
 func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 	others := s.Others(n)
-	sum, weights := int64(0), int64(0)
+
+	var sum, weights int64
 	for i := range s.resources {
 		r := &s.resources[i]
 		capacity := n.Allocatable.Of(r.Resource)
 		if capacity == 0 {
 			continue
 		}
+
 		requested := r.request
-		if r.Number < len(others.NonZero) {
+		if r.Number < len(others.NonZero) { // cpu and memory, for which a missing request counts as a default
 			requested += others.NonZero[r.Number]
 		} else {
 			requested += others.Of(r.Resource)
 		}
+
 		part := min(requested, capacity) // default requests can add up to more than the capacity
 		if s.least {
 			part = capacity - part
@@ -48,10 +54,13 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 		if s.shape != nil {
 			score = interpolateShape(s.shape, score)
 		}
-		if score > 0 || s.shape == nil {
-			sum, weights = sum+score*r.weight, weights+r.weight
+
+		if score > 0 || s.shape == nil { // RequestedToCapacityRatio leaves out a resource that scores 0
+			sum += score * r.weight
+			weights += r.weight
 		}
 	}
+
 	switch {
 	case weights == 0:
 		return 0
@@ -65,15 +74,18 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 // containerRequests returns the containers' requests. It computes resources other than cpu and
 // memory only if the strategy uses one.
 func (s *nodeResourcesFit) containerRequests() map[string]int64 {
-	all := map[string]int64{}
-	if slices.ContainsFunc(s.Profile.Strategy.Resources, func(r cluster.WeightedResource) bool {
+	isOther := func(r cluster.WeightedResource) bool {
 		return r.Name != string(v1.ResourceCPU) && r.Name != string(v1.ResourceMemory)
-	}) {
-		all = podinfo.OtherRequests(s.Pod.Pod)
 	}
-	counted := podinfo.ContainerRequests(s.Pod.Pod)
-	all[string(v1.ResourceCPU)], all[string(v1.ResourceMemory)] = counted[0], counted[1]
-	return all
+	requests := map[string]int64{}
+	if slices.ContainsFunc(s.Profile.Strategy.Resources, isOther) {
+		requests = podinfo.OtherRequests(s.Pod.Pod)
+	}
+
+	nonZero := podinfo.ContainerRequests(s.Pod.Pod)
+	requests[string(v1.ResourceCPU)] = nonZero[0]
+	requests[string(v1.ResourceMemory)] = nonZero[1]
+	return requests
 }
 
 // quotient returns a / b. Below 2^52, floating-point division gives the same integer part and is
@@ -87,17 +99,20 @@ func quotient(a, b int64) int64 {
 
 // interpolateShape returns the score for a utilization in percent, interpolating linearly between
 // the shape's points.
-func interpolateShape(shape []cluster.ShapePoint, at int64) int64 {
+// Source: BuildBrokenLinearFunction of kube-scheduler's package helper, v1.37.2.
+func interpolateShape(shape []cluster.ShapePoint, utilization int64) int64 {
 	const scale = 10 // converts a shape score (0 to 10) to a node score
 	for i, point := range shape {
-		switch {
-		case at > point.Utilization:
-		case i == 0:
-			return point.Score * scale
-		default:
-			before := shape[i-1]
-			return before.Score*scale + (point.Score-before.Score)*scale*(at-before.Utilization)/(point.Utilization-before.Utilization)
+		if utilization > point.Utilization {
+			continue
 		}
+		if i == 0 {
+			return point.Score * scale
+		}
+
+		previous := shape[i-1]
+		rise := (point.Score - previous.Score) * scale
+		return previous.Score*scale + rise*(utilization-previous.Utilization)/(point.Utilization-previous.Utilization)
 	}
 	return shape[len(shape)-1].Score * scale
 }
@@ -111,7 +126,7 @@ type scoredResource struct {
 
 // scoredResources returns the configured resources that apply to the Pod. Extended resources, huge
 // pages and attachable volumes apply only if the Pod requests them.
-// Source: calculateNodeAllocatableRequest of kube-scheduler's plugin noderesources.
+// Source: calculateNodeAllocatableRequest of kube-scheduler's plugin noderesources, v1.37.2.
 func scoredResources(names []cluster.WeightedResource, requests map[string]int64) []scoredResource {
 	var found []scoredResource
 	for _, r := range names {

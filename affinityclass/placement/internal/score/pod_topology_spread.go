@@ -12,6 +12,7 @@ import (
 
 // podTopologySpread prefers domains with few Pods that match the ScheduleAnyway constraints. A
 // constraint with more domains has more weight.
+// Source: PodTopologySpread.PreScore, Score and NormalizeScore of kube-scheduler's plugin podtopologyspread, v1.37.2.
 type podTopologySpread struct {
 	constraints []*spreadState
 	keys        []*cluster.Topology // nodes that lack any of these keys are ignored
@@ -25,64 +26,71 @@ type spreadState struct {
 	weight   float64
 }
 
-func (s *podTopologySpread) PreScore(c *cluster.Cycle, left []*cluster.NodeInfo) bool {
+func (s *podTopologySpread) PreScore(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool {
 	for _, constraint := range c.Constraints(false) {
-		k := &spreadState{SpreadConstraint: constraint, topology: c.Topology(constraint.Key)}
-		s.constraints = append(s.constraints, k)
+		state := &spreadState{SpreadConstraint: constraint, topology: c.Topology(constraint.Key)}
+		s.constraints = append(s.constraints, state)
+
+		// Only the built-in default constraints allow a node to lack their keys.
 		if len(c.Pod.Spread) > 0 || !c.Profile.SystemDefaults {
-			s.keys = append(s.keys, k.topology)
+			s.keys = append(s.keys, state.topology)
 		}
 	}
-	for _, k := range s.constraints {
+
+	for _, state := range s.constraints {
 		if c.Exhausted() {
 			return false
 		}
-		if k.Key == v1.LabelHostname { // count every Pod on the host, regardless of node inclusion policies
-			k.counts = make([]int64, len(c.Slots))
-			c.EachSpread(k.SpreadConstraint, func(p *cluster.Placed) { k.counts[p.Node.Slot]++ })
+		if state.Key == v1.LabelHostname { // count every Pod on the host, regardless of node inclusion policies
+			state.counts = make([]int64, len(c.Slots))
+			c.EachSpread(state.SpreadConstraint, func(p *cluster.Placed) { state.counts[p.Node.Slot]++ })
 		} else {
-			k.counts = c.CountMatching(k.SpreadConstraint, c.Eligible(k.SpreadConstraint, s.keys)).In
+			state.counts = c.CountMatching(state.SpreadConstraint, c.Eligible(state.SpreadConstraint, s.keys)).In
 		}
-		k.weight = math.Log(float64(k.countDomains(left, s.keys) + 2))
+		state.weight = math.Log(float64(state.countDomains(nodes, s.keys) + 2))
 	}
 	return len(s.constraints) > 0
 }
 
 // countDomains returns the number of domains among the remaining nodes. Nodes without the key form
 // one domain. For the hostname key, each node is a domain.
-func (k *spreadState) countDomains(left []*cluster.NodeInfo, keys []*cluster.Topology) int {
-	many, seen := 0, make([]bool, len(k.topology.Values)+1)
-	for _, n := range left {
+func (state *spreadState) countDomains(nodes []*cluster.NodeInfo, keys []*cluster.Topology) int {
+	count := 0
+	seen := make([]bool, len(state.topology.Values)+1)
+	for _, n := range nodes {
 		if cluster.LacksAnyKey(n, keys) {
 			continue
 		}
-		domain := &seen[k.topology.At(n)+1]
-		if k.Key == v1.LabelHostname || !*domain {
-			many++
+
+		index := state.topology.At(n) + 1 // NoDomain is -1
+		if state.Key == v1.LabelHostname || !seen[index] {
+			count++
 		}
-		*domain = true
+		seen[index] = true
 	}
-	return many
+	return count
 }
 
 func (s *podTopologySpread) Score(n *cluster.NodeInfo) int64 {
 	if cluster.LacksAnyKey(n, s.keys) {
 		return Ignored
 	}
+
 	sum := 0.0
-	for _, k := range s.constraints {
-		domain := k.topology.At(n)
+	for _, state := range s.constraints {
+		domain := state.topology.At(n)
 		if domain == cluster.NoDomain {
 			continue
 		}
-		if k.Key == v1.LabelHostname {
+		if state.Key == v1.LabelHostname {
 			domain = n.Slot
 		}
-		sum += float64(k.counts[domain])*k.weight + float64(k.MaxSkew-1)
+		sum += float64(state.counts[domain])*state.weight + float64(state.MaxSkew-1)
 	}
 	return int64(math.Round(sum))
 }
 
+// NormalizeScore also reverses the order, because a raw score grows with the number of matching Pods.
 func (*podTopologySpread) NormalizeScore(scores []int64) {
 	least, most := slices.Min(scores), slices.Max(scores)
 	for i, score := range scores {

@@ -16,7 +16,7 @@ import (
 type Plugin interface {
 	// PreScore computes the state that Score needs for the remaining nodes. It returns false to
 	// skip the plugin.
-	PreScore(c *cluster.Cycle, left []*cluster.NodeInfo) bool
+	PreScore(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool
 	Score(n *cluster.NodeInfo) int64
 }
 
@@ -51,73 +51,83 @@ const (
 )
 
 // ProfileOf returns the profile for a request, given the caller's choice, which may be empty.
-func ProfileOf(r *podinfo.PodInfo, asked Profile) Profile {
+func ProfileOf(r *podinfo.PodInfo, chosen Profile) Profile {
 	switch {
 	case r.Kind == podinfo.Machine:
 		return LeastLoaded
-	case asked == "":
+	case chosen == "":
 		return KubeScheduler
 	default:
-		return asked
+		return chosen
 	}
 }
 
 // activePlugins runs PreScore and returns the profile's plugins that apply.
-func activePlugins(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) []Row {
-	all := leastLoadedPlugins()
+func activePlugins(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile) []Row {
+	var all []Row
 	switch {
 	case profile != KubeScheduler:
+		all = leastLoadedPlugins()
 	case c.Elsewhere:
-		return nil
+		return nil // the other scheduler's plugins are unknown
 	default:
 		all = kubeSchedulerPlugins(c.Profile)
 	}
-	var asked []Row
+
+	var active []Row
 	for _, row := range all {
-		if row.Weight != 0 && row.PreScore(c, left) {
-			asked = append(asked, row)
+		if row.Weight != 0 && row.PreScore(c, nodes) {
+			active = append(active, row)
 		}
 	}
-	return asked
+	return active
 }
 
 // Rank returns the nodes best first, and the number that tie for first place. A hash of the Pod's
 // name picks one of the tied nodes to swap into first position, so that no node is favoured for its
 // name. Other ties stay in name order. Rank returns nil if the step limit is exceeded.
-func Rank(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) ([]Candidate, int) {
-	plugins := activePlugins(c, left, profile)
-	if !c.Spend(len(left) * c.Pod.ScoreSteps()) {
+// Source: prioritizeNodes of k8s.io/kubernetes/pkg/scheduler, v1.37.2.
+func Rank(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile) ([]Candidate, int) {
+	plugins := activePlugins(c, nodes, profile)
+	if !c.Spend(len(nodes) * c.Pod.ScoreSteps()) {
 		return nil, 0
 	}
-	rows := &scoreTable{Cycle: c, plugins: plugins}
-	of := rows.scoreNodes(left)
-	found := rows.nodeScores()
-	ranks := computeRanks(found, profile == LeastLoaded)
-	many := make([]int32, slices.Max(ranks)+1) // number of candidates with each rank
-	for _, row := range of {
-		many[ranks[row]]++
+
+	// Nodes with equal raw scores share a row of the table. Scores and ranks are computed by row.
+	table := &scoreTable{Cycle: c, plugins: plugins}
+	rowOfNode := table.scoreNodes(nodes)
+	scores := table.nodeScores()
+	ranks := computeRanks(scores, profile == LeastLoaded)
+
+	nodesPerRank := make([]int32, slices.Max(ranks)+1)
+	for _, row := range rowOfNode {
+		nodesPerRank[ranks[row]]++
 	}
 	if profile == KubeScheduler && !c.Elsewhere {
-		setOdds(found, ranks, many, numNodesToScore(c, len(left)))
+		setOdds(scores, ranks, nodesPerRank, numNodesToScore(c, len(nodes)))
 	}
-	next := make([]int32, len(many)) // counting sort
-	for i := range many[1:] {
-		next[i+1] = next[i] + many[i]
+
+	// Order the nodes by rank with a counting sort, which keeps ties in name order.
+	nextPosition := make([]int32, len(nodesPerRank))
+	for rank := 1; rank < len(nodesPerRank); rank++ {
+		nextPosition[rank] = nextPosition[rank-1] + nodesPerRank[rank-1]
 	}
-	list := make([]Candidate, len(left))
-	for i, row := range of {
-		at := &next[ranks[row]]
-		list[*at] = Candidate{left[i].Name, &found[row]}
-		*at++
+	candidates := make([]Candidate, len(nodes))
+	for i, row := range rowOfNode {
+		rank := ranks[row]
+		candidates[nextPosition[rank]] = Candidate{Node: nodes[i].Name, NodeScore: &scores[row]}
+		nextPosition[rank]++
 	}
-	first := pickByName(c.Pod.Object, int(many[0]))
-	list[0], list[first] = list[first], list[0]
-	return list, int(many[0])
+
+	tied := int(nodesPerRank[0])
+	winner := pickByName(c.Pod.Object, tied)
+	candidates[0], candidates[winner] = candidates[winner], candidates[0]
+	return candidates, tied
 }
 
-// pickByName returns an index below many, derived from a hash of the Pod's namespace and name.
-func pickByName(of podinfo.Ref, many int) int {
+// pickByName returns an index below n, derived from a hash of the Pod's namespace and name.
+func pickByName(pod podinfo.Ref, n int) int {
 	hash := fnv.New32a()
-	_, _ = hash.Write([]byte(of.Namespace + "/" + of.Name))
-	return int(hash.Sum32() % uint32(many))
+	_, _ = hash.Write([]byte(pod.Namespace + "/" + pod.Name))
+	return int(hash.Sum32() % uint32(n))
 }

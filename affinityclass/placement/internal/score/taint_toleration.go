@@ -8,6 +8,7 @@ import (
 )
 
 // taintToleration prefers nodes with few untolerated PreferNoSchedule taints.
+// Source: TaintToleration.Score and NormalizeScore of kube-scheduler's plugin tainttoleration, v1.37.2.
 type taintToleration struct{ tolerations []v1.Toleration }
 
 func (s *taintToleration) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

@@ -13,6 +13,7 @@ import (
 // volumeBinding scores, per StorageClass, how much of the matched volumes the unbound claims would
 // use. If no existing volume matched, it uses the capacity for provisioning instead. Bound claims
 // do not count.
+// Source: VolumeBinding.Score and buildScorerFunction of kube-scheduler's plugin volumebinding, v1.37.2.
 type volumeBinding struct{ *cluster.Cycle }
 
 func (s *volumeBinding) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -31,13 +32,14 @@ func (s *volumeBinding) Score(n *cluster.NodeInfo) int64 {
 	if len(classes) == 0 {
 		return 0
 	}
+
 	sum := int64(0)
 	for _, class := range classes {
-		at := int64(100)
+		percentUsed := int64(100)
 		if class.capacity > 0 && class.requested <= class.capacity {
-			at = class.requested * 100 / class.capacity
+			percentUsed = class.requested * 100 / class.capacity
 		}
-		sum += interpolateShape(s.Profile.VolumeShape, at)
+		sum += interpolateShape(s.Profile.VolumeShape, percentUsed)
 	}
 	return int64(math.Round(float64(sum) / float64(len(classes))))
 }
