@@ -10,10 +10,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// This file chooses the order in which nodes are drained.
+// This file chooses the order in which nodes are drained. Nodes are given as indexes of Question.Nodes.
 
 // sortByRequests puts the nodes whose Pods request least first. For a single resource this order
-// needs the least spare capacity, because each finished node adds room for as much as left it.
+// needs the least spare capacity, because each finished node can then take as much as was moved off it.
 func (p *planner) sortByRequests(order []int) []int {
 	need := make([]float64, len(p.Nodes))
 	for i, node := range p.Nodes {
@@ -22,6 +22,7 @@ func (p *planner) sortByRequests(order []int) []int {
 			need[i] = -1 // go first: its existing placeholder holds capacity until then
 		}
 	}
+
 	order = slices.Clone(order)
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(need[a], need[b]) })
 	return order
@@ -48,18 +49,31 @@ func (p *planner) groupNodes(order []int) [][]int {
 	if p.Parallel == 1 {
 		return p.chunkInOrder(order)
 	}
+
 	var groups [][]int
-	for len(order) > 0 {
-		group, rest := order[:1:1], slices.Clone(order[1:])
-		for len(group) < p.Parallel && len(rest) > 0 {
-			next := max(0, slices.IndexFunc(rest, func(node int) bool {
-				return p.evictionRounds(append(slices.Clone(group), node)) <= max(p.evictionRounds(group), p.evictionRounds([]int{node}))
-			}))
-			group, rest = append(group, rest[next]), slices.Delete(rest, next, next+1)
+	remaining := slices.Clone(order)
+	for len(remaining) > 0 {
+		group := []int{remaining[0]}
+		remaining = remaining[1:]
+
+		for len(group) < p.Parallel && len(remaining) > 0 {
+			next := slices.IndexFunc(remaining, func(node int) bool { return p.addsNoRounds(group, node) })
+			if next < 0 {
+				next = 0
+			}
+			group = append(group, remaining[next])
+			remaining = slices.Delete(remaining, next, next+1)
 		}
-		groups, order = append(groups, group), rest
+		groups = append(groups, group)
 	}
 	return groups
+}
+
+// addsNoRounds reports whether draining a group and a node together takes no more eviction rounds than the
+// slower of the two.
+func (p *planner) addsNoRounds(group []int, node int) bool {
+	together := p.evictionRounds(append(slices.Clone(group), node))
+	return together <= max(p.evictionRounds(group), p.evictionRounds([]int{node}))
 }
 
 // evictionRounds returns the rounds needed to drain the nodes together, with their current Pods.
@@ -81,5 +95,10 @@ func maxRounds(holds []surge.Hold) int {
 
 // compareCosts returns a negative number if a is cheaper than b. Unplaced Pods matter most.
 func (p *planner) compareCosts(a, b *Cost) int {
-	return cmp.Or(cmp.Compare(a.Unplaced, b.Unplaced), cmp.Compare(a.Moves, b.Moves), cmp.Compare(a.Rounds, b.Rounds), cmp.Compare(p.dominantShare(a.Reserved), p.dominantShare(b.Reserved)))
+	return cmp.Or(
+		cmp.Compare(a.Unplaced, b.Unplaced),
+		cmp.Compare(a.Moves, b.Moves),
+		cmp.Compare(a.Rounds, b.Rounds),
+		cmp.Compare(p.dominantShare(a.Reserved), p.dominantShare(b.Reserved)),
+	)
 }

@@ -12,25 +12,27 @@ import (
 // no node stays pending throughout the plan, and must not make the plan uncertain.
 
 // findPendingHosts adds the nodes that could take each pending Pod during the current step.
-func (t *planBuilder) findPendingHosts() {
-	others := slices.Concat(t.evictedRequests(t.left), t.Waiting)
-	for i, pending := range t.Waiting {
-		if t.pendingHosts[i] == nil {
-			t.pendingHosts[i] = sets.New[string]()
+func (b *planBuilder) findPendingHosts() {
+	others := slices.Concat(b.evictedRequests(b.evictedSoFar), b.Waiting)
+	for i, pending := range b.Waiting {
+		if b.pendingHosts[i] == nil {
+			b.pendingHosts[i] = sets.New[string]()
 		}
-		var helpers []*placement.Request // other Pods can only help a Pod that has such constraints
+
+		// Other Pods can make a node feasible only through affinity or spread constraints.
+		var helpers []*placement.Request
 		if len(pending.RequiredAffinity)+len(pending.Spread) > 0 || pending.Binary.Requires() {
 			helpers = others
 		}
-		t.pendingHosts[i].Insert(t.now.Possible(pending, helpers)...)
+		b.pendingHosts[i].Insert(b.withoutEvicted.Possible(pending, helpers)...)
 	}
 }
 
 // competingRequests returns the pending Pods that some node could have taken so far.
-func (t *planBuilder) competingRequests() []*placement.Request {
+func (b *planBuilder) competingRequests() []*placement.Request {
 	var competing []*placement.Request
-	for i, pending := range t.Waiting {
-		if t.pendingHosts[i].Len() > 0 {
+	for i, pending := range b.Waiting {
+		if b.pendingHosts[i].Len() > 0 {
 			competing = append(competing, pending)
 		}
 	}
@@ -39,13 +41,17 @@ func (t *planBuilder) competingRequests() []*placement.Request {
 
 // rivalsOf returns the pending Pods that could keep a replacement off one of its hosts: by running
 // there, or through a constraint that covers several nodes.
-func (t *planBuilder) rivalsOf(replacement *placement.Request, hosts []string) []*placement.Request {
+func (b *planBuilder) rivalsOf(replacement *placement.Request, hosts []string) []*placement.Request {
 	crossesNodes := len(replacement.RequiredAffinity)+len(replacement.RequiredAntiAffinity)+len(replacement.Spread)+
 		len(replacement.Volumes)+len(replacement.Claims) > 0
+
 	var rivals []*placement.Request
-	for i, pending := range t.Waiting {
-		possible := t.pendingHosts[i]
-		if possible.HasAny(hosts...) || possible.Len() > 0 && (crossesNodes || len(pending.RequiredAntiAffinity) > 0) {
+	for i, pending := range b.Waiting {
+		possible := b.pendingHosts[i]
+		if possible.Len() == 0 {
+			continue
+		}
+		if possible.HasAny(hosts...) || crossesNodes || len(pending.RequiredAntiAffinity) > 0 {
 			rivals = append(rivals, pending)
 		}
 	}

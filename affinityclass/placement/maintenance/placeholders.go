@@ -16,23 +16,26 @@ import (
 // maintenance: uncordoned and without temporary taints. It also removes the unschedulable taint
 // that lingers on a node that was just uncordoned. The returned function undoes the changes.
 func (p *planner) assumeNodesRestored() (undo func()) {
-	var changed []*v1.Node
-	set := func(node *v1.Node, taints []v1.Taint) {
-		back := node.DeepCopy()
-		back.Spec.Unschedulable, back.Spec.Taints = false, taints
-		p.Snapshot.SetNode(back)
-		changed = append(changed, node)
+	var originals []*v1.Node
+	uncordon := func(node *v1.Node, taints []v1.Taint) {
+		restored := node.DeepCopy()
+		restored.Spec.Unschedulable = false
+		restored.Spec.Taints = taints
+		p.Snapshot.SetNode(restored)
+		originals = append(originals, node)
 	}
+
 	for _, node := range p.Hosts {
 		if !node.Spec.Unschedulable && slices.ContainsFunc(node.Spec.Taints, isCordonTaint) {
-			set(node, slices.DeleteFunc(slices.Clone(node.Spec.Taints), isCordonTaint))
+			uncordon(node, slices.DeleteFunc(slices.Clone(node.Spec.Taints), isCordonTaint))
 		}
 	}
 	for _, node := range p.Nodes {
-		set(node.Node, p.Placeholder.Lasting(node.Node.Spec.Taints))
+		uncordon(node.Node, p.Placeholder.Lasting(node.Node.Spec.Taints))
 	}
+
 	return func() {
-		for _, node := range changed {
+		for _, node := range originals {
 			p.Snapshot.SetNode(node)
 		}
 	}
@@ -41,73 +44,98 @@ func (p *planner) assumeNodesRestored() (undo func()) {
 func isCordonTaint(taint v1.Taint) bool { return taint.Key == v1.TaintNodeUnschedulable }
 
 // candidateAt returns node i with the Pods that it has when its step starts.
-func (r *simulation) candidateAt(i int, now *stepResult) *surge.Candidate {
-	c := &surge.Candidate{Node: r.Nodes[i].Node, Replacements: r.replacements}
-	leaving := r.Nodes[i].Reschedulable()
-	for _, pod := range r.Nodes[i].Pods {
-		if !slices.Contains(leaving, pod) {
+func (s *simulation) candidateAt(i int, result *stepResult) *surge.Candidate {
+	c := &surge.Candidate{Node: s.Nodes[i].Node, Replacements: s.replacements}
+
+	// The Pods that never move.
+	reschedulable := s.Nodes[i].Reschedulable()
+	for _, pod := range s.Nodes[i].Pods {
+		if !slices.Contains(reschedulable, pod) {
 			c.Pods = append(c.Pods, pod)
 		}
 	}
-	for at, of := range now.leaving {
-		if pod := r.evicted[of].pod; pod != nil && now.from[at] == c.Node.Name {
-			here := *pod
-			here.Spec.NodeName = c.Node.Name
-			c.Pods = append(c.Pods, &here)
+
+	// The Pods that the step evicts from the node. In a rolling plan, some came from other nodes.
+	for position, entry := range result.leaving {
+		pod := s.evicted[entry].pod
+		if pod != nil && result.from[position] == c.Node.Name {
+			moved := *pod
+			moved.Spec.NodeName = c.Node.Name
+			c.Pods = append(c.Pods, &moved)
 		}
 	}
 	return c
 }
 
 // totalReservation returns the sum of the placeholder requests for a group of nodes.
-func (r *simulation) totalReservation(group []int, now *stepResult) placement.Amounts {
+func (s *simulation) totalReservation(group []int, result *stepResult) placement.Amounts {
 	sum := placement.Amounts{}
 	for _, i := range group {
-		sum.Add(surge.Reserve(r.candidateAt(i, now), r.Mode(r.Nodes[i].Node)).Requests)
+		sum.Add(surge.Reserve(s.candidateAt(i, result), s.Mode(s.Nodes[i].Node)).Requests)
 	}
 	return sum
 }
 
-// addPlaceholders adds the placeholders to a step.
-func (t *planBuilder) addPlaceholders(g int, step *Step) error {
-	now := &t.results[g]
-	others := slices.Concat(t.competingRequests(), t.evictedRequests(t.left[:len(t.left)-len(now.leaving)]))
-	for _, i := range t.groups[g] {
-		candidate := t.candidateAt(i, now)
+// addPlaceholders adds the placeholders for the nodes of group g to their step.
+func (b *planBuilder) addPlaceholders(g int, step *Step) error {
+	result := &b.results[g]
+
+	// A placeholder is created before its step. It competes with the pending Pods, the Pods that earlier
+	// steps evicted, and the earlier placeholders of its own step.
+	evictedEarlier := b.evictedSoFar[:len(b.evictedSoFar)-len(result.leaving)]
+	rivals := slices.Concat(b.competingRequests(), b.evictedRequests(evictedEarlier))
+
+	for _, i := range b.groups[g] {
+		candidate := b.candidateAt(i, result)
+		node := candidate.Node.Name
 		pod, err := surge.Reserving(&surge.Question{
-			Snapshot: t.Snapshot, Survey: t.newSurvey(candidate), Mode: t.Mode(candidate.Node), Placeholder: t.Placeholder, ClassOf: t.ClassOf,
-			Replacements: t.replacements,
+			Snapshot:     b.Snapshot,
+			Survey:       b.newSurvey(candidate),
+			Mode:         b.Mode(candidate.Node),
+			Placeholder:  b.Placeholder,
+			ClassOf:      b.ClassOf,
+			Replacements: b.replacements,
 		})
 		if err != nil {
 			return err
 		}
 		if pod == nil {
-			continue
+			continue // nothing to reserve
 		}
-		request, err := t.Placeholder.Request(pod)
+		request, err := b.Placeholder.Request(pod)
 		if err != nil {
 			return err
 		}
-		p := Placeholder{
-			For: candidate.Node.Name, Pod: pod, Hosts: t.now.Possible(request, others), Sure: t.now.Assured(request, others),
-			OverQuota: t.now.OverQuota(request), Yields: t.canBePreempted(request, candidate.Node.Name, now), Stands: t.Standing[t.Placeholder.Key(candidate.Node.Name)],
-			Denied: request.Admission.Rejected, Unread: request.Admission.Unread,
+
+		placeholder := Placeholder{
+			For:       node,
+			Pod:       pod,
+			Hosts:     b.withoutEvicted.Possible(request, rivals),
+			Sure:      b.withoutEvicted.Assured(request, rivals),
+			OverQuota: b.withoutEvicted.OverQuota(request),
+			Yields:    b.canBePreempted(request, node, result),
+			Stands:    b.Standing[b.Placeholder.Key(node)],
+			Denied:    request.Admission.Rejected,
+			Unread:    request.Admission.Unread,
 		}
-		others = append(others, request)
-		if p.Sure || p.Denied != "" || slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == p.For && !place.Sure }) {
-			step.Placeholders = append(step.Placeholders, p)
+		rivals = append(rivals, request)
+
+		// Leave out a placeholder that might not fit if the node's Pods are sure to fit without it.
+		somePodIsUnsure := slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == node && !place.Sure })
+		if placeholder.Sure || placeholder.Denied != "" || somePodIsUnsure {
+			step.Placeholders = append(step.Placeholders, placeholder)
 		}
 	}
 	return nil
 }
 
 // newSurvey returns the surge.Survey for draining one node.
-func (p *planner) newSurvey(of *surge.Candidate) *surge.Survey {
-	s := surge.NewSurvey(of.Node.Name)
+func (p *planner) newSurvey(candidate *surge.Candidate) *surge.Survey {
+	s := surge.NewSurvey(candidate.Node.Name)
 	for _, node := range p.Hosts {
 		s.AddNode(node)
 	}
-	for _, pod := range of.Pods {
+	for _, pod := range candidate.Pods {
 		s.AddPod(pod)
 	}
 	return s
@@ -115,16 +143,12 @@ func (p *planner) newSurvey(of *surge.Candidate) *surge.Survey {
 
 // canBePreempted reports whether every Pod evicted from the node has a higher priority than its
 // placeholder.
-func (r *simulation) canBePreempted(placeholder *placement.Request, node string, now *stepResult) bool {
-	for i, of := range now.leaving {
-		e := &r.evicted[of]
-		if e.pod != nil && now.from[i] == node && r.Snapshot.Priority(e.request) <= r.Snapshot.Priority(placeholder) {
+func (s *simulation) canBePreempted(placeholder *placement.Request, node string, result *stepResult) bool {
+	for position, entry := range result.leaving {
+		e := &s.evicted[entry]
+		if e.pod != nil && result.from[position] == node && s.Snapshot.Priority(e.request) <= s.Snapshot.Priority(placeholder) {
 			return false
 		}
 	}
 	return true
-}
-
-func hasEmptyDir(pod *v1.Pod) bool {
-	return slices.ContainsFunc(pod.Spec.Volumes, func(v v1.Volume) bool { return v.EmptyDir != nil })
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -16,78 +17,103 @@ import (
 // planBuilder converts a simulation into Steps and works out which placements are certain.
 type planBuilder struct {
 	*simulation
-	cordoned map[int]bool
-	left     []int // entries evicted so far, those of the current step last
-	// now is the cluster without the evicted Pods, so conclusions from it hold wherever they went.
-	now *placement.Overlay
+	cordoned     map[int]bool // by index of Nodes
+	evictedSoFar []int        // indexes of planner.evicted, those of the current step last
+	// withoutEvicted is the cluster at the current step, without the Pods in evictedSoFar. Conclusions
+	// from it hold wherever those Pods went.
+	withoutEvicted *placement.Overlay
 	// pendingHosts holds, for each entry of Waiting, the nodes that could have taken it so far.
 	pendingHosts []sets.Set[string]
 }
 
-// buildPlan converts the simulation into a Plan.
-func (r *simulation) buildPlan(given Cost) (*Plan, error) {
-	t, plan := &planBuilder{simulation: r, cordoned: map[int]bool{}}, &Plan{Cost: r.cost, Given: given}
-	t.pendingHosts = make([]sets.Set[string], len(r.Waiting))
-	for i, node := range r.Nodes {
-		t.cordoned[i] = node.Node.Spec.Unschedulable
+// buildPlan converts the simulation into a Plan. given is the value for Plan.Given.
+func (s *simulation) buildPlan(given Cost) (*Plan, error) {
+	b := &planBuilder{simulation: s, cordoned: map[int]bool{}, pendingHosts: make([]sets.Set[string], len(s.Waiting))}
+	for i, node := range s.Nodes {
+		b.cordoned[i] = node.Node.Spec.Unschedulable
 	}
-	for g := range r.results {
-		step, err := t.buildStep(g)
+
+	plan := &Plan{Cost: s.cost, Given: given}
+	for g := range s.results {
+		step, err := b.buildStep(g)
 		if err != nil {
 			return nil, err
 		}
 		plan.Steps = append(plan.Steps, *step)
 	}
-	plan.Competing = len(t.competingRequests())
+	plan.Competing = len(b.competingRequests())
 	return plan, nil
 }
 
-func (t *planBuilder) buildStep(g int) (*Step, error) {
-	now := &t.results[g]
-	t.left = append(slices.DeleteFunc(t.left, func(i int) bool { return slices.Contains(now.leaving, i) }), now.leaving...)
-	t.now = t.overlayForStep(g)
-	t.removeFromOverlay(t.now, t.left)
-	t.findPendingHosts()
-	step := &Step{Places: t.buildPlaces(now), Holds: now.holds}
-	for _, i := range t.groups[g] {
-		step.Nodes = append(step.Nodes, t.Nodes[i].Node.Name)
+// buildStep returns the step that drains group g. It must be called for the groups in order.
+func (b *planBuilder) buildStep(g int) (*Step, error) {
+	result := &b.results[g]
+
+	// Advance the cluster to this step. A Pod that is evicted a second time moves to the end of the list.
+	b.evictedSoFar = slices.DeleteFunc(b.evictedSoFar, func(entry int) bool { return slices.Contains(result.leaving, entry) })
+	b.evictedSoFar = append(b.evictedSoFar, result.leaving...)
+	b.withoutEvicted = b.overlayForStep(g)
+	b.removeFromOverlay(b.withoutEvicted, b.evictedSoFar)
+	b.findPendingHosts()
+
+	step := &Step{Places: b.buildPlaces(result), Holds: result.holds}
+	for _, i := range b.groups[g] {
+		step.Nodes = append(step.Nodes, b.Nodes[i].Node.Name)
 	}
-	for _, i := range t.cordonedAt(g) {
-		if !t.cordoned[i] {
-			step.Cordon, t.cordoned[i] = append(step.Cordon, t.Nodes[i].Node.Name), true
+	for _, i := range b.cordonedAt(g) {
+		if !b.cordoned[i] {
+			b.cordoned[i] = true
+			step.Cordon = append(step.Cordon, b.Nodes[i].Node.Name)
 		}
 	}
-	return step, t.addPlaceholders(g, step)
+	return step, b.addPlaceholders(g, step)
 }
 
 // buildPlaces returns the destinations of the Pods and Machines evicted in one step.
-func (t *planBuilder) buildPlaces(now *stepResult) []Place {
-	requests, competing := t.evictedRequests(t.left), t.competingRequests()
-	first := len(t.left) - len(now.leaving)
-	places := make([]Place, len(now.leaving))
-	for i, of := range now.leaving {
-		e, others := &t.evicted[of], slices.Concat(requests[:first+i], requests[first+i+1:])
-		places[i] = Place{
-			Object: e.NamespacedName, Machine: e.pod == nil, From: now.from[i], Node: now.to[i], Preview: now.previews[i],
-			Hosts: t.now.Possible(e.request, slices.Concat(others, competing)), Returns: surge.Returns(e.request, t.names...), Request: e.request,
+func (b *planBuilder) buildPlaces(result *stepResult) []Place {
+	allEvicted := b.evictedRequests(b.evictedSoFar)
+	evictedEarlier := len(allEvicted) - len(result.leaving)
+	competing := b.competingRequests()
+
+	places := make([]Place, len(result.leaving))
+	for i, entry := range result.leaving {
+		e := &b.evicted[entry]
+		otherEvicted := slices.Concat(allEvicted[:evictedEarlier+i], allEvicted[evictedEarlier+i+1:])
+
+		place := Place{
+			Object:  e.NamespacedName,
+			Machine: e.pod == nil,
+			From:    result.from[i],
+			Node:    result.to[i],
+			Hosts:   b.withoutEvicted.Possible(e.request, slices.Concat(otherEvicted, competing)),
+			Returns: surge.Returns(e.request, b.names...),
+			Preview: result.previews[i],
+			Request: e.request,
 		}
-		if (&surge.Place{Preview: now.previews[i]}).OverQuota() != nil {
-			places[i].Hosts = nil // a quota applies on every node
+		if (&surge.Place{Preview: place.Preview}).OverQuota() != nil {
+			place.Hosts = nil // a quota applies on every node
 		}
 		if e.pod != nil {
-			places[i].Unmanaged, places[i].EmptyDir = metav1.GetControllerOfNoCopy(e.pod) == nil, hasEmptyDir(e.pod)
+			place.Unmanaged = metav1.GetControllerOfNoCopy(e.pod) == nil
+			place.EmptyDir = slices.ContainsFunc(e.pod.Spec.Volumes, func(v v1.Volume) bool { return v.EmptyDir != nil })
 		}
-		others = append(others, t.rivalsOf(e.request, places[i].Hosts)...)
-		places[i].Sure = now.previews[i].Verdict == placement.Fits && !places[i].Returns && !places[i].Unmanaged && t.now.Assured(e.request, others)
+
+		if place.Preview.Verdict == placement.Fits && !place.Returns && !place.Unmanaged {
+			rivals := append(otherEvicted, b.rivalsOf(e.request, place.Hosts)...)
+			place.Sure = b.withoutEvicted.Assured(e.request, rivals)
+		}
+		places[i] = place
 	}
+
 	slices.SortStableFunc(places, func(a, b Place) int { return cmp.Compare(a.From, b.From) })
 	return places
 }
 
-func (p *planner) evictedRequests(of []int) []*placement.Request {
-	requests := make([]*placement.Request, len(of))
-	for i, number := range of {
-		requests[i] = p.evicted[number].request
+// evictedRequests returns the requests of the given entries of evicted.
+func (p *planner) evictedRequests(entries []int) []*placement.Request {
+	requests := make([]*placement.Request, len(entries))
+	for i, entry := range entries {
+		requests[i] = p.evicted[entry].request
 	}
 	return requests
 }

@@ -43,56 +43,69 @@ func Make(q *Question) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer p.assumeNodesRestored()()
-	given := make([]int, len(q.Nodes))
-	for i := range given {
-		given[i] = i
+	undo := p.assumeNodesRestored()
+	defer undo()
+
+	userOrder := make([]int, len(q.Nodes))
+	for i := range userOrder {
+		userOrder[i] = i
 	}
-	order := p.groupNodes(p.sortByRequests(given))
-	best, other := p.simulate(order, 0, 0), p.simulate(p.chunkInOrder(given), 0, 0)
+	userGroups := p.chunkInOrder(userOrder)
+	sortedGroups := p.groupNodes(p.sortByRequests(userOrder))
+
+	best := p.simulate(sortedGroups, openNodes{})
+	alternative := p.simulate(userGroups, openNodes{})
 	if q.Rolling && best.cost.Unplaced > 0 {
-		other = p.findRollingPlan(order)
+		alternative = p.findRollingPlan(sortedGroups)
 	}
-	if p.compareCosts(&other.cost, &best.cost) < 0 {
-		best = other
+	if p.compareCosts(&alternative.cost, &best.cost) < 0 {
+		best = alternative
 	}
-	return best.buildPlan(p.simulate(p.chunkInOrder(given), len(given), len(given)).cost)
+
+	// For comparison, simulate the user's order with each node cordoned only when it is drained.
+	unplanned := p.simulate(userGroups, openNodes{count: len(q.Nodes), untilStep: len(q.Nodes)})
+	return best.buildPlan(unplanned.cost)
 }
 
 // findRollingPlan keeps the fewest nodes open that let every Pod fit, and cordons them as early as
 // possible.
-func (p *planner) findRollingPlan(order [][]int) *simulation {
-	fewest := sort.Search(len(p.Nodes), func(open int) bool { return p.simulate(order, open, len(order)).cost.Unplaced == 0 })
-	soonest := sort.Search(len(order), func(until int) bool { return p.simulate(order, fewest, until).cost.Unplaced == 0 })
-	return p.simulate(order, fewest, soonest)
+func (p *planner) findRollingPlan(groups [][]int) *simulation {
+	allFit := func(open openNodes) bool { return p.simulate(groups, open).cost.Unplaced == 0 }
+
+	fewest := sort.Search(len(p.Nodes), func(count int) bool { return allFit(openNodes{count: count, untilStep: len(groups)}) })
+	soonest := sort.Search(len(groups), func(step int) bool { return allFit(openNodes{count: fewest, untilStep: step}) })
+	return p.simulate(groups, openNodes{count: fewest, untilStep: soonest})
 }
 
 func newPlanner(q *Question) (*planner, error) {
 	marked := *q
 	marked.Placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, q.maintenanceTaints())
 	p := &planner{Question: &marked, replacements: surge.Replacements{}, allocatable: placement.Amounts{}}
+
 	for _, node := range q.Nodes {
 		p.names = append(p.names, node.Node.Name)
 		p.unreplaced = append(p.unreplaced, node.Unreplaced())
 		maps.Copy(p.replacements, node.Replacements)
+		p.allocatable.Add(placement.Allocatable(node.Node))
+
 		for _, pod := range node.Reschedulable() {
 			request, err := node.Replacements.Request(pod)
 			if err != nil {
 				return nil, err
 			}
 			key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
-			if _, stands := q.Standing[key]; !stands {
-				p.evicted = append(p.evicted, evicted{key, pod, request, node.Node.Name})
+			if _, isPlaceholder := q.Standing[key]; !isPlaceholder {
+				p.evicted = append(p.evicted, evicted{NamespacedName: key, pod: pod, request: request, from: node.Node.Name})
 			}
 		}
-		p.allocatable.Add(placement.Allocatable(node.Node))
 	}
+
 	for _, machine := range q.Machines {
 		if machine.Stopped {
 			continue
 		}
 		key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
-		p.evicted = append(p.evicted, evicted{key, nil, machine.Anew(), machine.NodeName})
+		p.evicted = append(p.evicted, evicted{NamespacedName: key, request: machine.Anew(), from: machine.NodeName})
 	}
 	return p, nil
 }
@@ -104,11 +117,14 @@ func (q *Question) maintenanceTaints() []string {
 	if len(q.Nodes) == 0 {
 		return nil
 	}
+
 	var nodes []*v1.Node
 	var leaving []*v1.Pod
 	for _, node := range q.Nodes {
-		nodes, leaving = append(nodes, node.Node), append(leaving, node.Reschedulable()...)
+		nodes = append(nodes, node.Node)
+		leaving = append(leaving, node.Reschedulable()...)
 	}
+
 	others := slices.DeleteFunc(slices.Clone(q.Hosts), func(host *v1.Node) bool {
 		return slices.ContainsFunc(nodes, func(n *v1.Node) bool { return n.Name == host.Name })
 	})

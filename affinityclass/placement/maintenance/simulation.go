@@ -15,16 +15,23 @@ import (
 type simulation struct {
 	*planner
 	groups [][]int // node indexes for each step
-	// open is the number of nodes, at the end of the order, that accept Pods before they are
-	// drained. They are cordoned at step until, or at their own step if that is earlier.
-	open, until int
-	at          []string
-	// moves counts the moves of each entry of evicted. The field at holds its current node, or ""
-	// if it has none.
-	moves   []int
-	results []stepResult
+	open   openNodes
+
+	// These slices are parallel to planner.evicted.
+	currentNode []string // empty for a Pod that found no node
+	moves       []int
+
+	results []stepResult // parallel to groups
 	cost    Cost
 }
+
+// openNodes selects the nodes that accept Pods before they are drained: the last count nodes of the order.
+// They are cordoned at untilStep, or at their own step if that is earlier. With the zero value, the first
+// step cordons all nodes.
+//
+// For example, for the order a, b, c, d with count 2 and untilStep 1, step 0 cordons a and b. The Pods of a
+// can move to c and d, which step 1 cordons.
+type openNodes struct{ count, untilStep int }
 
 // stepResult is the outcome of draining one group of nodes.
 type stepResult struct {
@@ -36,67 +43,84 @@ type stepResult struct {
 
 // simulate drains the groups in order, each seeing the results of the earlier ones. A Pod that fits
 // nowhere stays pending and uses no capacity.
-func (p *planner) simulate(groups [][]int, open, until int) *simulation {
-	r := &simulation{planner: p, groups: groups, open: open, until: until, moves: make([]int, len(p.evicted))}
+func (p *planner) simulate(groups [][]int, open openNodes) *simulation {
+	s := &simulation{planner: p, groups: groups, open: open, moves: make([]int, len(p.evicted))}
+	s.cost.Reserved = placement.Amounts{}
 	for i := range p.evicted {
-		r.at = append(r.at, p.evicted[i].from)
+		s.currentNode = append(s.currentNode, p.evicted[i].from)
 	}
-	r.cost.Reserved = placement.Amounts{}
-	for g := range groups {
-		next := r.drainGroup(g)
-		r.results = append(r.results, next)
-		r.cost.Rounds += maxRounds(next.holds)
-		if reserved := r.totalReservation(groups[g], &next); p.dominantShare(reserved) > p.dominantShare(r.cost.Reserved) {
-			r.cost.Reserved = reserved
+
+	for g, group := range groups {
+		result := s.drainGroup(g)
+		s.results = append(s.results, result)
+
+		s.cost.Rounds += maxRounds(result.holds)
+		reserved := s.totalReservation(group, &result)
+		if p.dominantShare(reserved) > p.dominantShare(s.cost.Reserved) {
+			s.cost.Reserved = reserved
 		}
-		for i, of := range next.leaving {
-			r.moves[of]++
-			if r.at[of] = next.to[i]; r.at[of] == "" {
-				r.cost.Unplaced++
+
+		for i, entry := range result.leaving {
+			s.moves[entry]++
+			s.currentNode[entry] = result.to[i]
+			if result.to[i] == "" {
+				s.cost.Unplaced++
 			}
 		}
-		p.reportProgress(len(groups[g]))
+		p.reportProgress(len(group))
 	}
-	for _, n := range r.moves {
-		r.cost.Moves += n
-		if n > 1 {
-			r.cost.Twice++
+
+	for _, moves := range s.moves {
+		s.cost.Moves += moves
+		if moves > 1 {
+			s.cost.Twice++
 		}
 	}
-	return r
+	return s
 }
 
 func (p *planner) reportProgress(nodes int) {
-	if p.drainsSimulated += nodes; p.Told != nil {
+	p.drainsSimulated += nodes
+	if p.Told != nil {
 		p.Told(p.drainsSimulated)
 	}
 }
 
 // drainGroup places the Pods and Machines on the nodes of group g, given the moves so far.
-func (r *simulation) drainGroup(g int) stepResult {
-	o, next := r.overlayForStep(g), stepResult{}
-	var gone []int
-	for i := range r.evicted {
-		switch here := r.isOn(r.at[i], r.groups[g]); {
-		case here:
-			next.leaving, next.from, gone = append(next.leaving, i), append(next.from, r.at[i]), append(gone, i)
-		case r.at[i] == "":
-			gone = append(gone, i)
-		case r.moves[i] > 0:
-			o.Place(r.evicted[i].request, r.at[i])
+func (s *simulation) drainGroup(g int) stepResult {
+	// Apply the moves of the earlier steps, and remove the Pods that this step evicts.
+	o := s.overlayForStep(g)
+	var result stepResult
+	var withoutNode []int
+	for i, node := range s.currentNode {
+		switch {
+		case s.isOn(node, s.groups[g]):
+			result.leaving = append(result.leaving, i)
+			result.from = append(result.from, node)
+			withoutNode = append(withoutNode, i)
+		case node == "":
+			withoutNode = append(withoutNode, i)
+		case s.moves[i] > 0:
+			o.Place(s.evicted[i].request, node)
 		}
 	}
-	r.removeFromOverlay(o, gone)
-	next.previews, next.to = make([]*placement.Preview, len(next.leaving)), make([]string, len(next.leaving))
-	for _, preview := range o.Rank(r.evictedRequests(next.leaving), placement.Options{}) {
-		next.previews[preview.Index] = preview
+	s.removeFromOverlay(o, withoutNode)
+
+	// Place the evicted Pods.
+	result.previews = make([]*placement.Preview, len(result.leaving))
+	result.to = make([]string, len(result.leaving))
+	for _, preview := range o.Rank(s.evictedRequests(result.leaving), placement.Options{}) {
+		result.previews[preview.Index] = preview
 		if len(preview.Candidates) > 0 {
-			next.to[preview.Index] = preview.Candidates[0].Node
-			preview.Candidates, preview.Stages = nil, nil // too large to keep for every Pod in a big cluster
+			result.to[preview.Index] = preview.Candidates[0].Node
+			// These lists are too large to keep for every Pod in a big cluster.
+			preview.Candidates = nil
+			preview.Stages = nil
 		}
 	}
-	next.holds = surge.Holds(r.Budgets, append(r.evictedPods(next.leaving), r.unreplacedOn(r.groups[g])...))
-	return next
+
+	result.holds = surge.Holds(s.Budgets, append(s.evictedPods(result.leaving), s.unreplacedOn(s.groups[g])...))
+	return result
 }
 
 func (p *planner) isOn(node string, group []int) bool {
@@ -106,16 +130,17 @@ func (p *planner) isOn(node string, group []int) bool {
 // overlayForStep returns the cluster with the nodes of cordonedAt(g) drained. Placeholders from an
 // earlier run are removed, because they give up their capacity. So are the Pods that were evicted so
 // far and have no replacement.
-func (r *simulation) overlayForStep(g int) *placement.Overlay {
-	o := r.Snapshot.Overlay()
-	o.Scheduler = r.Scheduler
-	for _, node := range r.cordonedAt(g) {
-		o.Drain(r.Nodes[node].Node.Name, nil)
+func (s *simulation) overlayForStep(g int) *placement.Overlay {
+	o := s.Snapshot.Overlay()
+	o.Scheduler = s.Scheduler
+	for _, node := range s.cordonedAt(g) {
+		o.Drain(s.Nodes[node].Node.Name, nil)
 	}
-	gone := slices.Collect(maps.Keys(r.Standing))
-	for _, pod := range r.unreplacedOn(slices.Concat(r.groups[:g+1]...)) {
+
+	gone := slices.Collect(maps.Keys(s.Standing))
+	for _, pod := range s.unreplacedOn(slices.Concat(s.groups[:g+1]...)) {
 		key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
-		if _, ends := r.replacements[key]; ends { // a per-node Pod has no entry, and comes back
+		if _, hasEntry := s.replacements[key]; hasEntry { // a per-node Pod has no entry, and comes back
 			gone = append(gone, key)
 		}
 	}
@@ -132,12 +157,12 @@ func (p *planner) unreplacedOn(nodes []int) (pods []*v1.Pod) {
 }
 
 // cordonedAt returns the nodes that accept no Pods during step g.
-func (r *simulation) cordonedAt(g int) []int {
-	later := slices.Concat(r.groups[g+1:]...)
-	if g < r.until {
-		later = later[:max(0, len(later)-r.open)]
+func (s *simulation) cordonedAt(g int) []int {
+	later := slices.Concat(s.groups[g+1:]...)
+	if g < s.open.untilStep {
+		later = later[:max(0, len(later)-s.open.count)]
 	}
-	return slices.Concat(r.groups[g], later)
+	return slices.Concat(s.groups[g], later)
 }
 
 // removeFromOverlay removes the given entries of evicted from the overlay.
@@ -154,9 +179,9 @@ func (p *planner) removeFromOverlay(o *placement.Overlay, leaving []int) {
 }
 
 // evictedPods returns the Pods among the given entries of evicted, skipping Machines.
-func (p *planner) evictedPods(of []int) []*v1.Pod {
+func (p *planner) evictedPods(entries []int) []*v1.Pod {
 	var pods []*v1.Pod
-	for _, i := range of {
+	for _, i := range entries {
 		if pod := p.evicted[i].pod; pod != nil {
 			pods = append(pods, pod)
 		}

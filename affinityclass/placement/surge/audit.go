@@ -34,7 +34,7 @@ type Question struct {
 
 // Report describes the placeholder for a drain and how well it protects the evicted Pods.
 type Report struct {
-	Candidate string
+	Candidate string // the node to be drained
 	Mode      Mode
 	Leaving   []types.NamespacedName // Pods that must be rescheduled, sorted
 	// Standing is the node of the placeholder that an earlier run created, if any. That is an
@@ -103,7 +103,6 @@ type auditor struct {
 	placeholder Placeholder // the Question's placeholder, plus derived constraints
 	candidate   *Candidate
 	leaving     []*v1.Pod
-	standing    types.NamespacedName // the placeholder from an earlier run, if any
 	requests    []*placement.Request // parallel to leaving
 	machines    []types.NamespacedName
 	cordoned    *placement.Overlay // the cluster before any eviction
@@ -119,27 +118,37 @@ func Audit(q *Question) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	report := a.report
+
+	// Find where the evicted Pods go without a placeholder.
 	a.placeEvicted()
+
+	// Find the existing nodes that fit the placeholder, in both sizes.
 	a.constrainPlaceholder()
-	if a.report.DrainSized, err = a.evaluateSize(DrainSized); err != nil {
+	if report.DrainSized, err = a.evaluateSize(DrainSized); err != nil {
 		return nil, err
 	}
-	if a.report.WholeNode, err = a.evaluateSize(WholeNode); err != nil {
+	if report.WholeNode, err = a.evaluateSize(WholeNode); err != nil {
 		return nil, err
 	}
-	a.report.Hosts = a.evaluateHosts()
-	a.report.DrainSized.collectUnplaced(a.report.Hosts)
-	a.report.WholeNode.collectUnplaced(a.report.Hosts)
-	if a.report.New, err = a.evaluateTwin(a.candidate.Node); err != nil {
+
+	// Check whether those nodes would also accept the evicted Pods.
+	report.Hosts = a.evaluateHosts()
+	report.DrainSized.collectUnplaced(report.Hosts)
+	report.WholeNode.collectUnplaced(report.Hosts)
+
+	// Check the nodes that an autoscaler could add.
+	if report.New, err = a.evaluateTwin(a.candidate.Node); err != nil {
 		return nil, err
 	}
-	if a.report.Types, err = a.evaluateOtherTypes(); err != nil {
+	if report.Types, err = a.evaluateOtherTypes(); err != nil {
 		return nil, err
 	}
-	a.report.Residuals = a.findResiduals()
-	a.report.Holds = Holds(a.Survey.budgets, slices.Concat(a.leaving, a.candidate.Unreplaced()))
+
+	report.Residuals = a.findResiduals()
+	report.Holds = Holds(a.Survey.budgets, slices.Concat(a.leaving, a.candidate.Unreplaced()))
 	a.collectCaveats()
-	return a.report, a.evaluateNarrowings()
+	return report, a.evaluateNarrowings()
 }
 
 func newAuditor(q *Question) (*auditor, error) {
@@ -151,6 +160,7 @@ func newAuditor(q *Question) (*auditor, error) {
 	a := &auditor{Question: q, candidate: candidate}
 	a.report = &Report{Candidate: candidate.Node.Name, Mode: q.Mode}
 	a.excludeExistingPlaceholder()
+
 	a.leaving = candidate.Reschedulable()
 	for _, pod := range a.leaving {
 		request, err := q.Replacements.Request(pod)
@@ -161,23 +171,28 @@ func newAuditor(q *Question) (*auditor, error) {
 		a.report.Leaving = append(a.report.Leaving, keyOf(pod))
 	}
 	a.machines = sortKeys(slices.Collect(maps.Keys(q.Survey.machines)))
+
 	a.cordoned = q.Snapshot.Drain(candidate.Node.Name, nil)
 	a.cordoned.Scheduler = q.Scheduler
 	a.drained = a.newDrainedOverlay()
-	a.placeholder = q.Placeholder
+
+	// Add the maintenance taints that the user did not list.
 	for _, key := range Marks([]*v1.Node{candidate.Node}, a.otherNodes(), a.leaving) {
 		if !taints.IsTransient(key) && !slices.Contains(q.Placeholder.Maintenance, key) {
 			a.report.Marks = append(a.report.Marks, key)
 		}
 	}
+	a.placeholder = q.Placeholder
 	a.placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, a.report.Marks)
+
+	// Fail early if the node lacks a label in Placeholder.Same.
 	_, err = a.placeholder.nodeAffinity(candidate.Node)
 	return a, err
 }
 
 // newDrainedOverlay returns the cluster after all evictions.
 func (a *auditor) newDrainedOverlay() *placement.Overlay {
-	gone := append(slices.Clone(a.report.Leaving), a.standing)
+	gone := append(slices.Clone(a.report.Leaving), a.report.Earlier)
 	for _, pod := range a.candidate.Pods {
 		if a.Replacements.isNone(pod) {
 			gone = append(gone, keyOf(pod))
@@ -192,10 +207,13 @@ func (a *auditor) newDrainedOverlay() *placement.Overlay {
 // drain. It matches by namespace and name, because anyone can set a label.
 func (a *auditor) excludeExistingPlaceholder() {
 	key := a.Placeholder.Key(a.candidate.Node.Name)
-	if a.report.Standing = a.Survey.ownerlessPodNode(key); a.report.Standing == "" {
+	node := a.Survey.ownerlessPodNode(key)
+	if node == "" {
 		return
 	}
-	a.standing, a.report.Earlier = key, key
+
+	a.report.Standing = node
+	a.report.Earlier = key
 	a.candidate.Pods = slices.DeleteFunc(a.candidate.Pods, func(pod *v1.Pod) bool { return keyOf(pod) == key })
 }
 
@@ -203,17 +221,19 @@ func (a *auditor) excludeExistingPlaceholder() {
 func (a *auditor) evaluateHosts() []Host {
 	all := slices.Concat(a.report.DrainSized.Absorb, a.report.WholeNode.Absorb)
 	slices.Sort(all)
+
 	var hosts []Host
-	for _, lodging := range a.drained.Together(a.requests, slices.Compact(all)) {
-		refused, _ := a.splitRefusals(lodging)
-		hosts = append(hosts, Host{lodging.Node, refused})
+	for _, onNode := range a.drained.Together(a.requests, slices.Compact(all)) {
+		refused, _ := a.splitRefusals(onNode)
+		hosts = append(hosts, Host{Node: onNode.Node, Refused: refused})
 	}
 	return hosts
 }
 
-// splitRefusals splits a node's rejected requests into Pods and Machines.
-func (a *auditor) splitRefusals(of placement.OnNode) (pods, machines []Refused) {
-	for _, r := range of.Refused {
+// splitRefusals splits a node's rejected requests into Pods and Machines. The requests are
+// numbered as in allEvicted, with the Machines last.
+func (a *auditor) splitRefusals(onNode placement.OnNode) (pods, machines []Refused) {
+	for _, r := range onNode.Refused {
 		if machine := r.Request - len(a.requests); machine >= 0 {
 			machines = append(machines, Refused{a.machines[machine], r.Reason, Classify(r.Reason)})
 		} else {

@@ -67,12 +67,15 @@ func (a *auditor) placeEvicted() {
 		}
 		places[preview.Index] = place
 	}
-	a.report.Elsewhere, a.report.Machines = places[:len(a.requests)], places[len(a.requests):]
+
+	a.report.Elsewhere = places[:len(a.requests)]
+	a.report.Machines = places[len(a.requests):]
 }
 
 // allEvicted returns the names and requests of the evicted Pods, followed by the Machines.
 func (a *auditor) allEvicted() ([]types.NamespacedName, []*placement.Request) {
-	names, all := slices.Concat(a.report.Leaving, a.machines), slices.Clone(a.requests)
+	names := slices.Concat(a.report.Leaving, a.machines)
+	all := slices.Clone(a.requests)
 	for _, machine := range a.machines {
 		all = append(all, a.Survey.machines[machine])
 	}
@@ -82,22 +85,33 @@ func (a *auditor) allEvicted() ([]types.NamespacedName, []*placement.Request) {
 // Stranded returns the Pods and Machines that fit on no existing node and on no new node of any
 // type. Typical causes are a node name, a local volume or a quota.
 func (r *Report) Stranded() []Refused {
-	stay := func(places []Place, refused func(*Twin) []Refused) []Refused {
-		return slices.DeleteFunc(slices.Clone(refused(r.New)), func(one Refused) bool {
-			same := func(other Refused) bool { return other.Pod == one.Pod }
-			return !slices.ContainsFunc(places, func(p Place) bool { return p.Pod == one.Pod && p.Nowhere() }) ||
-				slices.ContainsFunc(r.Types, func(t *Twin) bool { return !slices.ContainsFunc(refused(t), same) })
+	pods := r.strandedAmong(r.Elsewhere, func(t *Twin) []Refused { return t.Refused })
+	machines := r.strandedAmong(r.Machines, func(t *Twin) []Refused { return t.Machines })
+	return append(pods, machines...)
+}
+
+// strandedAmong returns the stranded Pods or the stranded Machines. places holds their destinations, and
+// refusedBy returns those of them that a new node rejects.
+func (r *Report) strandedAmong(places []Place, refusedBy func(*Twin) []Refused) []Refused {
+	return slices.DeleteFunc(slices.Clone(refusedBy(r.New)), func(refused Refused) bool {
+		fitsNoExistingNode := slices.ContainsFunc(places, func(p Place) bool { return p.Pod == refused.Pod && p.Nowhere() })
+		fitsAnotherType := slices.ContainsFunc(r.Types, func(t *Twin) bool {
+			return !slices.ContainsFunc(refusedBy(t), func(other Refused) bool { return other.Pod == refused.Pod })
 		})
-	}
-	return append(stay(r.Elsewhere, func(t *Twin) []Refused { return t.Refused }), stay(r.Machines, func(t *Twin) []Refused { return t.Machines })...)
+		return !fitsNoExistingNode || fitsAnotherType
+	})
 }
 
 // Equals returns the evicted Pods that cannot preempt the placeholder, because their priority is
 // not higher.
 func (r *Report) Equals() []types.NamespacedName {
+	if r.Placeholder == nil {
+		return nil
+	}
+
 	var all []types.NamespacedName
 	for i := range r.Elsewhere {
-		if place := &r.Elsewhere[i]; r.Placeholder != nil && place.Preview.Priority <= r.Size().Priority {
+		if place := &r.Elsewhere[i]; place.Preview.Priority <= r.Size().Priority {
 			all = append(all, place.Pod)
 		}
 	}

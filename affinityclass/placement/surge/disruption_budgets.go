@@ -45,33 +45,37 @@ func (h *Hold) Rounds() int {
 }
 
 // Holds returns the budgets that block or slow the eviction of the given Pods, sorted by name.
-// Source: the eviction of k8s.io/kubernetes/pkg/registry/core/pod/storage.
+// Source: EvictionREST.Create and checkAndDecrement of k8s.io/kubernetes/pkg/registry/core/pod/storage, v1.37.2.
 func Holds(budgets map[types.NamespacedName]*policyv1.PodDisruptionBudget, leaving []*v1.Pod) []Hold {
-	governed := map[types.NamespacedName][]*v1.Pod{}
-	speaking := map[*v1.Pod]int{} // number of budgets that select each Pod
+	podsOfBudget := map[types.NamespacedName][]*v1.Pod{}
+	budgetCount := map[*v1.Pod]int{} // number of budgets that select each Pod
 	for key, budget := range budgets {
-		governed[key] = governedBy(budget, leaving)
-		for _, pod := range governed[key] {
-			speaking[pod]++
+		podsOfBudget[key] = governedBy(budget, leaving)
+		for _, pod := range podsOfBudget[key] {
+			budgetCount[pod]++
 		}
 	}
+
 	var holds []Hold
-	for _, key := range sortKeys(slices.Collect(maps.Keys(governed))) {
+	for _, key := range sortKeys(slices.Collect(maps.Keys(podsOfBudget))) {
 		budget := budgets[key]
+
 		var shared, counted []types.NamespacedName
-		for _, pod := range governed[key] {
+		for _, pod := range podsOfBudget[key] {
 			switch {
-			case speaking[pod] > 1:
+			case budgetCount[pod] > 1:
 				shared = append(shared, keyOf(pod))
 			case !isFreeEviction(budget, pod):
 				counted = append(counted, keyOf(pod))
 			}
 		}
+
+		allowed := budget.Status.DisruptionsAllowed
 		if len(shared) > 0 {
-			holds = append(holds, Hold{key, shared, budget.Status.DisruptionsAllowed, Shared})
+			holds = append(holds, Hold{Budget: key, Pods: shared, Allowed: allowed, Why: Shared})
 		}
 		if why := holdReason(budget, len(counted)); why != "" {
-			holds = append(holds, Hold{key, counted, budget.Status.DisruptionsAllowed, why})
+			holds = append(holds, Hold{Budget: key, Pods: counted, Allowed: allowed, Why: why})
 		}
 	}
 	return holds
@@ -108,6 +112,7 @@ func governedBy(budget *policyv1.PodDisruptionBudget, leaving []*v1.Pod) []*v1.P
 
 // evictionChecksBudget reports whether evicting the Pod checks budgets. It does not for pending,
 // finished or terminating Pods.
+// Source: canIgnorePDB of k8s.io/kubernetes/pkg/registry/core/pod/storage, v1.37.2.
 func evictionChecksBudget(pod *v1.Pod) bool {
 	return pod.DeletionTimestamp == nil && pod.Status.Phase != v1.PodPending && !isFinished(pod)
 }

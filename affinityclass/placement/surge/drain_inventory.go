@@ -23,7 +23,7 @@ var ErrNoNode = errors.New("no such node")
 // Pods and Machines, PodDisruptionBudgets, and which Pods elsewhere are node-local or ownerless.
 // Adding an object again replaces the earlier version.
 type Survey struct {
-	name    string
+	name    string // of the candidate, which is the node to be drained
 	nodes   map[string]*v1.Node
 	pods    map[types.NamespacedName]podRecord
 	budgets map[types.NamespacedName]*policyv1.PodDisruptionBudget
@@ -33,9 +33,10 @@ type Survey struct {
 
 // podRecord holds the facts about a scheduled Pod that the snapshot lacks.
 type podRecord struct {
-	node                 string
-	nodeLocal, ownerless bool    // DaemonSet or static Pod; has no owner references
-	pod                  *v1.Pod // set only for Pods on the candidate
+	node      string
+	nodeLocal bool    // it is a DaemonSet or static Pod
+	ownerless bool    // it has no owner references
+	pod       *v1.Pod // set only for Pods on the candidate
 }
 
 // NewSurvey returns an empty survey for draining the named node.
@@ -55,7 +56,10 @@ func (s *Survey) AddPod(pod *v1.Pod) {
 	if r.node == s.name {
 		r.pod = pod
 	}
-	if r.node == "" || isFinished(pod) || r == (podRecord{node: r.node}) {
+
+	// The snapshot already has all that matters about an ordinary Pod on another node.
+	isOrdinary := r.pod == nil && !r.nodeLocal && !r.ownerless
+	if r.node == "" || isFinished(pod) || isOrdinary {
 		delete(s.pods, keyOf(pod))
 		return
 	}

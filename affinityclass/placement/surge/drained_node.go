@@ -35,7 +35,8 @@ func (c *Candidate) evicted(moving bool) []*v1.Pod {
 		if isFinished(pod) || isMirrorPod(pod) || isDaemonSetPod(pod) {
 			continue
 		}
-		if moves := !isPerNodePod(pod) && !c.Replacements.isNone(pod); moves == moving {
+		moves := !isPerNodePod(pod) && !c.Replacements.isNone(pod)
+		if moves == moving {
 			pods = append(pods, pod)
 		}
 	}
@@ -91,10 +92,13 @@ func isPerNodePod(pod *v1.Pod) bool {
 	if owner == nil || slices.Contains([]string{"ReplicaSet", "ReplicationController", "StatefulSet", "CloneSet", "Job"}, owner.Kind) {
 		return false
 	}
+
 	switch schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind().String() {
 	case "DaemonSet.apps.kruise.io", "BroadcastJob.apps.kruise.io", "ExtendedDaemonSetReplicaSet.datadoghq.com", "InstanceManager.longhorn.io":
 		return true // they can set spec.nodeName, which on a running Pod looks like the scheduler's choice
 	}
+
+	// Other per-node controllers pin their Pods with node affinity, as the DaemonSet controller does.
 	return len(affinityclass.PinnedNodes(&v1.PodSpec{Affinity: pod.Spec.Affinity})) == 1
 }
 

@@ -17,8 +17,9 @@ import (
 
 const (
 	defaultBackoffLimit = 6
-	// The exit codes of a container that ends on SIGTERM, and of one that is killed after its grace period.
-	exitTerminated, exitKilled = 143, 137
+
+	exitTerminated = 143 // the exit code of a container that ends on SIGTERM
+	exitKilled     = 137 // the exit code of a container that is killed after its grace period
 )
 
 // jobLosses returns the Loss of each of a Job's evicted Pods. job is nil if it was not read.
@@ -26,7 +27,10 @@ func jobLosses(name string, job *batchv1.Job, pods []*corev1.Pod) []Loss {
 	if job == nil {
 		return slices.Repeat([]Loss{{Doubt: doubtAbout(name)}}, len(pods))
 	}
-	losses, ifKilled := evictJobPods(name, job, pods, exitTerminated), evictJobPods(name, job, pods, exitKilled)
+
+	// The exit code cannot be predicted, so try both.
+	losses := evictJobPods(name, job, pods, exitTerminated)
+	ifKilled := evictJobPods(name, job, pods, exitKilled)
 	for i := range losses {
 		if losses[i].Fails != ifKilled[i].Fails {
 			losses[i] = Loss{Doubt: doubtAbout(name) + ", which depends on its exit code"}
@@ -35,58 +39,108 @@ func jobLosses(name string, job *batchv1.Job, pods []*corev1.Pod) []Loss {
 	return losses
 }
 
-// evictJobPods returns the Loss of each Pod if its containers end with the exit code.
+// evictJobPods returns the Loss of each Pod if its containers end with the exit code. A Pod may be listed
+// once for each time that it is evicted.
+//
+// For example, a Job has a backoffLimit of 2 and one failed Pod. It survives the eviction of one Pod. If two
+// are evicted, the second exceeds the limit and the Job fails, so neither Pod is replaced.
+//
+// Source: syncJob of k8s.io/kubernetes/pkg/controller/job, v1.37.2.
 func evictJobPods(name string, job *batchv1.Job, pods []*corev1.Pod, exitCode int32) []Loss {
 	if isEnding(job) {
 		return slices.Repeat([]Loss{{Unreplaced: fmt.Sprintf("%s has ended or is suspended", name)}}, len(pods))
 	}
-	fail := func(what, why string) Loss {
-		return Loss{Fails: true, Unreplaced: fmt.Sprintf("%s would fail, because %s; wait until the Pod has finished", what, why)}
-	}
-	losses, failures := make([]Loss, len(pods)), job.Status.Failed
-	if uncounted := job.Status.UncountedTerminatedPods; uncounted != nil {
-		failures += int32(len(uncounted.Failed))
-	}
-	var jobFailure Loss
-	failedIndexes, evictions := countIndexes(job.Status.FailedIndexes), map[*corev1.Pod]int{}
+
+	failures := newJobFailures(name, job)
+	losses := make([]Loss, len(pods))
 	for i, pod := range pods {
-		if pod.DeletionTimestamp != nil && !waitsForFailure(job) {
-			losses[i].Unreplaced = fmt.Sprintf("it is terminating, and %s has already counted it as failed", name)
-			continue
-		}
-		index := fmt.Sprintf("index %s of %s", pod.Annotations[batchv1.JobCompletionIndexAnnotation], name)
-		indexFailures, _ := strconv.Atoi(pod.Annotations[batchv1.JobIndexFailureCountAnnotation]) // absent means none
-		indexFailures += evictions[pod]
-		evictions[pod]++
-		switch action, limit := evictionAction(job, pod, exitCode), job.Spec.BackoffLimitPerIndex; {
-		case action == batchv1.PodFailurePolicyActionIgnore:
-			continue
-		case action == batchv1.PodFailurePolicyActionFailJob:
-			jobFailure = fail(name, "a FailJob rule of its podFailurePolicy matches an evicted Pod")
-		case action == batchv1.PodFailurePolicyActionFailIndex:
-			losses[i] = fail(index, "a FailIndex rule of its podFailurePolicy matches an evicted Pod")
-		case limit != nil && indexFailures >= int(*limit):
-			losses[i] = fail(index, fmt.Sprintf("the eviction exceeds its backoffLimitPerIndex of %d", *limit))
-		}
-		if losses[i].Fails {
-			failedIndexes++
-		}
-		if limit := job.Spec.MaxFailedIndexes; limit != nil && failedIndexes > int(*limit) {
-			jobFailure = fail(name, fmt.Sprintf("the eviction exceeds its maxFailedIndexes of %d", *limit))
-		}
-		if failures++; failures > backoffLimit(job) {
-			jobFailure = fail(name, fmt.Sprintf("evicted Pods count as failed and would exceed its backoffLimit of %d", backoffLimit(job)))
-		}
+		losses[i] = failures.evict(pod, exitCode)
 	}
+
+	// What happens to the whole Job also affects the Pods that it would have replaced.
+	isFinishedWorkQueue := job.Spec.Completions == nil && job.Status.Succeeded > 0
 	for i := range losses {
+		wouldBeReplaced := losses[i].Unreplaced == ""
+		countsTowardsMaxFailedIndexes := losses[i].Fails && job.Spec.MaxFailedIndexes != nil
 		switch {
-		case jobFailure.Fails && (losses[i].Unreplaced == "" || losses[i].Fails && job.Spec.MaxFailedIndexes != nil):
-			losses[i] = jobFailure
-		case losses[i].Unreplaced == "" && job.Spec.Completions == nil && job.Status.Succeeded > 0:
+		case failures.jobLoss.Fails && (wouldBeReplaced || countsTowardsMaxFailedIndexes):
+			losses[i] = failures.jobLoss
+		case wouldBeReplaced && isFinishedWorkQueue:
 			losses[i].Unreplaced = fmt.Sprintf("%s is a work queue, and creates no more Pods now that one has succeeded; the Pod's present work is lost", name)
 		}
 	}
 	return losses
+}
+
+// jobFailures counts the failures of a Job while its Pods are evicted one by one.
+type jobFailures struct {
+	name          string
+	job           *batchv1.Job
+	failedPods    int32
+	failedIndexes int
+	evictions     map[*corev1.Pod]int // how often each Pod was evicted so far
+	jobLoss       Loss                // set once the whole Job fails
+}
+
+// newJobFailures starts from the failures in the Job's status.
+func newJobFailures(name string, job *batchv1.Job) *jobFailures {
+	f := &jobFailures{
+		name:          name,
+		job:           job,
+		failedPods:    job.Status.Failed,
+		failedIndexes: countIndexes(job.Status.FailedIndexes),
+		evictions:     map[*corev1.Pod]int{},
+	}
+	if uncounted := job.Status.UncountedTerminatedPods; uncounted != nil {
+		f.failedPods += int32(len(uncounted.Failed))
+	}
+	return f
+}
+
+// evict counts one eviction, and returns the Loss that concerns only this Pod or its index. If the eviction
+// fails the whole Job, evict sets jobLoss.
+func (f *jobFailures) evict(pod *corev1.Pod, exitCode int32) Loss {
+	if pod.DeletionTimestamp != nil && !waitsForFailure(f.job) {
+		return Loss{Unreplaced: fmt.Sprintf("it is terminating, and %s has already counted it as failed", f.name)}
+	}
+
+	index := fmt.Sprintf("index %s of %s", pod.Annotations[batchv1.JobCompletionIndexAnnotation], f.name)
+	indexFailures, _ := strconv.Atoi(pod.Annotations[batchv1.JobIndexFailureCountAnnotation]) // absent means none
+	indexFailures += f.evictions[pod]
+	f.evictions[pod]++
+
+	// Apply the podFailurePolicy, or else the limit for the Pod's index.
+	var loss Loss
+	switch evictionAction(f.job, pod, exitCode) {
+	case batchv1.PodFailurePolicyActionIgnore:
+		return Loss{}
+	case batchv1.PodFailurePolicyActionFailJob:
+		f.jobLoss = failureOf(f.name, "a FailJob rule of its podFailurePolicy matches an evicted Pod")
+	case batchv1.PodFailurePolicyActionFailIndex:
+		loss = failureOf(index, "a FailIndex rule of its podFailurePolicy matches an evicted Pod")
+	default:
+		if limit := f.job.Spec.BackoffLimitPerIndex; limit != nil && indexFailures >= int(*limit) {
+			loss = failureOf(index, fmt.Sprintf("the eviction exceeds its backoffLimitPerIndex of %d", *limit))
+		}
+	}
+
+	// Apply the limits for the whole Job.
+	f.failedPods++
+	if loss.Fails {
+		f.failedIndexes++
+	}
+	if limit := f.job.Spec.MaxFailedIndexes; limit != nil && f.failedIndexes > int(*limit) {
+		f.jobLoss = failureOf(f.name, fmt.Sprintf("the eviction exceeds its maxFailedIndexes of %d", *limit))
+	}
+	if limit := backoffLimit(f.job); f.failedPods > limit {
+		f.jobLoss = failureOf(f.name, fmt.Sprintf("evicted Pods count as failed and would exceed its backoffLimit of %d", limit))
+	}
+	return loss
+}
+
+// failureOf returns the Loss of a Pod whose eviction fails a Job or one of its indexes.
+func failureOf(subject, cause string) Loss {
+	return Loss{Fails: true, Unreplaced: fmt.Sprintf("%s would fail, because %s; wait until the Pod has finished", subject, cause)}
 }
 
 // countIndexes returns the number of indexes in a list such as "1,3-5", which may be nil.
@@ -105,14 +159,19 @@ func countIndexes(list *string) (count int) {
 
 // isEnding reports whether a Job creates no more Pods, whatever happens to those that it has.
 func isEnding(job *batchv1.Job) bool {
-	return job.DeletionTimestamp != nil || job.Spec.Suspend != nil && *job.Spec.Suspend ||
-		slices.ContainsFunc(job.Status.Conditions, func(c batchv1.JobCondition) bool {
-			return c.Status == corev1.ConditionTrue &&
-				slices.Contains([]batchv1.JobConditionType{batchv1.JobComplete, batchv1.JobFailed, batchv1.JobFailureTarget, batchv1.JobSuccessCriteriaMet}, c.Type)
-		})
+	suspended := job.Spec.Suspend != nil && *job.Spec.Suspend
+	if job.DeletionTimestamp != nil || suspended {
+		return true
+	}
+
+	final := []batchv1.JobConditionType{batchv1.JobComplete, batchv1.JobFailed, batchv1.JobFailureTarget, batchv1.JobSuccessCriteriaMet}
+	return slices.ContainsFunc(job.Status.Conditions, func(c batchv1.JobCondition) bool {
+		return c.Status == corev1.ConditionTrue && slices.Contains(final, c.Type)
+	})
 }
 
 // waitsForFailure reports whether a Job counts and replaces a terminating Pod only after it has ended.
+// Source: onlyReplaceFailedPods of k8s.io/kubernetes/pkg/controller/job, v1.37.2.
 func waitsForFailure(job *batchv1.Job) bool {
 	if policy := job.Spec.PodReplacementPolicy; policy != nil {
 		return *policy == batchv1.Failed
@@ -120,6 +179,8 @@ func waitsForFailure(job *batchv1.Job) bool {
 	return job.Spec.PodFailurePolicy != nil
 }
 
+// backoffLimit returns spec.backoffLimit, or its default.
+// Source: SetDefaults_Job of k8s.io/kubernetes/pkg/apis/batch/v1, v1.37.2.
 func backoffLimit(job *batchv1.Job) int32 {
 	switch {
 	case job.Spec.BackoffLimit != nil:
@@ -132,10 +193,12 @@ func backoffLimit(job *batchv1.Job) int32 {
 
 // evictionAction returns the action of the first rule of the Job's podFailurePolicy that matches an
 // evicted Pod, or Count if none does.
+// Source: matchPodFailurePolicy of k8s.io/kubernetes/pkg/controller/job, v1.37.2.
 func evictionAction(job *batchv1.Job, pod *corev1.Pod, exitCode int32) batchv1.PodFailurePolicyAction {
 	if job.Spec.PodFailurePolicy == nil {
 		return batchv1.PodFailurePolicyActionCount
 	}
+
 	disrupted := func(c batchv1.PodFailurePolicyOnPodConditionsPattern) bool {
 		return c.Type == corev1.DisruptionTarget && (c.Status == "" || c.Status == corev1.ConditionTrue)
 	}
@@ -147,13 +210,25 @@ func evictionAction(job *batchv1.Job, pod *corev1.Pod, exitCode int32) batchv1.P
 	return batchv1.PodFailurePolicyActionCount
 }
 
+// matchesExitCode reports whether a rule, which may be nil, matches a Pod whose running containers end with
+// the exit code.
+// Source: matchOnExitCodes of k8s.io/kubernetes/pkg/controller/job, v1.37.2.
 func matchesExitCode(rule *batchv1.PodFailurePolicyOnExitCodesRequirement, pod *corev1.Pod, exitCode int32) bool {
 	if rule == nil {
 		return false
 	}
-	finished := func(c corev1.Container) bool { return c.Name == *rule.ContainerName && c.RestartPolicy == nil }
-	if rule.ContainerName != nil && slices.ContainsFunc(pod.Spec.InitContainers, finished) {
-		return false
+
+	// An init container that is not a sidecar has already finished, so the eviction does not affect it.
+	if rule.ContainerName != nil {
+		hasFinished := func(c corev1.Container) bool { return c.Name == *rule.ContainerName && c.RestartPolicy == nil }
+		if slices.ContainsFunc(pod.Spec.InitContainers, hasFinished) {
+			return false
+		}
 	}
-	return slices.Contains(rule.Values, exitCode) == (rule.Operator == batchv1.PodFailurePolicyOnExitCodesOpIn)
+
+	listed := slices.Contains(rule.Values, exitCode)
+	if rule.Operator == batchv1.PodFailurePolicyOnExitCodesOpIn {
+		return listed
+	}
+	return !listed
 }

@@ -30,8 +30,11 @@ func Losses(pods []*corev1.Pod, job *batchv1.Job) (losses []Loss) {
 	if ref == nil {
 		return slices.Repeat([]Loss{{Unmanaged: true}}, len(pods))
 	}
-	kind, name := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind(), ref.Kind+" "+pods[0].Namespace+"/"+ref.Name
+
+	kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind()
+	name := ref.Kind + " " + pods[0].Namespace + "/" + ref.Name
 	isJob := kind == schema.GroupKind{Group: batchv1.GroupName, Kind: "Job"}
+
 	if isJob {
 		losses = jobLosses(name, job, pods)
 	} else {
@@ -39,6 +42,7 @@ func Losses(pods []*corev1.Pod, job *batchv1.Job) (losses []Loss) {
 			losses = append(losses, operatorLoss(kind, name, pod))
 		}
 	}
+
 	for i := range losses {
 		losses[i].Task = isJob || isWorkflowKind(kind)
 	}
@@ -57,14 +61,19 @@ func isWorkflowKind(kind schema.GroupKind) bool {
 // argoAttempt matches the name of an Argo Workflows step that has a retry strategy, such as "wf.build(0)".
 var argoAttempt = regexp.MustCompile(`\(\d+\)$`)
 
-// operatorLoss returns the Loss of a running Pod whose controller is not a Job. An operator's
-// Pod that is never restarted may be a task that runs only once. KubeVirt uses such Pods for virtual
-// machines, and does replace them.
+// operatorLoss returns the Loss of a running Pod whose controller is not a Job.
 func operatorLoss(kind schema.GroupKind, name string, pod *corev1.Pod) Loss {
-	switch {
-	case isWorkflowKind(kind) && !argoAttempt.MatchString(pod.Annotations["workflows.argoproj.io/node-name"]):
+	if isWorkflowKind(kind) {
+		hasRetries := argoAttempt.MatchString(pod.Annotations["workflows.argoproj.io/node-name"])
+		if hasRetries {
+			return Loss{Doubt: doubtAbout(name)}
+		}
 		return Loss{Fails: true, Unreplaced: fmt.Sprintf("%s does not recreate an evicted Pod, and fails unless it has retries; wait until the Pod has finished", name)}
-	case isWorkflowKind(kind), kind.Group != "kubevirt.io" && pod.Spec.RestartPolicy == corev1.RestartPolicyNever:
+	}
+
+	// An operator's Pod that is never restarted may be a task that runs only once. KubeVirt uses such Pods
+	// for virtual machines, and does replace them.
+	if pod.Spec.RestartPolicy == corev1.RestartPolicyNever && kind.Group != "kubevirt.io" {
 		return Loss{Doubt: doubtAbout(name)}
 	}
 	return Loss{}

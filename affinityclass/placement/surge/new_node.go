@@ -37,16 +37,22 @@ func (a *auditor) evaluateOtherTypes() ([]*Twin, error) {
 	if pool == "" || len(a.report.New.Refused)+len(a.report.New.Machines) == 0 {
 		return nil, nil
 	}
+
+	// For each type, the first node by name is the model.
 	models := map[string]*v1.Node{}
 	for _, node := range a.otherNodes() {
-		of := node.Labels[v1.LabelInstanceTypeStable]
-		if node.Labels[PoolLabel] == pool && of != "" && of != a.report.New.Type && (models[of] == nil || node.Name < models[of].Name) {
-			models[of] = node
+		instanceType := node.Labels[v1.LabelInstanceTypeStable]
+		if node.Labels[PoolLabel] != pool || instanceType == "" || instanceType == a.report.New.Type {
+			continue
+		}
+		if model := models[instanceType]; model == nil || node.Name < model.Name {
+			models[instanceType] = node
 		}
 	}
+
 	var all []*Twin
-	for _, of := range slices.Sorted(maps.Keys(models)) {
-		twin, err := a.evaluateTwin(models[of])
+	for _, instanceType := range slices.Sorted(maps.Keys(models)) {
+		twin, err := a.evaluateTwin(models[instanceType])
 		if err != nil {
 			return nil, err
 		}
@@ -60,8 +66,11 @@ func (a *auditor) evaluateOtherTypes() ([]*Twin, error) {
 func (a *auditor) newNodeLike(old *v1.Node) *v1.Node {
 	node := old.DeepCopy()
 	node.Name = "new-" + old.Name
-	node.UID, node.Spec.Unschedulable, node.Spec.Taints = "", false, a.placeholder.Lasting(old.Spec.Taints)
+	node.UID = ""
+	node.Spec.Unschedulable = false
+	node.Spec.Taints = a.placeholder.Lasting(old.Spec.Taints)
 	node.Status.Conditions = []v1.NodeCondition{{Type: v1.NodeReady, Status: v1.ConditionTrue}}
+
 	for key := range old.Labels {
 		if identifiesNode(old, key) {
 			node.Labels[key] = node.Name
@@ -83,27 +92,36 @@ func identifiesNode(node *v1.Node, key string) bool {
 // evaluateTwin places the evicted Pods on a new node that runs the candidate's DaemonSet and static
 // Pods.
 func (a *auditor) evaluateTwin(like *v1.Node) (*Twin, error) {
-	node, with := a.newNodeLike(like), a.newDrainedOverlay()
-	with.SetNode(node, like.Name)
+	node := a.newNodeLike(like)
+	overlay := a.newDrainedOverlay()
+	overlay.SetNode(node, like.Name)
+
 	for _, pod := range a.candidate.Pods {
 		if !isNodeLocal(pod) || isFinished(pod) {
 			continue
 		}
-		its := *pod
-		its.Name, its.UID, its.Spec.NodeName = "new-"+pod.Name, "", node.Name
-		request, err := placement.FromPod(&its)
+
+		copied := *pod
+		copied.Name = "new-" + pod.Name
+		copied.UID = ""
+		copied.Spec.NodeName = node.Name
+		request, err := placement.FromPod(&copied)
 		if err != nil {
 			return nil, err
 		}
-		with.Place(request, node.Name)
+		overlay.Place(request, node.Name)
 	}
+
+	_, evicted := a.allEvicted()
+	onNode := overlay.Together(evicted, []string{node.Name})[0]
 	twin := &Twin{Like: like.Name, Type: like.Labels[v1.LabelInstanceTypeStable]}
-	_, all := a.allEvicted()
-	twin.Refused, twin.Machines = a.splitRefusals(with.Together(all, []string{node.Name})[0])
-	for i := range a.report.Elsewhere { // quotas apply to a new node too
+	twin.Refused, twin.Machines = a.splitRefusals(onNode)
+
+	// Together ignores quotas, but they apply on a new node too.
+	for i := range a.report.Elsewhere {
 		place := &a.report.Elsewhere[i]
-		if over := place.OverQuota(); over != nil && twin.Takes(place.Pod) {
-			twin.Refused = append(twin.Refused, Refused{place.Pod, over, Classify(over)})
+		if reason := place.OverQuota(); reason != nil && twin.Takes(place.Pod) {
+			twin.Refused = append(twin.Refused, Refused{Pod: place.Pod, Reason: reason, Class: Classify(reason)})
 		}
 	}
 	return twin, nil

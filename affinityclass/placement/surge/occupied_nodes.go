@@ -26,35 +26,41 @@ type Residual struct {
 	Host, Name, Detail string
 }
 
-// findResiduals explains why occupied nodes fit the whole-node placeholder.
+// findResiduals explains why occupied nodes fit the whole-node placeholder, by comparing each with the
+// candidate, which is the node to be drained.
 func (a *auditor) findResiduals() []Residual {
+	candidateOverhead := nodeOverhead(a.candidate.Pods)
+	candidateAllocatable := placement.Allocatable(a.candidate.Node)
+	occupancies := a.occupancies(a.report.WholeNode.Absorb)
+
 	var found []Residual
-	own := nodeOverhead(a.candidate.Pods)
-	room := placement.Allocatable(a.candidate.Node)
-	occupied := a.occupancies(a.report.WholeNode.Absorb)
 	for _, name := range a.report.WholeNode.Absorb {
-		node, there := a.Survey.nodes[name], occupied[name]
-		if node == nil || there.workload == 0 {
+		node, occupied := a.Survey.nodes[name], occupancies[name]
+		if node == nil || occupied.workload == 0 {
 			continue
 		}
+
 		var larger, lighter []string
 		allocatable := placement.Allocatable(node)
-		for _, of := range wholeNodeResources() {
-			if here := allocatable[of]; here > room[of] {
-				larger = append(larger, fmt.Sprintf("%s %s, the candidate has %s", of, formatQuantity(of, here), formatQuantity(of, room[of])))
+		for _, resource := range wholeNodeResources() {
+			format := func(amounts placement.Amounts) string { return formatQuantity(resource, amounts[resource]) }
+			if allocatable[resource] > candidateAllocatable[resource] {
+				larger = append(larger, fmt.Sprintf("%s %s, the candidate has %s", resource, format(allocatable), format(candidateAllocatable)))
 			}
-			if here := there.overhead[of]; here < own[of] {
-				lighter = append(lighter, fmt.Sprintf("DaemonSets and static Pods request %s of %s, on the candidate %s", formatQuantity(of, here), of, formatQuantity(of, own[of])))
+			if occupied.overhead[resource] < candidateOverhead[resource] {
+				lighter = append(lighter, fmt.Sprintf("DaemonSets and static Pods request %s of %s, on the candidate %s",
+					format(occupied.overhead), resource, format(candidateOverhead)))
 			}
 		}
+
 		if len(larger) > 0 {
 			found = append(found, Residual{name, LargerHost, strings.Join(larger, "; ")})
 		}
 		if len(lighter) > 0 {
 			found = append(found, Residual{name, LighterOverhead, strings.Join(lighter, "; ")})
 		}
-		if len(there.weightless) > 0 {
-			found = append(found, Residual{name, WeightlessPods, formatPodList(there.weightless)})
+		if len(occupied.weightless) > 0 {
+			found = append(found, Residual{name, WeightlessPods, formatPodList(occupied.weightless)})
 		}
 	}
 	return found
@@ -74,15 +80,17 @@ func (a *auditor) occupancies(nodes []string) map[string]*occupancy {
 	for _, node := range nodes {
 		found[node] = &occupancy{overhead: placement.Amounts{}}
 	}
+
 	for r := range a.Snapshot.Residents(nodes) {
-		switch on := found[r.Node]; {
+		node := found[r.Node]
+		switch {
 		case a.Survey.pods[r.Pod].nodeLocal:
-			on.overhead[v1.ResourceCPU] += r.CPU
-			on.overhead[v1.ResourceMemory] += r.Memory
-		case r.Pod != a.standing:
-			on.workload++
+			node.overhead[v1.ResourceCPU] += r.CPU
+			node.overhead[v1.ResourceMemory] += r.Memory
+		case r.Pod != a.report.Earlier:
+			node.workload++
 			if r.CPU == 0 && r.Memory == 0 {
-				on.weightless = append(on.weightless, r.Pod)
+				node.weightless = append(node.weightless, r.Pod)
 			}
 		}
 	}

@@ -54,6 +54,7 @@ func (p *Placeholder) Pod(c *Candidate, r *Reservation) (*v1.Pod, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	pod := &v1.Pod{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
 		ObjectMeta: metav1.ObjectMeta{
@@ -63,8 +64,12 @@ func (p *Placeholder) Pod(c *Candidate, r *Reservation) (*v1.Pod, error) {
 		},
 	}
 	pod.Spec = v1.PodSpec{
-		Affinity: required, Tolerations: tolerationsFor(p.Lasting(slices.Concat(c.Node.Spec.Taints, p.derivedTaints))), PriorityClassName: p.PriorityClass,
-		AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false), TerminationGracePeriodSeconds: new(int64(0)),
+		Affinity:                      required,
+		Tolerations:                   tolerationsFor(p.Lasting(slices.Concat(c.Node.Spec.Taints, p.derivedTaints))),
+		PriorityClassName:             p.PriorityClass,
+		AutomountServiceAccountToken:  new(false),
+		EnableServiceLinks:            new(false),
+		TerminationGracePeriodSeconds: new(int64(0)),
 		SecurityContext: &v1.PodSecurityContext{
 			RunAsNonRoot: new(true), RunAsUser: new(int64(65535)), SeccompProfile: &v1.SeccompProfile{Type: v1.SeccompProfileTypeRuntimeDefault},
 		},
@@ -87,22 +92,24 @@ func (p *Placeholder) Request(pod *v1.Pod) (*placement.Request, error) {
 
 // placeholderName returns the placeholder's name for a node, truncated to the maximum name length.
 func placeholderName(node string) string {
-	const most = 253
+	const maxNameLength = 253
 	name := "surge-" + node
-	return strings.TrimRight(name[:min(len(name), most)], "-.")
+	return strings.TrimRight(name[:min(len(name), maxNameLength)], "-.")
 }
 
 // nodeAffinity returns the placeholder's required node affinity, or nil if it has no constraints.
 func (p *Placeholder) nodeAffinity(node *v1.Node) (*v1.Affinity, error) {
-	terms, labels := p.derivedTerms, slices.Clone(p.Same)
-	slices.Sort(labels)
+	labels := slices.Sorted(slices.Values(p.Same))
 	for _, label := range labels {
 		if _, ok := node.Labels[label]; !ok {
 			return nil, &NoLabelError{node.Name, label}
 		}
 	}
+
+	terms := p.derivedTerms
 	if len(labels) > 0 {
-		terms = intersectTerms([]v1.NodeSelectorTerm{termForLabels(node.Labels, slices.Compact(labels)...)}, terms)
+		sameLabels := termForLabels(node.Labels, slices.Compact(labels)...)
+		terms = intersectTerms([]v1.NodeSelectorTerm{sameLabels}, terms)
 	}
 	if len(terms) == 0 {
 		return nil, nil
@@ -117,6 +124,7 @@ func resourceRequirements(requests placement.Amounts) v1.ResourceRequirements {
 	if hasOnlyHugePages(requests) {
 		all.Requests[v1.ResourceCPU] = resource.MustParse("0")
 	}
+
 	for name := range requests {
 		if strings.Contains(string(name), "/") || strings.HasPrefix(string(name), v1.ResourceHugePagesPrefix) {
 			if all.Limits == nil {
@@ -130,7 +138,7 @@ func resourceRequirements(requests placement.Amounts) v1.ResourceRequirements {
 
 // hasOnlyHugePages reports whether huge pages are requested without cpu or memory. The API server
 // rejects that unless there is an explicit cpu request, which may be zero.
-// Source: validateResourceRequirements of k8s.io/kubernetes/pkg/apis/core/validation.
+// Source: validateResourceRequirements of k8s.io/kubernetes/pkg/apis/core/validation, v1.37.2.
 func hasOnlyHugePages(requests placement.Amounts) bool {
 	huge := false
 	for name := range requests {
@@ -150,6 +158,7 @@ func Reserving(q *Question) (*v1.Pod, error) {
 		return nil, err
 	}
 	a.constrainPlaceholder()
+
 	reservation := Reserve(a.candidate, q.Mode)
 	if !reservation.Reserves() {
 		return nil, nil

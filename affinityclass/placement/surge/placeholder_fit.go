@@ -31,8 +31,8 @@ type Size struct {
 	// Unplaced lists, sorted, the Pods that some node in Absorb rejects. A placeholder on that node
 	// reserves nothing for them.
 	Unplaced []types.NamespacedName
-	Headroom Headroom // empty if the Question has no Budget
-	Short    placement.Amounts
+	Headroom Headroom          // empty if the Question has no Budget
+	Short    placement.Amounts // by how much the reservation exceeds the Budget
 }
 
 // Exclusion is a node that does not fit the placeholder, with the reason.
@@ -47,6 +47,7 @@ func (a *auditor) evaluateSize(mode Mode) (*Size, error) {
 	if !size.Reserves() {
 		return size, nil
 	}
+
 	pod, request, err := a.placeholderRequest(size.Reservation, &a.placeholder)
 	if err != nil {
 		return nil, err
@@ -54,13 +55,20 @@ func (a *auditor) evaluateSize(mode Mode) (*Size, error) {
 	if mode == a.Mode {
 		a.report.Placeholder = pod
 	}
+
+	// Check the limits that do not depend on the node.
 	if a.Budget != nil {
 		size.Headroom, size.Short = a.Budget.Check(size.Reservation)
 	}
-	size.Denied, size.Unread = request.Admission.Rejected, request.Admission.Unread
+	size.Denied = request.Admission.Rejected
+	size.Unread = request.Admission.Unread
 	size.OverQuota = a.cordoned.OverQuota(request)
+
+	// The placeholder is scheduled before the drain, so the evicted Pods still run.
 	preview := a.cordoned.Preview(request, placement.Options{})
-	size.Absorb, size.Why, size.Priority = sortedCandidateNames(preview), preview.Reasons(), preview.Priority
+	size.Absorb = sortedCandidateNames(preview)
+	size.Why = preview.Reasons()
+	size.Priority = preview.Priority
 	for _, stage := range preview.Stages {
 		for _, drop := range stage.Dropped {
 			size.Excluded = append(size.Excluded, Exclusion{drop.Node, drop.Reason})

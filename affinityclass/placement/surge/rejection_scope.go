@@ -47,17 +47,19 @@ func Classify(reason *placement.Reason) Class {
 // Remedy briefly describes what kind of node would fit a rejected Pod. It is based on the results
 // for the other nodes and for a new node.
 func (r *Report) Remedy(refused *Refused) string {
-	reason, added := refused.Reason, r.New.Takes(refused.Pod)
-	renewed := added || slices.ContainsFunc(r.Types, func(t *Twin) bool { return t.Takes(refused.Pod) })
+	reason := refused.Reason
+	fitsSameType := r.New.Takes(refused.Pod)
+	fitsNewNode := fitsSameType || slices.ContainsFunc(r.Types, func(t *Twin) bool { return t.Takes(refused.Pod) })
 	at := slices.IndexFunc(r.Elsewhere, func(p Place) bool { return p.Pod == refused.Pod })
+
 	switch {
-	case !renewed && r.Elsewhere[at].Nowhere():
+	case !fitsNewNode && r.Elsewhere[at].Nowhere():
 		return "no other host fits either"
 	case refused.Class == NodeLevel:
 		return describeSuitableHost(reason) + " would fit"
 	case reason.TopologyKey != "":
 		return "no host in that " + reason.TopologyKey + " would fit"
-	case added:
+	case fitsSameType:
 		return "a new node like " + r.Candidate + " would fit"
 	default:
 		return "another host would fit"
@@ -66,13 +68,16 @@ func (r *Report) Remedy(refused *Refused) string {
 
 // describeSuitableHost describes a node that would not fail for this reason.
 func describeSuitableHost(reason *placement.Reason) string {
+	hasBlockingPod := reason.Blocking.Name != ""
+	lacksTaggedPod := reason.Stage == placement.StageTags && !hasBlockingPod
+
 	switch {
-	case reason.Lacks != "":
-	case reason.Stage == placement.StageAffinity, reason.Stage == placement.StageTags && reason.Blocking.Name == "":
-		return "a host with a matching Pod" // the required neighbour is missing
+	case reason.Lacks != "": // the node lacks a topology label, which its Pods do not change
+	case reason.Stage == placement.StageAffinity, lacksTaggedPod:
+		return "a host with a matching Pod"
 	case reason.Stage == placement.StageResources:
 		return "a host with more room"
-	case reason.Stage == placement.StageSpread, reason.Blocking.Name != "":
+	case reason.Stage == placement.StageSpread, hasBlockingPod:
 		return "an empty host"
 	}
 	return "a host that its own constraints allow"

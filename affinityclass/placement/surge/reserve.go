@@ -11,7 +11,7 @@ import (
 )
 
 // This file computes the resource requests of the placeholder Pod, which reserves capacity for the
-// Pods that a drain will evict.
+// Pods that a drain will evict. "The candidate" is the node to be drained.
 
 // Mode selects the size of the placeholder. It affects only the resource requests.
 type Mode string
@@ -20,8 +20,8 @@ const (
 	// DrainSized requests the total of the evicted Pods' requests.
 	DrainSized Mode = "drain-sized"
 	// WholeNode requests the candidate's allocatable resources minus its DaemonSet and static Pods.
-	// It covers cpu, memory and any other resource that the evicted Pods request. This narrows the set of nodes that fit the placeholder, but they are
-	// not necessarily empty.
+	// It covers cpu, memory and any other resource that the evicted Pods request. This narrows the
+	// set of nodes that fit the placeholder, but they are not necessarily empty.
 	WholeNode Mode = "whole-node"
 )
 
@@ -72,11 +72,11 @@ func Reserve(c *Candidate, mode Mode) *Reservation {
 // findRefusals records the requested resources whose limit is not positive. In WholeNode mode, it
 // checks cpu and memory if the Pods request nothing.
 func (r *Reservation) findRefusals() {
-	asked := slices.Sorted(maps.Keys(r.Drain))
-	if len(asked) == 0 && r.Mode == WholeNode {
-		asked = wholeNodeResources()
+	requested := slices.Sorted(maps.Keys(r.Drain))
+	if len(requested) == 0 && r.Mode == WholeNode {
+		requested = wholeNodeResources()
 	}
-	for _, name := range asked {
+	for _, name := range requested {
 		if limit := r.Limit[name]; limit <= 0 {
 			r.Refused = append(r.Refused, Refusal{name, limit})
 		}
@@ -113,7 +113,8 @@ func (r *Reservation) Unlimited() []v1.ResourceName {
 
 // clampToLimit sets Requests to wanted, capped at Limit.
 func (r *Reservation) clampToLimit(wanted placement.Amounts) {
-	r.Requests, r.Clamped = placement.Amounts{}, placement.Amounts{}
+	r.Requests = placement.Amounts{}
+	r.Clamped = placement.Amounts{}
 	for name, amount := range wanted {
 		limit := r.Limit[name]
 		r.Requests[name] = min(amount, limit)
@@ -162,13 +163,17 @@ const (
 // Check compares a reservation with the budget and returns the excess for each resource. The result
 // is advisory, because usage can change before the placeholder is created.
 func (b *Budget) Check(r *Reservation) (Headroom, placement.Amounts) {
-	needed, short := placement.Amounts{Nodes: 1}, placement.Amounts{}
+	needed := placement.Amounts{Nodes: 1}
 	needed.Add(r.Requests)
+
+	short := placement.Amounts{}
 	for name, limit := range b.Limit {
-		if amount := needed[name] + b.InUse[name] - limit; needed[name] > 0 && amount > 0 {
-			short[name] = amount
+		excess := needed[name] + b.InUse[name] - limit
+		if needed[name] > 0 && excess > 0 {
+			short[name] = excess
 		}
 	}
+
 	if len(short) > 0 {
 		return InsufficientHeadroom, short
 	}

@@ -12,24 +12,33 @@ import (
 
 // intersectTerms returns the terms that match nodes matched by both a and b, where nil matches
 // every node. It drops a term that is stricter than another, which also removes duplicates.
+//
+// For example, (ssd OR gpu) and (ssd OR arm) combine to four terms: ssd, ssd+arm, gpu+ssd and gpu+arm. The
+// second and third are stricter than the first, so the result is ssd OR gpu+arm.
 func intersectTerms(a, b []v1.NodeSelectorTerm) []v1.NodeSelectorTerm {
 	if a == nil || b == nil {
 		return slices.Concat(a, b)
 	}
-	both := []v1.NodeSelectorTerm{}
+
+	result := []v1.NodeSelectorTerm{}
 	for i := range a {
 		for j := range b {
 			if countRequirements(&a[i]) == 0 || countRequirements(&b[j]) == 0 {
 				continue // an empty term matches nothing alone, but would match nodes once combined
 			}
-			next := v1.NodeSelectorTerm{MatchExpressions: mergeRequirements(a[i].MatchExpressions, b[j].MatchExpressions), MatchFields: mergeRequirements(a[i].MatchFields, b[j].MatchFields)}
-			if slices.ContainsFunc(both, func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&next, &t) }) {
-				continue
+			combined := v1.NodeSelectorTerm{
+				MatchExpressions: mergeRequirements(a[i].MatchExpressions, b[j].MatchExpressions),
+				MatchFields:      mergeRequirements(a[i].MatchFields, b[j].MatchFields),
 			}
-			both = append(slices.DeleteFunc(both, func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&t, &next) }), next)
+
+			isLooser := func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&combined, &t) }
+			isStricter := func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&t, &combined) }
+			if !slices.ContainsFunc(result, isLooser) {
+				result = append(slices.DeleteFunc(result, isStricter), combined)
+			}
 		}
 	}
-	return both
+	return result
 }
 
 func countRequirements(t *v1.NodeSelectorTerm) int {
@@ -53,7 +62,8 @@ func containsRequirement(all []v1.NodeSelectorRequirement, r v1.NodeSelectorRequ
 
 // hasAllRequirements reports whether t has every requirement of other.
 func hasAllRequirements(t, other *v1.NodeSelectorTerm) bool {
-	return len(mergeRequirements(t.MatchExpressions, other.MatchExpressions)) == len(t.MatchExpressions) && len(mergeRequirements(t.MatchFields, other.MatchFields)) == len(t.MatchFields)
+	return len(mergeRequirements(t.MatchExpressions, other.MatchExpressions)) == len(t.MatchExpressions) &&
+		len(mergeRequirements(t.MatchFields, other.MatchFields)) == len(t.MatchFields)
 }
 
 // matchesAnyTerm reports whether the node matches one of the terms.

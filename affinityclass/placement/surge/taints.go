@@ -16,13 +16,20 @@ import (
 func Marks(maintained, others []*v1.Node, leaving []*v1.Pod) []string {
 	var marks []string
 	for _, taint := range maintained[0].Spec.Taints {
-		lacks := func(n *v1.Node) bool { return !hasTaint(n, taint.Key) }
-		bearing := func(n *v1.Node) bool { return hasTaint(n, taint.Key) }
-		if slices.ContainsFunc(maintained, lacks) || slices.ContainsFunc(others, bearing) || slices.Contains(marks, taint.Key) {
+		if slices.Contains(marks, taint.Key) {
 			continue
 		}
-		named := func(t v1.Toleration) bool { return t.Key == taint.Key }
-		if !slices.ContainsFunc(leaving, func(p *v1.Pod) bool { return slices.ContainsFunc(p.Spec.Tolerations, named) }) {
+
+		onAllMaintained := !slices.ContainsFunc(maintained, func(n *v1.Node) bool { return !hasTaint(n, taint.Key) })
+		onOtherNodes := slices.ContainsFunc(others, func(n *v1.Node) bool { return hasTaint(n, taint.Key) })
+		if !onAllMaintained || onOtherNodes {
+			continue
+		}
+
+		toleratesByKey := func(p *v1.Pod) bool {
+			return slices.ContainsFunc(p.Spec.Tolerations, func(t v1.Toleration) bool { return t.Key == taint.Key })
+		}
+		if !slices.ContainsFunc(leaving, toleratesByKey) {
 			marks = append(marks, taint.Key)
 		}
 	}
