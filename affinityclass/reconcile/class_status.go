@@ -61,70 +61,87 @@ const classResyncInterval = 5 * time.Minute
 
 // Reconcile updates the finalizer and status of one class.
 func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
-	known, found := state.Object[*v1alpha1.AffinityClass](c.state, state.AffinityClass, req.NamespacedName)
+	cached, found := state.Object[*v1alpha1.AffinityClass](c.state, state.AffinityClass, req.NamespacedName)
 	if !found {
 		return ctrlreconcile.Result{}, nil
 	}
-	class := known.DeepCopy()
+	class := cached.DeepCopy()
+
 	releases, tenants := c.usage.Of(class.Name)
 	namespaces := c.usage.Namespaces(class.Name)
 	if err := c.syncFinalizer(ctx, class, releases+tenants+namespaces); err != nil {
 		return ctrlreconcile.Result{}, client.IgnoreNotFound(err)
 	}
+
 	status := class.Status.DeepCopy()
-	status.Releases, status.Tenants, status.Namespaces = releases, tenants, namespaces
-	return ctrlreconcile.Result{RequeueAfter: classResyncInterval}, client.IgnoreNotFound(c.updateStatus(ctx, class, status))
+	status.Releases = releases
+	status.Tenants = tenants
+	status.Namespaces = namespaces
+	err := c.updateStatus(ctx, class, status)
+	return ctrlreconcile.Result{RequeueAfter: classResyncInterval}, client.IgnoreNotFound(err)
 }
 
 // syncFinalizer adds the finalizer to a class that is in use. It removes the finalizer only after a
 // live read finds no referrer, because the cached count may be stale and a deletion is final.
 func (c *classReconciler) syncFinalizer(ctx context.Context, class *v1alpha1.AffinityClass, referrers int32) error {
 	before := client.MergeFromWithOptions(class.DeepCopy(), client.MergeFromWithOptimisticLock{})
+	hasFinalizer := controllerutil.ContainsFinalizer(class, InUse)
+
 	if referrers > 0 {
-		if class.DeletionTimestamp != nil || !controllerutil.AddFinalizer(class, InUse) {
+		if hasFinalizer || class.DeletionTimestamp != nil { // a terminating object cannot get a finalizer
 			return nil
 		}
-		return c.patch(ctx, class, before)
+		controllerutil.AddFinalizer(class, InUse)
+		return c.patchFinalizers(ctx, class, before)
 	}
-	if !controllerutil.ContainsFinalizer(class, InUse) {
+
+	if !hasFinalizer {
 		return nil
 	}
 	if _, total, err := c.live.Referrers(ctx, class.Name, 1); err != nil || total > 0 {
 		return err
 	}
 	controllerutil.RemoveFinalizer(class, InUse)
-	return c.patch(ctx, class, before)
+	return c.patchFinalizers(ctx, class, before)
 }
 
-func (c *classReconciler) patch(ctx context.Context, class *v1alpha1.AffinityClass, before client.Patch) error {
+func (c *classReconciler) patchFinalizers(ctx context.Context, class *v1alpha1.AffinityClass, before client.Patch) error {
 	if err := c.writer.Patch(ctx, class, before); err != nil {
 		return fmt.Errorf("patch the finalizers of AffinityClass %s: %w", class.Name, err)
 	}
 	return nil
 }
 
-// updateStatus adds the node counts and the conditions to status, and writes it if it changed.
+// updateStatus adds the node counts and the conditions to status, and writes it if it changed. It records
+// an Event if the Ready condition changed, or if the Tainted condition newly reports missing taints.
 func (c *classReconciler) updateStatus(ctx context.Context, class *v1alpha1.AffinityClass, status *v1alpha1.AffinityClassStatus) error {
 	before := class.DeepCopy()
-	nodes, condition := c.countNodes(class)
-	class.Status, class.Status.Nodes, class.Status.Selector = *status, nodes, class.Spec.Text()
-	turned := meta.SetStatusCondition(&class.Status.Conditions, condition)
-	tainted, exposed := taintedCondition(class), false
+
+	nodes, ready := c.countNodes(class)
+	class.Status = *status
+	class.Status.Nodes = nodes
+	class.Status.Selector = class.Spec.Text()
+	readyChanged := meta.SetStatusCondition(&class.Status.Conditions, ready)
+
+	taintedChanged := false
+	tainted := taintedCondition(class)
 	if tainted == nil {
 		meta.RemoveStatusCondition(&class.Status.Conditions, v1alpha1.ClassTainted)
 	} else {
-		exposed = meta.SetStatusCondition(&class.Status.Conditions, *tainted) && nodes.Untainted > 0
+		taintedChanged = meta.SetStatusCondition(&class.Status.Conditions, *tainted)
 	}
+
 	if equality.Semantic.DeepEqual(before.Status, class.Status) {
 		return nil
 	}
 	if err := c.writer.Status().Patch(ctx, class, client.MergeFrom(before)); err != nil {
 		return fmt.Errorf("patch the status of AffinityClass %s: %w", class.Name, err)
 	}
-	if turned {
-		c.recordEvent(class, condition)
+
+	if readyChanged {
+		c.recordEvent(class, ready)
 	}
-	if exposed {
+	if taintedChanged && nodes.Untainted > 0 {
 		c.recordEvent(class, *tainted)
 	}
 	return nil
@@ -136,6 +153,7 @@ func taintedCondition(class *v1alpha1.AffinityClass) *metav1.Condition {
 	if class.Spec.Exclusive == nil {
 		return nil
 	}
+
 	condition := &metav1.Condition{
 		Type: v1alpha1.ClassTainted, ObservedGeneration: class.Generation,
 		Status: metav1.ConditionTrue, Reason: NodesTainted, Message: "no node of the class lacks an exclusive taint",
@@ -145,7 +163,8 @@ func taintedCondition(class *v1alpha1.AffinityClass) *metav1.Condition {
 		for _, taint := range class.Spec.Exclusive.Taints {
 			taints = append(taints, taint.String())
 		}
-		condition.Status, condition.Reason = metav1.ConditionFalse, TaintsMissing
+		condition.Status = metav1.ConditionFalse
+		condition.Reason = TaintsMissing
 		condition.Message = fmt.Sprintf("%d of %d nodes lack an exclusive taint, so other Pods may be scheduled there; give them the taints %s",
 			nodes.Untainted, nodes.Matching, strings.Join(taints, " "))
 	}
@@ -162,29 +181,35 @@ func (c *classReconciler) recordEvent(class *v1alpha1.AffinityClass, condition m
 
 // countNodes returns the node counts and the Ready condition of a class.
 func (c *classReconciler) countNodes(class *v1alpha1.AffinityClass) (v1alpha1.NodeCounts, metav1.Condition) {
-	condition := metav1.Condition{Type: v1alpha1.ClassReady, ObservedGeneration: class.Generation}
+	ready := func(status metav1.ConditionStatus, reason, message string) metav1.Condition {
+		return metav1.Condition{Type: v1alpha1.ClassReady, ObservedGeneration: class.Generation, Status: status, Reason: reason, Message: message}
+	}
+
 	compiled, err := affinityclass.Compile(class)
 	if err != nil {
-		condition.Status, condition.Reason, condition.Message = metav1.ConditionFalse, ClassInvalid, err.Error()
-		return v1alpha1.NodeCounts{}, condition
+		return v1alpha1.NodeCounts{}, ready(metav1.ConditionFalse, ClassInvalid, err.Error())
 	}
+
 	var counts v1alpha1.NodeCounts
 	for _, node := range state.Objects[*corev1.Node](c.state, state.Node) {
-		if compiled.Has(node) {
-			counts.Matching++
-			if isSchedulable(node) {
-				counts.Ready++
-			}
-			if slices.ContainsFunc(compiled.ExclusiveTaints(), func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }) {
-				counts.Untainted++
-			}
+		if !compiled.Has(node) {
+			continue
+		}
+
+		counts.Matching++
+		if isSchedulable(node) {
+			counts.Ready++
+		}
+		isMissing := func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }
+		if slices.ContainsFunc(compiled.ExclusiveTaints(), isMissing) {
+			counts.Untainted++
 		}
 	}
-	condition.Status, condition.Reason, condition.Message = metav1.ConditionTrue, NodesMatch, "at least one node matches the class"
+
 	if counts.Matching == 0 {
-		condition.Status, condition.Reason, condition.Message = metav1.ConditionFalse, NoNodes, "no node matches the class; check its spec against the node labels"
+		return counts, ready(metav1.ConditionFalse, NoNodes, "no node matches the class; check its spec against the node labels")
 	}
-	return counts, condition
+	return counts, ready(metav1.ConditionTrue, NodesMatch, "at least one node matches the class")
 }
 
 // isSchedulable reports whether a node is Ready and not cordoned.

@@ -44,9 +44,11 @@ func (u *Usage) SetNamespace(name string, classes []string) { u.set(&u.namespace
 func (u *Usage) set(r *referenceCounter, name string, classes []string) {
 	named := slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return class == "" })
 	slices.Sort(named)
+
 	u.mu.Lock()
 	changed := r.set(name, slices.Compact(named))
 	u.mu.Unlock()
+
 	for _, class := range changed {
 		u.changed.enqueue(debounceDelay, types.NamespacedName{Name: class})
 	}
@@ -80,20 +82,24 @@ func newReferenceCounter() referenceCounter {
 // changed, removed ones first.
 func (r *referenceCounter) set(name string, classes []string) []string {
 	before := r.classes[name]
-	gone, come := difference(before, classes), difference(classes, before)
-	for _, class := range gone {
-		if r.count[class]--; r.count[class] == 0 {
+	removed := difference(before, classes)
+	added := difference(classes, before)
+
+	for _, class := range removed {
+		r.count[class]--
+		if r.count[class] == 0 {
 			delete(r.count, class)
 		}
 	}
-	for _, class := range come {
+	for _, class := range added {
 		r.count[class]++
 	}
+
 	r.classes[name] = classes
 	if len(classes) == 0 {
 		delete(r.classes, name)
 	}
-	return append(gone, come...)
+	return append(removed, added...)
 }
 
 // difference returns the elements of a that are not in b. Both must be sorted.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/tools/record"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	ctrlreconcile "sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -41,49 +42,16 @@ type Config struct {
 // Run runs the controllers until ctx ends. A replica that becomes the leader again may call it
 // again.
 func Run(ctx context.Context, config Config) error {
-	class, err := config.newController("affinityclass", &classReconciler{
-		state: config.State, writer: config.Client, usage: config.Usage, live: config.Live, recorder: config.Conditions,
-	})
-	if err != nil {
-		return err
-	}
-	exemption, err := config.newController("affinityexemption", &exemptionReconciler{state: config.State, writer: config.Client, now: time.Now})
-	if err != nil {
-		return err
-	}
-	children, err := config.newController("release-children", config.Children.newResyncReconciler(config.Client))
-	if err != nil {
-		return err
-	}
-	closed, err := config.newController("release-closed", &closedSchemaReconciler{config.Closed.Releases, config.Recorder})
-	if err != nil {
-		return err
-	}
-	for _, watch := range []struct {
-		controller controller.Controller
-		source     source.Source
-	}{
-		{class, source.Func(enqueueAll[*v1alpha1.AffinityClass](&config.Changes.classes, config.State, state.AffinityClass))},
-		{class, source.Func(config.Usage.start)},
-		{exemption, source.Func(enqueueAll[*v1alpha1.AffinityExemption](&config.Changes.exemptions, config.State, state.AffinityExemption))},
-		{children, source.Func(config.Children.start)},
-		{closed, source.Func(config.Closed.start)},
-	} {
-		if err := watch.controller.Watch(watch.source); err != nil {
-			return err
-		}
-	}
-	runs := []func(context.Context) error{class.Start, exemption.Start, children.Start, closed.Start}
-	if config.Checks != nil {
-		checks, err := config.newController("release-checks", newCheckReconciler(config.Checks, config.Recorder))
-		if err == nil {
-			err = checks.Watch(source.Func(config.Checks.start))
-		}
+	var runs []func(context.Context) error
+	for _, spec := range config.controllerSpecs() {
+		c, err := config.newController(spec)
 		if err != nil {
 			return err
 		}
-		runs = append(runs, checks.Start)
+		runs = append(runs, c.Start)
 	}
+
+	// These components run on a timer, and have no work queue.
 	if config.Placements != nil {
 		runs = append(runs, func(ctx context.Context) error { return config.Placements.Run(ctx, config.Client, config.Log) })
 	}
@@ -93,25 +61,73 @@ func Run(ctx context.Context, config Config) error {
 	if config.Reports != nil {
 		runs = append(runs, func(ctx context.Context) error { return config.Reports.Run(ctx, config.Client, config.Log) })
 	}
+
 	return runAll(ctx, runs...)
 }
 
-// newController returns an unmanaged controller for a reconciler.
-func (c *Config) newController(name string, r ctrlreconcile.Reconciler) (controller.Controller, error) {
-	options := controller.Options{
-		Reconciler:         r,
+// controllerSpec describes one controller.
+type controllerSpec struct {
+	name        string
+	reconciler  ctrlreconcile.Reconciler
+	sources     []source.Func
+	rateLimiter workqueue.TypedRateLimiter[ctrlreconcile.Request] // nil for the default
+}
+
+// controllerSpecs returns the controllers that the configuration enables.
+func (c *Config) controllerSpecs() []controllerSpec {
+	specs := []controllerSpec{
+		{
+			name:       "affinityclass",
+			reconciler: &classReconciler{state: c.State, writer: c.Client, usage: c.Usage, live: c.Live, recorder: c.Conditions},
+			sources:    []source.Func{enqueueAll[*v1alpha1.AffinityClass](&c.Changes.classes, c.State, state.AffinityClass), c.Usage.start},
+		},
+		{
+			name:       "affinityexemption",
+			reconciler: &exemptionReconciler{state: c.State, writer: c.Client, now: time.Now},
+			sources:    []source.Func{enqueueAll[*v1alpha1.AffinityExemption](&c.Changes.exemptions, c.State, state.AffinityExemption)},
+		},
+		{
+			name:        "release-children",
+			reconciler:  c.Children.newResyncReconciler(c.Client),
+			sources:     []source.Func{c.Children.start},
+			rateLimiter: newBackoff(),
+		},
+		{
+			name:       "release-closed",
+			reconciler: &closedSchemaReconciler{releases: c.Closed.Releases, recorder: c.Recorder},
+			sources:    []source.Func{c.Closed.start},
+		},
+	}
+
+	if c.Checks != nil {
+		specs = append(specs, controllerSpec{
+			name:        "release-checks",
+			reconciler:  newCheckReconciler(c.Checks, c.Recorder),
+			sources:     []source.Func{c.Checks.start},
+			rateLimiter: newBackoff(),
+		})
+	}
+	return specs
+}
+
+// newController returns an unmanaged controller that watches its sources once it is started.
+func (c *Config) newController(spec controllerSpec) (controller.Controller, error) {
+	created, err := controller.NewUnmanaged(spec.name, controller.Options{
+		Reconciler:         spec.reconciler,
+		RateLimiter:        spec.rateLimiter,
 		SkipNameValidation: new(true), // names repeat when a replica is re-elected
 		LogConstructor:     func(*ctrlreconcile.Request) logr.Logger { return c.Log },
-	}
-	switch r.(type) {
-	case *resyncReconciler, *checkReconciler:
-		options.RateLimiter = newBackoff()
-	}
-	made, err := controller.NewUnmanaged(name, options)
+	})
 	if err != nil {
-		return nil, fmt.Errorf("create controller %s: %w", name, err)
+		return nil, fmt.Errorf("create controller %s: %w", spec.name, err)
 	}
-	return made, nil
+
+	for _, src := range spec.sources {
+		if err := created.Watch(src); err != nil {
+			return nil, err
+		}
+	}
+	return created, nil
 }
 
 // runAll runs functions concurrently, cancels the rest when one returns, and waits for all. It
@@ -119,15 +135,17 @@ func (c *Config) newController(name string, r ctrlreconcile.Reconciler) (control
 func runAll(ctx context.Context, runs ...func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	ended := make(chan error, len(runs))
 	for _, run := range runs {
 		go func() { ended <- run(ctx) }()
 	}
-	var failed error
+
+	var firstErr error
 	for range runs {
 		err := <-ended
 		cancel()
-		failed = cmp.Or(failed, err)
+		firstErr = cmp.Or(firstErr, err)
 	}
-	return failed
+	return firstErr
 }

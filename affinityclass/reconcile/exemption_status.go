@@ -35,14 +35,16 @@ func (e *exemptionReconciler) Reconcile(ctx context.Context, req ctrlreconcile.R
 	if !found {
 		return ctrlreconcile.Result{}, nil
 	}
+
 	exemption := before.DeepCopy()
-	condition, left := e.condition(exemption)
-	if meta.SetStatusCondition(&exemption.Status.Conditions, condition) {
+	condition, untilExpiry := e.condition(exemption)
+	changed := meta.SetStatusCondition(&exemption.Status.Conditions, condition)
+	if changed {
 		if err := e.writer.Status().Patch(ctx, exemption, client.MergeFrom(before)); err != nil {
 			return ctrlreconcile.Result{}, client.IgnoreNotFound(fmt.Errorf("patch the status of AffinityExemption %s: %w", exemption.Name, err))
 		}
 	}
-	return ctrlreconcile.Result{RequeueAfter: left}, nil
+	return ctrlreconcile.Result{RequeueAfter: untilExpiry}, nil
 }
 
 // condition returns the Active condition and the time until it changes, or 0 if it never will.
@@ -52,10 +54,13 @@ func (e *exemptionReconciler) condition(exemption *v1alpha1.AffinityExemption) (
 	if exemption.Spec.Expires == nil {
 		return c, 0
 	}
-	left := exemption.Spec.Expires.Sub(e.now())
-	if left > 0 {
-		return c, left
+	untilExpiry := exemption.Spec.Expires.Sub(e.now())
+	if untilExpiry > 0 {
+		return c, untilExpiry
 	}
-	c.Status, c.Reason, c.Message = metav1.ConditionFalse, Expired, "the exemption has expired and no longer applies"
+
+	c.Status = metav1.ConditionFalse
+	c.Reason = Expired
+	c.Message = "the exemption has expired and no longer applies"
 	return c, 0
 }

@@ -47,7 +47,9 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 	v.reset()
 	ticker := time.NewTicker(v.Every)
 	defer ticker.Stop()
-	for lastError := ""; ; {
+
+	lastError := ""
+	for {
 		err := v.sync(ctx, writer)
 		if ctx.Err() != nil {
 			return nil
@@ -56,6 +58,7 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 			lastError = err.Error()
 			log.Info("failed to sync NamespaceAffinity objects; they may be out of date", "error", lastError)
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -66,7 +69,9 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 
 // reset clears the cached statuses, which another leader may have changed.
 func (v *Views) reset() {
-	v.written, v.syncedPolicy, v.limiter = nil, nil, rate.NewLimiter(writesPerSecond, writesPerSecond)
+	v.written = nil
+	v.syncedPolicy = nil
+	v.limiter = rate.NewLimiter(writesPerSecond, writesPerSecond)
 }
 
 // sync writes the statuses that changed since the last sync, and deletes the objects of namespaces
@@ -78,30 +83,37 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 		}
 	}
 	if time.Since(v.lastFullSync) > fullSyncInterval {
-		v.syncedPolicy, v.lastFullSync = nil, time.Now()
+		v.syncedPolicy = nil
+		v.lastFullSync = time.Now()
 	}
-	now, placed := v.Policy(), v.Placements.takeChangedNamespaces()
+
+	// A full sync covers all namespaces. Otherwise only those with new placements can have changed.
+	current := v.Policy()
+	fullSync := current != v.syncedPolicy
+	hasNewPlacements := v.Placements.takeChangedNamespaces()
+
 	var failures []error
-	if now != v.syncedPolicy {
+	if fullSync {
 		for namespace := range v.written {
-			if _, governed := now.Namespace(namespace); !governed {
+			if _, governed := current.Namespace(namespace); !governed {
 				failures = append(failures, v.remove(ctx, writer, namespace))
 			}
 		}
 	}
-	for namespace, labels := range now.Governed() {
-		if _, changed := placed[namespace]; now == v.syncedPolicy && !changed {
-			continue
+	for namespace, labels := range current.Governed() {
+		if fullSync || hasNewPlacements[namespace] {
+			status := namespaceStatus(current, namespace, labels)
+			status.Placements = v.Placements.historyOf(namespace)
+			failures = append(failures, v.write(ctx, writer, namespace, status))
 		}
-		status := namespaceStatus(now, namespace, labels)
-		status.Placements = v.Placements.historyOf(namespace)
-		failures = append(failures, v.write(ctx, writer, namespace, status))
 	}
-	err := errors.Join(failures...)
-	if v.syncedPolicy = now; err != nil {
+
+	if err := errors.Join(failures...); err != nil {
 		v.syncedPolicy = nil // force a full sync, because the set of changed namespaces was consumed
+		return err
 	}
-	return err
+	v.syncedPolicy = current
+	return nil
 }
 
 // loadExisting reads the objects that the previous leader wrote. It selects them by name, because a
@@ -111,6 +123,7 @@ func (v *Views) loadExisting(ctx context.Context) error {
 	if err := v.Reader.List(ctx, list, client.MatchingFields{"metadata.name": v1alpha1.NamespaceAffinityName}); err != nil {
 		return fmt.Errorf("list NamespaceAffinities: %w", err)
 	}
+
 	v.written = map[string]string{}
 	for i := range list.Items {
 		item := &list.Items[i]
@@ -124,24 +137,33 @@ func (v *Views) loadExisting(ctx context.Context) error {
 	return nil
 }
 
+// write creates or updates the object of a namespace, unless it already has the status.
 func (v *Views) write(ctx context.Context, writer client.Client, namespace string, status v1alpha1.NamespaceAffinityStatus) error {
 	text, err := json.Marshal(status)
-	before, known := v.written[namespace]
-	if err != nil || known && before == string(text) {
+	if err != nil {
 		return err
+	}
+	before, exists := v.written[namespace]
+	if exists && before == string(text) {
+		return nil
 	}
 	if err := v.limiter.Wait(ctx); err != nil {
 		return err
 	}
+
 	object := &v1alpha1.NamespaceAffinity{Status: status}
 	object.Namespace, object.Name = namespace, v1alpha1.NamespaceAffinityName
-	if known {
-		err = writer.Patch(ctx, object, client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, `[{"op":"add","path":"/status","value":%s}]`, text)))
+	if exists {
+		patch := fmt.Appendf(nil, `[{"op":"add","path":"/status","value":%s}]`, text)
+		err = writer.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch))
 	}
-	if !known || apierrors.IsNotFound(err) {
-		object.ResourceVersion, object.Status = "", status
+	if !exists || apierrors.IsNotFound(err) {
+		// Reset the fields that a failed Patch may have changed.
+		object.ResourceVersion = ""
+		object.Status = status
 		err = writer.Create(ctx, object)
 	}
+
 	switch {
 	case isNamespaceGone(err):
 		return nil
@@ -164,55 +186,78 @@ func (v *Views) remove(ctx context.Context, writer client.Client, namespace stri
 
 // mayShowUsername reports whether a username may be shown in a namespace. It hides the names of
 // people and of other tenants' service accounts.
-func mayShowUsername(now *policy.Snapshot, namespace, name string) bool {
-	account, service := strings.CutPrefix(name, "system:serviceaccount:")
-	home, _, _ := strings.Cut(account, ":")
-	return strings.HasPrefix(name, "system:") && (!service || home == namespace || !now.Tenancy(home).Tenant)
+func mayShowUsername(current *policy.Snapshot, namespace, name string) bool {
+	account, isServiceAccount := strings.CutPrefix(name, "system:serviceaccount:")
+	if !isServiceAccount {
+		return strings.HasPrefix(name, "system:")
+	}
+
+	accountNamespace, _, _ := strings.Cut(account, ":")
+	return accountNamespace == namespace || !current.Tenancy(accountNamespace).Tenant
 }
 
 // redactedUsername replaces a username that may not be shown.
 const redactedUsername = "(a user who is not named here)"
 
 // namespaceStatus returns the part of the policy that the users of a namespace may see.
-func namespaceStatus(now *policy.Snapshot, namespace string, labels policy.Namespace) v1alpha1.NamespaceAffinityStatus {
-	tenancy := now.Tenancy(namespace)
+func namespaceStatus(current *policy.Snapshot, namespace string, labels policy.Namespace) v1alpha1.NamespaceAffinityStatus {
+	tenancy := current.Tenancy(namespace)
 	status := v1alpha1.NamespaceAffinityStatus{
-		Mode: string(labels.Mode), Tenant: tenancy.Tenant, Closed: tenancy.Missing, Restricted: tenancy.Restricted,
-		AllowedClasses: tenancy.Allowed, DefaultClass: tenancy.Default, DefaultByCluster: tenancy.DefaultByCluster,
-		Inject: labels.Inject, Annotations: map[string]string{},
+		Mode:             string(labels.Mode),
+		Inject:           labels.Inject,
+		Tenant:           tenancy.Tenant,
+		Closed:           tenancy.Missing,
+		Restricted:       tenancy.Restricted,
+		AllowedClasses:   tenancy.Allowed,
+		DefaultClass:     tenancy.Default,
+		DefaultByCluster: tenancy.DefaultByCluster,
+		Annotations:      map[string]string{},
+		Exemptions:       visibleExemptions(current, namespace),
 	}
-	for _, class := range now.Exclusive() {
+
+	for _, class := range current.Exclusive() {
 		if tenancy.Entitles(class.Name()) {
 			status.GrantedClasses = append(status.GrantedClasses, class.Name())
 		}
 	}
+
+	// Show the annotations that the Namespace has, including those with an empty value.
 	if labels.DefaultClass != "" || labels.NoClusterDefault {
 		status.Annotations[policy.DefaultClassAnnotation] = labels.DefaultClass
 	}
 	if labels.Restricted {
 		status.Annotations[policy.AllowedClassesAnnotation] = labels.AllowedClasses
 	}
-	for _, exemption := range now.Exemptions() {
+	return status
+}
+
+// visibleExemptions returns the exemptions that apply in a namespace, without the names of other
+// namespaces and of users that may not be shown there.
+func visibleExemptions(current *policy.Snapshot, namespace string) []v1alpha1.NamespaceExemption {
+	var visible []v1alpha1.NamespaceExemption
+	for _, exemption := range current.Exemptions() {
 		spec := exemption.Spec()
-		spec.Usernames = slices.Clone(spec.Usernames)
 		if len(spec.Namespaces) > 0 && !slices.Contains(spec.Namespaces, namespace) {
 			continue
 		}
+
 		if spec.Namespaces != nil {
 			spec.Namespaces = []string{namespace}
 		}
+		spec.Usernames = slices.Clone(spec.Usernames)
 		for i, name := range spec.Usernames {
-			if !mayShowUsername(now, namespace, name) {
+			if !mayShowUsername(current, namespace, name) {
 				spec.Usernames[i] = redactedUsername
 			}
 		}
+
 		text, err := json.Marshal(spec)
 		if err != nil {
 			continue // unreachable: the spec holds only strings and times
 		}
 		shown := v1alpha1.NamespaceExemption{Name: exemption.Name()}
 		shown.Spec.Raw = text
-		status.Exemptions = append(status.Exemptions, shown)
+		visible = append(visible, shown)
 	}
-	return status
+	return visible
 }

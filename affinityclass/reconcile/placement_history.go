@@ -21,27 +21,33 @@ const (
 // placementHistory holds the recent placements of each namespace. Placements.mu guards it.
 type placementHistory struct {
 	byNamespace map[string][]v1alpha1.NamespacePlacement
-	changed     map[string]bool
-	count       int
+	changed     map[string]bool // the namespaces with new placements; see takeChangedNamespaces
+	count       int             // the number of placements in all namespaces
 }
 
 // add stores the parts of a record that reveal nothing about other namespaces. It omits the
 // candidate nodes and their number.
-func (r *placementHistory) add(of *placement.Record) {
-	r.put(of.Namespace, v1alpha1.NamespacePlacement{
-		Pod: of.Pod, UID: of.UID, At: of.At, Release: of.Release, Node: of.Node, Class: of.Class, Outside: of.Outside, Outcome: string(of.Outcome),
+func (h *placementHistory) add(record *placement.Record) {
+	h.put(record.Namespace, v1alpha1.NamespacePlacement{
+		Pod: record.Pod, UID: record.UID, At: record.At, Release: record.Release,
+		Node: record.Node, Class: record.Class, Outside: record.Outside, Outcome: string(record.Outcome),
 	})
-	r.changed[of.Namespace] = true
+	h.changed[record.Namespace] = true
 }
 
-func (r *placementHistory) put(namespace string, placements ...v1alpha1.NamespacePlacement) {
-	if r.byNamespace == nil || r.count+len(placements) > maxHistory {
-		r.byNamespace, r.changed, r.count = map[string][]v1alpha1.NamespacePlacement{}, map[string]bool{}, 0
+// put appends placements to a namespace's history, and drops its oldest beyond maxHistoryPerNamespace. If
+// the total would exceed maxHistory, put first clears the history of all namespaces.
+func (h *placementHistory) put(namespace string, placements ...v1alpha1.NamespacePlacement) {
+	if h.byNamespace == nil || h.count+len(placements) > maxHistory {
+		*h = placementHistory{byNamespace: map[string][]v1alpha1.NamespacePlacement{}, changed: map[string]bool{}}
 	}
-	before := r.byNamespace[namespace]
-	all := slices.Concat(before, placements)
-	all = all[max(0, len(all)-maxHistoryPerNamespace):]
-	r.byNamespace[namespace], r.count = all, r.count+len(all)-len(before)
+
+	before := h.byNamespace[namespace]
+	after := slices.Concat(before, placements)
+	after = after[max(0, len(after)-maxHistoryPerNamespace):]
+
+	h.byNamespace[namespace] = after
+	h.count += len(after) - len(before)
 }
 
 // takeChangedNamespaces returns the namespaces with new placements since the last call.
@@ -63,6 +69,8 @@ func (p *Placements) historyOf(namespace string) []v1alpha1.NamespacePlacement {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
+	// RFC 3339 times in UTC sort like strings.
 	oldest := time.Now().Add(-p.Keep).UTC().Format(time.RFC3339)
 	return slices.DeleteFunc(slices.Clone(p.history.byNamespace[namespace]), func(one v1alpha1.NamespacePlacement) bool {
 		return strings.Compare(one.At, oldest) < 0

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,22 +64,27 @@ func (p *Placements) Bound(pod *corev1.Pod) {
 	if _, governed := p.State.Policy().Namespace(pod.Namespace); !governed || !wasScheduled(pod) {
 		return
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.workTime == nil {
+		return // this replica is not the leader
+	}
+
 	began := time.Now()
-	switch {
-	case p.workTime == nil:
-		return
-	case len(p.pending) >= maxPendingRecords || p.workTime.TokensAt(began) <= 0:
+	if len(p.pending) >= maxPendingRecords || p.workTime.TokensAt(began) <= 0 {
 		p.lost++
 		return
 	}
+
 	if text, err := p.record(pod, began); err != nil {
 		p.lost++
 	} else {
 		p.pending = append(p.pending, text)
 	}
-	p.workTime.ReserveN(began, int(min(time.Since(began).Microseconds(), workMicrosBurst)))
+
+	spent := min(time.Since(began).Microseconds(), workMicrosBurst)
+	p.workTime.ReserveN(began, int(spent))
 }
 
 // wasScheduled reports whether the Pod was bound through a Binding, which sets PodScheduled.
@@ -93,34 +97,46 @@ func wasScheduled(pod *corev1.Pod) bool {
 	return false
 }
 
+// record builds the record of a Pod, adds it to the history, and returns it as JSON.
 func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second) // this blocks the Pod watch
+	defer cancel()
+
 	var r *placement.Record
 	var err error
-	ctx, end := context.WithTimeout(context.Background(), 3*time.Second) // this blocks the Pod watch
-	defer end()
 	p.State.Placed(func(s *placement.Snapshot) {
 		r, err = s.Record(pod, placement.Options{Limit: maxPreviewSteps, Done: ctx.Done(), Scheduler: p.Scheduler})
 	})
 	if err != nil {
 		return "", err
 	}
+
+	// Add what the scheduling model does not know: the time, the release and the class.
 	labels := pod.Labels
 	if p.Labels != nil {
 		labels = p.Labels(ctx, pod)
 	}
-	r.At, r.Release, r.Class = now.UTC().Format(time.RFC3339), p.releaseName(pod.Namespace, labels), labels[policy.ClassLabel]
+	r.At = now.UTC().Format(time.RFC3339)
+	r.Release = p.releaseName(pod.Namespace, labels)
+	r.Class = labels[policy.ClassLabel]
 	if class, err := p.State.Policy().Class(r.Class); err == nil {
 		node, known := state.Object[*corev1.Node](p.State, state.Node, types.NamespacedName{Name: r.Node})
 		r.Outside = known && !class.Has(node)
 	}
+
+	// Halve the list of candidates until the record is small enough.
 	text, err := json.Marshal(r)
 	for err == nil && len(text) > targetRecordBytes && len(r.Best) > 0 {
 		r.Best = r.Best[:len(r.Best)/2]
 		text, err = json.Marshal(r)
 	}
-	if err != nil || len(text) > maxRecordBytes {
-		return "", cmp.Or(err, errTooLong)
+	if err != nil {
+		return "", err
 	}
+	if len(text) > maxRecordBytes {
+		return "", errTooLong
+	}
+
 	p.history.add(r)
 	return string(text), nil
 }

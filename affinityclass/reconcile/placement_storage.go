@@ -30,17 +30,20 @@ const (
 // ends, it stores the remaining records and returns.
 func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
 	p.setWorkTime(newWorkTimeLimiter())
-	write, expire := time.NewTicker(p.Every), time.NewTicker(min(p.Keep, time.Hour))
+
+	write := time.NewTicker(p.Every)
 	defer write.Stop()
+	expire := time.NewTicker(min(p.Keep, time.Hour))
 	defer expire.Stop()
+
 	for {
 		var err error
 		select {
 		case <-ctx.Done():
 			p.setWorkTime(nil)
-			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalFlushTimeout)
+			flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalFlushTimeout)
 			defer cancel()
-			return p.flush(last, writer)
+			return p.flush(flushCtx, writer)
 		case <-write.C:
 			err = p.flush(ctx, writer)
 		case <-expire.C:
@@ -67,16 +70,21 @@ func (p *Placements) setWorkTime(limiter *rate.Limiter) {
 func (p *Placements) flush(ctx context.Context, writer client.Client) error {
 	for {
 		p.mu.Lock()
-		next, lost := p.pending[:min(len(p.pending), maxRecordsPerConfigMap)], p.lost
+		batch := p.pending[:min(len(p.pending), maxRecordsPerConfigMap)]
+		lost := p.lost
 		p.mu.Unlock()
-		if len(next) == 0 && lost == 0 {
+		if len(batch) == 0 && lost == 0 {
 			return nil
 		}
-		if err := writer.Create(ctx, p.newConfigMap(next, lost)); err != nil {
-			return fmt.Errorf("store %d placement records: %w", len(next), err)
+
+		if err := writer.Create(ctx, p.newConfigMap(batch, lost)); err != nil {
+			return fmt.Errorf("store %d placement records: %w", len(batch), err)
 		}
+
+		// Keep what Bound added during the write.
 		p.mu.Lock()
-		p.pending, p.lost = slices.Clone(p.pending[len(next):]), p.lost-lost
+		p.pending = slices.Clone(p.pending[len(batch):])
+		p.lost -= lost
 		p.mu.Unlock()
 	}
 }
@@ -102,18 +110,22 @@ func (p *Placements) deleteExpired(ctx context.Context, writer client.Client) er
 	if err := p.Reader.List(ctx, list, client.InNamespace(p.Namespace), client.MatchingLabels{placement.RecordsLabel: "true"}); err != nil {
 		return fmt.Errorf("list placement records: %w", err)
 	}
+
+	// Count the records from the newest ConfigMap to the oldest.
 	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int {
 		return b.CreationTimestamp.Compare(a.CreationTimestamp.Time)
 	})
-	kept := 0
+	total := 0
 	for i := range list.Items {
 		item := &list.Items[i]
 		count, _ := strconv.Atoi(item.Annotations[placement.RecordsAnnotation]) // 0 for a ConfigMap that someone else wrote
-		if kept += count; kept <= maxStoredRecords && time.Since(item.CreationTimestamp.Time) < p.Keep {
+		total += count
+		if total <= maxStoredRecords && time.Since(item.CreationTimestamp.Time) < p.Keep {
 			continue
 		}
-		gone := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: item.Namespace, Name: item.Name}}
-		if err := writer.Delete(ctx, gone); client.IgnoreNotFound(err) != nil {
+
+		expired := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: item.Namespace, Name: item.Name}}
+		if err := writer.Delete(ctx, expired); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("delete placement records: %w", err)
 		}
 	}

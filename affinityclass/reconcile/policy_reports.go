@@ -35,12 +35,14 @@ const auditRetryInterval = 5 * time.Second
 
 // Run audits and writes the reports periodically until ctx ends.
 func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
-	for lastError := ""; ; {
+	lastError := ""
+	for {
 		pause, err := r.sync(ctx, writer)
 		if ctx.Err() == nil && err != nil && err.Error() != lastError { // log a repeated error, such as a missing CRD, once
 			log.Info("failed to sync PolicyReports; they may be incomplete or out of date", "error", err.Error())
 		}
 		lastError = fmt.Sprint(err)
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -57,22 +59,29 @@ func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration
 	if err := r.Reader.List(ctx, before, client.MatchingFields{"metadata.name": policyreport.Name}); err != nil {
 		return min(r.Every, time.Minute), fmt.Errorf("list PolicyReports: %w", err)
 	}
-	var failed error
-	limiter, wanted := rate.NewLimiter(writesPerSecond, writesPerSecond), map[string]bool{}
-	err := r.Audit(ctx, func(report *policyreport.Report, unread error) {
+
+	// Carry on after a failure, and keep the first error.
+	var firstErr error
+	wanted := map[string]bool{}
+	limiter := rate.NewLimiter(writesPerSecond, writesPerSecond)
+	err := r.Audit(ctx, func(report *policyreport.Report, auditErr error) {
 		wanted[report.Metadata.Namespace] = true
-		failed = cmp.Or(failed, limiter.Wait(ctx), applyReport(ctx, writer, report), unread)
+		waitErr := limiter.Wait(ctx)
+		applyErr := applyReport(ctx, writer, report)
+		firstErr = cmp.Or(firstErr, waitErr, applyErr, auditErr)
 	})
 	if err != nil {
 		return min(r.Every, auditRetryInterval), err
 	}
+
 	for i := range before.Items {
 		if old := &before.Items[i]; !wanted[old.Namespace] {
 			old.SetGroupVersionKind(policyreport.GroupVersionKind)
-			failed = cmp.Or(failed, client.IgnoreNotFound(writer.Delete(ctx, old)))
+			deleteErr := writer.Delete(ctx, old)
+			firstErr = cmp.Or(firstErr, client.IgnoreNotFound(deleteErr))
 		}
 	}
-	return r.Every, failed
+	return r.Every, firstErr
 }
 
 func applyReport(ctx context.Context, writer client.Client, report *policyreport.Report) error {
@@ -92,5 +101,6 @@ func applyReport(ctx context.Context, writer client.Client, report *policyreport
 
 // isNamespaceGone reports whether a write failed because its namespace is deleted or terminating.
 func isNamespaceGone(err error) bool {
-	return apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+	deleted := apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) // a NoMatch error means that the CRD is missing
+	return deleted || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }

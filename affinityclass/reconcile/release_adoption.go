@@ -29,8 +29,9 @@ type Adoption struct {
 	Deliveries delivery.Config
 }
 
-// underivedInterval is the longest delay before an underived release is checked again. No event
-// signals that the webhook is back, and a check needs no API call.
+// underivedInterval is the longest delay before a release is checked again if it is underived: it names
+// a class, but admission has not yet labelled it with one. No event signals that the webhook is back, and
+// a check needs no API call.
 const underivedInterval = 30 * time.Second
 
 // valuesFromInterval is how often a release is checked, with a dry run, for a class named in its
@@ -41,6 +42,7 @@ const valuesFromInterval = 5 * time.Minute
 // denied until then, and the class should be set by the time Flux installs the chart.
 const unresolvedInterval = 5 * time.Second
 
+// forEachCandidate calls visit for each release that may have to go through admission again.
 func (a *Adoption) forEachCandidate(visit func(*lineage.Object)) {
 	if a == nil {
 		return
@@ -73,15 +75,18 @@ func (a *Adoption) mayDiffer(release *lineage.Object) bool {
 	if a == nil || release.Release == nil || release.Release.Remote || release.Release.Terminating {
 		return false
 	}
+	if a.mayUseValuesFrom(release) {
+		return true
+	}
+
 	_, governed := a.Policy().Namespace(release.Namespace)
-	return a.mayUseValuesFrom(release) || governed && release.Labels[policy.ClassLabel] != "" &&
-		a.Deliveries.Outdated(deliveryTarget(a.Policy(), release))
+	return governed && release.Labels[policy.ClassLabel] != "" && a.Deliveries.Outdated(deliveryTarget(a.Policy(), release))
 }
 
 // deliveryTarget returns the facts that select the delivery of a stored release.
-func deliveryTarget(now *policy.Snapshot, release *lineage.Object) delivery.Target {
+func deliveryTarget(current *policy.Snapshot, release *lineage.Object) delivery.Target {
 	r := release.Release
-	namespace, _ := now.Namespace(targetNamespace(release))
+	namespace, _ := current.Namespace(targetNamespace(release))
 	return delivery.Target{
 		Chart: r.Chart, InstalledChart: r.InstalledChart, Annotations: release.Annotations,
 		Injected: namespace.Inject, Given: r.Given, Closed: r.Closed,
@@ -99,13 +104,17 @@ func (c *Children) Namespace(name string) {
 	if c.Adopt == nil {
 		return
 	}
+
 	releases := c.Adopt.In([]string{name})
 	if c.Adopt.Deploying != nil {
 		releases = append(releases, c.Adopt.Deploying(name)...)
 	}
+
 	var found []types.NamespacedName
 	for _, release := range releases {
-		needsInjection := release.Labels[policy.ClassLabel] != "" && (!release.Release.Given || release.Release.Closed)
+		// The class does not reach the chart through its values if they lack it, or the schema rejects it.
+		notInValues := !release.Release.Given || release.Release.Closed
+		needsInjection := release.Labels[policy.ClassLabel] != "" && notInValues
 		if policy.Underived(release) || len(release.Release.TakesFrom) > 0 || needsInjection {
 			found = append(found, nameOf(release))
 		}
@@ -135,6 +144,7 @@ func (a *Adoption) recheckDelay(release *lineage.Object, next time.Duration) tim
 	return 0
 }
 
+// isUnresolved reports whether a release's class is still unknown.
 func isUnresolved(release *lineage.Object) bool {
 	derived := policy.OfRelease(release)
 	return derived.Awaited()

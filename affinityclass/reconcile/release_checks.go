@@ -74,6 +74,8 @@ func hasClass(release *lineage.Object) bool {
 	return release != nil && !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != ""
 }
 
+// start is the controller's event source. It enqueues every release that has a class, and then the
+// releases that change, until ctx ends.
 func (c *ReleaseChecks) start(ctx context.Context, q queue) error {
 	c.attach(ctx, q)
 	var delay time.Duration
@@ -101,7 +103,7 @@ type checkInputs struct {
 	class       string
 	form        delivery.Form
 	target      policy.Namespace
-	undelivered bool
+	undelivered bool // see ClassNotDelivered
 }
 
 // checkResult is the outcome of a release's last check.
@@ -111,7 +113,7 @@ type checkResult struct {
 }
 
 func newCheckReconciler(checks *ReleaseChecks, recorder record.EventRecorder) *checkReconciler {
-	return &checkReconciler{checks, recorder, tenantQuotas{}, map[ctrlreconcile.Request]checkResult{}}
+	return &checkReconciler{checks: checks, recorder: recorder, quotas: tenantQuotas{}, last: map[ctrlreconcile.Request]checkResult{}}
 }
 
 // inputsOf returns the inputs of a release's check, or false if there is nothing to check now.
@@ -119,15 +121,22 @@ func (c *ReleaseChecks) inputsOf(release *lineage.Object) (checkInputs, bool) {
 	if !hasClass(release) {
 		return checkInputs{}, false
 	}
-	now := c.Policy()
-	target, enforced := now.Namespace(targetNamespace(release))
-	_, admitted := now.Namespace(release.Namespace)
-	how, _ := c.Deliveries.Select(deliveryTarget(now, release)) // an invalid form delivers nothing either
-	in := checkInputs{
-		uid: release.UID, generation: release.Release.Generation, class: policy.OfRelease(release).Class, form: how.Form, target: target,
-		undelivered: !admitted && !target.Inject && !release.Release.Given && how.Form != delivery.Pod && how.Form != delivery.None,
+
+	current := c.Policy()
+	target, targetIsGoverned := current.Namespace(targetNamespace(release))
+	_, seenByAdmission := current.Namespace(release.Namespace)
+	selected, _ := c.Deliveries.Select(deliveryTarget(current, release)) // an invalid form delivers nothing either
+
+	needsDelivery := !target.Inject && selected.Form != delivery.Pod && selected.Form != delivery.None
+	inputs := checkInputs{
+		uid:         release.UID,
+		generation:  release.Release.Generation,
+		class:       policy.OfRelease(release).Class,
+		form:        selected.Form,
+		target:      target,
+		undelivered: needsDelivery && !seenByAdmission && !release.Release.Given,
 	}
-	return in, enforced && (in.undelivered || release.Release.Settled())
+	return inputs, targetIsGoverned && (inputs.undelivered || release.Release.Settled())
 }
 
 // Reconcile records an Event if the release's class does not reach its Pods, and repeats it until
@@ -139,19 +148,26 @@ func (r *checkReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 		delete(r.last, req)
 		return ctrlreconcile.Result{}, nil
 	}
-	if last := r.last[req]; last.inputs == inputs && (last.repeatAt.IsZero() || time.Until(last.repeatAt) > 0) {
+
+	// Skip the check if nothing has changed, unless it is time to repeat the Event.
+	last := r.last[req]
+	mustRepeat := !last.repeatAt.IsZero() && time.Until(last.repeatAt) <= 0
+	if last.inputs == inputs && !mustRepeat {
 		return ctrlreconcile.Result{RequeueAfter: max(0, time.Until(last.repeatAt))}, nil
 	}
-	quota, began := r.quotas.forNamespace(req.Namespace), time.Now()
+
+	quota := r.quotas.forNamespace(req.Namespace)
 	if quota.exhausted() {
 		return ctrlreconcile.Result{RequeueAfter: minBackoff}, nil
 	}
+	began := time.Now()
 	reason, message, err := r.findProblem(ctx, release, &inputs)
 	quota.chargeSince(began)
+
 	switch {
 	case reason != "":
 		warnOnRelease(r.recorder, release, reason, message)
-		r.last[req] = checkResult{inputs, time.Now().Add(repeatInterval)}
+		r.last[req] = checkResult{inputs: inputs, repeatAt: time.Now().Add(repeatInterval)}
 		return ctrlreconcile.Result{RequeueAfter: repeatInterval}, nil
 	case err != nil:
 		return ctrlreconcile.Result{}, fmt.Errorf("check the Pod templates of HelmRelease %s: %w", req, err)
@@ -168,6 +184,7 @@ func (r *checkReconciler) findProblem(ctx context.Context, release *lineage.Obje
 			"annotate the release with %s: %s, or set the label %s on namespace %s",
 			in.class, targetNamespace(release), release.Namespace, delivery.FormAnnotation, delivery.Pod, policy.EnforceLabel, release.Namespace), nil
 	}
+
 	violations, err := r.checks.Violations(ctx, release)
 	if len(violations) == 0 {
 		return "", "", err

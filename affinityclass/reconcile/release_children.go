@@ -38,21 +38,25 @@ func (c *Children) Changed(before, after *lineage.Object) {
 	if after == nil {
 		return // a deleted release has no class to pass on
 	}
-	moved := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
-	if moved || policy.Underived(after) || isUnresolved(after) || deliveryMayChange(before.Release, after.Release) {
+
+	classChanged := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
+	if classChanged || policy.Underived(after) || isUnresolved(after) || deliveryMayChange(before.Release, after.Release) {
 		c.enqueue(0, nameOf(after))
 	}
+
 	// Also check the parent. A child that was admitted while its parent changed has the old class,
 	// and its event arrives after the parent's.
-	parent, part := lineage.FluxRelease(after)
-	if was, _ := lineage.FluxRelease(before); part && (moved || parent != was) {
+	parent, hasParent := lineage.FluxRelease(after)
+	previousParent, _ := lineage.FluxRelease(before)
+	if hasParent && (classChanged || parent != previousParent) {
 		c.enqueue(0, parent)
 	}
 }
 
 // deliveryMayChange reports whether a change that admission does not see can select another delivery.
 func deliveryMayChange(before, after *lineage.Release) bool {
-	return before.InstalledChart != after.InstalledChart || before.TargetNamespace != after.TargetNamespace || after.Closed && !before.Closed
+	schemaNowRejectsClass := after.Closed && !before.Closed
+	return before.InstalledChart != after.InstalledChart || before.TargetNamespace != after.TargetNamespace || schemaNowRejectsClass
 }
 
 func nameOf(release *lineage.Object) types.NamespacedName {

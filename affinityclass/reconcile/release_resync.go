@@ -73,33 +73,42 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 		r.dryRuns.forget(req)
 		return ctrlreconcile.Result{}, nil
 	}
-	quota, began := r.quotas.forNamespace(req.Namespace), time.Now()
+
+	quota := r.quotas.forNamespace(req.Namespace)
 	if quota.exhausted() {
 		return ctrlreconcile.Result{RequeueAfter: minBackoff}, nil
 	}
-	changed, wait, err := r.dryRunTouch(ctx, req, parent)
+
+	// Find the releases that need a touch: this one, and its children.
+	began := time.Now()
+	changed, dryRunDelay, dryRunErr := r.dryRunTouch(ctx, req, parent)
 	quota.chargeSince(began)
 	stale := slices.Concat(changed, r.adopt.derivable(parent), staleChildren(parent, r.releases.Children(req.Namespace, req.Name)))
-	if len(stale) == 0 && err == nil {
+	if len(stale) == 0 && dryRunErr == nil {
 		r.backoff.Forget(req)
-		return ctrlreconcile.Result{RequeueAfter: cmp.Or(wait, r.adopt.recheckDelay(parent, underivedInterval))}, nil
+		return ctrlreconcile.Result{RequeueAfter: cmp.Or(dryRunDelay, r.adopt.recheckDelay(parent, underivedInterval))}, nil
 	}
-	failures := []error{err}
-	for _, child := range stale[:min(touchBurst, len(stale))] { // one batch, so that other releases are not starved
+
+	// Touch only one batch, so that other releases are not starved.
+	failures := []error{dryRunErr}
+	for _, release := range stale[:min(touchBurst, len(stale))] {
 		if quota.exhausted() || !quota.touches.Allow() {
 			return ctrlreconcile.Result{RequeueAfter: minBackoff}, errors.Join(failures...)
 		}
 		if r.limiter.Wait(ctx) != nil {
 			return ctrlreconcile.Result{}, nil // shutting down; the next leader checks every parent
 		}
-		began = time.Now()
-		_, err := r.touch(ctx, child)
+
+		began := time.Now()
+		_, err := r.touch(ctx, release)
 		quota.chargeSince(began)
 		failures = append(failures, err)
 	}
 	if err := errors.Join(failures...); err != nil {
 		return ctrlreconcile.Result{}, err
 	}
+
+	// Come back to check that the touches worked, and to touch the next batch.
 	backoff := r.backoff.When(req)
 	recheck := r.adopt.recheckDelay(parent, backoff)
 	onlyParentIsStale := len(stale) == 1
@@ -118,6 +127,7 @@ func (r *resyncReconciler) touch(ctx context.Context, release *lineage.Object, o
 	if err != nil {
 		return nil, err
 	}
+
 	object := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}
 	object.SetGroupVersionKind(lineage.HelmRelease.WithVersion("v2"))
 	if err := r.writer.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch), options...); client.IgnoreNotFound(err) != nil {
@@ -137,6 +147,7 @@ func (r *resyncReconciler) dryRunTouch(ctx context.Context, req ctrlreconcile.Re
 	if wait := r.dryRuns.acquire(req); wait > 0 {
 		return nil, wait, nil
 	}
+
 	touched, err := r.touch(ctx, release, client.DryRunAll)
 	if err != nil || unchangedByTouch(release, touched) {
 		return nil, 0, err
@@ -147,7 +158,14 @@ func (r *resyncReconciler) dryRunTouch(ctx context.Context, req ctrlreconcile.Re
 // unchangedByTouch reports whether a touch left the class, its source, the delivery record and the
 // generation unchanged. A deleted release counts as unchanged.
 func unchangedByTouch(release *lineage.Object, touched *metav1.PartialObjectMetadata) bool {
-	before, after := policy.ReadDerived(release.Labels, release.Annotations), policy.ReadDerived(touched.Labels, touched.Annotations)
-	return touched.UID == "" || before.Class == after.Class && before.Source == after.Source && release.Release.Generation == touched.Generation &&
+	if touched.UID == "" {
+		return true
+	}
+
+	before := policy.ReadDerived(release.Labels, release.Annotations)
+	after := policy.ReadDerived(touched.Labels, touched.Annotations)
+	return before.Class == after.Class &&
+		before.Source == after.Source &&
+		release.Release.Generation == touched.Generation &&
 		release.Annotations[delivery.RecordAnnotation] == touched.Annotations[delivery.RecordAnnotation]
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file validates the arguments of kube-scheduler's plugins, and applies them to a profile.
+// Source: the functions Validate...Args of k8s.io/kubernetes/pkg/scheduler/apis/config/validation, v1.37.2.
+
 // applyPluginConfigs validates a profile's pluginConfig entries and applies their arguments to p.
 func applyPluginConfigs(p *placement.SchedulerProfile, all []configv1.PluginConfig, path *field.Path) error {
 	seen := map[string]bool{}
@@ -24,7 +27,8 @@ func applyPluginConfigs(p *placement.SchedulerProfile, all []configv1.PluginConf
 			return field.Duplicate(at.Child("name"), name)
 		}
 		seen[name] = true
-		if err := validatePlugin(configv1.Plugin{Name: name}, nil, at); err != nil {
+
+		if err := validatePlugin(configv1.Plugin{Name: name}, anyPlugin, at); err != nil {
 			return err
 		}
 		if err := applyPluginArgs(p, name, all[i].Args.Raw, at.Child("args")); err != nil {
@@ -59,11 +63,12 @@ func applyPluginArgs(p *placement.SchedulerProfile, name string, raw []byte, pat
 // decodeAndApply decodes the arguments of one plugin, checks their apiVersion and kind, and calls
 // apply.
 func decodeAndApply[T any](name string, raw []byte, path *field.Path, p *placement.SchedulerProfile, apply func(*placement.SchedulerProfile, *T, *field.Path) error) error {
-	var head metav1.TypeMeta
 	var args T
 	if err := decodeStrict(raw, &args, path); err != nil {
 		return err
 	}
+
+	var head metav1.TypeMeta
 	if err := json.Unmarshal(raw, &head); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -73,6 +78,7 @@ func decodeAndApply[T any](name string, raw []byte, path *field.Path, p *placeme
 	if head.Kind != "" && head.Kind != name+"Args" {
 		return field.NotSupported(path.Child("kind"), head.Kind, []string{name + "Args"})
 	}
+
 	return apply(p, &args, path)
 }
 
@@ -111,29 +117,31 @@ func applyFitArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesFit
 		return nil
 	}
 	path = path.Child("scoringStrategy")
-	s := args.ScoringStrategy
-	found, err := convertResources(s.Resources, 100, path.Child("resources"))
+	strategy := args.ScoringStrategy
+
+	found, err := convertResources(strategy.Resources, 100, path.Child("resources"))
 	if err != nil {
 		return err
 	}
 	if found != nil {
 		p.Strategy.Resources = found
 	}
-	p.Strategy.Type = string(s.Type)
-	switch s.Type {
+
+	p.Strategy.Type = string(strategy.Type)
+	switch strategy.Type {
 	case configv1.LeastAllocated, configv1.MostAllocated:
-		if s.RequestedToCapacityRatio != nil {
-			return field.Forbidden(path.Child("requestedToCapacityRatio"), "must not be set when type is "+string(s.Type))
+		if strategy.RequestedToCapacityRatio != nil {
+			return field.Forbidden(path.Child("requestedToCapacityRatio"), "must not be set when type is "+string(strategy.Type))
 		}
 		return nil
 	case configv1.RequestedToCapacityRatio:
-		if s.RequestedToCapacityRatio == nil {
+		if strategy.RequestedToCapacityRatio == nil {
 			return field.Required(path.Child("requestedToCapacityRatio"), "must be set when type is RequestedToCapacityRatio")
 		}
-		p.Strategy.Shape, err = convertShape(s.RequestedToCapacityRatio.Shape, path.Child("requestedToCapacityRatio", "shape"))
+		p.Strategy.Shape, err = convertShape(strategy.RequestedToCapacityRatio.Shape, path.Child("requestedToCapacityRatio", "shape"))
 		return err
 	default:
-		return field.NotSupported(path.Child("type"), s.Type, []configv1.ScoringStrategyType{configv1.LeastAllocated, configv1.MostAllocated, configv1.RequestedToCapacityRatio})
+		return field.NotSupported(path.Child("type"), strategy.Type, []configv1.ScoringStrategyType{configv1.LeastAllocated, configv1.MostAllocated, configv1.RequestedToCapacityRatio})
 	}
 }
 
@@ -142,6 +150,7 @@ func applyBalancedAllocationArgs(p *placement.SchedulerProfile, args *configv1.N
 	if err != nil || found == nil {
 		return err
 	}
+
 	for i, r := range found {
 		if slices.ContainsFunc(found[:i], func(other placement.WeightedResource) bool { return other.Name == r.Name }) {
 			return field.Duplicate(path.Child("resources").Index(i).Child("name"), r.Name)
@@ -181,6 +190,7 @@ func convertShape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]pla
 	if len(raw) == 0 {
 		return nil, field.Required(path, "must have at least one point")
 	}
+
 	var found []placement.ShapePoint
 	for i, point := range raw {
 		at := path.Index(i)
@@ -206,11 +216,14 @@ func applyTopologySpreadArgs(p *placement.SchedulerProfile, args *configv1.PodTo
 			return field.Invalid(path.Child("defaultingType"), string(configv1.SystemDefaulting), "must be List when defaultConstraints is set")
 		}
 		return nil
-	case configv1.ListDefaulting:
+	case configv1.ListDefaulting: // handled below
 	default:
 		return field.NotSupported(path.Child("defaultingType"), args.DefaultingType, []string{string(configv1.SystemDefaulting), string(configv1.ListDefaulting)})
 	}
-	p.SystemDefaults, p.DefaultConstraints = false, nil
+
+	p.SystemDefaults = false
+	p.DefaultConstraints = nil
+
 	type constraintKey struct {
 		key    string
 		action corev1.UnsatisfiableConstraintAction
@@ -221,10 +234,13 @@ func applyTopologySpreadArgs(p *placement.SchedulerProfile, args *configv1.PodTo
 		if err := validateConstraint(c, constraints.Index(i)); err != nil {
 			return err
 		}
-		if seen[constraintKey{c.TopologyKey, c.WhenUnsatisfiable}] {
+
+		key := constraintKey{c.TopologyKey, c.WhenUnsatisfiable}
+		if seen[key] {
 			return field.Duplicate(constraints.Index(i), c.TopologyKey+", "+string(c.WhenUnsatisfiable))
 		}
-		seen[constraintKey{c.TopologyKey, c.WhenUnsatisfiable}] = true
+		seen[key] = true
+
 		p.DefaultConstraints = append(p.DefaultConstraints, placement.DefaultConstraint(c))
 	}
 	return nil

@@ -12,11 +12,22 @@ import (
 
 // This file determines which kube-scheduler plugins a scheduler profile enables.
 
-// capabilities lists the extension points of a kube-scheduler 1.37 plugin that matter for previews.
-type capabilities struct{ filters, scores, needsPreStage bool } // needsPreStage: it fails without its PreFilter or PreScore
+// capabilities lists the extension points of a kube-scheduler plugin that matter for previews.
+type capabilities struct {
+	filters, scores bool
+	needsPreStage   bool // it fails without its PreFilter or PreScore
+}
+
+// pluginWeights holds the plugins that are enabled at one extension point, with their weights.
+type pluginWeights map[string]int64
+
+// These functions report whether a plugin can run at an extension point.
+func canFilter(c capabilities) bool { return c.filters }
+func canScore(c capabilities) bool  { return c.scores }
+func anyPlugin(capabilities) bool   { return true }
 
 // inTreePlugins returns all of kube-scheduler's built-in plugins, as in NewInTreeRegistry of
-// k8s.io/kubernetes/pkg/scheduler/framework/plugins.
+// k8s.io/kubernetes/pkg/scheduler/framework/plugins, v1.37.2.
 func inTreePlugins() map[string]capabilities {
 	return map[string]capabilities{
 		"TaintToleration":                 {filters: true, scores: true},
@@ -49,58 +60,65 @@ func choosePlugins(p *placement.SchedulerProfile, raw *configv1.Plugins, path *f
 	if err := validatePlugins(raw, path); err != nil {
 		return err
 	}
-	filters := func(d capabilities) bool { return d.filters }
-	scores := func(d capabilities) bool { return d.scores }
-	all := map[string]int64{}
+
+	// multiPoint changes the default plugins, and each extension point changes the result of that.
+	defaults := pluginWeights{}
 	for name := range inTreePlugins() {
-		all[name] = 1
+		defaults[name] = 1
 	}
-	maps.Copy(all, p.Weights)
-	all = mergePluginSet(all, &raw.MultiPoint, func(capabilities) bool { return true })
-	filtering := mergePluginSet(all, &raw.Filter, filters)
-	p.Weights, p.Disabled = mergePluginSet(all, &raw.Score, scores), map[string]bool{}
-	for name, d := range inTreePlugins() {
-		if _, on := filtering[name]; d.filters && !on {
+	maps.Copy(defaults, p.Weights)
+	multiPoint := mergePluginSet(defaults, &raw.MultiPoint, anyPlugin)
+	preFilter := mergePluginSet(multiPoint, &raw.PreFilter, canFilter)
+	filter := mergePluginSet(multiPoint, &raw.Filter, canFilter)
+	preScore := mergePluginSet(multiPoint, &raw.PreScore, canScore)
+	score := mergePluginSet(multiPoint, &raw.Score, canScore)
+
+	p.Weights = score
+	p.Disabled = map[string]bool{}
+	for name, plugin := range inTreePlugins() {
+		if _, enabled := filter[name]; plugin.filters && !enabled {
 			p.Disabled[name] = true
 		}
 	}
-	preparing := mergePluginSet(all, &raw.PreFilter, filters)
-	if err := validatePreStage(filtering, preparing, path.Child("preFilter")); err != nil {
+
+	if err := validatePreStage(filter, preFilter, path.Child("preFilter")); err != nil {
 		return err
 	}
-	if _, names := preparing["NodeAffinity"]; names && p.Disabled["NodeAffinity"] {
+	if _, enabled := preFilter["NodeAffinity"]; enabled && p.Disabled["NodeAffinity"] {
 		return field.Invalid(path.Child("filter"), "NodeAffinity", "is disabled at filter but still excludes nodes at preFilter; disable it there too")
 	}
-	return validatePreStage(p.Weights, mergePluginSet(all, &raw.PreScore, scores), path.Child("preScore"))
+	return validatePreStage(score, preScore, path.Child("preScore"))
 }
 
-// mergePluginSet returns the plugins and weights at an extension point: the defaults, minus the
-// disabled plugins, plus the enabled ones. It follows kube-scheduler's mergePluginSet and
-// expandMultiPointPlugins.
-func mergePluginSet(before map[string]int64, at *configv1.PluginSet, can func(capabilities) bool) map[string]int64 {
+// mergePluginSet returns the plugins and weights at an extension point: the defaults that can run there,
+// minus the disabled plugins, plus the enabled ones.
+// Source: mergePluginSet and expandMultiPointPlugins of kube-scheduler, v1.37.2.
+func mergePluginSet(defaults pluginWeights, set *configv1.PluginSet, canRun func(capabilities) bool) pluginWeights {
 	disabled := func(name string) bool {
-		return slices.ContainsFunc(at.Disabled, func(p configv1.Plugin) bool { return p.Name == name || p.Name == "*" })
+		return slices.ContainsFunc(set.Disabled, func(p configv1.Plugin) bool { return p.Name == name || p.Name == "*" })
 	}
-	found := map[string]int64{}
-	for name, weight := range before {
-		if can(inTreePlugins()[name]) && !disabled(name) {
-			found[name] = weight
+
+	merged := pluginWeights{}
+	for name, weight := range defaults {
+		if canRun(inTreePlugins()[name]) && !disabled(name) {
+			merged[name] = weight
 		}
 	}
-	for _, p := range at.Enabled {
-		found[p.Name] = 1
+
+	for _, p := range set.Enabled {
+		merged[p.Name] = 1
 		if p.Weight != nil {
-			found[p.Name] = int64(*p.Weight)
+			merged[p.Name] = int64(*p.Weight)
 		}
 	}
-	return found
+	return merged
 }
 
 // validatePreStage rejects an enabled plugin whose required PreFilter or PreScore is disabled.
 // kube-scheduler would fail every Pod with such a profile.
-func validatePreStage(at, before map[string]int64, path *field.Path) error {
-	for _, name := range slices.Sorted(maps.Keys(at)) {
-		if _, on := before[name]; !on && inTreePlugins()[name].needsPreStage {
+func validatePreStage(stage, preStage pluginWeights, path *field.Path) error {
+	for _, name := range slices.Sorted(maps.Keys(stage)) {
+		if _, enabled := preStage[name]; !enabled && inTreePlugins()[name].needsPreStage {
 			return field.Invalid(path, name, "must be enabled here, because the plugin's filter or score stage depends on it")
 		}
 	}
@@ -110,47 +128,67 @@ func validatePreStage(at, before map[string]int64, path *field.Path) error {
 // validatePlugins rejects unknown and duplicate plugins, plugins enabled at an extension point that
 // they do not implement, and invalid weights.
 func validatePlugins(raw *configv1.Plugins, path *field.Path) error {
-	points := []struct {
-		name string
-		set  *configv1.PluginSet
-		can  func(capabilities) bool
+	// Only at filter and score is it known which plugins implement the extension point.
+	for _, point := range []struct {
+		name   string
+		set    *configv1.PluginSet
+		canRun func(capabilities) bool
 	}{
-		{"multiPoint", &raw.MultiPoint, nil}, {"filter", &raw.Filter, func(d capabilities) bool { return d.filters }},
-		{"score", &raw.Score, func(d capabilities) bool { return d.scores }}, {"preFilter", &raw.PreFilter, nil}, {"preScore", &raw.PreScore, nil},
-		{"preEnqueue", &raw.PreEnqueue, nil}, {"queueSort", &raw.QueueSort, nil}, {"postFilter", &raw.PostFilter, nil},
-		{"reserve", &raw.Reserve, nil}, {"permit", &raw.Permit, nil}, {"preBind", &raw.PreBind, nil}, {"bind", &raw.Bind, nil},
-		{"postBind", &raw.PostBind, nil}, {"placementGenerate", &raw.PlacementGenerate, nil},
-		{"placementScore", &raw.PlacementScore, nil}, {"podGroupPostFilter", &raw.PodGroupPostFilter, nil},
-	}
-	for _, point := range points {
-		at, seen := path.Child(point.name), map[string]bool{}
-		for i, p := range point.set.Enabled {
-			if err := validatePlugin(p, point.can, at.Child("enabled").Index(i)); err != nil {
-				return err
-			}
-			if seen[p.Name] {
-				return field.Duplicate(at.Child("enabled").Index(i), p.Name)
-			}
-			seen[p.Name] = true
-		}
-		for i, p := range point.set.Disabled {
-			if p.Name == "*" {
-				continue
-			}
-			if err := validatePlugin(configv1.Plugin{Name: p.Name}, nil, at.Child("disabled").Index(i)); err != nil {
-				return err
-			}
+		{"multiPoint", &raw.MultiPoint, anyPlugin},
+		{"filter", &raw.Filter, canFilter},
+		{"score", &raw.Score, canScore},
+		{"preFilter", &raw.PreFilter, anyPlugin},
+		{"preScore", &raw.PreScore, anyPlugin},
+		{"preEnqueue", &raw.PreEnqueue, anyPlugin},
+		{"queueSort", &raw.QueueSort, anyPlugin},
+		{"postFilter", &raw.PostFilter, anyPlugin},
+		{"reserve", &raw.Reserve, anyPlugin},
+		{"permit", &raw.Permit, anyPlugin},
+		{"preBind", &raw.PreBind, anyPlugin},
+		{"bind", &raw.Bind, anyPlugin},
+		{"postBind", &raw.PostBind, anyPlugin},
+		{"placementGenerate", &raw.PlacementGenerate, anyPlugin},
+		{"placementScore", &raw.PlacementScore, anyPlugin},
+		{"podGroupPostFilter", &raw.PodGroupPostFilter, anyPlugin},
+	} {
+		if err := validatePluginSet(point.set, point.canRun, path.Child(point.name)); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func validatePlugin(p configv1.Plugin, can func(capabilities) bool, path *field.Path) error {
-	d, ok := inTreePlugins()[p.Name]
+// validatePluginSet validates the enabled and the disabled plugins of one extension point.
+func validatePluginSet(set *configv1.PluginSet, canRun func(capabilities) bool, path *field.Path) error {
+	seen := map[string]bool{}
+	for i, p := range set.Enabled {
+		entryPath := path.Child("enabled").Index(i)
+		if err := validatePlugin(p, canRun, entryPath); err != nil {
+			return err
+		}
+		if seen[p.Name] {
+			return field.Duplicate(entryPath, p.Name)
+		}
+		seen[p.Name] = true
+	}
+
+	for i, p := range set.Disabled {
+		if p.Name == "*" {
+			continue
+		}
+		if err := validatePlugin(configv1.Plugin{Name: p.Name}, anyPlugin, path.Child("disabled").Index(i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func validatePlugin(p configv1.Plugin, canRun func(capabilities) bool, path *field.Path) error {
+	plugin, ok := inTreePlugins()[p.Name]
 	switch {
 	case !ok:
 		return field.NotSupported(path.Child("name"), p.Name, slices.Sorted(maps.Keys(inTreePlugins())))
-	case can != nil && !can(d):
+	case !canRun(plugin):
 		return field.Invalid(path.Child("name"), p.Name, "does not implement this extension point")
 	case p.Weight != nil && *p.Weight < 1:
 		return field.Invalid(path.Child("weight"), *p.Weight, "must be at least 1; to turn a plugin off, list it under disabled")

@@ -27,13 +27,11 @@ var errNotSingleDocument = errors.New("the file must contain exactly one " + kin
 // file, and the line and path of the invalid value.
 func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 	var scheduler *placement.Scheduler
-	for before := 0; ; {
+	documentNumber := 0
+	for {
 		text, err := from.NextText()
-		if errors.Is(err, io.EOF) && scheduler == nil {
-			return nil, errNotSingleDocument
-		}
 		if errors.Is(err, io.EOF) {
-			return scheduler, nil
+			break
 		}
 		if err != nil {
 			return nil, err
@@ -42,20 +40,25 @@ func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		for i := range documents {
 			d := &documents[i]
-			before++
-			at := &manifest.Error{File: d.File, Index: before, Line: d.Line}
+			documentNumber++
 			if scheduler != nil || len(documents) > 1 {
-				at.Err = errNotSingleDocument
-				return nil, at
+				return nil, &manifest.Error{File: d.File, Index: documentNumber, Line: d.Line, Err: errNotSingleDocument}
 			}
-			if scheduler, at.Err = convertDocument(d); at.Err != nil {
-				at.Line = text.LineOf(errorPath(at.Err))
-				return nil, at
+
+			scheduler, err = convertDocument(d)
+			if err != nil {
+				return nil, &manifest.Error{File: d.File, Index: documentNumber, Line: text.LineOf(errorPath(err)), Err: err}
 			}
 		}
 	}
+
+	if scheduler == nil {
+		return nil, errNotSingleDocument
+	}
+	return scheduler, nil
 }
 
 // pathError is an error with the path of the field that caused it.
@@ -68,35 +71,36 @@ func (e *pathError) Unwrap() error { return e.error }
 
 // errorPath returns the path of the field that an error refers to, or "" if it has none.
 func errorPath(err error) string {
-	var at *pathError
-	var of *field.Error
-	switch {
-	case errors.As(err, &at):
-		return at.path
-	case errors.As(err, &of):
-		return of.Field
-	default:
-		return ""
+	if decodeErr, ok := errors.AsType[*pathError](err); ok {
+		return decodeErr.path
 	}
+	if fieldErr, ok := errors.AsType[*field.Error](err); ok {
+		return fieldErr.Field
+	}
+	return ""
 }
 
 func convertDocument(d *manifest.Document) (*placement.Scheduler, error) {
 	if want := configv1.SchemeGroupVersion.String(); d.APIVersion != want || d.Object.Kind != kind {
 		return nil, fmt.Errorf("%s %s is not supported; use %s %s", d.APIVersion, d.Object.Kind, want, kind)
 	}
-	var config configv1.KubeSchedulerConfiguration
 	if len(d.Twice) > 0 {
 		return nil, fmt.Errorf("duplicate field %q", d.Twice[0])
 	}
+
+	var config configv1.KubeSchedulerConfiguration
 	if err := decodeStrict(d.JSON, &config, nil); err != nil {
 		return nil, err
 	}
+
+	// Source: SetDefaults_KubeSchedulerConfiguration of k8s.io/kubernetes/pkg/scheduler/apis/config/v1, v1.37.2.
 	if len(config.Profiles) == 0 {
 		config.Profiles = []configv1.KubeSchedulerProfile{{}}
 	}
 	if first := &config.Profiles[0]; len(config.Profiles) == 1 && first.SchedulerName == nil {
 		first.SchedulerName = new(corev1.DefaultSchedulerName)
 	}
+
 	if err := validatePercentage(config.PercentageOfNodesToScore, field.NewPath("percentageOfNodesToScore")); err != nil {
 		return nil, err
 	}
@@ -109,6 +113,7 @@ func convertProfiles(config *configv1.KubeSchedulerConfiguration) (*placement.Sc
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range config.Profiles {
 		raw, path := &config.Profiles[i], field.NewPath("profiles").Index(i)
 		if raw.SchedulerName == nil || *raw.SchedulerName == "" {
@@ -117,6 +122,7 @@ func convertProfiles(config *configv1.KubeSchedulerConfiguration) (*placement.Sc
 		if found.Profiles[*raw.SchedulerName] != nil {
 			return nil, field.Duplicate(path.Child("schedulerName"), *raw.SchedulerName)
 		}
+
 		if raw.PercentageOfNodesToScore == nil {
 			raw.PercentageOfNodesToScore = config.PercentageOfNodesToScore
 		}
@@ -138,15 +144,16 @@ func convertProfile(raw *configv1.KubeSchedulerProfile, path *field.Path) (*plac
 	if raw.PercentageOfNodesToScore != nil {
 		p.PercentageOfNodesToScore = int64(*raw.PercentageOfNodesToScore)
 	}
+
 	if err := choosePlugins(p, raw.Plugins, path.Child("plugins")); err != nil {
 		return nil, err
 	}
 	return p, applyPluginConfigs(p, raw.PluginConfig, path.Child("pluginConfig"))
 }
 
-func validatePercentage(of *int32, path *field.Path) error {
-	if of != nil && (*of < 0 || *of > 100) {
-		return field.Invalid(path, *of, "must be between 0 and 100")
+func validatePercentage(percent *int32, path *field.Path) error {
+	if percent != nil && (*percent < 0 || *percent > 100) {
+		return field.Invalid(path, *percent, "must be between 0 and 100")
 	}
 	return nil
 }
@@ -160,6 +167,7 @@ func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 		if e.PrioritizeVerb != "" && e.Weight <= 0 {
 			return nil, field.Invalid(field.NewPath("extenders").Index(i).Child("weight"), e.Weight, "must be at least 1 when prioritizeVerb is set")
 		}
+
 		if e.PrioritizeVerb != "" || e.FilterVerb != "" {
 			points := int64(0)
 			if e.PrioritizeVerb != "" {
@@ -175,26 +183,39 @@ func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 // silently change the scores.
 func decodeStrict(text []byte, into any, path *field.Path) error {
 	findings, err := state.Decode(text, into)
-	if err == nil && len(findings) == 0 {
+
+	var result *pathError
+	switch {
+	case err != nil:
+		result = locateDecodeError(text, into, err)
+	case len(findings) > 0:
+		result = &pathError{path: findings[0].Path, error: errors.New(findings[0].String())}
+	default:
 		return nil
 	}
-	at := &pathError{error: err}
-	if err == nil {
-		at.path, at.error = findings[0].Path, errors.New(findings[0].String())
-	} else if wrong := (&json.SemanticError{}); errors.As(json.Unmarshal(text, into), &wrong) { // this decoder reports the path
-		var steps *field.Path
-		for token := range wrong.JSONPointer.Tokens() {
-			if i, err := strconv.Atoi(token); err == nil {
-				steps = steps.Index(i)
-			} else {
-				steps = steps.Child(token)
-			}
-		}
-		at.path = steps.String()
-		at.error = fmt.Errorf("%s: %w", at.path, err)
-	}
+
 	if path != nil {
-		at.path, at.error = path.String()+"."+at.path, fmt.Errorf("%s: %w", path, at.error)
+		result.path = path.String() + "." + result.path
+		result.error = fmt.Errorf("%s: %w", path, result.error)
 	}
-	return at
+	return result
+}
+
+// locateDecodeError adds the path of the invalid value to err, if it can be determined. It decodes the text
+// again, with a decoder that reports paths.
+func locateDecodeError(text []byte, into any, err error) *pathError {
+	semanticErr, ok := errors.AsType[*json.SemanticError](json.Unmarshal(text, into))
+	if !ok {
+		return &pathError{error: err}
+	}
+
+	var path *field.Path
+	for token := range semanticErr.JSONPointer.Tokens() {
+		if index, err := strconv.Atoi(token); err == nil {
+			path = path.Index(index)
+		} else {
+			path = path.Child(token)
+		}
+	}
+	return &pathError{path: path.String(), error: fmt.Errorf("%s: %w", path.String(), err)}
 }
