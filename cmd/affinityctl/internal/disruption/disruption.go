@@ -31,6 +31,7 @@ func (r *Replicas) Observe(object client.Object) {
 	if r.controllers == nil {
 		r.controllers = map[types.NamespacedName]Key{}
 	}
+
 	name := client.ObjectKeyFromObject(pod)
 	delete(r.controllers, name)
 	finished := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
@@ -52,7 +53,8 @@ func (r *Replicas) counts() map[Key]int {
 	return counts
 }
 
-// DeploymentOf returns the Deployment that would give a ReplicaSet its name. It need not exist.
+// DeploymentOf derives the Deployment from a ReplicaSet's name, for example web from web-5d8f7c. The
+// Deployment need not exist.
 func DeploymentOf(key Key) (Key, bool) {
 	at := strings.LastIndex(key.Name, "-")
 	if key.GroupKind != replicaSetKind || at < 0 {
@@ -64,20 +66,25 @@ func DeploymentOf(key Key) (Key, bool) {
 
 // Predict returns the outcome of evicting all of the Pods.
 func (o *Owners) Predict(evicted []*corev1.Pod, replicas *Replicas) map[*corev1.Pod]surge.Loss {
-	outcomes, jobs, active := map[*corev1.Pod]surge.Loss{}, map[Key][]*corev1.Pod{}, replicas.counts()
+	outcomes := map[*corev1.Pod]surge.Loss{}
+	podsOfJob := map[Key][]*corev1.Pod{}
+	active := replicas.counts()
 	for _, pod := range evicted {
-		switch key, _ := ControllerKey(pod); {
-		case key.GroupKind == jobKind:
-			jobs[key] = append(jobs[key], pod)
+		key, _ := ControllerKey(pod)
+		switch {
+		case key.IsJob():
+			podsOfJob[key] = append(podsOfJob[key], pod)
 		case pod.DeletionTimestamp != nil:
 			outcomes[pod] = o.terminatingOutcome(key, pod, active)
 		default:
 			outcomes[pod] = lossOf(pod)
 		}
 	}
-	for key, pods := range jobs {
-		for i, one := range o.JobOutcomes(key, pods) {
-			outcomes[pods[i]] = one
+
+	// A Job's Pods are evaluated together, because their failures add up.
+	for key, pods := range podsOfJob {
+		for i, loss := range o.JobOutcomes(key, pods) {
+			outcomes[pods[i]] = loss
 		}
 	}
 	return outcomes
@@ -85,46 +92,77 @@ func (o *Owners) Predict(evicted []*corev1.Pod, replicas *Replicas) map[*corev1.
 
 func lossOf(pod *corev1.Pod) surge.Loss { return surge.Losses([]*corev1.Pod{pod}, nil)[0] }
 
-// JobOutcomes returns the outcome for each of a Job's evicted Pods.
+// JobOutcomes returns the outcome for each of a Job's evicted Pods. If the Job cannot be read, each outcome
+// has a Doubt.
 func (o *Owners) JobOutcomes(key Key, pods []*corev1.Pod) []surge.Loss {
+	if _, err := o.decode(key); err != nil {
+		return surge.Losses(pods, nil)
+	}
+
 	var job batchv1.Job
-	if _, err := o.decode(key); err != nil || kjson.UnmarshalCaseSensitivePreserveInts(o.Objects[key].JSON, &job) != nil {
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(o.Objects[key].JSON, &job); err != nil {
 		return surge.Losses(pods, nil)
 	}
 	return surge.Losses(pods, &job)
 }
 
-// terminatingOutcome decides whether the replacement of a terminating Pod is still to come. If it is,
-// it is added to the active Pods, so that each missing replica counts once.
+// terminatingOutcome decides whether the replacement of a terminating Pod is still to come, which the zero
+// Loss stands for. If it is, it is added to the active Pods, so that each missing replica counts once.
+//
+// Source: manageReplicas in replicaset and processReplica in statefulset, both of
+// k8s.io/kubernetes/pkg/controller, v1.37.2. The first replaces a terminating Pod at once. The second reuses
+// the Pod's name, so it waits until the Pod is gone.
 func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int) surge.Loss {
-	gone := surge.Loss{Unreplaced: "it is terminating, and will not be recreated"}
+	notRecreated := surge.Loss{Unreplaced: "it is terminating, and will not be recreated"}
+	alreadyReplaced := surge.Loss{Unreplaced: "it is terminating, and its workload already has all of its replicas"}
+
 	if loss := lossOf(pod); loss.Unmanaged || loss.Task {
-		return gone
+		return notRecreated
 	}
-	workload, err := o.decode(key)
-	if deployment, ok := DeploymentOf(key); ok && (err != nil || workload.isControlledBy(deployment)) {
-		// In a rollout, the replacement belongs to another ReplicaSet.
-		if found, missing := o.decode(deployment); missing == nil || err != nil {
-			key, workload, err = deployment, found, missing
+
+	key, workload, err := o.findReplicaOwner(key)
+	isStatefulSet := key.GroupKind == statefulSetKind
+	if err != nil {
+		// The number of replicas is unknown. Assume that an active Pod is the replacement.
+		if active[key] > 0 && !isStatefulSet {
+			return alreadyReplaced
 		}
-	}
-	replaced := surge.Loss{Unreplaced: "it is terminating, and its workload already has all of its replicas"}
-	switch {
-	case err != nil && active[key] > 0 && key.GroupKind != statefulSetKind: // these controllers replace a Pod at once
-		return replaced
-	case err != nil:
 		return surge.Loss{}
-	case workload.Metadata.DeletionTimestamp != nil:
-		return gone
-	case key.GroupKind == statefulSetKind: // it reuses the name, so it waits until the Pod is gone
-		if ordinal, ok := ordinalOf(pod); ok && (ordinal < workload.Spec.Ordinals.Start || ordinal >= workload.Spec.Ordinals.Start+workload.Replicas()) {
-			return gone
-		}
-	case active[key] >= workload.Replicas():
-		return replaced
 	}
+
+	switch {
+	case workload.Metadata.DeletionTimestamp != nil:
+		return notRecreated
+	case isStatefulSet && workload.isScaledAway(pod):
+		return notRecreated
+	case !isStatefulSet && active[key] >= workload.Replicas():
+		return alreadyReplaced
+	}
+
 	active[key]++
 	return surge.Loss{}
+}
+
+// findReplicaOwner returns the workload that sets the number of replicas for a Pod's controller, and its key.
+// For a ReplicaSet that is its Deployment, because in a rollout the replacement belongs to another
+// ReplicaSet. The key is valid even if the workload could not be read.
+func (o *Owners) findReplicaOwner(key Key) (Key, *Owner, error) {
+	controller, err := o.decode(key)
+	deploymentKey, mayHaveDeployment := DeploymentOf(key)
+	if !mayHaveDeployment {
+		return key, controller, err
+	}
+
+	replicaSetWasRead := err == nil
+	if replicaSetWasRead && !controller.isControlledBy(deploymentKey) {
+		return key, controller, nil
+	}
+
+	deployment, err := o.decode(deploymentKey)
+	if err != nil && replicaSetWasRead {
+		return key, controller, nil
+	}
+	return deploymentKey, deployment, err
 }
 
 func (w *Owner) isControlledBy(key Key) bool {
@@ -132,8 +170,12 @@ func (w *Owner) isControlledBy(key Key) bool {
 	return ref != nil && ref.Kind == key.Kind && ref.Name == key.Name
 }
 
-// ordinalOf returns the number at the end of the name of a StatefulSet's Pod.
-func ordinalOf(pod *corev1.Pod) (int, bool) {
+// isScaledAway reports whether the ordinal at the end of a Pod's name is outside the StatefulSet's range.
+func (w *Owner) isScaledAway(pod *corev1.Pod) bool {
 	ordinal, err := strconv.Atoi(pod.Name[strings.LastIndex(pod.Name, "-")+1:])
-	return ordinal, err == nil
+	if err != nil {
+		return false
+	}
+	first := w.Spec.Ordinals.Start
+	return ordinal < first || ordinal >= first+w.Replicas()
 }

@@ -67,16 +67,26 @@ type Owner struct {
 // Get returns the controller of a Pod, or ErrOwnerAbsent. If a snapshot has a Deployment but not its
 // ReplicaSet, it returns the Deployment, provided that all of its Pods have its current template.
 func (o *Owners) Get(key Key, pod *corev1.Pod) (*Owner, error) {
-	found, err := o.decode(key)
-	name, hashed := strings.CutSuffix(key.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
-	if !errors.Is(err, ErrOwnerAbsent) || key.GroupKind != replicaSetKind || !hashed {
-		return found, err
+	controller, err := o.decode(key)
+	if !errors.Is(err, ErrOwnerAbsent) || key.GroupKind != replicaSetKind {
+		return controller, err
 	}
-	key.GroupKind, key.Name = deploymentKind, name
-	if found, err = o.decode(key); err == nil && (found.Spec.Paused || found.Status.UpdatedReplicas != found.Status.Replicas) {
+
+	// A Deployment names its ReplicaSets after itself and the template hash.
+	name, hasHash := strings.CutSuffix(key.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
+	if !hasHash {
+		return nil, err
+	}
+	deployment, err := o.decode(Key{deploymentKind, types.NamespacedName{Namespace: key.Namespace, Name: name}})
+	if err != nil {
+		return nil, err
+	}
+
+	mayHaveOlderPods := deployment.Spec.Paused || deployment.Status.UpdatedReplicas != deployment.Status.Replicas
+	if mayHaveOlderPods {
 		return nil, ErrOwnerAbsent
 	}
-	return found, err
+	return deployment, nil
 }
 
 func (o *Owners) decode(key Key) (*Owner, error) {

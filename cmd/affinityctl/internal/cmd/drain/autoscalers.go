@@ -45,6 +45,8 @@ type autoscalerSet struct {
 	err         error // why some may be missing
 }
 
+// readAutoscalers reads the VerticalPodAutoscalers from the snapshot or the cluster. A failure is recorded
+// in the result, because it only makes some predictions uncertain.
 func readAutoscalers(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners) *autoscalerSet {
 	set := &autoscalerSet{byNamespace: map[string][]autoscaler{}}
 	add := func(d *manifest.Document) error {
@@ -56,6 +58,7 @@ func readAutoscalers(ctx context.Context, src *source.Source, snapshot *source.S
 		}
 		return nil
 	}
+
 	if len(src.Files) > 0 {
 		documents, err := snapshot.Find(func(o *lineage.Object) bool { return o.GroupKind == source.VerticalAutoscaler })
 		for _, d := range documents {
@@ -64,6 +67,7 @@ func readAutoscalers(ctx context.Context, src *source.Source, snapshot *source.S
 		set.err = cmp.Or(err, set.err)
 		return set
 	}
+
 	cluster, err := src.Connect()
 	if err == nil {
 		err = cluster.Objects().List(ctx, source.VerticalAutoscaler, "", add)
@@ -74,9 +78,11 @@ func readAutoscalers(ctx context.Context, src *source.Source, snapshot *source.S
 
 // doubtAbout names what may give the replacement of an evicted Pod larger requests, or returns "".
 func (s *autoscalerSet) doubtAbout(evicted, replacement *corev1.Pod) string {
+	// The autoscaler's admission webhook sets this annotation on the Pods that it manages.
 	if s.err != nil && metav1.HasAnnotation(evicted.ObjectMeta, "vpaObservedContainers") {
 		return "the requests that its VerticalPodAutoscaler would set, which could not be read"
 	}
+
 	direct, _ := disruption.ControllerKey(evicted)
 	deployment, _ := disruption.DeploymentOf(direct)
 	for _, a := range s.byNamespace[evicted.Namespace] {
@@ -94,8 +100,13 @@ func (s *autoscalerSet) doubtAbout(evicted, replacement *corev1.Pod) string {
 func (a *autoscaler) raises(pod *corev1.Pod) bool {
 	for _, recommended := range a.Status.Recommendation.Containers {
 		at := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == recommended.Name })
+		if at < 0 {
+			continue
+		}
+
+		requests := pod.Spec.Containers[at].Resources.Requests
 		for name, target := range recommended.Target {
-			if at >= 0 && (placement.IsHugeQuantity(&target) || target.Cmp(pod.Spec.Containers[at].Resources.Requests[name]) > 0) {
+			if placement.IsHugeQuantity(&target) || target.Cmp(requests[name]) > 0 { // comparing a huge quantity is very slow
 				return true
 			}
 		}

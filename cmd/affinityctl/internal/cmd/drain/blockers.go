@@ -57,6 +57,7 @@ func PlaceholderUnreadNote(unread []string) string {
 	return "admission may change or deny the placeholder; not read: " + output.JoinShort(unread)
 }
 
+// findBlockers returns the blockers that do not depend on capacity or PodDisruptionBudgets.
 func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 	found := []Blocker{}
 	for _, pod := range unreplaced {
@@ -64,12 +65,14 @@ func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 			found = append(found, Blocker{pod.Pod, ReasonNotReplaced, pod.Why})
 		}
 	}
+
 	for i := range a.Elsewhere {
 		place := &a.Elsewhere[i]
 		if blocker := ReplacementBlocker(place.Pod.String(), place.Request, place.Returns); blocker != nil {
 			found = append(found, *blocker)
 		}
 	}
+
 	if denial := a.Size().Denied; denial != "" {
 		found = append(found, *PlaceholderBlocker(a.Placeholder.Namespace+"/"+a.Placeholder.Name, denial))
 	}
@@ -81,16 +84,21 @@ func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 func (r *Report) addCapacityBlockers() {
 	for i := range r.Elsewhere {
 		e := &r.Elsewhere[i]
-		if e.Verdict == VerdictNowhere && !slices.ContainsFunc(r.Blockers, func(b Blocker) bool { return b.Pod == e.Pod }) {
-			r.Blockers = append(r.Blockers, Blocker{e.Pod, ReasonNoPlace, "fits on no existing node: " + cmp.Or(strings.Join(e.Reasons, "; "), "there is no other node")})
+		if e.Verdict != VerdictNowhere || slices.ContainsFunc(r.Blockers, func(b Blocker) bool { return b.Pod == e.Pod }) {
+			continue
 		}
+		why := cmp.Or(strings.Join(e.Reasons, "; "), "there is no other node")
+		r.Blockers = append(r.Blockers, Blocker{Pod: e.Pod, Reason: ReasonNoPlace, Message: "fits on no existing node: " + why})
 	}
-	for i := range r.Budgets {
-		alone := r.Budgets[i]
-		for _, pod := range r.Budgets[i].Pods {
-			if alone.Pods = []string{pod}; alone.Stops {
-				r.Blockers = append(r.Blockers, Blocker{pod, ReasonBudget, "PodDisruptionBudget " + alone.Budget + alone.Describe()})
-			}
+
+	for _, budget := range r.Budgets {
+		if !budget.Stops {
+			continue
+		}
+		for _, pod := range budget.Pods {
+			forPod := budget // the message names only this Pod
+			forPod.Pods = []string{pod}
+			r.Blockers = append(r.Blockers, Blocker{Pod: pod, Reason: ReasonBudget, Message: "PodDisruptionBudget " + budget.Budget + forPod.Describe()})
 		}
 	}
 }

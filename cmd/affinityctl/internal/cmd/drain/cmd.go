@@ -74,6 +74,7 @@ term selects or the node's NodePool were not read; -o manifest then prints nothi
 		ValidArgsFunction: o.CompleteNames(state.Node),
 		RunE:              o.run,
 	}
+
 	f := cmd.Flags()
 	o.AddPlaceholderFlags(f)
 	f.StringVar(&o.Limit, "limit", "", "resource limit to check the placeholder against, such as cpu=64,memory=256Gi,nodes=10; checked once, not enforced (default: the limit of the node's NodePool)")
@@ -115,22 +116,29 @@ func (o *command) printAndExit(cmd *cobra.Command, report *Report) error {
 	return nil
 }
 
+// print writes the report or, with -o manifest, the placeholder. If there is no placeholder, it says why.
 func (o *command) print(cmd *cobra.Command, report *Report) error {
-	switch {
-	case o.Format.Format != manifestFormat:
+	if o.Format.Format != manifestFormat {
 		return o.Format.Write(cmd.OutOrStdout(), report)
-	case report.audit.Size().Denied != "":
-		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: %s", report.Candidate, PlaceholderBlocker("", report.audit.Size().Denied).Message)}
+	}
+
+	noPlaceholder := func(why string) error {
+		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: %s", report.Candidate, why)}
+	}
+	denial := report.audit.Size().Denied
+	switch {
+	case denial != "":
+		return noPlaceholder(PlaceholderBlocker("", denial).Message)
 	case report.HasManifest():
 		return report.WriteManifest(cmd.OutOrStdout())
 	case len(report.Refused) > 0:
-		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: %s", report.Candidate, report.Refused[0].Reason)}
+		return noPlaceholder(report.Refused[0].Reason)
+	case report.OnlyMachines():
+		return noPlaceholder("it has only Machines to move, and a placeholder Pod cannot reserve capacity for them; use -o text to see where they fit")
+	default:
+		fmt.Fprintf(cmd.ErrOrStderr(), "no Pod on %s needs to move: there is nothing to reserve\n", report.Candidate)
+		return nil
 	}
-	if report.OnlyMachines() {
-		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: it has only Machines to move, and a placeholder Pod cannot reserve capacity for them; use -o text to see where they fit", report.Candidate)}
-	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "no Pod on %s needs to move: there is nothing to reserve\n", report.Candidate)
-	return nil
 }
 
 // AddPlaceholderFlags adds the placeholder flags. Call CompleteFromFlags after parsing.
@@ -150,9 +158,11 @@ func (r *PlaceholderOptions) CompleteFromFlags(f *pflag.FlagSet, needsImage bool
 	if needsImage && !f.Changed("image") {
 		return errors.New("--image is required: specify an idle image for the placeholder, such as the pause image of your nodes")
 	}
-	if r.Image != strings.TrimSpace(r.Image) || r.Image == "" && f.Changed("image") {
+	explicitlyEmpty := r.Image == "" && f.Changed("image")
+	if explicitlyEmpty || r.Image != strings.TrimSpace(r.Image) {
 		return fmt.Errorf("--image %q is not a valid image name", r.Image)
 	}
+
 	if !f.Changed("whole-node") {
 		return nil
 	}

@@ -3,6 +3,7 @@ package drain
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -23,11 +24,12 @@ type Options struct {
 
 // Run sizes the placeholder for draining a node, and finds where the evicted Pods could run.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	// 1. Validate the options.
 	placeholder, err := o.NewPlaceholder(src)
 	if err != nil {
 		return nil, err
 	}
-	budget, err := o.parseLimit()
+	limit, err := o.parseLimit()
 	if err != nil {
 		return nil, err
 	}
@@ -35,6 +37,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// 2. Read the cluster or the snapshot, and note what is missing from it.
 	node := source.TrimKind(o.Node, "node", "nodes", "no")
 	src, owners := src.CollectOwners()
 	loaded, err := loadState(ctx, src, node)
@@ -42,7 +46,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	loaded.coverage.AddPriorityClass(o.PriorityClass)
-	inputNotes, err := loaded.coverageNotes()
+	coverageNotes, err := loaded.coverageNotes()
 	if err != nil {
 		return nil, err
 	}
@@ -53,46 +57,69 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, fmt.Errorf("node %q not found", node)
 	}
-	mode, classes, notes := o.ChooseMode(loaded.State, candidate.Node)
-	inputNotes, modeNotes := append(inputNotes, notes...), notes
-	complete := loaded.complete()
-	if budget == nil {
-		complete = complete && (candidate.Node.Labels[surge.PoolLabel] == "" || loaded.Unread("", state.NodePool) == nil)
-		if budget, notes, err = PoolLimit(loaded.State, candidate.Node); err != nil {
+	inputIsComplete := loaded.complete()
+
+	// 3. Choose the placeholder's size. Without --limit, the node's NodePool limits it.
+	mode, classes, modeNotes := o.ChooseMode(loaded.State, candidate.Node)
+	var limitNotes []string
+	if limit == nil {
+		if candidate.Node.Labels[surge.PoolLabel] != "" && loaded.Unread("", state.NodePool) != nil {
+			inputIsComplete = false
+		}
+		limit, limitNotes, err = PoolLimit(loaded.State, candidate.Node)
+		if err != nil {
 			return nil, err
 		}
-		inputNotes = append(inputNotes, notes...)
 	}
+
+	// 4. Predict the replacements of the evicted Pods, and simulate the drain with them.
 	predictor, err := NewPredictor(ctx, src, loaded.State, owners, &loaded.replicas, candidate)
 	if err != nil {
 		return nil, err
 	}
 	placeholder.Admit = predictor.AdmitPlaceholder
 	audit, err := surge.Audit(&surge.Question{
-		Snapshot: loaded.Placement(), Survey: loaded.Survey, Mode: mode, Budget: budget, Scheduler: scheduler, ClassOf: ClassSelectors(loaded.State), Placeholder: placeholder,
+		Snapshot:     loaded.Placement(),
+		Survey:       loaded.Survey,
+		Mode:         mode,
+		Placeholder:  placeholder,
+		Budget:       limit,
+		Scheduler:    scheduler,
+		ClassOf:      ClassSelectors(loaded.State),
 		Replacements: predictor.Replacements,
 	})
 	if err != nil {
 		return nil, err
 	}
-	report := newReport(audit, reportContext{Notes: append(inputNotes, predictor.Notes()...), Classes: classes, Unreplaced: predictor.Unreplaced})
+
+	// 5. Build the report.
+	notes := slices.Concat(coverageNotes, modeNotes, limitNotes, predictor.Notes())
+	report := newReport(audit, reportContext{Notes: notes, Classes: classes, Unreplaced: predictor.Unreplaced})
 	report.Suggests = Suggestions{WholeNode: modeNotes, PriorityClass: preemptionNotes(audit)}
-	report.Certain = report.Covered() && complete
+	report.Certain = report.Covered() && inputIsComplete
 	return report, nil
 }
 
 // loadState reads the objects that the simulation needs, from files or from the cluster.
 func loadState(ctx context.Context, src *source.Source, node string) (*drainState, error) {
-	var seen *source.Coverage
-	if len(src.Files) > 0 {
-		seen = source.NewCoverage()
+	fromSnapshot := len(src.Files) > 0
+	loaded := &drainState{Survey: surge.NewSurvey(node), candidate: node}
+	if fromSnapshot {
+		loaded.coverage = source.NewCoverage()
 	}
-	w := newDrainState(node, seen)
-	options := state.Options{Whole: append(source.CoverageKinds(), state.AffinityClass, state.Node, state.NodePool), Observe: state.Observer{Object: w.observe}}
-	read, err := Load(ctx, src, options)
-	if err == nil && len(src.Files) == 0 {
-		err = source.RequireKinds(read, "", append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
+
+	read, err := Load(ctx, src, state.Options{
+		Whole:   append(source.CoverageKinds(), state.AffinityClass, state.Node, state.NodePool),
+		Observe: state.Observer{Object: loaded.observe},
+	})
+	if err != nil {
+		return nil, err
 	}
-	w.State = read
-	return w, err
+	loaded.State = read
+
+	// What a snapshot lacks is reported in notes. In a cluster, these kinds must be readable.
+	if fromSnapshot {
+		return loaded, nil
+	}
+	return loaded, source.RequireKinds(read, "", append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
 }

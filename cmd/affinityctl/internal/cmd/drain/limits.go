@@ -25,6 +25,7 @@ func (o *Options) parseLimit() (*surge.Budget, error) {
 		}
 		return nil, nil
 	}
+
 	limit, err := parseAmounts("--limit", o.Limit)
 	if err != nil {
 		return nil, err
@@ -32,6 +33,7 @@ func (o *Options) parseLimit() (*surge.Budget, error) {
 	if o.InUse == "" {
 		return &surge.Budget{Limit: limit}, nil
 	}
+
 	inUse, err := parseAmounts("--in-use", o.InUse)
 	if err != nil {
 		return nil, err
@@ -53,6 +55,7 @@ func parseAmounts(flag, text string) (placement.Amounts, error) {
 		}
 		list[corev1.ResourceName(name)] = quantity
 	}
+
 	counted := limitAmounts(list)
 	for name := range list {
 		if _, ok := counted[name]; !ok {
@@ -85,19 +88,27 @@ func PoolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, e
 	if !ok {
 		return nil, []string{fmt.Sprintf("the node's NodePool %s does not exist, so no new node like it would be provisioned", name)}, nil
 	}
+
 	limit, err := readAmounts(pool, "spec", "limits")
 	if err != nil || len(limit) == 0 {
 		return nil, nil, err
 	}
 	inUse, err := readAmounts(pool, "status", "resources")
-	if _, reported := inUse[surge.Nodes]; err == nil && !reported {
+	if err != nil {
+		return nil, nil, err
+	}
+
+	// Count the pool's nodes if its status does not.
+	if _, reported := inUse[surge.Nodes]; !reported {
 		for _, other := range state.Objects[*corev1.Node](read, state.Node) {
 			if other.Labels[surge.PoolLabel] == name {
 				inUse[surge.Nodes]++
 			}
 		}
 	}
-	return &surge.Budget{Limit: limit, InUse: inUse}, []string{"headroom is calculated from NodePool " + name + " (spec.limits and status.resources)"}, err
+
+	note := "headroom is calculated from NodePool " + name + " (spec.limits and status.resources)"
+	return &surge.Budget{Limit: limit, InUse: inUse}, []string{note}, nil
 }
 
 // readAmounts reads the resource list at path in a NodePool.
@@ -106,6 +117,7 @@ func readAmounts(object *unstructured.Unstructured, path ...string) (placement.A
 	if err != nil {
 		return nil, fmt.Errorf("NodePool %s: %w", object.GetName(), err)
 	}
+
 	list := corev1.ResourceList{}
 	for name, value := range found {
 		quantity, err := resource.ParseQuantity(fmt.Sprint(value))

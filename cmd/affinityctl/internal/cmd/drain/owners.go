@@ -30,23 +30,28 @@ func readOwners(ctx context.Context, src *source.Source, snapshot *source.Snapsh
 	if len(src.Files) == 0 {
 		return o, readClusterOwners(ctx, src, o, pods)
 	}
+
 	documents, err := snapshot.Documents()
 	for i := range documents {
 		o.Objects[documentKey(&documents[i])] = &documents[i]
 	}
-	for _, pod := range pods {
-		if key, ok := disruption.ControllerKey(pod); ok && err != nil {
-			o.Failed[key] = err
+	if err != nil {
+		for _, pod := range pods {
+			if key, ok := disruption.ControllerKey(pod); ok {
+				o.Failed[key] = err
+			}
 		}
 	}
 	return o, nil
 }
 
+// readClusterOwners reads the controllers of the Pods into o.
 func readClusterOwners(ctx context.Context, src *source.Source, o *disruption.Owners, pods []*corev1.Pod) error {
 	cluster, err := src.Connect()
 	if err != nil {
 		return err
 	}
+
 	wanted := map[schema.GroupKind]map[disruption.Key]bool{}
 	want := func(key disruption.Key) {
 		if wanted[key.GroupKind] == nil {
@@ -59,10 +64,12 @@ func readClusterOwners(ctx context.Context, src *source.Source, o *disruption.Ow
 		if ok {
 			want(key)
 		}
+		// The Deployment's replica count decides whether a terminating Pod is still to be replaced.
 		if deployment, ok := disruption.DeploymentOf(key); ok && pod.DeletionTimestamp != nil {
 			want(deployment)
 		}
 	}
+
 	for kind, keys := range wanted {
 		keep := func(d *manifest.Document) error {
 			if key := documentKey(d); keys[key] {
@@ -71,9 +78,13 @@ func readClusterOwners(ctx context.Context, src *source.Source, o *disruption.Ow
 			}
 			return nil
 		}
-		if len(keys) > maxOwnerGets && cluster.Objects().List(ctx, kind, "", keep) == nil {
-			continue
+		if len(keys) > maxOwnerGets {
+			if err := cluster.Objects().List(ctx, kind, "", keep); err == nil {
+				continue
+			}
 		}
+
+		// There are few owners, or the list failed, for example for lack of RBAC permissions.
 		for key := range keys {
 			o.Objects[key], o.Failed[key] = cluster.Objects().Get(ctx, kind, key.Namespace, key.Name)
 		}

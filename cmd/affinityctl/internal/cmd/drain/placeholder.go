@@ -37,6 +37,7 @@ func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placehold
 		Namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), Image: r.Image, PriorityClass: r.PriorityClass,
 		Same: r.RequireSame, Free: r.NoRequireSame, Maintenance: r.MaintenanceTaints,
 	}
+
 	if problems := validation.IsDNS1123Label(p.Namespace); len(problems) > 0 {
 		return p, fmt.Errorf("-n %q is not a valid namespace name: %s", p.Namespace, strings.Join(problems, "; "))
 	}
@@ -65,9 +66,16 @@ func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (m
 // CheckPriorityClass returns an error if --priority-class names a class that does not exist, because
 // the API server would reject the placeholder.
 func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
+	isBuiltIn := strings.HasPrefix(r.PriorityClass, "system-")
+	if r.PriorityClass == "" || isBuiltIn {
+		return nil
+	}
+	if source.UnreadError(read, state.PriorityClass) != nil {
+		return nil // the class may exist
+	}
+
 	classes := state.Objects[*schedulingv1.PriorityClass](read, state.PriorityClass)
-	if r.PriorityClass == "" || source.UnreadError(read, state.PriorityClass) != nil || strings.HasPrefix(r.PriorityClass, "system-") ||
-		slices.ContainsFunc(classes, func(c *schedulingv1.PriorityClass) bool { return c.Name == r.PriorityClass }) {
+	if slices.ContainsFunc(classes, func(c *schedulingv1.PriorityClass) bool { return c.Name == r.PriorityClass }) {
 		return nil
 	}
 	return fmt.Errorf("--priority-class: PriorityClass %q not found", r.PriorityClass)
@@ -87,6 +95,7 @@ func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, 
 			others = append(others, class.Name)
 		}
 	}
+
 	if len(wholeNodeClasses) > 0 && len(others) > 0 {
 		notes = []string{fmt.Sprintf("AffinityClass %s sets wholeNodeReservation but %s does not; use --whole-node to reserve a whole node for this drain",
 			strings.Join(wholeNodeClasses, ", "), strings.Join(others, ", "))}

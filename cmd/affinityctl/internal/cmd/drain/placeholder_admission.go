@@ -17,25 +17,32 @@ import (
 // AdmitPlaceholder returns a placeholder as admission will store it.
 //
 // In a governed namespace, the default class could send the placeholder to nodes that are useless to
-// the evicted Pods, and the fence could deny it. AdmitPlaceholder then modifies it to name and
-// satisfy the admitted class that leaves it the most of its nodes.
+// the evicted Pods, and the fence could deny it. AdmitPlaceholder then tries each class, and modifies the
+// placeholder to name and satisfy the one that is admitted and keeps the most of its nodes.
 func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Request, error) {
-	best, err := p.model.Request(placeholder.DeepCopy())
-	if _, governed := p.state.Policy().Namespace(placeholder.Namespace); err != nil || !governed {
-		return best, err
+	bestRequest, err := p.model.Request(placeholder.DeepCopy())
+	if err != nil {
+		return nil, err
 	}
-	wanted := matchingNodes(placeholder, state.Objects[*corev1.Node](p.state, state.Node))
-	kept := func(request *placement.Request) int {
-		if request.Admission.Rejected != "" {
+	if _, governed := p.state.Policy().Namespace(placeholder.Namespace); !governed {
+		return bestRequest, nil
+	}
+
+	usefulNodes := matchingNodes(placeholder, state.Objects[*corev1.Node](p.state, state.Node))
+	countUsefulNodes := func(admitted *placement.Request) int {
+		if admitted.Admission.Rejected != "" {
 			return 0
 		}
-		return len(matchingNodes(request.Pod, wanted))
+		return len(matchingNodes(admitted.Pod, usefulNodes))
 	}
-	chosen, most := placeholder, kept(best)
+
+	bestPod := placeholder
+	bestCount := countUsefulNodes(bestRequest)
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](p.state, state.AffinityClass) {
-		if most == len(wanted) {
+		if bestCount == len(usefulNodes) {
 			break
 		}
+
 		variant := inClass(placeholder, class)
 		if variant == nil {
 			continue
@@ -44,12 +51,16 @@ func (p *Predictor) AdmitPlaceholder(placeholder *corev1.Pod) (*placement.Reques
 		if err != nil {
 			return nil, err
 		}
-		if nodes := kept(request); nodes > most {
-			chosen, best, most = variant, request, nodes
+
+		if count := countUsefulNodes(request); count > bestCount {
+			bestPod = variant
+			bestRequest = request
+			bestCount = count
 		}
 	}
-	*placeholder = *chosen
-	return best, nil
+
+	*placeholder = *bestPod
+	return bestRequest, nil
 }
 
 // inClass returns a copy of the Pod that names the class and satisfies it without injection, or nil
@@ -63,6 +74,7 @@ func inClass(pod *corev1.Pod, class *v1alpha1.AffinityClass) *corev1.Pod {
 	if err != nil {
 		return nil
 	}
+
 	pod = pod.DeepCopy()
 	injection.Apply(pod)
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, class.Name)

@@ -17,6 +17,7 @@ import (
 
 // Text formats the report as sentences and a table, wrapped to width.
 func (r *Report) Text(width int) string {
+	// The table must not be wrapped, so the text before it and the text after it are built separately.
 	var head, tail strings.Builder
 	table := ""
 	r.printSummary(&head)
@@ -31,6 +32,7 @@ func (r *Report) Text(width int) string {
 	if len(r.Notes) > 0 {
 		tail.WriteString("\n")
 	}
+
 	return wrapLines(head.String(), width) + table + wrapLines(tail.String(), width) + output.Notes(r.Notes, width)
 }
 
@@ -50,11 +52,13 @@ func (r *Report) printSummary(b *strings.Builder) {
 		r.printBlockers(b)
 		return
 	}
+
 	output.Fprintf(b, "Drain of %s: %s to move.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "needs", "need"))
 	r.printBlockers(b)
 	if len(r.Reschedulable) == 0 {
 		return
 	}
+
 	size := r.audit.Size()
 	output.Fprintf(b, "Placeholder, %s%s: ", size.Mode, r.modeReason())
 	if len(size.Refused) > 0 {
@@ -64,6 +68,7 @@ func (r *Report) printSummary(b *strings.Builder) {
 		}
 		return
 	}
+
 	output.Fprintf(b, "%s.\n", FormatQuantities(Quantities(size.Requests), "one Pod slot (the evicted Pods have no resource requests)"))
 	if r.Placeholder != nil && len(r.Placeholder.Tolerates) > 0 {
 		output.Fprintf(b, "  It tolerates the node's taints: %s.\n", strings.Join(r.Placeholder.Tolerates, ", "))
@@ -95,24 +100,27 @@ func (r *Report) printHosts(b *strings.Builder) {
 		printExcluded(b, size)
 		return
 	}
+
 	output.Fprintf(b, "The placeholder fits on %d of %d other nodes: %s.\n", len(size.Absorb), len(size.Absorb)+len(size.Excluded), output.JoinShort(size.Absorb))
 	printExcluded(b, size)
-	var whole []string
-	var partly []surge.Host
+
+	var fitAll []string
+	var fitSome []surge.Host
 	for _, host := range r.candidateHosts() {
 		if len(host.Refused) == 0 {
-			whole = append(whole, host.Node)
+			fitAll = append(fitAll, host.Node)
 		} else {
-			partly = append(partly, host)
+			fitSome = append(fitSome, host)
 		}
 	}
-	if len(whole) > 0 {
-		output.Fprintf(b, "%s on %s.\n", r.podsFit(len(r.Reschedulable)), output.JoinShort(whole))
+
+	if len(fitAll) > 0 {
+		output.Fprintf(b, "%s on %s.\n", r.podsFit(len(r.Reschedulable)), output.JoinShort(fitAll))
 	}
-	for _, host := range partly[:min(output.MaxListed, len(partly))] {
+	for _, host := range fitSome[:min(output.MaxListed, len(fitSome))] {
 		r.printHost(b, &host)
 	}
-	if more := len(partly) - output.MaxListed; more > 0 {
+	if more := len(fitSome) - output.MaxListed; more > 0 {
 		output.Fprintf(b, "Some of the Pods do not fit on %d more nodes.\n", more)
 	}
 }
@@ -124,17 +132,19 @@ func printExcluded(b *strings.Builder, size *surge.Size) {
 	}
 }
 
+// printHost explains which evicted Pods do not fit on a node that fits the placeholder.
 func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
-	output.Fprintf(b, "%s on %s;", r.podsFit(len(r.Reschedulable)-len(host.Refused)), host.Node)
-	none := func(refused surge.Refused) string {
+	describe := func(refused surge.Refused) string {
 		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
 	}
+
+	output.Fprintf(b, "%s on %s;", r.podsFit(len(r.Reschedulable)-len(host.Refused)), host.Node)
 	if len(host.Refused) == 1 {
-		output.Fprintf(b, " %s\n", none(host.Refused[0]))
+		output.Fprintf(b, " %s\n", describe(host.Refused[0]))
 		return
 	}
 	fmt.Fprintln(b)
-	printFirst(b, host.Refused, none)
+	printFirst(b, host.Refused, describe)
 }
 
 // printFirst prints up to output.MaxListed items, followed by a count of the rest.
@@ -174,19 +184,15 @@ func shortTopologyKey(key string) string {
 
 // printElsewhere reports whether the evicted Pods fit on the existing nodes without a placeholder.
 func (r *Report) printElsewhere(b *strings.Builder) {
-	var without []Elsewhere
-	for _, e := range r.Elsewhere {
-		if e.Node == "" {
-			without = append(without, e)
-		}
-	}
-	all := len(r.Elsewhere)
-	if len(without) == 0 {
-		output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", r.podsFit(all))
+	unplaced := slices.DeleteFunc(slices.Clone(r.Elsewhere), func(e Elsewhere) bool { return e.Node != "" })
+	placed := len(r.Elsewhere) - len(unplaced)
+	if len(unplaced) == 0 {
+		output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", r.podsFit(placed))
 		return
 	}
-	output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", r.podsFit(all-len(without)))
-	printFirst(b, without, func(e Elsewhere) string {
+
+	output.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", r.podsFit(placed))
+	printFirst(b, unplaced, func(e Elsewhere) string {
 		return fmt.Sprintf("%s fits on no node%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
 	})
 	r.printNewNode(b)
@@ -194,20 +200,21 @@ func (r *Report) printElsewhere(b *strings.Builder) {
 
 // printNewNode reports which evicted Pods would fit on a new node.
 func (r *Report) printNewNode(b *strings.Builder) {
-	all := len(r.Reschedulable)
+	total := len(r.Reschedulable)
 	if len(r.NewNode.Refused) == 0 {
-		whole := "all of them"
-		if all == 1 {
-			whole = "it"
+		pods := "all of them"
+		if total == 1 {
+			pods = "it"
 		}
-		output.Fprintf(b, "A new node like %s would fit %s.\n", r.Candidate, whole)
+		output.Fprintf(b, "A new node like %s would fit %s.\n", r.Candidate, pods)
 		return
 	}
-	output.Fprintf(b, "A new node like %s would fit %d of %d Pods;\n", r.Candidate, r.NewNode.Takes, all)
+
+	output.Fprintf(b, "A new node like %s would fit %d of %d Pods;\n", r.Candidate, r.NewNode.Takes, total)
 	printFirst(b, r.NewNode.Refused, func(p Pod) string { return "not " + p.Pod + ": " + p.Reason })
-	for _, of := range r.NewNode.Types {
-		if of.Takes > r.NewNode.Takes {
-			output.Fprintf(b, "A new node of type %s, like %s, would fit %d of %d Pods.\n", of.Type, of.Node, of.Takes, all)
+	for _, other := range r.NewNode.Types {
+		if other.Takes > r.NewNode.Takes {
+			output.Fprintf(b, "A new node of type %s, like %s, would fit %d of %d Pods.\n", other.Type, other.Node, other.Takes, total)
 		}
 	}
 }
@@ -248,27 +255,31 @@ func (r *Report) podsFit(pods int) string {
 
 // comparison returns a table that compares a drain-sized with a whole-node placeholder.
 func (r *Report) comparison(width int) string {
-	var rows []output.Row
-	for _, size := range []struct {
-		mode surge.Mode
-		*Size
-	}{{surge.DrainSized, &r.Compare.DrainSized}, {surge.WholeNode, &r.Compare.WholeNode}} {
-		asks, absorb, excluded := "refused", "-", "-"
-		if size.Requests != nil {
-			asks, absorb, excluded = FormatQuantities(size.Requests, "-"), strconv.Itoa(size.Absorb), strconv.Itoa(size.Excluded)
-		}
-		headroom := "-"
-		if size.Headroom != nil {
-			headroom = strings.TrimSpace(string(size.Headroom.Verdict) + " " + FormatQuantities(size.Headroom.Short, ""))
-		}
-		rows = append(rows, output.Row{Cells: []string{
-			"  " + string(size.mode), asks, absorb, excluded, strconv.Itoa(len(size.Unplaced)), FormatQuantities(size.Extra, "-"), headroom}})
-	}
 	text := "\n"
 	if r.Compare.DrainSized.Headroom != nil || r.Compare.WholeNode.Headroom != nil {
 		text += output.Wrap("HEADROOM is based on current usage, which may change before the placeholder is created.", width, 2)
 	}
-	return text + output.Table(width, []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}, rows)
+
+	header := []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}
+	rows := []output.Row{comparisonRow(surge.DrainSized, &r.Compare.DrainSized), comparisonRow(surge.WholeNode, &r.Compare.WholeNode)}
+	return text + output.Table(width, header, rows)
+}
+
+func comparisonRow(mode surge.Mode, size *Size) output.Row {
+	requests, nodes, excluded := "refused", "-", "-"
+	if size.Requests != nil {
+		requests = FormatQuantities(size.Requests, "-")
+		nodes = strconv.Itoa(size.Absorb)
+		excluded = strconv.Itoa(size.Excluded)
+	}
+
+	headroom := "-"
+	if size.Headroom != nil {
+		headroom = strings.TrimSpace(string(size.Headroom.Verdict) + " " + FormatQuantities(size.Headroom.Short, ""))
+	}
+
+	unplaced := strconv.Itoa(len(size.Unplaced))
+	return output.Row{Cells: []string{"  " + string(mode), requests, nodes, excluded, unplaced, FormatQuantities(size.Extra, "-"), headroom}}
 }
 
 // printMachines reports where the node's Machines fit.
@@ -308,12 +319,20 @@ func (r *Report) newNodeHint(e *Elsewhere) string {
 
 // CountMovers returns a phrase such as "2 Pods and 1 Machine need", using the singular or plural
 // verb as required.
-func CountMovers(pods, machines int, one, several string) string {
-	parts := slices.DeleteFunc([]string{output.Plural(pods, "Pod"), output.Plural(machines, "Machine")}, func(part string) bool { return strings.HasPrefix(part, "0 ") })
-	if pods+machines == 1 {
-		several = one
+func CountMovers(pods, machines int, singular, plural string) string {
+	var subjects []string
+	if pods > 0 {
+		subjects = append(subjects, output.Plural(pods, "Pod"))
 	}
-	return cmp.Or(strings.Join(parts, " and "), "0 Pods") + " " + several
+	if machines > 0 {
+		subjects = append(subjects, output.Plural(machines, "Machine"))
+	}
+
+	verb := plural
+	if pods+machines == 1 {
+		verb = singular
+	}
+	return cmp.Or(strings.Join(subjects, " and "), "0 Pods") + " " + verb
 }
 
 // printCaveats prints what limits the result: occupied nodes that fit a whole-node placeholder,
@@ -325,11 +344,13 @@ func (r *Report) printCaveats(b *strings.Builder) {
 	for _, residual := range r.Residuals {
 		output.Fprintf(b, "  %s: %s (%s)\n", residual.Host, residual.Name, residual.Detail)
 	}
+
 	r.printNarrowing(b)
 	r.printBudgets(b, "\nPodDisruptionBudgets slow down the drain:", false)
 	if len(r.Unmanaged) > 0 {
 		output.Fprintf(b, "\nThese Pods have no controller and will not be recreated: %s\n", output.JoinShort(r.Unmanaged))
 	}
+
 	if len(r.Unmodelled) > 0 {
 		fmt.Fprintln(b, "\nThese Pods may not fit, because some of their constraints were not checked:")
 	}
@@ -372,8 +393,10 @@ func (b *Budget) Describe() string {
 	}
 }
 
+// printNarrowing reports which nodes the placeholder loses, or would lose, by requiring each label.
 func (r *Report) printNarrowing(b *strings.Builder) {
 	r.printBoundLabels(b)
+
 	for _, n := range r.Narrowing {
 		if n.BoundBy != "" {
 			continue
@@ -397,6 +420,7 @@ func (r *Report) printBlockers(b *strings.Builder) {
 		fmt.Fprintln(b, "The drain is blocked by these Pods:")
 	}
 	printFirst(b, blockers, func(p Blocker) string { return p.Pod + ": " + p.Message })
+
 	stranded := slices.DeleteFunc(slices.Clone(r.Stranded), func(p Pod) bool {
 		return slices.ContainsFunc(blockers, func(blocker Blocker) bool { return blocker.Pod == p.Pod })
 	})
@@ -404,6 +428,7 @@ func (r *Report) printBlockers(b *strings.Builder) {
 		output.Fprintf(b, "These fit on no existing node, and not on a new node like %s either:\n", r.Candidate)
 	}
 	printFirst(b, stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
+
 	r.printBudgets(b, "The drain is blocked by PodDisruptionBudgets:", true)
 }
 

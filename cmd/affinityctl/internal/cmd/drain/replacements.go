@@ -36,9 +36,9 @@ type Predictor struct {
 	owners  *disruption.Owners
 	evicted []*corev1.Pod
 	absent  sets.Set[string] // controllers that were not found
-	errors  sets.Set[string]
-	// doubts and changes hold the notes of admission, for replacements with and without unread input.
-	doubts, changes []string
+	errors  sets.Set[string] // why some replacements could not be predicted
+	// These hold the notes of admission, for replacements with and without unread input.
+	uncertainNotes, certainNotes []string
 }
 
 // NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
@@ -52,8 +52,19 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	if err != nil {
 		return nil, err
 	}
-	p := &Predictor{Replacements: surge.Replacements{}, state: read, kinds: audit.KnownKinds(), model: src.NewPodModel(ctx, read), owners: owners, absent: sets.New[string](), errors: sets.New[string]()}
-	p.model.Owners, p.evicted = snapshot, evicted
+
+	p := &Predictor{
+		Replacements: surge.Replacements{},
+		state:        read,
+		kinds:        audit.KnownKinds(),
+		model:        src.NewPodModel(ctx, read),
+		owners:       owners,
+		evicted:      evicted,
+		absent:       sets.New[string](),
+		errors:       sets.New[string](),
+	}
+	p.model.Owners = snapshot
+
 	autoscalers := readAutoscalers(ctx, src, snapshot)
 	outcomes := owners.Predict(evicted, replicas)
 	for _, pod := range evicted {
@@ -62,8 +73,9 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 			continue
 		}
 		if outcomes[pod].Unmanaged {
-			continue
+			continue // without an entry, the Pod is placed as it runs now
 		}
+
 		request, err := p.replace(pod)
 		if err != nil {
 			return nil, err
@@ -75,6 +87,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 		}
 		p.Replacements[client.ObjectKeyFromObject(pod)] = request
 	}
+
 	for _, node := range nodes {
 		node.Replacements = p.Replacements
 		for _, pod := range node.Unreplaced() {
@@ -88,27 +101,35 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 	pod, unread := p.newPod(evicted)
 	request, err := p.model.Request(pod)
-	if err != nil { // one tenant's invalid template must not fail the whole report
+	if err != nil {
+		// One tenant's invalid template must not fail the whole report, so fall back to the running Pod.
 		p.errors.Insert(err.Error())
 		unread = "the replacement of the Pod"
-		if request, err = placement.FromPod(evicted); err != nil {
+		pod.Spec.NodeName = ""
+		request, err = placement.FromPod(evicted)
+		if err != nil {
 			return nil, err
 		}
-		pod.Spec.NodeName = ""
 	}
+
 	request = request.Anew()
-	request.NodeName, request.Admission.Unread = pod.Spec.NodeName, slices.Clone(request.Admission.Unread)
-	priorityClass, priorityUnread := request.Admission.UnreadKinds[state.PriorityClass.Kind]
-	if priorityUnread && pod.Spec.PriorityClassName == evicted.Spec.PriorityClassName { // it affects only the order of the Pods
-		request.Admission.Unread = slices.DeleteFunc(request.Admission.Unread, func(entry string) bool { return entry == priorityClass })
+	request.NodeName = pod.Spec.NodeName // Anew clears it, but the template may set it
+
+	// An unread PriorityClass that has not changed affects only the order of the Pods, so ignore it.
+	admission := &request.Admission
+	admission.Unread = slices.Clone(admission.Unread)
+	priorityClass, priorityUnread := admission.UnreadKinds[state.PriorityClass.Kind]
+	if priorityUnread && pod.Spec.PriorityClassName == evicted.Spec.PriorityClassName {
+		admission.Unread = slices.DeleteFunc(admission.Unread, func(entry string) bool { return entry == priorityClass })
 	}
 	if unread != "" {
-		request.Admission.Unread = append(request.Admission.Unread, unread)
+		admission.Unread = append(admission.Unread, unread)
 	}
-	if len(request.Admission.Unread) > 0 {
-		p.doubts = append(p.doubts, request.Admission.Notes...)
+
+	if len(admission.Unread) > 0 {
+		p.uncertainNotes = append(p.uncertainNotes, admission.Notes...)
 	} else {
-		p.changes = append(p.changes, request.Admission.Notes...)
+		p.certainNotes = append(p.certainNotes, admission.Notes...)
 	}
 	return request, nil
 }
@@ -118,11 +139,11 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 // in doubt.
 func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
 	original := unscheduledCopy(evicted)
-	if _, governed := p.state.Policy().Namespace(evicted.Namespace); governed { // otherwise nothing is known to replace the classes
+	if _, governed := p.state.Policy().Namespace(evicted.Namespace); governed {
+		// Admission injects the classes again. In other namespaces nothing is known to, so the copy keeps them.
 		original = nextpod.WithoutInjection(original)
 	}
-	// The generation counts changes of the spec, such as a resize, and the start of deletion.
-	modified := evicted.Generation > 2 || evicted.Generation == 2 && evicted.DeletionTimestamp == nil
+
 	ref := metav1.GetControllerOfNoCopy(evicted)
 	name := fmt.Sprintf("%s %s/%s", ref.Kind, evicted.Namespace, ref.Name)
 	if key, ok := disruption.ControllerKey(evicted); ok {
@@ -137,18 +158,30 @@ func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string)
 			return p.fromTemplate(workload, evicted, original), ""
 		}
 	}
-	if modified {
+
+	if wasModified(evicted) {
 		return original, "the template of " + name + " (the Pod was modified after its creation)"
 	}
 	return original, ""
 }
 
+// wasModified reports whether a Pod's spec has changed since its creation, for example by a resize.
+func wasModified(pod *corev1.Pod) bool {
+	unmodifiedGeneration := int64(1)
+	if pod.DeletionTimestamp != nil {
+		unmodifiedGeneration++ // the start of deletion also increases the generation
+	}
+	return pod.Generation > unmodifiedGeneration
+}
+
 // fromTemplate returns the workload's next Pod, with what other admission plugins added to the
 // evicted one. original is the evicted Pod without the injected classes.
 func (p *Predictor) fromTemplate(workload *disruption.Owner, evicted, original *corev1.Pod) *corev1.Pod {
-	template, ref := workload.Template.DeepCopy(), metav1.GetControllerOfNoCopy(evicted)
+	template := workload.Template.DeepCopy()
 	pod := &corev1.Pod{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: evicted.Namespace, Labels: template.Labels, Annotations: template.Annotations}}
 	state.ClampQuantities(pod)
+
+	ref := metav1.GetControllerOfNoCopy(evicted)
 	current := nextpod.Template{Kind: ref.Kind, Revision: workload.Status.UpdateRevision}
 	nextpod.Build(pod, nextpod.Spec{
 		Name:       evicted.Name,
@@ -161,11 +194,14 @@ func (p *Predictor) fromTemplate(workload *disruption.Owner, evicted, original *
 
 // Notes describes the missing input and the assumptions behind the predictions so far.
 func (p *Predictor) Notes() []string {
-	doubts := sets.New(p.doubts...)
-	notes := append(sets.List(doubts), sets.List(sets.New(p.changes...).Difference(doubts))...)
+	// The notes about uncertain replacements come first, so that truncation keeps them.
+	uncertain := sets.New(p.uncertainNotes...)
+	certain := sets.New(p.certainNotes...).Difference(uncertain)
+	notes := append(sets.List(uncertain), sets.List(certain)...)
 	if more := len(notes) - output.MaxListed; more > 0 {
 		notes = append(notes[:output.MaxListed], "and "+output.Plural(more, "more note")+" about the admission of the replacements")
 	}
+
 	notes = append(notes, p.model.Notes()...)
 	if len(p.absent) > 0 {
 		notes = append(notes, "these controllers were not found, so their Pods are assumed to be recreated as they run now: "+output.JoinShort(sets.List(p.absent)))
@@ -184,6 +220,7 @@ func unscheduledCopy(running *corev1.Pod) *corev1.Pod {
 		Namespace: running.Namespace, Name: running.Name, UID: running.UID, Generation: running.Generation,
 		Labels: running.Labels, Annotations: running.Annotations, OwnerReferences: running.OwnerReferences,
 	}}
-	pod.Spec.NodeName, pod.Spec.EphemeralContainers = "", nil
+	pod.Spec.NodeName = ""
+	pod.Spec.EphemeralContainers = nil
 	return pod
 }

@@ -1,15 +1,9 @@
 package drain
 
 import (
-	"fmt"
 	"slices"
 
-	v1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
-
-	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // Report is the result of a simulated drain. Quantities are in canonical form.
@@ -184,75 +178,6 @@ type Unmodelled struct {
 	Unread []string `json:"unread,omitempty"` // kinds that are needed but were not read
 }
 
-// reportContext holds the report's inputs that do not come from the simulation.
-type reportContext struct {
-	// Classes lists the AffinityClasses that selected whole-node mode. It is empty if a flag did.
-	Classes []string
-	// Notes holds notes about missing input.
-	Notes []string
-	// Unreplaced lists the evicted Pods that need no place.
-	Unreplaced []Unreplaced
-}
-
-// newReport converts the result of a simulation to a Report.
-func newReport(a *surge.Report, inputs reportContext) *Report {
-	size := a.Size()
-	r := &Report{
-		Candidate: a.Candidate, WholeNode: a.Mode == surge.WholeNode, Reschedulable: keyStrings(a.Leaving), Clamped: Quantities(size.Clamped),
-		Refused:    output.MapSlice(size.Refused, newRefused),
-		Blockers:   findBlockers(a, inputs.Unreplaced),
-		Unreplaced: append([]Unreplaced{}, inputs.Unreplaced...),
-		Excluded:   output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
-		Elsewhere:  output.MapSlice(a.Elsewhere, newElsewhere),
-		Machines:   output.MapSlice(a.Machines, newElsewhere),
-		Stranded:   output.MapSlice(a.Stranded(), refusedPod),
-		NewNode:    newNodeResult(a),
-		Residuals:  output.MapSlice(a.Residuals, func(r surge.Residual) Residual { return Residual(r) }),
-		Narrowing: output.MapSlice(a.Narrowings, func(n surge.Narrowing) Narrowing {
-			return Narrowing{n.Label, n.Value, n.Required, boundBy(a, n.Label), output.NonNil(n.Excluded), n.Hosts, n.Price()}
-		}),
-		Compare:    Compare{newSize(a.DrainSized), newSize(a.WholeNode)},
-		Budgets:    output.MapSlice(a.Holds, NewBudget),
-		Unmodelled: unmodelled(a), Unmanaged: keyStrings(a.Unmanaged), Notes: output.NonNil(slices.Concat(inputs.Notes, assumptions(a))), audit: a, inputs: inputs,
-	}
-	if a.Placeholder != nil {
-		r.Placeholder = &Placeholder{a.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(a.Placeholder)}
-	}
-	r.Absorb = output.MapSlice(r.candidateHosts(), r.newHost)
-	r.addCapacityBlockers()
-	return r
-}
-
-func keyStrings(keys []types.NamespacedName) []string {
-	return output.MapSlice(keys, types.NamespacedName.String)
-}
-
-func newRefused(r surge.Refusal) Refused {
-	limit := placement.Quantity(r.Resource, r.Limit)
-	return Refused{string(r.Resource), limit.String(), r.String()}
-}
-
-// NewBudget describes a PodDisruptionBudget that delays or blocks evictions.
-func NewBudget(h surge.Hold) Budget {
-	return Budget{h.Budget.String(), h.Stops(), h.Rounds(), h.Allowed, h.Why, keyStrings(h.Pods)}
-}
-
-// ToleratedTaints returns the taints that a placeholder tolerates, in kubectl's notation.
-func ToleratedTaints(placeholder *v1.Pod) []string {
-	return output.MapSlice(placeholder.Spec.Tolerations, func(t v1.Toleration) string {
-		return (&v1.Taint{Key: t.Key, Value: t.Value, Effect: t.Effect}).ToString()
-	})
-}
-
-// Quantities formats resource amounts as canonical quantities.
-func Quantities(amounts placement.Amounts) map[string]string {
-	all := make(map[string]string, len(amounts))
-	for name, quantity := range amounts.List() {
-		all[string(name)] = quantity.String()
-	}
-	return all
-}
-
 // Values of Pod.Verdict and Elsewhere.Verdict.
 const (
 	VerdictAccepted    = "Accepted"
@@ -263,135 +188,38 @@ const (
 	VerdictNowhere     = "Nowhere"
 )
 
-// candidateHosts returns the nodes that fit the placeholder of the selected size.
-func (r *Report) candidateHosts() []surge.Host {
-	names := r.audit.Size().Absorb
-	var hosts []surge.Host
-	for _, host := range r.audit.Hosts {
-		if _, ok := slices.BinarySearch(names, host.Node); ok {
-			hosts = append(hosts, host)
-		}
-	}
-	return hosts
-}
-
-// newHost returns the result for every evicted Pod on h.
-func (r *Report) newHost(h surge.Host) Host {
-	why := make(map[types.NamespacedName]surge.Refused, len(h.Refused))
-	for _, refused := range h.Refused {
-		why[refused.Pod] = refused
-	}
-	host := Host{Node: h.Node, Pods: make([]Pod, 0, len(r.audit.Leaving))}
-	for i, key := range r.audit.Leaving {
-		pod := Pod{Pod: r.Reschedulable[i], Verdict: VerdictAccepted}
-		if because, ok := why[key]; ok {
-			pod = refusedPod(because)
-		}
-		host.Pods = append(host.Pods, pod)
-	}
-	return host
-}
-
-func refusedPod(r surge.Refused) Pod {
-	return Pod{r.Pod.String(), VerdictRefused, r.Reason.Stage, r.Reason.String(), r.Class, blocking(r.Reason), r.Reason.Term}
-}
-
-func newElsewhere(p surge.Place) Elsewhere {
-	e := Elsewhere{Pod: p.Pod.String(), Verdict: VerdictPlaced, Node: p.Node}
-	if p.Preview.Verdict == placement.MayFit || p.Returns {
-		e.Verdict = VerdictMayBePlaced
-	}
-	if p.Node != "" {
-		return e
-	}
-	e.Verdict, e.Possible, e.Reasons, e.Class = VerdictContended, p.Possible, p.Preview.Reasons(), p.Class()
-	if p.Nowhere() {
-		e.Verdict = VerdictNowhere
-	}
-	for _, stage := range p.Preview.Stages {
-		for _, drop := range stage.Dropped {
-			e.Refusals = append(e.Refusals, Refusal{
-				drop.Node, stage.Name, drop.Reason.String(), blocking(drop.Reason), drop.Reason.Term, surge.Classify(drop.Reason),
-			})
-		}
-	}
-	return e
-}
-
-func blocking(reason *placement.Reason) string {
-	if reason.Blocking.Name == "" {
-		return ""
-	}
-	return reason.Blocking.String()
-}
-
-func newSize(s *surge.Size) Size {
-	size := Size{Absorb: len(s.Absorb), Excluded: len(s.Excluded), Unplaced: keyStrings(s.Unplaced), Extra: Quantities(s.Extra())}
-	if !s.Reserves() {
-		return size
-	}
-	size.Requests = Quantities(s.Requests)
-	if s.Headroom != "" {
-		size.Headroom = &Headroom{s.Headroom, Quantities(s.Short)}
-	}
-	return size
-}
-
-// boundBy returns the evicted Pod that requires the label, or "" if none does.
-func boundBy(a *surge.Report, label string) string {
-	if pod, ok := a.Bound[label]; ok {
-		return pod.String()
-	}
-	return ""
-}
-
-// unmodelled returns the unchecked constraints of each Pod.
-func unmodelled(a *surge.Report) []Unmodelled {
-	found := []Unmodelled{}
-	for _, u := range a.Unmodelled {
-		found = append(found, Unmodelled{Pod: u.Pod.String(), What: output.NonNil(u.What), Unread: u.Unread})
-	}
-	return found
-}
-
 // Covered reports whether every Pod and Machine can be evicted and is certain to fit. A Pod must fit
 // on each node that fits the placeholder or, if there is no such node, on some existing node. No
 // quota may reject the Pod or the placeholder, and there may be no Blocker. A Pod with unchecked
 // constraints does not count as fitting.
 func (r *Report) Covered() bool {
 	size := r.audit.Size()
-	if len(r.PodBlockers()) > 0 {
-		return false
-	}
-	if slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) || slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {
-		return false
-	}
-	if size.Headroom == surge.InsufficientHeadroom && len(size.Absorb) == 0 {
-		return false
-	}
-	if len(size.Refused) > 0 || len(size.Unplaced) > 0 || size.OverQuota != nil {
-		return false
-	}
-	if slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.OverQuota() != nil }) {
-		return false // a quota applies on the placeholder's node too
-	}
-	if slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() }) {
-		return false
-	}
-	if len(size.Absorb) > 0 {
-		return true
-	}
-	return !slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Node == "" })
-}
+	needsNewNode := len(size.Absorb) == 0
+	anyPod := func(matches func(surge.Place) bool) bool { return slices.ContainsFunc(r.audit.Elsewhere, matches) }
 
-// newNodeResult returns the result of placing the evicted Pods on a new node.
-func newNodeResult(a *surge.Report) NewNode {
-	takes := func(t *surge.Twin) int { return len(a.Leaving) - len(t.Refused) }
-	n := NewNode{Takes: takes(a.New), Refused: output.MapSlice(a.New.Refused, refusedPod)}
-	for _, t := range a.Types {
-		n.Types = append(n.Types, NewType{t.Type, t.Like, takes(t), output.MapSlice(t.Refused, refusedPod)})
+	// Every eviction must be allowed, and every Machine must have a node.
+	if len(r.PodBlockers()) > 0 || slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) {
+		return false
 	}
-	return n
+	if slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {
+		return false
+	}
+
+	// The placeholder must be possible, and every node that fits it must accept all Pods.
+	if needsNewNode && size.Headroom == surge.InsufficientHeadroom {
+		return false
+	}
+	if len(size.Refused) > 0 || size.OverQuota != nil || len(size.Unplaced) > 0 {
+		return false
+	}
+
+	// Quotas and unchecked constraints apply on the placeholder's node too.
+	if anyPod(func(p surge.Place) bool { return p.OverQuota() != nil || p.Preview.Doubtful() }) {
+		return false
+	}
+
+	// If no existing node fits the placeholder, the Pods must fit without it.
+	return !needsNewNode || !anyPod(func(p surge.Place) bool { return p.Node == "" })
 }
 
 // nothingToMove reports whether the node has no Pod or Machine that must move.
@@ -399,39 +227,3 @@ func (r *Report) nothingToMove() bool { return len(r.Reschedulable)+len(r.Machin
 
 // OnlyMachines reports whether only Machines must move. A placeholder reserves nothing for them.
 func (r *Report) OnlyMachines() bool { return len(r.Reschedulable) == 0 && len(r.Machines) > 0 }
-
-// preemptionNotes returns a note if some evicted Pods cannot preempt the placeholder.
-func preemptionNotes(a *surge.Report) []string {
-	equals := a.Equals()
-	if len(equals) == 0 {
-		return nil
-	}
-	return []string{"delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: " + output.JoinShort(keyStrings(equals))}
-}
-
-// assumptions returns notes about what the simulation assumed and what limits the placeholder.
-func assumptions(a *surge.Report) (notes []string) {
-	if a.Standing != "" {
-		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", a.Earlier, a.Standing))
-	}
-	if over := a.Size().OverQuota; over != nil {
-		notes = append(notes, fmt.Sprintf("the placeholder exceeds a ResourceQuota of its namespace: %s", over))
-	}
-	if unread := a.Size().Unread; len(unread) > 0 {
-		notes = append(notes, PlaceholderUnreadNote(unread))
-	}
-	if size := a.Size(); size.Headroom == surge.InsufficientHeadroom {
-		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+FormatQuantities(Quantities(size.Short), "")+" short")
-	}
-	if len(a.Marks) > 0 {
-		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(a.Marks))
-	}
-	notes = append(notes, preemptionNotes(a)...)
-	for _, resource := range a.Size().Unlimited() {
-		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))
-	}
-	if len(a.Terminating) > 0 {
-		notes = append(notes, "terminating Pods are included, because they may be recreated: "+output.JoinShort(keyStrings(a.Terminating)))
-	}
-	return notes
-}

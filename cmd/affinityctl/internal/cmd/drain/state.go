@@ -41,37 +41,33 @@ func Load(ctx context.Context, src *source.Source, options state.Options) (*stat
 type drainState struct {
 	*state.State
 	Survey   *surge.Survey
-	coverage *source.Coverage
+	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 	replicas disruption.Replicas
 
-	candidate string
-}
-
-// newDrainState returns an empty state for draining the named node.
-func newDrainState(candidate string, seen *source.Coverage) *drainState {
-	return &drainState{Survey: surge.NewSurvey(candidate), coverage: seen, candidate: candidate}
+	candidate string // the node to drain
 }
 
 // observe records the details of an object that a state.State does not keep.
-func (w *drainState) observe(kind schema.GroupKind, object client.Object) {
-	w.coverage.Observe(kind, object)
-	w.replicas.Observe(object)
+func (s *drainState) observe(kind schema.GroupKind, object client.Object) {
+	s.coverage.Observe(kind, object)
+	s.replicas.Observe(object)
+
 	switch o := object.(type) {
 	case *corev1.Node:
-		w.Survey.AddNode(o)
+		s.Survey.AddNode(o)
 	case *corev1.Pod:
-		w.Survey.AddPod(o)
-		if o.Spec.NodeName == w.candidate {
-			w.coverage.AddPod(o)
+		s.Survey.AddPod(o)
+		if o.Spec.NodeName == s.candidate {
+			s.coverage.AddPod(o)
 		}
 	case *policyv1.PodDisruptionBudget:
-		w.Survey.AddBudget(o)
+		s.Survey.AddBudget(o)
 	case *unstructured.Unstructured:
 		if kind != state.Machine {
 			return
 		}
 		if machine, err := source.PlacementRequest(o); err == nil { // state.ClampQuantities has removed unreadable quantities
-			w.Survey.AddMachine(machine)
+			s.Survey.AddMachine(machine)
 		}
 	}
 }
@@ -82,26 +78,26 @@ var ErrNoPods = errors.New("the snapshot has no Pods, so a drain cannot be simul
 
 // coverageNotes returns notes about objects that are missing from a snapshot. It returns nil for a
 // live cluster.
-func (w *drainState) coverageNotes() ([]string, error) {
-	if w.coverage == nil {
+func (s *drainState) coverageNotes() ([]string, error) {
+	if s.coverage == nil {
 		return nil, nil
 	}
-	if w.Held(state.Pod) == 0 {
+	if s.Held(state.Pod) == 0 {
 		return nil, ErrNoPods
 	}
-	return append(w.coverage.Notes(w.State), w.missingKindNotes()...), nil
+	return append(s.coverage.Notes(s.State), s.missingKindNotes()...), nil
 }
 
 // complete reports whether everything that could block a drain was read.
-func (w *drainState) complete() bool {
-	return w.coverage == nil || len(w.missingKindNotes())+len(w.coverage.NamespaceNotes(w.State)) == 0
+func (s *drainState) complete() bool {
+	return s.coverage == nil || len(s.missingKindNotes())+len(s.coverage.NamespaceNotes(s.State)) == 0
 }
 
-func (w *drainState) missingKindNotes() (notes []string) {
-	if w.Held(state.DisruptionBudget) == 0 {
+func (s *drainState) missingKindNotes() (notes []string) {
+	if s.Held(state.DisruptionBudget) == 0 {
 		notes = append(notes, "the snapshot has no PodDisruptionBudgets: one could still block the drain")
 	}
-	return append(notes, MissingMachinesNotes(w.State, w.Survey)...)
+	return append(notes, MissingMachinesNotes(s.State, s.Survey)...)
 }
 
 // MissingMachinesNotes returns a note if a snapshot has nodes for Machines but no Machines.

@@ -21,32 +21,48 @@ type Unreplaced struct {
 	EmptyDir bool `json:"emptyDir,omitempty"`
 }
 
-func newUnreplaced(pod *corev1.Pod, o surge.Loss) Unreplaced {
+func newUnreplaced(pod *corev1.Pod, loss surge.Loss) Unreplaced {
 	return Unreplaced{
-		Pod: client.ObjectKeyFromObject(pod).String(), Node: pod.Spec.NodeName, Fails: o.Fails, Why: cmp.Or(o.Unreplaced, "it runs only on this node"),
+		Pod:      client.ObjectKeyFromObject(pod).String(),
+		Node:     pod.Spec.NodeName,
+		Fails:    loss.Fails,
+		Why:      cmp.Or(loss.Unreplaced, "it runs only on this node"),
 		EmptyDir: slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil }),
 	}
 }
 
 // FailsByRepeating returns the Pods whose Job survives their first eviction but not a later one. moves
 // lists every eviction of a plan in order, so a Pod that moves twice is in it twice.
-func (p *Predictor) FailsByRepeating(moves []Unreplaced) (failing []Unreplaced) {
-	byName, jobs := map[string]*corev1.Pod{}, map[disruption.Key][]*corev1.Pod{}
+func (p *Predictor) FailsByRepeating(moves []Unreplaced) []Unreplaced {
+	// Start with the first eviction of each Job's Pods, which NewPredictor has already evaluated.
+	jobPods := map[string]*corev1.Pod{} // by namespace/name
+	evictionsOfJob := map[disruption.Key][]*corev1.Pod{}
 	for _, pod := range p.evicted {
-		if key, _ := disruption.ControllerKey(pod); key.IsJob() {
-			byName[client.ObjectKeyFromObject(pod).String()], jobs[key] = pod, append(jobs[key], pod)
+		if job, _ := disruption.ControllerKey(pod); job.IsJob() {
+			jobPods[client.ObjectKeyFromObject(pod).String()] = pod
+			evictionsOfJob[job] = append(evictionsOfJob[job], pod)
 		}
 	}
-	moved, failed := map[string]bool{}, map[disruption.Key]bool{}
+
+	// Add the repeated evictions one by one, and report the first that fails each Job.
+	var failing []Unreplaced
+	moved := map[string]bool{}
+	reported := map[disruption.Key]bool{}
 	for _, move := range moves {
-		pod, again := byName[move.Pod], moved[move.Pod]
-		if moved[move.Pod] = true; pod == nil || !again {
+		isRepeat := moved[move.Pod]
+		moved[move.Pod] = true
+		pod := jobPods[move.Pod]
+		if pod == nil || !isRepeat {
 			continue
 		}
-		key, _ := disruption.ControllerKey(pod)
-		jobs[key] = append(jobs[key], pod)
-		if last := p.owners.JobOutcomes(key, jobs[key])[len(jobs[key])-1]; last.Fails && !failed[key] {
-			failed[key], move.Fails, move.Why = true, true, "its replacement is evicted again, and "+last.Unreplaced
+
+		job, _ := disruption.ControllerKey(pod)
+		evictionsOfJob[job] = append(evictionsOfJob[job], pod)
+		losses := p.owners.JobOutcomes(job, evictionsOfJob[job])
+		if loss := losses[len(losses)-1]; loss.Fails && !reported[job] {
+			reported[job] = true
+			move.Fails = true
+			move.Why = "its replacement is evicted again, and " + loss.Unreplaced
 			failing = append(failing, move)
 		}
 	}

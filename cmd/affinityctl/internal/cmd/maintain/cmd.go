@@ -60,11 +60,12 @@ invalid; 4 if the cluster could not be read.`,
 
   # Plan the remaining steps after an interruption
   affinityctl maintain -l rack=r7 --resume`,
-		ValidArgsFunction: func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-			return o.CompleteNames(state.Node)(cmd, nil, begun) // every argument is a node name
+		ValidArgsFunction: func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			return o.CompleteNames(state.Node)(cmd, nil, prefix) // every argument is a node name
 		},
 		RunE: o.run,
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&o.Class, "class", "", "maintain the nodes of this AffinityClass")
 	f.StringVarP(&o.Selector, "selector", "l", "", "maintain the nodes that match this label selector")
@@ -96,22 +97,25 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 // printAndExit prints the plan and applies --require-absorb. If that check fails it prints no
 // script, because a shell at the end of a pipe would run it regardless of the exit status.
 func (o *command) printAndExit(cmd *cobra.Command, plan *Report) error {
-	var err error
-	switch {
-	case o.Format.Format != scriptFormat:
-		err = o.Format.Write(cmd.OutOrStdout(), plan)
-	case o.requireAbsorb && !plan.Works:
-		return exit.Error{Code: exit.CodeNegative, Err: errors.New("no script is printed: --require-absorb is set and the plan is blocked or uncertain; use -o text for details")}
-	default:
+	failed := o.requireAbsorb && !plan.Works
+
+	if o.Format.Format == scriptFormat {
+		if failed {
+			return exit.Error{Code: exit.CodeNegative, Err: errors.New("no script is printed: --require-absorb is set and the plan is blocked or uncertain; use -o text for details")}
+		}
 		if !plan.Works {
 			cmd.PrintErrln("warning: the plan is blocked or uncertain, so the script may take Pods down; use -o text for details")
 		}
-		err = plan.WriteScript(cmd.OutOrStdout(), kubectlFlags(o.Source))
+		return plan.WriteScript(cmd.OutOrStdout(), kubectlFlags(o.Source))
 	}
-	if err == nil && o.requireAbsorb && !plan.Works {
+
+	if err := o.Format.Write(cmd.OutOrStdout(), plan); err != nil {
+		return err
+	}
+	if failed {
 		return exit.Error{Code: exit.CodeNegative}
 	}
-	return err
+	return nil
 }
 
 // kubectlFlags returns the flags that point kubectl at the cluster that was read.
@@ -119,16 +123,20 @@ func kubectlFlags(src *source.Source) []string {
 	if len(src.Files) > 0 {
 		return nil
 	}
+
 	var flags []string
 	add := func(name, value string) {
 		if value != "" {
 			flags = append(flags, "--"+name+"="+value)
 		}
 	}
+
+	// Name the current context too, in case it changes before the script runs.
 	context := *src.Context
 	if config, err := src.ToRawKubeConfigLoader().RawConfig(); err == nil && context == "" {
 		context = config.CurrentContext
 	}
+
 	add("kubeconfig", *src.KubeConfig)
 	add("context", context)
 	add("cluster", *src.ClusterName)

@@ -34,30 +34,36 @@ type inventory struct {
 	progress func(objects int)
 	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 
-	read     int
-	replicas disruption.Replicas
-	pods     map[types.NamespacedName]*corev1.Pod
-	machines map[types.NamespacedName]*placement.Request
-	waiting  map[types.NamespacedName]*placement.Request // Pods that have no node
+	objectsRead int
+	replicas    disruption.Replicas
+	pods        map[types.NamespacedName]*corev1.Pod
+	machines    map[types.NamespacedName]*placement.Request
+	waiting     map[types.NamespacedName]*placement.Request // Pods that have no node
 	// unowned maps each Pod without an owner to its node. Such a Pod may be a placeholder from an
 	// earlier run.
 	unowned map[types.NamespacedName]string
 }
 
 // newInventory returns an empty inventory.
-func newInventory(includes func(string) bool, progress func(int), seen *source.Coverage) *inventory {
+func newInventory(includes func(string) bool, progress func(int), coverage *source.Coverage) *inventory {
 	return &inventory{
-		includes: includes, progress: progress, coverage: seen, pods: map[types.NamespacedName]*corev1.Pod{},
-		machines: map[types.NamespacedName]*placement.Request{}, waiting: map[types.NamespacedName]*placement.Request{}, unowned: map[types.NamespacedName]string{},
+		includes: includes,
+		progress: progress,
+		coverage: coverage,
+		pods:     map[types.NamespacedName]*corev1.Pod{},
+		machines: map[types.NamespacedName]*placement.Request{},
+		waiting:  map[types.NamespacedName]*placement.Request{},
+		unowned:  map[types.NamespacedName]string{},
 	}
 }
 
 // observe is called for each object that is loaded.
 func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
-	s.read++
-	s.progress(s.read)
+	s.objectsRead++
+	s.progress(s.objectsRead)
 	s.coverage.Observe(kind, object)
 	s.replicas.Observe(object)
+
 	key := client.ObjectKeyFromObject(object)
 	switch o := object.(type) {
 	case *corev1.Pod:
@@ -73,16 +79,21 @@ func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
 	}
 }
 
+// observePod records a Pod, replacing any earlier version of it.
 func (s *inventory) observePod(key types.NamespacedName, pod *corev1.Pod) {
 	delete(s.pods, key)
 	delete(s.waiting, key)
-	switch on := pod.Spec.NodeName; {
-	case on == "" && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed:
-		if request, err := placement.FromPod(pod); err == nil && pod.DeletionTimestamp == nil { // the scheduler skips invalid and deleted Pods
+
+	finished := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+	if pod.Spec.NodeName == "" && !finished {
+		// The scheduler skips invalid and deleted Pods.
+		if request, err := placement.FromPod(pod); err == nil && pod.DeletionTimestamp == nil {
 			s.waiting[key] = request
 		}
 		return
-	case s.includes(on):
+	}
+
+	if s.includes(pod.Spec.NodeName) {
 		s.pods[key] = pod
 	}
 	if len(pod.OwnerReferences) == 0 {
@@ -93,41 +104,49 @@ func (s *inventory) observePod(key types.NamespacedName, pod *corev1.Pod) {
 // fillQuestion adds the named nodes with their Pods and Machines to the planner's input. read must
 // hold complete Nodes and PodDisruptionBudgets.
 func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, names []string) {
-	q.Snapshot, q.Hosts = read.Placement(), state.Objects[*corev1.Node](read, state.Node)
-	q.Budgets, q.Standing = map[types.NamespacedName]*policyv1.PodDisruptionBudget{}, map[types.NamespacedName]string{}
+	q.Snapshot = read.Placement()
+	q.Hosts = state.Objects[*corev1.Node](read, state.Node)
+	q.Budgets = map[types.NamespacedName]*policyv1.PodDisruptionBudget{}
 	for _, budget := range state.Objects[*policyv1.PodDisruptionBudget](read, state.DisruptionBudget) {
 		q.Budgets[client.ObjectKeyFromObject(budget)] = budget
 	}
-	on := map[string]*surge.Candidate{}
+
+	// The nodes to maintain, and their placeholders from an earlier run.
+	candidates := map[string]*surge.Candidate{}
+	q.Standing = map[types.NamespacedName]string{}
 	for _, name := range names {
 		node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: name})
-		on[name] = &surge.Candidate{Node: node}
-		q.Nodes = append(q.Nodes, on[name])
-		key := q.Placeholder.Key(name)
-		if at, stands := s.unowned[key]; stands {
-			q.Standing[key] = at
+		candidates[name] = &surge.Candidate{Node: node}
+		q.Nodes = append(q.Nodes, candidates[name])
+
+		placeholder := q.Placeholder.Key(name)
+		if placeholderNode, exists := s.unowned[placeholder]; exists {
+			q.Standing[placeholder] = placeholderNode
 		}
 	}
+
+	// What runs on those nodes.
 	for _, pod := range s.pods {
-		if candidate := on[pod.Spec.NodeName]; candidate != nil {
+		if candidate := candidates[pod.Spec.NodeName]; candidate != nil {
 			candidate.Pods = append(candidate.Pods, pod)
 			s.coverage.AddPod(pod)
 		}
 	}
 	for _, machine := range s.machines {
-		if on[machine.NodeName] != nil {
+		if candidates[machine.NodeName] != nil {
 			q.Machines = append(q.Machines, machine)
 		}
 	}
-	q.Waiting = slices.Collect(maps.Values(s.waiting))
-	for _, all := range [][]*placement.Request{q.Machines, q.Waiting} {
-		slices.SortFunc(all, func(a, b *placement.Request) int {
-			return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
-		})
-	}
+
+	slices.SortFunc(q.Machines, compareNames)
+	q.Waiting = slices.SortedFunc(maps.Values(s.waiting), compareNames)
 }
 
-// pendingNotes describes the Pods without a node, of which competing could take capacity.
+func compareNames(a, b *placement.Request) int {
+	return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+}
+
+// pendingNotes describes the Pods without a node. competing is the number of them that could take capacity.
 func (s *inventory) pendingNotes(competing int) (notes []string) {
 	if competing > 0 {
 		notes = append(notes, output.Plural(competing, "Pod")+" without a node may use free capacity first: a placement counts as certain only if there is enough for both")
@@ -141,9 +160,10 @@ func (s *inventory) pendingNotes(competing int) (notes []string) {
 // unreadNotes returns notes about missing input. Those in unread make the plan uncertain, and those
 // in notes are informational.
 func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
+	fromSnapshot := s.coverage != nil
 	for _, kind := range []struct {
 		schema.GroupKind
-		unknown string
+		consequence string
 	}{
 		{state.DisruptionBudget, "one could still block a drain"},
 		{state.AffinityClass, "a placeholder may be scheduled outside the class of the evicted Pods"},
@@ -153,18 +173,23 @@ func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
 		{state.Machine, "Machines are not included in the plan"},
 	} {
 		missing := read.Unread("", kind.GroupKind)
-		if missing == nil || s.coverage != nil && kind.GroupKind != state.DisruptionBudget {
+		if missing == nil {
+			continue
+		}
+		if fromSnapshot && kind.GroupKind != state.DisruptionBudget {
 			continue // other kinds missing from a snapshot are reported below
 		}
-		unread = append(unread, state.Resource(kind.GroupKind)+" were not read: "+kind.unknown+" ("+missing.Error()+")")
+		unread = append(unread, state.Resource(kind.GroupKind)+" were not read: "+kind.consequence+" ("+missing.Error()+")")
 	}
-	if s.coverage == nil {
+	if !fromSnapshot {
 		return unread, nil
 	}
+
 	nodes := surge.NewSurvey("")
 	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
 		nodes.AddNode(node)
 	}
 	unread = slices.Concat(unread, drain.MissingMachinesNotes(read, nodes), s.coverage.NamespaceNotes(read))
-	return unread, slices.DeleteFunc(s.coverage.Notes(read), func(note string) bool { return slices.Contains(unread, note) })
+	notes = slices.DeleteFunc(s.coverage.Notes(read), func(note string) bool { return slices.Contains(unread, note) })
+	return unread, notes
 }

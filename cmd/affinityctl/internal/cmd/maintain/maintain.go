@@ -35,21 +35,24 @@ type Options struct {
 
 // Run plans the order in which several nodes are drained, and where their Pods go.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	// 1. Validate the options.
 	placeholder, err := o.NewPlaceholder(src)
-	if err == nil {
-		err = o.validate()
-	}
 	if err != nil {
+		return nil, err
+	}
+	if err := o.validate(); err != nil {
 		return nil, err
 	}
 	scheduler, err := src.ReadScheduler(o.SchedulerConfig)
 	if err != nil {
 		return nil, err
 	}
-	line := output.NewProgress(src.Stderr)
-	defer line.End()
+
+	// 2. Read the cluster or the snapshot, and select the nodes.
+	progress := output.NewProgress(src.Stderr)
+	defer progress.End()
 	src, owners := src.CollectOwners()
-	objects, read, err := o.load(ctx, src, line)
+	objects, read, err := o.load(ctx, src, progress)
 	if err != nil {
 		return nil, err
 	}
@@ -60,10 +63,19 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := o.CheckPriorityClass(read); err != nil {
 		return nil, err
 	}
+
+	// 3. Predict the replacements of the evicted Pods, and make the plan with them.
 	q := &maintenance.Question{
-		Parallel: o.Parallel, Rolling: o.Rolling, Scheduler: scheduler, Placeholder: placeholder, ClassOf: drain.ClassSelectors(read),
-		Mode: func(node *corev1.Node) surge.Mode { mode, _, _ := o.ChooseMode(read, node); return mode },
-		Told: func(drains int) { line.Say("%d drains simulated", drains) },
+		Parallel:    o.Parallel,
+		Rolling:     o.Rolling,
+		Scheduler:   scheduler,
+		Placeholder: placeholder,
+		ClassOf:     drain.ClassSelectors(read),
+		Mode: func(node *corev1.Node) surge.Mode {
+			mode, _, _ := o.ChooseMode(read, node)
+			return mode
+		},
+		Told: func(drains int) { progress.Say("%d drains simulated", drains) },
 	}
 	objects.fillQuestion(q, read, nodes.names)
 	predictor, err := drain.NewPredictor(ctx, src, read, owners, &objects.replicas, q.Nodes...)
@@ -75,19 +87,22 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	line.End()
-	unread, notes := objects.unreadNotes(read)
-	limits, err := poolLimitNotes(read, plan)
+	progress.End()
+
+	// 4. Build the report.
+	unread, inputNotes := objects.unreadNotes(read)
+	limitNotes, err := poolLimitNotes(read, plan)
 	if err != nil {
 		return nil, err
 	}
-	notes = slices.Concat(notes, predictor.Notes(), limits, objects.pendingNotes(plan.Competing), emptiedClassNotes(read, nodes.names))
-	var rolling []string
+	var rollingNotes []string
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
-		rolling = append(rolling, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
+		rollingNotes = []string{"more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance"}
 	}
-	report := newReport(plan, predictor, o.Parallel, nodes.done, unread, append(notes, rolling...))
-	report.Suggests = drain.Suggestions{Rolling: rolling, PriorityClass: preemptionNotes(plan)}
+	notes := slices.Concat(inputNotes, predictor.Notes(), limitNotes, objects.pendingNotes(plan.Competing), emptiedClassNotes(read, nodes.names), rollingNotes)
+
+	report := newReport(plan, predictor, o.Parallel, nodes.done, unread, notes)
+	report.Suggests = drain.Suggestions{Rolling: rollingNotes, PriorityClass: preemptionNotes(plan)}
 	return report, nil
 }
 
@@ -99,14 +114,19 @@ func poolLimitNotes(read *state.State, plan *maintenance.Plan) (notes []string, 
 			if len(p.Hosts) > 0 || p.Denied != "" {
 				continue
 			}
+
 			node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: p.For})
-			limit, unknown, err := drain.PoolLimit(read, node)
+			limit, whyNoLimit, err := drain.PoolLimit(read, node)
 			if err != nil {
 				return nil, err
 			}
 			if limit == nil {
-				notes = append(notes, unknown...)
-			} else if _, short := limit.Check(&surge.Reservation{Requests: placement.Requests(p.Pod)}); len(short) > 0 {
+				notes = append(notes, whyNoLimit...)
+				continue
+			}
+
+			_, short := limit.Check(&surge.Reservation{Requests: placement.Requests(p.Pod)})
+			if len(short) > 0 {
 				notes = append(notes, fmt.Sprintf("placeholder %s exceeds the limit of NodePool %s, so no node would be provisioned for it: %s short",
 					p.Pod.Name, node.Labels[surge.PoolLabel], drain.FormatQuantities(drain.Quantities(short), "")))
 			}
@@ -117,10 +137,13 @@ func poolLimitNotes(read *state.State, plan *maintenance.Plan) (notes []string, 
 
 // validate rejects missing and conflicting options.
 func (o *Options) validate() error {
-	methods := min(len(o.Nodes), 1)
-	for _, flag := range []string{o.Class, o.Selector} {
-		methods += min(len(flag), 1)
+	methods := 0
+	for _, used := range []bool{len(o.Nodes) > 0, o.Class != "", o.Selector != ""} {
+		if used {
+			methods++
+		}
 	}
+
 	switch {
 	case methods == 0:
 		return errors.New("specify the nodes by name, with --class or with --selector")
@@ -136,31 +159,43 @@ func (o *Options) validate() error {
 
 // load reads the objects that a plan needs. From a live cluster it reads the nodes first, so that a
 // misspelled name fails early and only the Pods of the selected nodes are kept in full.
-func (o *Options) load(ctx context.Context, src *source.Source, line *output.Progress) (*inventory, *state.State, error) {
-	whole := []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace, state.NodePool}
-	includes, seen := func(string) bool { return true }, source.NewCoverage()
-	if len(src.Files) == 0 {
-		read, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: whole[:1]}, state.Node, state.AffinityClass)
-		if err == nil {
-			err = source.RequireKinds(read, "", state.Node)
-		}
+func (o *Options) load(ctx context.Context, src *source.Source, progress *output.Progress) (*inventory, *state.State, error) {
+	fromSnapshot := len(src.Files) > 0
+	reportProgress := func(n int) { progress.Say("%d objects read", n) }
+
+	var objects *inventory
+	if fromSnapshot {
+		objects = newInventory(func(string) bool { return true }, reportProgress, source.NewCoverage())
+	} else {
+		nodes, err := o.readSelectedNodes(ctx, src)
 		if err != nil {
 			return nil, nil, err
 		}
-		nodes, err := o.selectNodes(src, read)
-		if err != nil {
-			return nil, nil, err
-		}
-		includes, seen = func(node string) bool { return slices.Contains(nodes.names, node) }, nil
+		objects = newInventory(func(node string) bool { return slices.Contains(nodes.names, node) }, reportProgress, nil)
 	}
-	objects := newInventory(includes, func(n int) { line.Say("%d objects read", n) }, seen)
-	options := state.Options{Whole: whole, Observe: state.Observer{Object: objects.observe}}
-	read, err := drain.Load(ctx, src, options)
+
+	read, err := drain.Load(ctx, src, state.Options{
+		Whole:   []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace, state.NodePool},
+		Observe: state.Observer{Object: objects.observe},
+	})
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(src.Files) > 0 && read.Held(state.Pod) == 0 {
+	if fromSnapshot && read.Held(state.Pod) == 0 {
 		return nil, nil, drain.ErrNoPods
 	}
 	return objects, read, source.RequireKinds(read, "", state.Node, state.Pod)
+}
+
+// readSelectedNodes reads only the Nodes and AffinityClasses of a cluster, and selects the nodes from them.
+func (o *Options) readSelectedNodes(ctx context.Context, src *source.Source) (*nodeSelection, error) {
+	options := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Node}}
+	read, err := src.LoadPartial(ctx, options, state.Node, state.AffinityClass)
+	if err != nil {
+		return nil, err
+	}
+	if err := source.RequireKinds(read, "", state.Node); err != nil {
+		return nil, err
+	}
+	return o.selectNodes(src, read)
 }

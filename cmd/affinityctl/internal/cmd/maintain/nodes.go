@@ -16,8 +16,7 @@ import (
 
 // nodeSelection holds the nodes that the user selected.
 type nodeSelection struct {
-	// nodes that need maintenance
-	names []string
+	names []string // nodes that need maintenance
 	done  []string // nodes that --resume treats as done
 }
 
@@ -38,18 +37,19 @@ func (o *Options) selectNodes(src *source.Source, read *state.State) (*nodeSelec
 	if err != nil {
 		return nil, err
 	}
-	c := &nodeSelection{}
+
+	selection := &nodeSelection{}
 	for _, node := range found {
 		if o.Resume && !node.Spec.Unschedulable {
-			c.done = append(c.done, node.Name)
+			selection.done = append(selection.done, node.Name)
 		} else {
-			c.names = append(c.names, node.Name)
+			selection.names = append(selection.names, node.Name)
 		}
 	}
-	if len(c.names) == 0 {
+	if len(selection.names) == 0 {
 		return nil, errors.New("--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it")
 	}
-	return c, nil
+	return selection, nil
 }
 
 // nodesNamed returns the named nodes, without duplicates.
@@ -83,6 +83,7 @@ func (o *Options) nodesInClass(src *source.Source, read *state.State, nodes []*c
 		}
 		return nil, missing
 	}
+
 	class, err := read.Policy().Class(o.Class)
 	if err != nil {
 		return nil, fmt.Errorf("--class %q: %w%s", o.Class, err, output.DidYouMean(o.Class, read.Policy().Names()))
@@ -115,8 +116,10 @@ func emptiedClassNotes(read *state.State, names []string) []string {
 		if err != nil {
 			continue
 		}
-		of := slices.DeleteFunc(slices.Clone(nodes), func(n *corev1.Node) bool { return !class.Has(n) })
-		if len(of) > 0 && !slices.ContainsFunc(of, func(n *corev1.Node) bool { return !slices.Contains(names, n.Name) }) {
+
+		members := slices.DeleteFunc(slices.Clone(nodes), func(n *corev1.Node) bool { return !class.Has(n) })
+		hasNodeOutsidePlan := slices.ContainsFunc(members, func(n *corev1.Node) bool { return !slices.Contains(names, n.Name) })
+		if len(members) > 0 && !hasNodeOutsidePlan {
 			notes = append(notes, fmt.Sprintf("the plan includes every node of AffinityClass %s, so its Pods have no other node to go to", name))
 		}
 	}

@@ -2,6 +2,7 @@ package maintain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
@@ -9,50 +10,53 @@ import (
 )
 
 // Text formats the plan, wrapped to width.
-func (m *Report) Text(width int) string {
+func (r *Report) Text(width int) string {
 	var b strings.Builder
 	line := func(indent int, format string, values ...any) {
 		b.WriteString(output.Wrap(strings.Repeat(" ", indent)+fmt.Sprintf(format, values...), width, indent+2))
 	}
-	line(0, "%s", m.headline())
-	for i := range m.Stops[:min(output.MaxListed, len(m.Stops))] {
-		line(2, "%s", m.Stops[i].String())
+
+	line(0, "%s", r.headline())
+	for i := range r.Stops[:min(output.MaxListed, len(r.Stops))] {
+		line(2, "%s", r.Stops[i].String())
 	}
-	if more := len(m.Stops) - output.MaxListed; more > 0 {
+	if more := len(r.Stops) - output.MaxListed; more > 0 {
 		line(2, "and %d more; use -o json to list all", more)
 	}
-	for _, reason := range m.Uncertain[:min(output.MaxListed, len(m.Uncertain))] {
+	for _, reason := range r.Uncertain[:min(output.MaxListed, len(r.Uncertain))] {
 		line(2, "%s", reason)
 	}
-	if more := len(m.Uncertain) - output.MaxListed; more > 0 {
+	if more := len(r.Uncertain) - output.MaxListed; more > 0 {
 		line(2, "and %d more; use -o json to list all", more)
 	}
-	if len(m.Done) > 0 {
-		line(0, "Already done: %s.", output.JoinShort(m.Done))
+	if len(r.Done) > 0 {
+		line(0, "Already done: %s.", output.JoinShort(r.Done))
 	}
-	for i := range m.Steps {
+
+	for i := range r.Steps {
 		line(0, "")
-		m.Steps[i].print(i+1, line)
+		r.Steps[i].print(i+1, line)
 	}
+
 	line(0, "")
-	line(0, "Total: %s.", m.Cost.String())
-	line(0, "For comparison, in the order given and cordoning each node just before its drain: %s.", m.Given.String())
-	if len(m.Notes) > 0 {
+	line(0, "Total: %s.", r.Cost.String())
+	line(0, "For comparison, in the order given and cordoning each node just before its drain: %s.", r.Given.String())
+	if len(r.Notes) > 0 {
 		line(0, "")
 	}
-	return b.String() + output.Notes(m.Notes, width)
+	return b.String() + output.Notes(r.Notes, width)
 }
 
-func (m *Report) headline() string {
+func (r *Report) headline() string {
 	nodes := 0
-	for i := range m.Steps {
-		nodes += len(m.Steps[i].Nodes)
+	for i := range r.Steps {
+		nodes += len(r.Steps[i].Nodes)
 	}
-	text := fmt.Sprintf("Maintenance of %s, %d at a time.", output.Plural(nodes, "node"), m.Parallel)
+	text := fmt.Sprintf("Maintenance of %s, %d at a time.", output.Plural(nodes, "node"), r.Parallel)
 	switch {
-	case len(m.Stops) > 0:
+	case len(r.Stops) > 0:
 		text += " The plan is blocked:"
-	case !m.Works:
+	case !r.Works:
 		text += " The plan is uncertain:"
 	}
 	return text
@@ -60,7 +64,6 @@ func (m *Report) headline() string {
 
 // print writes the actions of one step and the destination of each Pod and Machine.
 func (s *Step) print(number int, line func(int, string, ...any)) {
-	moves := append(append([]Move{}, s.Pods...), s.Machines...)
 	line(0, "%d. %s: %s", number, strings.Join(s.Nodes, ", "), s.summary())
 	if len(s.Cordon) > 0 {
 		line(3, "cordon %s until maintenance is done", strings.Join(s.Cordon, ", "))
@@ -68,12 +71,15 @@ func (s *Step) print(number int, line func(int, string, ...any)) {
 	for _, p := range s.Placeholders {
 		line(3, "reserve %s with placeholder %s%s", drain.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.describeHosts())
 	}
+
+	moves := slices.Concat(s.Pods, s.Machines)
 	for _, move := range moves[:min(output.MaxListed, len(moves))] {
 		line(3, "%s %s", move.Name, move.destination())
 	}
 	if more := len(moves) - output.MaxListed; more > 0 {
 		line(3, "and %d more", more)
 	}
+
 	if len(s.Unreplaced) > 0 {
 		line(3, "evicted and not replaced: %s", output.JoinShort(output.MapSlice(s.Unreplaced, func(p drain.Unreplaced) string { return p.Pod })))
 	}

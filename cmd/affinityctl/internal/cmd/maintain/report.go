@@ -80,34 +80,50 @@ type Cost struct {
 // newReport converts a plan to a Report. If unread has any notes, for example about
 // PodDisruptionBudgets, the plan is not certain to work.
 func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int, done, unread, notes []string) *Report {
-	m := &Report{
-		Done: output.NonNil(done), Parallel: parallel, Steps: output.MapSlice(plan.Steps, newStep), Stops: findStops(plan),
-		Cost: newCost(plan.Cost), Given: newCost(plan.Given), Notes: slices.Concat([]string{}, unread, notes, preemptionNotes(plan), admissionNotes(plan)), plan: plan,
+	r := &Report{
+		Stops:    findStops(plan),
+		Done:     output.NonNil(done),
+		Parallel: parallel,
+		Steps:    output.MapSlice(plan.Steps, newStep),
+		Cost:     newCost(plan.Cost),
+		Given:    newCost(plan.Given),
+		Notes:    slices.Concat([]string{}, unread, notes, preemptionNotes(plan), admissionNotes(plan)),
+		plan:     plan,
 	}
+
+	// The plan has only the Pods that move. Add those that are not replaced to the step of their node.
 	for _, pod := range predictor.Unreplaced {
-		step := &m.Steps[slices.IndexFunc(m.Steps, func(s Step) bool { return slices.Contains(s.Nodes, pod.Node) })]
-		step.Unreplaced = append(step.Unreplaced, pod)
+		i := slices.IndexFunc(r.Steps, func(s Step) bool { return slices.Contains(s.Nodes, pod.Node) })
+		r.Steps[i].Unreplaced = append(r.Steps[i].Unreplaced, pod)
 		if pod.Fails {
-			m.Stops = append(m.Stops, Stop{"Pod", pod.Pod, pod.Node, drain.ReasonNotReplaced, pod.Why})
+			r.Stops = append(r.Stops, notReplacedStop(pod))
 		}
 	}
+
+	// A rolling plan may evict a Pod twice, and its Job counts both evictions as failures.
 	var moves []drain.Unreplaced
-	for i := range m.Steps {
-		for _, move := range m.Steps[i].Pods {
+	for i := range r.Steps {
+		for _, move := range r.Steps[i].Pods {
 			moves = append(moves, drain.Unreplaced{Pod: move.Name, Node: move.From})
 		}
 	}
 	for _, pod := range predictor.FailsByRepeating(moves) {
-		m.Stops = append(m.Stops, Stop{"Pod", pod.Pod, pod.Node, drain.ReasonNotReplaced, pod.Why})
+		r.Stops = append(r.Stops, notReplacedStop(pod))
 	}
-	if len(m.Stops) == 0 {
-		m.Uncertain = slices.Concat(unread, uncertainMoves(m.Steps))
+
+	if len(r.Stops) == 0 {
+		r.Uncertain = slices.Concat(unread, uncertainMoves(r.Steps))
 	}
-	m.Works = len(m.Stops)+len(m.Uncertain) == 0
-	return m
+	r.Works = len(r.Stops) == 0 && len(r.Uncertain) == 0
+	return r
 }
 
-// uncertainMoves says of each move that may fail why it may.
+// notReplacedStop returns the Stop for a Pod whose eviction makes its Job or workflow fail.
+func notReplacedStop(pod drain.Unreplaced) Stop {
+	return Stop{Kind: "Pod", Name: pod.Pod, Node: pod.Node, Reason: drain.ReasonNotReplaced, Message: pod.Why}
+}
+
+// uncertainMoves returns a reason for each move that is not certain to succeed.
 func uncertainMoves(steps []Step) (reasons []string) {
 	for i := range steps {
 		for _, move := range slices.Concat(steps[i].Pods, steps[i].Machines) {
@@ -140,11 +156,21 @@ func newStep(s maintenance.Step) Step {
 }
 
 func newReservation(p maintenance.Placeholder) Reservation {
-	r := Reservation{Placeholder: drain.Placeholder{Name: p.Pod.Name, Requests: drain.Quantities(placement.Requests(p.Pod)), Tolerates: drain.ToleratedTaints(p.Pod)}, Node: p.For, Hosts: output.NonNil(p.Hosts), Yields: p.Yields, Stands: p.Stands}
+	r := Reservation{
+		Placeholder: drain.Placeholder{
+			Name:      p.Pod.Name,
+			Requests:  drain.Quantities(placement.Requests(p.Pod)),
+			Tolerates: drain.ToleratedTaints(p.Pod),
+		},
+		Node:   p.For,
+		Hosts:  output.NonNil(p.Hosts),
+		Yields: p.Yields,
+		Denied: p.Denied,
+		Stands: p.Stands,
+	}
 	if p.OverQuota != nil {
 		r.Refused = p.OverQuota.String()
 	}
-	r.Denied = p.Denied
 	return r
 }
 
@@ -153,8 +179,16 @@ const maxOtherHosts = 10
 
 func newMove(p maintenance.Place) Move {
 	others := slices.DeleteFunc(slices.Clone(p.Hosts), func(host string) bool { return host == p.Node })
-	m := Move{Name: p.Object.String(), From: p.From, Verdict: verdictOf(&p), Node: p.Node, Hosts: len(p.Hosts),
-		Others: others[:min(maxOtherHosts, len(others))], Unknown: p.Preview.Unknown(), EmptyDir: p.EmptyDir}
+	m := Move{
+		Name:     p.Object.String(),
+		From:     p.From,
+		Verdict:  verdictOf(&p),
+		Node:     p.Node,
+		Hosts:    len(p.Hosts),
+		Others:   others[:min(maxOtherHosts, len(others))],
+		Unknown:  p.Preview.Unknown(),
+		EmptyDir: p.EmptyDir,
+	}
 	if p.Node == "" {
 		m.Reasons = p.Preview.Reasons()
 	}
@@ -226,15 +260,21 @@ func findStops(plan *maintenance.Plan) []Stop {
 	return found
 }
 
-func placeStops(p *maintenance.Place) (found []Stop) {
+// placeStops returns the reasons why one evicted Pod or Machine blocks the plan.
+func placeStops(p *maintenance.Place) []Stop {
+	var found []Stop
 	add := func(reason, message string) {
-		found = append(found, Stop{kindOf(p), p.Object.String(), p.From, reason, message})
+		found = append(found, Stop{Kind: kindOf(p), Name: p.Object.String(), Node: p.From, Reason: reason, Message: message})
 	}
-	blocker := drain.ReplacementBlocker(p.Object.String(), p.Request, p.Returns)
+
 	// A denial or a spec.nodeName on a drained node already explains why no node fits.
-	if explained := blocker != nil && (blocker.Reason == drain.ReasonDenied || p.Request.NodeName != ""); p.Node == "" && !explained {
-		add(drain.ReasonNoPlace, "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance"))
+	blocker := drain.ReplacementBlocker(p.Object.String(), p.Request, p.Returns)
+	explained := blocker != nil && (blocker.Reason == drain.ReasonDenied || p.Request.NodeName != "")
+	if p.Node == "" && !explained {
+		why := cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance")
+		add(drain.ReasonNoPlace, "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+why)
 	}
+
 	if p.Unmanaged {
 		add("Unmanaged", "it has no controller to recreate it, so kubectl drain refuses to evict it")
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
@@ -25,20 +26,22 @@ case $- in *i*) ;; *) set -e ;; esac
 
 // WriteScript writes the plan as a shell script. Every kubectl command gets kubectlFlags, which
 // select the cluster.
-func (m *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
-	s := &script{call: "kubectl"}
+func (r *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
+	s := &script{kubectl: "kubectl"}
 	for _, flag := range kubectlFlags {
-		s.call += " " + quote(flag)
+		s.kubectl += " " + quote(flag)
 	}
-	fmt.Fprintf(&s.text, scriptHeader, output.Line(m.headline()))
-	for i := range m.Stops {
-		s.note("BLOCKED: %s", m.Stops[i].String())
+
+	fmt.Fprintf(&s.text, scriptHeader, output.Line(r.headline()))
+	for i := range r.Stops {
+		s.note("BLOCKED: %s", r.Stops[i].String())
 	}
-	for _, note := range m.Notes {
+	for _, note := range r.Notes {
 		s.note("note: %s", note)
 	}
-	for i := range m.Steps {
-		if err := s.step(i+1, &m.Steps[i], &m.plan.Steps[i]); err != nil {
+
+	for i := range r.Steps {
+		if err := s.step(i+1, &r.Steps[i], &r.plan.Steps[i]); err != nil {
 			return err
 		}
 	}
@@ -48,8 +51,8 @@ func (m *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
 
 // script builds a shell script line by line.
 type script struct {
-	text strings.Builder
-	call string // "kubectl" and its connection flags
+	text    strings.Builder
+	kubectl string // "kubectl" and its connection flags
 }
 
 func (s *script) note(format string, values ...any) {
@@ -58,7 +61,7 @@ func (s *script) note(format string, values ...any) {
 
 // run appends a kubectl command.
 func (s *script) run(words ...string) {
-	s.text.WriteString(s.call)
+	s.text.WriteString(s.kubectl)
 	for _, word := range words {
 		s.text.WriteString(" " + quote(word))
 	}
@@ -70,6 +73,8 @@ func (s *script) run(words ...string) {
 func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	s.text.WriteString("\n")
 	s.note("%d. %s: %s", number, strings.Join(plan.Nodes, ", "), report.summary())
+
+	// Cordon the nodes, and reserve capacity elsewhere.
 	if len(plan.Cordon) > 0 {
 		s.run(append([]string{"cordon"}, nodeArgs(plan.Cordon)...)...)
 	}
@@ -79,6 +84,8 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 		}
 		s.checkNotCordoned(&plan.Placeholders[i], plan.Cordon)
 	}
+
+	// Drain the nodes.
 	s.release(plan, false)
 	for _, move := range report.Pods {
 		s.note("%s %s", move.Name, move.destination())
@@ -90,15 +97,17 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	for _, pod := range report.emptyDirPods() {
 		s.note("WARNING: %s loses the data in its emptyDir volumes", pod)
 	}
-	s.run(append(append([]string{"drain"}, nodeArgs(plan.Nodes)...), drainFlags(report)...)...)
+	s.run(slices.Concat([]string{"drain"}, nodeArgs(plan.Nodes), drainFlags(report))...)
 	for _, machine := range report.Machines {
 		s.note("Machine %s %s: move it yourself before you continue, because kubectl drain does not move Machines", machine.Name, machine.destination())
 	}
 	s.release(plan, true)
+
+	// Maintain the nodes, and return them to service.
 	for _, node := range plan.Nodes {
 		s.text.WriteString("$MAINTAIN " + quote(node) + "\n")
 	}
-	s.run(append(append([]string{"wait"}, nodeArgs(plan.Nodes)...), "--for=condition=Ready", "--timeout=30m")...)
+	s.run(slices.Concat([]string{"wait"}, nodeArgs(plan.Nodes), []string{"--for=condition=Ready", "--timeout=30m"})...)
 	s.run(append([]string{"uncordon"}, nodeArgs(plan.Nodes)...)...)
 	return nil
 }
@@ -114,6 +123,7 @@ func (s *script) reserve(p *maintenance.Placeholder, hosts string) error {
 	if err != nil {
 		return err
 	}
+
 	s.note("placeholder for the Pods of %s%s", p.For, hosts)
 	if p.Stands != "" {
 		s.delete(p)
@@ -134,10 +144,11 @@ func (s *script) checkNotCordoned(p *maintenance.Placeholder, cordoned []string)
 	selector := "--field-selector=metadata.name=" + p.Pod.Name + ",spec.nodeName!=" + strings.Join(cordoned, ",spec.nodeName!=")
 	message := quote("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
 	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\" || { echo %s >&2; false; }\n",
-		s.call, quote("--namespace="+p.Pod.Namespace), quote(selector), message)
+		s.kubectl, quote("--namespace="+p.Pod.Namespace), quote(selector), message)
 }
 
-// release appends commands that delete the placeholders whose Yields field equals yielding.
+// release appends commands that delete the placeholders that the evicted Pods can preempt if yielding is
+// true, and the other placeholders otherwise.
 func (s *script) release(plan *maintenance.Step, yielding bool) {
 	for i := range plan.Placeholders {
 		if p := &plan.Placeholders[i]; p.Yields == yielding {

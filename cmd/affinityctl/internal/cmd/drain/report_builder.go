@@ -1,0 +1,248 @@
+package drain
+
+import (
+	"fmt"
+	"slices"
+
+	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// This file converts the result of a simulated drain to a Report.
+
+// reportContext holds the report's inputs that do not come from the simulation.
+type reportContext struct {
+	// Classes lists the AffinityClasses that selected whole-node mode. It is empty if a flag did.
+	Classes []string
+	// Notes holds notes about missing input.
+	Notes []string
+	// Unreplaced lists the evicted Pods that need no place.
+	Unreplaced []Unreplaced
+}
+
+// newReport converts the result of a simulation to a Report.
+func newReport(a *surge.Report, inputs reportContext) *Report {
+	size := a.Size()
+	r := &Report{
+		Candidate:     a.Candidate,
+		WholeNode:     a.Mode == surge.WholeNode,
+		Reschedulable: keyStrings(a.Leaving),
+		Clamped:       Quantities(size.Clamped),
+		Refused:       output.MapSlice(size.Refused, newRefused),
+		Blockers:      findBlockers(a, inputs.Unreplaced),
+		Unreplaced:    append([]Unreplaced{}, inputs.Unreplaced...),
+		Excluded:      output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
+		Elsewhere:     output.MapSlice(a.Elsewhere, newElsewhere),
+		Machines:      output.MapSlice(a.Machines, newElsewhere),
+		Stranded:      output.MapSlice(a.Stranded(), refusedPod),
+		NewNode:       newNodeResult(a),
+		Residuals:     output.MapSlice(a.Residuals, func(r surge.Residual) Residual { return Residual(r) }),
+		Narrowing: output.MapSlice(a.Narrowings, func(n surge.Narrowing) Narrowing {
+			return Narrowing{
+				Label: n.Label, Value: n.Value, Required: n.Required, BoundBy: boundBy(a, n.Label),
+				Excluded: output.NonNil(n.Excluded), Hosts: n.Hosts, Price: n.Price(),
+			}
+		}),
+		Compare:    Compare{newSize(a.DrainSized), newSize(a.WholeNode)},
+		Budgets:    output.MapSlice(a.Holds, NewBudget),
+		Unmodelled: unmodelled(a),
+		Unmanaged:  keyStrings(a.Unmanaged),
+		Notes:      output.NonNil(slices.Concat(inputs.Notes, assumptions(a))),
+		audit:      a,
+		inputs:     inputs,
+	}
+
+	if a.Placeholder != nil {
+		r.Placeholder = &Placeholder{a.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(a.Placeholder)}
+	}
+	r.Absorb = output.MapSlice(r.candidateHosts(), r.newHost)
+	r.addCapacityBlockers()
+	return r
+}
+
+func keyStrings(keys []types.NamespacedName) []string {
+	return output.MapSlice(keys, types.NamespacedName.String)
+}
+
+func newRefused(r surge.Refusal) Refused {
+	limit := placement.Quantity(r.Resource, r.Limit)
+	return Refused{string(r.Resource), limit.String(), r.String()}
+}
+
+// NewBudget describes a PodDisruptionBudget that delays or blocks evictions.
+func NewBudget(h surge.Hold) Budget {
+	return Budget{Budget: h.Budget.String(), Stops: h.Stops(), Rounds: h.Rounds(), Allowed: h.Allowed, Why: h.Why, Pods: keyStrings(h.Pods)}
+}
+
+// ToleratedTaints returns the taints that a placeholder tolerates, in kubectl's notation.
+func ToleratedTaints(placeholder *v1.Pod) []string {
+	return output.MapSlice(placeholder.Spec.Tolerations, func(t v1.Toleration) string {
+		return (&v1.Taint{Key: t.Key, Value: t.Value, Effect: t.Effect}).ToString()
+	})
+}
+
+// Quantities formats resource amounts as canonical quantities.
+func Quantities(amounts placement.Amounts) map[string]string {
+	all := make(map[string]string, len(amounts))
+	for name, quantity := range amounts.List() {
+		all[string(name)] = quantity.String()
+	}
+	return all
+}
+
+// candidateHosts returns the nodes that fit the placeholder of the selected size.
+func (r *Report) candidateHosts() []surge.Host {
+	names := r.audit.Size().Absorb
+	var hosts []surge.Host
+	for _, host := range r.audit.Hosts {
+		if _, ok := slices.BinarySearch(names, host.Node); ok {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
+}
+
+// newHost returns the result for every evicted Pod on h.
+func (r *Report) newHost(h surge.Host) Host {
+	why := make(map[types.NamespacedName]surge.Refused, len(h.Refused))
+	for _, refused := range h.Refused {
+		why[refused.Pod] = refused
+	}
+
+	host := Host{Node: h.Node, Pods: make([]Pod, 0, len(r.audit.Leaving))}
+	for i, key := range r.audit.Leaving {
+		pod := Pod{Pod: r.Reschedulable[i], Verdict: VerdictAccepted}
+		if because, ok := why[key]; ok {
+			pod = refusedPod(because)
+		}
+		host.Pods = append(host.Pods, pod)
+	}
+	return host
+}
+
+func refusedPod(r surge.Refused) Pod {
+	return Pod{
+		Pod: r.Pod.String(), Verdict: VerdictRefused, Stage: r.Reason.Stage, Reason: r.Reason.String(),
+		Class: r.Class, Blocking: blocking(r.Reason), Term: r.Reason.Term,
+	}
+}
+
+func newElsewhere(p surge.Place) Elsewhere {
+	e := Elsewhere{Pod: p.Pod.String(), Node: p.Node}
+	switch {
+	case p.Nowhere():
+		e.Verdict = VerdictNowhere
+	case p.Node == "":
+		e.Verdict = VerdictContended
+	case p.Preview.Verdict == placement.MayFit || p.Returns:
+		e.Verdict = VerdictMayBePlaced
+	default:
+		e.Verdict = VerdictPlaced
+	}
+	if p.Node != "" {
+		return e
+	}
+
+	// Explain why the Pod has no node.
+	e.Possible = p.Possible
+	e.Reasons = p.Preview.Reasons()
+	e.Class = p.Class()
+	for _, stage := range p.Preview.Stages {
+		for _, drop := range stage.Dropped {
+			e.Refusals = append(e.Refusals, Refusal{
+				Node: drop.Node, Stage: stage.Name, Reason: drop.Reason.String(),
+				Blocking: blocking(drop.Reason), Term: drop.Reason.Term, Class: surge.Classify(drop.Reason),
+			})
+		}
+	}
+	return e
+}
+
+func blocking(reason *placement.Reason) string {
+	if reason.Blocking.Name == "" {
+		return ""
+	}
+	return reason.Blocking.String()
+}
+
+func newSize(s *surge.Size) Size {
+	size := Size{Absorb: len(s.Absorb), Excluded: len(s.Excluded), Unplaced: keyStrings(s.Unplaced), Extra: Quantities(s.Extra())}
+	if !s.Reserves() {
+		return size
+	}
+	size.Requests = Quantities(s.Requests)
+	if s.Headroom != "" {
+		size.Headroom = &Headroom{s.Headroom, Quantities(s.Short)}
+	}
+	return size
+}
+
+// boundBy returns the evicted Pod that requires the label, or "" if none does.
+func boundBy(a *surge.Report, label string) string {
+	if pod, ok := a.Bound[label]; ok {
+		return pod.String()
+	}
+	return ""
+}
+
+// unmodelled returns the unchecked constraints of each Pod.
+func unmodelled(a *surge.Report) []Unmodelled {
+	found := []Unmodelled{}
+	for _, u := range a.Unmodelled {
+		found = append(found, Unmodelled{Pod: u.Pod.String(), What: output.NonNil(u.What), Unread: u.Unread})
+	}
+	return found
+}
+
+// newNodeResult returns the result of placing the evicted Pods on a new node.
+func newNodeResult(a *surge.Report) NewNode {
+	takes := func(t *surge.Twin) int { return len(a.Leaving) - len(t.Refused) }
+	n := NewNode{Takes: takes(a.New), Refused: output.MapSlice(a.New.Refused, refusedPod)}
+	for _, t := range a.Types {
+		n.Types = append(n.Types, NewType{t.Type, t.Like, takes(t), output.MapSlice(t.Refused, refusedPod)})
+	}
+	return n
+}
+
+// preemptionNotes returns a note if some evicted Pods cannot preempt the placeholder.
+func preemptionNotes(a *surge.Report) []string {
+	equals := a.Equals()
+	if len(equals) == 0 {
+		return nil
+	}
+	return []string{"delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: " + output.JoinShort(keyStrings(equals))}
+}
+
+// assumptions returns notes about what the simulation assumed and what limits the placeholder.
+func assumptions(a *surge.Report) []string {
+	size := a.Size()
+
+	var notes []string
+	if a.Standing != "" {
+		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", a.Earlier, a.Standing))
+	}
+	if over := size.OverQuota; over != nil {
+		notes = append(notes, fmt.Sprintf("the placeholder exceeds a ResourceQuota of its namespace: %s", over))
+	}
+	if unread := size.Unread; len(unread) > 0 {
+		notes = append(notes, PlaceholderUnreadNote(unread))
+	}
+	if size.Headroom == surge.InsufficientHeadroom {
+		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+FormatQuantities(Quantities(size.Short), "")+" short")
+	}
+	if len(a.Marks) > 0 {
+		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(a.Marks))
+	}
+	notes = append(notes, preemptionNotes(a)...)
+	for _, resource := range size.Unlimited() {
+		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))
+	}
+	if len(a.Terminating) > 0 {
+		notes = append(notes, "terminating Pods are included, because they may be recreated: "+output.JoinShort(keyStrings(a.Terminating)))
+	}
+	return notes
+}
