@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-func TestConstrain(t *testing.T) {
+func TestConstrain_CountsNodes(t *testing.T) {
 	gpu := taint("dedicated", "gpu", v1.TaintEffectNoSchedule)
 	web := pod("web", on("a"), withTags("web"))
 	tests := []struct {
@@ -23,26 +23,26 @@ func TestConstrain(t *testing.T) {
 	}{
 		{"satisfied", []any{node("a"), node("b"), web}, pod("new", binary(withWeb)),
 			placement.Constraint{Total: 2, Before: 2, Left: 1, Neighbours: 1}, false, []string{"1 node(s): " + noWeb}},
-		{"broken on every node", []any{node("a"), node("b")}, pod("new", binary(withWeb)),
+		{"no node has the required tag", []any{node("a"), node("b")}, pod("new", binary(withWeb)),
 			placement.Constraint{Total: 2, Before: 2}, true, []string{"2 node(s): " + noWeb}},
-		{"broken where the taint lets it be", []any{node("a", gpu), node("b"), web}, pod("new", binary(withWeb)),
+		{"only a tainted node has the required tag", []any{node("a", gpu), node("b"), web}, pod("new", binary(withWeb)),
 			placement.Constraint{Total: 2, Before: 1, Neighbours: 1}, true, []string{"1 node(s): " + noWeb, "1 node(s): untolerated NoSchedule taint dedicated=gpu"}},
-		{"nothing left before it says nothing about it", []any{node("a", gpu), node("b", cordoned)}, pod("new", binary(withWeb)),
+		{"earlier stages drop every node", []any{node("a", gpu), node("b", cordoned)}, pod("new", binary(withWeb)),
 			placement.Constraint{Total: 2}, false, []string{"1 node(s): node unschedulable", "1 node(s): untolerated NoSchedule taint dedicated=gpu"}},
-		{"no node at all", nil, pod("new", binary(withWeb)), placement.Constraint{}, false, nil},
-		{"a full cluster is no conflict", []any{node("a"), pod("web", on("a"), withTags("web"), asks("cpu", "4"))}, pod("new", binary(withWeb), asks("cpu", "8")),
+		{"no nodes", nil, pod("new", binary(withWeb)), placement.Constraint{}, false, nil},
+		{"a lack of capacity is ignored", []any{node("a"), pod("web", on("a"), withTags("web"), asks("cpu", "4"))}, pod("new", binary(withWeb), asks("cpu", "8")),
 			placement.Constraint{Total: 1, Before: 1, Left: 1, Neighbours: 1}, false, nil},
-		{"a full cluster does not silence a conflict", []any{node("a"), pod("db", on("a"), asks("cpu", "4"))}, pod("new", binary(withWeb), asks("cpu", "1")),
+		{"a lack of capacity does not hide a conflict", []any{node("a"), pod("db", on("a"), asks("cpu", "4"))}, pod("new", binary(withWeb), asks("cpu", "1")),
 			placement.Constraint{Total: 1, Before: 1}, true, []string{"1 node(s): " + noWeb}},
-		{"a host port and an affinity of the Pod are not looked at", []any{node("a"), web, pod("db", on("a"), hostPort(80))}, pod("new", binary(withWeb), hostPort(80), near("mq", host)),
+		{"host ports and Pod affinity are ignored", []any{node("a"), web, pod("db", on("a"), hostPort(80))}, pod("new", binary(withWeb), hostPort(80), near("mq", host)),
 			placement.Constraint{Total: 1, Before: 1, Left: 1, Neighbours: 1}, false, nil},
 		{"the first of its group", []any{node("a"), web}, pod("new", withTags("db", "web"), binary(`{"require_with_tag":["db","mq","web"]}`)),
 			placement.Constraint{Total: 1, Before: 1, FirstOfGroup: []string{"db"}, Neighbours: 1}, true, []string{"1 node(s): require_with_tag db: no Pod on the node has this tag"}},
-		{"the Pod itself does not begin its group", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)),
+		{"the Pod's own tag does not satisfy it", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)),
 			placement.Constraint{Total: 1, Before: 1, FirstOfGroup: []string{"web"}, Neighbours: 1}, true, []string{"1 node(s): " + noWeb}},
-		{"a bearer on a node that is gone does not begin it", []any{node("a"), pod("web", on("gone"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)),
+		{"a tagged Pod on a deleted node does not satisfy it", []any{node("a"), pod("web", on("gone"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)),
 			placement.Constraint{Total: 1, Before: 1, FirstOfGroup: []string{"web"}, Neighbours: 1}, true, []string{"1 node(s): " + noWeb}},
-		{"a named node is the only one", []any{node("a"), node("b"), web}, pod("new", on("b"), binary(withWeb)),
+		{"nodeName allows only that node", []any{node("a"), node("b"), web}, pod("new", on("b"), binary(withWeb)),
 			placement.Constraint{Total: 2, Before: 1, Neighbours: 1}, true, []string{"1 node(s): nodeName b asked", "1 node(s): " + noWeb}},
 	}
 	for _, tt := range tests {

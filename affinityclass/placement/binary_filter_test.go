@@ -53,28 +53,28 @@ func TestBinaryFilter_Requirements(t *testing.T) {
 		want   string // candidates, by name
 		why    string // the aggregate
 	}{
-		{"with a tag, only where it is", []any{node("a"), node("b"), web}, pod("new", binary(withWeb)), "a", "1 node(s): " + noWeb},
-		{"without a tag, only where it is not", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
-		{"translated, the native stages leave it to this one", []any{node("a"), node("b"), web}, pod("new", binary(withWeb), translated), "a", "1 node(s): " + noWeb},
-		{"and so they do for what is to be without", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch), translated), "b", "1 node(s): " + hasBatch},
-		{"two tags are wanted of one neighbour", []any{node("a"), web, pod("db", on("a"), withTags("db"))}, pod("new", binary(`{"require_with_tag":["db","web"]}`)), "",
+		{"require_with_tag needs a Pod with the tag", []any{node("a"), node("b"), web}, pod("new", binary(withWeb)), "a", "1 node(s): " + noWeb},
+		{"require_without_tag drops a node with the tag", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
+		{"the Pod affinity stage skips translated terms", []any{node("a"), node("b"), web}, pod("new", binary(withWeb), translated), "a", "1 node(s): " + noWeb},
+		{"the Pod anti-affinity stage skips translated terms", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch), translated), "b", "1 node(s): " + hasBatch},
+		{"one Pod must have all required tags", []any{node("a"), web, pod("db", on("a"), withTags("db"))}, pod("new", binary(`{"require_with_tag":["db","web"]}`)), "",
 			"1 node(s): require_with_tag: no single Pod on the node has all the tags"},
 		{"it is evaluated last", []any{node("a", cordoned), node("b")}, pod("new", binary(withWeb)), "", "1 node(s): node unschedulable; 1 node(s): " + noWeb},
-		{"the first of a group is refused, whatever the terms would allow", []any{node("a")}, pod("new", withTags("web"), binary(withWeb), translated), "", "1 node(s): " + noWeb},
-		{"a Pod is no neighbour of its own", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"nor in its own way", []any{node("a"), pod("new", on("a"), withTags("batch"))}, pod("new", withTags("batch"), binary(withoutBatch)), "a", ""},
-		{"a predecessor of the same name is one", []any{node("a"), web}, pod("web", func(p *v1.Pod) { p.UID = "another" }, binary(withWeb)), "a", ""},
-		{"a tag in another namespace does not satisfy", []any{node("a"), pod("web", in("bank"), on("a"), withTags("web"))}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"nor does it trip", []any{node("a"), pod("job", in("bank"), on("a"), withTags("batch"))}, pod("new", binary(withoutBatch)), "a", ""},
-		{"a finished Pod counts for nothing", []any{node("a"), pod("web", on("a"), withTags("web"), done)}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"a Machine has no tag", []any{node("a"), machineOn("a", binaryaffinity.TagPrefix+"web")}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"a node without a hostname satisfies nobody who is to be with a tag", []any{node("a", withoutHostname), web}, pod("new", binary(withWeb)), "", "1 node(s): node has no label kubernetes.io/hostname"},
-		{"who is to be without one is told by the node", []any{node("a", withoutHostname), node("b", withoutHostname), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
-		{"a value that cannot be read asks nothing", []any{node("a")}, pod("new", binary(`{"require_with_tag":"web"}`)), "a", ""},
-		{"a preference drops nobody", []any{node("a"), batch}, pod("new", binary(`{"prefer_without_tag":["batch"]}`), translated), "a", ""},
-		{"a term of the Pod's own that no word says stays a term", []any{node("a"), node("b"), web}, pod("new", binary(`{"prefer_with_tag":["web"]}`), near("web", host)), "a",
+		{"the first of a group is rejected, although Pod affinity would allow it", []any{node("a")}, pod("new", withTags("web"), binary(withWeb), translated), "", "1 node(s): " + noWeb},
+		{"the Pod's own tag does not satisfy require_with_tag", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"the Pod's own tag does not violate require_without_tag", []any{node("a"), pod("new", on("a"), withTags("batch"))}, pod("new", withTags("batch"), binary(withoutBatch)), "a", ""},
+		{"an earlier Pod with the same name counts", []any{node("a"), web}, pod("web", func(p *v1.Pod) { p.UID = "another" }, binary(withWeb)), "a", ""},
+		{"a tag in another namespace does not satisfy require_with_tag", []any{node("a"), pod("web", in("bank"), on("a"), withTags("web"))}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"a tag in another namespace does not violate require_without_tag", []any{node("a"), pod("job", in("bank"), on("a"), withTags("batch"))}, pod("new", binary(withoutBatch)), "a", ""},
+		{"a finished Pod is ignored", []any{node("a"), pod("web", on("a"), withTags("web"), done)}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"the tags of a Machine are ignored", []any{node("a"), machineOn("a", binaryaffinity.TagPrefix+"web")}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"require_with_tag drops a node without the hostname label", []any{node("a", withoutHostname), web}, pod("new", binary(withWeb)), "", "1 node(s): node has no label kubernetes.io/hostname"},
+		{"require_without_tag does not need the hostname label", []any{node("a", withoutHostname), node("b", withoutHostname), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
+		{"a malformed value is ignored", []any{node("a")}, pod("new", binary(`{"require_with_tag":"web"}`)), "a", ""},
+		{"a preference drops no node", []any{node("a"), batch}, pod("new", binary(`{"prefer_without_tag":["batch"]}`), translated), "a", ""},
+		{"the Pod's own affinity term still applies", []any{node("a"), node("b"), web}, pod("new", binary(`{"prefer_with_tag":["web"]}`), near("web", host)), "a",
 			"1 node(s): pod affinity app=web on " + host + " not satisfied"},
-		{"the terms of a Pod that is there repel", []any{node("a"), node("b"), pod("db", on("a"), binary(withoutBatch), translated)}, pod("new", withTags("batch")), "b",
+		{"the translated terms of an existing Pod apply", []any{node("a"), node("b"), pod("db", on("a"), binary(withoutBatch), translated)}, pod("new", withTags("batch")), "b",
 			"1 node(s): excluded by the anti-affinity of an existing Pod: " + binaryaffinity.TagPrefix + "batch on " + host},
 	}
 	for _, tt := range tests {
@@ -122,12 +122,12 @@ func TestBinaryFilter_BlockingPod(t *testing.T) {
 		reason, want, fix string
 		there             []any
 	}{
-		{"one alone, it is to be moved", hasBatch + ": shop/job", "move shop/job away",
+		{"the fix is to move the only conflicting Pod", hasBatch + ": shop/job", "move shop/job away",
 			[]any{pod("job", on("a"), withTags("batch")), pod("web", on("a"), withTags("web"))}},
-		{"of two the first is named, and moving it is not enough", hasBatch + ": shop/job-1", "",
+		{"with two conflicting Pods, the first is named and there is no fix", hasBatch + ": shop/job-1", "",
 			[]any{pod("job-2", on("a"), withTags("batch")), pod("job-1", on("a"), withTags("batch")), pod("web", on("a"), withTags("web"))}},
-		{"the one in the way is the one to be with", hasBatch + ": shop/both", "", []any{pod("both", on("a"), withTags("batch", "web"))}},
-		{"nobody is in the way of being alone", noWeb, "", nil},
+		{"no fix if the conflicting Pod also has the required tag", hasBatch + ": shop/both", "", []any{pod("both", on("a"), withTags("batch", "web"))}},
+		{"no Pod is named if the required tag is missing", noWeb, "", nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
@@ -152,12 +152,12 @@ func TestRank_PlacedPodsHaveTags(t *testing.T) {
 		pods   []*v1.Pod
 		want   []string
 	}{
-		{"the second finds the tag of the first", []*v1.Pod{pod("one", withTags("web")), with}, []string{"one 0 Fits a", "new 0 Fits a"}},
-		{"but not that of another namespace", []*v1.Pod{pod("one", in("bank"), withTags("web")), with}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
-		{"the second meets the tag of the first", []*v1.Pod{pod("one", withTags("batch")), without}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
-		{"but not that of another namespace either", []*v1.Pod{pod("one", in("bank"), withTags("batch")), without}, []string{"one 0 Fits a", "new 0 Fits a"}},
-		{"one placed keeps what it is to be without away", []*v1.Pod{without, pod("two", withTags("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
-		{"and does so by the terms it was given", []*v1.Pod{pod("new", binary(withoutBatch), translated), pod("two", withTags("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
+		{"an earlier Pod satisfies require_with_tag", []*v1.Pod{pod("one", withTags("web")), with}, []string{"one 0 Fits a", "new 0 Fits a"}},
+		{"an earlier Pod in another namespace does not satisfy require_with_tag", []*v1.Pod{pod("one", in("bank"), withTags("web")), with}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
+		{"an earlier Pod violates require_without_tag", []*v1.Pod{pod("one", withTags("batch")), without}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
+		{"an earlier Pod in another namespace does not violate require_without_tag", []*v1.Pod{pod("one", in("bank"), withTags("batch")), without}, []string{"one 0 Fits a", "new 0 Fits a"}},
+		{"require_without_tag of an earlier Pod excludes a later one", []*v1.Pod{without, pod("two", withTags("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
+		{"the translated terms of an earlier Pod exclude a later one", []*v1.Pod{pod("new", binary(withoutBatch), translated), pod("two", withTags("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
@@ -178,9 +178,9 @@ func TestBinaryFilter_WithOwnAffinityIsUnmodelled(t *testing.T) {
 		pod    *v1.Pod
 		want   []string
 	}{
-		{"the scheduler wants one neighbour for both", pod("new", near("db", host), binary(withWeb), translated), []string{"pod affinity beside require_with_tag"}},
-		{"the value's own terms are not the Pod's own", pod("new", binary(withWeb), translated), nil},
-		{"what is to be without asks no neighbour", pod("new", near("db", host), binary(withoutBatch), translated), nil},
+		{"Pod affinity together with require_with_tag", pod("new", near("db", host), binary(withWeb), translated), []string{"pod affinity beside require_with_tag"}},
+		{"only the translated terms", pod("new", binary(withWeb), translated), nil},
+		{"Pod affinity together with require_without_tag", pod("new", near("db", host), binary(withoutBatch), translated), nil},
 	} {
 		t.Run(tt.reason, func(t *testing.T) {
 			if diff := cmp.Diff(tt.want, ask(t, cluster(node("a")), tt.pod).Unmodelled); diff != "" {

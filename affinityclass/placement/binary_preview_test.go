@@ -22,18 +22,18 @@ func TestPreview_Informative(t *testing.T) {
 		want    string // empty if the preview is informative
 		affine  string
 	}{
-		{"a choice was made", slices.Concat(nodes, web), likesWeb, placement.Options{}, "", ""},
-		{"nobody to be with is a choice too", nodes, likesWeb, placement.Options{}, "", ""},
+		{"the preferred node is a candidate", slices.Concat(nodes, web), likesWeb, placement.Options{}, "", ""},
+		{"no Pod has the preferred tag", nodes, likesWeb, placement.Options{}, "", ""},
 		{"one candidate", append(web, node("x")), likesWeb, placement.Options{}, "only 1 candidates", ""},
-		{"one is counted before the tiers are narrowed", slices.Concat(nodes, web), likesWeb, placement.Options{}, "", ""},
+		{"candidates in lower tiers count as alternatives", slices.Concat(nodes, web), likesWeb, placement.Options{}, "", ""},
 		{"none", []any{node("x", cordoned)}, likesWeb, placement.Options{}, "only 0 candidates", ""},
-		{"where it wants to be was dropped", slices.Concat(hidden, web), likesWeb, placement.Options{}, "preferred node not a candidate: dropped by unschedulable", "x"},
-		{"by the first stage that does, when every stage is asked", slices.Concat(hidden, web), likesWeb, placement.Options{Explain: true}, "preferred node not a candidate: dropped by unschedulable", "x"},
-		{"a better one was dropped", slices.Concat(hidden, podsWithTag("x", "web", 2), podsWithTag("y", "web", 1)), likesWeb, placement.Options{}, "preferred node not a candidate: dropped by unschedulable", "x"},
-		{"one as good is left", slices.Concat(hidden, web, podsWithTag("y", "web", 1)), likesWeb, placement.Options{}, "", ""},
-		{"the caller left it out", slices.Concat(nodes, web), likesWeb, placement.Options{Nodes: []string{"y", "z"}}, "preferred node not a candidate: not among the selected nodes", "x"},
-		{"a requirement is no preference", slices.Concat(hidden, web, podsWithTag("y", "web", 1)), withWeb, placement.Options{}, "", ""},
-		{"who asks nothing is not told", slices.Concat(hidden, web), `{}`, placement.Options{}, "", ""},
+		{"the preferred node was dropped", slices.Concat(hidden, web), likesWeb, placement.Options{}, "preferred node not a candidate: dropped by unschedulable", "x"},
+		{"with Explain, the reason names the first stage that dropped it", slices.Concat(hidden, web), likesWeb, placement.Options{Explain: true}, "preferred node not a candidate: dropped by unschedulable", "x"},
+		{"a node with a better score was dropped", slices.Concat(hidden, podsWithTag("x", "web", 2), podsWithTag("y", "web", 1)), likesWeb, placement.Options{}, "preferred node not a candidate: dropped by unschedulable", "x"},
+		{"a node with an equal score remains", slices.Concat(hidden, web, podsWithTag("y", "web", 1)), likesWeb, placement.Options{}, "", ""},
+		{"Options.Nodes excludes the preferred node", slices.Concat(nodes, web), likesWeb, placement.Options{Nodes: []string{"y", "z"}}, "preferred node not a candidate: not among the selected nodes", "x"},
+		{"a Pod with only requirements", slices.Concat(hidden, web, podsWithTag("y", "web", 1)), withWeb, placement.Options{}, "", ""},
+		{"a Pod without binary affinity", slices.Concat(hidden, web), `{}`, placement.Options{}, "", ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
@@ -56,10 +56,10 @@ func TestPreview_FirstOfGroup(t *testing.T) {
 		pod    *v1.Pod
 		want   []string
 	}{
-		{"it waits for its own like", []any{node("x")}, first, []string{"web"}},
-		{"not once somebody is there", append(podsWithTag("x", "web", 1), node("x", cordoned), node("y")), first, nil},
+		{"the Pod requires a tag that only it has", []any{node("x")}, first, []string{"web"}},
+		{"another Pod has the tag", append(podsWithTag("x", "web", 1), node("x", cordoned), node("y")), first, nil},
 		{"a Pod without the tag is not the first of its group", []any{node("x")}, pod("new", binary(withWeb)), nil},
-		{"what another stage dropped is another matter", []any{node("x", cordoned)}, first, nil},
+		{"an earlier stage dropped every node", []any{node("x", cordoned)}, first, nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
@@ -83,11 +83,11 @@ func TestPreview_FullCountsSatisfyingNodes(t *testing.T) {
 		code   int
 		want   string
 	}{
-		{"two are full, the third is no choice", satisfied, pod("new", asks("cpu", "1"), binary(withWeb)), 507, "counting only the 2 nodes that satisfy require_with_tag web"},
-		{"one is", append(satisfied, pod("job", on("y"), withTags("batch"))), pod("new", asks("cpu", "1"), binary(`{"require_with_tag":["web"],"require_without_tag":["batch","noisy"]}`)), 507,
+		{"two nodes satisfy the requirement, and both are full", satisfied, pod("new", asks("cpu", "1"), binary(withWeb)), 507, "counting only the 2 nodes that satisfy require_with_tag web"},
+		{"one node satisfies the requirements, and it is full", append(satisfied, pod("job", on("y"), withTags("batch"))), pod("new", asks("cpu", "1"), binary(`{"require_with_tag":["web"],"require_without_tag":["batch","noisy"]}`)), 507,
 			"counting only the 1 node that satisfies require_with_tag web and require_without_tag batch, noisy"},
-		{"a preference leaves nothing out", []any{node("x"), full("x")}, pod("new", asks("cpu", "1"), binary(likesWeb)), 507, ""},
-		{"a quota is short, not the nodes", append(podsWithTag("x", "web", 1), node("x"), quota("pods=1", "pods=1")), pod("new", binary(withWeb)), 507, ""},
+		{"a preference excludes no node", []any{node("x"), full("x")}, pod("new", asks("cpu", "1"), binary(likesWeb)), 507, ""},
+		{"a quota is the limit", append(podsWithTag("x", "web", 1), node("x"), quota("pods=1", "pods=1")), pod("new", binary(withWeb)), 507, ""},
 		{"a conflict is not a shortage", []any{node("x"), full("x")}, pod("new", asks("cpu", "1"), binary(withWeb)), 409, ""},
 	}
 	for _, tt := range tests {

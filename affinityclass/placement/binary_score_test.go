@@ -51,14 +51,14 @@ func TestTier_Ranking(t *testing.T) {
 		value  string
 		want   string
 	}{
-		{"load cannot outvote a preference", slices.Concat(podsWithTag("x", "web", 1), busy("x", 9)), likesWeb, "x +1 -10, y +0 0, z +0 0"},
+		{"a preference outranks load", slices.Concat(podsWithTag("x", "web", 1), busy("x", 9)), likesWeb, "x +1 -10, y +0 0, z +0 0"},
 		{"within a tier load decides", slices.Concat(podsWithTag("x", "web", 1), podsWithTag("y", "web", 1), busy("x", 2)), likesWeb, "y +1 -1, x +1 -3, z +0 0"},
-		{"five weigh more than one", slices.Concat(podsWithTag("x", "web", 1), podsWithTag("y", "web", 5)), likesWeb, "y +5 -5, x +1 -1, z +0 0"},
-		{"a tag in another namespace neither draws nor repels", []any{pod("w", in("bank"), on("x"), withTags("a")), pod("v", in("bank"), on("y"), withTags("b")), pod("u", on("x")), pod("s", on("z")), pod("r", on("z"))}, both,
+		{"five tagged Pods outrank one", slices.Concat(podsWithTag("x", "web", 1), podsWithTag("y", "web", 5)), likesWeb, "y +5 -5, x +1 -1, z +0 0"},
+		{"tags in another namespace are ignored", []any{pod("w", in("bank"), on("x"), withTags("a")), pod("v", in("bank"), on("y"), withTags("b")), pod("u", on("x")), pod("s", on("z")), pod("r", on("z"))}, both,
 			"y +0 -1, x +0 -2, z +0 -2"},
-		{"the Pod itself draws nobody", []any{pod("new", on("x"), withTags("a")), pod("u", on("y")), pod("s", on("z")), pod("r", on("z"))}, both, "x +0 0, y +0 -1, z +0 -2"},
-		{"nothing to score, all stand in tier 0", slices.Concat(podsWithTag("x", "a", 1), podsWithTag("y", "b", 2)), `{}`, "z +0 0, x +0 -1, y +0 -2"},
-		{"what is required scores nothing", slices.Concat(podsWithTag("x", "a", 2), podsWithTag("y", "a", 1)), `{"require_with_tag":["a"]}`, "y +0 -1, x +0 -2"},
+		{"the Pod's own tag is ignored", []any{pod("new", on("x"), withTags("a")), pod("u", on("y")), pod("s", on("z")), pod("r", on("z"))}, both, "x +0 0, y +0 -1, z +0 -2"},
+		{"without preferences every node is in tier 0", slices.Concat(podsWithTag("x", "a", 1), podsWithTag("y", "b", 2)), `{}`, "z +0 0, x +0 -1, y +0 -2"},
+		{"a requirement adds no score", slices.Concat(podsWithTag("x", "a", 2), podsWithTag("y", "a", 1)), `{"require_with_tag":["a"]}`, "y +0 -1, x +0 -2"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
@@ -150,12 +150,12 @@ func TestRank_PreferWithout(t *testing.T) {
 		reason, value, want string
 		state               []any
 	}{
-		{"whom it would not be with outweighs load", `{"prefer_without_tag":["noisy"]}`, "y +0 -2, x -1 -1",
+		{"prefer_without_tag outranks load", `{"prefer_without_tag":["noisy"]}`, "y +0 -2, x -1 -1",
 			append(podsWithTag("x", "noisy", 1), pod("u", on("y")), pod("s", on("y")))},
-		{"three to be with outvote one to be without, +2 against +1", both, "x +2 -4, y +1 -1",
+		{"three preferred Pods and one avoided Pod outrank one preferred Pod", both, "x +2 -4, y +1 -1",
 			slices.Concat(podsWithTag("x", "a", 3), podsWithTag("x", "b", 1), podsWithTag("y", "a", 1))},
-		{"as many for as against are nobody", both, "y +0 0, x +0 -2", slices.Concat(podsWithTag("x", "a", 1), podsWithTag("x", "b", 1))},
-		{"a weighted value says the same", `{"a":7,"b":-7}`, "x +2 -4, y -1 -1",
+		{"a preferred and an avoided Pod cancel out", both, "y +0 0, x +0 -2", slices.Concat(podsWithTag("x", "a", 1), podsWithTag("x", "b", 1))},
+		{"a weighted value ranks like its binary form", `{"a":7,"b":-7}`, "x +2 -4, y -1 -1",
 			slices.Concat(podsWithTag("x", "a", 3), podsWithTag("x", "b", 1), podsWithTag("y", "b", 1))},
 	} {
 		t.Run(tt.reason, func(t *testing.T) {
@@ -167,7 +167,7 @@ func TestRank_PreferWithout(t *testing.T) {
 	t.Run("weights of one magnitude and both signs rank as their binary value", func(t *testing.T) {
 		checkSameRanking(t, func(random *rand.Rand) int64 { return random.Int64N(3) - 1 })
 	})
-	t.Run("with the only node without it dropped, there was no choice", func(t *testing.T) {
+	t.Run("not informative if the only node without the tag was dropped", func(t *testing.T) {
 		s := cluster(slices.Concat([]any{node("x", cordoned), node("y"), node("z")}, podsWithTag("y", "b", 1), podsWithTag("z", "b", 1))...)
 		p := previewLeastLoaded(t, s, pod("new", binary(both)))
 		if p.Informative || p.AffineNode != "x" {

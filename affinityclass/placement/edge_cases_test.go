@@ -44,7 +44,7 @@ func TestFromPod_KeepsStoredMatchLabelKeys(t *testing.T) {
 	for _, tt := range []struct{ revision, want string }{{"1", ""}, {"2", "a"}} {
 		got := strings.Join(names(ask(t, cluster(node("a"), old), pod("web", revision(tt.revision)))), " ")
 		if got != tt.want {
-			t.Errorf("a Pod of revision %s has candidates %q, want %q: the holder was relabelled from 1 to 2", tt.revision, got, tt.want)
+			t.Errorf("a Pod of revision %s has candidates %q, want %q: the existing Pod was relabelled from 1 to 2", tt.revision, got, tt.want)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func TestPreview_RunningPodCountsOnce(t *testing.T) {
 	running := pod("web", on("a"))
 	p := ask(t, cluster(node("a"), running, quota("pods=1", "pods=1")), running)
 	if p.Verdict != placement.Fits {
-		t.Errorf("a running Pod takes no second share of its quota: %s %s", p.Verdict, p.Aggregate())
+		t.Errorf("a running Pod must not be charged to its quota twice: %s %s", p.Verdict, p.Aggregate())
 	}
 }
 
@@ -86,12 +86,12 @@ func TestQuota_FollowsKubernetesRules(t *testing.T) {
 		pod   *v1.Pod
 		want  placement.Verdict
 	}{
-		{"what a Pod does not use is not asked of a quota", quota("pods=10 services=1", "pods=1 services=2"), pod("web"), placement.Fits},
-		{"only the cpu is counted in thousandths", quota("requests.example.com/vcpu=1", ""), pod("web", asks("example.com/vcpu", "2")), placement.NoCapacity},
+		{"a limit on a resource that the Pod does not use is ignored", quota("pods=10 services=1", "pods=1 services=2"), pod("web"), placement.Fits},
+		{"only cpu is counted in millicores", quota("requests.example.com/vcpu=1", ""), pod("web", asks("example.com/vcpu", "2")), placement.NoCapacity},
 		{"a term with a namespace selector is in the scope CrossNamespacePodAffinity",
 			quota("pods=0", "", v1.ResourceQuotaScopeCrossNamespacePodAffinity), crossing, placement.Unsatisfiable},
-		{"and one without is not", quota("pods=0", "", v1.ResourceQuotaScopeCrossNamespacePodAffinity), pod("web", apart("db", host)), placement.Fits},
-		{"a device does not make a Pod better than BestEffort",
+		{"a term without a namespace selector is not in that scope", quota("pods=0", "", v1.ResourceQuotaScopeCrossNamespacePodAffinity), pod("web", apart("db", host)), placement.Fits},
+		{"a Pod that requests only a device is BestEffort",
 			quota("pods=0", "", v1.ResourceQuotaScopeBestEffort), pod("web", asks("example.com/gpu", "2")), placement.Unsatisfiable},
 	}
 	for _, tt := range tests {
@@ -139,7 +139,7 @@ func TestPreview_DevicesByResourceName(t *testing.T) {
 	}
 	s.Set(class)
 	if diff := cmp.Diff([]string{"a"}, names(ask(t, s, wanting))); diff != "" {
-		t.Errorf("a node that has none may have the device, one that has is full (-want +got):\n%s", diff)
+		t.Errorf("a device may provide the resource only on a node that does not report it (-want +got):\n%s", diff)
 	}
 	s.Remove(placement.DeviceClasses, types.NamespacedName{Name: "gpu"})
 	if p := ask(t, s, wanting); p.Verdict != placement.NoCapacity {
@@ -147,7 +147,7 @@ func TestPreview_DevicesByResourceName(t *testing.T) {
 	}
 	p := ask(t, cluster(node("a")), wanting)
 	if diff := cmp.Diff([]string{"DRA allocation"}, p.Unmodelled); diff != "" {
-		t.Errorf("no node has it: it may be a device's (-want +got):\n%s", diff)
+		t.Errorf("a resource that no node reports may come from a device (-want +got):\n%s", diff)
 	}
 }
 
@@ -166,7 +166,8 @@ func TestPreview_InvalidPreferenceKeepsPodPending(t *testing.T) {
 		t.Errorf("on one node: %s on %v", p.Verdict, names(p))
 	}
 	previews := placement.Rank(cluster(node("a"), node("b")), []*placement.Request{request(t, stuck), request(t, pod("web"))}, placement.Options{})
-	if p := previews[0]; p.Verdict != placement.Unsatisfiable || !strings.Contains(p.Aggregate(), `2 node(s): kube-scheduler cannot parse the Pod, so it stays pending: `) {
+	dropsBoth := func(s placement.Stage) bool { return s.Name == "readable" && len(s.Dropped) == 2 }
+	if p := previews[0]; p.Verdict != placement.Unsatisfiable || !slices.ContainsFunc(p.Stages, dropsBoth) {
 		t.Errorf("on two nodes: %s: %s", p.Verdict, p.Aggregate())
 	}
 	if previews[1].Winner == "" {
@@ -213,7 +214,7 @@ func TestMachine_ExtremeNumbers(t *testing.T) {
 	weight := `{"weight":6000000000000000000,"labelSelector":{"tier":%q},"topologyKey":"kubernetes.io/hostname"}`
 	machine := wants(`"preferredAffinity":[` + fmt.Sprintf(weight, "web") + "," + fmt.Sprintf(weight, "db") + `]`)
 	if p := s.Preview(machineRequest(t, machine), placement.Options{}); p.Winner != "a" {
-		t.Errorf("two great weights outweigh nothing: %s won", p.Winner)
+		t.Errorf("the sum of two huge weights must not overflow: %s won", p.Winner)
 	}
 	r := machineRequest(t, vm("m", web, `"priority":3000000000`))
 	if got := s.Priority(r); got != 3_000_000_000 {
@@ -248,7 +249,7 @@ func TestDaemonSet_ReplacesOwnPods(t *testing.T) {
 		t.Error("its controller makes a Pod for b and none for a")
 	}
 	if p := s.Preview(all[1], placement.Options{}); p.Verdict != placement.Fits {
-		t.Errorf("its own Pod there stands in its way: %s", p.Aggregate())
+		t.Errorf("the DaemonSet conflicts with the Pod that it replaces: %s", p.Aggregate())
 	}
 }
 
@@ -278,7 +279,7 @@ func TestPreview_ResizeCountsLargerSize(t *testing.T) {
 		AllocatedResources: v1.ResourceList{"cpu": resource.MustParse("3")},
 		Resources:          &v1.ResourceRequirements{Requests: v1.ResourceList{"cpu": resource.MustParse("3")}}}}
 	if got := ask(t, cluster(node("a"), p), pod("web", asks("cpu", "2"))); got.Verdict != placement.NoCapacity {
-		t.Errorf("the Pod has not given 2 of its 3 cpus back: %s", got.Verdict)
+		t.Errorf("the resize has not yet released 2 of the 3 CPUs: %s", got.Verdict)
 	}
 }
 
@@ -324,8 +325,8 @@ func TestMachine_Tolerations(t *testing.T) {
 	for _, tt := range []struct{ name, toleration, want string }{
 		{"an empty key with Exists tolerates everything", `{"operator":"Exists"}`, "a"},
 		{"an unknown operator matches nothing", `{"key":"dedicated","operator":"Like","value":"gpu"}`, ""},
-		{"nor does it with the wildcard's key", `{"operator":"Any"}`, ""},
-		{"an equal value does", `{"key":"dedicated","value":"gpu"}`, "a"},
+		{"an unknown operator with an empty key matches nothing", `{"operator":"Any"}`, ""},
+		{"an equal key and value match", `{"key":"dedicated","value":"gpu"}`, "a"},
 	} {
 		p := tainted.Preview(machineRequest(t, wants(`"tolerations":[`+tt.toleration+`]`)), placement.Options{})
 		if got := strings.Join(names(p), " "); got != tt.want {
@@ -350,7 +351,7 @@ func TestAnyNode_ReplacesOwnPods(t *testing.T) {
 	got := names(s.Preview(r, placement.Options{}))
 	slices.Sort(got)
 	if diff := cmp.Diff([]string{"a", "b"}, got); diff != "" {
-		t.Errorf("its Pod on b gives up its place, that of another on c does not (-want +got):\n%s", diff)
+		t.Errorf("the DaemonSet replaces its own Pod on b, but not another DaemonSet's on c (-want +got):\n%s", diff)
 	}
 }
 
@@ -368,7 +369,7 @@ func TestLimit_CountsPortsAndHonoursDone(t *testing.T) {
 		return s.Preview(request(t, p), placement.Options{Limit: 100_000, Done: done}).Cut
 	}
 	if !cut(pod("new", ports(1000))) || cut(pod("new")) {
-		t.Error("want a quarter of a million pairs of ports cut short, and a plain Pod not")
+		t.Error("want a Pod with 250,000 pairs of ports to exceed the limit, and a plain Pod not to")
 	}
 	if close(done); !cut(pod("new")) {
 		t.Error("it goes on when it is done")

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // node returns a Ready node with a hostname label, 110 Pod slots, 4 CPUs and 16Gi.
@@ -45,10 +46,9 @@ func allocatable(name v1.ResourceName, amount string) func(*v1.Node) {
 
 // pod returns shop/NAME, labelled app=NAME, with one container and no requests.
 func pod(name string, change ...func(*v1.Pod)) *v1.Pod {
-	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "shop", Name: name, UID: types.UID("uid-" + name), Labels: map[string]string{"app": name},
-	}}
-	p.Spec.Containers = []v1.Container{{Name: "main"}}
+	p := objects.Pod("shop", name)
+	p.UID = types.UID("uid-" + name)
+	p.Labels = map[string]string{"app": name}
 	for _, c := range change {
 		c(p)
 	}

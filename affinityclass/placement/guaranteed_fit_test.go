@@ -36,6 +36,6 @@ func TestAssured_HoldsForEveryOrder(t *testing.T) {
 	})
 	t.Logf("%d assured, %d unsure", assured, unsure)
 	if assured < 300 || unsure < 300 {
-		t.Errorf("%d assured, %d unsure: the draw is too tame", assured, unsure)
+		t.Errorf("%d assured, %d unsure: the generated cases are too simple", assured, unsure)
 	}
 }

@@ -37,8 +37,8 @@ func TestLimit_CountsEveryLargeField(t *testing.T) {
 			*to = append(*to, v1.WeightedPodAffinityTerm{Weight: 1, PodAffinityTerm: term()})
 		}},
 		{"required terms", func(p *v1.Pod, _ int) { near("app-3", v1.LabelHostname)(p) }},
-		{"required terms to be without", func(p *v1.Pod, _ int) { apart("app-3", v1.LabelHostname)(p) }},
-		{"keys of topology", func(p *v1.Pod, i int) { near("app-3", "key-"+strconv.Itoa(i))(p) }},
+		{"required anti-affinity terms", func(p *v1.Pod, _ int) { apart("app-3", v1.LabelHostname)(p) }},
+		{"topology keys", func(p *v1.Pod, i int) { near("app-3", "key-"+strconv.Itoa(i))(p) }},
 		{"spread constraints", func(p *v1.Pod, i int) { spreads("app-3", "key-"+strconv.Itoa(i%9), 5)(p) }},
 		{"soft spread constraints", func(p *v1.Pod, _ int) {
 			spreads("app-3", v1.LabelHostname, 5, func(c *v1.TopologySpreadConstraint) { c.WhenUnsatisfiable = v1.ScheduleAnyway })(p)
@@ -56,7 +56,7 @@ func TestLimit_CountsEveryLargeField(t *testing.T) {
 			*to = append(*to, v1.PreferredSchedulingTerm{Weight: 1, Preference: v1.NodeSelectorTerm{
 				MatchExpressions: []v1.NodeSelectorRequirement{{Key: strconv.Itoa(i), Operator: v1.NodeSelectorOpDoesNotExist}}}})
 		}},
-		{"expressions of a selector", func(p *v1.Pod, i int) {
+		{"selector expressions", func(p *v1.Pod, i int) {
 			if i == 0 {
 				near("app-3", v1.LabelHostname)(p)
 			}
@@ -85,7 +85,7 @@ func TestLimit_CountsEveryLargeField(t *testing.T) {
 				t.Errorf("%d of them cost no more than a plain Pod (-want +got):\n%s", many, diff)
 			}
 			if diff := cmp.Diff(s.Preview(r, placement.Options{}), s.Preview(r, placement.Options{Limit: 1 << 40}), cmp.AllowUnexported(placement.Reason{})); diff != "" {
-				t.Errorf("a limit that is not met changes the answer (-without +with):\n%s", diff)
+				t.Errorf("a limit that is not reached changes the result (-without +with):\n%s", diff)
 			}
 		})
 	}

@@ -40,21 +40,21 @@ func TestMachine_Candidates(t *testing.T) {
 		state         []any
 		want, reason  string
 	}{
-		{"a Machine that names nothing may go anywhere", wants(""), two, "a b", ""},
-		{"but not to a node that is not Ready", wants(""), []any{node("a", notReady)}, "", "1 node(s): node not Ready"},
-		{"an architecture is a label", wants(`"architecture":"arm64"`), []any{node("a", label(v1.LabelArchStable, "amd64"))}, "",
+		{"a Machine without constraints fits every node", wants(""), two, "a b", ""},
+		{"a node that is not Ready is dropped", wants(""), []any{node("a", notReady)}, "", "1 node(s): node not Ready"},
+		{"the architecture must match the node's label", wants(`"architecture":"arm64"`), []any{node("a", label(v1.LabelArchStable, "amd64"))}, "",
 			"1 node(s): architecture arm64 not satisfied"},
 		{"anti-affinity reaches across namespaces", strings.Replace(wants(`"antiAffinity":[{"labelSelector":{"tier":"web"},"topologyKey":"kubernetes.io/hostname"}]`), `"vms"`, `"other"`, 1),
 			with(placed("w", web, "a")), "b", "1 node(s): pod anti-affinity tier=web on kubernetes.io/hostname not satisfied"},
-		{"and does not count Pods", wants(`"antiAffinity":[{"labelSelector":{"app":"db"},"topologyKey":"kubernetes.io/hostname"}]`), with(pod("db", on("a"))), "a b", ""},
+		{"anti-affinity ignores Pods", wants(`"antiAffinity":[{"labelSelector":{"app":"db"},"topologyKey":"kubernetes.io/hostname"}]`), with(pod("db", on("a"))), "a b", ""},
 		{"anti-affinity is not symmetric", wants(""), with(pod("db", on("a"), apart("web", host))), "a b", ""},
-		{"there is no first of a group", wants(`"affinity":[{"labelSelector":{"tier":"web"},"topologyKey":"kubernetes.io/hostname"}]`), two, "",
+		{"affinity makes no exception for the first of a group", wants(`"affinity":[{"labelSelector":{"tier":"web"},"topologyKey":"kubernetes.io/hostname"}]`), two, "",
 			"2 node(s): pod affinity tier=web on kubernetes.io/hostname not satisfied"},
-		{"maxSkew 0 means perfect balance, so that one of two empty domains may not begin", wants(hardZones + `}]`), two, "",
+		{"maxSkew 0 drops both of two empty domains", wants(hardZones + `}]`), two, "",
 			"2 node(s): topology spread tier=web on topology.kubernetes.io/zone, maxSkew 0, not satisfied"},
-		{"and the domain that is behind may catch up", wants(hardZones + `}]`), with(placed("m", web, "a")), "b",
+		{"maxSkew 0 allows the domain with fewer Machines", wants(hardZones + `}]`), with(placed("m", web, "a")), "b",
 			"1 node(s): topology spread tier=web on topology.kubernetes.io/zone, maxSkew 0, not satisfied"},
-		{"the newcomer counts whatever its own labels", vm("new", `"tier":"db"`, `"placement":{`+hardZones+`,"maxSkew":1}]}`),
+		{"spread counts the new Machine even if the selector does not match it", vm("new", `"tier":"db"`, `"placement":{`+hardZones+`,"maxSkew":1}]}`),
 			with(placed("m", web, "a")), "b", "1 node(s): topology spread tier=web on topology.kubernetes.io/zone, maxSkew 1, not satisfied"},
 		{"only the candidates' domains count", wants(`"nodeSelector":{"kubernetes.io/hostname":"a"},` + hardZones + `}]`), two, "a",
 			"1 node(s): nodeSelector kubernetes.io/hostname=a not satisfied"},
@@ -62,7 +62,7 @@ func TestMachine_Candidates(t *testing.T) {
 		{"an omitted whenUnsatisfiable only scores",
 			wants(`"topologySpreadConstraints":[{"topologyKey":"topology.kubernetes.io/zone","labelSelector":{"tier":"web"}}]`),
 			with(placed("m", web, "a")), "a b", ""},
-		{"pinned cpus are a capacity of their own", vm("new", web, `"cpuPinning":true,"resources":{"vcpus":8}`),
+		{"pinned CPUs are counted separately", vm("new", web, `"cpuPinning":true,"resources":{"vcpus":8}`),
 			[]any{node("a", allocatable("cpu", "16")), node("b", allocatable("cpu", "16")), pinnedOn("a", 12)}, "b",
 			"1 node(s): cpuPinning requests 8 vCPU(s), only 4 free"},
 		{"cpus of Machines and Pods add up", vm("new", web, `"resources":{"cpu":2}`),
@@ -98,9 +98,9 @@ func TestMachine_Scores(t *testing.T) {
 		state         []any
 		want          string // the winner and its score
 	}{
-		{"without wishes the least loaded wins", wants(""), busy, "b 0"},
+		{"without preferences the least loaded node wins", wants(""), busy, "b 0"},
 		{"weight 20 outweighs several Machines", prefers(20, web), busy, "a 14"},
-		{"weight 1 does not", prefers(1, web), busy, "b 0"},
+		{"weight 1 does not outweigh several Machines", prefers(1, web), busy, "b 0"},
 		{"PreferNoSchedule costs a fixed penalty", wants(""),
 			append(slices.Clone(busy), node("b", taint("spot", "", v1.TaintEffectPreferNoSchedule))), "a -6"},
 		{"the emptier domain is preferred", wants(`"topologySpreadConstraints":[{"topologyKey":"kubernetes.io/hostname","labelSelector":{"tier":"web"}}]`),
@@ -134,11 +134,11 @@ func TestMachine_DeviceHints(t *testing.T) {
 		slices []*resourcev1.ResourceSlice
 		want   int64
 	}{
-		{"one owner is a hint", allocated, []*resourcev1.ResourceSlice{slice("s1", new("a")), slice("s2", new("a"))}, 30},
-		{"an unallocated claim is none", unallocated, []*resourcev1.ResourceSlice{slice("s1", new("a"))}, 0},
-		{"a pool without a node is none", allocated, []*resourcev1.ResourceSlice{slice("s1", nil)}, 0},
-		{"a pool of two nodes is none", allocated, []*resourcev1.ResourceSlice{slice("s1", new("a")), slice("s2", new("b"))}, 0},
-		{"a pool nobody published is none", allocated, nil, 0},
+		{"a pool on one node gives the bonus", allocated, []*resourcev1.ResourceSlice{slice("s1", new("a")), slice("s2", new("a"))}, 30},
+		{"an unallocated claim gives no bonus", unallocated, []*resourcev1.ResourceSlice{slice("s1", new("a"))}, 0},
+		{"a pool without a node gives no bonus", allocated, []*resourcev1.ResourceSlice{slice("s1", nil)}, 0},
+		{"a pool on two nodes gives no bonus", allocated, []*resourcev1.ResourceSlice{slice("s1", new("a")), slice("s2", new("b"))}, 0},
+		{"a pool without a ResourceSlice gives no bonus", allocated, nil, 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -167,7 +167,7 @@ func TestMachine_KaironRules(t *testing.T) {
 		state         []any
 		want, reason  string
 	}{
-		{"near one, and away from another", wants(cache), []any{node("a"), node("b"), node("c"), placed("w", web, "a"), placed("v", web, "b"), placed("d", `"role":"db-primary"`, "b")}, "a",
+		{"affinity and anti-affinity together", wants(cache), []any{node("a"), node("b"), node("c"), placed("w", web, "a"), placed("v", web, "b"), placed("d", `"role":"db-primary"`, "b")}, "a",
 			"1 node(s): pod affinity tier=web on kubernetes.io/hostname not satisfied; 1 node(s): pod anti-affinity role=db-primary on kubernetes.io/hostname not satisfied"},
 		{"a Machine never matches its own terms", strings.Replace(wants(cache), `"new"`, `"w"`, 1), []any{node("a"), placed("w", web, "a")}, "",
 			"1 node(s): pod affinity tier=web on kubernetes.io/hostname not satisfied"},
@@ -175,9 +175,9 @@ func TestMachine_KaironRules(t *testing.T) {
 			[]any{node("a"), node("b"), node("c", label("zone", "us-east"), allocatable("cpu", "16")), pinnedOn("c", 12)}, "",
 			"2 node(s): nodeSelector zone=us-east not satisfied; 1 node(s): cpuPinning requests 8 vCPU(s), only 4 free"},
 		{"an untolerated taint", wants(""), []any{gpu("a")}, "", untolerated},
-		{"one that is tolerated", tolerates(`"key":"dedicated","operator":"Equal","value":"gpu","effect":"NoSchedule"`), []any{gpu("a")}, "a", ""},
-		{"Equal is the default, and wants the value", tolerates(`"key":"dedicated","value":"cpu"`), []any{gpu("a")}, "", untolerated},
-		{"Exists ignores it", tolerates(`"key":"dedicated","operator":"Exists"`), []any{gpu("a")}, "a", ""},
+		{"a tolerated taint", tolerates(`"key":"dedicated","operator":"Equal","value":"gpu","effect":"NoSchedule"`), []any{gpu("a")}, "a", ""},
+		{"the default operator Equal compares the value", tolerates(`"key":"dedicated","value":"cpu"`), []any{gpu("a")}, "", untolerated},
+		{"Exists ignores the value", tolerates(`"key":"dedicated","operator":"Exists"`), []any{gpu("a")}, "a", ""},
 		{"an effect has to match where it is set", tolerates(`"key":"dedicated","operator":"Exists","effect":"NoExecute"`), []any{gpu("a")}, "", untolerated},
 		{"no key and Exists tolerates everything", tolerates(`"operator":"Exists"`), []any{gpu("a")}, "a", ""},
 		{"an operator that is not known matches nothing", tolerates(`"key":"dedicated","operator":"Equals","value":"gpu"`), []any{gpu("a")}, "", untolerated},
@@ -235,11 +235,11 @@ func TestMachine_PossibleWithPendingNeighbours(t *testing.T) {
 		others        []string
 		want          []string
 	}{
-		{"nobody to wait for", wants(nearWeb), nil, nil},
-		{"one to be near", wants(nearWeb), []string{vm("w", web, "")}, []string{"a", "b"}},
+		{"affinity without a matching pending Machine", wants(nearWeb), nil, nil},
+		{"affinity with a matching pending Machine", wants(nearWeb), []string{vm("w", web, "")}, []string{"a", "b"}},
 		{"another", wants(nearWeb), []string{vm("d", `"tier":"db"`, "")}, nil},
-		{"a perfect balance cannot begin", wants(hardZones + `}]`), nil, nil},
-		{"unless others come", wants(hardZones + `}]`), []string{vm("w", web, "")}, []string{"a", "b"}},
+		{"maxSkew 0 without pending Machines", wants(hardZones + `}]`), nil, nil},
+		{"maxSkew 0 with a matching pending Machine", wants(hardZones + `}]`), []string{vm("w", web, "")}, []string{"a", "b"}},
 	} {
 		var others []*placement.Request
 		for _, other := range tt.others {

@@ -22,18 +22,18 @@ func TestPreview_Verdicts(t *testing.T) {
 		short   string
 	}{
 		{"a candidate is left", []any{node("a")}, pod("web"), placement.Fits, ""},
-		{"no node has room, but one would", []any{node("a"), full}, pod("web", asks("cpu", "600m")), placement.NoCapacity, "600m cpu"},
-		{"the nearest node says how much", []any{node("a"), full, node("b"), pod("mq", on("b"), asks("cpu", "3"))},
+		{"the only suitable node is full", []any{node("a"), full}, pod("web", asks("cpu", "600m")), placement.NoCapacity, "600m cpu"},
+		{"the shortfall is that of the node closest to fitting", []any{node("a"), full, node("b"), pod("mq", on("b"), asks("cpu", "3"))},
 			pod("web", asks("cpu", "1500m")), placement.NoCapacity, "500m cpu"},
-		{"no node could ever hold it", []any{node("a")}, pod("web", asks("cpu", "5")), placement.Unsatisfiable, ""},
+		{"the request exceeds the capacity of every node", []any{node("a")}, pod("web", asks("cpu", "5")), placement.Unsatisfiable, ""},
 		{"a full cluster does not hide an impossible selector", []any{node("a"), full}, pod("web", asks("cpu", "1"), selects("disk", "ssd")), placement.Unsatisfiable, ""},
-		{"nor an affinity that a free one would break", []any{node("a"), full}, pod("web", asks("cpu", "1"), near("mq", host)), placement.Unsatisfiable, ""},
-		{"a constraint elsewhere does not hide that the right node is full", []any{node("a", label("disk", "ssd")), full, node("b")},
+		{"a full cluster does not hide an unsatisfied affinity", []any{node("a"), full}, pod("web", asks("cpu", "1"), near("mq", host)), placement.Unsatisfiable, ""},
+		{"the only node that matches the selector is full", []any{node("a", label("disk", "ssd")), full, node("b")},
 			pod("web", asks("cpu", "1"), selects("disk", "ssd")), placement.NoCapacity, "1 cpu"},
-		{"a host port is state", []any{node("a"), pod("db", on("a"), hostPort(80))}, pod("web", hostPort(80)), placement.Unsatisfiable, ""},
-		{"a neighbour's anti-affinity is state", []any{node("a"), pod("db", on("a"), apart("web", host))}, pod("web"), placement.Unsatisfiable, ""},
-		{"the number of Pods is capacity", []any{node("a", allocatable("pods", "1")), pod("db", on("a"))}, pod("web"), placement.NoCapacity, "1 pods"},
-		{"no node at all", nil, pod("web"), placement.Unsatisfiable, ""},
+		{"a host port in use is a conflict", []any{node("a"), pod("db", on("a"), hostPort(80))}, pod("web", hostPort(80)), placement.Unsatisfiable, ""},
+		{"the anti-affinity of an existing Pod is a conflict", []any{node("a"), pod("db", on("a"), apart("web", host))}, pod("web"), placement.Unsatisfiable, ""},
+		{"a lack of Pod slots is a lack of capacity", []any{node("a", allocatable("pods", "1")), pod("db", on("a"))}, pod("web"), placement.NoCapacity, "1 pods"},
+		{"no nodes", nil, pod("web"), placement.Unsatisfiable, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -65,9 +65,9 @@ func TestPreview_RestrictedNodes(t *testing.T) {
 		want   []string
 		forced bool
 	}{
-		{"none given means all", nil, []string{"a", "b"}, false},
+		{"nil selects all nodes", nil, []string{"a", "b"}, false},
 		{"an empty list means none", []string{}, nil, true},
-		{"a list means those", []string{"b", "b", "gone"}, []string{"b"}, true},
+		{"duplicate and unknown names are ignored", []string{"b", "b", "gone"}, []string{"b"}, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -89,7 +89,7 @@ func TestPreview_RestrictedNodes(t *testing.T) {
 }
 
 // Each node counts under its first failing reason, and the largest group comes first.
-func TestAggregate(t *testing.T) {
+func TestAggregate_GroupsReasons(t *testing.T) {
 	s := cluster(
 		node("a"), node("b"),
 		node("c", label("zone", "us-east"), taint("dedicated", "gpu", v1.TaintEffectNoSchedule)),
@@ -208,17 +208,17 @@ func TestExplain_Fixes(t *testing.T) {
 	}{
 		{"a cordon", []any{node("a", cordoned)}, pod("web"), "uncordon the node"},
 		{"a label", []any{node("a")}, pod("web", selects("disk", "ssd")), "label the node disk=ssd"},
-		{"a label that says what the node is", []any{node("a")}, pod("web", selects(v1.LabelHostname, "b")), ""},
-		{"another of these, of old", []any{node("a")}, pod("web", selects("beta.kubernetes.io/arch", "arm64")), ""},
-		{"one of the kubelet's own", []any{node("a")}, pod("web", selects("gpu.node.kubernetes.io/count", "2")), ""},
-		{"two labels are two steps", []any{node("a")}, pod("web", selects("disk", "ssd"), selects("zone", "x")), ""},
-		{"two taints are two steps", []any{node("a", taint("k", "", v1.TaintEffectNoSchedule), taint("l", "", v1.TaintEffectNoExecute))}, pod("web"), ""},
-		{"two resources are two steps", []any{node("a")}, pod("web", asks("cpu", "5"), asks("memory", "20Gi")), ""},
-		{"bytes are written as bytes", []any{node("a")}, pod("web", asks("memory", "20Gi")), "4Gi memory short"},
+		{"no fix for the hostname label", []any{node("a")}, pod("web", selects(v1.LabelHostname, "b")), ""},
+		{"no fix for a beta label of the kubelet", []any{node("a")}, pod("web", selects("beta.kubernetes.io/arch", "arm64")), ""},
+		{"no fix for a label under node.kubernetes.io", []any{node("a")}, pod("web", selects("gpu.node.kubernetes.io/count", "2")), ""},
+		{"no single fix for two labels", []any{node("a")}, pod("web", selects("disk", "ssd"), selects("zone", "x")), ""},
+		{"no single fix for two taints", []any{node("a", taint("k", "", v1.TaintEffectNoSchedule), taint("l", "", v1.TaintEffectNoExecute))}, pod("web"), ""},
+		{"no single fix for two resources", []any{node("a")}, pod("web", asks("cpu", "5"), asks("memory", "20Gi")), ""},
+		{"memory is formatted with a binary suffix", []any{node("a")}, pod("web", asks("memory", "20Gi")), "4Gi memory short"},
 		{"a port", []any{node("a"), pod("db", on("a"), hostPort(80))}, pod("web", hostPort(80)), "free host port 80/TCP"},
-		{"two ports are two steps", []any{node("a"), pod("db", on("a"), hostPort(80), hostPort(81))}, pod("web", hostPort(80), hostPort(81)), ""},
-		{"a neighbour", []any{node("a"), pod("db", on("a"), apart("web", host))}, pod("web"), "move shop/db away"},
-		{"two neighbours are two steps", []any{node("a"), pod("d1", on("a"), app("db")), pod("d2", on("a"), app("db"))}, pod("web", apart("db", host)), ""},
+		{"no single fix for two ports", []any{node("a"), pod("db", on("a"), hostPort(80), hostPort(81))}, pod("web", hostPort(80), hostPort(81)), ""},
+		{"a conflicting Pod", []any{node("a"), pod("db", on("a"), apart("web", host))}, pod("web"), "move shop/db away"},
+		{"no single fix for two conflicting Pods", []any{node("a"), pod("d1", on("a"), app("db")), pod("d2", on("a"), app("db"))}, pod("web", apart("db", host)), ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

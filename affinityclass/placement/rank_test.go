@@ -41,17 +41,17 @@ func TestRank_ByPriority(t *testing.T) {
 		pods  []*v1.Pod
 		want  []string
 	}{
-		{"the last room goes to the highest, and equals keep their order", append(classes, node("a")),
+		{"the highest priority is placed first, and ties keep their order", append(classes, node("a")),
 			[]*v1.Pod{pod("low", big, class("low")), pod("first", big), pod("second", big), pod("high", big, class("high"))},
 			[]string{"high 10 Fits a", "first 1 NoCapacity", "second 1 NoCapacity", "low -5 NoCapacity"}},
-		{"without classes all are 0", []any{node("a")}, []*v1.Pod{pod("one"), pod("two")}, []string{"one 0 Fits a", "two 0 Fits a"}},
-		{"each sees the load of those before it", []any{node("a"), node("b"), pod("db", on("a"))},
+		{"without PriorityClasses all priorities are 0", []any{node("a")}, []*v1.Pod{pod("one"), pod("two")}, []string{"one 0 Fits a", "two 0 Fits a"}},
+		{"a Pod sees the load of earlier Pods", []any{node("a"), node("b"), pod("db", on("a"))},
 			[]*v1.Pod{pod("one"), pod("two", selects(host, "b"))}, []string{"one 0 Fits b", "two 0 Fits b"}},
-		{"and their host ports", []any{node("a")}, []*v1.Pod{pod("one", hostPort(80)), pod("two", hostPort(80))},
+		{"a Pod sees the host ports of earlier Pods", []any{node("a")}, []*v1.Pod{pod("one", hostPort(80)), pod("two", hostPort(80))},
 			[]string{"one 0 Fits a", "two 0 Unsatisfiable"}},
-		{"and their anti-affinity", []any{node("a")}, []*v1.Pod{pod("one", apart("two", host)), pod("two")},
+		{"a Pod sees the anti-affinity of earlier Pods", []any{node("a")}, []*v1.Pod{pod("one", apart("two", host)), pod("two")},
 			[]string{"one 0 Fits a", "two 0 Unsatisfiable"}},
-		{"and may be near them", []any{node("a"), node("b")}, []*v1.Pod{pod("one", selects(host, "b")), pod("two", near("one", host))},
+		{"an earlier Pod can satisfy affinity", []any{node("a"), node("b")}, []*v1.Pod{pod("one", selects(host, "b")), pod("two", near("one", host))},
 			[]string{"one 0 Fits b", "two 0 Fits b"}},
 	}
 	for _, tt := range tests {
@@ -102,7 +102,7 @@ func quota(hard, used string, scopes ...v1.ResourceQuotaScope) *v1.ResourceQuota
 	return q
 }
 
-func TestQuota(t *testing.T) {
+func TestQuota_LimitsRankedPods(t *testing.T) {
 	high := priorityClass("high", 10)
 	tests := []struct {
 		name  string
@@ -112,12 +112,12 @@ func TestQuota(t *testing.T) {
 	}{
 		{"the last unit goes to the highest priority", quota("pods=3", "pods=2"), []*v1.Pod{pod("one"), pod("two", class("high"))},
 			[]string{"two 10 Fits a", "one 0 NoCapacity"}},
-		{"requests are claimed one after another", quota("requests.cpu=1", ""), []*v1.Pod{pod("one", asks("cpu", "600m")), pod("two", asks("cpu", "600m"))},
+		{"each Pod sees the usage of earlier Pods", quota("requests.cpu=1", ""), []*v1.Pod{pod("one", asks("cpu", "600m")), pod("two", asks("cpu", "600m"))},
 			[]string{"one 0 Fits a", "two 0 NoCapacity"}},
-		{"what no quota could ever grant is unsatisfiable", quota("cpu=1", ""), []*v1.Pod{pod("one", asks("cpu", "2"))}, []string{"one 0 Unsatisfiable"}},
+		{"a request above the hard limit is unsatisfiable", quota("cpu=1", ""), []*v1.Pod{pod("one", asks("cpu", "2"))}, []string{"one 0 Unsatisfiable"}},
 		{"a quota of another scope does not count", quota("pods=0", "", v1.ResourceQuotaScopeTerminating), []*v1.Pod{pod("one")}, []string{"one 0 Fits a"}},
-		{"one of this scope does", quota("pods=0", "", v1.ResourceQuotaScopeBestEffort), []*v1.Pod{pod("one")}, []string{"one 0 Unsatisfiable"}},
-		{"another namespace's does not", quota("pods=0", ""), []*v1.Pod{pod("one", in("other"))}, []string{"one 0 Fits a"}},
+		{"a quota with a matching scope applies", quota("pods=0", "", v1.ResourceQuotaScopeBestEffort), []*v1.Pod{pod("one")}, []string{"one 0 Unsatisfiable"}},
+		{"a quota in another namespace does not apply", quota("pods=0", ""), []*v1.Pod{pod("one", in("other"))}, []string{"one 0 Fits a"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -17,15 +17,15 @@ func TestRecord_Outcomes(t *testing.T) {
 		state           []any
 		want            placement.Outcome
 	}{
-		{"nothing is asked", "", "a", []any{node("a"), node("b")}, placement.NotAsked},
-		{"beside the one that it prefers", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},
-		{"away from it", `{"prefer_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Outweighed},
+		{"no binary affinity", "", "a", []any{node("a"), node("b")}, placement.NotAsked},
+		{"bound to the preferred node", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},
+		{"bound to another node than the preferred one", `{"prefer_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Outweighed},
 		{"no Pod has the tag", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b")}, placement.NoEffect},
-		{"one node has room", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), pod("w", on("a"), withTags("web"))}, placement.NoEffect},
-		{"the best is full", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), node("c"), pod("w", on("a"), withTags("web"))}, placement.CouldNot},
-		{"the one that it requires", `{"require_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},
-		{"nobody whom it must not be with", `{"require_without_tag":["web"]}`, "a", []any{node("a"), node("b")}, placement.NoEffect},
-		{"where it cannot be", `{"require_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Untold},
+		{"only one node has room", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), pod("w", on("a"), withTags("web"))}, placement.NoEffect},
+		{"the preferred node is full", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), node("c"), pod("w", on("a"), withTags("web"))}, placement.CouldNot},
+		{"bound to the required node", `{"require_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},
+		{"no Pod has the forbidden tag", `{"require_without_tag":["web"]}`, "a", []any{node("a"), node("b")}, placement.NoEffect},
+		{"bound to a node that is not a candidate", `{"require_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Untold},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			bound := pod("new", asks(v1.ResourceCPU, "1"), on(tt.on), binary(tt.value))

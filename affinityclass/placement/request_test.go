@@ -19,23 +19,23 @@ func workload(api, kind, spec string) string {
 const template = `"template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"main",
 	"resources":{"limits":{"cpu":"3"}}}]}}`
 
-func TestFromObject(t *testing.T) {
+func TestFromObject_PodsByKind(t *testing.T) {
 	three := 3
 	tests := []struct {
 		name, object string
 		copies       placement.Copies
 		want         string
 	}{
-		{"a Deployment gives its replicas", workload("apps/v1", "Deployment", `"replicas":2,`+template), placement.Copies{}, "web-0 web-1"},
-		{"one when it does not say", workload("apps/v1", "ReplicaSet", template), placement.Copies{}, "web-0"},
-		{"as many as asked", workload("apps/v1", "Deployment", `"replicas":2,`+template), placement.Copies{Replicas: &three}, "web-0 web-1 web-2"},
+		{"a Deployment has one Pod for each replica", workload("apps/v1", "Deployment", `"replicas":2,`+template), placement.Copies{}, "web-0 web-1"},
+		{"replicas defaults to 1", workload("apps/v1", "ReplicaSet", template), placement.Copies{}, "web-0"},
+		{"Copies.Replicas overrides the spec", workload("apps/v1", "Deployment", `"replicas":2,`+template), placement.Copies{Replicas: &three}, "web-0 web-1 web-2"},
 		{"a StatefulSet begins at its first ordinal", workload("apps/v1", "StatefulSet", `"replicas":2,"ordinals":{"start":5},`+template), placement.Copies{}, "web-5 web-6"},
-		{"a DaemonSet gives one for each node", workload("apps/v1", "DaemonSet", template), placement.Copies{Nodes: []string{"a", "b"}}, "web-0-a web-1-b"},
-		{"a Job runs no more than it has to complete", workload("batch/v1", "Job", `"parallelism":4,"completions":2,`+template), placement.Copies{}, "web-0 web-1"},
-		{"a CronJob runs its Job", workload("batch/v1", "CronJob", `"jobTemplate":{"spec":{"parallelism":2,`+template+`}}`), placement.Copies{}, "web-0 web-1"},
-		{"a Pod is itself", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"web"},"spec":{}}`, placement.Copies{}, "web"},
-		{"a Machine too", vm("m", web, ""), placement.Copies{}, "m"},
-		{"a Service gives none", `{"apiVersion":"v1","kind":"Service","metadata":{"name":"web"}}`, placement.Copies{}, ""},
+		{"a DaemonSet has one Pod for each node", workload("apps/v1", "DaemonSet", template), placement.Copies{Nodes: []string{"a", "b"}}, "web-0-a web-1-b"},
+		{"completions limits the parallelism of a Job", workload("batch/v1", "Job", `"parallelism":4,"completions":2,`+template), placement.Copies{}, "web-0 web-1"},
+		{"a CronJob uses its jobTemplate", workload("batch/v1", "CronJob", `"jobTemplate":{"spec":{"parallelism":2,`+template+`}}`), placement.Copies{}, "web-0 web-1"},
+		{"a Pod", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"web"},"spec":{}}`, placement.Copies{}, "web"},
+		{"a Machine", vm("m", web, ""), placement.Copies{}, "m"},
+		{"a Service has no Pods", `{"apiVersion":"v1","kind":"Service","metadata":{"name":"web"}}`, placement.Copies{}, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -56,9 +56,9 @@ func TestFromObject(t *testing.T) {
 
 func TestFromObject_Errors(t *testing.T) {
 	tests := []struct{ name, object, want string }{
-		{"what is no JSON", `{`, "read object: unexpected end of JSON input"},
+		{"invalid JSON", `{`, "read object: unexpected end of JSON input"},
 		{"a workload without a template", workload("apps/v1", "Deployment", ""), "Deployment: spec.template is missing"},
-		{"a selector that cannot be read", workload("apps/v1", "Deployment", `"template":{"spec":{"topologySpreadConstraints":[{
+		{"an invalid selector", workload("apps/v1", "Deployment", `"template":{"spec":{"topologySpreadConstraints":[{
 			"topologyKey":"z","labelSelector":{"matchExpressions":[{"key":"a","operator":"Like"}]}}]}}`),
 			`Deployment web: read Pod shop/web-0: topologySpreadConstraints: "Like" is not a valid label selector operator`},
 	}
@@ -84,16 +84,16 @@ func TestFromObject_AppliesDefaults(t *testing.T) {
 		want         string
 	}{
 		{"requests follow from limits", workload("apps/v1", "Deployment", template), []any{node("a", allocatable("cpu", "2"))}, "1 node(s): cpu requests 3, only 2 free"},
-		{"limits of the whole Pod too, where no container asks", workload("apps/v1", "Deployment",
+		{"Pod-level limits are the default if no container has requests", workload("apps/v1", "Deployment",
 			`"template":{"spec":{"resources":{"limits":{"cpu":"3"}},"containers":[{"name":"main"}]}}`),
 			[]any{node("a", allocatable("cpu", "2"))}, "1 node(s): cpu requests 3, only 2 free"},
-		{"and else the containers' sum", workload("apps/v1", "Deployment",
+		{"container requests take precedence over Pod-level limits", workload("apps/v1", "Deployment",
 			`"template":{"spec":{"resources":{"limits":{"cpu":"3"}},"containers":[{"name":"main","resources":{"requests":{"cpu":"1"}}}]}}`),
 			[]any{node("a", allocatable("cpu", "2"))}, ""},
 		{"a Deployment's Pod has a revision label, so older Pods do not count", workload("apps/v1", "Deployment", spreading), []any{node("a"), node("b"), old}, ""},
 		{"a ReplicaSet's Pod gets no revision label", workload("apps/v1", "ReplicaSet", spreading), []any{node("a"), node("b"), old},
 			"1 node(s): topology spread app=web on kubernetes.io/hostname, maxSkew 1, not satisfied"},
-		{"ports of the host's network are the host's", workload("apps/v1", "Deployment", hosted), []any{node("a"), pod("p", on("a"), hostPort(80))}, "1 node(s): host port 80/TCP taken"},
+		{"with hostNetwork, container ports are host ports", workload("apps/v1", "Deployment", hosted), []any{node("a"), pod("p", on("a"), hostPort(80))}, "1 node(s): host port 80/TCP taken"},
 		{"a DaemonSet's Pod goes to a cordoned node", workload("apps/v1", "DaemonSet", template),
 			[]any{node("a", cordoned, taint(v1.TaintNodeUnschedulable, "", v1.TaintEffectNoSchedule))}, ""},
 	}
@@ -123,7 +123,7 @@ func TestFromObject_CaseSensitiveFields(t *testing.T) {
 		}
 		preview := cluster(node("here")).Preview(requests[0], placement.Options{})
 		if diff := cmp.Diff([]string{"here"}, names(preview)); diff != "" {
-			t.Errorf("%s: a field of another name counts (-want +got):\n%s", object, diff)
+			t.Errorf("%s: a field with different capitalization was read (-want +got):\n%s", object, diff)
 		}
 	}
 }

@@ -186,7 +186,7 @@ func TestTogether_MatchesRankPerNode(t *testing.T) {
 	t.Logf("%d accepted, refused %v", accepted, refused)
 	for _, stage := range []string{"taints", "resources", "host_ports", "topology_spread", "pod_affinity", "pod_anti_affinity", "affinity_constraints"} {
 		if refused[stage] < 30 {
-			t.Errorf("%s refused %d times: the draw is too tame", stage, refused[stage])
+			t.Errorf("%s refused %d times: the generated cases are too simple", stage, refused[stage])
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestPossible_OmitsNoNode(t *testing.T) {
 			possible := drained.Possible(requests[i], others)
 			for _, c := range p.Candidates {
 				if !slices.Contains(possible, c.Node) {
-					t.Errorf("%s could go to %s, said to be possible: %v", p.Object.Name, c.Node, possible)
+					t.Errorf("%s could go to %s, but Possible returned %v", p.Object.Name, c.Node, possible)
 				}
 			}
 			if len(possible) == 0 {
@@ -225,7 +225,7 @@ func TestPossible_OmitsNoNode(t *testing.T) {
 		}
 	})
 	if empty < 10 {
-		t.Errorf("%d Pods without any node: the draw is too tame", empty)
+		t.Errorf("%d Pods without any node: the generated cases are too simple", empty)
 	}
 }
 
@@ -372,8 +372,8 @@ func TestOverlay_SetNodeCopiesDriversAndDevices(t *testing.T) {
 		pods []*v1.Pod
 		want int // number of Pods that fit
 	}{
-		{"one volume a node, and the old one has it", []*v1.Pod{pod("x", mounts("b")), pod("y", mounts("c"))}, 1},
-		{"one gpu a node", []*v1.Pod{pod("x", withGPUClaim), pod("y", withGPUClaim), pod("z", withGPUClaim)}, 2},
+		{"the new node copies the limit of one volume", []*v1.Pod{pod("x", mounts("b")), pod("y", mounts("c"))}, 1},
+		{"the new node copies one GPU", []*v1.Pod{pod("x", withGPUClaim), pod("y", withGPUClaim), pod("z", withGPUClaim)}, 2},
 	} {
 		var requests []*placement.Request
 		for _, p := range tt.pods {

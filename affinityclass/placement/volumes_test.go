@@ -100,8 +100,8 @@ func TestVolumes_UnloadedKindGivesMayFit(t *testing.T) {
 		{"no claim", nil, "PersistentVolumeClaim"},
 		{"a claim without its volume", []any{claim("data", "pv-1", "local")}, "PersistentVolume"},
 		{"a claim without its class", []any{claim("data", "", "local")}, "StorageClass"},
-		{"a volume that nodes attach", []any{claim("data", "pv-1", "local"), volume("pv-1", "z1", csi)}, "CSINode"},
-		{"a class that makes no volume", []any{claim("data", "", "local"), storageClass("local", "kubernetes.io/no-provisioner")}, "PersistentVolume"},
+		{"an attachable volume", []any{claim("data", "pv-1", "local"), volume("pv-1", "z1", csi)}, "CSINode"},
+		{"a class that does not provision volumes", []any{claim("data", "", "local"), storageClass("local", "kubernetes.io/no-provisioner")}, "PersistentVolume"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := ask(t, zones(tt.there...), pod("db", mounts("data")))
@@ -280,6 +280,6 @@ func TestVolumes_Score(t *testing.T) {
 	}
 	s.SetRead(placement.CSIStorageCapacities, false)
 	if p := ask(t, s, pod("db", mounts("new"))); p.UnmodelledPoints != 100 {
-		t.Errorf("where the room was not read: %d points unknown", p.UnmodelledPoints)
+		t.Errorf("with unread storage capacity: %d points unknown", p.UnmodelledPoints)
 	}
 }

@@ -40,11 +40,11 @@ func usageCountsReleases(t *testing.T) {
 		enqueued             string
 	}{
 		{"a release names a class", "shop/web", "dc1", 1, 0, "[dc1]"},
-		{"another names it too", "shop/db", "dc1", 2, 0, "[dc1]"},
+		{"a second release names the class", "shop/db", "dc1", 2, 0, "[dc1]"},
 		{"an update that changes nothing counts nothing", "shop/db", "dc1", 2, 0, "[]"},
-		{"one moves", "shop/db", "dc2", 1, 1, "[dc1 dc2]"},
-		{"one is gone", "shop/web", "", 0, 1, "[dc1]"},
-		{"one that was never there is gone", "shop/none", "", 0, 1, "[]"},
+		{"a release changes its class", "shop/db", "dc2", 1, 1, "[dc1 dc2]"},
+		{"a release is deleted", "shop/web", "", 0, 1, "[dc1]"},
+		{"an unknown release is deleted", "shop/none", "", 0, 1, "[]"},
 	} {
 		u.Set(step.release, step.class)
 		dc1, _ := u.Of("dc1")
@@ -74,14 +74,14 @@ func usageCountsTenantsSeparately(t *testing.T) {
 		dc1, dc2     int32
 		enqueued     string
 	}{
-		{"a tenant lists a class and has it for its default", "tenant-root/acme", []string{"dc2", "dc1", "dc2"}, 1, 1, "[dc1 dc2]"},
-		{"another has a default alone", "tenant-root/zoo", []string{"dc2"}, 1, 2, "[dc2]"},
+		{"a class that is both allowed and the default counts once", "tenant-root/acme", []string{"dc2", "dc1", "dc2"}, 1, 1, "[dc1 dc2]"},
+		{"a second tenant has only a default", "tenant-root/zoo", []string{"dc2"}, 1, 2, "[dc2]"},
 		{"the same in another order changes nothing", "tenant-root/acme", []string{"dc1", "dc2"}, 1, 2, "[]"},
-		{"no default refers to nothing", "tenant-root/zoo", []string{"", "dc2"}, 1, 2, "[]"},
+		{"an empty default is ignored", "tenant-root/zoo", []string{"", "dc2"}, 1, 2, "[]"},
 		{"only changed classes are enqueued", "tenant-root/acme", []string{"dc2", "dc3"}, 0, 2, "[dc1 dc3]"},
-		{"a tenant of the name of a release is another thing", "shop/web", []string{"dc1"}, 1, 2, "[dc1]"},
-		{"one is gone", "tenant-root/acme", nil, 1, 1, "[dc2 dc3]"},
-		{"one that was never there is gone", "tenant-root/none", nil, 1, 1, "[]"},
+		{"a tenant and a release with the same name count separately", "shop/web", []string{"dc1"}, 1, 2, "[dc1]"},
+		{"a tenant is deleted", "tenant-root/acme", nil, 1, 1, "[dc2 dc3]"},
+		{"an unknown tenant is deleted", "tenant-root/none", nil, 1, 1, "[]"},
 	} {
 		u.SetTenant(step.tenant, step.classes)
 		releases, dc1 := u.Of("dc1")

@@ -131,7 +131,7 @@ func TestViews_ShowsOnlyOwnNamespace(t *testing.T) {
 	next.reset()
 	sync(next)
 	if left := viewJSON(t, c, "tenant-hidden"); left != "" || viewJSON(t, c, "tenant-shop") != got {
-		t.Errorf("after another replica was elected: %s\nand of a namespace that is governed no more: %s", viewJSON(t, c, "tenant-shop"), left)
+		t.Errorf("after a change of leader: %s\nin a namespace that is no longer governed: %s", viewJSON(t, c, "tenant-shop"), left)
 	}
 }
 

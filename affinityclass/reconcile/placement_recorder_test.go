@@ -154,7 +154,7 @@ func TestPlacements_DeletesExpiredRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(left.Items) != 2 || left.Items[0].Name != "new" || left.Items[1].Name != "other" {
-		t.Errorf("left are %v: want the newest that are not too many, and what is no record", left.Items)
+		t.Errorf("got the ConfigMaps %v, want the newest within the limit and those that hold no records", left.Items)
 	}
 }
 

@@ -63,9 +63,9 @@ func TestAdoption_TouchesUnderivedRelease(t *testing.T) {
 		again   time.Duration
 	}{
 		{"in a governed namespace", dc1().WithNamespace("shop", governed), releaseWithClass("shop/web", "dc1"), 1, time.Second},
-		{"not elsewhere", dc1(), releaseWithClass("shop/web", "dc1"), 0, 0},
-		{"not before its class is there", policy.New().WithNamespace("shop", governed), releaseWithClass("shop/web", "dc1"), 0, underivedInterval},
-		{"not if it names no class", dc1().WithNamespace("shop", governed), release("shop/web"), 0, 0},
+		{"in an ungoverned namespace", dc1(), releaseWithClass("shop/web", "dc1"), 0, 0},
+		{"the class does not exist yet", policy.New().WithNamespace("shop", governed), releaseWithClass("shop/web", "dc1"), 0, underivedInterval},
+		{"the release names no class", dc1().WithNamespace("shop", governed), release("shop/web"), 0, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c, _ := newCluster()
@@ -233,7 +233,7 @@ func TestAdoption_FollowsInjectionAndInstalledChart(t *testing.T) {
 	}{
 		{"injection needs no values", true, lineage.Release{}, "", 0},
 		{"a release keeps its values", true, lineage.Release{Given: true}, "", 0},
-		{"unless its schema rejects them", true, lineage.Release{Given: true, Closed: true}, "", 1},
+		{"the schema rejects the values", true, lineage.Release{Given: true, Closed: true}, "", 1},
 		{"injection was turned off", false, lineage.Release{}, "", 1},
 		{"the status names a configured chart", false, lineage.Release{Given: true, InstalledChart: "redis"}, "", 1},
 		{"the name is not recorded yet", true, lineage.Release{InstalledChart: "redis"}, "", 1},

@@ -55,7 +55,7 @@ func describe(object *lineage.Object, word string) {
 	}
 }
 
-func TestStaleChildren(t *testing.T) {
+func TestStaleChildren_ComparesWithParent(t *testing.T) {
 	tests := []struct {
 		name   string
 		reason string

@@ -97,33 +97,33 @@ func TestAudit_EvaluatesAbsorbingHosts(t *testing.T) {
 		objects      []any
 		want         map[string][]string
 	}{
-		{"an empty host takes all", "nothing is there to refuse", []any{node("n1"), node("n2"), small}, map[string][]string{"n2": nil}},
-		{"a Pod is not its own neighbour", "it is gone from the candidate before it is placed",
+		{"an empty node accepts all Pods", "no Pod can conflict with them", []any{node("n1"), node("n2"), small}, map[string][]string{"n2": nil}},
+		{"a Pod does not conflict with itself", "it leaves the drained node before it is placed",
 			[]any{node("n1", label(zoneKey, "a")), node("n2", label(zoneKey, "a")), pod("a-1", on("n1"), app("a"), apart("a", zoneKey))}, map[string][]string{"n2": nil}},
-		{"the Pods are placed jointly", "two on one host are two neighbours",
+		{"the Pods are placed together", "two Pods cannot share a host port",
 			[]any{node("n1"), node("n2"), pod("a-1", on("n1"), app("a"), hostPort(80)), pod("a-2", on("n1"), app("a"), hostPort(80))},
 			map[string][]string{"n2": {"a-2 host_ports node-level a-1"}}},
-		{"a zone is coarser than a host", "no host of the zone would do",
+		{"zone anti-affinity is coarser than a node", "no node in the zone would fit",
 			[]any{node("n1", label(zoneKey, "b")), node("n2", label(zoneKey, "a")), node("n3", label(zoneKey, "a")),
 				pod("a-1", on("n1"), app("a"), apart("b", zoneKey)), pod("b-1", on("n3"), app("b"), asks(cpu, "4"))},
 			map[string][]string{"n2": {"a-1 pod_anti_affinity coarser b-1"}, "n3": {"a-1 pod_anti_affinity coarser b-1"}}},
-		{"so is spread over zones", "the count is the zone's",
+		{"spread over zones is coarser than a node", "the skew is counted by zone",
 			[]any{node("n1", label(zoneKey, "b")), node("n2", label(zoneKey, "a")),
 				pod("a-1", on("n1"), app("a"), spreads("a", zoneKey, 1)), pod("a-2", on("n2"), app("a"))},
 			map[string][]string{"n2": {"a-1 topology_spread coarser "}}},
-		{"spread over hosts is not", "an empty host has none",
+		{"spread over hostnames is node-level", "an empty node has no matching Pod",
 			[]any{node("n1"), node("n2"), pod("a-1", on("n1"), app("a"), spreads("a", host, 1)), pod("a-2", on("n2"), app("a"))},
 			map[string][]string{"n2": {"a-1 topology_spread node-level "}}},
-		{"a Pod that leaves may be the neighbour that another wants", "they come together",
+		{"one evicted Pod can satisfy the affinity of another", "they are placed together",
 			[]any{node("n1"), node("n2"), pod("a-1", on("n1"), app("a")), pod("b-1", on("n1"), app("b"), near("a", host))},
 			map[string][]string{"n2": nil}},
-		{"one that stays elsewhere is not there", "another host has it",
+		{"a Pod on a third node does not satisfy affinity", "the term needs the same node",
 			[]any{node("n1"), node("n2"), node("n3"), pod("b-1", on("n1"), app("b"), near("a", host)), pod("a-1", on("n3"), app("a"))},
 			map[string][]string{"n2": {"b-1 pod_affinity node-level "}, "n3": nil}},
-		{"a taint keeps the placeholder out, too", "it tolerates the candidate's own alone",
+		{"a taint also excludes the placeholder", "it tolerates only the drained node's taints",
 			[]any{node("n1", taint("pool", "db")), node("n2", taint("pool", "db")), node("n3", taint("pool", "web")), small},
 			map[string][]string{"n2": {"a-1 taints node-level "}}},
-		{"DaemonSets stay and are neighbours", "they are not evicted",
+		{"DaemonSet Pods still count as neighbours", "they are not evicted",
 			[]any{node("n1", label(zoneKey, "a")), node("n2", label(zoneKey, "a")), pod("d", daemon, on("n1"), app("d")),
 				pod("a-1", on("n1"), app("a"), apart("d", zoneKey))}, map[string][]string{"n2": {"a-1 pod_anti_affinity coarser d"}}},
 	}
@@ -144,7 +144,7 @@ func TestAudit_PodFitsNowhere(t *testing.T) {
 		t.Errorf("a-1 on %q; a-2 on %q, nowhere: %t", first.Node, second.Node, second.Nowhere())
 	}
 	if diff := cmp.Diff([]string{"n2"}, second.Possible); diff != "" {
-		t.Errorf("a-2 would fit if a-1 landed otherwise (-want +got):\n%s", diff)
+		t.Errorf("a-2 would fit if a-1 were placed differently (-want +got):\n%s", diff)
 	}
 }
 
@@ -234,13 +234,13 @@ func TestAudit_IgnoresExistingPlaceholder(t *testing.T) {
 		standing     string
 		unplaced     bool
 	}{
-		{"on the host it landed on", "it makes room when the Pods come", there("n2"), "n2", false},
-		{"on the candidate itself", "it is not what has to land elsewhere", there("n1"), "n1", false},
-		{"another namespace", "it is another Pod", there("n2", func(p *v1.Pod) { p.Namespace = "shop" }), "", true},
-		{"one that something owns", "this project's has no owner", there("n2", func(p *v1.Pod) {
+		{"a placeholder on another node", "its capacity is freed for the evicted Pods", there("n2"), "n2", false},
+		{"a placeholder on the drained node", "it does not need to be rescheduled", there("n1"), "n1", false},
+		{"a Pod with its name in another namespace", "the namespace must match too", there("n2", func(p *v1.Pod) { p.Namespace = "shop" }), "", true},
+		{"a Pod with its name that has an owner", "a placeholder has no owner", there("n2", func(p *v1.Pod) {
 			p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: "x"}}
 		}), "", true},
-		{"a Pod that has its label", "anyone may set it", there("n2", func(p *v1.Pod) {
+		{"a Pod with its label", "anyone can set the label", there("n2", func(p *v1.Pod) {
 			p.Name, p.Labels = "mine", map[string]string{"app.kubernetes.io/name": surge.AppName}
 		}), "", true},
 	}
@@ -306,19 +306,19 @@ func TestAudit_DisruptionBudgets(t *testing.T) {
 		budgets      []any
 		want         []string
 	}{
-		{"it allows none", "one leaves", isReady, []any{budget("x", 0)}, []string{"x " + surge.TooFew}},
-		{"it allows one", "one leaves", isReady, []any{budget("x", 1)}, nil},
-		{"two speak of one Pod", "the API answers 500, whatever they allow", isReady, []any{budget("y", 1), budget("x", 1)}, []string{"x " + surge.Shared, "y " + surge.Shared}},
+		{"the budget allows no eviction", "one Pod is evicted", isReady, []any{budget("x", 0)}, []string{"x " + surge.TooFew}},
+		{"the budget allows one eviction", "one Pod is evicted", isReady, []any{budget("x", 1)}, nil},
+		{"two budgets select one Pod", "the eviction API returns 500, whatever they allow", isReady, []any{budget("y", 1), budget("x", 1)}, []string{"x " + surge.Shared, "y " + surge.Shared}},
 		{"a pending Pod", "it is evicted without a budget", func(p *v1.Pod) { p.Status.Phase = v1.PodPending }, []any{budget("x", 0), budget("y", 0)}, nil},
-		{"a Pod that is being deleted", "so is it", func(p *v1.Pod) { p.DeletionTimestamp = &metav1.Time{} }, []any{budget("x", 0)}, nil},
+		{"a Pod that is being deleted", "it is evicted without a budget", func(p *v1.Pod) { p.DeletionTimestamp = &metav1.Time{} }, []any{budget("x", 0)}, nil},
 		{"a Pod that is not Ready", "the budget is not met", func(*v1.Pod) {}, []any{budget("x", 0, healthy(1, 2))}, []string{"x " + surge.TooFew}},
-		{"one that may always go", "the policy says so", func(*v1.Pod) {}, []any{budget("x", 0, policy(policyv1.AlwaysAllow))}, nil},
-		{"one of a budget that is met", "the others are healthy", func(*v1.Pod) {}, []any{budget("x", 0, healthy(2, 2), policy(policyv1.IfHealthyBudget))}, nil},
-		{"one of a budget that wants none", "nothing healthy is desired", func(*v1.Pod) {}, []any{budget("x", 0, healthy(0, 0))}, []string{"x " + surge.TooFew}},
-		{"a Ready one that may always go", "the policy is of others", isReady, []any{budget("x", 0, policy(policyv1.AlwaysAllow))}, []string{"x " + surge.TooFew}},
+		{"an unready Pod with AlwaysAllow", "the policy allows its eviction", func(*v1.Pod) {}, []any{budget("x", 0, policy(policyv1.AlwaysAllow))}, nil},
+		{"an unready Pod of a healthy budget", "enough other Pods are healthy", func(*v1.Pod) {}, []any{budget("x", 0, healthy(2, 2), policy(policyv1.IfHealthyBudget))}, nil},
+		{"an unready Pod of a budget with desiredHealthy 0", "IfHealthyBudget needs a positive desiredHealthy", func(*v1.Pod) {}, []any{budget("x", 0, healthy(0, 0))}, []string{"x " + surge.TooFew}},
+		{"a Ready Pod with AlwaysAllow", "the policy covers only unready Pods", isReady, []any{budget("x", 0, policy(policyv1.AlwaysAllow))}, []string{"x " + surge.TooFew}},
 		{"a stale status", "evictions wait for the controller", isReady, []any{budget("x", 5, stale)}, []string{"x " + surge.Stale}},
-		{"a selector that cannot be read", "evictions pass such a budget by", isReady, []any{budget("x", 0, unreadable)}, nil},
-		{"another budget beside such a one", "it alone counts", isReady, []any{budget("x", 0, unreadable), budget("y", 0)}, []string{"y " + surge.TooFew}},
+		{"an invalid selector", "evictions ignore such a budget", isReady, []any{budget("x", 0, unreadable)}, nil},
+		{"a valid budget next to an invalid one", "only the valid one counts", isReady, []any{budget("x", 0, unreadable), budget("y", 0)}, []string{"y " + surge.TooFew}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -361,10 +361,10 @@ func TestAudit_QuotaRejectsEveryNode(t *testing.T) {
 	}
 	full := runAudit(t, question(node("n1"), node("n2", has(cpu, "1")), pod("a", on("n1"), asks(cpu, "2")), quota("default", "1", "1")))
 	if full.DrainSized.OverQuota == nil {
-		t.Error("a quota refuses it though no node has room, either")
+		t.Error("want the quota to be reported even if no node has room")
 	}
 	there := pod("surge-n1", on("n2"), func(p *v1.Pod) { p.Namespace, p.OwnerReferences = "default", nil })
 	if r := runAudit(t, question(node("n1"), node("n2"), pod("a", on("n1")), there, quota("default", "1", "1"))); r.DrainSized.OverQuota != nil {
-		t.Errorf("the one that is there has its share already: %s", r.DrainSized.OverQuota)
+		t.Errorf("the quota already counts the existing placeholder: %s", r.DrainSized.OverQuota)
 	}
 }

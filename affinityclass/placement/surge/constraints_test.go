@@ -64,33 +64,33 @@ func TestPlaceholder_FollowsPodConstraints(t *testing.T) {
 		keys  []string
 		want  []string // nodes that fit the placeholder
 	}{
-		{"anywhere, like they", one(), nil, all},
-		{"in the zone that one selects", one(selects(zoneKey, "a")), []string{zoneKey}, []string{"n2"}},
-		{"in the zone that one requires", one(requires(term(zoneKey + "=a"))), []string{zoneKey}, []string{"n2"}},
-		{"in one of the zones that one may go to", one(requires(term(zoneKey + "=a,b"))), []string{zoneKey}, []string{"n2", "n3"}},
-		{"in one of the places that one may go to", one(requires(term(zoneKey+"=a"), term(zoneKey+"=c", regionKey+"=eu"))), []string{regionKey, zoneKey}, []string{"n2", "n4"}},
-		{"where all may go", append(one(requires(term(zoneKey+"=a,b"))), pod("q", on("n1"), requires(term(zoneKey+"=a,c")))), []string{zoneKey}, []string{"n2"}},
-		{"in the zone of a volume", with(volume(term(zoneKey + "=a"))), []string{zoneKey}, []string{"n2"}},
-		{"in one of the zones of a volume", with(volume(term(zoneKey + "=a,b"))), []string{zoneKey}, []string{"n2", "n3"}},
-		{"in the zone and the region of a volume", with(volume(term(zoneKey+"=a", regionKey+"=eu"))), []string{regionKey, zoneKey}, []string{"n2"}},
-		{"anywhere, for one volume that one other host has, too", with(volume(term(driver+"=n1"), term(driver+"=n3"))), nil, all},
-		{"anywhere, for one that keeps off a host by name", one(requires(v1.NodeSelectorTerm{MatchExpressions: []v1.NodeSelectorRequirement{{Key: host, Operator: v1.NodeSelectorOpNotIn, Values: []string{"n2"}}}})), nil, all},
-		{"anywhere, for a volume that no other host has, by a driver's label", with(volume(term(driver + "=n1"))), nil, all},
-		{"anywhere, for a volume that no other host has, by hostname", with(volume(term(host + "=n1"))), nil, all},
-		{"anywhere, for one that is bound by name has no other host", one(selects(host, "n1")), nil, all},
+		{"a Pod without constraints", one(), nil, all},
+		{"a nodeSelector for a zone", one(selects(zoneKey, "a")), []string{zoneKey}, []string{"n2"}},
+		{"node affinity for a zone", one(requires(term(zoneKey + "=a"))), []string{zoneKey}, []string{"n2"}},
+		{"node affinity for two zones", one(requires(term(zoneKey + "=a,b"))), []string{zoneKey}, []string{"n2", "n3"}},
+		{"node affinity with two terms", one(requires(term(zoneKey+"=a"), term(zoneKey+"=c", regionKey+"=eu"))), []string{regionKey, zoneKey}, []string{"n2", "n4"}},
+		{"the constraints of two Pods are intersected", append(one(requires(term(zoneKey+"=a,b"))), pod("q", on("n1"), requires(term(zoneKey+"=a,c")))), []string{zoneKey}, []string{"n2"}},
+		{"a volume in one zone", with(volume(term(zoneKey + "=a"))), []string{zoneKey}, []string{"n2"}},
+		{"a volume in two zones", with(volume(term(zoneKey + "=a,b"))), []string{zoneKey}, []string{"n2", "n3"}},
+		{"a volume with a zone and a region", with(volume(term(zoneKey+"=a", regionKey+"=eu"))), []string{regionKey, zoneKey}, []string{"n2"}},
+		{"a volume on two named nodes is ignored", with(volume(term(driver+"=n1"), term(driver+"=n3"))), nil, all},
+		{"NotIn on the hostname is ignored", one(requires(v1.NodeSelectorTerm{MatchExpressions: []v1.NodeSelectorRequirement{{Key: host, Operator: v1.NodeSelectorOpNotIn, Values: []string{"n2"}}}})), nil, all},
+		{"a local volume with a driver's label is ignored", with(volume(term(driver + "=n1"))), nil, all},
+		{"a local volume with the hostname label is ignored", with(volume(term(host + "=n1"))), nil, all},
+		{"a nodeSelector for the hostname is ignored", one(selects(host, "n1")), nil, all},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := question(append([]any{in("n1", "a"), in("n2", "a"), in("n3", "b"), in("n4", "c")}, tt.there...)...)
 			r := runAudit(t, q)
 			if diff := cmp.Diff(tt.want, r.DrainSized.Absorb); diff != "" {
-				t.Errorf("absorbing (-want +got):\n%s", diff)
+				t.Errorf("nodes that fit the placeholder (-want +got):\n%s", diff)
 			}
 			if diff := cmp.Diff(tt.keys, slices.Sorted(maps.Keys(r.Bound))); diff != "" {
 				t.Errorf("bound (-want +got):\n%s", diff)
 			}
 			q.Placeholder.Free = true
 			if diff := cmp.Diff(all, runAudit(t, q).DrainSized.Absorb); diff != "" {
-				t.Errorf("absorbing, where it need not (-want +got):\n%s", diff)
+				t.Errorf("nodes that fit a placeholder without derived constraints (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -107,7 +107,7 @@ func TestPlaceholder_FollowsVolumeZoneWithoutCandidates(t *testing.T) {
 	p := &v1.Pod{}
 	want(p)
 	if diff := cmp.Diff(p.Spec.Affinity, r.Placeholder.Spec.Affinity); diff != "" {
-		t.Errorf("a new node may be made in another zone (-want +got):\n%s", diff)
+		t.Errorf("a new node could be provisioned in another zone (-want +got):\n%s", diff)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestPlaceholder_StaysInClass(t *testing.T) {
 	}
 	r := runAudit(t, q)
 	if diff := cmp.Diff([]string{"n2"}, r.DrainSized.Absorb); diff != "" {
-		t.Errorf("absorbing (-want +got):\n%s", diff)
+		t.Errorf("nodes that fit the placeholder (-want +got):\n%s", diff)
 	}
 	if n := r.Narrowings[0]; n.Label != "pool" || n.Value != "db" || n.Hosts != 1 || len(n.Excluded) != 1 {
 		t.Errorf("its price is %+v", n)
@@ -135,9 +135,9 @@ func TestPlaceholder_DoesNotTolerateMaintenance(t *testing.T) {
 		keys  []string // configured maintenance taints
 		want  []string // taints that the placeholder tolerates
 	}{
-		{"what the user names", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"), taint("rack", "moves"))}, []string{"rack"}, []string{"pool"}},
-		{"what this node alone has", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"))}, nil, []string{"pool"}},
-		{"but a pool of one node is none", byName, []any{node("n1", taint("pool", "db")), node("n2")}, nil, []string{"pool"}},
+		{"a taint that the user lists", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"), taint("rack", "moves"))}, []string{"rack"}, []string{"pool"}},
+		{"a taint that only the drained node has", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"))}, nil, []string{"pool"}},
+		{"a taint that a Pod tolerates by key marks a pool", byName, []any{node("n1", taint("pool", "db")), node("n2")}, nil, []string{"pool"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := question(append(tt.there, pod("p", on("n1"), tt.pod))...)

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 const host, zoneKey, regionKey = v1.LabelHostname, v1.LabelTopologyZone, v1.LabelTopologyRegion
@@ -41,11 +42,10 @@ func taint(key, value string) func(*v1.Node) {
 // pod returns shop/NAME, owned by a ReplicaSet and labelled app=NAME, with one container and no
 // requests.
 func pod(name string, change ...func(*v1.Pod)) *v1.Pod {
-	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "shop", Name: name, UID: types.UID("uid-" + name), Labels: map[string]string{"app": name},
-		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: name, Controller: new(true)}},
-	}}
-	p.Spec.Containers = []v1.Container{{Name: "main"}}
+	p := objects.Pod("shop", name)
+	p.UID = types.UID("uid-" + name)
+	p.Labels = map[string]string{"app": name}
+	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: name, Controller: new(true)}}
 	for _, c := range change {
 		c(p)
 	}

@@ -21,9 +21,9 @@ func TestAudit_NodeWithMachine(t *testing.T) {
 		cpu  int
 		want string
 	}{
-		{"it finds another host", 2, "n2"},
-		{"it finds none", 8, ""},
-		{"it finds none beside the Pods that leave with it", 3, ""},
+		{"the Machine fits on another node", 2, "n2"},
+		{"the Machine fits on no node", 8, ""},
+		{"the Machine does not fit together with the evicted Pods", 3, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := question(node("n1"), node("n2"), pod("a", on("n1"), asks(cpu, "2")))
@@ -111,6 +111,6 @@ func TestAudit_PodsAndMachinesTogether(t *testing.T) {
 		}
 	}
 	if placed == 0 || nowhere == 0 {
-		t.Errorf("%d placed, %d nowhere: the draw is too tame", placed, nowhere)
+		t.Errorf("%d placed, %d nowhere: the generated cases are too simple", placed, nowhere)
 	}
 }

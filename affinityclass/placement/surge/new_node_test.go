@@ -23,18 +23,18 @@ func TestAudit_NewNode(t *testing.T) {
 		objects []any
 		want    map[string]string // the stage that rejects each Pod
 	}{
-		{"what finds no room elsewhere", []any{node("n1", cordoned), node("n2", has(cpu, "1")), pod("a", on("n1"), asks(cpu, "3"))}, nil},
-		{"nobody who is bound to this very node", []any{node("n1"), node("n2"), pod("a", on("n1"), selects(host, "n1")), pod("b", on("n1"))},
+		{"accepts a Pod that has no room on the existing nodes", []any{node("n1", cordoned), node("n2", has(cpu, "1")), pod("a", on("n1"), asks(cpu, "3"))}, nil},
+		{"rejects a Pod that selects the drained node's hostname", []any{node("n1"), node("n2"), pod("a", on("n1"), selects(host, "n1")), pod("b", on("n1"))},
 			map[string]string{"a": "node_selector"}},
-		{"who is bound to its zone", []any{node("n1", label(zoneKey, "a")), node("n2", label(zoneKey, "b")), pod("a", on("n1"), selects(zoneKey, "a"))}, nil},
-		{"who is bound to a zone that is called as the node", []any{node("n1", label(zoneKey, "n1")), pod("a", on("n1"), selects(zoneKey, "n1"))}, nil},
-		{"who tolerates what the node was given", []any{node("n1", taint("pool", "db")), node("n2", taint("pool", "db")), pod("a", on("n1"))}, map[string]string{"a": "taints"}},
-		{"what fits beside DaemonSets and static Pods", []any{node("n1"),
+		{"accepts a Pod that selects the drained node's zone", []any{node("n1", label(zoneKey, "a")), node("n2", label(zoneKey, "b")), pod("a", on("n1"), selects(zoneKey, "a"))}, nil},
+		{"accepts a Pod whose zone has the same name as the node", []any{node("n1", label(zoneKey, "n1")), pod("a", on("n1"), selects(zoneKey, "n1"))}, nil},
+		{"rejects a Pod that does not tolerate the node's taint", []any{node("n1", taint("pool", "db")), node("n2", taint("pool", "db")), pod("a", on("n1"))}, map[string]string{"a": "taints"}},
+		{"has only the room that DaemonSet and static Pods leave", []any{node("n1"),
 			pod("d", on("n1"), daemon, asks(cpu, "1")), pod("s", on("n1"), mirrored, asks(cpu, "1")), pod("a", on("n1"), asks(cpu, "2")), pod("b", on("n1"), asks(cpu, "1"))},
 			map[string]string{"b": "resources"}},
-		{"nobody whose data is on this very node", []any{node("n1", label("linbit.com/hostname", "n1")), pod("a", on("n1"), claims), volume(term("linbit.com/hostname=n1")), data()},
+		{"rejects a Pod whose volume is local to the drained node", []any{node("n1", label("linbit.com/hostname", "n1")), pod("a", on("n1"), claims), volume(term("linbit.com/hostname=n1")), data()},
 			map[string]string{"a": "volume_binding"}},
-		{"nobody whom its zone refuses", []any{node("n1", label(zoneKey, "a")), node("n2", label(zoneKey, "a")),
+		{"rejects a Pod that anti-affinity excludes from the zone", []any{node("n1", label(zoneKey, "a")), node("n2", label(zoneKey, "a")),
 			pod("web", on("n2")), pod("a", on("n1"), apart("web", zoneKey))}, map[string]string{"a": "pod_anti_affinity"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
-func TestResiduals(t *testing.T) {
+func TestResiduals_NameTheCause(t *testing.T) {
 	leaves := pod("a-1", on("n1"), asks(cpu, "1"))
 	agent := pod("d-1", daemon, on("n1"), asks(cpu, "1"))
 	tests := []struct {
@@ -19,12 +19,12 @@ func TestResiduals(t *testing.T) {
 		objects []any
 		want    []surge.Residual
 	}{
-		{"an empty host is none", []any{node("n1"), node("n2"), leaves}, nil},
+		{"an empty host has no residual", []any{node("n1"), node("n2"), leaves}, nil},
 		{"a larger host", []any{node("n1"), node("n2", has(cpu, "8"), has(memory, "32Gi")), leaves, pod("b", on("n2"), asks(cpu, "2"), asks(memory, "1Gi"))},
 			[]surge.Residual{{Host: "n2", Name: surge.LargerHost, Detail: "cpu 8, the candidate has 4; memory 32Gi, the candidate has 16Gi"}}},
 		{"less DaemonSet overhead", []any{node("n1"), node("n2"), leaves, agent, pod("b", on("n2"), asks(cpu, "1"))},
 			[]surge.Residual{{Host: "n2", Name: surge.LighterOverhead, Detail: "DaemonSets and static Pods request 0 of cpu, on the candidate 1"}}},
-		{"Pods that weigh nothing", []any{node("n1"), node("n2"), leaves, pod("b", on("n2")), pod("c", on("n2"), asks(disk, "0"))},
+		{"Pods without cpu and memory requests", []any{node("n1"), node("n2"), leaves, pod("b", on("n2")), pod("c", on("n2"), asks(disk, "0"))},
 			[]surge.Residual{{Host: "n2", Name: surge.WeightlessPods, Detail: "shop/b, shop/c"}}},
 	}
 	for _, tt := range tests {
@@ -70,6 +70,6 @@ func TestResiduals_ExplainEveryOccupiedHost(t *testing.T) {
 		}
 	}
 	if occupied < 40 {
-		t.Errorf("%d occupied hosts absorb: the draw is too tame", occupied)
+		t.Errorf("only %d occupied hosts fit the placeholder; the generated clusters are too simple", occupied)
 	}
 }

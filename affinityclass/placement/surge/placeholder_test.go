@@ -28,7 +28,7 @@ func TestPlaceholder_Pod(t *testing.T) {
 	}
 	r := p.Spec.Containers[0].Resources
 	if diff := cmp.Diff(map[string]string{"example.com/gpu": "1"}, texts(placement.Counted(r.Limits))); diff != "" {
-		t.Errorf("what may not be overcommitted has a limit (-want +got):\n%s", diff)
+		t.Errorf("resources that cannot be overcommitted need a limit (-want +got):\n%s", diff)
 	}
 	if p.Spec.PriorityClassName != "low" || p.Name != "surge-n1" {
 		t.Errorf("got %s, priority class %s", p.Name, p.Spec.PriorityClassName)
@@ -68,7 +68,7 @@ func TestPlaceholder_ToleratesPermanentTaints(t *testing.T) {
 		pod("a", on("n1")))
 	got, err := (&surge.Placeholder{}).Pod(c, surge.Reserve(c, surge.DrainSized))
 	if err != nil || len(got.Spec.Tolerations) != 1 || got.Spec.Tolerations[0].Key != "pool" {
-		t.Errorf("a node that is about to go is no host: %v, %v", got.Spec.Tolerations, err)
+		t.Errorf("a node that is about to be removed must not fit the placeholder: %v, %v", got.Spec.Tolerations, err)
 	}
 }
 

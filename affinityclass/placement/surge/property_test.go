@@ -81,7 +81,7 @@ func TestReserve_Properties(t *testing.T) {
 		}
 	}
 	if reserved == 0 || refused == 0 || clamped == 0 {
-		t.Errorf("%d reserved, %d refused, %d clamped: the draw is too tame", reserved, refused, clamped)
+		t.Errorf("%d reserved, %d refused, %d clamped: the generated cases are too simple", reserved, refused, clamped)
 	}
 }
 

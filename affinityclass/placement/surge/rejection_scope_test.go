@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-func TestClassify(t *testing.T) {
+func TestClassify_ScopeAndRemedyByStage(t *testing.T) {
 	there := types.NamespacedName{Namespace: "shop", Name: "db"}
 	tests := []struct {
 		reason placement.Reason
@@ -31,7 +31,7 @@ func TestClassify(t *testing.T) {
 		{placement.Reason{Stage: "affinity_constraints"}, surge.NodeLevel, "a host with a matching Pod would fit"},
 		{placement.Reason{Stage: "affinity_constraints", Blocking: there}, surge.NodeLevel, "an empty host would fit"},
 		{placement.Reason{Stage: "volume_binding"}, surge.Coarser, "a new node like n1 would fit"},
-		{placement.Reason{Stage: "a stage of tomorrow"}, surge.Coarser, "a new node like n1 would fit"},
+		{placement.Reason{Stage: "unknown_stage"}, surge.Coarser, "a new node like n1 would fit"},
 	}
 	pod := types.NamespacedName{Namespace: "shop", Name: "p"}
 	report := func(place surge.Place, new *surge.Twin) *surge.Report {
@@ -45,10 +45,10 @@ func TestClassify(t *testing.T) {
 		}
 		bound := &surge.Twin{Refused: []surge.Refused{refused}}
 		if remedy := report(surge.Place{}, bound).Remedy(&refused); remedy != "no other host fits either" {
-			t.Errorf("%+v: no node takes the Pod, not a new one either, and it says: %s", tt.reason, remedy)
+			t.Errorf("%+v: neither an existing nor a new node fits the Pod, but the remedy is: %s", tt.reason, remedy)
 		}
 		if remedy := report(surge.Place{Node: "n3"}, bound).Remedy(&refused); remedy == "no other host fits either" {
-			t.Errorf("%+v: n3 takes the Pod, and it says: %s", tt.reason, remedy)
+			t.Errorf("%+v: n3 fits the Pod, but the remedy is: %s", tt.reason, remedy)
 		}
 	}
 }

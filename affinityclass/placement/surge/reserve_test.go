@@ -13,7 +13,7 @@ import (
 
 const gpu, cpu, memory, disk = v1.ResourceName("example.com/gpu"), v1.ResourceCPU, v1.ResourceMemory, v1.ResourceEphemeralStorage
 
-func TestReserve(t *testing.T) {
+func TestReserve_RequestsByMode(t *testing.T) {
 	small := node("n1", has(memory, "4Gi"))
 	shared := candidate(small, pod("a", asks(cpu, "1")), pod("d", daemon, asks(cpu, "500m"), asks(memory, "1Gi")))
 	tests := []struct {
@@ -21,31 +21,31 @@ func TestReserve(t *testing.T) {
 		candidate    *surge.Candidate
 		drain, whole map[string]string // requests; nil for none
 	}{
-		{"no Pods, no placeholder", "there is nothing to land anywhere", candidate(small), nil, nil},
-		{"what does not move is not counted", "DaemonSet Pods, mirrors and finished Pods stay or are gone",
+		{"no Pods", "nothing needs to be rescheduled", candidate(small), nil, nil},
+		{"Pods that do not move are not counted", "DaemonSet, mirror and finished Pods are not rescheduled",
 			candidate(small, pod("d", daemon, asks(cpu, "1")), pod("m", mirrored, asks(cpu, "1")), pod("f", done, asks(cpu, "1"))), nil, nil},
-		{"the drain is the sum", "the placeholder is one Pod",
+		{"the requests of the Pods are summed", "one placeholder covers all Pods",
 			candidate(small, pod("a", asks(cpu, "1")), pod("b", asks(cpu, "500m"), asks(memory, "1Gi"))),
 			map[string]string{"cpu": "1500m", "memory": "1Gi"}, map[string]string{"cpu": "4", "memory": "4Gi"}},
-		{"both packing dimensions are raised, whatever the drain asks", "a host full of memory still has its cpu free",
+		{"whole-node mode reserves both cpu and memory", "a node whose memory is full may still have free cpu",
 			shared, map[string]string{"cpu": "1"}, map[string]string{"cpu": "3500m", "memory": "3Gi"}},
-		{"Pods that request nothing are reserved for", "their number decides, not the sum",
+		{"Pods without requests get a placeholder", "each Pod needs a Pod slot",
 			candidate(small, pod("a")), map[string]string{}, map[string]string{"cpu": "4", "memory": "4Gi"}},
-		{"a drain above the limit is cut in both modes", "whole-node leaves it to the clamp",
+		{"requests above the node's capacity are capped in both modes", "the placeholder must fit on an empty node",
 			candidate(small, pod("a", asks(cpu, "6"))), map[string]string{"cpu": "4"}, map[string]string{"cpu": "4", "memory": "4Gi"}},
-		{"an accelerator is raised only when the drain asks one", "a node's accelerators would block far more than the drain",
+		{"a GPU that no Pod requests is not reserved", "reserving it would block unrelated workloads",
 			candidate(node("n1", has(gpu, "8"), has(memory, "4Gi")), pod("a", asks(cpu, "1"))),
 			map[string]string{"cpu": "1"}, map[string]string{"cpu": "4", "memory": "4Gi"}},
-		{"and then wholly", "what the drain requests is a whole node's worth",
+		{"whole-node mode reserves all GPUs if a Pod requests one", "every requested resource is reserved in full",
 			candidate(node("n1", has(gpu, "8"), has(memory, "4Gi")), pod("a", asks(gpu, "1"))),
 			map[string]string{"example.com/gpu": "1"}, map[string]string{"cpu": "4", "memory": "4Gi", "example.com/gpu": "8"}},
-		{"so with ephemeral storage", "it is not packed by either",
+		{"whole-node mode reserves all ephemeral storage if a Pod requests some", "every requested resource is reserved in full",
 			candidate(node("n1", has(disk, "10Gi"), has(memory, "4Gi")), pod("a", asks(disk, "1Gi"))),
 			map[string]string{"ephemeral-storage": "1Gi"}, map[string]string{"cpu": "4", "memory": "4Gi", "ephemeral-storage": "10Gi"}},
-		{"init containers and sidecars count as the scheduler counts them", "the greater of one by one and together",
+		{"init containers and sidecars count as in kube-scheduler", "the larger of the init peak and the running total applies",
 			candidate(small, pod("a", asks(cpu, "1"), initContainer(cpu, "2")), pod("b", asks(cpu, "100m"), initContainer(cpu, "300m", sidecar))),
 			map[string]string{"cpu": "2400m"}, map[string]string{"cpu": "4", "memory": "4Gi"}},
-		{"a limit that is not positive is not raised to", "the drain asks no memory, and none can be asked",
+		{"a resource without free capacity is omitted", "no Pod requests memory, and the DaemonSet uses all of it",
 			candidate(small, pod("a", asks(cpu, "1")), pod("d", daemon, asks(memory, "5Gi"))),
 			map[string]string{"cpu": "1"}, map[string]string{"cpu": "4"}},
 	}
@@ -92,10 +92,10 @@ func TestReserve_Refusals(t *testing.T) {
 		pods         []*v1.Pod
 		drain, whole []v1.ResourceName
 	}{
-		{"what the drain requests and the node has none of", "no clamp under that limit reserves any of it",
+		{"a requested resource that DaemonSets use up", "capping it at the limit would reserve none",
 			append(full, pod("a", asks(memory, "1Gi"), asks(cpu, "1"))), []v1.ResourceName{memory}, []v1.ResourceName{memory}},
-		{"a resource the node does not know", "its limit is 0", []*v1.Pod{pod("a", asks(gpu, "1"))}, []v1.ResourceName{gpu}, []v1.ResourceName{gpu}},
-		{"a whole node's worth of nothing, for Pods that request nothing", "never an empty placeholder",
+		{"a resource that the node does not have", "its limit is 0", []*v1.Pod{pod("a", asks(gpu, "1"))}, []v1.ResourceName{gpu}, []v1.ResourceName{gpu}},
+		{"whole-node mode without free memory, for Pods without requests", "the placeholder would not reserve a whole node",
 			append(full, pod("a")), nil, []v1.ResourceName{memory}},
 	}
 	for _, tt := range tests {
@@ -141,7 +141,7 @@ func TestBudget_Check(t *testing.T) {
 func TestReschedulable_OnlyAppsDaemonSetsStay(t *testing.T) {
 	other := pod("a", on("n1"), daemon, asks(cpu, "1"), func(p *v1.Pod) { p.OwnerReferences[0].APIVersion = "example.com/v1" })
 	if got := candidate(node("n1"), other, pod("b", on("n1"), daemon)).Reschedulable(); len(got) != 1 || got[0] != other {
-		t.Errorf("a Pod of another group's DaemonSet has to land elsewhere, got %v", got)
+		t.Errorf("a Pod of another group's DaemonSet must be rescheduled, got %v", got)
 	}
 }
 
@@ -155,8 +155,8 @@ func TestReservation_Unlimited(t *testing.T) {
 		want []v1.ResourceName
 	}{
 		{"memory is missing", without, surge.WholeNode, []v1.ResourceName{memory}},
-		{"it is not asked for", without, surge.DrainSized, nil},
-		{"all is there", candidate(node("n1"), pod("a", asks(cpu, "1"))), surge.WholeNode, nil},
+		{"drain-sized mode", without, surge.DrainSized, nil},
+		{"the node has cpu and memory", candidate(node("n1"), pod("a", asks(cpu, "1"))), surge.WholeNode, nil},
 	} {
 		if got := surge.Reserve(tt.of, tt.mode).Unlimited(); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)

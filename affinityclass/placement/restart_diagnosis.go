@@ -1,0 +1,188 @@
+package placement
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
+)
+
+// This file finds the cause of a restart that fails, and checks whether that cause can be trusted.
+
+var (
+	// capacityStages are the filters that fail for a lack of capacity, and not for a conflict.
+	capacityStages = []string{StageResources, StageVolumeLimits, StageDevices, StageQuota}
+	// schedulerIndependentStages are the filters that the API server or the kubelet enforces, whichever
+	// scheduler places the Pod.
+	schedulerIndependentStages = []string{StageAdmission, StageQuota, StageNodeName, StageNodeSelector}
+	// stableStages are the filters whose result cannot change while a Pod runs.
+	stableStages = []string{StageResources, StageHostPorts, StageVolumeBinding, StageVolumeZone}
+)
+
+// findRivals returns the indexes of the workloads that take the room of workload i. It also reports
+// whether the failure is certain, which means that workload i or one of its rivals fails in every trial.
+func findRivals(workloads []Restart, tallies []*tally, i int) (rivals []int, certain bool) {
+	own := tallies[i]
+	alwaysFails := allTrue(own.failedInTrial)
+	anyFailedInTrial := slices.Clone(own.failedInTrial)
+
+	for j, other := range tallies {
+		if j == i || workloads[j].Idle || !overlaps(own.used, other.used) {
+			continue
+		}
+		if !failsWithout(own, other) {
+			continue
+		}
+
+		// If workload i sometimes succeeds, the other is a rival only if it then fails instead. A workload
+		// that has no running Pod loses nothing by failing, and an idle one takes nobody's room.
+		hasRunningPod := slices.ContainsFunc(workloads[j].Replicas, Replica.runs)
+		failsInstead := failsWithout(other, own) && hasRunningPod && !workloads[i].Idle
+		if !alwaysFails && !failsInstead {
+			continue
+		}
+
+		rivals = append(rivals, j)
+		for trial, failed := range other.failedInTrial {
+			if failed {
+				anyFailedInTrial[trial] = true
+			}
+		}
+	}
+	return rivals, allTrue(anyFailedInTrial)
+}
+
+// failsWithout reports whether there is a trial in which a fails and b succeeds.
+func failsWithout(a, b *tally) bool {
+	for trial, failed := range a.failedInTrial {
+		if failed && !b.failedInTrial[trial] {
+			return true
+		}
+	}
+	return false
+}
+
+// diagnose fills in the Reasons, Pending, Conflicts and Full of a workload whose restart fails. joint is
+// its tally from the restart of all workloads.
+func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *RestartResult) {
+	result.Reasons = joint.reasons
+	stage := firstReason(joint.reasons).Stage
+	if result.Displaced {
+		result.Full = slices.Contains(capacityStages, stage)
+		return
+	}
+
+	// Replace all Pods of this workload at once, which takes the update strategy out of the picture.
+	underLoad := sim.replaceAtOnce(workload, withActualLoad)
+	withRoom := sim.replaceAtOnce(workload, withFreeResources)
+
+	// The other workloads do not move in those trials. If the Pod's affinity selects one of them, it fails
+	// there for a reason that the joint restart does not have, so keep the joint reasons.
+	if conflict := firstReason(withRoom); conflict != nil && conflict.Stage != stage {
+		if conflict.Stage == StageAffinity || conflict.Stage == StageTags {
+			result.Pending = countReasons(joint.reasons)
+			result.Full = stage == StageResources
+			return
+		}
+	}
+
+	// Report a conflict first, because a lack of capacity must not hide it.
+	result.Pending = countReasons(underLoad)
+	result.Conflicts = countReasons(withRoom)
+	switch {
+	case result.Conflicts > 0:
+		result.Reasons = withRoom
+	case result.Pending > 0:
+		result.Reasons = underLoad
+		result.Full = true
+	default:
+		// Only the old Pods that the rollout keeps are in the way. Find out whether it is their resources.
+		rolloutWithRoom := sim.runTrials([]Restart{*workload}, withFreeResources)[0]
+		result.Full = rolloutWithRoom.reasons == nil
+	}
+}
+
+// replaceAtOnce deletes all old Pods of a workload, and then places the new ones in turn. For each
+// replica, it returns the reason why the new Pod cannot run, or nil.
+func (sim *restartSimulation) replaceAtOnce(workload *Restart, load clusterLoad) []*Reason {
+	t := sim.newTrial(0, load)
+	for _, replica := range workload.Replicas {
+		t.deleteOld(replica.Old)
+	}
+
+	// The replicas that have a node now come first, so that the reasons fall on those that have none.
+	reasons := make([]*Reason, len(workload.Replicas))
+	var created []int
+	for _, running := range []bool{true, false} {
+		for i, replica := range workload.Replicas {
+			if replica.Request == nil || replica.runs() != running {
+				continue
+			}
+			reasons[i] = t.chargeQuotas(replica.Request)
+			if reasons[i] == nil {
+				created = append(created, i)
+			}
+		}
+	}
+
+	t.placeInTurn(workload.Replicas, created, workload.Ordered, func(i int, _ string, reason *Reason) {
+		reasons[i] = reason
+	})
+	return reasons
+}
+
+// checkRunningPod tests the model on the first Pod of the workload that has a node. If a filter rejects
+// that node, the model or the snapshot lacks something, and checkRunningPod returns the reason.
+func (sim *restartSimulation) checkRunningPod(workload *Restart) *Reason {
+	first := slices.IndexFunc(workload.Replicas, Replica.runs)
+	if first < 0 {
+		return nil
+	}
+	pod := workload.Replicas[first].Old
+
+	overlay := sim.options.overlay(sim.snapshot)
+	node := overlay.NodeOf(pod.NodeName)
+	if node == nil || node.Node == nil || node.MaxPods == 0 {
+		return nil
+	}
+
+	cycle := overlay.NewCycle(pod, "")
+	rows := slices.DeleteFunc(filter.Plugins(cycle), func(row filter.Row) bool { return !slices.Contains(stableStages, row.Name) })
+	rows = filter.RunPreFilters(cycle, rows, []*cluster.NodeInfo{node})
+	return filter.FirstFailure(rows, node)
+}
+
+// isConclusive reports whether the reason why a Pod finds no node can be trusted. mismatch is the result
+// of checkRunningPod.
+func isConclusive(reason, mismatch *Reason, otherScheduler bool) bool {
+	if mismatch != nil && mismatch.Stage == reason.Stage {
+		return false // the same filter is wrong about the running Pod
+	}
+	return !otherScheduler || slices.Contains(schedulerIndependentStages, reason.Stage)
+}
+
+// firstReason returns the first reason that is not nil, or nil.
+func firstReason(reasons []*Reason) *Reason { return cmp.Or(reasons...) }
+
+// countReasons counts the reasons that are not nil.
+func countReasons(reasons []*Reason) int {
+	count := 0
+	for _, reason := range reasons {
+		if reason != nil {
+			count++
+		}
+	}
+	return count
+}
+
+func allTrue(values []bool) bool { return !slices.Contains(values, false) }
+
+func overlaps(a, b map[string]bool) bool {
+	for key := range a {
+		if b[key] {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,111 @@
+package placement
+
+import (
+	"cmp"
+	"slices"
+
+	v1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
+)
+
+// This file simulates preemption in one trial of a restart. It ignores PodDisruptionBudgets.
+
+// maxPreemptionNodes limits the nodes whose victims are compared.
+const maxPreemptionNodes = 8
+
+// mayPreempt reports whether the scheduler would evict other Pods for a Pod that finds no node.
+// Source: PodEligibleToPreemptOthers of kube-scheduler's plugin defaultpreemption, v1.37.2.
+func (t *trial) mayPreempt(request *Request) bool {
+	policy := request.Pod.Spec.PreemptionPolicy
+	neverPreempts := policy != nil && *policy == v1.PreemptNever
+	if t.load != withActualLoad || neverPreempts || request.BypassesScheduler() {
+		return false
+	}
+	return cluster.HasLowerPriority(t.snapshot.Snapshot, t.overlay.Priority(request))
+}
+
+// findVictims returns a node on which a Pod would fit after preemption, and the Pods to evict there. It
+// returns nil if there is no such node.
+// Source: findCandidates of k8s.io/kubernetes/pkg/scheduler/framework/preemption, v1.37.2.
+func (t *trial) findVictims(failed *search) (best *cluster.NodeInfo, victims []*cluster.Placed) {
+	if !t.mayPreempt(failed.Pod) {
+		return nil, nil
+	}
+	if t.podsByNode == nil {
+		t.podsByNode = cluster.PodsByNode(t.snapshot.Snapshot)
+	}
+
+	// Like the scheduler, start at a random node and compare only some of the nodes.
+	start := t.draw(max(1, len(failed.resolvable)))
+	compared := 0
+	for _, node := range slices.Concat(failed.resolvable[start:], failed.resolvable[:start]) {
+		if compared == maxPreemptionNodes || t.overlay.Exhausted() {
+			break
+		}
+
+		found := t.victimsOn(failed.Pod, node)
+		if found == nil {
+			continue
+		}
+		compared++
+		if best == nil || compareVictims(found, victims) < 0 {
+			best, victims = node, found
+		}
+	}
+	return best, victims
+}
+
+// compareVictims orders two results of victimsOn. The list whose most important Pod has the lower priority
+// comes first, and then the shorter list.
+// Source: two of the criteria of pickOneNodeForPreemption of kube-scheduler, v1.37.2.
+func compareVictims(a, b []*cluster.Placed) int {
+	return cmp.Or(
+		cmp.Compare(cluster.PriorityOf(a[0]), cluster.PriorityOf(b[0])),
+		cmp.Compare(len(a), len(b)),
+	)
+}
+
+// victimsOn returns the Pods that must leave a node for a new one, the most important first, or nil if
+// that would not help. It leaves the overlay as it was.
+// Source: SelectVictimsOnNode of kube-scheduler's plugin defaultpreemption, v1.37.2.
+func (t *trial) victimsOn(request *Request, node *cluster.NodeInfo) []*cluster.Placed {
+	o := t.overlay
+	fits := func() bool { return o.Spend(cycleWork) && t.newSearch(request).visit(o.NodeOf(node.Name)) }
+
+	// Remove every Pod that has a lower priority.
+	preemptible := cluster.Preemptible(o, node, t.podsByNode[node.Slot], o.Priority(request))
+	for _, pod := range preemptible {
+		cluster.Evict(o, pod)
+	}
+	helps := len(preemptible) > 0 && fits()
+
+	// Put them back, the most important first. A Pod that does not fit next to the new one is a victim.
+	var victims []*cluster.Placed
+	for _, pod := range preemptible {
+		cluster.Restore(o, pod)
+		if helps && !fits() {
+			cluster.Evict(o, pod)
+			victims = append(victims, pod)
+		}
+	}
+
+	for _, pod := range victims {
+		cluster.Restore(o, pod)
+	}
+	return victims
+}
+
+// preempt evicts Pods. If a victim is a new Pod of another rollout, its controller creates it again.
+func (t *trial) preempt(victims []*cluster.Placed) {
+	for _, pod := range victims {
+		cluster.Evict(t.overlay, pod)
+
+		if owner := t.owners[pod]; owner != nil {
+			i := slices.Index(owner.placed, pod)
+			owner.placed[i] = nil
+			owner.waiting = append(owner.waiting, i)
+			owner.available--
+		}
+	}
+}

@@ -1,0 +1,297 @@
+package placement
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
+)
+
+// This file simulates the controller of one workload in one trial of a restart.
+
+// rollout is the progress of one workload in one trial. A Pod counts as available as soon as it has a node.
+//
+// For example, a Deployment with 2 replicas, MaxSurge 1 and MaxUnavailable 0 takes two steps:
+//
+//	step  creates and places  deletes  toCreate  toDelete  available
+//	                                   0, 1      0, 1      0
+//	1     new Pod 0           old 0    1         1         1
+//	2     new Pod 1           old 1                        2
+//
+// If new Pod 0 finds no node, it stays in waiting. No old Pod may be deleted, and the rollout is stuck
+// until another rollout changes the cluster.
+type rollout struct {
+	*Restart
+	*tally
+	sortKey uint64 // pseudo-random; see orderControllers
+
+	// These lists hold indexes of Replicas.
+	toCreate    []int // new Pods that do not exist yet
+	waiting     []int // new Pods that exist and have no node
+	toDelete    []int // old Pods that still run
+	terminating []int // old Pods that were deleted and still use their nodes
+
+	wanted    int               // the number of new Pods
+	available int               // the number of new Pods that have a node
+	placed    []*cluster.Placed // by replica, the new Pod if it has a node
+	failures  []*Reason         // by replica, why the last attempt to create or place the new Pod failed
+	diskWait  *diskWait         // the last one that a new Pod has met
+
+	stuckAt int   // the value of trial.changes when the rollout last made no progress
+	spent   int64 // the steps that count against Options.Limit
+}
+
+// startRollout plans the rollout of a workload, and deletes its old Pods that have no node.
+func (t *trial) startRollout(workload *Restart, into *tally) *rollout {
+	r := &rollout{
+		Restart:  workload,
+		tally:    into,
+		sortKey:  t.hash(workload.Name),
+		placed:   make([]*cluster.Placed, len(workload.Replicas)),
+		failures: make([]*Reason, len(workload.Replicas)),
+		stuckAt:  -1,
+	}
+
+	// Missing Pods are created, and surplus Pods are deleted, before any running Pod is replaced.
+	var toReplace []int
+	for i, replica := range workload.Replicas {
+		switch {
+		case !replica.runs() || t.lacksInterim(replica.Old):
+			t.deleteOld(replica.Old)
+			if replica.Request != nil {
+				r.toCreate = append(r.toCreate, i)
+			}
+		case replica.Request == nil:
+			r.toDelete = append(r.toDelete, i)
+		default:
+			toReplace = append(toReplace, i)
+		}
+	}
+	r.toCreate = append(r.toCreate, toReplace...)
+	r.toDelete = append(r.toDelete, toReplace...)
+	r.wanted = len(r.toCreate)
+
+	// Interchangeable Pods may be deleted in any order, so every trial but the first shuffles them.
+	if !workload.Paired && t.number > 0 {
+		for i := len(r.toDelete) - 1; i > 0; i-- {
+			j := t.draw(i + 1)
+			r.toDelete[i], r.toDelete[j] = r.toDelete[j], r.toDelete[i]
+		}
+	}
+	return r
+}
+
+// step lets a controller create and delete what its strategy allows, and places one of its Pods. It
+// reports whether anything changed.
+//
+// It approximates three controllers of k8s.io/kubernetes/pkg/controller, v1.37.2: rolloutRolling in
+// deployment and, for Paired workloads, updateStatefulSet in statefulset and rollingUpdate in daemon.
+func (t *trial) step(r *rollout) bool {
+	if t.isStuck(r) {
+		return false
+	}
+	changesBefore := t.changes
+
+	if !r.exceededLimit && r.available < r.wanted {
+		cluster.SetSpent(t.overlay, r.spent) // each workload has its own step limit
+		t.createPods(r)
+		t.placeOne(r)
+		t.recordSpentSteps(r)
+	}
+	t.deletePods(r)
+
+	if t.changes == changesBefore {
+		r.stuckAt = t.changes
+		return false
+	}
+	return true
+}
+
+// isStuck reports whether the rollout's last step made no progress, and nothing has changed since.
+func (t *trial) isStuck(r *rollout) bool { return r.stuckAt == t.changes }
+
+// recordSpentSteps moves the overlay's step count to the rollout, and records whether it exceeds the limit.
+func (t *trial) recordSpentSteps(r *rollout) {
+	if t.overlay.Exhausted() {
+		r.exceededLimit = true
+		r.addUnknown(ErrTooMuch.Error())
+	}
+	r.spent = cluster.SetSpent(t.overlay, 0)
+}
+
+// mayCreate reports whether the strategy allows the controller to create another Pod now.
+func (r *rollout) mayCreate() bool {
+	surge := len(r.toDelete) - len(r.toCreate) // the Pods that exist beyond the wanted number
+	waitsForPrevious := r.Ordered && len(r.waiting) > 0
+	return len(r.toCreate) > 0 && surge < r.MaxSurge && !waitsForPrevious
+}
+
+// mayDelete reports whether enough Pods would remain available without one of the old Pods.
+func (r *rollout) mayDelete() bool {
+	return len(r.toDelete)+r.available > r.wanted-r.MaxUnavailable
+}
+
+// createPods creates new Pods until the strategy or a quota stops it.
+func (t *trial) createPods(r *rollout) {
+	for r.mayCreate() {
+		i := r.toCreate[0]
+		request := r.Replicas[i].Request
+		if len(t.overlay.QuotasOf(request)) > 0 {
+			t.scarce = true
+			r.used["namespace "+request.Object.Namespace] = true
+		}
+
+		r.failures[i] = t.chargeQuotas(request)
+		if r.failures[i] != nil {
+			t.waited = true
+			return
+		}
+
+		r.toCreate = r.toCreate[1:]
+		r.waiting = append(r.waiting, i)
+	}
+}
+
+// chargeQuotas charges a new Pod to its quotas, or returns why one of them rejects it.
+func (t *trial) chargeQuotas(request *Request) *Reason {
+	if t.load == withoutOtherPods || len(t.overlay.QuotasOf(request)) == 0 {
+		return nil
+	}
+	if reason := filter.OverQuota(t.newCycle(request)); reason != nil {
+		return reason
+	}
+	t.overlay.ClaimQuota(request, 1, nil)
+	return nil
+}
+
+// placeOne places the first waiting Pod for which there is a node, with preemption if necessary. It
+// records why the Pods before that one fail.
+func (t *trial) placeOne(r *rollout) {
+	for position, i := range r.waiting {
+		replica := &r.Replicas[i]
+
+		// An identical Pod has just failed, so skip the search.
+		if position > 0 {
+			previous := r.waiting[position-1]
+			if r.Replicas[previous].Request == replica.Request {
+				r.failures[i] = r.failures[previous]
+				continue
+			}
+		}
+
+		node, victims, reason := t.schedule(replica, r.tally)
+		r.failures[i] = reason
+		if node == nil {
+			continue
+		}
+		if wait := t.findDiskWait(replica.Request, node); wait != nil {
+			r.diskWait = wait
+			r.failures[i] = wait.reason
+			continue
+		}
+
+		r.waiting = slices.Delete(r.waiting, position, position+1)
+		t.preempt(victims)
+		pod := t.place(replica.Request, node)
+
+		t.mountedSince.add(pod.Key(), replica.Request.Volumes, node.Name)
+		t.owners[pod] = r
+		r.placed[i] = pod
+		r.used[node.Name] = true
+		r.available++
+		return
+	}
+}
+
+// deletePods deletes the old Pods that the strategy does not need any more.
+func (t *trial) deletePods(r *rollout) {
+	for _, i := range r.terminating {
+		t.deleteOld(r.Replicas[i].Old)
+	}
+	r.terminating = nil
+
+	position := 0
+	for position < len(r.toDelete) && r.mayDelete() {
+		i := r.toDelete[position]
+		replica := &r.Replicas[i]
+		isReplaced := replica.Request != nil
+
+		// A DaemonSet that surges keeps each old Pod until that Pod's own replacement runs.
+		if r.Paired && r.MaxSurge > 0 && isReplaced && r.placed[i] == nil {
+			position++
+			continue
+		}
+		r.toDelete = slices.Delete(r.toDelete, position, position+1)
+
+		// A ReplicaSet does not wait for a Pod to terminate before it creates the next, which then may
+		// preempt others. So such a Pod keeps its node for one more step.
+		if !r.Paired && isReplaced && t.mayPreempt(replica.Request) {
+			r.terminating = append(r.terminating, i)
+			t.changes++
+		} else {
+			t.deleteOld(replica.Old)
+		}
+	}
+}
+
+// deleteOld frees the node, the devices and the quota of an existing Pod, which may be nil. If that Pod was
+// evicted, deleteOld frees those of its interim replacement.
+func (t *trial) deleteOld(old *Request) {
+	if old == nil {
+		return
+	}
+
+	o := t.overlay
+	placed := cluster.Scheduled(o.Snapshot, old)
+	if replacement, wasEvicted := t.interims[old]; wasEvicted {
+		if slices.Contains(replacement.rollout.toCreate, replacement.index) {
+			return // the replacement was never created
+		}
+		old = replacement.rollout.Replicas[replacement.index].Request
+		placed = replacement.rollout.placed[replacement.index]
+	}
+
+	o.ClaimQuota(old, -1, nil)
+	cluster.Evict(o, placed)
+	if len(old.Claims) > 0 {
+		o.Storage = o.Storage.Left([]types.NamespacedName{{Namespace: old.Object.Namespace, Name: old.Object.Name}})
+	}
+	t.changes++
+}
+
+// tryIdle checks whether each Pod of an idle workload could start now. It does not place the Pods.
+func (t *trial) tryIdle(r *rollout) {
+	for _, i := range r.toCreate {
+		replica := &r.Replicas[i]
+		if t.load != withoutOtherPods {
+			r.failures[i] = filter.OverQuota(t.newCycle(replica.Request))
+		}
+		if r.failures[i] != nil {
+			continue
+		}
+
+		node, _, reason := t.schedule(replica, r.tally)
+		r.failures[i] = reason
+		if node == nil {
+			continue
+		}
+
+		if wait := t.findDiskWait(replica.Request, node); wait != nil && !wait.canUseDiskNode {
+			r.addUnknown(wait.describe())
+		}
+		r.used[node.Name] = true
+		r.available++
+	}
+	t.recordSpentSteps(r)
+}
+
+// recordOutcome adds the outcome of a finished trial to the workload's tally.
+func (r *rollout) recordOutcome() {
+	failed := r.available < r.wanted && firstReason(r.failures) != nil
+	r.failedInTrial = append(r.failedInTrial, failed)
+	if failed && r.reasons == nil {
+		r.reasons = r.failures
+	}
+}

@@ -1,0 +1,108 @@
+package surge
+
+import (
+	"fmt"
+	"slices"
+
+	v1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+)
+
+// This file reports which nodes the placeholder Pod loses by requiring a node label. "The candidate" is
+// the node to be drained.
+
+// Narrowing describes the effect of requiring the placeholder's node to have a label value.
+type Narrowing struct {
+	Label, Value string // the label and its allowed values
+	Required     bool   // the placeholder already requires it; otherwise it is a suggestion
+	// Excluded lists, sorted, the nodes that fit the placeholder only without this requirement.
+	// Hosts is the number that still fit with it.
+	Excluded []string
+	Hosts    int
+	Nodes    int // number of other nodes with that value
+	Of       int // total number of other nodes
+}
+
+// Price describes the drawback of the requirement for display.
+func (n *Narrowing) Price() string {
+	return fmt.Sprintf("%d of %d other nodes qualify; a new node must have the same label, or the placeholder stays Pending", n.Nodes, n.Of)
+}
+
+// evaluateNarrowings reports on each label that the placeholder requires, and on the instance type
+// as a suggestion.
+func (a *auditor) evaluateNarrowings() error {
+	if !a.report.Size().Reserves() {
+		return nil
+	}
+
+	labels := slices.Concat(a.placeholder.Same, keysOf(a.placeholder.derivedTerms))
+	if _, ok := a.candidate.Node.Labels[v1.LabelInstanceTypeStable]; ok {
+		labels = append(labels, v1.LabelInstanceTypeStable)
+	}
+	slices.Sort(labels)
+
+	for _, label := range slices.Compact(labels) {
+		narrowing, err := a.evaluateNarrowing(label)
+		if err != nil {
+			return err
+		}
+		a.report.Narrowings = append(a.report.Narrowings, *narrowing)
+	}
+	return nil
+}
+
+// evaluateNarrowing compares the placeholder's nodes with and without the requirement on one label.
+func (a *auditor) evaluateNarrowing(label string) (*Narrowing, error) {
+	node := a.candidate.Node
+	n := &Narrowing{Label: label, Value: node.Labels[label], Required: true}
+
+	// Build one placeholder without the requirement.
+	without := a.placeholder
+	without.Same = slices.DeleteFunc(slices.Clone(without.Same), func(l string) bool { return l == label })
+	without.derivedTerms = filterTerms(without.derivedTerms, func(key string) bool { return key != label })
+
+	// Build another with it. The requirement comes from the evicted Pods or the user, or is only a suggestion.
+	with := a.placeholder
+	requirement := []v1.NodeSelectorTerm{termForLabels(node.Labels, label)}
+	derived := filterTerms(with.derivedTerms, func(key string) bool { return key == label })
+	if len(derived) > 0 {
+		requirement = derived
+		n.Value = formatValues(derived)
+	} else if !slices.Contains(with.Same, label) {
+		n.Required = false
+		with.Same = append(slices.Clone(with.Same), label)
+	}
+
+	fitWithout, err := a.nodesThatFit(&without)
+	if err != nil {
+		return nil, err
+	}
+	fitWith, err := a.nodesThatFit(&with)
+	if err != nil {
+		return nil, err
+	}
+	n.Hosts = len(fitWith)
+	n.Excluded = slices.DeleteFunc(fitWithout, func(name string) bool {
+		_, stillFits := slices.BinarySearch(fitWith, name)
+		return stillFits
+	})
+
+	others := a.otherNodes()
+	n.Of = len(others)
+	for _, other := range others {
+		if matchesAnyTerm(other, requirement) {
+			n.Nodes++
+		}
+	}
+	return n, nil
+}
+
+// nodesThatFit returns the nodes on which a placeholder can be scheduled.
+func (a *auditor) nodesThatFit(p *Placeholder) ([]string, error) {
+	_, request, err := a.placeholderRequest(a.report.Size().Reservation, p)
+	if err != nil {
+		return nil, err
+	}
+	return sortedCandidateNames(a.cordoned.Preview(request, placement.Options{})), nil
+}
