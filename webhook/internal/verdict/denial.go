@@ -64,12 +64,21 @@ type Denial struct {
 
 // Apply turns a verdict into this denial. Every message has the form "<object>: <problem>; <fix>".
 func (d *Denial) Apply(v Verdict, title string) Verdict {
-	v.Kind, v.Reason, v.Code, v.Facts.Err = d.Kind, d.Reason, d.Code, d.Err
-	v.Message, v.Violations, v.Causes = title+": "+d.Problem, d.Broken, d.Causes
-	v.Problem, v.Fixes = d.Problem, d.Fixes
+	v.Kind = d.Kind
+	v.Reason = d.Reason
+	v.Code = d.Code
+	v.Problem = d.Problem
+	v.Fixes = d.Fixes
+	v.Violations = d.Broken
+	v.Facts.Err = d.Err
+
+	v.Causes = d.Causes
 	if d.Cause != "" {
 		v.Causes = append(v.Causes, metav1.StatusCause{Type: d.Cause, Field: d.Field, Message: d.Problem})
 	}
+
+	// The message has only the best fix. The others become causes.
+	v.Message = title + ": " + d.Problem
 	for i, f := range d.Fixes {
 		if i == 0 {
 			v.Message += "; " + f.String()
@@ -91,17 +100,24 @@ func CausesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
 	return causes
 }
 
-// Unread completes a denial for a failed read. The verdict is Unknown, because nothing was proven. A
-// Forbidden error gets code 403 and its own reason, because retrying does not help.
+// Unread completes a denial for a failed read. d.Problem must name what was read, and becomes a sentence. The verdict
+// is Unknown, because nothing was proven. A Forbidden error gets code 403 and its own reason, because retrying does
+// not help.
 func (d *Denial) Unread(err error, fixes []fix.Fix, forbidden Reason) *Denial {
-	d.Kind, d.Err = Unknown, err
+	d.Kind = Unknown
+	d.Err = err
+
 	if apierrors.IsForbidden(err) {
-		d.Reason, d.Code, d.Fixes = forbidden, http.StatusForbidden, ByAdmin("restore the webhook's ClusterRole")
+		d.Reason = forbidden
+		d.Code = http.StatusForbidden
 		d.Problem += " may not be read by the affinity webhook"
+		d.Fixes = ByAdmin("restore the webhook's ClusterRole")
 		return d
 	}
-	d.Code, d.Fixes = http.StatusServiceUnavailable, fixes
+
+	d.Code = http.StatusServiceUnavailable
 	d.Problem += " could not be read now"
+	d.Fixes = fixes
 	return d
 }
 

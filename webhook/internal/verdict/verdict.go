@@ -246,11 +246,14 @@ type Weighted struct {
 // Outside returns a function that reports whether a node is outside the Pod's class or its tenant's
 // fence. During a class change, only the fence is checked.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
-	classless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited // the fence can be checked without a class
+	// If only the Pod's class is unknown, its fence can still be checked.
 	tenancy := policies.Tenancy(namespace)
-	if v.Reason == NodeAgent || v.Kind == Unknown && (!classless || tenancy.Missing) {
+	onlyClassIsUnknown := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited
+	fenceIsUnknown := v.Kind == Unknown && (!onlyClassIsUnknown || tenancy.Missing)
+	if v.Reason == NodeAgent || fenceIsUnknown {
 		return func(*corev1.Node) bool { return false }
 	}
+
 	var allowed, own []*affinityclass.Class
 	if tenancy.Restricted {
 		allowed = lookup.ExistingClasses(policies, tenancy.Allowed)
@@ -258,9 +261,14 @@ func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*cor
 	if v.Reason != ClassChanging {
 		own = lookup.ExistingClasses(policies, v.Facts.Classes)
 	}
+
 	return func(node *corev1.Node) bool {
+		if node == nil {
+			return false
+		}
 		has := func(class *affinityclass.Class) bool { return class.Has(node) }
 		lacks := func(class *affinityclass.Class) bool { return !class.Has(node) }
-		return node != nil && (tenancy.Restricted && !slices.ContainsFunc(allowed, has) || slices.ContainsFunc(own, lacks))
+		outsideFence := tenancy.Restricted && !slices.ContainsFunc(allowed, has)
+		return outsideFence || slices.ContainsFunc(own, lacks)
 	}
 }

@@ -13,12 +13,13 @@ func NotEnforced(mode policy.Mode) string {
 }
 
 // AdmitWithWarning turns a denial into a warning. The reason and code stay those of the denial.
-// The problem, the fix and the explanation are separate warnings if one would be too long.
+// The problem, the fix and the explanation become separate warnings if they do not fit into one.
 func AdmitWithWarning(v Verdict, explanation string) Verdict {
 	v.Kind = Warned
 	v.Warnings = append(MessageWarnings(&v), explanation)
 	v.Message += "; " + explanation
 	v.Problem += "; " + explanation
+
 	if len(v.Message) <= message.MaxWarningLength {
 		v.Warnings = []string{message.Printable(v.Message)}
 	}
@@ -32,17 +33,20 @@ func MessageWarnings(v *Verdict) []string {
 	if len(v.Message) <= message.MaxWarningLength || len(v.Fixes) == 0 {
 		return []string{message.Clip(message.Printable(v.Message))}
 	}
+
+	problem := message.Quoted(Title(v.Facts.Subject)) + ": " + v.Problem
 	advice := v.Fixes[0].String()
 	if len(advice) > message.MaxWarningLength {
 		advice = v.Fixes[0].Instruction()
 	}
-	return []string{message.Clip(message.Printable(message.Quoted(Title(v.Facts.Subject)) + ": " + v.Problem)), message.Clip(message.Printable(advice))}
+	return []string{message.Clip(message.Printable(problem)), message.Clip(message.Printable(advice))}
 }
 
 // PrependWarning adds a warning in front, and drops the last one if there are too many.
 func PrependWarning(v Verdict, text string) Verdict {
 	rest := v.Warnings[:min(len(v.Warnings), message.MaxWarnings-1)]
-	v.Repeated = max(0, v.Repeated-len(v.Warnings)+len(rest))
+	dropped := len(v.Warnings) - len(rest)
+	v.Repeated = max(0, v.Repeated-dropped) // the repeated warnings are the last ones
 	v.Warnings = append([]string{message.Clip(message.Printable(text))}, rest...)
 	return v
 }

@@ -17,12 +17,14 @@ import (
 
 // BinaryValue denies a Pod whose annotation is invalid, or that lacks the terms for it. It needs no policy.
 func BinaryValue(d *gather.Description) (decision Decision, denied bool) {
-	switch {
-	case len(d.BinaryErrors) > 0:
-		return unrelaxed(Finding{Kind: verdict.Denied, Reason: verdict.BinaryMalformed}), true
-	case d.Template == nil && !LostTerms(d).Empty(): // the terms are added to the Pods, not to the template
-		// The mutating webhook was not called, or another webhook removed them. The Pod is not at fault.
-		return unrelaxed(Finding{Kind: verdict.Unknown, Reason: verdict.BinaryLost}), true
+	if len(d.BinaryErrors) > 0 {
+		return asDecision(Finding{Kind: verdict.Denied, Reason: verdict.BinaryMalformed}), true
+	}
+
+	// The mutating webhook adds the terms to Pods, and not to templates. If a Pod lacks them, that webhook was
+	// not called or another one removed them. The Pod is not at fault, so the verdict is Unknown.
+	if d.Template == nil && !LostTerms(d).Empty() {
+		return asDecision(Finding{Kind: verdict.Unknown, Reason: verdict.BinaryLost}), true
 	}
 	return Decision{}, false
 }
@@ -36,9 +38,9 @@ func LostTerms(d *gather.Description) binaryaffinity.Value {
 // Pod keeps the terms that it was created with.
 func BinaryChange(d *gather.Description) Decision {
 	if len(d.BinaryErrors) > 0 {
-		return unrelaxed(Finding{Kind: verdict.Denied, Reason: verdict.BinaryMalformed})
+		return asDecision(Finding{Kind: verdict.Denied, Reason: verdict.BinaryMalformed})
 	}
-	return unrelaxed(Finding{Kind: verdict.Allowed, Reason: verdict.BinaryChanged})
+	return asDecision(Finding{Kind: verdict.Allowed, Reason: verdict.BinaryChanged})
 }
 
 // UnmetRequirement describes required tags that leave a Pod no node, or that could not be checked.
@@ -53,19 +55,28 @@ type UnmetRequirement struct {
 // Requirement revises the decision on an admitted Pod with the result of gather.Reads.Neighbours. A lack of
 // resources is never a reason to deny.
 func Requirement(d *gather.Description, decision Decision, found *gather.Neighbours, err error) Decision {
-	kind, reason := verdict.Denied, verdict.RequireUnsatisfied
+	var unmet Finding
 	switch {
 	case apierrors.IsForbidden(err):
-		kind, reason = verdict.Unknown, verdict.NeighboursForbidden
+		unmet = Finding{Kind: verdict.Unknown, Reason: verdict.NeighboursForbidden}
 	case err != nil:
-		kind, reason = verdict.Unknown, verdict.NeighboursUnreadable
-	case found == nil || !found.Broken:
+		unmet = Finding{Kind: verdict.Unknown, Reason: verdict.NeighboursUnreadable}
+	case found != nil && found.Broken:
+		unmet = Finding{Kind: verdict.Denied, Reason: verdict.RequireUnsatisfied}
+	default:
 		return decision
 	}
+
+	// A gated Pod is checked again when its last gate is removed.
 	action := cmp.Or(d.Settings.UnsatisfiableRequire, v1alpha1.Deny)
-	decision.Unmet = &UnmetRequirement{Reason: reason, Neighbours: found, Err: err, Tolerated: action == v1alpha1.Warn || d.Gated()}
-	if !decision.Unmet.Tolerated {
-		decision.Kind, decision.Reason, decision.Action = kind, reason, action
+	tolerated := action == v1alpha1.Warn || d.Gated()
+	decision.Unmet = &UnmetRequirement{Reason: unmet.Reason, Neighbours: found, Err: err, Tolerated: tolerated}
+	if tolerated {
+		return decision
 	}
+
+	decision.Kind = unmet.Kind
+	decision.Reason = unmet.Reason
+	decision.Action = action
 	return decision
 }

@@ -12,8 +12,8 @@ import (
 // classResult is the result of the class rule.
 type classResult struct {
 	violations []Violation
-	violated   []*affinityclass.Class
-	changing   bool // the Pod satisfies only a previous class in place of some class
+	violated   []*affinityclass.Class // the classes that those violations concern
+	changing   bool                   // a class change is in progress, and the Pod still satisfies only the previous class
 }
 
 // checkClasses applies the class rule. A Pod that belongs to several releases must satisfy all their classes.
@@ -27,6 +27,7 @@ func checkClasses(d *gather.Description, constraints *affinityclass.Asked) (resu
 			result.changing = true
 			continue
 		}
+
 		result.violated = append(result.violated, class)
 		for _, proof := range proofs {
 			result.violations = append(result.violations, Violation{Rule: OutsideClass, Class: class.Name(), Proof: proof})
@@ -40,8 +41,9 @@ func checkClasses(d *gather.Description, constraints *affinityclass.Asked) (resu
 func satisfiesFormer(d *gather.Description, constraints *affinityclass.Asked, class *affinityclass.Class) bool {
 	for _, name := range d.Classes.Former[class.Name()] {
 		if name == policy.NoneBefore {
-			return true
+			return true // the Pod had no class before, so any constraints will do
 		}
+
 		former, err := d.Policy.Class(name)
 		if err == nil && len(constraints.Breaks(former)) == 0 {
 			return true

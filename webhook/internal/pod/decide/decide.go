@@ -26,39 +26,54 @@ func check(d *gather.Description) Finding {
 		return finding
 	}
 
-	// The first three rules are proofs about the Pod's constraints. They share one work limit, and a proof
-	// that exceeds it is a violation.
+	// The rules for classes, the fence and reserved nodes are proofs about the Pod's constraints. They share one
+	// work limit, and a proof that exceeds it is a violation.
 	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
 	class := checkClasses(d, &constraints)
 	fence := checkFence(d, &constraints, class.violated)
-	reserved := append(checkEntitlement(d, class.violated), checkTolerations(d, &constraints, d.Pod.Spec.Tolerations)...)
-	proven := len(class.violations)+len(fence)+len(reserved) == 0
-	pinned := checkPinnedNode(d, proven)
+	reserved := checkEntitlement(d, class.violated)
+	reserved = append(reserved, checkTolerations(d, &constraints, d.Pod.Spec.Tolerations)...)
+	violations := slices.Concat(fence, reserved, class.violations)
+	proven := len(violations) == 0
 
 	// A class sets the action for its own violations only. Leaving the fence or reaching reserved nodes is
 	// always Deny.
-	f := Finding{Kind: verdict.Denied, Action: v1alpha1.Deny, Violations: slices.Concat(fence, reserved, class.violations)}
-	onlyClasses := len(fence)+len(reserved) == 0
-	// A Pod that names a reserved class is not injected, so it leaves the fence too. The name is the cause.
-	namesReserved := len(reserved) > 0 && reserved[0].Rule == ReservedClass
-	switch {
-	case pinned != nil:
-		if onlyClasses && pinned.fit.Open {
-			f.Action = strictestAction(slices.Concat(class.violated, pinned.fit.Outside))
+	violatesOnlyClasses := len(fence) == 0 && len(reserved) == 0
+
+	// If the Pod is pinned to a node that it may not use, that is the only violation reported.
+	if pinned := checkPinnedNode(d, proven); pinned != nil {
+		action := v1alpha1.Deny
+		if violatesOnlyClasses && pinned.fit.Open {
+			action = strictestAction(slices.Concat(class.violated, pinned.fit.Outside))
 		}
-		return pinned.finding(d, f.Action)
-	case proven, provenByNode(d):
+		return pinned.finding(d, action)
+	}
+
+	if proven || provenByNode(d) {
 		return satisfied(d, class.changing)
-	case len(fence) > 0 && !namesReserved:
-		f.Reason = verdict.FenceBroken
-	case len(reserved) > 0:
-		f.Reason = verdict.ClassReserved
-	case Contradictory(d.Compiled):
-		f.Reason, f.Action = verdict.ClassesConflict, strictestAction(class.violated)
-	default:
-		f.Reason, f.Action = verdict.ContractBroken, strictestAction(class.violated)
+	}
+
+	f := Finding{Kind: verdict.Denied, Reason: denialReason(d, fence, reserved), Action: v1alpha1.Deny, Violations: violations}
+	if violatesOnlyClasses {
+		f.Action = strictestAction(class.violated)
 	}
 	return f
+}
+
+// denialReason returns the reason for a Pod with violations. The fence comes first, then reserved nodes, then classes.
+func denialReason(d *gather.Description, fence, reserved []Violation) verdict.Reason {
+	// A Pod that names a reserved class is not injected, so it leaves the fence too. The name is the cause.
+	namesReserved := len(reserved) > 0 && reserved[0].Rule == ReservedClass
+
+	switch {
+	case len(fence) > 0 && !namesReserved:
+		return verdict.FenceBroken
+	case len(reserved) > 0:
+		return verdict.ClassReserved
+	case Contradictory(d.Compiled):
+		return verdict.ClassesConflict
+	}
+	return verdict.ContractBroken
 }
 
 // satisfied is the finding for a Pod without violations.
@@ -78,5 +93,5 @@ func satisfied(d *gather.Description, changing bool) Finding {
 
 // Mirror admits the mirror of a static Pod, which the kubelet runs whatever admission says.
 func Mirror() Decision {
-	return unrelaxed(Finding{Kind: verdict.NotGoverned, Reason: verdict.MirrorPod})
+	return asDecision(Finding{Kind: verdict.NotGoverned, Reason: verdict.MirrorPod})
 }

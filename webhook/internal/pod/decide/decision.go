@@ -41,6 +41,16 @@ type Finding struct {
 	Err error
 }
 
+// hasProvenViolation reports whether the Pod was evaluated, and violates a rule.
+func (f *Finding) hasProvenViolation() bool { return f.Kind == verdict.Denied && len(f.Violations) > 0 }
+
+// hasUnreadNode reports whether the Pod is pinned to a node that could not be read. That is the only Unknown
+// finding with a violation.
+func (f *Finding) hasUnreadNode() bool { return f.Kind == verdict.Unknown && len(f.Violations) > 0 }
+
+// awaitsClass reports whether the Pod belongs to a release whose class is not known yet.
+func (f *Finding) awaitsClass() bool { return f.Reason == verdict.ClassAwaited }
+
 // Waiver says why a Pod is admitted although its Finding is Denied or Unknown.
 type Waiver string
 
@@ -52,7 +62,7 @@ const (
 	WarnAction       Waiver = "warn action"        // its classes or its namespace only warn of violations
 	StillGated       Waiver = "still gated"        // it is evaluated again when its last scheduling gate is removed
 	ModeNotEnforced  Waiver = "mode not enforced"  // it could not be evaluated, and the mode is warn or audit
-	ClassNotEnforced Waiver = "class not enforced" // its node could not be read, and only such a class is at stake
+	ClassNotEnforced Waiver = "class not enforced" // its node could not be read, and the classes concerned only warn or audit
 	AnyOwner         Waiver = "any owner"          // its owner is unresolved, and no owner could change the verdict
 )
 
@@ -73,15 +83,14 @@ type Decision struct {
 }
 
 // Admits reports whether the Pod is admitted.
-func (d *Decision) Admits() bool { return admits(d.Kind) }
+func (d *Decision) Admits() bool { return d.Kind != verdict.Denied && d.Kind != verdict.Unknown }
 
 // NeedsLiveRead reports whether the decision must be made again if it was made from cached data. That is
 // so for a denial, and for a missing owner or an unusable class that only the mode excuses.
 func (d *Decision) NeedsLiveRead() bool {
-	return d.Kind == verdict.Denied || d.Finding.Kind == verdict.Denied && d.Waiver == ModeNotEnforced
+	excusedByMode := d.Finding.Kind == verdict.Denied && d.Waiver == ModeNotEnforced
+	return d.Kind == verdict.Denied || excusedByMode
 }
 
-func admits(kind verdict.Kind) bool { return kind != verdict.Denied && kind != verdict.Unknown }
-
-// unrelaxed returns the decision that takes a finding as it is.
-func unrelaxed(f Finding) Decision { return Decision{Kind: f.Kind, Reason: f.Reason, Finding: f} }
+// asDecision returns the decision for a finding to which no waiver applies.
+func asDecision(f Finding) Decision { return Decision{Kind: f.Kind, Reason: f.Reason, Finding: f} }

@@ -1,16 +1,31 @@
 package decide
 
 import (
+	"cmp"
+
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/internal/lookup"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
+// waiverEffects says what each waiver of enforce does to a decision. An empty reason keeps that of the finding.
+var waiverEffects = map[Waiver]struct {
+	kind   verdict.Kind
+	reason verdict.Reason
+}{
+	Exempted:         {kind: verdict.Allowed, reason: verdict.Exempt},
+	AuditAction:      {kind: verdict.Allowed},
+	WarnAction:       {kind: verdict.Warned},
+	ModeNotEnforced:  {kind: verdict.Warned},
+	ClassNotEnforced: {kind: verdict.Warned},
+	StillGated:       {kind: verdict.Allowed, reason: verdict.Gated},
+}
+
 // enforce turns a finding into a decision. This is the only place where an exemption, the namespace's mode
 // or a scheduling gate waives a placement rule.
 func enforce(d *gather.Description, f Finding) Decision {
-	decision := unrelaxed(f)
+	decision := asDecision(f)
 	if f.Action != "" {
 		decision.Action = d.Mode.Milder(f.Action)
 	}
@@ -18,30 +33,44 @@ func enforce(d *gather.Description, f Finding) Decision {
 		return decision
 	}
 
-	violates := f.Kind == verdict.Denied && len(f.Violations) > 0
-	nodeUnread := f.Kind == verdict.Unknown && len(f.Violations) > 0
-	awaited := f.Reason == verdict.ClassAwaited
 	// No exemption covers a Pod whose owner, class or policy is missing or unreadable.
-	if violates || nodeUnread || awaited {
+	if f.hasProvenViolation() || f.hasUnreadNode() || f.awaitsClass() {
 		decision.Exemption = FindExemption(d)
 	}
+
+	decision.Waiver = findWaiver(d, &decision)
+	if effect, waived := waiverEffects[decision.Waiver]; waived {
+		decision.Kind = effect.kind
+		decision.Reason = cmp.Or(effect.reason, f.Reason)
+	}
+
+	// A Pod that could not be evaluated may have no class to take an action from, so it reports that of the mode.
 	switch {
-	case decision.Exemption != nil && !d.Gated():
-		decision.Kind, decision.Reason, decision.Waiver = verdict.Allowed, verdict.Exempt, Exempted
-	case violates && decision.Action == v1alpha1.Audit:
-		decision.Kind, decision.Waiver = verdict.Allowed, AuditAction
-	case violates && decision.Action == v1alpha1.Warn:
-		decision.Kind, decision.Waiver = verdict.Warned, WarnAction
-	case !lookup.Enforces(d.Mode):
-		decision.Kind, decision.Waiver, decision.Action = verdict.Warned, ModeNotEnforced, d.Mode.Milder(v1alpha1.Deny)
-	case nodeUnread && decision.Action != v1alpha1.Deny:
-		decision.Kind, decision.Waiver = verdict.Warned, ClassNotEnforced
-	case violates && d.Gated():
-		decision.Kind, decision.Reason, decision.Waiver = verdict.Allowed, verdict.Gated, StillGated
-	case awaited && d.Gated():
-		decision.Kind, decision.Reason, decision.Waiver, decision.Action = verdict.Allowed, verdict.Gated, StillGated, v1alpha1.Deny
-	case awaited:
+	case decision.Waiver == ModeNotEnforced:
+		decision.Action = d.Mode.Milder(v1alpha1.Deny)
+	case f.awaitsClass() && decision.Waiver != Exempted:
 		decision.Action = v1alpha1.Deny
 	}
 	return decision
+}
+
+// findWaiver returns the first waiver that applies to a Pod whose finding is Denied or Unknown, or NoWaiver.
+// The decision must already have its Action and its Exemption.
+func findWaiver(d *gather.Description, decision *Decision) Waiver {
+	f := &decision.Finding
+	switch {
+	case decision.Exemption != nil && !d.Gated():
+		return Exempted
+	case f.hasProvenViolation() && decision.Action == v1alpha1.Audit:
+		return AuditAction
+	case f.hasProvenViolation() && decision.Action == v1alpha1.Warn:
+		return WarnAction
+	case !lookup.Enforces(d.Mode):
+		return ModeNotEnforced
+	case f.hasUnreadNode() && decision.Action != v1alpha1.Deny:
+		return ClassNotEnforced
+	case d.Gated() && (f.hasProvenViolation() || f.awaitsClass()):
+		return StillGated
+	}
+	return NoWaiver
 }

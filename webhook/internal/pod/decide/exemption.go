@@ -21,15 +21,18 @@ func FindExemption(d *gather.Description) *affinityclass.Exemption {
 	if isUpdate || isGatedTemplate {
 		return nil
 	}
+
 	creation := affinityclass.Creation{Namespace: d.Namespace, Controller: d.Controller(), Labels: d.ExemptionLabels()}
 	creators := []string{d.Creator.Username}
 	if d.Template != nil && d.Maker == nil {
-		creation.Controller = new(podController(d.Template.Owner.GroupKind))
 		// Only the controller creates the Pods of a built-in workload, not the user who applies it.
-		if known := lookup.Creators(*creation.Controller); known != nil && !slices.Contains(known, d.Creator.Username) {
-			creators = known
+		creation.Controller = new(podController(d.Template.Owner.GroupKind))
+		controllerUsers := lookup.Creators(*creation.Controller)
+		if controllerUsers != nil && !slices.Contains(controllerUsers, d.Creator.Username) {
+			creators = controllerUsers
 		}
 	}
+
 	for _, creator := range creators {
 		creation.Username = creator
 		exemption, found := d.Policy.Exempt(creation, d.Now)
@@ -57,8 +60,16 @@ func podController(workload schema.GroupKind) schema.GroupKind {
 
 // selectsBy reports whether a selector refers to any of the label keys.
 func selectsBy(selector *v1alpha1.PodSelector, keys []string) bool {
-	return selector != nil && slices.ContainsFunc(keys, func(key string) bool {
-		_, ok := selector.MatchLabels[key]
-		return ok || slices.ContainsFunc(selector.MatchExpressions, func(e v1alpha1.PodSelectorRequirement) bool { return e.Key == key })
+	if selector == nil {
+		return false
+	}
+
+	for _, key := range keys {
+		if _, found := selector.MatchLabels[key]; found {
+			return true
+		}
+	}
+	return slices.ContainsFunc(selector.MatchExpressions, func(e v1alpha1.PodSelectorRequirement) bool {
+		return slices.Contains(keys, e.Key)
 	})
 }

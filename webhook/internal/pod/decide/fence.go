@@ -18,16 +18,19 @@ func checkFence(d *gather.Description, constraints *affinityclass.Asked, violate
 	if !d.Tenancy.Restricted {
 		return nil
 	}
+
 	// The kubelet never checks a mirror Pod's constraints (see its HandlePodAdditions), so such a Pod could
 	// occupy any node for as long as a finalizer keeps it. A node's own mirror Pods do not get here.
 	if d.MarkedAsMirror() {
 		return []Violation{{Rule: MirrorAnnotation}}
 	}
+
 	for _, name := range d.Forbidden {
 		if !d.Tenancy.Allows(name) {
 			return []Violation{{Rule: UnlistedClass, Class: name}}
 		}
 	}
+
 	if satisfiesAllowedClass(d, violated) {
 		return nil
 	}

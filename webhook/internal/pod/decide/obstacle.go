@@ -18,6 +18,7 @@ func findObstacle(d *gather.Description) (Finding, bool) {
 	if d.PolicyErr != nil {
 		return policyUnreadable(d.PolicyErr), true
 	}
+
 	switch outcome := d.Owners.Outcome.(type) {
 	case lineage.Broken:
 		return Finding{Kind: verdict.Denied, Reason: verdict.OwnerBroken}, true
@@ -27,6 +28,7 @@ func findObstacle(d *gather.Description) (Finding, bool) {
 		}
 		return Finding{Kind: verdict.Unknown, Reason: verdict.OwnerUnreadable, Err: outcome.Err}, true
 	}
+
 	switch {
 	case d.Classes.Awaited:
 		return Finding{Kind: verdict.Unknown, Reason: verdict.ClassAwaited}, true
@@ -48,15 +50,16 @@ func policyUnreadable(err error) Finding {
 	return Finding{Kind: verdict.Unknown, Reason: verdict.ClassUnreadable, Err: err}
 }
 
-// OwnerMayNameClass reports whether an owner could not be read for now, and its annotation would decide
-// the Pod's class.
+// OwnerMayNameClass reports whether the Pod's class may be in the annotation of an owner that is temporarily
+// unreadable. The Pod's own annotation would take precedence over the owner's.
 func OwnerMayNameClass(d *gather.Description) bool {
 	unknown, ok := d.Owners.Outcome.(lineage.Unknown)
 	return ok && !unknown.Lasting && d.AnnotatedClass() == ""
 }
 
-// MustWaitForOwner reports whether a Pod must not be admitted until its owner can be read, whatever its
-// release. It would otherwise get a default class, or no injection, for good.
+// MustWaitForOwner reports whether a Pod must not be admitted until its owner can be read, whichever release it
+// belongs to. If it were admitted now, it would permanently have the default class or no injection, in place of the
+// class that its owner names.
 func MustWaitForOwner(d *gather.Description, policies *policy.Snapshot) bool {
 	namespace, _ := policies.Namespace(d.Namespace)
 	return OwnerMayNameClass(d) && (namespace.Inject || namespace.DefaultClass != "")
@@ -66,11 +69,17 @@ func MustWaitForOwner(d *gather.Description, policies *policy.Snapshot) bool {
 // that deny mode admits the Pod under every owner that it could have. err is set if that could not be
 // determined.
 func UnresolvedOwner(d *gather.Description, decision Decision, admittedUnderAll bool, err error) Decision {
-	switch {
-	case err != nil && decision.Kind == verdict.Denied:
-		return unrelaxed(policyUnreadable(err))
-	case err == nil && admittedUnderAll:
-		decision.Kind, decision.Waiver, decision.Action = verdict.Warned, AnyOwner, d.Mode.Milder(v1alpha1.Warn)
+	if err != nil {
+		if decision.Kind == verdict.Denied {
+			return asDecision(policyUnreadable(err)) // the denial is not proven
+		}
+		return decision
+	}
+
+	if admittedUnderAll {
+		decision.Kind = verdict.Warned
+		decision.Waiver = AnyOwner
+		decision.Action = d.Mode.Milder(v1alpha1.Warn)
 	}
 	return decision
 }

@@ -22,10 +22,14 @@ import (
 
 // NodeFit says how a node relates to a Pod's classes, its fence and the reserved nodes.
 type NodeFit struct {
-	Inside     []*affinityclass.Class // for each class that has the node: that class, or a previous one
-	Outside    []*affinityclass.Class // the classes that lack it
-	FenceClass *affinityclass.Class   // a class of the allow-list that has it
-	Open       bool                   // the node is inside the fence and not reserved for others
+	// Inside lists the Pod's classes that contain the node. During a class change, an entry may be the previous class.
+	Inside []*affinityclass.Class
+	// Outside lists the Pod's classes that do not contain the node.
+	Outside []*affinityclass.Class
+	// FenceClass is a class of the allow-list that contains the node, or nil.
+	FenceClass *affinityclass.Class
+	// Open is set if the node is inside the fence, and is not reserved for other namespaces.
+	Open bool
 }
 
 // Usable reports whether the Pod may run on the node.
@@ -33,8 +37,11 @@ func (f *NodeFit) Usable() bool { return f.Open && len(f.Outside) == 0 }
 
 // FitNode evaluates a node for a Pod with the given classes. node is nil if it does not exist or could not
 // be read. Such a node may get any labels later, so it counts as outside every class, and as reserved.
-func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.Class) (fit NodeFit) {
+func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.Class) NodeFit {
 	hasNode := func(class *affinityclass.Class) bool { return node != nil && class.Has(node) }
+	var fit NodeFit
+
+	// During a class change, the node may be in a previous class instead. Any node will do if there was none.
 	for _, class := range classes {
 		former := d.Classes.Former[class.Name()]
 		candidates := append([]*affinityclass.Class{class}, lookup.ExistingClasses(d.Policy, former)...)
@@ -44,17 +51,19 @@ func FitNode(d *gather.Description, node *corev1.Node, classes []*affinityclass.
 			fit.Outside = append(fit.Outside, class)
 		}
 	}
+
 	allowed := lookup.ExistingClasses(d.Policy, d.Tenancy.Allowed)
 	if i := slices.IndexFunc(allowed, hasNode); i >= 0 {
 		fit.FenceClass = allowed[i]
 	}
+
 	insideFence := !d.Tenancy.Restricted || fit.FenceClass != nil
 	mayBeReserved := len(d.Reserved) > 0 && (node == nil || slices.ContainsFunc(d.Reserved, hasNode))
 	fit.Open = insideFence && !mayBeReserved
 	return fit
 }
 
-// NodeMatters reports whether some node is closed to the Pod.
+// NodeMatters reports whether a class, a fence or a reservation limits the nodes that the Pod may use.
 func NodeMatters(d *gather.Description) bool {
 	return len(d.Compiled) > 0 || d.Tenancy.Restricted || len(d.Reserved) > 0
 }
@@ -71,6 +80,7 @@ func provenByNode(d *gather.Description) bool {
 	if !d.KeepsSchedulingFields() || d.PinnedNode == "" || violatesOnAnyNode(d) {
 		return false
 	}
+
 	node, _ := d.Lookups.Node(d.PinnedNode) // an unread node is not usable
 	fit := FitNode(d, node, d.Compiled)
 	_, contradiction := d.Additions(fit.Inside)
@@ -83,31 +93,36 @@ type wrongNode struct {
 	err error
 }
 
-// checkPinnedNode applies the rule, and returns nil if it has nothing to add. proven says that the Pod passed
-// the other rules.
+// checkPinnedNode applies the rule. It returns nil if the Pod may use its node, or if the result of the other rules
+// stands whatever the node is. proven says that the Pod passed those rules.
 func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
-	hasNodeName := d.Pod.Spec.NodeName != ""
-	switch {
-	case d.PinnedNode == "" || !NodeMatters(d):
+	if d.PinnedNode == "" || !NodeMatters(d) || violatesOnAnyNode(d) {
 		return nil
-	case violatesOnAnyNode(d):
-		return nil
-	case proven && hasNodeName && d.Kind == gather.StoredPod && !isOnReservedNode(d):
-		return nil // it runs there, so the kubelet has checked its constraints
-	case proven && !hasNodeName && slices.ContainsFunc(d.Compiled, pinsItsPods):
-		return nil // the class chose the node
 	}
+
+	if proven {
+		hasNodeName := d.Pod.Spec.NodeName != ""
+		if hasNodeName && d.Kind == gather.StoredPod && !isOnReservedNode(d) {
+			return nil // it runs there, so the kubelet has checked its constraints
+		}
+		if !hasNodeName && slices.ContainsFunc(d.Compiled, pinsItsPods) {
+			return nil // the class chose the node
+		}
+	}
+
 	node, err := d.Lookups.Node(d.PinnedNode)
 	fit := FitNode(d, node, d.Compiled)
 	if fit.Usable() {
 		return nil
 	}
+
+	// A Pod that contradicts its classes violates them on any node, so an unreadable node does not make it Unknown.
 	if err != nil && !proven {
 		if _, contradiction := d.Additions(d.Compiled); contradiction != nil {
-			return nil // the Pod contradicts its classes, which is a violation on any node
+			return nil
 		}
 	}
-	return &wrongNode{fit, err}
+	return &wrongNode{fit: fit, err: err}
 }
 
 // isOnReservedNode reports whether the node of a pinned Pod is known to be reserved for other namespaces.
@@ -130,7 +145,9 @@ func (w *wrongNode) finding(d *gather.Description, action v1alpha1.EnforcementAc
 	case len(d.Compiled) > 0:
 		f.Reason = verdict.ContractBroken
 	}
-	f.Action, f.Violations = action, []Violation{{Rule: WrongNode}}
+
+	f.Action = action
+	f.Violations = []Violation{{Rule: WrongNode}}
 	return f
 }
 

@@ -15,15 +15,18 @@ import (
 // granted. Those nodes are tainted, so it can reach them only with a toleration, or by naming one of them,
 // which pinned.go covers.
 
-// checkEntitlement returns a violation for each exclusive class that the Pod has without a grant. A
-// release's class counts only if the Pod violates it, for lack of an injection.
+// checkEntitlement returns a violation for each exclusive class that the Pod has without a grant. A class that
+// comes from the Pod's release is then not injected, and counts only if the Pod does not satisfy it by itself.
 func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (violations []Violation) {
 	for _, name := range d.Classes.Names {
 		if !d.Tenancy.Allows(name) {
-			continue // a matter for the fence rule
+			continue // the fence rule reports it
 		}
+
 		requested := slices.Contains(d.Forbidden, name)
-		ofRelease := slices.ContainsFunc(violated, func(class *affinityclass.Class) bool { return class.Name() == name && !d.MayUse(class) })
+		ofRelease := slices.ContainsFunc(violated, func(class *affinityclass.Class) bool {
+			return class.Name() == name && !d.MayUse(class)
+		})
 		if requested || ofRelease {
 			violations = append(violations, Violation{Rule: ReservedClass, Class: name})
 		}
@@ -36,7 +39,7 @@ func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (v
 func checkTolerations(d *gather.Description, constraints *affinityclass.Asked, tolerations []corev1.Toleration) (violations []Violation) {
 	for _, class := range d.Reserved {
 		if slices.Contains(d.Forbidden, class.Name()) {
-			continue // naming it is the violation
+			continue // the Pod names the class, which is already a violation
 		}
 		if proof, intrudes := constraints.Intrudes(class, tolerations); intrudes {
 			violations = append(violations, Violation{Rule: ReservedTaint, Class: class.Name(), Proof: proof})
@@ -59,5 +62,5 @@ func AddedTolerations(d *gather.Description, added []corev1.Toleration) Decision
 	if violations := ReachedReservations(d, added); len(violations) > 0 {
 		return enforce(d, Finding{Kind: verdict.Denied, Reason: verdict.ClassReserved, Action: v1alpha1.Deny, Violations: violations})
 	}
-	return unrelaxed(Finding{Kind: verdict.NotGoverned, Reason: verdict.Unchanged})
+	return asDecision(Finding{Kind: verdict.NotGoverned, Reason: verdict.Unchanged})
 }

@@ -12,7 +12,7 @@ import (
 
 // This file applies the rule for reserved nodes on its own, in a namespace that is not in deny mode.
 
-// usualTaints are the taints that Kubernetes lets Pods tolerate without being asked. The chart's
+// usualTaints are the taints for which Kubernetes adds tolerations to Pods by itself. The chart's
 // _reserved-nodes.tpl has the same list.
 var usualTaints = []string{
 	corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable, corev1.TaintNodeUnschedulable, corev1.TaintNodeMemoryPressure,
@@ -28,29 +28,40 @@ func ReservedNodesOnly(d *gather.Description, tolerations []corev1.Toleration) D
 func checkReservedNodes(d *gather.Description, tolerations []corev1.Toleration) Finding {
 	staysOff := Finding{Kind: verdict.NotGoverned, Reason: verdict.NoClass}
 	isUpdate := d.Kind == gather.TolerationChange
+
+	// The API server sends only the Pods that could get past a taint. Skip the others here too, so that the CLI agrees.
 	bypassesScheduler := d.PinnedNode != "" && d.Pod.Spec.NodeName != "" && !isUpdate
 	isUnusual := func(t corev1.Toleration) bool { return !slices.Contains(usualTaints, t.Key) }
-	switch {
-	case !bypassesScheduler && !slices.ContainsFunc(tolerations, isUnusual):
-		return staysOff // the API server does not send such a Pod
-	case d.PolicyErr != nil:
-		return policyUnreadable(d.PolicyErr)
-	case len(d.Reserved) == 0:
+	if !bypassesScheduler && !slices.ContainsFunc(tolerations, isUnusual) {
 		return staysOff
 	}
 
-	// For a pinned Pod, its node decides. A Pod that already has a reserved node may still add other tolerations.
+	if d.PolicyErr != nil {
+		return policyUnreadable(d.PolicyErr)
+	}
+	if len(d.Reserved) == 0 {
+		return staysOff
+	}
+
+	// An update is checked only for what it adds, so a Pod that is already on a reserved node may add other tolerations.
 	violations := ReachedReservations(d, tolerations)
-	if d.PinnedNode != "" && (!isUpdate || len(violations) > 0) {
+	if isUpdate && len(violations) == 0 {
+		return staysOff
+	}
+
+	// A pinned Pod can reach only its own node, whatever it tolerates.
+	if d.PinnedNode != "" {
 		node, err := d.Lookups.Node(d.PinnedNode)
 		fit := FitNode(d, node, nil)
 		if fit.Open {
 			return staysOff
 		}
-		if err != nil || !isUpdate {
-			return (&wrongNode{fit, err}).finding(d, v1alpha1.Deny)
+		if err != nil || !isUpdate { // for an update, the added toleration is reported below
+			wrong := wrongNode{fit: fit, err: err}
+			return wrong.finding(d, v1alpha1.Deny)
 		}
 	}
+
 	if len(violations) == 0 {
 		return staysOff
 	}

@@ -20,7 +20,8 @@ const (
 	MayContradictClass RuntimeClassEffect = "may contradict class" // by its nodeSelector
 )
 
-// NeedsWorstCase reports whether RuntimeClass needs the decision on the Pod with every toleration.
+// NeedsWorstCase reports whether RuntimeClass needs its argument worstCase: the decision on the same Pod if it
+// tolerated every taint. That is the most that an unread RuntimeClass could add.
 func NeedsWorstCase(d *gather.Description, decision *Decision) bool {
 	return d.RuntimeClass.Unread && decision.Admits() && !reportsViolation(decision)
 }
@@ -28,20 +29,34 @@ func NeedsWorstCase(d *gather.Description, decision *Decision) bool {
 // RuntimeClass revises a decision for a RuntimeClass that is missing, conflicting or unread. worstCase is set
 // if NeedsWorstCase is true. injected says that injection adds something to the Pod.
 func RuntimeClass(d *gather.Description, decision Decision, worstCase *Decision, injected bool) Decision {
+	if d.RuntimeClass.Missing || d.RuntimeClass.Conflict != nil {
+		decision.Kind = verdict.Denied
+		decision.Reason = verdict.RuntimeClassRejected
+		decision.RuntimeClass = Rejected
+		return decision
+	}
+	if !d.RuntimeClass.Unread {
+		return decision
+	}
+
+	// The verdict is Unknown if the unread RuntimeClass could turn a denial into an admission, or the reverse.
+	couldReverse := false
 	switch {
-	case d.RuntimeClass.Missing || d.RuntimeClass.Conflict != nil:
-		decision.Kind, decision.Reason, decision.RuntimeClass = verdict.Denied, verdict.RuntimeClassRejected, Rejected
-	case !d.RuntimeClass.Unread:
 	case reportsViolation(&decision):
 		decision.RuntimeClass = MayRemoveViolation
-		if decision.Kind == verdict.Denied {
-			decision.Kind, decision.Reason = verdict.Unknown, verdict.RuntimeClassUnread
-		}
+		couldReverse = decision.Kind == verdict.Denied
 	case !decision.Admits():
+		// No RuntimeClass changes the cause of this denial.
 	case worstCase.Kind == verdict.Denied:
-		decision.Kind, decision.Reason, decision.RuntimeClass = verdict.Unknown, verdict.RuntimeClassUnread, MayReachReserved
+		decision.RuntimeClass = MayReachReserved
+		couldReverse = true
 	case injected:
 		decision.RuntimeClass = MayContradictClass
+	}
+
+	if couldReverse {
+		decision.Kind = verdict.Unknown
+		decision.Reason = verdict.RuntimeClassUnread
 	}
 	return decision
 }
