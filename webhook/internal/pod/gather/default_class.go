@@ -27,25 +27,37 @@ const (
 	optionalDefault
 )
 
-// defaultRuleFor returns how the default of the tenancy would apply to the Pod if it named no class.
+// defaultRuleFor returns how the default of the tenancy would apply to the Pod if it named no class:
+//
+//	set by         applies as
+//	the namespace  required
+//	a Tenant       required for an injected Pod without a release, and otherwise optional
+//	the cluster    optional
+//
+// Per-node and pinned Pods are the exceptions.
 func defaultRuleFor(d *Description, tenancy *policy.Tenancy) defaultRule {
 	// A replica of release 0.6.0 denies a Pod that lacks the default, so new Pods keep getting it while one runs.
 	olderReplicaMayDeny := d.Kind == UnmutatedPod && lookup.Enforces(d.Mode) && d.Settings.hasOlderReplicas()
+	if tenancy.Default == "" {
+		return noDefault
+	}
+
 	isPerNode := d.isPerNode()
 	isTenantDefault := !tenancy.DefaultByNamespace && !tenancy.DefaultByCluster
-	injectsWithoutRelease := d.Injects && len(d.Owners.Branches) == 0
-	isRequired := tenancy.DefaultByNamespace || (isTenantDefault && injectsWithoutRelease)
-
-	switch {
-	case tenancy.Default == "":
-		return noDefault
-	case isRequired && isPerNode && !olderReplicaMayDeny && !selectsDefault(d, tenancy):
-		return noDefault
-	case isRequired:
+	requiredByTenant := isTenantDefault && d.Injects && len(d.Owners.Branches) == 0
+	if tenancy.DefaultByNamespace || requiredByTenant {
+		// A default must not take a node agent off any of its nodes.
+		if isPerNode && !olderReplicaMayDeny && !selectsDefault(d, tenancy) {
+			return noDefault
+		}
 		return requiredDefault
-	case !d.Injects || isPerNode || d.PinnedNode != "":
+	}
+
+	// An optional default takes effect only through injection, and only if the Pod's node is still open to choice.
+	if !d.Injects || isPerNode || d.PinnedNode != "" {
 		return noDefault
-	case tenancy.DefaultByCluster && olderReplicaMayDeny:
+	}
+	if tenancy.DefaultByCluster && olderReplicaMayDeny {
 		return requiredDefault
 	}
 	return optionalDefault
@@ -120,7 +132,9 @@ func (d *Description) countOptionalDefault(pod *decoded.Pod) {
 
 	d.Classes = Classes{}
 	d.Compiled = nil
-	if class := d.Optional.Class; len(class.Check(pod.Spec.Constraints)) == 0 {
+
+	class := d.Optional.Class
+	if len(class.Check(pod.Spec.Constraints)) == 0 {
 		d.Classes = d.Classes.with(class.Name(), FromDefault, d.Optional.source)
 		d.Compiled = []*affinityclass.Class{class}
 	}

@@ -98,7 +98,8 @@ func Describe(req *Request, settings *Settings, outcome lineage.Outcome) *Descri
 // policy. d must not have a policy yet.
 func (d *Description) WithPolicy(policies *policy.Snapshot) *Description {
 	resolved := *d
-	resolved.Policy, resolved.Caches.Policy = policies, policies
+	resolved.Policy = policies
+	resolved.Caches.Policy = policies
 	resolveClasses(&resolved)
 	return &resolved
 }
@@ -106,9 +107,12 @@ func (d *Description) WithPolicy(policies *policy.Snapshot) *Description {
 // WithPod returns the description of the Pod after an injection was added or removed. Its owners stay the
 // same, and so do its classes, except for an optional default.
 func (d *Description) WithPod(pod decoded.Pod, record *affinityclass.Injection) *Description {
-	req, changed := *d.Request, *d
+	req := *d.Request
 	req.Pod = pod
-	changed.Request, changed.Record = &req, record
+
+	changed := *d
+	changed.Request = &req
+	changed.Record = record
 	changed.PinnedNode = pinnedNode(&changed)
 	changed.countOptionalDefault(&pod)
 	return &changed
@@ -139,6 +143,7 @@ func (d *Description) RequiredTags() binaryaffinity.Value {
 	if d.Kind != GateRemoval {
 		return binaryaffinity.Value{RequireWith: d.Binary.Value.RequireWith, RequireWithout: d.Binary.Value.RequireWithout}
 	}
+
 	// The translation record distinguishes our terms from the Pod's own. Changing the record only
 	// skips this check: kube-scheduler still enforces the terms.
 	translated, _ := binaryaffinity.Parse(d.Pod.Metadata.Annotations[binaryaffinity.TranslatedAnnotation], nil)
@@ -161,6 +166,7 @@ func pinnedNode(d *Description) string {
 	if spec.NodeName != "" && (d.Kind != StoredPod || recorded) {
 		return spec.NodeName
 	}
+
 	hasNodeAffinity := spec.Affinity != nil && spec.Affinity.NodeAffinity != nil
 	if !hasNodeAffinity || d.IsDaemonSetTemplate() {
 		return ""

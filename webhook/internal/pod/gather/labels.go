@@ -25,9 +25,11 @@ func (d *Description) DerivedLabels() map[string]string {
 			}
 		}
 	case lineage.Unmanaged:
+		// The Pod has no release, and can get only the class label.
 	default:
 		return nil
 	}
+
 	if len(d.Classes.Names) == 0 {
 		return derived
 	}
@@ -53,10 +55,13 @@ func (d *Description) ExemptionLabels() map[string]string {
 	if d.exemptionLabels != nil {
 		return d.exemptionLabels
 	}
-	trusted, derived := map[string]string{}, d.DerivedLabels()
+
+	derived := d.DerivedLabels()
 	if d.Classes.Origins[derived[policy.ClassLabel]] != FromRelease {
 		delete(derived, policy.ClassLabel) // an annotation is only a request
 	}
+
+	trusted := map[string]string{}
 	maps.Copy(trusted, d.Pod.Metadata.Labels)
 	for _, key := range d.DerivedKeys() {
 		delete(trusted, key)
@@ -74,7 +79,8 @@ func labelValue(value string) string {
 	if len(value) <= maxLabelValue {
 		return value
 	}
+
 	digest := sha256.Sum256([]byte(value))
-	head := strings.TrimRight(value[:maxLabelValue-9], "-_.")
-	return head + "-" + hex.EncodeToString(digest[:4])
+	suffix := "-" + hex.EncodeToString(digest[:4])
+	return strings.TrimRight(value[:maxLabelValue-len(suffix)], "-_.") + suffix
 }

@@ -25,7 +25,7 @@ const (
 	fromAPIServer
 )
 
-// nodeLookup returns Lookups.Node. A node that is not cached may be new, so it is always read live.
+// nodeLookup returns Lookups.Node, which caches its last result.
 func (r *Reads) nodeLookup(source nodeSource) func(string) (*corev1.Node, error) {
 	var last struct {
 		name string
@@ -41,6 +41,7 @@ func (r *Reads) nodeLookup(source nodeSource) func(string) (*corev1.Node, error)
 	}
 }
 
+// readNode returns a node, or nil if it does not exist. A node that is not cached may be new, so it is always read live.
 func (r *Reads) readNode(name string, source nodeSource) (*corev1.Node, error) {
 	node, err := r.from.cachedNode(name)
 	needsLive := source == fromAPIServer || node == nil
@@ -50,6 +51,7 @@ func (r *Reads) readNode(name string, source nodeSource) (*corev1.Node, error) {
 	if err != nil {
 		return nil, &policy.Unread{What: "the node to which it is pinned", Reason: err}
 	}
+
 	if recorder := RecorderOf(r.ctx); recorder != nil {
 		recorder.Node(node)
 	}
@@ -78,6 +80,7 @@ func (g *Gatherer) cachedNode(name string) (*corev1.Node, error) {
 	if g.Node != nil {
 		return g.Node(name), nil
 	}
+
 	var known []*corev1.Node
 	if g.Nodes != nil {
 		known = g.Nodes()

@@ -22,8 +22,7 @@ type Neighbours struct {
 }
 
 // Neighbours checks the Pod's required tags. It reads nothing and returns nil if the Pod requires none, or
-// if the check is off. It reads live if the cache is not ready or leaves the Pod no node. It always reads
-// live for a Pod with spec.nodeName, because no scheduler checks that Pod later.
+// if the check is off.
 func (r *Reads) Neighbours(d *Description) (*Neighbours, error) {
 	required := d.RequiredTags()
 	if r.from.State == nil || required.Empty() {
@@ -32,22 +31,30 @@ func (r *Reads) Neighbours(d *Description) (*Neighbours, error) {
 	if r.from.RecordedNeighbours != nil {
 		return r.from.RecordedNeighbours, nil
 	}
+
 	pod, err := placement.FromPodBounded(placementPod(d.Request, required))
 	if err != nil {
 		return nil, err
 	}
-	var now *placement.Constraint
-	synced := sources.ReadState(r.from.State, r.ctx.Done(), r.namespace, func(s *placement.Snapshot) { now = s.Constrain(pod) })
-	if !synced || now.Broken() || d.Pod.Spec.NodeName != "" {
-		now, err = constrainLive(r.ctx, r.from.State, r.namespace, pod)
+
+	var constraint *placement.Constraint
+	synced := sources.ReadState(r.from.State, r.ctx.Done(), r.namespace, func(s *placement.Snapshot) {
+		constraint = s.Constrain(pod)
+	})
+
+	// A denial is never based on a cache. Nor is the admission of a Pod with spec.nodeName, because no scheduler
+	// checks that Pod later.
+	if !synced || constraint.Broken() || d.Pod.Spec.NodeName != "" {
+		constraint, err = constrainLive(r.ctx, r.from.State, r.namespace, pod)
 		if err != nil {
 			return nil, err
 		}
 	}
-	if now.Cut {
+	if constraint.Cut { // the check reached its work limit
 		return nil, placement.ErrTooMuch
 	}
-	found := neighboursIn(now)
+
+	found := neighboursIn(constraint)
 	if recorder := RecorderOf(r.ctx); recorder != nil {
 		recorder.Neighbours(found)
 	}
@@ -71,10 +78,15 @@ func (r *Reads) FirstOfGroup(d *Description) (tags []string) {
 
 // constrainLive evaluates the requirement on data that is no older than the call.
 func constrainLive(ctx context.Context, state sources.State, namespace string, pod *placement.Request) (*placement.Constraint, error) {
-	var now *placement.Constraint
-	if s, ok := state.(sources.Following); ok && s.ReadSince(ctx, namespace, func(s *placement.Snapshot) { now = s.Constrain(pod) }) {
-		return now, nil
+	// A watched cache is enough if it catches up in time.
+	if watched, ok := state.(sources.Following); ok {
+		var constraint *placement.Constraint
+		caughtUp := watched.ReadSince(ctx, namespace, func(s *placement.Snapshot) { constraint = s.Constrain(pod) })
+		if caughtUp {
+			return constraint, nil
+		}
 	}
+
 	live, err := state.Live(ctx, namespace)
 	if err != nil {
 		return nil, err
@@ -85,28 +97,34 @@ func constrainLive(ctx context.Context, state sources.State, namespace string, p
 // placementPod returns a Pod with only the fields that select nodes, and the given binary-affinity
 // value.
 func placementPod(r *Request, value binaryaffinity.Value) *corev1.Pod {
-	meta, spec := &r.Pod.Metadata, &r.Pod.Spec
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-		Namespace: r.Namespace, Name: meta.Name, GenerateName: meta.GenerateName, UID: meta.UID,
-		Labels: meta.Labels, Annotations: map[string]string{binaryaffinity.Annotation: value.String()},
-	}}
-	pod.Spec.NodeName, pod.Spec.NodeSelector, pod.Spec.Tolerations = spec.NodeName, spec.NodeSelector, spec.Tolerations
+	meta := &r.Pod.Metadata
+	spec := &r.Pod.Spec
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: r.Namespace, Name: meta.Name, GenerateName: meta.GenerateName, UID: meta.UID,
+			Labels: meta.Labels, Annotations: map[string]string{binaryaffinity.Annotation: value.String()},
+		},
+		Spec: corev1.PodSpec{NodeName: spec.NodeName, NodeSelector: spec.NodeSelector, Tolerations: spec.Tolerations},
+	}
+
 	if spec.NodeName != "" { // such a Pod bypasses cordons and taints
 		pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
 	}
-	if a := spec.Affinity; a != nil && a.NodeAffinity != nil {
+	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
 		pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
-			RequiredDuringSchedulingIgnoredDuringExecution: a.NodeAffinity.Required,
+			RequiredDuringSchedulingIgnoredDuringExecution: spec.Affinity.NodeAffinity.Required,
 		}}
 	}
 	return pod
 }
 
-func neighboursIn(now *placement.Constraint) *Neighbours {
-	n := &Neighbours{Broken: now.Broken(), Nodes: now.Before, FirstOfGroup: now.FirstOfGroup}
-	if n.Broken {
-		last := &placement.Preview{Stages: []placement.Stage{{Name: binaryaffinity.Stage, Dropped: now.Refused()}}}
-		n.Refused = last.Aggregate()
+// neighboursIn summarizes the result of the check.
+func neighboursIn(constraint *placement.Constraint) *Neighbours {
+	found := &Neighbours{Broken: constraint.Broken(), Nodes: constraint.Before, FirstOfGroup: constraint.FirstOfGroup}
+	if found.Broken {
+		// Use the wording of a preview, with binary affinity as its only stage.
+		preview := &placement.Preview{Stages: []placement.Stage{{Name: binaryaffinity.Stage, Dropped: constraint.Refused()}}}
+		found.Refused = preview.Aggregate()
 	}
-	return n
+	return found
 }

@@ -38,19 +38,23 @@ func describeOwners(outcome lineage.Outcome, template *decoded.Template) Owners 
 			o.TopLevel = append(o.TopLevel, workloads[len(workloads)-1])
 		}
 	}
+
+	startsAtWorkload := template != nil
 	switch {
-	case outcome == nil && template != nil:
+	case outcome == nil && startsAtWorkload: // no walk was made
 		add([]*lineage.Object{template.Owner})
-	case len(o.Branches) == 0:
-		add(belowRelease(o.Chain, template != nil))
-	}
-	for _, branch := range o.Branches {
-		add(belowRelease(branch.Chain, template != nil))
+	case len(o.Branches) == 0: // the walk reached no release
+		add(belowRelease(o.Chain, startsAtWorkload))
+	default:
+		for _, branch := range o.Branches {
+			add(belowRelease(branch.Chain, startsAtWorkload))
+		}
 	}
 	return o
 }
 
-// belowRelease returns the owners on a chain up to its first release.
+// belowRelease returns the owners on a chain up to its first release. The first hop is where the walk started,
+// so it is left out if it is the Pod.
 func belowRelease(chain []lineage.Hop, startsAtWorkload bool) (owners []*lineage.Object) {
 	for i, hop := range chain {
 		if hop.Bypassed != nil {

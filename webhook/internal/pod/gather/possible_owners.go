@@ -13,7 +13,7 @@ import (
 
 // This file lists the lineages that a Pod could have if its real owner is unreadable or missing.
 
-// OwnerSearch describes such a Pod under each owner that it could have.
+// OwnerSearch describes a Pod with an unresolved owner under each release that it could belong to.
 type OwnerSearch struct {
 	// Policy is the cached policy.
 	Policy *policy.Snapshot
@@ -31,14 +31,16 @@ type PossibleOwner struct {
 	release   *lineage.Object // only its name is reliable
 }
 
-// All yields no release first, and then each release that could give the Pod a class. It ends after an
-// error. The caller must describe each owner before it asks for the next, because that can reveal more.
+// All first yields the zero PossibleOwner, and then each release that could give the Pod a class. It ends after an
+// error. The caller must call Cached or Live on each owner before it asks for the next, because those calls can add
+// namespaces to the search.
 func (s *OwnerSearch) All() iter.Seq2[PossibleOwner, error] {
 	return func(yield func(PossibleOwner, error) bool) {
 		if !yield(PossibleOwner{}, nil) {
 			return
 		}
-		for i := 0; i < len(s.namespaces); i++ {
+
+		for i := 0; i < len(s.namespaces); i++ { // the list can grow during the loop
 			releases, err := s.releasesFor(s.namespaces[i])
 			if err != nil {
 				yield(PossibleOwner{}, err)
@@ -68,11 +70,14 @@ func (s *OwnerSearch) Live(owner PossibleOwner) (*Description, error) {
 	return d, d.PolicyErr
 }
 
+// assume describes the Pod in deny mode as if it belonged to the possible owner. get reads that owner's own owners.
 func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Description, error) {
 	var outcome lineage.Outcome = lineage.Unmanaged{}
 	if owner.release != nil {
 		outcome = lineage.Trace(s.reads.ctx, PodOfRelease(owner.namespace, owner.release).Subject(), get)
 	}
+
+	// If the release's own owner is unresolved, use the part of the chain that is known, and search above it later.
 	if walk.Unresolved(outcome) {
 		s.namespaces = chainNamespaces(s.namespaces, walk.Chain(outcome))
 		reached, err := lastRelease(outcome)
@@ -81,6 +86,7 @@ func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Descript
 		}
 		outcome = reached
 	}
+
 	req := *s.pod.Request
 	req.Mode = policy.Deny
 	d := &Description{
@@ -99,6 +105,7 @@ func lastRelease(outcome lineage.Outcome) (lineage.Resolved, error) {
 		reached.Release = releases[len(releases)-1]
 		return reached, nil
 	}
+
 	reason := errors.New("the release could not be read")
 	if unknown, ok := outcome.(lineage.Unknown); ok {
 		reason = unknown.Err
@@ -106,18 +113,20 @@ func lastRelease(outcome lineage.Outcome) (lineage.Resolved, error) {
 	return reached, &policy.Unread{What: "the HelmReleases", Reason: reason}
 }
 
-// releasesFor returns the releases that deploy into a namespace and may have a class. Releases that the
-// Pod's chain passes or names by a Flux label are included, because they may be too new for the cache.
+// releasesFor returns the releases that deploy into a namespace and may have a class.
 func (s *OwnerSearch) releasesFor(namespace string) ([]*lineage.Object, error) {
 	releases, err := s.reads.from.Deployers.Deploying(s.reads.ctx, namespace)
 	if err != nil {
 		return nil, &policy.Unread{What: "the HelmReleases", Reason: err}
 	}
+
 	releases = slices.DeleteFunc(slices.Clone(releases), func(release *lineage.Object) bool { return !mayHaveClass(release) })
 	if recorder := RecorderOf(s.reads.ctx); recorder != nil {
 		recorder.Deployers(namespace, releases)
 	}
 	releases = slices.DeleteFunc(releases, func(release *lineage.Object) bool { return lookup.OfAnotherTenant(release, namespace, s.Policy) })
+
+	// Add the releases that are on the Pod's chain, or that a Flux label there names. They may be too new for the cache.
 	for _, hop := range s.pod.Owners.Chain {
 		if hop.Object == nil || hop.Object.Namespace != namespace {
 			continue
@@ -137,6 +146,7 @@ func mayHaveClass(release *lineage.Object) bool {
 	if release == nil || release.Release == nil {
 		return false // only a damaged recording has such an entry
 	}
+
 	derived := policy.OfRelease(release)
 	_, labelled := lineage.FluxRelease(release)
 	mayName := derived.Class != "" || derived.Awaited() || len(release.Release.TakesFrom) > 0

@@ -92,10 +92,12 @@ func (r *Reads) describe(req *Request, get lineage.Getter) *Description {
 	if req.Kind == TolerationChange { // only reserved nodes matter, which no owner or class changes
 		return &Description{Request: req, Settings: &r.from.Settings, Caches: r.from.caches()}
 	}
+
 	var outcome lineage.Outcome
 	if r.from.Settings.Class == "" {
 		outcome = lineage.Trace(r.ctx, req.Subject(), get)
 	}
+
 	d := Describe(req, &r.from.Settings, outcome)
 	d.Caches = r.from.caches()
 	d.Lookups = Lookups{Node: r.nodeLookup(fromCache), Volumes: r.volumeLookup(&req.Pod)}

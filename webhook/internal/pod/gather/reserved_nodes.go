@@ -21,7 +21,10 @@ const ownerTimeout = 300 * time.Millisecond
 // Reservations describes a Pod under the cached policy, without its owners.
 func (r *Reads) Reservations(req *Request) *Description {
 	d := Describe(req, &r.from.Settings, nil)
-	d.Classes, d.Caches, d.Lookups.Node = Classes{}, r.from.caches(), r.nodeLookup(fromCache)
+	d.Classes = Classes{}
+	d.Caches = r.from.caches()
+	d.Lookups.Node = r.nodeLookup(fromCache)
+
 	policies, err := sources.Watched(r.ctx, r.from.Policies, r.namespace)
 	d.Caches.Policy = policies
 	return withReservations(d, policies, err)
@@ -42,10 +45,12 @@ func (r *Reads) LiveReservations(cached *Description) *Description {
 	return withReservations(d, policies, err)
 }
 
+// withOwners returns a copy of the description with the Pod's owners, and the labels that exemptions match.
 func (r *Reads) withOwners(d *Description, get lineage.Getter) *Description {
 	if d.Kind == TolerationChange { // no exemption covers an update
 		return new(*d)
 	}
+
 	ctx := r.ctx
 	if _, isAdmission := ctx.Deadline(); isAdmission {
 		var cancel context.CancelFunc
@@ -53,27 +58,36 @@ func (r *Reads) withOwners(d *Description, get lineage.Getter) *Description {
 		defer cancel()
 	}
 	owned := Describe(d.Request, d.Settings, lineage.Trace(ctx, d.Subject(), get))
+
 	result := *d
-	result.Owners, result.exemptionLabels = owned.Owners, owned.ExemptionLabels()
+	result.Owners = owned.Owners
 	result.Owners.Assumed = owned.Owners.Unresolved
+	result.exemptionLabels = owned.ExemptionLabels()
 	return &result
 }
 
-// withReservations returns the description with the classes whose nodes are closed to the Pod. An allow-list
-// grants a class only in a governed namespace.
+// withReservations returns a copy of the description with the policy, and with the classes whose nodes the Pod
+// may not use. err is the error of reading that policy.
 func withReservations(d *Description, policies *policy.Snapshot, err error) *Description {
 	result := *d
-	result.Policy, result.PolicyErr, result.Tenancy = policies, err, &policy.Tenancy{}
+	result.Policy, result.PolicyErr = policies, err
+	result.Tenancy = &policy.Tenancy{}
 	if err != nil {
 		return &result
 	}
-	if namespace, _ := policies.Namespace(d.Namespace); namespace.Mode == "" {
-		result.Policy = policies.WithoutNamespace(d.Namespace) // a scan also lists namespaces that are not governed yet
-		result.Reserved = slices.DeleteFunc(slices.Clone(policies.Exclusive()), func(class *affinityclass.Class) bool {
-			return class.Grants(d.Namespace)
-		})
-	} else {
+
+	namespace, _ := policies.Namespace(d.Namespace)
+	isGoverned := namespace.Mode != ""
+	if isGoverned {
 		result.Reserved = reservedClasses(policies, policies.Tenancy(d.Namespace))
+		return &result
 	}
+
+	// An allow-list grants a class only in a governed namespace, so only the class's own grants count here.
+	// A scan also lists namespaces that are not governed yet, which the server's policy would lack.
+	result.Policy = policies.WithoutNamespace(d.Namespace)
+	result.Reserved = slices.DeleteFunc(slices.Clone(policies.Exclusive()), func(class *affinityclass.Class) bool {
+		return class.Grants(d.Namespace)
+	})
 	return &result
 }

@@ -21,8 +21,13 @@ type RuntimeClass struct {
 // which the API server adds before it calls a webhook.
 func (g *Gatherer) MergeRuntimeClass(req *Request) *Request {
 	merged := *req
-	spec, result := &merged.Pod.Spec, &merged.RuntimeClass
-	result.Name, spec.RuntimeClassName = spec.RuntimeClassName, ""
+	spec := &merged.Pod.Spec
+	result := &merged.RuntimeClass
+
+	// Clear the name in the Pod, so that the RuntimeClass is not merged twice.
+	result.Name = spec.RuntimeClassName
+	spec.RuntimeClassName = ""
+
 	class, err := g.Admission.RuntimeClass(result.Name)
 	switch {
 	case class != nil:

@@ -1,0 +1,156 @@
+package gather
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/lookup"
+)
+
+// This file looks up a Pod's namespace and classes in the policy.
+
+// Resolution is what a Pod's namespace and classes mean under one policy.
+type Resolution struct {
+	// Tenancy holds the fence. It depends only on the namespace and the policy.
+	Tenancy *policy.Tenancy
+	// Reserved are the exclusive classes whose nodes the namespace may not use.
+	Reserved []*affinityclass.Class
+	// Injects is set if injection is on for the Pod.
+	Injects bool
+	// Optional is set if the Pod names no class, and has a default that it need not satisfy. Classes and
+	// Compiled then list that default only if the Pod does satisfy it.
+	Optional *OptionalDefault
+	// Compiled are the classes that the Pod is checked against.
+	Compiled []*affinityclass.Class
+	// Forbidden are the annotated or default classes that the namespace may not use. They are neither
+	// injected nor checked, and need not exist.
+	Forbidden []string
+	// Unusable is the first class that is malformed, missing or invalid, or nil.
+	Unusable *UnusableClass
+}
+
+// UnusableClass is a class that no Pod can be checked against.
+type UnusableClass struct {
+	Name      string
+	Malformed bool  // Name is not a valid name
+	Err       error // from policy.Snapshot.Class
+}
+
+// resolveClasses fills in the Resolution of a new description from its policy, and adds the default class.
+func resolveClasses(d *Description) {
+	// 1. Find what the namespace may use.
+	d.Injects = injectionIsOn(d, d.Policy)
+	tenancy := d.Policy.Tenancy(d.Namespace)
+	if d.Settings.Class == "" {
+		d.Tenancy = tenancy
+		d.Reserved = reservedClasses(d.Policy, tenancy)
+	} else {
+		d.Tenancy = &policy.Tenancy{} // no allow-list is consulted
+	}
+	if d.Kind == TolerationChange {
+		return // no class applies
+	}
+
+	// 2. Give the default to a Pod that names no class.
+	rule := defaultRuleFor(d, tenancy)
+	applyDefault(d, tenancy, rule)
+	if d.Optional != nil {
+		d.countOptionalDefault(&d.Pod)
+		return
+	}
+
+	// 3. Accept the classes that the mutating webhook saw a moment ago, if they have changed since.
+	if d.Injects && d.Kind == MutatedPod {
+		var defaultClass string
+		if rule == requiredDefault {
+			defaultClass = tenancy.Default
+		}
+		d.Classes.Former = withClassesAtMutation(d, defaultClass)
+	}
+
+	// 4. Sort the classes into Forbidden, Compiled and Unusable. A release's class is never Forbidden: the
+	// review of the HelmRelease checks that.
+	for _, name := range d.Classes.Names {
+		class, err := d.Policy.Class(name)
+		malformed := policy.MalformedName(name) != ""
+		ofRelease := d.Classes.Origins[name] == FromRelease
+		permitted := d.Tenancy.Allows(name) && (err != nil || d.MayUse(class))
+
+		switch {
+		case !malformed && !ofRelease && !permitted:
+			d.Forbidden = append(d.Forbidden, name)
+		case !malformed && err == nil:
+			d.Compiled = append(d.Compiled, class)
+		case d.Unusable == nil:
+			d.Unusable = &UnusableClass{Name: name, Malformed: malformed, Err: err}
+		}
+	}
+}
+
+// injectionIsOn reports whether the Pod's namespace, or a release on its chain, asks for injection.
+func injectionIsOn(d *Description, policies *policy.Snapshot) bool {
+	namespace, _ := policies.Namespace(d.Namespace)
+	if namespace.Inject || d.Settings.Inject {
+		return true
+	}
+	for _, branch := range d.Owners.Branches {
+		for _, release := range branch.Releases() {
+			if lookup.DeliversToPods(d.Settings.Deliveries, release) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// reservedClasses returns the exclusive classes that are not granted to the tenancy.
+func reservedClasses(policies *policy.Snapshot, tenancy *policy.Tenancy) (reserved []*affinityclass.Class) {
+	for _, class := range policies.Exclusive() {
+		if !tenancy.Entitles(class.Name()) {
+			reserved = append(reserved, class)
+		}
+	}
+	return reserved
+}
+
+// withClassesAtMutation returns Classes.Former for a new Pod, extended by the classes that the mutating webhook
+// recorded. defaultClass is the default that the Pod would require if it named no class, or "".
+//
+// An owner's annotation or a default may have changed since the mutation, or the replica that mutated the
+// Pod had an older cache. Forging the record gains nothing, because the Pod's author could have named
+// the same class in an annotation. A release's class is never replaced.
+func withClassesAtMutation(d *Description, defaultClass string) map[string][]string {
+	classes := &d.Classes
+	if d.Record == nil || d.Record.Sources == nil || d.AnnotatedClass() != "" {
+		return classes.Former
+	}
+
+	// Find the annotated or default classes that the Pod had at the mutation.
+	var before []string
+	for name, origin := range d.Record.Sources {
+		if origin != FromRelease && policy.MalformedName(name) == "" {
+			before = append(before, name)
+		}
+	}
+	hasReleaseClass := len(classes.Names) > 0 && classes.Origins[classes.Names[0]] == FromRelease
+	switch {
+	case len(before) > 0:
+		slices.Sort(before)
+		before = before[:min(len(before), maxRecordedClasses)]
+	case defaultClass == "" || hasReleaseClass:
+		before = []string{policy.NoneBefore}
+	default:
+		before = []string{defaultClass} // an empty record must not let a Pod escape a required default
+	}
+
+	// Those stand in for each annotated or default class that the Pod has gained since.
+	former := classes.Former
+	for name, origin := range classes.Origins {
+		if origin != FromRelease && d.Record.Sources[name] == "" {
+			former = decoded.WithEntry(former, name, before)
+		}
+	}
+	return former
+}
