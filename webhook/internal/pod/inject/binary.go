@@ -15,14 +15,17 @@ func BinaryTerms(req *gather.Request) []patch.Op {
 	if req.IsMirrorPod() {
 		return nil
 	}
-	meta, affinity := &req.Pod.Metadata, req.Pod.Spec.Affinity
-	parsed, errs := binaryaffinity.Of(meta.Annotations, decoded.BinaryField())
+
+	annotations := req.Pod.Metadata.Annotations
+	parsed, errs := binaryaffinity.Of(annotations, decoded.BinaryField())
 	record := map[string]string{}
 	if len(errs) == 0 && !parsed.Value.Empty() {
 		record[binaryaffinity.TranslatedAnnotation] = parsed.Value.String()
 	}
+
+	affinity := req.Pod.Spec.Affinity
 	ops := appendTerms(affinity, binaryaffinity.Translate(parsed.Value, affinity.ToPods()))
-	return append(ops, patch.Map("annotations", meta.Annotations, record, decoded.LabelSet{binaryaffinity.TranslatedAnnotation})...)
+	return append(ops, patch.Map("annotations", annotations, record, decoded.LabelSet{binaryaffinity.TranslatedAnnotation})...)
 }
 
 // appendTerms returns the operations that append the terms, creating missing parent objects.
@@ -34,12 +37,14 @@ func appendTerms(have *affinityclass.Affinity, terms binaryaffinity.Terms) (ops 
 		added := terms.Append(nil)
 		return []patch.Op{{Op: "add", Path: affinityPath, Value: added}}
 	}
+
 	if with := have.PodAffinity; with != nil {
 		ops = patch.Append(ops, withPath+"/"+requiredField, with.RequiredDuringSchedulingIgnoredDuringExecution, terms.RequiredAffinity)
 		ops = patch.Append(ops, withPath+"/"+preferredField, with.PreferredDuringSchedulingIgnoredDuringExecution, terms.PreferredAffinity)
 	} else if added := terms.Append(nil).PodAffinity; added != nil {
 		ops = append(ops, patch.Op{Op: "add", Path: withPath, Value: added})
 	}
+
 	if without := have.PodAntiAffinity; without != nil {
 		ops = patch.Append(ops, withoutPath+"/"+requiredField, without.RequiredDuringSchedulingIgnoredDuringExecution, terms.RequiredAntiAffinity)
 		ops = patch.Append(ops, withoutPath+"/"+preferredField, without.PreferredDuringSchedulingIgnoredDuringExecution, terms.PreferredAntiAffinity)

@@ -14,46 +14,59 @@ import (
 // This file decides whether a Pod requires its optional default, or only prefers it. The rule reads no nodes and
 // no volumes, so the server, the CLI and replay agree.
 
-// chooseDefault returns what to inject into a Pod that has an optional default, and no earlier injection.
+// chooseDefault returns what to inject into a Pod that has an optional default, and no earlier injection. There are
+// four choices: to require the default, to prefer it, to prefer it and exclude reserved nodes, or to leave it out.
+//
+// For example, take the cluster default "general". A Pod without constraints requires it. A Pod with a volume only
+// prefers it, because the volume may be bound to a node outside the class. If that Pod's namespace allows only
+// "general", a preference would get it denied, so it requires the class after all.
 func chooseDefault(d *gather.Description) selection {
 	class := d.Optional.Class
 	required := selection{classes: []*affinityclass.Class{class}}
 	preferred := selection{preferred: class}
+	isClusterDefault := d.Tenancy.DefaultByCluster
 
-	// A Pod that asks nothing of nodes gets the cluster's default. So does a Pod that selects those nodes itself, or
-	// that may belong to a release with the same class.
-	isOfCluster := d.Tenancy.DefaultByCluster
-	isInside := len(d.Compiled) > 0
-	if isInside || isOfCluster && (!asksOfNodes(d) || releaseMayHave(d, class.Name())) {
+	// 1. Require the default if the Pod already selects its nodes. Also require the cluster's default of a Pod that
+	// has no constraints, or that may belong to a release with the same class.
+	safeToRequire := len(d.Compiled) > 0
+	if !safeToRequire && isClusterDefault {
+		safeToRequire = !hasNodeConstraints(d) || releaseMayHave(d, class.Name())
+	}
+	if safeToRequire {
 		if _, err := d.Additions(required.classes); err == nil {
 			return required
 		}
 	}
 
-	// Any other Pod prefers it, unless that would violate an allow-list or a reservation.
+	// 2. Any other Pod prefers it, unless that would violate an allow-list or a reservation.
 	ifPreferred := predict(d, preferred)
 	if ifPreferred == admitted {
 		return preferred
 	}
 
-	// The default's own tolerations may be what reaches reserved nodes. The Pod then does better without them.
+	// 3. Find the best choice that requires nothing. The default's own tolerations may be what reaches reserved
+	// nodes, and the Pod then does better without the default. A lower outcome is better.
 	loose, ifLoose := preferred, ifPreferred
 	if ifNothing := predict(d, selection{}); ifNothing < ifPreferred {
 		loose, ifLoose = selection{}, ifNothing
 	}
 
-	// The cluster's default wins a tie, because the Pod may need its tolerations. A release may have run for a long
-	// time without its Tenant's default, so only a denial justifies moving it.
+	// 4. Compare that choice with requiring the default.
 	ifRequired := predict(d, required)
-	needsRequirement := ifRequired < ifPreferred && ifRequired <= ifLoose
-	if !isOfCluster {
+	var needsRequirement bool
+	if isClusterDefault {
+		// The requirement wins a tie with leaving the default out, because the Pod may need its tolerations.
+		needsRequirement = ifRequired < ifPreferred && ifRequired <= ifLoose
+	} else {
+		// A release may have run for a long time without its Tenant's default, so only a denial justifies moving it.
 		needsRequirement = ifLoose == denied && ifRequired < denied
 	}
 	if !needsRequirement {
 		return loose
 	}
 
-	// Where the reservation only warns, an exclusion may do the same, and leave the Pod more nodes.
+	// 5. Where the reservation only warns, excluding the reserved nodes may avoid the warning too, and leaves the
+	// Pod more nodes.
 	excluding := selection{preferred: class, alwaysExcludes: true}
 	if ifRequired == admitted && predict(d, excluding) == admitted {
 		return excluding
@@ -61,8 +74,9 @@ func chooseDefault(d *gather.Description) selection {
 	return required
 }
 
-// asksOfNodes reports whether anything but free CPU and memory may limit the nodes of a Pod.
-func asksOfNodes(d *gather.Description) bool {
+// hasNodeConstraints reports whether anything but free CPU and memory may limit the nodes of a Pod. A selector
+// for Linux does not count.
+func hasNodeConstraints(d *gather.Description) bool {
 	spec := &d.Pod.Spec
 	for key, value := range spec.NodeSelector {
 		if key != corev1.LabelOSStable || value != string(corev1.Linux) {
@@ -103,7 +117,7 @@ type outcome int
 
 const (
 	admitted outcome = iota
-	reported
+	reported         // admitted with a warning or an audit annotation
 	denied
 	impossible // the selection cannot be injected
 )
@@ -125,7 +139,9 @@ func predict(d *gather.Description, s selection) outcome {
 	reachesReserved := len(decide.ReachedReservations(d.WithPod(pod, nil), pod.Spec.Tolerations)) > 0
 
 	switch {
-	case leavesFence && lookup.Enforces(d.Mode), reachesReserved && d.EnforcesReservations():
+	case leavesFence && lookup.Enforces(d.Mode):
+		return denied
+	case reachesReserved && d.EnforcesReservations():
 		return denied
 	case leavesFence, reachesReserved:
 		return reported

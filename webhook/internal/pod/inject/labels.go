@@ -25,15 +25,18 @@ func Labels(d *gather.Description, current map[string]string, keep decoded.Label
 	if !slices.ContainsFunc(d.Pod.Metadata.OwnerReferences, decoded.Controls) {
 		return patch.Map("labels", current, derived, keep), nil
 	}
+
 	var missing decoded.LabelSet
 	for _, key := range keep {
 		value, present := current[key]
-		want, known := derived[key]
-		switch {
-		case !present:
+		if !present {
 			missing = append(missing, key)
-		case d.Owners.Unresolved, known && value == want:
-		default:
+			continue
+		}
+
+		want, known := derived[key]
+		isCorrect := known && value == want
+		if !isCorrect && !d.Owners.Unresolved { // without its owner, the correct value is not known
 			wrong = append(wrong, WrongLabel{Key: key, Value: value, Derived: want})
 		}
 	}

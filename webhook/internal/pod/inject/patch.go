@@ -18,53 +18,69 @@ const (
 	preferredField = "preferredDuringSchedulingIgnoredDuringExecution"
 )
 
-// schedulingPatch returns the operations that give one Pod the injectable fields of another.
-func schedulingPatch(from, to *decoded.Pod) (ops []patch.Op) {
+// schedulingPatch returns the operations that turn the Pod from into the Pod to. It compares only the fields that
+// an injection can change.
+func schedulingPatch(from, to *decoded.Pod) []patch.Op {
 	before, after := &from.Spec, &to.Spec
-	if len(before.NodeSelector) == 0 && len(after.NodeSelector) > 0 {
-		ops = append(ops, patch.Op{Op: "add", Path: "/spec/nodeSelector", Value: after.NodeSelector})
-	} else {
-		for _, key := range slices.Sorted(maps.Keys(before.NodeSelector)) {
-			if _, kept := after.NodeSelector[key]; !kept {
-				ops = append(ops, patch.Op{Op: "remove", Path: patch.Pointer("/spec/nodeSelector", key)})
-			}
-		}
-		for _, key := range slices.Sorted(maps.Keys(after.NodeSelector)) {
-			if value, had := before.NodeSelector[key]; !had || value != after.NodeSelector[key] {
-				ops = append(ops, patch.Op{Op: "add", Path: patch.Pointer("/spec/nodeSelector", key), Value: after.NodeSelector[key]})
-			}
-		}
-	}
+	ops := patchNodeSelector(before.NodeSelector, after.NodeSelector)
 	ops = patchNodeAffinity(ops, before.Affinity, after.Affinity)
 	ops = patch.List(ops, "/spec/tolerations", before.Tolerations, after.Tolerations)
 	ops = patch.List(ops, "/spec/topologySpreadConstraints", before.TopologySpreadConstraints, after.TopologySpreadConstraints)
+
 	ops = append(ops, patch.Map("labels", from.Metadata.Labels, to.Metadata.Labels, decoded.LabelSet{affinityclass.WorkloadLabel})...)
 	return append(ops, patch.Map("annotations", from.Metadata.Annotations, to.Metadata.Annotations, decoded.LabelSet{affinityclass.InjectedAnnotation})...)
 }
 
-func patchNodeAffinity(ops []patch.Op, before, after *affinityclass.Affinity) []patch.Op {
-	const path = affinityPath + "/nodeAffinity"
-	switch {
-	case before == nil && after == nil:
-	case before == nil:
-		ops = append(ops, patch.Op{Op: "add", Path: affinityPath, Value: after})
-	case after == nil:
-		ops = append(ops, patch.Op{Op: "remove", Path: affinityPath})
-	case before.NodeAffinity == nil && after.NodeAffinity == nil:
-	case before.NodeAffinity == nil:
-		ops = append(ops, patch.Op{Op: "add", Path: path, Value: after.NodeAffinity})
-	case after.NodeAffinity == nil:
-		ops = append(ops, patch.Op{Op: "remove", Path: path})
-	default:
-		had, want := before.NodeAffinity.Required, after.NodeAffinity.Required
-		switch {
-		case decoded.SameTerms(had, want):
-		case want == nil:
-			ops = append(ops, patch.Op{Op: "remove", Path: path + "/" + requiredField})
-		default:
-			ops = append(ops, patch.Op{Op: "add", Path: path + "/" + requiredField, Value: want})
+// patchNodeSelector returns the operations that change one nodeSelector into another.
+func patchNodeSelector(before, after map[string]string) []patch.Op {
+	const path = "/spec/nodeSelector"
+	if len(before) == 0 && len(after) > 0 {
+		return []patch.Op{{Op: "add", Path: path, Value: after}}
+	}
+
+	var ops []patch.Op
+	for _, key := range slices.Sorted(maps.Keys(before)) {
+		if _, kept := after[key]; !kept {
+			ops = append(ops, patch.Op{Op: "remove", Path: patch.Pointer(path, key)})
 		}
-		ops = patch.List(ops, path+"/"+preferredField, before.NodeAffinity.Preferred, after.NodeAffinity.Preferred)
+	}
+	for _, key := range slices.Sorted(maps.Keys(after)) {
+		if value, had := before[key]; !had || value != after[key] {
+			ops = append(ops, patch.Op{Op: "add", Path: patch.Pointer(path, key), Value: after[key]})
+		}
 	}
 	return ops
+}
+
+// patchNodeAffinity appends the operations that change the node affinity. A JSON patch cannot add a field below a
+// missing parent, so the function descends only as far as both sides exist.
+func patchNodeAffinity(ops []patch.Op, before, after *affinityclass.Affinity) []patch.Op {
+	switch {
+	case before == nil && after == nil:
+		return ops
+	case before == nil:
+		return append(ops, patch.Op{Op: "add", Path: affinityPath, Value: after})
+	case after == nil:
+		return append(ops, patch.Op{Op: "remove", Path: affinityPath})
+	}
+
+	const path = affinityPath + "/nodeAffinity"
+	had, want := before.NodeAffinity, after.NodeAffinity
+	switch {
+	case had == nil && want == nil:
+		return ops
+	case had == nil:
+		return append(ops, patch.Op{Op: "add", Path: path, Value: want})
+	case want == nil:
+		return append(ops, patch.Op{Op: "remove", Path: path})
+	}
+
+	if !decoded.SameTerms(had.Required, want.Required) {
+		if want.Required == nil {
+			ops = append(ops, patch.Op{Op: "remove", Path: path + "/" + requiredField})
+		} else {
+			ops = append(ops, patch.Op{Op: "add", Path: path + "/" + requiredField, Value: want.Required})
+		}
+	}
+	return patch.List(ops, path+"/"+preferredField, had.Preferred, want.Preferred)
 }

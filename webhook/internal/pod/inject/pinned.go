@@ -11,13 +11,15 @@ import (
 
 var errWrongNode = errors.New("the Pod may not use its node")
 
-// pinnedAdditions returns the constraints that prove that a pinned Pod may run on its node: those of its
-// classes, of an allowed class, and against the exclusive classes whose taints it tolerates. Preferences
-// and spread have no use here. Tolerations are added only where injection is on.
+// pinnedAdditions returns the constraints to add to a pinned Pod, or nil if it needs none. Validation checks a Pod's
+// constraints, and the kubelet checks those against the node, so together they prove that the Pod may run there.
+// Preferences and topology spread are left out, because the node is already chosen.
 func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*affinityclass.Injection, error) {
 	if !decide.NodeMatters(d) {
 		return nil, nil
 	}
+
+	// 1. Check that the Pod may use its node.
 	node, err := d.Lookups.Node(d.PinnedNode)
 	if err != nil {
 		return nil, err
@@ -27,46 +29,56 @@ func pinnedAdditions(d *gather.Description, classes []*affinityclass.Class) (*af
 		return nil, errWrongNode
 	}
 
-	// Find out what the Pod's own classes leave unproven.
-	proof := usableOnly(d, fit.Inside)
-	own, err := d.Additions(proof)
+	// 2. Start with the Pod's own classes. Only these add tolerations, and only where injection is on.
+	toInject := usableOnly(d, fit.Inside)
+	own, err := d.Additions(toInject)
 	if err != nil {
 		return nil, err
 	}
 	added := &affinityclass.Injection{}
 	if own != nil && d.Injects {
-		added.Tolerations, added.ReplacedTolerations = own.Tolerations, own.ReplacedTolerations
+		added.Tolerations = own.Tolerations
+		added.ReplacedTolerations = own.ReplacedTolerations
 	}
-	after := d.Pod
-	decoded.Edit(&after, own.Apply)
-	constraints := affinityclass.Ask(after.Spec.Constraints)
+
+	// 3. If the Pod could still leave the fence, add an allowed class that contains the node.
+	withOwn := d.Pod
+	decoded.Edit(&withOwn, own.Apply)
+	constraints := affinityclass.Ask(withOwn.Spec.Constraints)
 	if fit.FenceClass != nil {
 		if _, leaves := constraints.Leaves(&d.Tenancy.Fence); leaves {
-			proof = append(proof, fit.FenceClass)
+			toInject = append(toInject, fit.FenceClass)
 		}
 	}
-	for _, class := range proof {
+	for _, class := range toInject {
 		added.Classes = append(added.Classes, class.Name())
 	}
+
+	// 4. Exclude the reserved nodes that its tolerations could still reach.
 	for _, class := range d.Reserved {
-		if _, intrudes := constraints.Intrudes(class, after.Spec.Tolerations); intrudes {
-			proof = append(proof, class.Complement(node))
+		if _, intrudes := constraints.Intrudes(class, withOwn.Spec.Tolerations); intrudes {
+			toInject = append(toInject, class.Complement(node))
 		}
 	}
 
-	if !d.Injects { // some controllers, such as Longhorn's, delete a Pod whose nodeSelector differs from their own
-		for i, class := range proof {
-			proof[i] = class.AsNodeAffinity()
+	// 5. Take the node constraints of all those. Where injection is off, write them as node affinity: some
+	// controllers, such as Longhorn's, delete a Pod whose nodeSelector differs from their own.
+	if !d.Injects {
+		for i, class := range toInject {
+			toInject[i] = class.AsNodeAffinity()
 		}
 	}
-	all, err := d.Additions(proof)
+	all, err := d.Additions(toInject)
 	if err != nil {
 		return nil, err
 	}
 	if all != nil {
-		added.NodeSelector, added.NodeAffinity, added.Requirements = all.NodeSelector, all.NodeAffinity, all.Requirements
+		added.NodeSelector = all.NodeSelector
+		added.NodeAffinity = all.NodeAffinity
+		added.Requirements = all.Requirements
 	}
-	if added.NodeAffinity == nil && len(added.NodeSelector)+len(added.Tolerations) == 0 {
+
+	if added.NodeAffinity == nil && len(added.NodeSelector) == 0 && len(added.Tolerations) == 0 {
 		return nil, nil
 	}
 	return added, nil

@@ -41,13 +41,17 @@ func Classes(d *gather.Description) Plan {
 	if !d.Injects {
 		return replace(d, nil)
 	}
+
 	earlier := earlierInjection(d)
 	plan := replace(d, earlier)
-	// A manifest that may include our injection matters only if that injection changes.
+
+	// Constraints that the manifest of a template sets itself must not be removed. A manifest that may be a copy of an
+	// injected template matters only if that injection changes.
 	if d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod)) {
 		earlier = withoutManifest(earlier, &d.Pod, d.Manifest)
 		plan = replace(d, earlier)
 	}
+
 	if changesSelectableLabel(d, &plan.Pod) {
 		return replace(d, withoutLabel(earlier))
 	}
@@ -56,36 +60,43 @@ func Classes(d *gather.Description) Plan {
 
 // replace removes an injection, which may be nil, and adds the Pod's classes.
 func replace(d *gather.Description, earlier *affinityclass.Injection) Plan {
-	plan, original := Plan{Decided: true, Reverted: earlier}, d
+	// 1. Get the Pod as its author wrote it.
+	original := d
 	if earlier != nil {
 		pod := d.Pod
 		decoded.Edit(&pod, earlier.Revert)
 		original = d.WithPod(pod, d.Record)
 	}
 
-	// The tolerations of a class that the namespace may not use could take the Pod to reserved nodes.
+	// 2. Select the classes. The tolerations of a class that the namespace may not use could take the Pod to reserved
+	// nodes, so such a class is left out.
 	selected := selection{classes: usableOnly(d, d.Compiled)}
 	if d.Optional != nil {
 		selected = chooseDefault(original)
 	}
 
+	// 3. Compute what they add.
 	added, err := additions(original, selected, recordedPeers(&d.Pod, earlier))
 	_, nodeUnread := errors.AsType[*policy.Unread](err)
-	if nodeUnread || !d.Injects && added == nil {
+	nothingToRecord := !d.Injects && added == nil
+	if nodeUnread || nothingToRecord {
 		return Plan{Pod: d.Pod}
 	}
 	if d.KeepsSchedulingFields() {
 		return recordNode(d)
 	}
+
+	// 4. Apply the additions, and record them.
+	plan := Plan{Decided: true, Reverted: earlier, Added: added, Err: err, Pod: original.Pod}
 	if err == nil {
 		plan.Classes = selected.classes
 	}
-	plan.Err, plan.Added, plan.Pod = err, added, original.Pod
 	decoded.Edit(&plan.Pod, added.Apply)
 	setRecord(&plan.Pod, newRecord(original.WithClassesOf(&plan.Pod), added))
 
+	// 5. Build the patch. For a stored Pod, it applies to the Pod's replacement, which has no earlier injection.
 	from := &d.Pod
-	if d.Kind == gather.StoredPod { // its replacement starts without the earlier injection
+	if d.Kind == gather.StoredPod {
 		from = &original.Pod
 	}
 	plan.Patch = schedulingPatch(from, &plan.Pod)
@@ -98,9 +109,9 @@ func leavesAlone(d *gather.Description) bool {
 	case d.Policy == nil, d.Unusable != nil, d.Classes.Awaited:
 		return true // its classes are not known
 	case !d.Injects && (d.PinnedNode == "" || d.Kind == gather.TemplateWrite):
-		return true
+		return true // without injection, only a pinned Pod gets constraints
 	case d.IsDaemonSetTemplate() && !injectsDaemonSet(d), d.IsPerNodeTemplate():
-		return true
+		return true // a class could take a node agent off some of its nodes
 	case decide.OwnerMayNameClass(d), releaseMayReplaceDefault(d):
 		return true // a default could place the Pod in the wrong class for good
 	case d.Gated(), d.Kind == gather.TemplateWrite:
@@ -119,23 +130,31 @@ func releaseMayReplaceDefault(d *gather.Description) bool {
 	if d.Optional != nil {
 		classes = []string{d.Optional.Class.Name()}
 	}
+
 	releases, err := d.Lookups.Deployers()
-	return err != nil || slices.ContainsFunc(releases, func(release *lineage.Object) bool {
+	if err != nil {
+		return true
+	}
+	return slices.ContainsFunc(releases, func(release *lineage.Object) bool {
 		own := policy.OfRelease(release)
-		mayDiffer := own.Awaited() || own.Class != "" && !slices.Contains(classes, own.Class)
+		hasOtherClass := own.Class != "" && !slices.Contains(classes, own.Class)
+		mayDiffer := own.Awaited() || hasOtherClass
 		return mayDiffer && !lookup.OfAnotherTenant(release, d.Namespace, d.Policy)
 	})
 }
 
+// usableOnly returns the classes that the Pod's namespace may use.
 func usableOnly(d *gather.Description, classes []*affinityclass.Class) []*affinityclass.Class {
 	return slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !d.MayUse(class) })
 }
 
-// additions returns what is added to a Pod or template that has no earlier injection. peers may be nil.
+// additions returns what is added to a Pod or template that has no earlier injection. peers comes from
+// recordedPeers, and may be nil.
 func additions(d *gather.Description, selected selection, peers map[string]string) (*affinityclass.Injection, error) {
 	if d.PinnedNode != "" {
 		return pinnedAdditions(d, selected.classes)
 	}
+
 	added, err := selected.additions(d, peers)
 	if d.Kind == gather.TemplateWrite || d.IsDaemonSetTemplate() {
 		return ForTemplate(added), err

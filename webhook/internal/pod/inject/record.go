@@ -11,20 +11,25 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// newRecord returns the record of an injection, or nil if there is nothing to record. A Pod with an owner
-// gets one even without a class, because its owner may be given one before the Pod is validated.
+// This file writes the injection record: the annotation that lists what was added to a Pod, so that it can be removed
+// again. Pods may have any of its three formats. The second added Sources, and the third added Requirements.
+
+// newRecord returns the record of an injection, or nil if there is nothing to record.
 func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityclass.Injection {
+	// A Pod with an owner gets a record even without a class, because the owner may get one before the Pod is validated.
 	isOwnedPod := d.Template == nil && len(d.Pod.Metadata.OwnerReferences) > 0
 	// A stored Pod does not show that its author set spec.nodeName, so a scan would expect it to have the default.
 	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.Tenancy.Default != ""
 	if added == nil && len(d.Classes.Names) == 0 && !isOwnedPod && !skipsDefault {
 		return nil
 	}
+
 	record := affinityclass.Injection{}
 	if added != nil {
 		record = *added
 	}
-	record.Node, record.Sources = d.PinnedNode, map[string]string{}
+	record.Node = d.PinnedNode
+	record.Sources = map[string]string{}
 	maps.Copy(record.Sources, d.Classes.Origins)
 	return &record
 }
@@ -54,11 +59,14 @@ func setRecord(p *decoded.Pod, record *affinityclass.Injection) {
 	if record == nil {
 		return
 	}
-	room := apivalidation.TotalAnnotationSizeLimitB - annotationHeadroom - len(affinityclass.InjectedAnnotation) - len(annotations[binaryaffinity.Annotation])
+
+	available := apivalidation.TotalAnnotationSizeLimitB - annotationHeadroom - len(affinityclass.InjectedAnnotation)
+	available -= len(annotations[binaryaffinity.Annotation]) // BinaryTerms copies this value into another annotation
 	for key, value := range annotations {
-		room -= len(key) + len(value)
+		available -= len(key) + len(value)
 	}
-	if text := record.Record(room); text != "" {
+
+	if text := record.Record(available); text != "" {
 		p.Metadata.Annotations = decoded.WithEntry(annotations, affinityclass.InjectedAnnotation, text)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
@@ -12,23 +11,33 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file decides what is removed from a Pod before its classes are injected again.
+// This file decides what is removed from a Pod before its classes are injected again. For example, a Pod is copied
+// from one of class "a", and now names class "b":
+//
+//	submitted  nodeSelector: {disk: ssd, zone: a}   record: nodeSelector {zone: a}
+//	reverted   nodeSelector: {disk: ssd}
+//	injected   nodeSelector: {disk: ssd, zone: b}   record: nodeSelector {zone: b}
+//
+// Injection.Revert removes what a record lists. The functions here first take out of the record whatever must stay.
 
 // earlierInjection returns the part of the Pod's record that may be removed, or nil.
-//
-// A record of the second format does not say which requirements were added, which is needed if the terms were
-// edited since. Injecting its classes again gives that information, unless they have changed.
 func earlierInjection(d *gather.Description) *affinityclass.Injection {
 	record := d.Record
 	if hasRecordOfDaemonSet(d) {
 		// The controller has replaced the terms with the name of a node, which it chose with these tolerations.
 		removable := *record
-		removable.NodeAffinity, removable.Tolerations = nil, nil
+		removable.NodeAffinity = nil
+		removable.Tolerations = nil
 		return &removable
 	}
-	if record == nil || record.NodeAffinity == nil || record.Requirements != nil {
+
+	lacksRequirements := record != nil && record.NodeAffinity != nil && record.Requirements == nil
+	if !lacksRequirements {
 		return record
 	}
+
+	// A record of the second format does not say which requirements were added, which is needed if the terms were
+	// edited since. Injecting its classes again gives that information, unless the classes have changed.
 	original := decoded.Core(&d.Pod)
 	record.Revert(original)
 	setRequired(original, record.NodeAffinity.Before)
@@ -36,6 +45,7 @@ func earlierInjection(d *gather.Description) *affinityclass.Injection {
 	if again == nil || again.NodeAffinity == nil || again.NodeAffinity.Digest != record.NodeAffinity.Digest {
 		return record
 	}
+
 	completed := *record
 	completed.Requirements = again.Requirements
 	return &completed
@@ -73,16 +83,12 @@ func withoutLabel(record *affinityclass.Injection) *affinityclass.Injection {
 	return &rest
 }
 
-func setRequired(pod *corev1.Pod, terms *corev1.NodeSelector) {
-	change := affinityclass.Injection{NodeAffinity: &affinityclass.AffinityChange{After: terms}}
-	change.Apply(pod)
-}
-
 // withoutManifest returns the part of an earlier injection that the manifest of a template does not set itself.
 func withoutManifest(record *affinityclass.Injection, submitted *decoded.Pod, manifest *decoded.Manifest) *affinityclass.Injection {
 	if record == nil || manifest == nil {
 		return record
 	}
+
 	ours := *record
 	ours.NodeSelector = map[string]string{}
 	for key, value := range record.NodeSelector {
@@ -94,6 +100,8 @@ func withoutManifest(record *affinityclass.Injection, submitted *decoded.Pod, ma
 		return slices.ContainsFunc(manifest.Tolerations, func(own corev1.Toleration) bool { return own.MatchToleration(&added) })
 	})
 
+	// Keep the node affinity if it is that of the manifest, or if reverting it would remove one of the manifest's
+	// requirements.
 	reverted := *submitted
 	decoded.Edit(&reverted, record.Revert)
 	own := decoded.Required(&decoded.Pod{Spec: manifest.Spec})
@@ -102,44 +110,4 @@ func withoutManifest(record *affinityclass.Injection, submitted *decoded.Pod, ma
 		ours.NodeAffinity = nil
 	}
 	return &ours
-}
-
-// maxComparedRequirements limits the work of comparing two node selectors that a tenant wrote.
-const maxComparedRequirements = 256
-
-// extends reports whether each term has all the requirements of some term of base. Nil stands for all nodes.
-func extends(terms, base *corev1.NodeSelector) bool {
-	switch {
-	case base == nil || decoded.SameTerms(terms, base):
-		return true
-	case terms == nil || isLarge(terms) || isLarge(base):
-		return false
-	}
-	for _, term := range terms.NodeSelectorTerms {
-		if !slices.ContainsFunc(base.NodeSelectorTerms, func(other corev1.NodeSelectorTerm) bool { return hasAll(term, other) }) {
-			return false
-		}
-	}
-	return true
-}
-
-func isLarge(terms *corev1.NodeSelector) bool {
-	size := 0
-	for _, term := range terms.NodeSelectorTerms {
-		size += 1 + len(term.MatchExpressions) + len(term.MatchFields)
-	}
-	return size > maxComparedRequirements
-}
-
-func hasAll(term, other corev1.NodeSelectorTerm) bool {
-	return len(missingRequirements(term.MatchExpressions, other.MatchExpressions))+len(missingRequirements(term.MatchFields, other.MatchFields)) == 0
-}
-
-// missingRequirements returns the wanted requirements that have lacks.
-func missingRequirements(have, wanted []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
-	return slices.DeleteFunc(slices.Clone(wanted), func(w corev1.NodeSelectorRequirement) bool {
-		return slices.ContainsFunc(have, func(r corev1.NodeSelectorRequirement) bool {
-			return r.Key == w.Key && equality.Semantic.DeepEqual(r, w)
-		})
-	})
 }

@@ -32,15 +32,18 @@ func (s selection) additions(d *gather.Description, peers map[string]string) (*a
 		injected = nil
 	}
 
-	// Where the reservation only warns, the Pod may be running on those nodes. An exclusion in the template of a
-	// DaemonSet would delete its Pods there. A RuntimeClass that was not read may tolerate a taint by its key.
+	// Where the reservation only warns, the Pod may be running on reserved nodes, and is normally left there.
 	wantsExclusion := d.EnforcesReservations() || s.alwaysExcludes
-	if d.Injects && wantsExclusion && !d.IsDaemonSetTemplate() && !d.RuntimeClass.Unread {
+	// An exclusion in the template of a DaemonSet would delete its Pods on those nodes. A RuntimeClass that was not
+	// read may ask for those nodes, by tolerating their taint by its key.
+	exclusionIsSafe := !d.IsDaemonSetTemplate() && !d.RuntimeClass.Unread
+	if d.Injects && wantsExclusion && exclusionIsSafe {
 		added = withExclusions(d, added, injected, peers)
 	}
 
 	if added != nil {
-		// Preferences and exclusions have the names of their classes, which the Pod does not satisfy.
+		// Preferences and exclusions are injected as classes too, after the required ones. Drop their names,
+		// because the Pod does not satisfy those classes.
 		added.Classes = added.Classes[:min(len(s.classes), len(injected))]
 		if s.preferred != nil {
 			added.PreferredClass = s.preferred.Name()
@@ -56,6 +59,7 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 	if len(d.Reserved) == 0 {
 		return added
 	}
+
 	pod := d.Pod
 	decoded.Edit(&pod, added.Apply)
 
@@ -73,6 +77,7 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 		if _, intrudes := constraints.Intrudes(class, pod.Spec.Tolerations); !intrudes {
 			continue
 		}
+
 		_, asksForPool := constraints.Intrudes(class, byKey)
 		exclusions := class.Exclusions()
 		if asksForPool || exclusions == nil {

@@ -14,20 +14,23 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// relaxSpread turns the injected DoNotSchedule constraints into ScheduleAnyway, unless nothing else can tie the
-// Pod to a domain. Two hard rules that disagree would leave it Pending.
+// relaxSpread turns the injected DoNotSchedule constraints into ScheduleAnyway if something else, such as a volume,
+// may tie the Pod to one topology domain. Two hard rules that disagree would leave the Pod Pending.
 func relaxSpread(d *gather.Description, injection *affinityclass.Injection) {
 	isHard := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
 	if injection == nil || !slices.ContainsFunc(injection.TopologySpread, isHard) {
 		return
 	}
+
 	injection.SpreadRelaxedBy = domainTie(d)
 	if injection.SpreadRelaxedBy == "" {
 		return
 	}
+
 	for i := range injection.TopologySpread {
-		c := &injection.TopologySpread[i]
-		c.WhenUnsatisfiable, c.MinDomains = corev1.ScheduleAnyway, nil // minDomains is valid only with DoNotSchedule
+		constraint := &injection.TopologySpread[i]
+		constraint.WhenUnsatisfiable = corev1.ScheduleAnyway
+		constraint.MinDomains = nil // minDomains is valid only with DoNotSchedule
 	}
 }
 
@@ -47,7 +50,10 @@ func constraintTie(d *gather.Description) string {
 	if field := d.Pod.Spec.DomainTie(); field != "" {
 		return field
 	}
-	if binary := d.Binary.Value; len(binary.RequireWith)+len(binary.RequireWithout) > 0 { // its terms are added later
+
+	// The Pod does not have the affinity terms for its binary affinity yet.
+	binary := d.Binary.Value
+	if len(binary.RequireWith) > 0 || len(binary.RequireWithout) > 0 {
 		return "metadata.annotations[" + binaryaffinity.Annotation + "]"
 	}
 	return ""
@@ -71,9 +77,13 @@ func volumesFollowPod(d *gather.Description) bool {
 // recordedPeers returns the labels of the Pods with which a copied or restored Pod was spread, or nil. Such a Pod
 // has lost the controller from which they were derived. It must still have those labels itself.
 func recordedPeers(pod *decoded.Pod, record *affinityclass.Injection) map[string]string {
-	if record == nil || record.Workload == "" || len(record.TopologySpread) == 0 || slices.ContainsFunc(pod.Metadata.OwnerReferences, decoded.Controls) {
+	if record == nil || record.Workload == "" || len(record.TopologySpread) == 0 {
 		return nil
 	}
+	if slices.ContainsFunc(pod.Metadata.OwnerReferences, decoded.Controls) {
+		return nil
+	}
+
 	selector := record.TopologySpread[0].LabelSelector
 	if selector == nil || selector.MatchLabels[affinityclass.WorkloadLabel] != record.Workload {
 		return nil
@@ -89,14 +99,21 @@ func additionsWithPeers(d *gather.Description, classes []*affinityclass.Class, p
 	if peers == nil {
 		return d.Additions(classes)
 	}
-	workload, labelled := peers[affinityclass.WorkloadLabel], d.Pod
+
+	// Compute the additions as if the Pod still had its workload label.
+	workload := peers[affinityclass.WorkloadLabel]
+	labelled := d.Pod
 	labelled.Metadata.Labels = decoded.WithEntry(labelled.Metadata.Labels, affinityclass.WorkloadLabel, workload)
 	added, err := d.WithPod(labelled, d.Record).Additions(classes)
 	if added == nil {
 		return nil, err
 	}
+
 	for i := range added.TopologySpread {
-		added.TopologySpread[i].LabelSelector, added.Workload = &metav1.LabelSelector{MatchLabels: peers}, workload
+		added.TopologySpread[i].LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
+	}
+	if len(added.TopologySpread) > 0 {
+		added.Workload = workload
 	}
 	return added, nil
 }

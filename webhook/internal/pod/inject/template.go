@@ -72,18 +72,24 @@ const (
 // TemplatePatch replaces the injection of a template by that of the plan, or removes one that no longer applies.
 // stored is nil for a create. The patch is relative to the template.
 func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]patch.Op, TemplateResult) {
-	shouldInject := d.Injects && (!d.IsDaemonSetTemplate() || injectsDaemonSet(d))
-	switch {
-	case plan.Decided && len(plan.Classes) < len(d.Classes.Names):
-		return keepStored(&d.Pod, stored), Refused
-	case plan.Decided:
+	if plan.Decided {
+		if len(plan.Classes) < len(d.Classes.Names) {
+			return keepStored(&d.Pod, stored), Refused
+		}
 		return injectionPatch(d, plan, stored)
-	case d.Policy == nil || d.Owners.Unresolved || shouldInject:
+	}
+
+	shouldInject := d.Injects && (!d.IsDaemonSetTemplate() || injectsDaemonSet(d))
+	if d.Policy == nil || d.Owners.Unresolved || shouldInject {
 		return keepStored(&d.Pod, stored), Undetermined
-	case d.Record == nil:
+	}
+
+	// The template is known to need no injection, so an earlier one is removed.
+	if d.Record == nil {
 		return nil, Injected
 	}
-	return removalPatch(&d.Pod, withoutManifest(earlierInjection(d), &d.Pod, d.Manifest)), Removed
+	removable := withoutManifest(earlierInjection(d), &d.Pod, d.Manifest)
+	return removalPatch(&d.Pod, removable), Removed
 }
 
 // RecoverRecord gives a submitted template the stored record if it has none, and returns the patch for that.
@@ -93,11 +99,14 @@ func RecoverRecord(submitted, stored *decoded.Pod) []patch.Op {
 	if hasRecord || affinityclass.RecordedInjection(stored.Metadata.Annotations) == nil {
 		return nil
 	}
+
 	before := *submitted
-	submitted.Metadata.Annotations = decoded.WithEntry(before.Metadata.Annotations, affinityclass.InjectedAnnotation, stored.Metadata.Annotations[affinityclass.InjectedAnnotation])
+	text := stored.Metadata.Annotations[affinityclass.InjectedAnnotation]
+	submitted.Metadata.Annotations = decoded.WithEntry(before.Metadata.Annotations, affinityclass.InjectedAnnotation, text)
 	return schedulingPatch(&before, submitted)
 }
 
+// keepStored returns the patch that puts the stored injection back, or nil for a create.
 func keepStored(submitted, stored *decoded.Pod) []patch.Op {
 	if stored == nil {
 		return nil
@@ -105,14 +114,17 @@ func keepStored(submitted, stored *decoded.Pod) []patch.Op {
 	return Restore(submitted, stored)
 }
 
+// injectionPatch returns the patch that gives the template the injection of the plan.
 func injectionPatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]patch.Op, TemplateResult) {
 	result := plan.Pod
-	if stored != nil && affinityclass.RecordedInjection(stored.Metadata.Annotations) != nil && sameRecord(stored, &result) {
-		// A new format of the same record would start a rollout.
+	hasStoredRecord := stored != nil && affinityclass.RecordedInjection(stored.Metadata.Annotations) != nil
+	if hasStoredRecord && sameRecord(stored, &result) {
+		// Keep the stored text, because a new format of the same record would start a rollout.
 		text := stored.Metadata.Annotations[affinityclass.InjectedAnnotation]
 		result.Metadata.Annotations = decoded.WithEntry(result.Metadata.Annotations, affinityclass.InjectedAnnotation, text)
 	}
 	ops := schedulingPatch(&d.Pod, &result)
+
 	changesClass := stored != nil && d.Record != nil && !maps.Equal(d.Record.Sources, d.Classes.Origins)
 	if changesClass && d.Manifest == nil {
 		return ops, Replaced

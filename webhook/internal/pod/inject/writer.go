@@ -24,6 +24,7 @@ func ReplacesTemplate(req, before *gather.Request, manager string) bool {
 	if manager != "" {
 		return manager == replaceManager
 	}
+
 	// "kubectl rollout undo" names no manager, and changes only the template. Many controllers do the same, so
 	// it is recognized only where the difference decides the nodes: when it changes the class.
 	changesMetadata := changesAnnotation(req, before, policy.ClassAnnotation) || changesAnnotation(req, before, corev1.LastAppliedConfigAnnotation)
@@ -39,6 +40,7 @@ func ManifestOf(req, before *gather.Request, manager string, object []byte) *dec
 			return manifest
 		}
 	}
+
 	// If an earlier call of the webhook has changed the injection, the fields no longer show the manifest.
 	const record = affinityclass.InjectedAnnotation
 	if before == nil || req.Pod.Metadata.Annotations[record] != before.Pod.Metadata.Annotations[record] {
