@@ -41,7 +41,10 @@ type writer struct {
 
 func newWriter(o *Outcome) *writer {
 	w := &writer{Description: o.Pod, plan: &o.Plan, decision: o.Decision, classes: o.Pod.Classes.Names}
-	if o.Decision.Finding.Reason == verdict.ClassAwaited { // the Pod may be admitted, and a missing class must not become a metric label
+
+	// A Pod whose class is awaited may be admitted although another of its classes does not exist. That name is
+	// untrusted input, and must not become a metric label.
+	if o.Decision.Finding.Reason == verdict.ClassAwaited {
 		w.classes = slices.DeleteFunc(slices.Clone(w.classes), func(name string) bool {
 			_, err := w.Policy.Class(name)
 			return errors.Is(err, policy.ErrClassNotFound)
@@ -55,10 +58,13 @@ func newWriter(o *Outcome) *writer {
 func OnPod(o *Outcome, earlier []string) verdict.Verdict {
 	w := newWriter(o)
 	v := w.explainFinding()
+
 	switch o.Decision.Finding.Reason {
 	case verdict.MirrorPod, verdict.BinaryMalformed, verdict.BinaryLost:
+		// The review ended before the policy was read.
 	default:
-		v = w.explainRequirement(w.addNotices(v, earlier))
+		v = w.addNotices(v, earlier)
+		v = w.explainRequirement(v)
 	}
 	return w.explainRuntimeClass(v)
 }
@@ -71,23 +77,30 @@ func OnTemplate(o *Outcome, firstOfGroup []string, injectionOff bool) verdict.Ve
 	if o.Decision.Finding.Kind == verdict.Denied && o.Decision.Waiver == decide.NoWaiver {
 		w.repeatInWarnings(&v)
 	}
+
 	if injectionOff && w.changesClassAtOnce() {
 		v = verdict.PrependWarning(v, classChangeWarning)
 	}
 	if len(firstOfGroup) > 0 {
 		v = verdict.PrependWarning(v, fmt.Sprintf("%s: %s; %s", title(w.Description), firstOfGroupProblem(firstOfGroup), firstOfGroupAdvice))
 	}
-	return w.explainRuntimeClass(w.addNotices(v, nil))
+
+	v = w.addNotices(v, nil)
+	return w.explainRuntimeClass(v)
 }
 
 // OnBinaryChange explains the decision on an update of a Pod's binary-affinity value.
 func OnBinaryChange(o *Outcome) verdict.Verdict {
 	w := newWriter(o)
 	v := w.explainFinding()
-	if o.Decision.Admits() {
-		v = w.addNotices(v, nil)
-		v.Warnings = append(v.Warnings, message.Clip(fmt.Sprintf("%s: %s applies only to new Pods; this Pod keeps the affinity terms that it was created with", title(w.Description), decoded.BinaryField())))
+	if !o.Decision.Admits() {
+		return v
 	}
+
+	v = w.addNotices(v, nil)
+	text := fmt.Sprintf("%s: %s applies only to new Pods; this Pod keeps the affinity terms that it was created with",
+		title(w.Description), decoded.BinaryField())
+	v.Warnings = append(v.Warnings, message.Clip(text))
 	return v
 }
 
@@ -97,6 +110,8 @@ func OnAddedTolerations(o *Outcome) verdict.Verdict { return newWriter(o).explai
 // explainFinding returns the facts of the Pod, with the message of its finding and of the waiver, if any.
 func (w *writer) explainFinding() verdict.Verdict {
 	finding := &w.decision.Finding
+
+	// A Pod that is admitted or exempt gets no message.
 	switch {
 	case finding.Reason == verdict.ContractKept:
 		warnings := missingTolerationWarnings(w.Description)
@@ -107,11 +122,13 @@ func (w *writer) explainFinding() verdict.Verdict {
 	case finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned:
 		return verdict.Verdict{Facts: w.facts()}
 	case w.decision.Waiver == decide.Exempted:
-		v, exemption := verdict.Verdict{Facts: w.facts(), Violations: describeViolations(w.Description, finding.Violations)}, w.decision.Exemption
-		v.Facts.Classes, v.Facts.Exempt = w.permittedClasses(), exemption.Name()+": "+exemption.Reason()
+		v := verdict.Verdict{Facts: w.facts(), Violations: describeViolations(w.Description, finding.Violations)}
+		v.Facts.Classes = w.permittedClasses()
+		v.Facts.Exempt = w.decision.Exemption.Name() + ": " + w.decision.Exemption.Reason()
 		return v
 	}
 
+	// Any other Pod gets the text of a denial, which its waiver then softens.
 	v := w.deny(describeFinding(w.Description, finding))
 	switch w.decision.Waiver {
 	case decide.AuditAction:
@@ -120,7 +137,8 @@ func (w *writer) explainFinding() verdict.Verdict {
 		w.repeatInWarnings(&v)
 	case decide.StillGated:
 		w.repeatInWarnings(&v)
-		v.Code, v.Facts.Classes = 0, w.permittedClasses()
+		v.Code = 0
+		v.Facts.Classes = w.permittedClasses()
 	case decide.ModeNotEnforced:
 		v = verdict.AdmitWithWarning(v, verdict.NotEnforced(w.Mode))
 	case decide.ClassNotEnforced:
@@ -137,9 +155,11 @@ func (w *writer) explainRequirement(v verdict.Verdict) verdict.Verdict {
 	if unmet == nil {
 		return v
 	}
+
 	denied := w.deny(describeUnmet(w.Description, unmet))
 	if unmet.Tolerated {
-		v.Facts.Tolerated, v.Facts.Err = unmet.Reason, cmp.Or(v.Facts.Err, unmet.Err)
+		v.Facts.Tolerated = unmet.Reason
+		v.Facts.Err = cmp.Or(v.Facts.Err, unmet.Err)
 		return verdict.PrependWarning(v, denied.Message)
 	}
 	denied.Warnings = v.Warnings
@@ -148,47 +168,68 @@ func (w *writer) explainRequirement(v verdict.Verdict) verdict.Verdict {
 
 // explainRuntimeClass adds the explanation of a RuntimeClass that could not be applied.
 func (w *writer) explainRuntimeClass(v verdict.Verdict) verdict.Verdict {
-	if w.decision.RuntimeClass == decide.NoEffect {
-		return v
-	}
-	name := message.Quoted(w.RuntimeClass.Name)
-	unread := fmt.Sprintf("RuntimeClass %q was not read", name)
 	switch w.decision.RuntimeClass {
-	case decide.Rejected:
-		problem, advice := fmt.Sprintf("RuntimeClass %q does not exist", name), "create it, or name another one"
-		if err := w.RuntimeClass.Conflict; err != nil {
-			problem, advice = err.Error(), "remove that pair from the nodeSelector, or name another RuntimeClass"
-		}
-		v.Facts.Reverted, v.Facts.Injection, v.Facts.InjectionPatch, v.Facts.Exempt = nil, nil, nil, ""
-		v = verdict.Deny(v, &verdict.Denial{Code: http.StatusForbidden, Problem: "the API server rejects its Pods: " + problem, Fixes: verdict.ByUser(advice)})
-		v.Warnings, v.Repeated = []string{message.Clip(message.Printable(v.Message))}, 1
+	case decide.NoEffect:
 		return v
+	case decide.Rejected:
+		return w.explainRejectedRuntimeClass(v)
+	}
+
+	warning := fmt.Sprintf("RuntimeClass %q was not read", message.Quoted(w.RuntimeClass.Name))
+	switch w.decision.RuntimeClass {
 	case decide.MayRemoveViolation:
-		unread += ", and its nodeSelector may remove the violation"
-		v.Message += "; " + unread
-		v.Problem += "; " + unread
+		warning += ", and its nodeSelector may remove the violation"
+		v.Message += "; " + warning
+		v.Problem += "; " + warning
 		if w.decision.Reason == verdict.RuntimeClassUnread {
 			v.Code = http.StatusServiceUnavailable
 		}
 	case decide.MayReachReserved:
-		unread += ", and its tolerations may reach the nodes of an exclusive AffinityClass"
-		v = verdict.Deny(v, &verdict.Denial{Code: http.StatusServiceUnavailable, Problem: unread})
+		warning += ", and its tolerations may reach the nodes of an exclusive AffinityClass"
+		v = verdict.Deny(v, &verdict.Denial{Code: http.StatusServiceUnavailable, Problem: warning})
 	case decide.MayContradictClass:
-		unread += ", and its nodeSelector may contradict the injected class"
+		warning += ", and its nodeSelector may contradict the injected class"
 	}
-	return verdict.PrependWarning(v, unread)
+	return verdict.PrependWarning(v, warning)
+}
+
+// explainRejectedRuntimeClass replaces the message of a verdict for a RuntimeClass that is missing, or that
+// contradicts the Pod's nodeSelector.
+func (w *writer) explainRejectedRuntimeClass(v verdict.Verdict) verdict.Verdict {
+	problem := fmt.Sprintf("RuntimeClass %q does not exist", message.Quoted(w.RuntimeClass.Name))
+	advice := "create it, or name another one"
+	if err := w.RuntimeClass.Conflict; err != nil {
+		problem = err.Error()
+		advice = "remove that pair from the nodeSelector, or name another RuntimeClass"
+	}
+
+	// Such a Pod never reaches the webhooks, so it is neither injected nor exempted.
+	v.Facts.Reverted = nil
+	v.Facts.Injection = nil
+	v.Facts.InjectionPatch = nil
+	v.Facts.Exempt = ""
+
+	v = verdict.Deny(v, &verdict.Denial{Code: http.StatusForbidden, Problem: "the API server rejects its Pods: " + problem, Fixes: verdict.ByUser(advice)})
+	v.Warnings = []string{message.Clip(message.Printable(v.Message))}
+	v.Repeated = 1
+	return v
 }
 
 // repeatInWarnings repeats the verdict's message in its warnings.
 func (w *writer) repeatInWarnings(v *verdict.Verdict) {
 	v.Warnings = verdict.MessageWarnings(v)
 	if w.decision.Finding.Reason == verdict.BinaryMalformed {
+		// Each error gets a warning of its own, as far as the notices leave space.
 		ignored, _ := w.ignoredKeys()
 		v.Warnings = binaryWarnings(w.Description, v.Violations, message.MaxWarnings-len(w.notices(ignored)))
 	}
 	v.Repeated = len(v.Warnings)
-	if exemption := w.decision.Exemption; exemption != nil && len(v.Violations) > 0 {
-		text := fmt.Sprintf("%s: AffinityExemption %q does not cover Pods with scheduling gates: when the last gate is removed, the Pod is evaluated without the exemption", title(w.Description), exemption.Name())
+
+	// A Pod that has an exemption and was not exempted is a gated one.
+	exemption := w.decision.Exemption
+	if exemption != nil && len(v.Violations) > 0 {
+		text := fmt.Sprintf("%s: AffinityExemption %q does not cover Pods with scheduling gates: when the last gate is removed, the Pod is evaluated without the exemption",
+			title(w.Description), exemption.Name())
 		v.Warnings = slices.Insert(v.Warnings, 0, message.Clip(text))
 	}
 }

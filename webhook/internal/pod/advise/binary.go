@@ -17,16 +17,21 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
+// This file writes the denials about binary affinity.
+
+// describeBinaryErrors describes an invalid binary-affinity annotation, with one cause for each error.
 func describeBinaryErrors(d *gather.Description) *verdict.Denial {
 	advice := "correct the annotation"
 	if owner := topOwner(d.Owners.Chain); owner != nil && d.Template == nil {
 		advice += fmt.Sprintf(" of the Pods of %s %s", owner.Object.Kind, owner.Object.Name)
 	}
+
 	denied := &verdict.Denial{Code: http.StatusBadRequest, Fixes: verdict.ByUser(advice), Causes: verdict.CausesOf(d.BinaryErrors)}
 	var texts []string
 	for i, err := range d.BinaryErrors {
 		violation := affinityclass.Violation{Field: err.Field, Message: err.ErrorBody()}
-		denied.Broken, texts = append(denied.Broken, violation), append(texts, binaryText(d, violation))
+		denied.Broken = append(denied.Broken, violation)
+		texts = append(texts, binaryText(d, violation))
 		denied.Causes[i].Field = inTemplate(d, err.Field)
 	}
 	denied.Problem = strings.Join(texts, "; ")
@@ -49,6 +54,7 @@ func binaryWarnings(d *gather.Description, violations []affinityclass.Violation,
 	return warnings
 }
 
+// describeLostTerms describes a Pod that lacks the affinity terms for its binary-affinity annotation.
 func describeLostTerms(d *gather.Description) *verdict.Denial {
 	return &verdict.Denial{
 		Code: http.StatusServiceUnavailable, Cause: verdict.CauseBinary, Field: "spec.affinity",
@@ -70,7 +76,8 @@ func describeUnmet(d *gather.Description, unmet *decide.UnmetRequirement) *verdi
 		denied.Problem = "the nodes and Pods needed to check its binary affinity"
 		return denied.Unread(unmet.Err, fixes, verdict.NeighboursForbidden)
 	case len(unmet.Neighbours.FirstOfGroup) > 0:
-		denied.Problem, denied.Fixes = firstOfGroupProblem(unmet.Neighbours.FirstOfGroup), verdict.ByUser(firstOfGroupAdvice)
+		denied.Problem = firstOfGroupProblem(unmet.Neighbours.FirstOfGroup)
+		denied.Fixes = verdict.ByUser(firstOfGroupAdvice)
 	default:
 		denied.Problem = fmt.Sprintf("%s: %s rules out all %d node(s) that match its node constraints: %s",
 			binaryaffinity.Stage, message.Quoted(d.RequiredTags().String()), unmet.Neighbours.Nodes, unmet.Neighbours.Refused)

@@ -18,6 +18,7 @@ import (
 
 // This file finds the classes that a fix can recommend.
 
+// usableClasses returns the classes that the Pod's namespace may use.
 func (a *adviser) usableClasses() []*affinityclass.Class {
 	if a.Tenancy.Restricted {
 		return classref.Usable(a.Tenancy, a.Policy)
@@ -29,44 +30,54 @@ func (a *adviser) usableClasses() []*affinityclass.Class {
 const maxComparedClasses = 16
 
 // suitableClasses returns the usable classes that suit the Pod's platform, constraints and devices. It
-// ignores volumes, because those of the other replicas may be elsewhere.
-// Only the platform is essential: another criterion is skipped if no class meets it. It reports false if
-// there is no class, or if the Pod requests a device that the nodes of none have.
+// ignores volumes, because those of the other replicas may be elsewhere. fits is false if there is no class,
+// or if the Pod requests a device that the nodes of no class have.
 func (a *adviser) suitableClasses() (classes []*affinityclass.Class, fits bool) {
 	classes = a.usableClasses()
 	if a.isLarge() || len(classes) > maxComparedClasses {
 		return classes, len(classes) > 0
 	}
+
+	// The Pod's OS and architecture are essential. Each later criterion is skipped if no class meets it.
 	classes = slices.DeleteFunc(classes, func(class *affinityclass.Class) bool {
-		return a.planEdit([]*affinityclass.Class{class}, true).removesPlatform()
+		return a.planEdit([]*affinityclass.Class{class}, withInjection).removesPlatform()
 	})
 	if len(classes) == 0 {
 		return nil, false
 	}
-	narrow := func(suits func(*affinityclass.Class) bool) (some bool) {
-		left := slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !suits(class) })
-		if len(left) > 0 {
-			classes = left
-		}
-		return len(left) > 0
-	}
-	pod, asked := a.unpinned, affinityclass.Ask(a.unpinned.Spec.Constraints)
-	if !narrow(func(class *affinityclass.Class) bool { return !asked.Avoids(class) }) {
+
+	// Prefer the classes that the Pod's own constraints do not rule out.
+	pod := a.unpinned
+	asked := affinityclass.Ask(pod.Spec.Constraints)
+	classes, keepsConstraints := narrow(classes, func(class *affinityclass.Class) bool { return !asked.Avoids(class) })
+	if !keepsConstraints {
 		pod.Spec.Constraints = affinityclass.Constraints{} // the fix removes them
 	}
 	if len(classes) == 1 && len(a.devices()) == 0 {
 		return classes, true
 	}
-	// A class without nodes may be a pool that has scaled to zero, so it remains a candidate.
+
+	// Prefer those with a node for the Pod. A class without nodes may be a pool that has scaled to zero, so it remains
+	// a candidate.
 	hasNode := func(class *affinityclass.Class) bool { return a.hasNodeFor(&pod, class) }
-	narrow(func(class *affinityclass.Class) bool {
+	classes, _ = narrow(classes, func(class *affinityclass.Class) bool {
 		return hasNode(class) || !slices.ContainsFunc(a.nodes(), class.Has)
 	})
 	if len(a.devices()) == 0 || len(a.nodes()) == 0 {
 		return classes, true
 	}
-	fits = narrow(hasNode)
-	return classes, fits
+
+	// Only an existing node can show that a class has the Pod's devices.
+	return narrow(classes, hasNode)
+}
+
+// narrow returns the classes that meet a criterion. If none does, it returns all of them, and false.
+func narrow(classes []*affinityclass.Class, suits func(*affinityclass.Class) bool) ([]*affinityclass.Class, bool) {
+	left := slices.DeleteFunc(slices.Clone(classes), func(class *affinityclass.Class) bool { return !suits(class) })
+	if len(left) == 0 {
+		return classes, false
+	}
+	return left, true
 }
 
 // classFixes returns the fixes that put the Pod into one of the suitable classes. old is the class that it
@@ -85,15 +96,20 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 	if len(classes) == 0 {
 		return fix.Fix{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create or allow a class that suits it"}
 	}
+
 	var names, selectors []string
 	for _, class := range classes {
-		names, selectors = append(names, class.Name()), append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
+		names = append(names, class.Name())
+		selectors = append(selectors, fmt.Sprintf("%s (%s)", class.Name(), message.Quoted(class.String())))
 	}
-	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() { // nothing would apply a class that it names
+
+	// If neither injection nor a chart would apply a class that the workload names, it must select the nodes itself.
+	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() {
 		field := a.workload.Path(affinityclass.NodeSelectorField)
-		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field,
-			Text: "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)}, nil)
+		text := "select the nodes of a class that suits it in " + field + ": " + fixbuilder.ListClasses(selectors)
+		return a.workload.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field, Text: text}, nil)
 	}
+
 	if a.Classes.Origins[old] == gather.FromDefault {
 		old = "" // the default is right for the namespace's other Pods
 	}
@@ -103,7 +119,10 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 // isDefault reports whether the Pod has a class that nobody named for it.
 func (a *adviser) isDefault(class string) bool {
 	origin := a.Classes.Origins[class]
-	return origin == gather.FromDefault || origin == gather.FromRelease && fixbuilder.HasDefaultClass(firstRelease(a.Description))
+	if origin == gather.FromRelease {
+		return fixbuilder.HasDefaultClass(firstRelease(a.Description))
+	}
+	return origin == gather.FromDefault
 }
 
 // leaveDefault returns the fixes that keep the Pod's own constraints, and replace the default class that they
@@ -159,10 +178,12 @@ func (a *adviser) hasNodeFor(pod *decoded.Pod, class *affinityclass.Class) bool 
 
 // reserverOfAllNodes returns an exclusive class if every node of the Pod's classes is reserved for other
 // namespaces. It returns nil if the Pod has no class, or if its classes have no node.
-func (a *adviser) reserverOfAllNodes() (reserver *affinityclass.Class) {
+func (a *adviser) reserverOfAllNodes() *affinityclass.Class {
 	if len(a.Compiled) == 0 {
 		return nil
 	}
+
+	var reserver *affinityclass.Class
 	for _, node := range a.nodes() {
 		if slices.ContainsFunc(a.Compiled, func(class *affinityclass.Class) bool { return !class.Has(node) }) {
 			continue

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -21,12 +22,18 @@ import (
 
 // This file computes the change to a Pod's scheduling fields that makes the Pod valid.
 
-// podEdit is such a change. Its methods replace the maps and slices that they change.
+// The values of the argument assumeInjection. An edit leaves out what injection is assumed to add.
+const (
+	withInjection    = true
+	withoutInjection = false
+)
+
+// podEdit is a change to a Pod's scheduling fields. Its methods copy the maps and slices that they change.
 type podEdit struct {
 	before, after decoded.Pod
 
 	removedPairs    map[string]string                // nodeSelector entries that conflict with a class
-	removedAffinity []corev1.NodeSelectorRequirement // required node affinity that does
+	removedAffinity []corev1.NodeSelectorRequirement // required node affinity that conflicts with a class
 	removedTaints   []string                         // keys of the tolerations that reach reserved nodes
 	added           affinityclass.Injection          // the constraints and tolerations of the classes
 	excluded        []*affinityclass.Class           // the complements of reserved classes
@@ -60,12 +67,15 @@ func (t editTarget) lacksNodeFor(constraints affinityclass.Constraints) bool {
 	})
 }
 
-// planEdit returns the edit after which a Pod satisfies the target's classes and avoids the reserved ones. If
-// injected is set, the edit leaves out what injection adds.
-func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Class, injected bool) *podEdit {
+// planEdit returns the edit after which a Pod satisfies the target's classes and avoids the reserved ones.
+//
+// For example, a Pod with the nodeSelector {zone: a, disk: ssd} must get a class that selects zone=b. The edit
+// removes zone=a and keeps disk=ssd. It also adds zone=b, unless injection is assumed to do that.
+func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Class, assumeInjection bool) *podEdit {
 	e := &podEdit{before: pod, after: pod}
 	injection, err := affinityclass.Inject(decoded.Core(&e.after), target.classes...)
 
+	// Remove more and more of the Pod's own constraints, until the classes can be added.
 	needsRemoval := isContradiction(err)
 	for _, remove := range []func(editTarget){e.removePairs, e.removeRequirements, e.removeAffinity} {
 		if !needsRemoval {
@@ -75,12 +85,15 @@ func planEdit(pod decoded.Pod, target editTarget, reserved []*affinityclass.Clas
 		injection, err = affinityclass.Inject(decoded.Core(&e.after), target.classes...)
 		needsRemoval = isContradiction(err) || target.lacksNodeFor(e.after.Spec.Constraints)
 	}
-
 	e.err = err
-	if injection != nil && !injected {
-		e.added, injection = *inject.ForTemplate(injection), nil
+
+	// Without injection, the author must add the classes.
+	if injection != nil && !assumeInjection {
+		e.added = *inject.ForTemplate(injection)
 		decoded.Edit(&e.after, e.added.Apply)
+		injection = nil
 	}
+
 	e.avoid(reserved, injection)
 	return e
 }
@@ -90,6 +103,7 @@ func isContradiction(err error) bool {
 	return ok && failure.Contradiction
 }
 
+// avoidsAny reports whether the constraints rule out every node of one of the classes.
 func avoidsAny(constraints affinityclass.Constraints, classes []*affinityclass.Class) bool {
 	asked := affinityclass.Ask(constraints)
 	return slices.ContainsFunc(classes, asked.Avoids)
@@ -115,7 +129,7 @@ func (e *podEdit) removeRequirements(target editTarget) {
 	})
 }
 
-// removeAffinity removes the requirements that rule out the target only in combination.
+// removeAffinity removes all remaining node affinity, for requirements that rule out the target only in combination.
 func (e *podEdit) removeAffinity(editTarget) {
 	e.removedAffinity = append(e.removedAffinity, deleteRequirements(&e.after, func(corev1.NodeSelectorTerm) bool { return true })...)
 }
@@ -123,34 +137,36 @@ func (e *podEdit) removeAffinity(editTarget) {
 // maxAvoidedClasses limits the work for a Pod that tolerates every taint.
 const maxAvoidedClasses = 8
 
-// avoid keeps the Pod off reserved nodes. It removes the tolerations that name their taints. The Pod
-// needs a wildcard, or a toleration of its class, for other nodes too, so it then gets a node affinity.
+// avoid extends the edit so that the Pod stays off the nodes of the reserved classes. injection is what the
+// Pod will get in addition to the edit, or nil.
 func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclass.Injection) {
 	admitted := e.after
 	decoded.Edit(&admitted, injection.Apply)
 	asked := affinityclass.Ask(admitted.Spec.Constraints)
+
 	for _, class := range reserved {
 		if _, intrudes := asked.Intrudes(class, admitted.Spec.Tolerations); !intrudes {
 			continue
 		}
+
+		// No edit helps a Pod that selects only nodes of the class.
 		if len(asked.Breaks(class)) == 0 {
 			e.blockedBy = class
 			return
 		}
-		namesTaint := func(t corev1.Toleration) bool {
-			return slices.Contains(e.before.Spec.Tolerations, t) && slices.ContainsFunc(class.ExclusiveTaints(), func(taint v1alpha1.ExclusiveTaint) bool {
-				return t.Key == taint.Key && (t.Value == "" || taint.Value == "" || t.Value == taint.Value)
-			})
+
+		// Remove the author's tolerations that name a taint of the class, if that is enough.
+		isRemovable := func(t corev1.Toleration) bool {
+			return slices.Contains(e.before.Spec.Tolerations, t) && namesTaintOf(t, class)
 		}
-		if _, intrudes := asked.Intrudes(class, slices.DeleteFunc(slices.Clone(admitted.Spec.Tolerations), namesTaint)); !intrudes {
-			for _, t := range e.after.Spec.Tolerations {
-				if namesTaint(t) && !slices.Contains(e.removedTaints, t.Key) {
-					e.removedTaints = append(e.removedTaints, t.Key)
-				}
-			}
-			e.after.Spec.Tolerations = slices.DeleteFunc(slices.Clone(e.after.Spec.Tolerations), namesTaint)
+		remaining := slices.DeleteFunc(slices.Clone(admitted.Spec.Tolerations), isRemovable)
+		if _, intrudes := asked.Intrudes(class, remaining); !intrudes {
+			e.removeTolerations(isRemovable)
 			continue
 		}
+
+		// What remains is a wildcard, or a toleration from the Pod's own class. The Pod needs it for other nodes
+		// too, so a node affinity excludes the reserved ones.
 		others := class.Complement(&corev1.Node{})
 		if others == nil || len(e.excluded) == maxAvoidedClasses {
 			e.blockedBy = class
@@ -158,17 +174,37 @@ func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclas
 		}
 		e.excluded = append(e.excluded, others)
 	}
+
 	exclusion, err := affinityclass.Inject(decoded.Core(&e.after), e.excluded...)
 	e.err = cmp.Or(e.err, err)
 	decoded.Edit(&e.after, exclusion.Apply)
 }
 
+// namesTaintOf reports whether a toleration names one of the taints that reserve the nodes of a class.
+func namesTaintOf(t corev1.Toleration, class *affinityclass.Class) bool {
+	return slices.ContainsFunc(class.ExclusiveTaints(), func(taint v1alpha1.ExclusiveTaint) bool {
+		return t.Key == taint.Key && (t.Value == "" || taint.Value == "" || t.Value == taint.Value)
+	})
+}
+
+// removeTolerations removes the tolerations that match.
+func (e *podEdit) removeTolerations(matches func(corev1.Toleration) bool) {
+	for _, t := range e.after.Spec.Tolerations {
+		if matches(t) && !slices.Contains(e.removedTaints, t.Key) {
+			e.removedTaints = append(e.removedTaints, t.Key)
+		}
+	}
+	e.after.Spec.Tolerations = slices.DeleteFunc(slices.Clone(e.after.Spec.Tolerations), matches)
+}
+
 // fields returns the changed Pod fields with their values in a JSON merge patch.
 func (e *podEdit) fields() map[string]any {
 	before, after := &e.before.Spec, &e.after.Spec
-	fields, pairs := map[string]any{}, map[string]any{}
+	fields := map[string]any{}
+
+	pairs := map[string]any{}
 	for key := range e.removedPairs {
-		pairs[key] = nil
+		pairs[key] = nil // null deletes a key
 	}
 	for key, value := range e.added.NodeSelector {
 		pairs[key] = value
@@ -176,6 +212,7 @@ func (e *podEdit) fields() map[string]any {
 	if len(pairs) > 0 {
 		fields[affinityclass.NodeSelectorField] = pairs
 	}
+
 	if !equality.Semantic.DeepEqual(decoded.Required(&e.before), decoded.Required(&e.after)) {
 		fields[affinityclass.NodeAffinityField] = decoded.Required(&e.after)
 	}
@@ -209,63 +246,29 @@ func (e *podEdit) conflict() string {
 	return message.Quoted(strings.Join(parts, " with "))
 }
 
-func describeRequirements(requirements []corev1.NodeSelectorRequirement) string {
-	var texts []string
-	for _, r := range requirements {
-		text := r.Key + " " + string(r.Operator)
-		if len(r.Values) > 0 {
-			text += " [" + cmp.Or(strings.Join(r.Values, ","), `""`) + "]"
-		}
-		if !slices.Contains(texts, text) {
-			texts = append(texts, text)
-		}
-	}
-	return strings.Join(texts, ", ")
+// planEdit returns the edit after which the Pod satisfies the classes and avoids reserved nodes.
+func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
+	e := planEdit(a.unpinned, editTarget{classes: classes}, a.Reserved, assumeInjection)
+	e.before = a.written
+	return e
 }
 
-func requiredTerms(p *decoded.Pod) []corev1.NodeSelectorTerm {
-	if required := decoded.Required(p); required != nil {
-		return required.NodeSelectorTerms
+// planEditForNodes is like planEdit. If the edit removes a constraint, it also removes those that would still
+// leave the Pod no node in the classes.
+func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
+	target := editTarget{classes: classes}
+	if !slices.ContainsFunc(classes, (*affinityclass.Class).ScalesFromZero) {
+		target.nodes = sync.OnceValue(func() []*corev1.Node { return nodesOf(classes, a.nodes()) })
 	}
-	return nil
+
+	e := planEdit(a.unpinned, target, a.Reserved, assumeInjection)
+	e.before = a.written
+	return e
 }
 
-// setRequiredTerms replaces the required node affinity, or removes it if there are no terms.
-func setRequiredTerms(p *decoded.Pod, terms []corev1.NodeSelectorTerm) {
-	change := &affinityclass.Injection{NodeAffinity: &affinityclass.AffinityChange{}}
-	if len(terms) > 0 {
-		change.NodeAffinity.After = &corev1.NodeSelector{NodeSelectorTerms: terms}
-	}
-	decoded.Edit(p, change.Apply)
-}
-
-// deleteRequirements removes and returns the node affinity requirements that match, each passed as a
-// term of its own. A term that loses all of them allows every node, so the whole affinity then goes.
-func deleteRequirements(p *decoded.Pod, matches func(single corev1.NodeSelectorTerm) bool) (removed []corev1.NodeSelectorRequirement) {
-	var terms []corev1.NodeSelectorTerm
-	allowsAll := false
-	for _, term := range requiredTerms(p) {
-		kept, before := corev1.NodeSelectorTerm{}, len(removed)
-		for one := range slices.Chunk(term.MatchExpressions, 1) {
-			if matches(corev1.NodeSelectorTerm{MatchExpressions: one}) {
-				removed = append(removed, one...)
-			} else {
-				kept.MatchExpressions = append(kept.MatchExpressions, one...)
-			}
-		}
-		for one := range slices.Chunk(term.MatchFields, 1) {
-			if matches(corev1.NodeSelectorTerm{MatchFields: one}) {
-				removed = append(removed, one...)
-			} else {
-				kept.MatchFields = append(kept.MatchFields, one...)
-			}
-		}
-		terms = append(terms, kept)
-		allowsAll = allowsAll || len(removed) > before && len(kept.MatchExpressions)+len(kept.MatchFields) == 0
-	}
-	if allowsAll {
-		terms = nil
-	}
-	setRequiredTerms(p, terms)
-	return removed
+// nodesOf returns the nodes that are in all of the classes.
+func nodesOf(classes []*affinityclass.Class, nodes []*corev1.Node) []*corev1.Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(node *corev1.Node) bool {
+		return slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
+	})
 }

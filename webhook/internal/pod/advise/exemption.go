@@ -15,8 +15,9 @@ import (
 // command, because a tenant can make any Pod look like one of those.
 func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	exempt := func(text string) []fix.Fix { return []fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}} }
+
 	switch {
-	case a.isPerNode() && a.mayPreferExemption(fixes) && a.Pod.Spec.Host:
+	case a.isPerNode() && a.mayPreferExemption(fixes) && a.Pod.Spec.Host: // a node agent
 		return append(exempt("if it must run on these nodes, create an AffinityExemption for its controller, or add its namespace to the chart value excludedNamespaces"), fixes...)
 	case a.isPerNode():
 		return append(fixes, exempt("create an AffinityExemption for its namespace, if it must run on every node")...)

@@ -21,9 +21,17 @@ func MutationFacts(d *gather.Description) verdict.Facts {
 	return facts
 }
 
+// factsOf returns the facts that do not depend on the decision.
 func factsOf(d *gather.Description) verdict.Facts {
-	facts := verdict.Facts{Subject: subject(d), Classes: d.Classes.Names, Sources: d.Classes.Sources, DryRun: d.DryRun, Hops: max(0, len(d.Owners.Chain)-1)}
-	facts.DefaultClass = len(d.Classes.Names) == 1 && d.Classes.Origins[d.Classes.Names[0]] == gather.FromDefault
+	names := d.Classes.Names
+	facts := verdict.Facts{
+		Subject:      subject(d),
+		Classes:      names,
+		Sources:      d.Classes.Sources,
+		DefaultClass: len(names) == 1 && d.Classes.Origins[names[0]] == gather.FromDefault,
+		DryRun:       d.DryRun,
+		Hops:         max(0, len(d.Owners.Chain)-1),
+	}
 	if len(d.Owners.Branches) > 0 {
 		facts.Release = d.Owners.Branches[0].Release
 	}
@@ -32,8 +40,11 @@ func factsOf(d *gather.Description) verdict.Facts {
 
 func (w *writer) facts() verdict.Facts {
 	facts := factsOf(w.Description)
-	facts.Classes, facts.Action = w.classes, string(w.decision.Action)
-	facts.Reverted, facts.Injection, facts.InjectionPatch = w.plan.Reverted, w.plan.Added, w.plan.Patch
+	facts.Classes = w.classes
+	facts.Action = string(w.decision.Action)
+	facts.Reverted = w.plan.Reverted
+	facts.Injection = w.plan.Added
+	facts.InjectionPatch = w.plan.Patch
 	return facts
 }
 
@@ -47,8 +58,10 @@ func (w *writer) permittedClasses() []string {
 func (w *writer) deny(denied *verdict.Denial) verdict.Verdict {
 	d := w.Description
 	v := denied.Apply(verdict.Verdict{Facts: w.facts()}, title(d))
-	v.Facts.Chain, v.Facts.Top = lineage.ChainString(visibleChain(d, d.Owners.Chain)), topOwner(d.Owners.Chain)
+	v.Facts.Chain = lineage.ChainString(visibleChain(d, d.Owners.Chain))
+	v.Facts.Top = topOwner(d.Owners.Chain)
 	v.Facts.Labels = d.ExemptionLabels()
+
 	for _, class := range w.classes {
 		v.Causes = append(v.Causes, metav1.StatusCause{Type: verdict.CauseOfClass, Message: class})
 	}

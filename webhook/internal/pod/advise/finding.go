@@ -37,12 +37,14 @@ func describeFinding(d *gather.Description, finding *decide.Finding) *verdict.De
 	return describeViolated(d, finding)
 }
 
+// describeUnreadPolicy describes a class, Tenant or node that could not be read.
 func describeUnreadPolicy(d *gather.Description, err error) *verdict.Denial {
 	if errors.Is(err, gather.ErrNoNodes) {
 		field := pinningField(d)
 		return &verdict.Denial{Code: http.StatusServiceUnavailable, Cause: verdict.CauseClass, Field: field,
 			Problem: "it is pinned to a node by " + field + ", and no Nodes were read", Fixes: verdict.ByUser("add that Node to the input")}
 	}
+
 	denied := &verdict.Denial{Cause: verdict.CauseClass, Problem: verdict.UnreadSubject(err, "its AffinityClass or Tenant")}
 	return denied.Unread(err, verdict.Retry(), verdict.ClassForbidden)
 }
@@ -52,11 +54,14 @@ func describeOwner(d *gather.Description) *verdict.Denial {
 	if broken, ok := d.Owners.Outcome.(lineage.Broken); ok {
 		return verdict.BrokenOwner(broken, http.StatusConflict, "recreate it under an owner that exists, or without the owner reference")
 	}
+
 	unknown, _ := d.Owners.Outcome.(lineage.Unknown)
 	denied := verdict.UnreadOwner(unknown)
 	if !unknown.Lasting {
 		return denied
 	}
+
+	// A retry does not help. The usual cause is that the webhook lacks RBAC permissions for the owner's kind.
 	denied.Code = http.StatusForbidden
 	denied.Problem = fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", verdict.OwnerKind(unknown))
 	denied.Fixes = verdict.ByAdmin(fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", d.Settings.OwnerKindsRole))
@@ -79,15 +84,19 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 		denied = &verdict.Denial{Code: http.StatusBadRequest, Cause: verdict.CauseClass,
 			Problem: fmt.Sprintf("its class %q is not a valid name", message.Quoted(name)), Fixes: verdict.ByUser(ref.Another())}
 	}
-	// A release is validated when it is written, so its class was deleted and not misspelled.
+
+	// The rest looks for a better class to name. That does not apply to an invalid class, which exists. Nor does it
+	// apply to a release's class: a release is validated when it is written, so its class was deleted and not misspelled.
 	if reason == verdict.ClassInvalid || d.Classes.Origins[name] == gather.FromRelease {
 		return denied
 	}
+
 	if nearest := classref.Nearest(name, d.Tenancy, d.Caches.Policy); nearest != nil {
 		denied.Fixes = append(newAdviser(d).moveFixes(nearest, name), denied.Fixes[0])
 		return denied
 	}
-	// A default, or a name in the allow-list, is the admin's choice.
+
+	// An admin chose a default or a name in the allow-list, so the user is not asked to choose another.
 	isListed := d.Tenancy.Restricted && d.Tenancy.Allows(name)
 	if d.Classes.Origins[name] != gather.FromDefault && !isListed {
 		a := newAdviser(d)

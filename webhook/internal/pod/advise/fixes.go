@@ -3,11 +3,7 @@ package advise
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
@@ -18,13 +14,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
 	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
-	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file writes each fix of a Pod: its text and its patch. A verdict sees only one Pod, so no fix has a command
-// that edits an object.
+// This file writes the fixes that name a class for a Pod, or that get its class applied. A verdict sees only one
+// Pod, so no fix has a command that edits an object.
 
 // editedWorkload returns the object in which a user changes the Pod.
 func editedWorkload(d *gather.Description) fixbuilder.Workload {
@@ -32,6 +27,7 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 	if owners := d.Owners.TopLevel; len(owners) > 0 {
 		top = owners[0]
 	}
+
 	w := fixbuilder.Workload{Object: verdict.FixObject(top), Template: workload.Path(top.GroupKind), Unsaved: top.UID == ""}
 	if workload.IsPerNodeKind(top.GroupKind) {
 		w.Template = "spec.template"
@@ -39,8 +35,11 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 	if top.GroupKind != decoded.PodKind {
 		w.Source = fixbuilder.SourceOf(top, firstRelease(d))
 	}
-	if t := d.Template; t != nil && t.Fields == nil && w.Object == verdict.FixObject(t.Owner) {
-		w.Template = t.Path
+
+	// If the workload itself was submitted, the request has the path of its template.
+	template := d.Template
+	if template != nil && template.Fields == nil && w.Object == verdict.FixObject(template.Owner) {
+		w.Template = template.Path
 	}
 	return w
 }
@@ -48,136 +47,41 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 // firstRelease returns the first release that the caller may see, or nil.
 func firstRelease(d *gather.Description) *lineage.Object { return cmp.Or(visibleReleases(d)...) }
 
-const requiredInPods = "requiredDuringSchedulingIgnoredDuringExecution"
-
-// editFixes returns the fix that makes an edit. selector describes the constraints that the edit adds.
-func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
-	switch {
-	case e.err != nil:
-		return verdict.ByUser("use fewer or simpler node constraints")
-	case e.blockedBy != nil:
-		return a.grantOrLeave(e.blockedBy.Name())
-	case len(e.excluded)+len(e.removedTaints) > 0 && a.reserverOfAllNodes() != nil: // the edit would leave it no node
-		return a.grantOrLeave(a.reserverOfAllNodes().Name())
-	case e.removesPlatform():
-		suitable, _ := a.suitableClasses()
-		var old string
-		if len(a.Classes.Names) > 0 {
-			old = a.Classes.Names[0]
-		}
-		return []fix.Fix{a.chooseFix(suitable, old)}
-	}
-	fields, w := e.fields(), a.workload
-	if len(fields) == 0 {
-		return []fix.Fix{w.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)}
-	}
-	if t := a.Template; t != nil && t.Fields != nil { // an operator's resource, of which only some fields are known
-		f := a.describeEdit(e, selector, func(field string) string { return cmp.Or(t.Fields[field], "the Pods' "+field) })
-		f.Object = verdict.FixObject(t.Owner)
-		if pairs := fields[affinityclass.NodeSelectorField]; len(fields) == 1 && pairs != nil && strings.HasSuffix(f.Field, ".nodeSelector") {
-			f.Patch = fix.MergePatch(map[string]any{f.Field: pairs})
-		}
-		return []fix.Fix{f}
-	}
-	if _, changed := fields[affinityclass.NodeAffinityField]; changed && a.isPerNode() && a.Template == nil {
-		fields = nil // the patch would replace terms of the template that its Pods do not show
-	}
-	f := w.Edit(a.describeEdit(e, selector, w.Path), fields)
-	// The API server accepts only additions to a gated Pod.
-	removes := e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned()
-	if removes && a.Kind == gather.GateRemoval && w.Kind == decoded.PodKind.Kind {
-		f.Text += ", and create the Pod again"
-	}
-	return []fix.Fix{f}
-}
-
-// describeEdit returns a fix with one phrase for each step of the edit. The first step gives its Kind and
-// Field. path locates a Pod field in the workload.
-func (a *adviser) describeEdit(e *podEdit, selector string, path func(string) string) fix.Fix {
-	f, steps := fix.Fix{Actor: fix.User}, []string(nil)
-	step := func(kind fix.Kind, text, field string) {
-		f.Kind, f.Field = cmp.Or(f.Kind, kind), cmp.Or(f.Field, path(field))
-		steps = append(steps, text+" "+strings.TrimSuffix(path(field), "."+requiredInPods))
-	}
-	if a.written.Spec.NodeName != a.unpinned.Spec.NodeName {
-		step(fix.RemoveConstraint, "remove", decoded.NodeNameField)
-	} else if a.isPinned() {
-		step(fix.RemoveConstraint, "remove the node's name from", affinityclass.NodeAffinityField)
-	}
-	replaced := func(key string) bool { _, ok := e.added.NodeSelector[key]; return ok }
-	if keys := slices.DeleteFunc(slices.Sorted(maps.Keys(e.removedPairs)), replaced); len(keys) > 0 {
-		step(fix.RemoveConstraint, "remove "+message.Quoted(strings.Join(keys, ", "))+" from", affinityclass.NodeSelectorField)
-	}
-	if len(e.removedAffinity) > 0 {
-		step(fix.RemoveConstraint, "remove the conflicting requirement from", affinityclass.NodeAffinityField)
-	}
-	if len(e.removedTaints) > 0 {
-		step(fix.RemoveToleration, "remove "+message.Quoted(strings.Join(e.removedTaints, ", "))+" from", affinityclass.TolerationsField)
-	}
-	// Some operators' resources have only a node affinity.
-	selectorAsAffinity := len(e.added.NodeSelector) > 0 && strings.HasSuffix(path(affinityclass.NodeSelectorField), requiredInPods)
-	if e.added.NodeAffinity != nil || selectorAsAffinity {
-		step(fix.AddConstraints, "require "+selector+" in", affinityclass.NodeAffinityField)
-	} else if len(e.added.NodeSelector) > 0 {
-		step(fix.AddConstraints, "set "+selector+" in", affinityclass.NodeSelectorField)
-	}
-	if len(e.excluded) > 0 {
-		step(fix.AddConstraints, "require "+describeClasses(e.excluded)+" in", affinityclass.NodeAffinityField)
-	}
-	if taints := blockingTaints(e.added.Tolerations); len(taints) > 0 {
-		f.Kind, steps = cmp.Or(f.Kind, fix.AddConstraints), append(steps, "tolerate "+strings.Join(taints, ", "))
-	}
-	if e.conflict() != "" {
-		f.Kind = fix.RemoveConstraint // also if the class's value only replaces the Pod's
-	}
-	f.Text = strings.Join(steps, " and ")
-	return f
-}
-
-// selectAllFixes returns the fix that limits a Pod without node affinity to the nodes of several classes.
-func (a *adviser) selectAllFixes(classes []*affinityclass.Class) []fix.Fix {
-	var terms []corev1.NodeSelectorTerm
-	var texts []string
-	e := &podEdit{before: a.written, after: a.written}
-	for _, class := range classes {
-		terms, texts = append(terms, class.Scheduling().NodeAffinity.Required.NodeSelectorTerms...), append(texts, class.String())
-	}
-	e.added.NodeAffinity = &affinityclass.AffinityChange{After: &corev1.NodeSelector{NodeSelectorTerms: terms}}
-	decoded.Edit(&e.after, e.added.Apply)
-	if len(a.nodes()) > 0 && !a.hasNodeFor(&e.after, nil) {
-		return nil // it needs the tolerations of a class
-	}
-	e.avoid(a.Reserved, nil)
-	return a.editFixes(e, message.Quoted(strings.Join(texts, " or ")))
-}
-
-// moveFixes returns the fixes that put the Pod into a class. old is the class that it replaces, if any.
+// moveFixes returns the fixes that put the Pod into a class. old is the class that it replaces, if any. The user
+// may have to name the class, to edit the Pod's constraints, or both.
 func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
-	name := a.nameClass(class, old)
+	naming := a.nameClass(class, old)
 	if a.isLarge() {
-		return []fix.Fix{name}
+		return []fix.Fix{naming}
 	}
+
 	injects := a.wouldGetNamedClass()
 	e := a.planEditForNodes([]*affinityclass.Class{class}, injects)
 	if len(e.fields()) == 0 {
-		return []fix.Fix{name}
+		return []fix.Fix{naming}
 	}
+
 	edit := a.editFixes(e, class.String())[0]
-	needsConstraints := old == "" && !injects // nothing would apply a class that it names
+	namingHasNoEffect := old == "" && !injects
 	onlyAdds := e.conflict() == "" && !a.isPinned()
 	switch {
-	case needsConstraints && a.isOfApplication() && onlyAdds:
-		return []fix.Fix{name, edit}
-	case needsConstraints, edit.Actor == fix.Admin, edit.Kind == fix.ChooseClass:
+	case namingHasNoEffect && a.isOfApplication() && onlyAdds:
+		return []fix.Fix{naming, edit} // the application's chart applies a named class, so either will do
+	case namingHasNoEffect:
 		return []fix.Fix{edit}
-	case name.Object != edit.Object && onlyAdds, a.Classes.Origins[old] == gather.FromRelease:
-		return []fix.Fix{name}
+	case edit.Actor == fix.Admin, edit.Kind == fix.ChooseClass:
+		return []fix.Fix{edit} // no edit gets the Pod into this class, and this fix is the alternative
+	case naming.Object != edit.Object && onlyAdds:
+		return []fix.Fix{naming}
+	case a.Classes.Origins[old] == gather.FromRelease:
+		return []fix.Fix{naming} // the release's chart writes the constraints
 	}
+
 	// Neither change is enough alone.
-	if name.Object == edit.Object {
-		name.Text = strings.TrimSuffix(name.Text, a.workload.Source) // the edit says it for both
+	if naming.Object == edit.Object {
+		naming.Text = strings.TrimSuffix(naming.Text, a.workload.Source) // the edit's text names that source for both
 	}
-	both := name.And(edit)
+	both := naming.And(edit)
 	if !onlyAdds {
 		both.Kind = fix.RemoveConstraint
 	}
@@ -187,7 +91,9 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 // nameClass returns the fix that names a class in the place where the old one is named.
 func (a *adviser) nameClass(class *affinityclass.Class, old string) fix.Fix {
 	origin := a.Classes.Origins[old]
-	namedByRelease := origin == gather.FromRelease || old == "" && !a.isDaemonSet()
+	// A first class is best named on the release, if there is one. A DaemonSet gets only a class that it names itself.
+	isFirstClass := old == "" && !a.isDaemonSet()
+	namedByRelease := origin == gather.FromRelease || isFirstClass
 
 	switch {
 	case origin == gather.FromDefault && a.Tenancy.DefaultByNamespace:
@@ -198,13 +104,15 @@ func (a *adviser) nameClass(class *affinityclass.Class, old string) fix.Fix {
 		return fixbuilder.WithDryRun(f, "annotate --overwrite", policy.DefaultClassAnnotation+"="+class.Name())
 	case len(a.Owners.Branches) > 0 && namedByRelease:
 		return a.nameClassOfRelease(class.Name())
-	case origin == gather.FromRelease: // Settings.Class
+	case origin == gather.FromRelease: // the class comes from Settings.Class, and there is no release
 		return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fmt.Sprintf("use class %q", class.Name())}
 	default:
 		return a.workload.NameClass(class.Name(), a.AnnotatedClass() != "")
 	}
 }
 
+// nameClassOfRelease returns the fix that names a class for the Pod's release: in its application if it has one, else
+// in its values if they already name a class, and else in its annotation.
 func (a *adviser) nameClassOfRelease(class string) fix.Fix {
 	release := firstRelease(a.Description)
 	edited := fixbuilder.Workload{Object: verdict.FixObject(release), Source: fixbuilder.SourceOf(release, nil)}
@@ -212,9 +120,12 @@ func (a *adviser) nameClassOfRelease(class string) fix.Fix {
 
 	switch {
 	case lineage.IsApplication(release):
-		own := release.Labels
-		application := fix.Object{Group: own[lineage.LabelApplicationGroup], Kind: own[lineage.LabelApplicationKind], Namespace: release.Namespace, Name: own[lineage.LabelApplicationName]}
-		edited = fixbuilder.Workload{Object: application}
+		edited = fixbuilder.Workload{Object: fix.Object{
+			Group:     release.Labels[lineage.LabelApplicationGroup],
+			Kind:      release.Labels[lineage.LabelApplicationKind],
+			Namespace: release.Namespace,
+			Name:      release.Labels[lineage.LabelApplicationName],
+		}}
 		field = classref.ApplicationField
 	case release.Release == nil || release.Release.Class == "":
 		f := edited.NameClass(class, false)
@@ -223,11 +134,16 @@ func (a *adviser) nameClassOfRelease(class string) fix.Fix {
 	}
 
 	return fix.Fix{
-		Kind: fix.NameClass, Actor: a.editorOf(release), Text: fmt.Sprintf("set %s: %s in %s %s%s", field, class, edited.Kind, edited.Name, edited.Source),
-		Object: edited.Object, Field: field, Patch: fix.MergePatch(map[string]any{field: class}),
+		Kind:   fix.NameClass,
+		Actor:  a.editorOf(release),
+		Text:   fmt.Sprintf("set %s: %s in %s %s%s", field, class, edited.Kind, edited.Name, edited.Source),
+		Object: edited.Object,
+		Field:  field,
+		Patch:  fix.MergePatch(map[string]any{field: class}),
 	}
 }
 
+// editorOf returns who can edit a release.
 func (a *adviser) editorOf(release *lineage.Object) fix.Actor {
 	if release.Namespace != a.Namespace {
 		return fix.Admin
@@ -241,14 +157,22 @@ func (a *adviser) deliverToPods() (fix.Fix, bool) {
 	if len(a.Owners.Branches) == 0 || a.Settings.NoPodDelivery {
 		return fix.Fix{}, false
 	}
-	release, pair := a.Owners.Branches[0].Releases()[0], delivery.FormAnnotation+"="+string(delivery.Pod)
-	f := fix.Fix{Kind: fix.DeliverToPods, Actor: a.editorOf(release), Object: verdict.FixObject(release), Field: "metadata.annotations",
-		Text: fmt.Sprintf("set the annotation %s on HelmRelease %s%s", pair, release.Name, fixbuilder.SourceOf(release, nil))}
+
+	release := a.Owners.Branches[0].Releases()[0]
+	pair := delivery.FormAnnotation + "=" + string(delivery.Pod)
+	f := fix.Fix{
+		Kind:   fix.DeliverToPods,
+		Actor:  a.editorOf(release),
+		Text:   fmt.Sprintf("set the annotation %s on HelmRelease %s%s", pair, release.Name, fixbuilder.SourceOf(release, nil)),
+		Object: verdict.FixObject(release),
+		Field:  "metadata.annotations",
+	}
 	f.Patch = fix.MergePatch(map[string]any{f.Field: map[string]delivery.Form{delivery.FormAnnotation: delivery.Pod}})
+
 	if lineage.IsApplication(release) { // the platform writes that release
 		f.Actor = fix.Admin
 	}
-	if release.UID != "" {
+	if release.UID != "" { // it exists in the cluster
 		f.Text += "; the upgrade may restart Pods"
 	}
 	return f, true
@@ -283,6 +207,7 @@ func (a *adviser) recreate() fix.Fix {
 	return f
 }
 
+// changeQueue returns the fix for a Pod that got its constraints from Kueue. flavors completes the sentence.
 func changeQueue(flavors string) fix.Fix {
 	return fix.Fix{Kind: fix.ChangeQueue, Actor: fix.User, Text: "submit it to a queue whose flavors " + flavors}
 }

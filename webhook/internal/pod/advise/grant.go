@@ -14,12 +14,14 @@ import (
 
 // This file writes the fix that lets a Pod use the nodes of an exclusive class.
 
-// grant returns that fix. The class's own list is the narrower grant, but it never widens an allow-list. So the
-// fix extends the allow-list if no node of the class is inside the fence.
+// grant returns the fix that grants an exclusive class to the Pod's namespace. It prefers to list the namespace in the
+// class, which is the narrower grant. That does not widen an allow-list, so if no node of the class is inside the
+// fence, the fix adds the class to the allow-list instead.
 func (a *adviser) grant(class string) fix.Fix {
 	if a.Tenancy.Allows(class) || a.fenceHasNodeOf(class) {
 		return classref.Grant(a.Namespace, class)
 	}
+
 	allow := classref.Allow(a.Namespace, class, a.Tenancy)
 	if a.Tenancy.SelfRestricted { // its allow-list grants nothing
 		allow.Text += ", and " + a.Namespace + " to the class's " + classref.GrantField

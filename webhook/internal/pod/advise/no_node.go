@@ -1,6 +1,7 @@
 package advise
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,7 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file warns about an admitted Pod that no node of its class can take.
+// This file warns about an admitted Pod that cannot be scheduled on any node of its class.
 
 // mismatch is the first requirement of a Pod that a node does not meet. A node with a later one is a closer match.
 type mismatch int
@@ -38,6 +39,7 @@ type nodeMatcher struct {
 	tolerations []corev1.Toleration
 }
 
+// match returns the first requirement that the node does not meet, or noMismatch.
 func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 	if matches, _ := m.required.Match(node); !matches { // an invalid term matches nothing
 		return lacksLabels
@@ -52,7 +54,8 @@ func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 	blocks := func(taint *corev1.Taint) bool {
 		return taint.Effect != corev1.TaintEffectPreferNoSchedule && !taints.IsTransient(taint.Key)
 	}
-	if _, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, m.tolerations, blocks, true); untolerated {
+	_, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, m.tolerations, blocks, true)
+	if untolerated {
 		return hasTaints
 	}
 	return noMismatch
@@ -63,12 +66,18 @@ func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 func noNodeWarnings(d *gather.Description) []string {
 	// Nobody reads the warnings that a controller gets, and its Pods are most of the requests.
 	isFromController := d.Kind == gather.MutatedPod && d.Controller() != nil && !d.DryRun
-	mayGetNodes := slices.ContainsFunc(d.Compiled, (*affinityclass.Class).ScalesFromZero)
-	mayUseFormerClass := len(d.Classes.Former) > 0
-	if d.Caches.Nodes == nil || d.PinnedNode != "" || isFromController || mayGetNodes || mayUseFormerClass {
+	if d.Caches.Nodes == nil || d.PinnedNode != "" || isFromController {
 		return nil
 	}
 
+	// The current nodes of the class do not decide if an autoscaler may add one, or if the class is changing.
+	mayGetNodes := slices.ContainsFunc(d.Compiled, (*affinityclass.Class).ScalesFromZero)
+	mayUseFormerClass := len(d.Classes.Former) > 0
+	if mayGetNodes || mayUseFormerClass {
+		return nil
+	}
+
+	// The node that comes closest to suiting the Pod determines the message.
 	matcher := matcherFor(d)
 	closest := outsideClass
 	for _, node := range d.Caches.Nodes() {
@@ -107,7 +116,7 @@ func requiredNodes(pod *corev1.Pod) nodeaffinity.RequiredNodeAffinity {
 	return nodeaffinity.NewRequiredNodeAffinity(selector, pod.Spec.Affinity)
 }
 
-// matcherFor returns a matcher that gives the Pod the benefit of every doubt.
+// matcherFor returns a matcher for the Pod. It assumes every toleration that the Pod may still get, to avoid a false warning.
 func matcherFor(d *gather.Description) *nodeMatcher {
 	pod := decoded.Core(&d.Pod)
 	matcher := &nodeMatcher{required: requiredNodes(pod), tolerations: slices.Clip(pod.Spec.Tolerations)}
@@ -129,4 +138,40 @@ func matcherFor(d *gather.Description) *nodeMatcher {
 		matcher.tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
 	}
 	return matcher
+}
+
+// missingTolerationWarnings warns about a template that selects the nodes of its classes, but lacks
+// their tolerations even after injection. Its Pods are admitted, and a DaemonSet simply gets none on
+// the tainted nodes. The tolerations of an operator's resource are not read, so it is skipped.
+func missingTolerationWarnings(d *gather.Description) []string {
+	template := d.Template
+	hasTolerations := func(class *affinityclass.Class) bool { return len(class.Scheduling().Tolerations) > 0 }
+	if template == nil || template.Fields != nil || !slices.ContainsFunc(d.Compiled, hasTolerations) {
+		return nil
+	}
+
+	// The missing tolerations are those that injection would add.
+	missing, err := affinityclass.Inject(&corev1.Pod{Spec: corev1.PodSpec{Tolerations: d.Pod.Spec.Tolerations}}, d.Compiled...)
+	if err != nil || missing == nil {
+		return nil
+	}
+
+	taints := blockingTaints(missing.Tolerations)
+	if len(taints) == 0 {
+		return nil
+	}
+	return []string{message.Clip(fmt.Sprintf("%s: it cannot run on nodes with the taint %s, which its class tolerates; add that toleration to %s",
+		title(d), strings.Join(taints, " or "), template.Field(affinityclass.TolerationsField)))}
+}
+
+// blockingTaints describes the taints that would keep a Pod off a node without these tolerations.
+func blockingTaints(tolerations []corev1.Toleration) (taints []string) {
+	for _, t := range tolerations {
+		// A Pod can run without tolerating a preference, or a node condition such as unreachable.
+		if t.Effect != corev1.TaintEffectPreferNoSchedule && !strings.HasPrefix(t.Key, "node.kubernetes.io/") {
+			taint := corev1.Taint{Key: cmp.Or(t.Key, "*"), Value: t.Value, Effect: t.Effect}
+			taints = append(taints, strings.TrimSuffix(taint.ToString(), ":"))
+		}
+	}
+	return taints
 }

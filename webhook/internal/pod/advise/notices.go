@@ -1,15 +1,11 @@
 package advise
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/internal/decoded"
@@ -21,28 +17,35 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file writes the warnings that do not depend on the decision, such as one about deprecated weights.
+// This file writes the notices: warnings that do not depend on the decision, such as one about deprecated weights.
 
-// addNotices puts those warnings before the ones of the verdict. earlier is as for OnPod.
+// addNotices puts the notices before the other warnings of the verdict. earlier is as for OnPod.
 func (w *writer) addNotices(v verdict.Verdict, earlier []string) verdict.Verdict {
-	d, finding := w.Description, &w.decision.Finding
+	d := w.Description
+	finding := &w.decision.Finding
 	v.Facts.Ignored, v.Facts.Mistakes = w.ignoredKeys()
+
+	// A rejected request gets only the notices about ignored keys, because a misspelled key may be the cause.
 	admitted := finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned || w.decision.Waiver != decide.NoWaiver
 	storedAnyway := d.Template != nil && finding.Reason != verdict.BinaryMalformed
-	switch {
-	case !admitted && !storedAnyway:
-		v.Warnings = slices.Concat(v.Facts.Ignored, v.Warnings) // a misspelled key may be the cause
+	if !admitted && !storedAnyway {
+		v.Warnings = slices.Concat(v.Facts.Ignored, v.Warnings)
 		return v
-	case d.Kind == gather.GateRemoval: // the Pod got its notices when it was created
+	}
+
+	// A gated Pod got its notices when it was created.
+	if d.Kind == gather.GateRemoval {
 		v.Warnings = slices.Concat(earlier, v.Warnings)
 		return v
 	}
+
 	v.Warnings = slices.Concat(w.notices(v.Facts.Ignored), v.Warnings)
 	if reportsWeights(d) {
 		v.Facts.Top = topOwner(d.Owners.Chain)
 		v.Facts.Weighted = &verdict.Weighted{
 			Message: fmt.Sprintf("%s: %s; write %s", title(d), weightsNotice(d), d.Binary.Value),
-			Self:    self(d), Once: dedupeKey(d.Request),
+			Self:    self(d),
+			Once:    dedupeKey(d.Request),
 		}
 	}
 	return v
@@ -55,6 +58,7 @@ func (w *writer) notices(ignored []string) []string {
 	if !reportsWeights(d) {
 		return notices
 	}
+
 	note := fmt.Sprintf("%s; write %s", weightsNotice(d), d.Binary.Value)
 	if len(note) > message.MaxWarningLength {
 		note = weightsNotice(d) + "; affinityctl binary convert prints what to write"
@@ -64,12 +68,14 @@ func (w *writer) notices(ignored []string) []string {
 
 // ignoredKeys returns a warning for each label or annotation that has no effect, and the Mistakes among them.
 func (w *writer) ignoredKeys() (warnings []string, found []verdict.Mistake) {
-	object, path := self(w.Description).Object, ""
+	object := self(w.Description).Object
+	var path string
 	if w.Template != nil {
 		path = w.Template.Path
 	} else if object.Name == "" {
 		object.Name = w.Pod.Metadata.GenerateName
 	}
+
 	found = mistakes.PodKeys(object, path, &w.Pod.Metadata, w.Owners.TopLevel)
 	for _, m := range found {
 		warnings = append(warnings, mistakes.Warning(m))
@@ -78,24 +84,33 @@ func (w *writer) ignoredKeys() (warnings []string, found []verdict.Mistake) {
 	return warnings[:min(len(warnings), mistakes.MaxPerObject)], found
 }
 
-// ignoredClassRequests describes the class annotations of owners in between and of a jobTemplate,
-// which have no effect.
-func (w *writer) ignoredClassRequests() (ignored []string) {
+// ignoredClassRequests describes the class annotations that have no effect: those on owners below the top-level one,
+// and that of a CronJob's jobTemplate.
+func (w *writer) ignoredClassRequests() []string {
+	const maxReported = 2
+	var ignored []string
 	unused := func(name string) bool { return name != "" && !slices.Contains(w.classes, name) }
+
 	for _, chain := range w.Owners.Workloads {
 		top := chain[len(chain)-1]
 		for i, owner := range chain[:len(chain)-1] {
-			copied := owner.Kind == "ReplicaSet" && chain[i+1].Kind == "Deployment"
-			if name := owner.Annotations[policy.ClassAnnotation]; unused(name) && !copied {
-				ignored = append(ignored, message.Clip(message.Printable(fmt.Sprintf("annotation %s=%s on %s %s has no effect; set it on the top-level owner, %s %s",
-					policy.ClassAnnotation, message.Quoted(name), owner.Kind, owner.Name, top.Kind, top.Name))))
+			name := owner.Annotations[policy.ClassAnnotation]
+			copiedFromDeployment := owner.Kind == "ReplicaSet" && chain[i+1].Kind == "Deployment"
+			if !unused(name) || copiedFromDeployment {
+				continue
 			}
+			text := fmt.Sprintf("annotation %s=%s on %s %s has no effect; set it on the top-level owner, %s %s",
+				policy.ClassAnnotation, message.Quoted(name), owner.Kind, owner.Name, top.Kind, top.Name)
+			ignored = append(ignored, message.Clip(message.Printable(text)))
 		}
 	}
-	if t := w.Template; t != nil && unused(t.JobClass) {
-		ignored = append(ignored, message.Clip(message.Printable(fmt.Sprintf("annotation %s=%s in spec.jobTemplate.metadata has no effect; set it on the CronJob", policy.ClassAnnotation, message.Quoted(t.JobClass)))))
+
+	if w.Template != nil && unused(w.Template.JobClass) {
+		text := fmt.Sprintf("annotation %s=%s in spec.jobTemplate.metadata has no effect; set it on the CronJob",
+			policy.ClassAnnotation, message.Quoted(w.Template.JobClass))
+		ignored = append(ignored, message.Clip(message.Printable(text)))
 	}
-	return ignored[:min(len(ignored), 2)]
+	return ignored[:min(len(ignored), maxReported)]
 }
 
 const classChangeWarning = "the new class applies at once: until the rollout ends, a Pod recreated from the old template is denied if it violates that class; " +
@@ -115,7 +130,8 @@ func (w *writer) changesClassAtOnce() bool {
 // impossibleTermWarnings warns about node affinity terms that can match no node.
 func impossibleTermWarnings(d *gather.Description) []string {
 	terms := d.Pod.Spec.Nevers()
-	if len(terms) > 0 && d.Record != nil { // a term that only lies outside the class is not a mistake
+	if len(terms) > 0 && d.Record != nil {
+		// A term that became impossible only through injection is not the author's mistake.
 		written := d.Pod
 		decoded.Edit(&written, d.Record.Revert)
 		terms = written.Spec.Nevers()
@@ -123,6 +139,7 @@ func impossibleTermWarnings(d *gather.Description) []string {
 	if len(terms) == 0 {
 		return nil
 	}
+
 	text := inTemplate(d, terms[0])
 	if len(terms) > 1 {
 		text = fmt.Sprintf("%d terms match no node: %s", len(terms), text)
@@ -137,9 +154,13 @@ func weightsNotice(d *gather.Description) string {
 // reportsWeights reports whether to warn about weights. The Pods of a workload are not reported, because its
 // author was already warned.
 func reportsWeights(d *gather.Description) bool {
-	if !d.Binary.Weighted || d.Kind == gather.BinaryChange {
-		return d.Binary.Weighted
+	if !d.Binary.Weighted {
+		return false
 	}
+	if d.Kind == gather.BinaryChange {
+		return true
+	}
+
 	for i, hop := range d.Owners.Chain {
 		if i > 0 && hop.Object != nil && templateIsValidated(hop.Object.GroupKind) {
 			return false
@@ -168,37 +189,4 @@ func dedupeKey(r *gather.Request) string {
 		}
 	}
 	return ""
-}
-
-// missingTolerationWarnings warns about a template that selects the nodes of its classes, but lacks
-// their tolerations even after injection. Its Pods are admitted, and a DaemonSet simply gets none on
-// the tainted nodes. The tolerations of an operator's resource are not read, so it is skipped.
-func missingTolerationWarnings(d *gather.Description) []string {
-	template, classes := d.Template, d.Compiled
-	tolerates := func(class *affinityclass.Class) bool { return len(class.Scheduling().Tolerations) > 0 }
-	if template == nil || template.Fields != nil || !slices.ContainsFunc(classes, tolerates) {
-		return nil
-	}
-	missing, err := affinityclass.Inject(&corev1.Pod{Spec: corev1.PodSpec{Tolerations: d.Pod.Spec.Tolerations}}, classes...)
-	if err != nil || missing == nil {
-		return nil
-	}
-	taints := blockingTaints(missing.Tolerations)
-	if len(taints) == 0 {
-		return nil
-	}
-	return []string{message.Clip(fmt.Sprintf("%s: it cannot run on nodes with the taint %s, which its class tolerates; add that toleration to %s",
-		title(d), strings.Join(taints, " or "), template.Field(affinityclass.TolerationsField)))}
-}
-
-// blockingTaints describes the taints that would keep a Pod off a node without these tolerations.
-func blockingTaints(tolerations []corev1.Toleration) (taints []string) {
-	for _, t := range tolerations {
-		// A Pod can run without tolerating a preference, or a node condition such as unreachable.
-		if t.Effect != corev1.TaintEffectPreferNoSchedule && !strings.HasPrefix(t.Key, "node.kubernetes.io/") {
-			taint := corev1.Taint{Key: cmp.Or(t.Key, "*"), Value: t.Value, Effect: t.Effect}
-			taints = append(taints, strings.TrimSuffix(taint.ToString(), ":"))
-		}
-	}
-	return taints
 }

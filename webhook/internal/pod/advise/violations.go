@@ -31,8 +31,7 @@ const (
 // belongs to the finding's reason.
 func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.Denial {
 	listed := slices.DeleteFunc(slices.Clone(finding.Violations), func(v decide.Violation) bool {
-		ofReservedNodes := v.Rule == decide.ReservedClass || v.Rule == decide.ReservedTaint
-		return v.Rule != decide.WrongNode && ofReservedNodes != (finding.Reason == verdict.ClassReserved)
+		return !belongsToReason(v.Rule, finding.Reason)
 	})
 	described := describeViolations(d, listed)
 	denied := &verdict.Denial{Code: http.StatusForbidden, Broken: described, Causes: violationCauses(described)}
@@ -40,7 +39,9 @@ func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.D
 		denied.Code = http.StatusConflict
 	}
 
-	a, rule := newAdviser(d), listed[0].Rule
+	// The first violation determines the cause and the fixes.
+	a := newAdviser(d)
+	rule := listed[0].Rule
 	switch {
 	case d.Kind == gather.TolerationChange:
 		denied.Problem, denied.Fixes = a.explainAddedToleration(described[0])
@@ -49,24 +50,40 @@ func describeViolated(d *gather.Description, finding *decide.Finding) *verdict.D
 	default:
 		denied.Problem, denied.Fixes = a.explain(rule, described[0])
 	}
+
 	if rule == decide.ReservedTaint && stallsRollouts(d) {
 		denied.Problem += ", so rollouts will stall if it fits one"
-	}
-	denied.Fixes = a.withExemption(denied.Fixes)
-	if a.isNodeDebugger() {
-		denied.Fixes = verdict.ByAdmin("run kubectl debug with -n kube-system")
 	}
 	if d.Kind == gather.GateRemoval {
 		denied.Problem = "its last scheduling gate cannot be removed: " + denied.Problem
 	}
+
+	denied.Fixes = a.withExemption(denied.Fixes)
+	if a.isNodeDebugger() {
+		denied.Fixes = verdict.ByAdmin("run kubectl debug with -n kube-system")
+	}
 	return denied
 }
 
+// belongsToReason reports whether a denial with the reason lists the violations of a rule.
+func belongsToReason(rule decide.Rule, reason verdict.Reason) bool {
+	switch rule {
+	case decide.WrongNode:
+		return true
+	case decide.ReservedClass, decide.ReservedTaint:
+		return reason == verdict.ClassReserved
+	}
+	return reason != verdict.ClassReserved
+}
+
 // stallsRollouts reports whether a template that reaches reserved nodes belongs to a DaemonSet whose Pods are denied
-// there. A rolling update counts those Pods as unavailable. reservedNodes does not apply to node agents.
+// there. A rolling update counts those Pods as unavailable. The chart value reservedNodes does not apply to node agents.
 func stallsRollouts(d *gather.Description) bool {
-	isDenied := lookup.Enforces(d.Mode) || d.EnforcesReservations() && !d.Pod.Spec.Host
-	return d.IsDaemonSetTemplate() && isDenied
+	if !d.IsDaemonSetTemplate() {
+		return false
+	}
+	deniedByReservedNodes := d.EnforcesReservations() && !d.Pod.Spec.Host
+	return lookup.Enforces(d.Mode) || deniedByReservedNodes
 }
 
 // describeViolations gives each violation its field and message.
@@ -124,13 +141,15 @@ func closedNodes(d *gather.Description) string {
 	return strings.Join(ways, " or ")
 }
 
-// untaintedReservation returns the exclusive class that alone closes its node to the Pod of a DaemonSet, if
-// the node has none of its taints and the Pod would not tolerate them. Such a node is no secret, because the
-// namespace's other Pods can be scheduled on it.
-func untaintedReservation(d *gather.Description) (untainted *affinityclass.Class) {
+// untaintedReservation recognizes the Pod of a DaemonSet that is denied only because an admin forgot to taint a
+// reserved node. It returns the exclusive class of that node, or nil in any other case. The message may then mention
+// the node: it is no secret, because the namespace's other Pods can be scheduled on it.
+func untaintedReservation(d *gather.Description) *affinityclass.Class {
 	if !d.IsDaemonSetPod() {
 		return nil
 	}
+
+	// The Pod's classes and its fence must allow the node.
 	evaluated, _ := d.Lookups.Node(d.PinnedNode) // it was read for the decision
 	fit := decide.FitNode(d, evaluated, d.Compiled)
 	outsideFence := d.Tenancy.Restricted && fit.FenceClass == nil
@@ -138,6 +157,9 @@ func untaintedReservation(d *gather.Description) (untainted *affinityclass.Class
 	if node == nil || len(fit.Outside) > 0 || outsideFence {
 		return nil
 	}
+
+	// Each class that reserves the node must have taints that the node lacks, and that would keep the Pod away.
+	var untainted *affinityclass.Class
 	constraints := affinityclass.Ask(d.Pod.Spec.Constraints)
 	onNode := func(taint v1alpha1.ExclusiveTaint) bool { return slices.ContainsFunc(node.Spec.Taints, taint.Matches) }
 	for _, class := range d.Reserved {
@@ -153,6 +175,7 @@ func untaintedReservation(d *gather.Description) (untainted *affinityclass.Class
 	return untainted
 }
 
+// violationCauses returns a status cause for each violation.
 func violationCauses(broken []affinityclass.Violation) []metav1.StatusCause {
 	causes := make([]metav1.StatusCause, 0, len(broken))
 	for _, violation := range broken {

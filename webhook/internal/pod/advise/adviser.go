@@ -1,0 +1,194 @@
+package advise
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// This file holds what the advice needs to know about a Pod: who wrote which of its fields, what controls it, and
+// whether injection reaches it.
+
+// adviser chooses the cause and the fixes for a Pod that has a problem.
+type adviser struct {
+	*gather.Description
+	// workload is the object that a user edits to change the Pod.
+	workload fixbuilder.Workload
+	// written is the Pod as its author wrote it, without what injection, the API server and its controller added.
+	written decoded.Pod
+	// unpinned is the same as written, until explainPinned removes the name of a node that the Pod may not use.
+	unpinned decoded.Pod
+	// devices returns the extended resources that the Pod requests, and nodes the known nodes. Both cache their result.
+	devices func() []string
+	nodes   func() []*corev1.Node
+}
+
+func newAdviser(d *gather.Description) *adviser {
+	a := &adviser{
+		Description: d,
+		workload:    editedWorkload(d),
+		written:     d.Pod,
+		devices:     onceOrNothing(d.Devices),
+		nodes:       onceOrNothing(d.Caches.Nodes),
+	}
+
+	// Remove what the author did not write, so that no fix tells them to change it.
+	if d.Injects {
+		decoded.Edit(&a.written, d.Record.Revert)
+	}
+	if d.Template == nil || d.Defaulted {
+		a.written.Spec.Tolerations = slices.DeleteFunc(slices.Clone(a.written.Spec.Tolerations), a.isAutomatic)
+	}
+	if d.Template == nil && a.isPerNode() {
+		setRequiredTerms(&a.written, nil) // the controller has replaced them with the name of a node
+		if !a.isDaemonSet() {
+			a.written.Spec.NodeName = ""
+		}
+	}
+
+	a.unpinned = a.written
+	return a
+}
+
+// onceOrNothing returns a function that calls list at most once, or that returns nothing if list is nil.
+func onceOrNothing[T any](list func() []T) func() []T {
+	if list == nil {
+		return func() []T { return nil }
+	}
+	return sync.OnceValue(list)
+}
+
+// isAutomatic reports whether the API server or the DaemonSet controller adds a toleration to Pods.
+func (a *adviser) isAutomatic(t corev1.Toleration) bool {
+	const defaultSeconds = 300
+	hasDefaultSeconds := t.TolerationSeconds != nil && *t.TolerationSeconds == defaultSeconds
+	return strings.HasPrefix(t.Key, "node.kubernetes.io/") && (a.isPerNode() || hasDefaultSeconds)
+}
+
+func (a *adviser) isDaemonSet() bool {
+	return a.IsDaemonSetTemplate() || a.IsDaemonSetPod()
+}
+
+// isPerNode reports whether the Pod's controller chooses nodes from its template, and creates a Pod for each. An
+// unknown controller counts if it pins its Pod in the way that the DaemonSet controller does.
+func (a *adviser) isPerNode() bool {
+	if a.Template != nil {
+		return a.isDaemonSet() || a.IsPerNodeTemplate()
+	}
+
+	controller := a.Controller()
+	if controller == nil {
+		return false
+	}
+	if a.isDaemonSet() || workload.IsPerNodeKind(*controller) {
+		return true
+	}
+
+	isCustom := strings.Contains(controller.Group, ".")
+	terms := requiredTerms(&a.Pod)
+	pinsByField := len(terms) == 1 && len(terms[0].MatchExpressions) == 0 && a.PinnedNode != "" && a.Pod.Spec.NodeName == ""
+	return isCustom && pinsByField
+}
+
+// isCustomPerNode reports whether the Pod has a per-node controller other than a DaemonSet. The templates of
+// such controllers are never injected.
+func (a *adviser) isCustomPerNode() bool { return a.isPerNode() && !a.isDaemonSet() }
+
+// isLarge reports whether the Pod has too many constraints to search for an edit. Its author could
+// otherwise make each denial expensive.
+func (a *adviser) isLarge() bool {
+	const maxElements = 256
+	size := len(a.written.Spec.NodeSelector) + len(a.written.Spec.Tolerations) + len(requiredTerms(&a.written))
+	for _, term := range requiredTerms(&a.written) {
+		for _, r := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+			size += 1 + len(r.Values)
+		}
+	}
+	return size > maxElements
+}
+
+// isPinned reports whether explainPinned has removed the name of a node, so that a fix must remove it too.
+func (a *adviser) isPinned() bool {
+	return a.written.Spec.NodeName != a.unpinned.Spec.NodeName ||
+		!decoded.SameTerms(decoded.Required(&a.written), decoded.Required(&a.unpinned))
+}
+
+// getsClassesByInjection reports whether injection gives the workload its classes. A DaemonSet must name one, and
+// the templates of other per-node controllers get none.
+func (a *adviser) getsClassesByInjection() bool {
+	if a.isDaemonSet() {
+		return a.Injects && a.namesOwnClass()
+	}
+	return a.Injects && !a.isPerNode()
+}
+
+// wouldGetNamedClass reports whether injection would apply a class that the workload starts to name.
+func (a *adviser) wouldGetNamedClass() bool {
+	neverInjected := a.Kind == gather.GateRemoval || a.isCustomPerNode()
+	return a.Injects && !neverInjected
+}
+
+// keepsOtherClass reports whether the Pod was injected with other classes than the given one.
+func (a *adviser) keepsOtherClass(class *affinityclass.Class) bool {
+	return a.Record != nil && len(a.Record.Classes) > 0 && !slices.Contains(a.Record.Classes, class.Name())
+}
+
+// isOfApplication reports whether the Pod belongs to an application, whose chart applies its class.
+func (a *adviser) isOfApplication() bool {
+	return len(a.Owners.Branches) > 0 && lineage.IsApplication(visibleReleases(a.Description)[0])
+}
+
+// namesOwnClass reports whether the workload has a class annotation.
+func (a *adviser) namesOwnClass() bool {
+	name := a.AnnotatedClass()
+	for _, owner := range a.Owners.TopLevel {
+		name = cmp.Or(name, owner.Annotations[policy.ClassAnnotation])
+	}
+	return name != ""
+}
+
+// admittedByKueue reports whether Kueue has added the node labels and tolerations of a flavor to the Pod.
+func (a *adviser) admittedByKueue() bool {
+	own := a.Pod.Metadata.Labels
+	ungatedByKueue := a.Kind == gather.GateRemoval && own[decoded.KueueQueueLabel] != ""
+	return own["kueue.x-k8s.io/podset"] != "" || own["kueue.x-k8s.io/local-queue-name"] != "" || ungatedByKueue
+}
+
+// runtimeClassBehind returns the Pod's RuntimeClass if that adds something which the edit removes.
+func (a *adviser) runtimeClassBehind(e *podEdit) string {
+	name := cmp.Or(a.RuntimeClass.Name, a.Pod.Spec.RuntimeClassName)
+	if name == "" {
+		return ""
+	}
+	class := a.Caches.RuntimeClass(name)
+	if class == nil || class.Scheduling == nil {
+		return "" // a RuntimeClass that was not read is not named as the cause
+	}
+
+	removed := func(t corev1.Toleration) bool { return slices.Contains(e.removedTaints, t.Key) }
+	if sharesPair(e.removedPairs, class.Scheduling.NodeSelector) || slices.ContainsFunc(class.Scheduling.Tolerations, removed) {
+		return name
+	}
+	return ""
+}
+
+// sharesPair reports whether two maps have an entry in common.
+func sharesPair(a, b map[string]string) bool {
+	for key, value := range a {
+		if other, ok := b[key]; ok && other == value {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,152 @@
+package advise
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// This file turns a podEdit into a fix: its text and its patch.
+
+// requiredInPods is the last element of the path of a required node affinity. The text of a fix leaves it out.
+const requiredInPods = "requiredDuringSchedulingIgnoredDuringExecution"
+
+// editFixes returns the fix that makes an edit, or the alternative if the edit would not help. selector describes the
+// constraints that the edit adds.
+func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
+	leavesReservedNodes := len(e.excluded) > 0 || len(e.removedTaints) > 0
+	switch {
+	case e.err != nil:
+		return verdict.ByUser("use fewer or simpler node constraints")
+	case e.blockedBy != nil:
+		return a.grantOrLeave(e.blockedBy.Name())
+	case leavesReservedNodes && a.reserverOfAllNodes() != nil: // the edit would leave the Pod no node
+		return a.grantOrLeave(a.reserverOfAllNodes().Name())
+	case e.removesPlatform(): // its program may not run in the class, so it needs another class
+		suitable, _ := a.suitableClasses()
+		var old string
+		if len(a.Classes.Names) > 0 {
+			old = a.Classes.Names[0]
+		}
+		return []fix.Fix{a.chooseFix(suitable, old)}
+	}
+
+	fields := e.fields()
+	if len(fields) == 0 {
+		return []fix.Fix{a.workload.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)}
+	}
+	if a.Template != nil && a.Template.Fields != nil {
+		return []fix.Fix{a.editOperatorResource(e, fields, selector)}
+	}
+
+	// The Pod of a per-node controller does not show the node affinity of its template, which a patch would replace.
+	_, changesAffinity := fields[affinityclass.NodeAffinityField]
+	if changesAffinity && a.isPerNode() && a.Template == nil {
+		fields = nil
+	}
+	f := a.workload.Edit(a.describeEdit(e, selector, a.workload.Path), fields)
+
+	// The API server accepts only additions to a gated Pod.
+	removes := e.conflict() != "" || len(e.removedTaints) > 0 || a.isPinned()
+	if removes && a.Kind == gather.GateRemoval && a.workload.Kind == decoded.PodKind.Kind {
+		f.Text += ", and create the Pod again"
+	}
+	return []fix.Fix{f}
+}
+
+// editOperatorResource returns the fix that makes an edit in an operator's resource. Only some of its fields are
+// known, so the fix has a patch only if it changes nothing but a nodeSelector. fields is e.fields().
+func (a *adviser) editOperatorResource(e *podEdit, fields map[string]any, selector string) fix.Fix {
+	path := func(field string) string { return cmp.Or(a.Template.Fields[field], "the Pods' "+field) }
+	f := a.describeEdit(e, selector, path)
+	f.Object = verdict.FixObject(a.Template.Owner)
+
+	pairs := fields[affinityclass.NodeSelectorField]
+	if len(fields) == 1 && pairs != nil && strings.HasSuffix(f.Field, ".nodeSelector") {
+		f.Patch = fix.MergePatch(map[string]any{f.Field: pairs})
+	}
+	return f
+}
+
+// describeEdit returns a fix with one phrase for each step of the edit. The first step gives its Kind and
+// Field. path locates a Pod field in the workload.
+func (a *adviser) describeEdit(e *podEdit, selector string, path func(string) string) fix.Fix {
+	f := fix.Fix{Actor: fix.User}
+	var steps []string
+	step := func(kind fix.Kind, text, field string) {
+		f.Kind = cmp.Or(f.Kind, kind)
+		f.Field = cmp.Or(f.Field, path(field))
+		steps = append(steps, text+" "+strings.TrimSuffix(path(field), "."+requiredInPods))
+	}
+
+	// The removals come first.
+	if a.written.Spec.NodeName != a.unpinned.Spec.NodeName {
+		step(fix.RemoveConstraint, "remove", decoded.NodeNameField)
+	} else if a.isPinned() {
+		step(fix.RemoveConstraint, "remove the node's name from", affinityclass.NodeAffinityField)
+	}
+	removedKeys := slices.DeleteFunc(slices.Sorted(maps.Keys(e.removedPairs)), func(key string) bool {
+		_, getsNewValue := e.added.NodeSelector[key]
+		return getsNewValue
+	})
+	if len(removedKeys) > 0 {
+		step(fix.RemoveConstraint, "remove "+message.Quoted(strings.Join(removedKeys, ", "))+" from", affinityclass.NodeSelectorField)
+	}
+	if len(e.removedAffinity) > 0 {
+		step(fix.RemoveConstraint, "remove the conflicting requirement from", affinityclass.NodeAffinityField)
+	}
+	if len(e.removedTaints) > 0 {
+		step(fix.RemoveToleration, "remove "+message.Quoted(strings.Join(e.removedTaints, ", "))+" from", affinityclass.TolerationsField)
+	}
+
+	// The additions follow. Some operators' resources have a node affinity in place of a nodeSelector.
+	selectorAsAffinity := len(e.added.NodeSelector) > 0 && strings.HasSuffix(path(affinityclass.NodeSelectorField), requiredInPods)
+	if e.added.NodeAffinity != nil || selectorAsAffinity {
+		step(fix.AddConstraints, "require "+selector+" in", affinityclass.NodeAffinityField)
+	} else if len(e.added.NodeSelector) > 0 {
+		step(fix.AddConstraints, "set "+selector+" in", affinityclass.NodeSelectorField)
+	}
+	if len(e.excluded) > 0 {
+		step(fix.AddConstraints, "require "+describeClasses(e.excluded)+" in", affinityclass.NodeAffinityField)
+	}
+	if taints := blockingTaints(e.added.Tolerations); len(taints) > 0 {
+		f.Kind = cmp.Or(f.Kind, fix.AddConstraints)
+		steps = append(steps, "tolerate "+strings.Join(taints, ", "))
+	}
+
+	if e.conflict() != "" {
+		f.Kind = fix.RemoveConstraint // also if the class's value only replaces the Pod's
+	}
+	f.Text = strings.Join(steps, " and ")
+	return f
+}
+
+// selectAllFixes returns the fix that limits a Pod without node affinity to the nodes of several classes.
+func (a *adviser) selectAllFixes(classes []*affinityclass.Class) []fix.Fix {
+	var terms []corev1.NodeSelectorTerm
+	var texts []string
+	for _, class := range classes {
+		terms = append(terms, class.Scheduling().NodeAffinity.Required.NodeSelectorTerms...)
+		texts = append(texts, class.String())
+	}
+
+	e := &podEdit{before: a.written, after: a.written}
+	e.added.NodeAffinity = &affinityclass.AffinityChange{After: &corev1.NodeSelector{NodeSelectorTerms: terms}}
+	decoded.Edit(&e.after, e.added.Apply)
+	if len(a.nodes()) > 0 && !a.hasNodeFor(&e.after, nil) {
+		return nil // it needs the tolerations of a class
+	}
+
+	e.avoid(a.Reserved, nil)
+	return a.editFixes(e, message.Quoted(strings.Join(texts, " or ")))
+}
