@@ -40,5 +40,6 @@ const maxQuotedLength = 3000
 
 // isQuotable reports whether every shell takes the text literally between single quotes.
 func isQuotable(text string) bool {
-	return text != "" && len(text) <= maxQuotedLength && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' || r == '\'' || r == '\\' })
+	isUnsafe := func(r rune) bool { return r < ' ' || r > '~' || r == '\'' || r == '\\' }
+	return text != "" && len(text) <= maxQuotedLength && !strings.ContainsFunc(text, isUnsafe)
 }

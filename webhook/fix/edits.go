@@ -20,10 +20,13 @@ func (o Object) Kubectl(verb string, args ...string) string {
 	if !slices.Contains([]string{"", "apps", "batch"}, o.Group) && o.Kind != "HelmRelease" {
 		resource += "." + o.Group
 	}
+
 	words := append([]string{resource, o.Name}, args...)
 	if o.Namespace != "" {
-		verb, words = verb+" -n", append([]string{o.Namespace}, words...)
+		verb += " -n"
+		words = append([]string{o.Namespace}, words...)
 	}
+
 	if slices.ContainsFunc(words, func(word string) bool { return !shellWord.MatchString(word) }) {
 		return ""
 	}
@@ -39,7 +42,10 @@ func MergePatch(fields map[string]any) string {
 		if path == "" || strings.Contains(path, "[") {
 			return ""
 		}
-		parent, names := patch, strings.Split(path, ".")
+
+		// Descend to the field's parent, and create the maps on the way.
+		names := strings.Split(path, ".")
+		parent := patch
 		for _, name := range names[:len(names)-1] {
 			child, ok := parent[name].(map[string]any)
 			if !ok {
@@ -50,6 +56,7 @@ func MergePatch(fields map[string]any) string {
 		}
 		parent[names[len(names)-1]] = value
 	}
+
 	text, _ := json.Marshal(patch) // plain data
 	return string(text)
 }
@@ -57,7 +64,8 @@ func MergePatch(fields map[string]any) string {
 // And returns one fix that makes both changes. It has a Patch if both patch the same object.
 func (f Fix) And(next Fix) Fix {
 	both := Fix{Kind: f.Kind, Actor: f.Actor, Text: f.Text + ", and " + next.Text, Object: f.Object, Field: f.Field}
-	if patch, err := jsonpatch.MergeMergePatches([]byte(f.Patch), []byte(next.Patch)); err == nil && f.Object == next.Object {
+	patch, err := jsonpatch.MergeMergePatches([]byte(f.Patch), []byte(next.Patch)) // fails if either has no patch
+	if err == nil && f.Object == next.Object {
 		both.Patch = string(patch)
 	}
 	return both

@@ -32,11 +32,16 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 	if pod.IsMirrorPod() {
 		return Mutation{Pod: req.Pod}
 	}
+
 	d, plan := planInjection(r.pods.Begin(ctx, req.Namespace), pod)
 	labelOps, wrongLabels := inject.Labels(d, plan.Pod.Metadata.Labels, keep)
+
 	m := Mutation{
-		Pod: plan.Pod, Patch: append(plan.Patch, labelOps...), Injection: plan.Added, Classes: plan.Classes,
-		Warnings: advise.LabelWarnings(wrongLabels),
+		Patch:     append(plan.Patch, labelOps...),
+		Warnings:  advise.LabelWarnings(wrongLabels),
+		Pod:       plan.Pod,
+		Injection: plan.Added,
+		Classes:   plan.Classes,
 	}
 	if len(plan.Classes) > 0 {
 		m.Facts = advise.MutationFacts(d)
@@ -44,24 +49,27 @@ func (r *Reviewer) Mutate(ctx context.Context, req *Request, keep LabelSet) Muta
 	return m
 }
 
-// planInjection plans from cached data. Validation reads live data before it denies, so a plan that would
-// end in a denial is made again from live data. So is one for a Pod whose class may have just changed.
+// planInjection returns the plan for a Pod, and its description with the classes that it has under that plan.
+// It plans from cached data first.
 func planInjection(reads *gather.Reads, req *gather.Request) (*gather.Description, inject.Plan) {
-	cached := reads.Cached(reads.Owners(req))
-	plan := inject.Classes(cached)
-	// A DaemonSet is written rarely, and a class missed through a stale cache would stay missing.
-	alwaysLive := req.Kind == gather.TemplateWrite && req.IsDaemonSetTemplate()
-	mayBeOutdated := cached.Injects && cached.ClassMayBeOutdated()
-	needsLive := cached.Policy != nil && (alwaysLive || mayBeOutdated || inject.WouldBeDenied(cached, &plan))
-	if !needsLive {
-		return cached.WithClassesOf(&plan.Pod), plan
+	d := reads.Cached(reads.Owners(req))
+	plan := inject.Classes(d)
+
+	// Validation reads live data before it denies, so a plan that would end in a denial is made again from live data.
+	// So is one for a Pod whose class may have just changed, and one for a DaemonSet: it is written rarely, and a class
+	// that was missed through a stale cache would stay missing.
+	isDaemonSetWrite := req.Kind == gather.TemplateWrite && req.IsDaemonSetTemplate()
+	mayBeOutdated := d.Injects && d.ClassMayBeOutdated()
+	needsLive := d.Policy != nil && (isDaemonSetWrite || mayBeOutdated || inject.WouldBeDenied(d, &plan))
+	if needsLive {
+		live := reads.Live(d)
+		if live.Policy != nil && !live.Owners.Unresolved { // otherwise the cached plan is the best there is
+			d = live
+			plan = inject.Classes(live)
+		}
 	}
-	live := reads.Live(cached)
-	if live.Policy == nil || live.Owners.Unresolved {
-		return cached.WithClassesOf(&plan.Pod), plan
-	}
-	plan = inject.Classes(live)
-	return live.WithClassesOf(&plan.Pod), plan
+
+	return d.WithClassesOf(&plan.Pod), plan
 }
 
 // Restore returns the patch for an update that drops what was injected into the stored Pod or template.
@@ -101,11 +109,13 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 	if pod.IsMirrorPod() {
 		return nil, nil
 	}
+
 	reads := r.pods.Begin(ctx, req.Namespace)
 	d := reads.Cached(reads.Owners(pod))
 	if d.Optional != nil { // the Pod gets the class label only if it gets the default
 		d, _ = inject.Simulate(d)
 	}
+
 	ops, wrong := inject.Labels(d, pod.Pod.Metadata.Labels, keep)
 	return ops, advise.LabelWarnings(wrong)
 }

@@ -19,6 +19,8 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 	}
 	submitted.Now = now
 	req := submitted.as(gather.TemplateWrite)
+
+	// before and stored are nil for a create.
 	var before *gather.Request
 	var stored *Pod
 	if old != nil {
@@ -26,26 +28,37 @@ func (r *Reviewer) MutateTemplate(ctx context.Context, namespace, group string, 
 		if err != nil {
 			return m, err
 		}
-		before, stored = existing.as(gather.PodTemplate), &existing.Pod
+		before = existing.as(gather.PodTemplate)
+		stored = &existing.Pod
 	}
 
 	managedElsewhere := inject.IsManagedElsewhere(req.Template.Owner, object)
 	switch {
 	case managedElsewhere && stored == nil:
-		m.Patch = inject.Remove(&req.Pod) // Kueue's webhook may have set managedBy after our first call
+		// A Job that another controller manages is not injected. Kueue's webhook may have set managedBy after our
+		// first call, so undo that call.
+		m.Patch = inject.Remove(&req.Pod)
+
 	case stored != nil && (managedElsewhere || !inject.TemplateCanChange(req, before, old)):
+		// The injection must stay as it is stored.
 		m.Patch = inject.RecoverRecord(&req.Pod, stored)
 		m.Patch = append(m.Patch, inject.Restore(&req.Pod, stored)...)
+
 	default:
+		// Inject the current classes. The earlier injection is removed first, which needs its record.
 		manager := decoded.FieldManager(ctx)
 		if stored != nil && !inject.ReplacesTemplate(req, before, manager) {
 			m.Patch = inject.RecoverRecord(&req.Pod, stored)
 		}
 		req.Manifest = inject.ManifestOf(req, before, manager, object)
+
 		d, plan := planInjection(r.pods.Begin(ctx, namespace), req)
 		ops, result := inject.TemplatePatch(d, &plan, stored)
-		m.Patch, m.Warnings = append(m.Patch, ops...), advise.TemplateWarnings(d, &plan, result)
+		m.Patch = append(m.Patch, ops...)
+		m.Warnings = advise.TemplateWarnings(d, &plan, result)
 	}
+
+	// The operations so far are relative to the template.
 	for i := range m.Patch {
 		m.Patch[i].Path = "/spec/template" + m.Patch[i].Path
 	}

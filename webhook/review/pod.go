@@ -17,10 +17,12 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 	if req.ReservedNodesOnly {
 		return reviewReservedNodes(ctx, &r.pods, req, nil)
 	}
+
 	kind := req.kind()
 	if kind == gather.UnmutatedPod && !req.BeforeMutation {
 		kind = gather.MutatedPod
 	}
+
 	o := decideRequest(ctx, &r.pods, req, req.as(kind), decidePod)
 	return withDecision(advise.OnPod(o, nil), o)
 }
@@ -79,17 +81,21 @@ type steps func(*gather.Reads, *gather.Request, evaluator) *advise.Outcome
 // what the API server and the mutating webhook would.
 func decideRequest(ctx context.Context, g *gather.Gatherer, req *Request, pod *gather.Request, run steps) *advise.Outcome {
 	reads := g.Begin(ctx, pod.Namespace)
-	switch {
-	case !req.BeforeMutation:
+	if !req.BeforeMutation {
 		return run(reads, pod, asSubmitted)
-	case req.Stored || pod.Pod.Spec.RuntimeClassName == "":
+	}
+	if req.Stored || pod.Pod.Spec.RuntimeClassName == "" { // there is no RuntimeClass to merge
 		return run(reads, pod, afterInjection)
 	}
+
 	pod = g.MergeRuntimeClass(pod)
 	o := run(reads, pod, afterInjection)
+
+	// A RuntimeClass that could not be read may add any toleration, so decide on that worst case too.
 	var worstCase *decide.Decision
 	if decide.NeedsWorstCase(o.Pod, &o.Decision) {
-		worstCase = &run(g.Begin(ctx, pod.Namespace), gather.ToleratingAll(pod), afterInjection).Decision
+		tolerant := run(g.Begin(ctx, pod.Namespace), gather.ToleratingAll(pod), afterInjection)
+		worstCase = &tolerant.Decision
 	}
 	o.Decision = decide.RuntimeClass(o.Pod, o.Decision, worstCase, o.Plan.Added != nil)
 	return o
@@ -97,7 +103,8 @@ func decideRequest(ctx context.Context, g *gather.Gatherer, req *Request, pod *g
 
 // withDecision completes the result of package advise. It is the only source of a Pod verdict's Kind and Reason.
 func withDecision(advice Verdict, o *advise.Outcome) Verdict {
-	advice.Kind, advice.Reason = o.Decision.Kind, o.Decision.Reason
+	advice.Kind = o.Decision.Kind
+	advice.Reason = o.Decision.Reason
 	return advice
 }
 
@@ -107,8 +114,10 @@ func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 	template := *req
 	template.BeforeMutation = true
 	o := decideRequest(ctx, &r.pods, &template, req.as(req.kind()), decideTemplate)
+
 	reads := r.pods.Begin(ctx, req.Namespace)
-	return withDecision(advise.OnTemplate(o, reads.FirstOfGroup(o.Pod), reads.InjectionIsOff(o.Pod)), o)
+	advice := advise.OnTemplate(o, reads.FirstOfGroup(o.Pod), reads.InjectionIsOff(o.Pod))
+	return withDecision(advice, o)
 }
 
 // decideTemplate is steps 2, 3 and 5 of decidePod, without confirming a denial live.
@@ -117,6 +126,7 @@ func decideTemplate(reads *gather.Reads, req *gather.Request, evaluate evaluator
 	if decision, denied := decide.BinaryValue(owned); denied {
 		return &advise.Outcome{Pod: owned, Decision: decision}
 	}
+
 	o := evaluate(reads.Cached(owned))
 	o.Decision = decideUnresolved(reads, o, evaluate, cachedOnly)
 	return o
@@ -128,6 +138,7 @@ func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
 	if req.ReservedNodesOnly {
 		return reviewReservedNodes(ctx, &r.pods, req, old)
 	}
+
 	v := Verdict{Kind: NotGoverned, Reason: Unchanged}
 	if changesBinaryValue(&req.Pod, old) {
 		v = reviewBinaryChange(r.pods.Begin(ctx, req.Namespace), req, old)
@@ -135,6 +146,8 @@ func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
 	if !v.Admits() {
 		return v
 	}
+
+	// Removing the last gate evaluates the whole Pod, which includes any added tolerations.
 	if removesLastGate(&req.Pod, old) {
 		return reviewGateRemoval(ctx, &r.pods, req, old, &v)
 	}
@@ -156,11 +169,15 @@ func (r *Reviewer) Judge(ctx context.Context, req *Request, old *Pod) Verdict {
 // RecordReads. The recording is nil if a read failed, because that verdict does not depend on the
 // policy.
 func (r *Reviewer) Record(ctx context.Context, req *Request, old *Pod) (Verdict, *Recording) {
-	rec := &Recording{Namespace: req.Namespace, Pod: req.Pod, Old: old, Creator: req.Creator, DryRun: req.DryRun, Mode: req.Mode, Now: req.Now, Size: req.Size}
+	rec := &Recording{
+		Namespace: req.Namespace, Pod: req.Pod, Old: old, Creator: req.Creator,
+		DryRun: req.DryRun, Mode: req.Mode, Now: req.Now, Size: req.Size,
+	}
 	v := r.Judge(gather.WithRecorder(ctx, recorder{rec}), req, old)
 	if v.Facts.Err != nil {
 		return v, nil
 	}
+
 	rec.Pod.Metadata.Annotations = RelevantAnnotations(rec.Pod.Metadata.Annotations)
 	if old != nil {
 		before := *old

@@ -19,15 +19,19 @@ func reviewReservedNodes(ctx context.Context, g *gather.Gatherer, req *Request, 
 			kind = gather.GateRemoval
 		}
 	}
-	o := decideRequest(ctx, g, req, req.as(kind), func(reads *gather.Reads, pod *gather.Request, _ evaluator) *advise.Outcome {
+
+	// This rule ignores injection, so it needs no evaluator.
+	run := func(reads *gather.Reads, pod *gather.Request, _ evaluator) *advise.Outcome {
 		if kind == gather.TolerationChange {
 			return decideReservedNodes(reads, pod, addedTolerations(&pod.Pod, old))
 		}
 		return decideReservedNodes(reads, pod, pod.Pod.Spec.Tolerations)
-	})
+	}
+	o := decideRequest(ctx, g, req, req.as(kind), run)
 	return withDecision(advise.OnReservedNodes(o), o)
 }
 
+// decideReservedNodes is the whole decision on whether the tolerations could take a Pod to reserved nodes.
 func decideReservedNodes(reads *gather.Reads, req *gather.Request, tolerations []corev1.Toleration) *advise.Outcome {
 	evaluate := func(d *gather.Description) *advise.Outcome {
 		return &advise.Outcome{Pod: d, Decision: decide.ReservedNodesOnly(d, tolerations)}

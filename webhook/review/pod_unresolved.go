@@ -12,7 +12,7 @@ import (
 // This file decides on a Pod whose owner is missing or unreadable. Its class is then not known, so the Pod is
 // evaluated under every owner that it could have.
 
-// confirmation says what happens if cached data shows that some owner would keep the Pod out.
+// confirmation says what happens if cached data shows that the Pod would be denied under some owner.
 type confirmation int
 
 const (
@@ -31,6 +31,7 @@ func decideUnresolved(reads *gather.Reads, o *advise.Outcome, evaluate evaluator
 	if !lookup.Enforces(o.Pod.Mode) {
 		confirm = cachedOnly
 	}
+
 	admitted, err := admittedUnderAllOwners(reads, o.Pod, evaluate, confirm)
 	return decide.UnresolvedOwner(o.Pod, o.Decision, admitted, err)
 }
@@ -42,6 +43,7 @@ func admittedUnderAllOwners(reads *gather.Reads, d *gather.Description, evaluate
 	if err != nil || decide.MustWaitForOwner(d, search.Policy) {
 		return false, err
 	}
+
 	admitted := map[string]bool{} // by set of classes, which many releases share
 	for owner, err := range search.All() {
 		if err != nil {
@@ -51,11 +53,14 @@ func admittedUnderAllOwners(reads *gather.Reads, d *gather.Description, evaluate
 		if err != nil {
 			return false, err
 		}
+
 		key := fmt.Sprint(cached.Classes.Names, cached.Classes.Former, cached.Classes.Awaited, len(cached.Owners.Branches) > 0)
 		if admitted[key] || evaluate(cached.WithPolicy(search.Policy)).Decision.Admits() {
 			admitted[key] = true
 			continue
 		}
+
+		// The cache shows that this owner would get the Pod denied.
 		if confirm == cachedOnly {
 			return false, nil
 		}

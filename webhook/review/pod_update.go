@@ -14,10 +14,12 @@ import (
 
 // This file holds the three changes that Reviewer.Update evaluates.
 
+// reviewBinaryChange validates a new binary-affinity value.
 func reviewBinaryChange(reads *gather.Reads, req *Request, old *Pod) Verdict {
 	changed := req.as(gather.BinaryChange)
 	changed.Pod.Metadata = old.Metadata // use the owners from before the update
 	changed.Pod.Metadata.Annotations = req.Pod.Metadata.Annotations
+
 	owned := reads.Owners(changed)
 	o := &advise.Outcome{Pod: owned, Decision: decide.BinaryChange(owned)}
 	return withDecision(advise.OnBinaryChange(o), o)
@@ -49,6 +51,7 @@ func reviewAddedTolerations(reads *gather.Reads, req *Request, added []corev1.To
 	if decision.Reason == Unchanged {
 		return *earlier
 	}
+
 	o := &advise.Outcome{Pod: d, Decision: decision}
 	v := withDecision(advise.OnAddedTolerations(o), o)
 	v.Warnings = slices.Concat(earlier.Warnings, v.Warnings)

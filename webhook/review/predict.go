@@ -31,18 +31,8 @@ func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate
 
 // applyWebhooks injects the Pod, and returns the result of built-in admission with the verdict added.
 func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, evaluate func(*Request) Verdict) podmodel.Result {
-	req := &Request{Namespace: pod.Namespace, Template: template, BeforeMutation: true, defaulted: true}
-	req.Pod.Metadata = Metadata{Name: pod.Name, GenerateName: pod.GenerateName, Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences}
-	req.Pod.Spec = Spec{
-		Constraints: affinityclass.ConstraintsOf(&pod.Spec), NodeName: pod.Spec.NodeName, Tolerations: pod.Spec.Tolerations,
-		SchedulingGates: pod.Spec.SchedulingGates, TopologySpreadConstraints: pod.Spec.TopologySpreadConstraints,
-	}
-	decoded.SetTies(&req.Pod.Spec, &pod.Spec)
-	req.Devices = func() []string { return fixbuilder.DevicesOf(&pod.Spec) }
-	if name := pod.Spec.RuntimeClassName; name != nil {
-		req.Pod.Spec.RuntimeClassName = *name
-	}
-	v := evaluate(req)
+	v := evaluate(requestBeforeMutation(pod, template))
+
 	v.Facts.Reverted.Revert(pod)
 	if injection := v.Facts.Injection; injection != nil {
 		injection.Apply(pod)
@@ -50,16 +40,37 @@ func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, 
 			result.Notes = append(result.Notes, fmt.Sprintf("AffinityClass %s is injected", class))
 		}
 	}
+
 	switch {
 	case v.Kind == Denied:
 		result.Rejected = fmt.Sprintf("the affinity webhook denies it (%s): %s", v.Reason, v.Message)
-	case v.Kind == Unknown && v.Reason != RuntimeClassUnread: // Admit has named the RuntimeClass
+	case v.Kind == Unknown && v.Reason != RuntimeClassUnread: // podmodel.Admit has already reported the RuntimeClass
 		result.Unread = append(result.Unread, UnreadVerdict)
 		result.Notes = append(result.Notes, fmt.Sprintf("the affinity webhook's verdict is unknown (%s): %s", v.Reason, v.Message))
 	case v.Kind == Warned:
 		result.Notes = append(result.Notes, "the affinity webhook warns: "+v.Message)
 	}
 	return result
+}
+
+// requestBeforeMutation returns the request for a Pod that has passed built-in admission, and no webhook.
+func requestBeforeMutation(pod *corev1.Pod, template *Template) *Request {
+	req := &Request{Namespace: pod.Namespace, Template: template, BeforeMutation: true, defaulted: true}
+	req.Devices = func() []string { return fixbuilder.DevicesOf(&pod.Spec) }
+	req.Pod.Metadata = Metadata{
+		Name: pod.Name, GenerateName: pod.GenerateName,
+		Labels: pod.Labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
+	}
+
+	req.Pod.Spec = Spec{
+		Constraints: affinityclass.ConstraintsOf(&pod.Spec), NodeName: pod.Spec.NodeName, Tolerations: pod.Spec.Tolerations,
+		SchedulingGates: pod.Spec.SchedulingGates, TopologySpreadConstraints: pod.Spec.TopologySpreadConstraints,
+	}
+	decoded.SetTies(&req.Pod.Spec, &pod.Spec)
+	if name := pod.Spec.RuntimeClassName; name != nil {
+		req.Pod.Spec.RuntimeClassName = *name
+	}
+	return req
 }
 
 // UnreadVerdict is the entry in podmodel.Result.Unread for a Pod whose verdict is Unknown.
@@ -75,7 +86,8 @@ func predictDraft(g gather.Gatherer, draft *Draft, template *Template, pod *core
 			namespace, _ := policies.Namespace(draft.Namespace)
 			req.Mode = namespace.Mode
 		}
-		req.DryRun, req.Now = true, draft.Now
+		req.DryRun = true
+		req.Now = draft.Now
 		return reviewer.Template(ctx, req)
 	})
 }

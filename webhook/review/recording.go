@@ -2,7 +2,6 @@ package review
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
-	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
@@ -87,18 +85,22 @@ func (o recordingLiveReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.
 	return recordRead(ctx, o.Getter, ref, true)
 }
 
+// recordRead reads an owner or release, and adds the result to the recording of the context, if there is one.
 func recordRead(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (*lineage.Object, error) {
 	object, err := get.Get(ctx, ref)
-	if rec, on := gather.RecorderOf(ctx).(recorder); on {
-		heard := Heard{Live: live, Ref: ref}
-		if object != nil {
-			kept := *object
-			kept.Annotations = RelevantAnnotations(object.Annotations)
-			heard.Object = &kept
-			rec.Size += int64(object.Size())
-		}
-		rec.Hops = append(rec.Hops, heard)
+	rec, isRecording := gather.RecorderOf(ctx).(recorder)
+	if !isRecording {
+		return object, err
 	}
+
+	hop := Heard{Live: live, Ref: ref}
+	if object != nil {
+		stripped := *object
+		stripped.Annotations = RelevantAnnotations(object.Annotations)
+		hop.Object = &stripped
+		rec.Size += int64(object.Size())
+	}
+	rec.Hops = append(rec.Hops, hop)
 	return object, err
 }
 
@@ -108,7 +110,8 @@ type recorder struct{ *Recording }
 func (rec recorder) Node(node *corev1.Node) {
 	rec.Recording.Node = &metav1.ObjectMeta{}
 	if node != nil {
-		rec.Recording.Node.Name, rec.Recording.Node.Labels = node.Name, node.Labels
+		rec.Recording.Node.Name = node.Name
+		rec.Recording.Node.Labels = node.Labels
 	}
 }
 
@@ -122,80 +125,11 @@ func (rec recorder) Deployers(namespace string, releases []*lineage.Object) {
 		kept = append(kept, &stripped)
 		rec.Size += int64(stripped.Size())
 	}
+
 	if rec.Recording.Deployers == nil {
 		rec.Recording.Deployers = map[string][]*lineage.Object{}
 	}
 	rec.Recording.Deployers[namespace] = kept
-}
-
-// recordedDeployers serves the lists of a recording.
-type recordedDeployers map[string][]*lineage.Object
-
-func (r recordedDeployers) Deploying(_ context.Context, namespace string) ([]*lineage.Object, error) {
-	releases, ok := r[namespace]
-	if !ok {
-		return nil, errNotRecorded
-	}
-	return releases, nil
-}
-
-// Replay evaluates the recorded review again under the given policy and server options.
-func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options Options) Verdict {
-	options.State, options.Deployers = unrecordedState{}, nil
-	if rec.Deployers != nil {
-		options.Deployers = recordedDeployers(rec.Deployers)
-	}
-	options.Nodes, options.Node, options.ReadNode = nil, nil, func(context.Context, string, string) (*corev1.Node, error) {
-		switch {
-		case rec.Node == nil:
-			return nil, errNotRecorded
-		case rec.Node.Name == "":
-			return nil, nil
-		}
-		return &corev1.Node{ObjectMeta: *rec.Node}, nil
-	}
-	if rec.Node != nil && rec.Node.Name != "" {
-		options.Nodes = func() []*corev1.Node { return []*corev1.Node{{ObjectMeta: *rec.Node}} }
-	}
-	r := New(func(string) Reads { return recordedReads{rec.Hops, false} }, fixedPolicies{by}, options)
-	r.pods.RecordedNeighbours = rec.Neighbours
-	return r.Judge(ctx, &Request{Namespace: rec.Namespace, Pod: rec.Pod, Creator: rec.Creator, DryRun: rec.DryRun, Mode: rec.Mode, Now: rec.Now}, rec.Old)
-}
-
-// recordedReads serves the reads of a recording. If an object was not read live at the time, it
-// returns the cached one.
-type recordedReads struct {
-	hops []Heard
-	live bool
-}
-
-func (r recordedReads) Live() lineage.Getter { return recordedReads{r.hops, true} }
-
-func (r recordedReads) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	var found *Heard
-	for i := range r.hops {
-		if hop := &r.hops[i]; hop.Ref == ref && (found == nil || hop.Live == r.live) {
-			found = hop
-		}
-	}
-	switch {
-	case found == nil:
-		return nil, errNotRecorded
-	case found.Object == nil:
-		return nil, lineage.ErrNotFound
-	}
-	return found.Object, nil
-}
-
-// fixedPolicies serves one policy snapshot.
-type fixedPolicies struct{ *policy.Snapshot }
-
-func (a fixedPolicies) Current(context.Context, string) (*policy.Snapshot, error) {
-	return a.Snapshot, nil
-}
-
-func (a fixedPolicies) Live(context.Context, string, []string) (*policy.Snapshot, error) {
-	return a.Snapshot, nil
 }
 
 // Line is one line of a review log.
@@ -217,27 +151,25 @@ type Basis struct {
 
 // Basis returns the options that a review log records, without a policy.
 func (o *Options) Basis() Basis {
-	return Basis{OwnerKindsRole: o.OwnerKindsRole, Binary: o.Binary, ExternalApplicationLabels: o.ExternalApplicationLabels, NoPodDelivery: o.NoPodDelivery, Deliveries: new(o.Deliveries)}
+	return Basis{
+		OwnerKindsRole:            o.OwnerKindsRole,
+		Binary:                    o.Binary,
+		ExternalApplicationLabels: o.ExternalApplicationLabels,
+		NoPodDelivery:             o.NoPodDelivery,
+		Deliveries:                new(o.Deliveries),
+	}
 }
 
 // Options returns the Reviewer options of the basis.
 func (b *Basis) Options() Options {
-	options := Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary, ExternalApplicationLabels: b.ExternalApplicationLabels, NoPodDelivery: b.NoPodDelivery}
+	options := Options{
+		OwnerKindsRole:            b.OwnerKindsRole,
+		Binary:                    b.Binary,
+		ExternalApplicationLabels: b.ExternalApplicationLabels,
+		NoPodDelivery:             b.NoPodDelivery,
+	}
 	if b.Deliveries != nil {
 		options.Deliveries = *b.Deliveries
 	}
 	return options
-}
-
-// unrecordedState is the State of a replayed review.
-type unrecordedState struct{}
-
-var errNotRecorded = errors.New("not in the recording, because the original review did not read it")
-
-// Read returns false, because a recording has no snapshot.
-func (unrecordedState) Read(func(*placement.Snapshot)) bool { return false }
-
-// Live fails for the same reason.
-func (unrecordedState) Live(context.Context, string) (*placement.Snapshot, error) {
-	return nil, errNotRecorded
 }

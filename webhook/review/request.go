@@ -118,8 +118,8 @@ type Spec = decoded.Spec
 // Bulk names the largest PodSpec fields, so that the decoder skips them.
 type Bulk = decoded.Bulk
 
-// Unfinished holds the Pod fields that labels and binary affinity are derived from. It decodes from the JSON of a
-// Pod.
+// Unfinished holds the fields of a Pod that is still being mutated, as far as labels and binary affinity are derived
+// from them. It decodes from the JSON of a Pod.
 type Unfinished struct {
 	Metadata Metadata `json:"metadata"`
 	Spec     struct {

@@ -28,8 +28,10 @@ func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict
 	if !isUnusable {
 		return Verdict{Kind: Allowed, Reason: ClassPermitted, Facts: v.Facts}
 	}
-	message := v.Warnings[len(v.Warnings)-v.Repeated:] // without the notices about other keys
-	return Verdict{Kind: Warned, Reason: v.Reason, Warnings: message, Facts: Facts{Subject: v.Facts.Subject}}
+
+	// Keep the warnings that repeat the verdict's message, and drop the notices about other keys.
+	warnings := v.Warnings[len(v.Warnings)-v.Repeated:]
+	return Verdict{Kind: Warned, Reason: v.Reason, Warnings: warnings, Facts: Facts{Subject: v.Facts.Subject}}
 }
 
 // cachedMode returns the mode of a namespace, or deny if it is not known. The result may be stale, so it may only

@@ -100,12 +100,15 @@ func New(begin Begin, policies Policies, options Options) *Reviewer {
 		tenants:  tenant.Reviewer{Policies: policies, Subtenants: options.Subtenants},
 		classes:  class.Reviewer{Referrers: options.Referrers, Policies: policies, Nodes: options.Nodes, Namespaces: options.Namespaces},
 	}
+
+	// The internal packages take nil for a source that is turned off.
 	if _, off := options.State.(NotAsked); !off {
 		r.pods.State = options.State
 	}
 	if _, unread := options.Releases.(Unread); !unread {
 		r.tenants.Releases = options.Releases
 	}
+
 	r.previews = preview.New(r.pods.State, options.Scheduler, func(draft *Draft, template *Template, pod *corev1.Pod) podmodel.Result {
 		return predictDraft(r.pods, draft, template, pod)
 	})

@@ -5,11 +5,11 @@ type Rank int
 
 // The ranks, from least to most severe.
 const (
-	Clean Rank = iota
-	OnlyRecorded
-	WarnedOf
-	Refused
-	Untold
+	Clean        Rank = iota // admitted without a problem
+	OnlyRecorded             // admitted, and the problem is only audited
+	WarnedOf                 // admitted with a warning
+	Refused                  // denied
+	Untold                   // the verdict could not be determined
 )
 
 // RankOf returns the rank of a verdict with the given kind and message.

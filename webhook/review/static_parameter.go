@@ -24,6 +24,7 @@ func StaticParameter(policies *policy.Snapshot, namespace, selectors string) str
 	if settings.Restricted {
 		annotations += "/" + settings.AllowedClasses
 	}
+
 	entry := selectors + ";" + strings.Join(ReservedTaintKeys(policies, namespace), ",")
 	if annotations == "" {
 		return strings.TrimSuffix(entry, ";")

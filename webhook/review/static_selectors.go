@@ -37,6 +37,7 @@ func Mark(req *Request) []PatchOp {
 	meta := &req.Pod.Metadata
 	const value = "true"
 	labelOps := patch.Map("labels", meta.Labels, map[string]string{markLabel: value}, LabelSet{markLabel, decoded.ReplayedLabel})
+
 	size := len(StaticMark) + len(value)
 	for key, text := range meta.Annotations {
 		size += len(key) + len(text)
@@ -44,7 +45,9 @@ func Mark(req *Request) []PatchOp {
 	if size > apivalidation.TotalAnnotationSizeLimitB {
 		return labelOps // the API server would reject the Pod, and the label alone counts as the mark
 	}
-	return append(patch.Map("annotations", meta.Annotations, map[string]string{StaticMark: value}, LabelSet{StaticMark}), labelOps...)
+
+	annotationOps := patch.Map("annotations", meta.Annotations, map[string]string{StaticMark: value}, LabelSet{StaticMark})
+	return append(annotationOps, labelOps...)
 }
 
 // Static is the part of the policy that can be enforced with a Pod's nodeSelector alone, for example
@@ -60,6 +63,7 @@ type Static struct {
 	Fences map[string]string
 }
 
+// computeStatic implements Reviewer.Static.
 func computeStatic(ctx context.Context, g *gather.Gatherer, namespaces []string, releases []*lineage.Object) Static {
 	deployed := map[string][]*lineage.Object{}
 	for _, release := range releases {
@@ -69,20 +73,22 @@ func computeStatic(ctx context.Context, g *gather.Gatherer, namespaces []string,
 			}
 		}
 	}
-	s := Static{map[string]string{}, map[string]string{}, map[string]string{}}
+
+	s := Static{Selectors: map[string]string{}, Without: map[string]string{}, Fences: map[string]string{}}
 	for _, namespace := range namespaces {
 		selectors, why := findSelectors(ctx, g, namespace, deployed[namespace])
 		if injectsAny(ctx, g, namespace, deployed[namespace]) {
 			why = "injection is on, so its Pods need the mutating webhook"
 		}
-		if why != "" {
-			s.Without[namespace] = why
-			if fence := fenceSelectors(ctx, g, namespace); fence != "" {
-				s.Fences[namespace] = fence
-			}
+		if why == "" {
+			s.Selectors[namespace] = strings.Join(selectors, "|")
 			continue
 		}
-		s.Selectors[namespace] = strings.Join(selectors, "|")
+
+		s.Without[namespace] = why
+		if fence := fenceSelectors(ctx, g, namespace); fence != "" {
+			s.Fences[namespace] = fence
+		}
 	}
 	return s
 }
@@ -102,6 +108,7 @@ func injectsAny(ctx context.Context, g *gather.Gatherer, namespace string, relea
 // NoSelector stands for a selector that no Pod satisfies.
 const NoSelector = "none"
 
+// fenceSelectors returns the selectors for a Pod of no release, as an entry of Static.Fences.
 func fenceSelectors(ctx context.Context, g *gather.Gatherer, namespace string) string {
 	selectors, why := findSelectors(ctx, g, namespace, nil)
 	if why != "" {
@@ -110,41 +117,52 @@ func fenceSelectors(ctx context.Context, g *gather.Gatherer, namespace string) s
 	return strings.Join(selectors, "|")
 }
 
+// findSelectors returns the nodeSelectors with which a Pod is admitted, whether it belongs to one of the releases or
+// to none. If there are no such selectors, why says why.
 func findSelectors(ctx context.Context, g *gather.Gatherer, namespace string, releases []*lineage.Object) (selectors []string, why string) {
 	policies, err := g.Policies.Current(ctx, namespace)
 	if err != nil {
 		return nil, err.Error()
 	}
-	reads, all := g.Begin(ctx, namespace), map[string]string{}
-	asked := []*gather.Description{reads.Owners(gather.PodOfRelease(namespace, nil)).WithPolicy(policies)}
-	for _, class := range asked[0].Classes.Names {
-		maps.Copy(all, classSelector(policies, class))
+
+	// Describe a Pod of no release and a Pod of each release, and merge the selectors of their classes.
+	reads := g.Begin(ctx, namespace)
+	barePod := reads.Owners(gather.PodOfRelease(namespace, nil)).WithPolicy(policies)
+	pods := []*gather.Description{barePod}
+	merged := map[string]string{}
+	for _, class := range barePod.Classes.Names {
+		maps.Copy(merged, classSelector(policies, class))
 	}
 	for _, release := range releases {
 		if lookup.OfAnotherTenant(release, namespace, policies) {
 			continue
 		}
-		found := reads.Owners(gather.PodOfRelease(namespace, release))
-		for _, class := range found.Classes.Names {
-			maps.Copy(all, classSelector(policies, class))
+		pod := reads.Owners(gather.PodOfRelease(namespace, release))
+		for _, class := range pod.Classes.Names {
+			maps.Copy(merged, classSelector(policies, class))
 		}
-		asked = append(asked, found.WithPolicy(policies))
+		pods = append(pods, pod.WithPolicy(policies))
 	}
-	why = firstDenial(asked, all)
+
+	why = firstDenial(pods, merged)
 	if why == "" {
-		return []string{labels.Set(all).String()}, ""
+		return []string{labels.Set(merged).String()}, ""
 	}
-	for _, class := range policies.Tenancy(namespace).Allowed { // the releases do not determine one allowed class
-		narrower := maps.Clone(all)
+
+	// The merged selector may not keep a Pod inside the fence. Each allowed class then gives an alternative.
+	for _, class := range policies.Tenancy(namespace).Allowed {
+		narrower := maps.Clone(merged)
 		maps.Copy(narrower, classSelector(policies, class))
-		if firstDenial(asked, narrower) == "" {
+		if firstDenial(pods, narrower) == "" {
 			selectors = append(selectors, labels.Set(narrower).String())
 		}
 	}
-	if len(selectors) > 0 {
-		return slices.Compact(slices.Sorted(slices.Values(selectors))), ""
+	if len(selectors) == 0 {
+		return nil, why
 	}
-	return nil, why
+
+	slices.Sort(selectors)
+	return slices.Compact(selectors), ""
 }
 
 // classSelector returns the nodeSelector of a class, or nil if the class is missing or invalid.
@@ -158,11 +176,12 @@ func classSelector(policies *policy.Snapshot, class string) map[string]string {
 
 // firstDenial returns the message of the first Pod that would be denied with this nodeSelector, or
 // "".
-func firstDenial(asked []*gather.Description, selector map[string]string) string {
-	for _, found := range asked {
-		pod := found.Pod
+func firstDenial(pods []*gather.Description, selector map[string]string) string {
+	for _, d := range pods {
+		pod := d.Pod
 		pod.Spec.NodeSelector = selector
-		if o := asSubmitted(found.WithPod(pod, nil)); o.Decision.Kind != Allowed && o.Decision.Kind != NotGoverned {
+		o := asSubmitted(d.WithPod(pod, nil))
+		if o.Decision.Kind != Allowed && o.Decision.Kind != NotGoverned {
 			return advise.OnPod(o, nil).Message
 		}
 	}

@@ -45,6 +45,7 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 		if i == decoded.MaxClaims {
 			return conflicts, fmt.Errorf("there are more than %d claims", decoded.MaxClaims)
 		}
+
 		bound, err := c.Volumes.Bound(ctx, namespace, claim)
 		if err != nil {
 			return conflicts, err
@@ -52,7 +53,8 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 		if bound == nil {
 			continue
 		}
-		if nodes == nil && c.Reviewer.pods.Nodes != nil {
+
+		if nodes == nil && c.Reviewer.pods.Nodes != nil { // list them only if there is a bound volume
 			nodes = c.Reviewer.pods.Nodes()
 		}
 		if conflict, found := volume.Check(claim, bound, nodes, classes...); found {
@@ -72,6 +74,7 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	if lookup.OfAnotherTenant(&lineage.Object{Namespace: owner.Namespace}, namespace, policies) {
 		return nil, fmt.Errorf("namespace %s is not part of this tenant", message.Quoted(namespace))
 	}
+
 	var classes []*affinityclass.Class
 	for _, name := range classNames {
 		class, err := policies.Class(name)
@@ -80,6 +83,8 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 		}
 		classes = append(classes, class)
 	}
+
+	// Collect the claims of the owner's Pods. The owners are read under the quota of the request's namespace.
 	pods, err := c.Volumes.PodsWithClaims(ctx, namespace)
 	if err != nil {
 		return nil, err
@@ -87,7 +92,7 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 	var claims []string
 	var unread error
 	for _, pod := range pods {
-		outcome := lineage.Trace(ctx, lineage.FromMeta(decoded.PodKind, pod), c.Reviewer.pods.Owners(owner.Namespace)) // charged to the sender's quota
+		outcome := lineage.Trace(ctx, lineage.FromMeta(decoded.PodKind, pod), c.Reviewer.pods.Owners(owner.Namespace))
 		if unknown, ok := outcome.(lineage.Unknown); ok && !unknown.Lasting {
 			unread = fmt.Errorf("the owners of Pod %s could not be read", pod.Name)
 		}
@@ -95,6 +100,7 @@ func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.
 			claims = append(claims, decoded.ClaimNames(pod.Spec.Volumes)...)
 		}
 	}
+
 	conflicts, err := c.Claims(ctx, namespace, claims, classes)
 	if err == nil {
 		err = unread
@@ -108,6 +114,7 @@ func leadsTo(outcome lineage.Outcome, owner lineage.Ref) bool {
 	for _, branch := range walk.Branches(outcome) {
 		hops = slices.Concat(hops, branch.Chain)
 	}
+
 	return slices.ContainsFunc(hops, func(hop lineage.Hop) bool {
 		object := hop.Object
 		if object == nil || object.Namespace != owner.Namespace {
@@ -128,7 +135,9 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		effect    = "a Pod that mounts it stays Pending"
 		advice    = "choose a class that includes the volume, or move the data to a new claim"
 	)
-	v, title := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}, verdict.Title(facts.Subject)
+	v := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}
+	title := verdict.Title(facts.Subject)
+
 	for _, conflict := range conflicts[:min(len(conflicts), maxListed)] {
 		v.Warnings = append(v.Warnings, message.Clip(message.Printable(conflict.String())))
 	}
@@ -137,10 +146,12 @@ func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict 
 		if len(conflicts) > 1 {
 			more = fmt.Sprintf(" (%d claims are affected)", len(conflicts))
 		}
-		v.Problem, v.Fixes = fmt.Sprintf("%s%s; %s", conflicts[0], more, effect), verdict.ByUser(advice)
+		v.Problem = fmt.Sprintf("%s%s; %s", conflicts[0], more, effect)
+		v.Fixes = verdict.ByUser(advice)
 		v.Message = fmt.Sprintf("%s: %s; %s", title, v.Problem, advice)
 		v.Warnings = append(v.Warnings, effect+"; "+advice+more)
 	}
+
 	v.Facts.Err = err
 	if err != nil { // the error is only for the log
 		v.Warnings = append(v.Warnings, message.Clip(title+": could not determine whether its class can reach all of its volumes; check with affinityctl audit"))

@@ -41,6 +41,8 @@ func CheckAllowed(namespace string, r *Ref, policies *policy.Snapshot) *verdict.
 	if tenancy.Allows(r.Class) {
 		return nil
 	}
+
+	// A fix that the user can make comes before the one that needs an admin.
 	fixes := []fix.Fix{Allow(namespace, r.Class, tenancy)}
 	if nearest := Nearest(r.Class, tenancy, policies); nearest != nil {
 		fixes = slices.Insert(fixes, 0, useClass(nearest))
@@ -59,12 +61,13 @@ func MalformedName(r *Ref) *verdict.Denial {
 // MissingTenant is the problem of a namespace whose Tenant is gone.
 const MissingTenant = "the namespace's Tenant or one of its parents does not exist, so no class is allowed"
 
-// NotAllowed is the denial for a class that an allow-list lacks.
+// NotAllowed is the denial for a class that an allow-list lacks. whoAllows is a phrase such as "its namespace allows".
 func NotAllowed(r *Ref, tenancy *policy.Tenancy, whoAllows string, fixes []fix.Fix) *verdict.Denial {
 	d := &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotAllowed, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
 		Problem: fmt.Sprintf("%s is not allowed: %s %s", r, whoAllows, AllowedNames(tenancy)), Fixes: fixes}
 	if tenancy.Missing {
-		d.Problem, d.Fixes = MissingTenant, verdict.ByAdmin("restore the Tenant")
+		d.Problem = MissingTenant
+		d.Fixes = verdict.ByAdmin("restore the Tenant")
 	}
 	return d
 }
@@ -89,6 +92,7 @@ func Unavailable(r *Ref, err error) *verdict.Denial {
 		return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassInvalid, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
 			Problem: fmt.Sprintf("%s is invalid: %v", r, err), Fixes: append(verdict.ByAdmin("replace it"), verdict.ByUser(r.Another())...)}
 	}
+
 	d := &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotFound, Code: http.StatusForbidden, Cause: verdict.CauseNotFound, Field: r.Field,
 		Problem: r.String() + " not found", Missing: r.Class,
 		Fixes: append([]fix.Fix{{Kind: fix.CreateClass, Actor: fix.Admin, Text: "create it"}}, verdict.ByUser(r.Another())...)}

@@ -40,11 +40,13 @@ func AllowListOf(namespace string, tenancy *policy.Tenancy) string {
 	if tenancy.Tenant {
 		lists = append(lists, AllowedField+" of its Tenants")
 	}
-	if !tenancy.RestrictedByNamespace {
-		namespace = tenancy.RestrictedByAncestor
+
+	annotated := tenancy.RestrictedByAncestor
+	if tenancy.RestrictedByNamespace {
+		annotated = namespace
 	}
-	if namespace != "" {
-		lists = append(lists, "annotation "+policy.AllowedClassesAnnotation+" of namespace "+namespace)
+	if annotated != "" {
+		lists = append(lists, "annotation "+policy.AllowedClassesAnnotation+" of namespace "+annotated)
 	}
 	return strings.Join(lists, " and ")
 }

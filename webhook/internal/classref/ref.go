@@ -31,7 +31,8 @@ type Ref struct {
 func (r *Ref) Hide() {
 	r.Hidden = true
 	if r.Malformed() {
-		r.Class, r.Why = "", "it is not the name of an AffinityClass"
+		r.Class = ""
+		r.Why = "it is not the name of an AffinityClass"
 	}
 }
 
@@ -60,6 +61,9 @@ func (r *Ref) String() string {
 
 // Malformed reports whether the value is not a valid class name.
 func (r *Ref) Malformed() bool { return r.Why != "" }
+
+// IsEmpty reports whether the field names nothing: neither a class nor an invalid value.
+func (r *Ref) IsEmpty() bool { return r.Class == "" && !r.Malformed() }
 
 // Read reads a class name from JSON. An absent, null or empty value names no class.
 func Read(field string, value jsontext.Value) Ref {

@@ -24,16 +24,19 @@ func Usable(tenancy *policy.Tenancy, policies *policy.Snapshot) []*affinityclass
 		names = policies.Names()
 	}
 	return slices.DeleteFunc(lookup.ExistingClasses(policies, names), func(class *affinityclass.Class) bool {
-		return class.Terminating() || len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(class.Name())
+		reservedForOthers := len(class.ExclusiveTaints()) > 0 && !tenancy.Entitles(class.Name())
+		return class.Terminating() || reservedForOthers
 	})
 }
 
 // Nearest returns the usable class that a misspelled name stands for, or nil. The name of another class
 // is not misspelled, and neither is a name in the allow-list: its class is missing.
 func Nearest(name string, tenancy *policy.Tenancy, policies *policy.Snapshot) *affinityclass.Class {
-	if name == "" || tenancy.Restricted && tenancy.Allows(name) || slices.Contains(policies.Names(), name) {
+	inAllowList := tenancy.Restricted && tenancy.Allows(name)
+	if name == "" || inAllowList || slices.Contains(policies.Names(), name) {
 		return nil
 	}
+
 	var names []string
 	for _, class := range Usable(tenancy, policies) {
 		names = append(names, class.Name())
@@ -53,12 +56,13 @@ func NearestName(name string, candidates []string) string {
 }
 
 // isMisspelling reports whether name differs from a class's name by case, one edit or two swapped letters.
-// Names of a series, such as dc1 and dc2 or zone-a and zone-b, stand for different nodes.
 func isMisspelling(name, class string) bool {
 	if name == class || len(name) < 2 {
 		return false
 	}
 	name = strings.ToLower(name)
+
+	// Names of a series, such as dc1 and dc2 or zone-a and zone-b, stand for different nodes.
 	digits := func(text string) string {
 		return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsDigit(r) }), "")
 	}
@@ -66,8 +70,10 @@ func isMisspelling(name, class string) bool {
 	if onlyLastDiffers || digits(name) != digits(class) {
 		return false
 	}
+
 	for i := 1; i < len(name); i++ {
-		if name[:i-1]+name[i:i+1]+name[i-1:i]+name[i+1:] == class {
+		swapped := name[:i-1] + name[i:i+1] + name[i-1:i] + name[i+1:]
+		if swapped == class {
 			return true
 		}
 	}
@@ -85,10 +91,13 @@ func Suggest(ctx context.Context, from sources.Policies, namespace string, d *ve
 	if d == nil || d.Missing == "" {
 		return d
 	}
-	if policies, err := from.Current(ctx, namespace); err == nil {
-		if nearest := Nearest(d.Missing, policies.Tenancy(namespace), policies); nearest != nil {
-			d.Fixes = []fix.Fix{useClass(nearest), d.Fixes[0]}
-		}
+
+	policies, err := from.Current(ctx, namespace)
+	if err != nil {
+		return d // the suggestion is optional
+	}
+	if nearest := Nearest(d.Missing, policies.Tenancy(namespace), policies); nearest != nil {
+		d.Fixes = []fix.Fix{useClass(nearest), d.Fixes[0]}
 	}
 	return d
 }

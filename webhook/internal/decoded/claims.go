@@ -49,12 +49,14 @@ func (c *claimVolumes) UnmarshalJSON(text []byte) error {
 	for _, volume := range all {
 		if volume.Claim != nil {
 			c.add(volume.Claim.Name)
-		} else if volume == (volumeSource{}) {
+		} else if volume == (volumeSource{}) { // another source, which may limit the Pod's nodes
 			c.add("")
 		}
 	}
+
+	// One entry without a name stands for all volumes that were not decoded.
 	if err != nil || len(*c) > MaxClaims {
-		*c = claimVolumes{{&claimSource{}}}
+		*c = claimVolumes{{Claim: &claimSource{}}}
 	}
 	return nil
 }
@@ -77,9 +79,11 @@ func claimsOf(volumes []corev1.Volume) (claims claimVolumes) {
 // IsOwnClaim reports whether a claim is named after the Pod, as the claims of StatefulSets and database
 // operators are. Any other claim may be shared with other Pods. template is nil unless the Pod is one.
 func IsOwnClaim(claim string, pod *Pod, template *Template) bool {
+	// A StatefulSet names its claims <claim template>-<StatefulSet>-<ordinal>.
 	if template != nil && template.Owner.Kind == "StatefulSet" {
 		return strings.HasSuffix(strings.TrimRight(claim, "0123456789"), "-"+template.Owner.Name+"-")
 	}
+
 	name := pod.Metadata.Name
 	return name != "" && (claim == name || strings.HasSuffix(claim, "-"+name) || strings.HasPrefix(claim, name+"-"))
 }
@@ -101,6 +105,7 @@ func (w *Workload) addClaimTemplates(object []byte) {
 	if owner.Group != "apps" || owner.Kind != "StatefulSet" {
 		return
 	}
+
 	var set struct {
 		Spec struct {
 			Template bounded.Unread `json:"template"`
@@ -114,10 +119,13 @@ func (w *Workload) addClaimTemplates(object []byte) {
 			} `json:"volumeClaimTemplates"`
 		} `json:"spec"`
 	}
-	if err := bounded.Unmarshal(object, &set, 0); err != nil || len(set.Spec.ClaimTemplates) > MaxClaims {
+	err := bounded.Unmarshal(object, &set, 0)
+	if err != nil || len(set.Spec.ClaimTemplates) > MaxClaims {
 		w.Pod.Spec.Claims.add("")
 		return
 	}
+
+	// Both names are untrusted input, so they are truncated to the longest valid name.
 	for _, template := range set.Spec.ClaimTemplates {
 		w.Pod.Spec.Claims.add(fmt.Sprintf("%.253s-%.253s-%d", template.Metadata.Name, owner.Name, set.Spec.Ordinals.Start))
 	}

@@ -12,7 +12,8 @@ import (
 // This file finds out which scheduling fields of a workload's template come from its author's manifest. An
 // update alone does not show that, because setting a field to its injected value changes nothing.
 //
-// The author can write all of this. It only keeps constraints that would otherwise be removed.
+// The author controls the annotation and the managedFields that are read here. Forging them gains nothing: they only
+// keep constraints that would otherwise be removed.
 
 // Manifest holds the fields of a template that its author is known to set.
 type Manifest struct {
@@ -28,6 +29,7 @@ func LastApplied(template *Template) *Manifest {
 	if !found {
 		return nil
 	}
+
 	var manifest struct {
 		Spec struct {
 			Template Pod `json:"template"`
@@ -36,6 +38,7 @@ func LastApplied(template *Template) *Manifest {
 	if err := bounded.Unmarshal([]byte(text), &manifest, 0); err != nil {
 		return nil
 	}
+
 	// A manifest that was exported from a cluster has an injection, which is not its author's.
 	applied := &manifest.Spec.Template
 	Edit(applied, affinityclass.RecordedInjection(applied.Metadata.Annotations).Revert)
@@ -93,7 +96,7 @@ func Applied(object []byte, manager string, submitted *Pod) *Manifest {
 	if manager == "" || bounded.Unmarshal(object, &workload, 0) != nil {
 		return nil
 	}
-	// Helm has an entry for each operation after it has returned to client-side updates.
+
 	entries := map[string]managedFields{}
 	for _, entry := range workload.Metadata.ManagedFields {
 		if entry.Manager == manager {
@@ -101,10 +104,14 @@ func Applied(object []byte, manager string, submitted *Pod) *Manifest {
 		}
 	}
 	applied, found := entries["Apply"]
-	if !found || applied.Time != "" && entries["Update"].Time > applied.Time {
+	// If Helm returns to client-side updates, its Apply entry stays beside a newer Update entry.
+	isOutdated := applied.Time != "" && entries["Update"].Time > applied.Time
+	if !found || isOutdated {
 		return nil
 	}
-	owned, manifest := applied.Fields.Spec.Template.Spec, &Manifest{MayBeInjected: true}
+
+	owned := applied.Fields.Spec.Template.Spec
+	manifest := &Manifest{MayBeInjected: true}
 	if owned.NodeSelector != nil {
 		manifest.NodeSelector = submitted.Spec.NodeSelector
 	}

@@ -88,8 +88,10 @@ func Controls(owner metav1.OwnerReference) bool { return owner.Controller != nil
 // Core returns the fields that injection reads as a core Pod, which shares memory with p.
 func Core(p *Pod) *corev1.Pod {
 	pod := &corev1.Pod{Spec: p.Spec.PodSpec()}
-	pod.Labels, pod.OwnerReferences = p.Metadata.Labels, p.Metadata.OwnerReferences
-	pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = p.Spec.Tolerations, p.Spec.TopologySpreadConstraints
+	pod.Labels = p.Metadata.Labels
+	pod.OwnerReferences = p.Metadata.OwnerReferences
+	pod.Spec.Tolerations = p.Spec.Tolerations
+	pod.Spec.TopologySpreadConstraints = p.Spec.TopologySpreadConstraints
 	return pod
 }
 
@@ -97,8 +99,11 @@ func Core(p *Pod) *corev1.Pod {
 func Edit(p *Pod, change func(*corev1.Pod)) {
 	pod := Core(p)
 	change(pod)
-	p.Metadata.Labels, p.Spec.Constraints = pod.Labels, affinityclass.ConstraintsOf(&pod.Spec)
-	p.Spec.Tolerations, p.Spec.TopologySpreadConstraints = pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints
+
+	p.Metadata.Labels = pod.Labels
+	p.Spec.Constraints = affinityclass.ConstraintsOf(&pod.Spec)
+	p.Spec.Tolerations = pod.Spec.Tolerations
+	p.Spec.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
 }
 
 // Required returns the Pod's required node affinity, or nil.

@@ -56,6 +56,7 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 	if err := bounded.Unmarshal(object, &head, 0); err != nil {
 		return nil, fmt.Errorf("read the object: %w", err)
 	}
+
 	template, ok, err := workload.Find(schema.GroupKind{Group: group, Kind: head.Kind}, object)
 	if err != nil {
 		return nil, err
@@ -63,6 +64,7 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 	if !ok {
 		return nil, ErrNoTemplate
 	}
+
 	meta := &head.Metadata
 	owner := &lineage.Object{
 		GroupKind: schema.GroupKind{Group: group, Kind: head.Kind}, Namespace: namespace, Name: meta.Name, UID: meta.UID,
@@ -72,6 +74,7 @@ func ReadWorkload(namespace, group string, object []byte) (*Workload, error) {
 	if err := bounded.Unmarshal(template.JSON, &w.Pod, 0); err != nil {
 		return nil, templateError(template.Path, err)
 	}
+
 	w.addClaimTemplates(object)
 	if owner.GroupKind == DaemonSetKind {
 		w.Pod.Spec.Host = IsHostPod(template.JSON)

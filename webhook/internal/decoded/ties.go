@@ -15,15 +15,16 @@ type ResourceClaim struct {
 	Name string `json:"resourceClaimName,omitempty"`
 }
 
-// DomainTie returns a field that may limit the Pod to some domains of a topology, for a reason that a spread
-// constraint does not count, or "". Node constraints and taints are counted. It does not consider Claims, which
-// need a read.
+// DomainTie returns the path of a field that may tie the Pod to some domains of a topology, such as one zone, or "".
+// A hard spread constraint could conflict with such a field. Node constraints and taints are no such ties, because
+// a spread constraint takes them into account. Claims are left out, because they need a read.
 func (s *Spec) DomainTie() string {
 	var with *corev1.PodAffinity
 	var without *corev1.PodAntiAffinity
 	if s.Affinity != nil {
 		with, without = s.Affinity.PodAffinity, s.Affinity.PodAntiAffinity
 	}
+
 	isHard := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable != corev1.ScheduleAnyway }
 	switch {
 	case with != nil && len(with.RequiredDuringSchedulingIgnoredDuringExecution) > 0:
@@ -42,10 +43,13 @@ func (s *Spec) DomainTie() string {
 	return ""
 }
 
-// SetTies sets the fields that DomainTie reads besides the Pod's constraints, its claims and Host.
+// SetTies sets Claims, ResourceClaims, SchedulingGroup and Host from a core PodSpec.
 func SetTies(spec *Spec, from *corev1.PodSpec) {
-	spec.Claims, spec.ResourceClaims, spec.SchedulingGroup = claimsOf(from.Volumes), nil, from.SchedulingGroup
+	spec.Claims = claimsOf(from.Volumes)
+	spec.SchedulingGroup = from.SchedulingGroup
 	spec.Host = affinityclass.IsHostPod(from)
+
+	spec.ResourceClaims = nil
 	for _, claim := range from.ResourceClaims {
 		spec.ResourceClaims = append(spec.ResourceClaims, ResourceClaim{ptr.Deref(claim.ResourceClaimName, "")})
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// This file builds the commands that need no trial. Each of them either changes nothing, or is affinityctl adopt,
-// which tries its change on every Pod before it makes it. All other commands come from the trials of a scan.
+// This file builds the commands that are safe to print without simulating them first. Each of them either changes
+// nothing, or is affinityctl adopt, which simulates its change on every Pod before it makes it. Only a scan builds
+// other commands, after it has simulated them.
 
 const (
 	intoImpact = " | affinityctl impact -f -"
@@ -50,6 +51,7 @@ func WithDryRunOfCreation(f fix.Fix, object string) fix.Fix {
 	return withPrediction(f, printObject, intoImpact)
 }
 
+// withPrediction gives a fix the command change, piped into affinityctl impact. change is "" if it is not safe to paste.
 func withPrediction(f fix.Fix, change, pipe string) fix.Fix {
 	f.Text += "; check the effect first"
 	if change == "" {

@@ -15,6 +15,7 @@ import (
 // maxDevices limits the work that the author of a Pod can cause.
 const maxDevices = 8
 
+// mayLimitDevice matches resource limits that contain a slash, as the name of every extended resource does.
 var mayLimitDevice = regexp.MustCompile(`"limits"\s*:\s*\{[^}]*/`)
 
 // MayHaveDevices is true for all JSON that contains a Pod with a device. Most Pods then need not be decoded.
@@ -38,13 +39,16 @@ func Devices(pod []byte) (names []string) {
 	if !MayHaveDevices(pod) || bounded.Unmarshal(pod, &decoded, 0) != nil {
 		return nil
 	}
+
 	for _, c := range slices.Concat(decoded.Spec.Containers, decoded.Spec.InitContainers) {
 		for name, amount := range c.Resources.Limits {
-			if strings.Contains(name, "/") && strings.Trim(string(amount), `"`) != "0" {
+			isExtended := strings.Contains(name, "/")
+			if isExtended && strings.Trim(string(amount), `"`) != "0" {
 				names = append(names, name)
 			}
 		}
 	}
+
 	slices.Sort(names)
 	names = slices.Compact(names)
 	return names[:min(len(names), maxDevices)]

@@ -40,6 +40,7 @@ func SourceOf(object, release *lineage.Object) string {
 		return ", in Git (Flux manages it)"
 	}
 
+	// Helm manages the object. Its HelmRelease may in turn come from Git.
 	const chart = ", through its Helm chart"
 	if ofRelease := SourceOf(release, nil); ofRelease != chart {
 		return chart + ofRelease
@@ -53,7 +54,9 @@ const RestartsDaemonSet = "this restarts its Pods and may take it off some nodes
 func (w Workload) isPod() bool { return w.Group == "" && w.Kind == "Pod" }
 
 func (w Workload) hasImmutableTemplate() bool {
-	return w.Group == "batch" && w.Kind == "Job" || w.Group == "apps.kruise.io" && w.Kind == "BroadcastJob"
+	isJob := w.Group == "batch" && w.Kind == "Job"
+	isBroadcastJob := w.Group == "apps.kruise.io" && w.Kind == "BroadcastJob"
+	return isJob || isBroadcastJob
 }
 
 // Path returns the path of a Pod field in the workload.
@@ -66,7 +69,9 @@ func (w Workload) Path(podField string) string {
 func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 	f.Object = w.Object
 	if w.Template == "" && !w.isPod() {
-		f.Text, f.Field = fmt.Sprintf("%s for the Pods of %s %s", f.Text, w.Kind, w.Name), ""
+		// The path of the template is not known, so the fix has neither a field nor a patch.
+		f.Text = fmt.Sprintf("%s for the Pods of %s %s", f.Text, w.Kind, w.Name)
+		f.Field = ""
 	} else if len(podFields) > 0 {
 		fields := map[string]any{}
 		for field, value := range podFields {
@@ -74,6 +79,7 @@ func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 		}
 		f.Patch = fix.MergePatch(fields)
 	}
+
 	if w.Source != "" {
 		f.Text += w.Source
 	} else if w.hasImmutableTemplate() && !w.Unsaved {
@@ -113,19 +119,21 @@ func ListClasses(names []string) string {
 // A class stands for more than its nodes show, such as a jurisdiction, a customer or a price.
 func (w Workload) ChooseClass(naming fix.Fix, names []string) fix.Fix {
 	const annotations = "metadata.annotations"
-	o, place := naming.Object, naming.Field
+	object := naming.Object
+	place := naming.Field
 	if template, isAnnotation := strings.CutSuffix(naming.Field, annotations); isAnnotation {
 		place = "the annotation " + policy.ClassAnnotation
 		if template != "" {
 			place += " in " + strings.TrimSuffix(template, ".")
 		}
 	}
+
 	text := "choose a class that suits it (" + ListClasses(names) + ")"
 	if place != "" {
-		text += fmt.Sprintf(", and name it in %s of %s %s", place, o.Kind, o.Name)
+		text += fmt.Sprintf(", and name it in %s of %s %s", place, object.Kind, object.Name)
 	}
-	if o == w.Object {
+	if object == w.Object {
 		text += w.Source
 	}
-	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: o, Field: naming.Field}
+	return fix.Fix{Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Object: object, Field: naming.Field}
 }

@@ -82,8 +82,11 @@ func (r *Request) ReadBody(ctx context.Context, body io.Reader, contentLength in
 	if _, err := r.body.ReadFrom(reservingReader{ctx, body, &r.memory}); err != nil {
 		return err
 	}
+
 	cost := bounded.Cost(r.body.Bytes())
-	r.memory.small = r.memory.small && cost <= maxSmallDecodedBytes
+	if cost > maxSmallDecodedBytes {
+		r.memory.small = false
+	}
 	return r.memory.grow(ctx, cost)
 }
 

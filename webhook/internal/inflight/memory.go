@@ -56,6 +56,7 @@ func (r *reservation) grow(ctx context.Context, bytes int64) error {
 	if w == nil {
 		return nil
 	}
+
 	var timeout <-chan time.Time
 	if w.holdsMemory && r.pool.growTimeout > 0 {
 		timeout = time.After(r.pool.growTimeout)
@@ -66,6 +67,7 @@ func (r *reservation) grow(ctx context.Context, bytes int64) error {
 	case <-ctx.Done():
 	case <-timeout:
 	}
+
 	if r.cancelWait(w) {
 		return ErrNoMemory
 	}
@@ -77,14 +79,17 @@ func (r *reservation) growOrEnqueue(bytes int64) *waiter {
 	p := r.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	queue := p.queueFor(r)
-	if p.overLimit == r || len(*queue) == 0 && p.fits(r, bytes) {
+	availableNow := len(*queue) == 0 && p.fits(r, bytes)
+	if availableNow || p.overLimit == r {
 		p.grant(r, bytes)
 		return nil
 	}
-	w := &waiter{r, bytes, make(chan struct{}), r.bytes > 0}
+
+	w := &waiter{reservation: r, bytes: bytes, granted: make(chan struct{}), holdsMemory: r.bytes > 0}
 	*queue = append(*queue, w)
-	if r.bytes > 0 {
+	if w.holdsMemory {
 		p.waitingHolders++
 	}
 	p.serveQueues()
@@ -113,6 +118,7 @@ func (r *reservation) release() {
 	if r.bytes == 0 {
 		return
 	}
+
 	p.free += r.bytes
 	p.holders--
 	r.bytes = 0
@@ -158,11 +164,13 @@ func (p *memoryPool) serveQueues() {
 		for len(*queue) > 0 {
 			head := (*queue)[0]
 			if !p.fits(head.reservation, head.bytes) {
-				if p.overLimit != nil || p.waitingHolders < p.holders {
-					break
+				wouldDeadlock := p.overLimit == nil && p.waitingHolders >= p.holders
+				if !wouldDeadlock {
+					break // a running request will release memory
 				}
 				p.overLimit = head.reservation
 			}
+
 			p.dequeue(queue, 0)
 			p.grant(head.reservation, head.bytes)
 			close(head.granted)

@@ -40,14 +40,18 @@ func (q *tenantQuotas) acquire(ctx context.Context, tenant string, r *reservatio
 	if usage == nil {
 		return nil, ErrTenantQuota
 	}
-	if takeSlot(ctx, usage.slots) {
-		if takeSlot(ctx, q.slots) {
-			return usage, nil
-		}
-		<-usage.slots
+
+	// Take the tenant's slot first, so that a request holds no shared slot while it waits for its own tenant.
+	if !takeSlot(ctx, usage.slots) {
+		q.refund(usage, r)
+		return nil, ErrNoSlot
 	}
-	q.refund(usage, r)
-	return nil, ErrNoSlot
+	if !takeSlot(ctx, q.slots) {
+		<-usage.slots
+		q.refund(usage, r)
+		return nil, ErrNoSlot
+	}
+	return usage, nil
 }
 
 // release undoes a successful acquire.
@@ -81,6 +85,7 @@ func (q *tenantQuotas) charge(tenant string, r *reservation) *tenantUsage {
 		usage = &tenantUsage{tenant: tenant, slots: make(chan struct{}, (cap(q.slots)+1)/2)}
 		q.usages[tenant] = usage
 	}
+
 	used := usage.bytesFor(r)
 	if *used > 0 && *used+r.bytes > q.maxBytes {
 		return nil
@@ -89,10 +94,13 @@ func (q *tenantQuotas) charge(tenant string, r *reservation) *tenantUsage {
 	return usage
 }
 
+// refund undoes charge, and removes the entry of a tenant that has no request left.
 func (q *tenantQuotas) refund(usage *tenantUsage, r *reservation) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if *usage.bytesFor(r) -= r.bytes; usage.smallBytes+usage.largeBytes == 0 {
+
+	*usage.bytesFor(r) -= r.bytes
+	if usage.smallBytes+usage.largeBytes == 0 {
 		delete(q.usages, usage.tenant)
 	}
 }

@@ -74,6 +74,9 @@ type ownKey struct {
 	hidden bool // never suggested: the server sets it, or few users need it
 }
 
+// isReadOn reports whether the key has an effect on that kind of object.
+func (k ownKey) isReadOn(holder keyHolder) bool { return k.on&holder != 0 }
+
 // ownKeys lists every key under keyPrefix.
 var ownKeys = []ownKey{
 	{name: policy.EnforceLabel, typ: labelKey, on: onNamespace},
@@ -110,7 +113,8 @@ const MaxPerObject = 4
 // an object, each with the nearest valid key. It does not look into Pod templates: their mistakes are
 // in the Facts of their verdict.
 func Keys(object *lineage.Object) []verdict.Mistake {
-	return (&keyedMetadata{object: object, holder: holderOf(object.GroupKind), labels: object.Labels, annotations: object.Annotations}).mistakes()
+	meta := keyedMetadata{object: object, holder: holderOf(object.GroupKind), labels: object.Labels, annotations: object.Annotations}
+	return meta.mistakes()
 }
 
 // keyedMetadata is the metadata of an object, or of a Pod template in it.
@@ -128,6 +132,7 @@ func (m *keyedMetadata) entries(typ keyType) map[string]string {
 	return m.annotations
 }
 
+// mistakes describes the ignored labels and then the ignored annotations, up to MaxPerObject in all.
 func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 	for _, typ := range []keyType{labelKey, annotationKey} {
 		var ignored []string
@@ -137,6 +142,7 @@ func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 			}
 		}
 		slices.Sort(ignored)
+
 		for _, name := range ignored[:min(len(ignored), MaxPerObject-len(found))] {
 			mistake := m.mistake(typ, name)
 			mistake.Edit = cmp.Or(mistake.Edit, mistake.Fix.Text)
@@ -150,21 +156,77 @@ func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 // ignores reports whether a key is ours and has no effect where it is.
 func (m *keyedMetadata) ignores(typ keyType, name string) bool {
 	if strings.HasPrefix(name, binaryaffinity.TagPrefix) {
-		return typ == annotationKey && m.holder == onPod
+		return typ == annotationKey && m.holder == onPod // a tag must be a label
 	}
-	return strings.HasPrefix(name, keyPrefix) && !slices.ContainsFunc(ownKeys, func(key ownKey) bool {
+	if !strings.HasPrefix(name, keyPrefix) {
+		return false
+	}
+
+	return !slices.ContainsFunc(ownKeys, func(key ownKey) bool {
 		// Charts give all their objects the same labels, and operators pass their resource's metadata on to Pods.
 		passedOn := key.on == onPod && (typ == labelKey || m.holder == onOther)
-		return key.name == name && key.typ == typ && (key.on&m.holder != 0 || passedOn)
+		return key.name == name && key.typ == typ && (key.isReadOn(m.holder) || passedOn)
 	})
 }
 
-// mistake describes an ignored key.
+// mistake describes an ignored key. The fix depends on which key the author meant.
 func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
-	o := m.object
+	found := m.newMistake(typ, name)
+
+	var known ownKey
+	at := slices.IndexFunc(ownKeys, func(key ownKey) bool { return key.name == name })
+	isKnown := at >= 0
+	if isKnown {
+		known = ownKeys[at]
+	}
+
+	var meant ownKey
+	isClose := true
+	switch {
+	case strings.HasPrefix(name, binaryaffinity.TagPrefix): // a tag as an annotation
+		meant = ownKey{name: name, typ: labelKey}
+	case isKnown && known.isReadOn(m.holder): // a label as an annotation, or the reverse
+		meant = known
+	case isKnown && !known.hidden && name != policy.ClassAnnotation: // a key on the wrong kind of object
+		found.Problem += " has no effect here"
+		found.Fix.Text = fmt.Sprintf("set it as %s of %s", known.typ.withArticle(), holderNames[known.on])
+		return found
+	default: // a typo, or a key whose counterpart on this kind has another name
+		meant, isClose = m.nearestKey(name)
+		if !isKnown {
+			found.Reason = verdict.KeyUnknown
+			found.Problem += " is unknown and"
+		}
+	}
+	found.Problem += " has no effect"
+
+	if !isClose {
+		found.Fix.Text = "remove it; the nearest valid key is " + meant.name
+		return found
+	}
+	if _, isSet := m.entries(meant.typ)[meant.name]; isSet {
+		found.Fix.Text = fmt.Sprintf("remove it, because %s %s is set", meant.typ, message.Quoted(meant.name))
+		return found
+	}
+
+	found.Edit = fmt.Sprintf("replace it with the %s %s", meant.typ, meant.name)
+	if meant.name == name {
+		found.Edit = "set it as " + meant.typ.withArticle()
+	}
+	found.Fix.Text = found.Edit
+	if cost := costOfSetting[meant.name]; cost != "" {
+		found.Fix.Text += "; " + cost
+	}
+	return found
+}
+
+// newMistake returns a mistake whose Problem only names the key so far, and whose Fix has no text.
+func (m *keyedMetadata) newMistake(typ keyType, name string) verdict.Mistake {
+	path := strings.TrimPrefix(m.template+".metadata."+string(typ)+"s", ".")
 	found := verdict.Mistake{
-		Reason: verdict.KeyMisplaced, Object: verdict.Subject{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name},
-		Field:   fmt.Sprintf("%s[%s]", strings.TrimPrefix(m.template+".metadata."+string(typ)+"s", "."), message.Quoted(name)),
+		Reason:  verdict.KeyMisplaced,
+		Object:  verdict.Subject{Kind: m.object.Kind, Namespace: m.object.Namespace, Name: m.object.Name},
+		Field:   fmt.Sprintf("%s[%s]", path, message.Quoted(name)),
 		Problem: fmt.Sprintf("%s %s", typ, message.Quoted(name)),
 		Fix:     fix.Fix{Kind: fix.CorrectKey, Actor: fix.User},
 	}
@@ -174,47 +236,15 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 	if m.template != "" {
 		found.Problem += " in " + m.template
 	}
-
-	// Find the key that the author meant.
-	known := slices.IndexFunc(ownKeys, func(key ownKey) bool { return key.name == name })
-	var meant ownKey
-	switch {
-	case strings.HasPrefix(name, binaryaffinity.TagPrefix):
-		meant = ownKey{name: name, typ: labelKey}
-	case known >= 0 && ownKeys[known].on&m.holder != 0:
-		meant = ownKeys[known]
-	case known >= 0 && !ownKeys[known].hidden && name != policy.ClassAnnotation:
-		place := map[keyHolder]string{onNamespace: "the Namespace", onRelease: "the HelmRelease", onPod: "the Pod template", onClass: "the AffinityClass"}[ownKeys[known].on]
-		found.Problem += " has no effect here"
-		found.Fix.Text = fmt.Sprintf("set it as %s of %s", ownKeys[known].typ.withArticle(), place)
-		return found
-	default:
-		var isClose bool
-		meant, isClose = m.nearestKey(name)
-		if known < 0 {
-			found.Reason, found.Problem = verdict.KeyUnknown, found.Problem+" is unknown and"
-		}
-		if !isClose {
-			found.Problem += " has no effect"
-			found.Fix.Text = "remove it; the nearest valid key is " + meant.name
-			return found
-		}
-	}
-
-	found.Problem += " has no effect"
-	if _, isSet := m.entries(meant.typ)[meant.name]; isSet {
-		found.Fix.Text = fmt.Sprintf("remove it, because %s %s is set", meant.typ, message.Quoted(meant.name))
-		return found
-	}
-	found.Fix.Text = fmt.Sprintf("replace it with the %s %s", meant.typ, meant.name)
-	if meant.name == name {
-		found.Fix.Text = "set it as " + meant.typ.withArticle()
-	}
-	found.Edit = found.Fix.Text
-	if cost := costOfSetting[meant.name]; cost != "" {
-		found.Fix.Text += "; " + cost
-	}
 	return found
+}
+
+// holderNames says in a fix where a misplaced key belongs.
+var holderNames = map[keyHolder]string{
+	onNamespace: "the Namespace",
+	onRelease:   "the HelmRelease",
+	onPod:       "the Pod template",
+	onClass:     "the AffinityClass",
 }
 
 // costOfSetting describes the keys that affect Pods which do not ask for a class.
@@ -235,22 +265,30 @@ func (t keyType) withArticle() string {
 // nearestKey returns the valid key for the object that is most like name, and reports whether the two
 // are close enough to assume that the author meant it.
 func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
+	// Compare the keys without their common prefix.
 	typed := strings.ToLower(strings.TrimPrefix(message.Quoted(name), keyPrefix))
-	keys, words := map[string]ownKey{}, []string(nil)
+	keys := map[string]ownKey{}
+	var words []string
 	for _, key := range ownKeys {
-		if word := strings.TrimPrefix(key.name, keyPrefix); key.on&m.holder != 0 && !key.hidden {
-			keys[word], words = key, append(words, word)
+		if key.isReadOn(m.holder) && !key.hidden {
+			word := strings.TrimPrefix(key.name, keyPrefix)
+			keys[word] = key
+			words = append(words, word)
 		}
 	}
+
+	// A key is close if a few edits lead to it, or if one of the two contains the other.
 	if word := suggest.Closest(typed, words, max(2, len(typed)/3)); word != "" {
 		return keys[word], true
 	}
 	const minPart = 4 // a shorter text is part of a key by chance
 	for _, word := range words {
-		if strings.Contains(typed, word) || len(typed) >= minPart && strings.Contains(word, typed) {
+		isPartOfKey := len(typed) >= minPart && strings.Contains(word, typed)
+		if isPartOfKey || strings.Contains(typed, word) {
 			return keys[word], true
 		}
 	}
+
 	return keys[suggest.Closest(typed, words, math.MaxInt32)], false
 }
 
@@ -259,12 +297,14 @@ func (m *keyedMetadata) nearestKey(name string) (nearest ownKey, isClose bool) {
 func PodKeys(object *lineage.Object, path string, meta *decoded.Metadata, topLevel []*lineage.Object) []verdict.Mistake {
 	pod := keyedMetadata{object: object, template: path, holder: onPod, labels: meta.Labels, annotations: meta.Annotations}
 	found := pod.mistakes()
+
+	// Kustomize's commonAnnotations sets a key on both a workload and its template. The workload's copy is harmless.
+	_, inTemplate := meta.Annotations[binaryaffinity.Annotation]
+	isHarmlessCopy := func(m verdict.Mistake) bool {
+		return inTemplate && m.Field == "metadata.annotations["+binaryaffinity.Annotation+"]"
+	}
 	for _, owner := range topLevel {
-		found = append(found, slices.DeleteFunc(Keys(owner), func(m verdict.Mistake) bool {
-			// Kustomize's commonAnnotations sets a key on both a workload and its template.
-			_, inTemplate := meta.Annotations[binaryaffinity.Annotation]
-			return inTemplate && m.Field == "metadata.annotations["+binaryaffinity.Annotation+"]"
-		})...)
+		found = append(found, slices.DeleteFunc(Keys(owner), isHarmlessCopy)...)
 	}
 	return found[:min(len(found), MaxPerObject)]
 }

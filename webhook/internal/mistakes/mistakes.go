@@ -24,13 +24,15 @@ func Warning(m verdict.Mistake) string {
 // That controller creates the Pods of every workload of its kind. ownerKind and podSelector do not
 // narrow the exemption, because a workload's author chooses both.
 func Exemption(name string, spec v1alpha1.AffinityExemptionSpec, now time.Time) []verdict.Mistake {
-	if len(spec.Namespaces) > 0 || spec.Expires != nil && !now.Before(spec.Expires.Time) {
+	expired := spec.Expires != nil && !now.Before(spec.Expires.Time)
+	if len(spec.Namespaces) > 0 || expired {
 		return nil
 	}
 	at := slices.IndexFunc(spec.Usernames, isBuiltInController)
 	if at < 0 {
 		return nil
 	}
+
 	object := verdict.Subject{Kind: "AffinityExemption", Name: name}
 	return []verdict.Mistake{{
 		Reason: verdict.ExemptionUnscoped, Object: object, Field: "spec.namespaces",
@@ -43,8 +45,12 @@ func Exemption(name string, spec v1alpha1.AffinityExemptionSpec, now time.Time) 
 // isBuiltInController reports whether an exemption's username covers a controller of Kubernetes that
 // creates the Pods of workloads.
 func isBuiltInController(username string) bool {
+	if username == lookup.ControllerManagerUser {
+		return true
+	}
+
 	name, inKubeSystem := strings.CutPrefix(username, "system:serviceaccount:kube-system:")
-	return username == lookup.ControllerManagerUser || inKubeSystem && slices.Contains([]string{
+	return inKubeSystem && slices.Contains([]string{
 		"*", "replicaset-controller", "statefulset-controller", "daemon-set-controller", "job-controller", "replication-controller",
 	}, name)
 }

@@ -14,29 +14,40 @@ import (
 // everything below it again, and each operation repeats the path.
 const maxPathLength, maxPathDepth = 256, 24
 
-// JSON returns the patch operations that turn one JSON value into another.
+// JSON returns the patch operations that turn one JSON value into another. An empty value stands for an absent field.
 func JSON(path string, before, after jsontext.Value) []Op {
+	// An add also replaces a value that exists.
+	replace := func() []Op { return []Op{{Op: "add", Path: path, Value: after}} }
 	switch {
-	case len(before) == 0 && len(after) == 0 || string(before) == string(after):
+	case string(before) == string(after):
 		return nil
 	case len(after) == 0:
 		return []Op{{Op: "remove", Path: path}}
-	case len(before) == 0 || before.Kind() != '{' || after.Kind() != '{':
-		if SameJSON(before, after) && IsEmpty(before) == IsEmpty(after) && len(before) > 0 {
+	case len(before) == 0:
+		return replace()
+	}
+
+	// Anything but two objects is compared as a whole.
+	if before.Kind() != '{' || after.Kind() != '{' {
+		if SameJSON(before, after) {
 			return nil
 		}
-		return []Op{{Op: "add", Path: path, Value: after}}
+		return replace()
 	}
-	old, was := bounded.Fields(before)
-	updated, is := bounded.Fields(after)
-	if !was || !is || len(path) > maxPathLength || strings.Count(path, "/") > maxPathDepth {
-		return []Op{{Op: "add", Path: path, Value: after}}
+
+	oldFields, oldOK := bounded.Fields(before)
+	newFields, newOK := bounded.Fields(after)
+	tooDeep := len(path) > maxPathLength || strings.Count(path, "/") > maxPathDepth
+	if !oldOK || !newOK || tooDeep {
+		return replace()
 	}
-	all := maps.Clone(old)
-	maps.Copy(all, updated)
+
+	// Compare the objects key by key.
+	all := maps.Clone(oldFields)
+	maps.Copy(all, newFields)
 	var ops []Op
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		ops = append(ops, JSON(Pointer(path, key), old[key], updated[key])...)
+		ops = append(ops, JSON(Pointer(path, key), oldFields[key], newFields[key])...)
 	}
 	return ops
 }

@@ -18,8 +18,8 @@ type Op struct {
 	Key string `json:"-"`
 }
 
-// Map returns the operations that bring the keys in keep to their wanted values in a metadata
-// map.
+// Map returns the operations that bring the keys in keep to their wanted values in a metadata map. field is "labels" or
+// "annotations". A key that want lacks is removed, and keys that are not in keep are left alone.
 func Map(field string, have, want map[string]string, keep []string) []Op {
 	path := "/metadata/" + field
 	var ops []Op
@@ -34,6 +34,8 @@ func Map(field string, have, want map[string]string, keep []string) []Op {
 			ops = append(ops, Op{Op: "remove", Path: Pointer(path, key), Key: key})
 		}
 	}
+
+	// A JSON patch cannot add a key to a map that does not exist.
 	if len(set) > 0 && have == nil {
 		return []Op{{Op: "add", Path: path, Value: set}}
 	}
@@ -65,9 +67,10 @@ func Append[T any](ops []Op, path string, have, more []T) []Op {
 // List appends the operations that turn one list into another. It appends to the list where that is
 // enough, because replacing it would drop the fields that this version of the API types does not know.
 func List[T any](ops []Op, path string, before, after []T) []Op {
-	keepsAll := len(before) == 0 || len(before) <= len(after) && equality.Semantic.DeepEqual(before, after[:len(before)])
 	switch {
-	case keepsAll:
+	case len(before) == 0:
+		return Append(ops, path, before, after)
+	case len(before) <= len(after) && equality.Semantic.DeepEqual(before, after[:len(before)]):
 		return Append(ops, path, before, after[len(before):])
 	case len(after) == 0:
 		return append(ops, Op{Op: "remove", Path: path})

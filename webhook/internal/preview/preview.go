@@ -4,7 +4,6 @@ package preview
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -51,21 +50,20 @@ type Draft struct {
 	Done <-chan struct{}
 }
 
-// Limits on one preview:
-//
-// previewWarnings limits its lines, and maxNodeEvaluations how often a node is evaluated.
-// previewedValues limits the size of the object. previewedPods, previewedBytes and copiedValues
-// limit the Pods made from it, whatever its replica count. previewSteps limits the placement work,
-// during which cache updates wait, to a few hundred milliseconds. maxConcurrentPreviews limits the
-// previews that run at once, and each tenant may run only one.
+// Limits on previews.
 const (
-	previewWarnings       = 4
-	maxNodeEvaluations    = 100_000
-	previewedPods         = 100
-	previewedBytes        = 4 << 20
-	previewedValues       = 1 << 14
-	copiedValues          = 1 << 15
-	previewSteps          = 3_000_000
+	maxLines = 4
+	// maxObjectValues limits the size of the object, in JSON values.
+	maxObjectValues = 1 << 14
+	// These three limit the Pods that are made from the object, whatever its replica count.
+	maxPods         = 100
+	maxCopiedBytes  = 4 << 20
+	maxCopiedValues = 1 << 15
+	// maxNodeEvaluations limits the number of Pods times the number of nodes.
+	maxNodeEvaluations = 100_000
+	// maxSteps limits the placement work to a few hundred milliseconds, because cache updates wait for it.
+	maxSteps = 3_000_000
+	// maxConcurrentPreviews limits the previews that run at once. Each tenant may run only one.
 	maxConcurrentPreviews = 2
 )
 
@@ -77,7 +75,7 @@ func (r *Previewer) Preview(draft *Draft) []string {
 	}
 	lines := r.previewLines(draft)
 	warnings := make([]string, 0, len(lines))
-	for _, text := range lines[:min(len(lines), previewWarnings)] {
+	for _, text := range lines[:min(len(lines), maxLines)] {
 		warnings = append(warnings, message.Clip(message.Printable("preview: "+text)))
 	}
 	return warnings
@@ -87,8 +85,11 @@ func (r *Previewer) Preview(draft *Draft) []string {
 // the snapshot, because decoding can be slow and cache updates wait for the lock.
 func (r *Previewer) previewLines(draft *Draft) []string {
 	const busy = "skipped: too many previews are running; try again"
+
+	// Take the tenant's only slot, and then a shared one. A preview never waits for a slot.
 	tenant := tenantv1.Top(draft.Namespace)
-	if _, has := r.previewed.LoadOrStore(tenant, nil); has {
+	_, isRunning := r.previewed.LoadOrStore(tenant, nil)
+	if isRunning {
 		return []string{busy}
 	}
 	defer r.previewed.Delete(tenant)
@@ -98,6 +99,7 @@ func (r *Previewer) previewLines(draft *Draft) []string {
 	default:
 		return []string{busy}
 	}
+
 	pods, err := r.placementRequests(draft)
 	if err != nil {
 		return []string{"skipped: " + err.Error()}
@@ -111,10 +113,15 @@ func (r *Previewer) previewLines(draft *Draft) []string {
 	if !draft.All && pods.requests[0].Crosses() {
 		return []string{"skipped: its affinity refers to Pods in other namespaces, which you may not list"}
 	}
+
 	var lines []string
-	if sources.ReadState(r.State, draft.Done, draft.Namespace, func(s *placement.Snapshot) { lines = pods.preview(s, draft, r.Scheduler) }) {
+	wasRead := sources.ReadState(r.State, draft.Done, draft.Namespace, func(s *placement.Snapshot) {
+		lines = pods.preview(s, draft, r.Scheduler)
+	})
+	if wasRead {
 		return r.addStaleNotice(lines)
 	}
+
 	select {
 	case <-draft.Done: // timed out in the queue
 		return []string{busy}
@@ -138,17 +145,22 @@ func (r *Previewer) addStaleNotice(lines []string) []string {
 // bookmark at least every ten minutes.
 const staleStateAge = 15 * time.Minute
 
+// preview places the Pods in the snapshot, and returns the lines that the user may see.
 func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *placement.Scheduler) []string {
 	d.limitToNodes(s.Nodes())
-	options := placement.Options{Limit: previewSteps, Done: draft.Done, Scheduler: scheduler}
+	options := placement.Options{Limit: maxSteps, Done: draft.Done, Scheduler: scheduler}
 	if !draft.All {
-		options.Heard = draft.Namespace
+		options.Heard = draft.Namespace // ignore the labels and affinity of other namespaces' Pods
 	}
 	previews := placement.Rank(s, d.requests, options)
-	if last := len(previews) - 1; previews[last].Cut {
+
+	// Drop the last result if the work limit left it incomplete.
+	last := len(previews) - 1
+	if previews[last].Cut {
 		previews = previews[:last]
 		d.requests = d.requests[:last]
 	}
+
 	if len(previews) == 0 {
 		return []string{"cut short: its constraints are too expensive to evaluate on this many nodes and Pods"}
 	}
@@ -163,94 +175,3 @@ func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *pl
 
 // isNew reports whether a preview is of a Pod that would be scheduled, and not of one that keeps running.
 func isNew(p *placement.Preview) bool { return !p.Running }
-
-// summary returns the counts that every user may see.
-func (d *previewPods) summary(previews []*placement.Preview) string {
-	first := previews[slices.IndexFunc(previews, isNew)]
-	text := fmt.Sprintf("%d of %d nodes", len(first.Candidates), first.Total)
-	if first.Verdict == placement.MayFit {
-		text = "may fit, " + text
-	}
-	if d.every {
-		return text + " would run its Pod" + describeUnmodelled(first)
-	}
-	if d.count > 1 {
-		text += " for the first Pod; " + d.describeFits(previews)
-	}
-	return text + describeUnmodelled(first)
-}
-
-// details returns the full preview, for a user who may list nodes and Pods.
-func (d *previewPods) details(previews []*placement.Preview) []string {
-	first := previews[slices.IndexFunc(previews, isNew)]
-	texts := []string{d.summary(previews) + d.describeChoice(first)}
-	if on := podsByNode(previews); len(previews) > 1 && on != "" {
-		texts = append(texts, "Pods by node: "+on)
-	}
-	failed := firstUnschedulable(previews)
-	if failed == nil {
-		return append(texts, rejectionLines(first)...)
-	}
-	if len(previews) > 1 {
-		texts = append(texts, fmt.Sprintf("Pod %d of %s: 0 of %d nodes%s", failed.Index+1, d.describeCount(), failed.Total, describeFailure(failed)))
-	}
-	return append(texts, rejectionLines(failed)...)
-}
-
-// describeChoice names the node that would win, or explains why none fits.
-func (d *previewPods) describeChoice(p *placement.Preview) string {
-	var text strings.Builder
-	switch {
-	case len(p.Candidates) == 0:
-		text.WriteString(describeFailure(p))
-	case d.every:
-	case p.Scheduler != "":
-		fmt.Fprintf(&text, "; another scheduler decides, %s: feasible by the standard rules", p.Scheduler)
-	default:
-		text.WriteString("; " + describeCandidate(p, 0))
-		if len(p.Candidates) > 1 {
-			text.WriteString(", then " + describeCandidate(p, 1))
-		}
-		if p.Tied > 1 {
-			fmt.Fprintf(&text, ", %d alike", p.Tied)
-		}
-	}
-	if d.forced {
-		text.WriteString("; forced by spec.nodeName")
-	}
-	if !p.Informative && len(p.Candidates) > 0 {
-		text.WriteString("; preferences not informative: " + p.InformativeReason)
-		if p.AffineNode != "" {
-			text.WriteString(" (" + p.AffineNode + ")")
-		}
-	}
-	return text.String()
-}
-
-// describeCandidate formats a node with its score. With preferred binary affinity it adds the number
-// of wanted neighbours minus unwanted ones.
-func describeCandidate(p *placement.Preview, i int) string {
-	c := p.Candidates[i]
-	if c.Affinity != nil {
-		return fmt.Sprintf("%s (neighbours %+d, score %d)", c.Node, c.Tier, c.Score)
-	}
-	return fmt.Sprintf("%s (score %d)", c.Node, c.Score)
-}
-
-// describeFailure explains why a Pod has no candidate node.
-func describeFailure(p *placement.Preview) string {
-	text := ": " + string(p.Verdict)
-	if p.Shortfall != nil {
-		text += ", " + p.Shortfall.Short() + " short"
-	}
-	if p.OldPods > 0 {
-		text += fmt.Sprintf(", and the rollout stalls with %d old Pod(s)", p.OldPods)
-	}
-	if p.Full != "" {
-		text += ", " + p.Full
-	}
-	if len(p.FirstOfGroup) > 0 {
-		text += ", the first of a group that requires its own tag " + strings.Join(p.FirstOfGroup, ", ")
-	}
-	return text
-}

@@ -48,15 +48,16 @@ type Referrers interface {
 // against its CRD. Deleting a class that is in use is denied. That check only gives an early error:
 // the finalizer is what protects against races.
 func (r *Reviewer) Class(ctx context.Context, req *Request) verdict.Verdict {
-	if req.Object != nil {
-		v := req.verdict(verdict.Allowed, verdict.ClassWellFormed)
-		if class, err := affinityclass.Compile(req.Object); err == nil {
-			v.Warnings = slices.Concat(r.warnIfNoNodes(class), r.warnIfNotTolerated(class), r.defaultWarnings(ctx, req.Object))
-		}
-		v.Warnings = append(v.Warnings, r.warnIfNamespaceIsMissing(ctx, req.Object)...)
-		return v
+	if req.Object == nil {
+		return r.classDeletion(ctx, req)
 	}
-	return r.classDeletion(ctx, req)
+
+	v := req.verdict(verdict.Allowed, verdict.ClassWellFormed)
+	if class, err := affinityclass.Compile(req.Object); err == nil {
+		v.Warnings = slices.Concat(r.warnIfNoNodes(class), r.warnIfNotTolerated(class), r.defaultWarnings(ctx, req.Object))
+	}
+	v.Warnings = append(v.Warnings, r.warnIfNamespaceIsMissing(ctx, req.Object)...)
+	return v
 }
 
 func (req *Request) verdict(kind verdict.Kind, reason verdict.Reason) verdict.Verdict {
@@ -69,23 +70,31 @@ func (req *Request) verdict(kind verdict.Kind, reason verdict.Reason) verdict.Ve
 	}}
 }
 
+// classDeletion denies deleting a class that is in use.
 func (r *Reviewer) classDeletion(ctx context.Context, req *Request) verdict.Verdict {
 	v := req.verdict(verdict.Allowed, verdict.ClassUnused)
 	names, total, err := r.Referrers.Referrers(ctx, req.Old.Name, message.MaxNamed)
-	switch {
-	case err != nil:
-		return verdict.Deny(v, &verdict.Denial{Kind: verdict.Unknown, Reason: verdict.ClassUnreadable, Code: http.StatusServiceUnavailable, Err: err,
-			Problem: "could not list the objects that use it", Fixes: verdict.Retry()})
-	case total == 0:
+	if err != nil {
+		return verdict.Deny(v, &verdict.Denial{
+			Kind: verdict.Unknown, Reason: verdict.ClassUnreadable, Code: http.StatusServiceUnavailable, Err: err,
+			Problem: "could not list the objects that use it",
+			Fixes:   verdict.Retry(),
+		})
+	}
+	if total == 0 {
 		v.Warnings = r.warnIfDefaultIsDeleted(ctx, req.Old)
 		return v
 	}
-	d := &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassInUse, Code: http.StatusConflict,
-		Problem: "it is in use by " + bounded.JoinTruncated(names, message.MaxNamed, total), Fixes: verdict.ByUser("change them to another class first")}
-	for _, name := range names {
-		d.Causes = append(d.Causes, metav1.StatusCause{Type: verdict.CauseReferrer, Message: name})
+
+	denial := &verdict.Denial{
+		Kind: verdict.Denied, Reason: verdict.ClassInUse, Code: http.StatusConflict,
+		Problem: "it is in use by " + bounded.JoinTruncated(names, message.MaxNamed, total),
+		Fixes:   verdict.ByUser("change them to another class first"),
 	}
-	return verdict.Deny(v, d)
+	for _, name := range names {
+		denial.Causes = append(denial.Causes, metav1.StatusCause{Type: verdict.CauseReferrer, Message: name})
+	}
+	return verdict.Deny(v, denial)
 }
 
 // warnIfNoNodes warns about a class that matches no node, because its Pods would stay Pending. It

@@ -17,6 +17,7 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass) (w
 	warn := func(format string, values ...any) {
 		warnings = append(warnings, message.Clip("AffinityClass "+class.Name+": "+fmt.Sprintf(format, values...)))
 	}
+
 	value, annotated := class.Annotations[policy.IsDefaultClassAnnotation]
 	if !annotated || value == "false" {
 		return nil
@@ -34,11 +35,14 @@ func (r *Reviewer) defaultWarnings(ctx context.Context, class *AffinityClass) (w
 		warn("could not check where it becomes the default; run: affinityctl status")
 		return warnings
 	}
+
+	// The remaining warnings are about the policy as it will be with this class.
 	policies = policies.With(class)
 	if defaults := policies.DefaultClasses(); len(defaults) > 1 {
 		warn("%d classes are marked as the default, and only the newest, %s, applies; remove the annotation from %s",
 			len(defaults), defaults[0], joinNames(defaults[1:]))
 	}
+
 	var uninjected []string
 	for name, namespace := range policies.Governed() {
 		tenancy := policies.Tenancy(name)
@@ -58,6 +62,7 @@ func (r *Reviewer) warnIfDefaultIsDeleted(ctx context.Context, class *AffinityCl
 	if class.Annotations[policy.IsDefaultClassAnnotation] != "true" {
 		return nil
 	}
+
 	next := "no longer get it"
 	if policies, err := sources.Watched(ctx, r.Policies, ""); err == nil {
 		if others := policies.Without(class.Name).DefaultClasses(); len(others) > 0 {

@@ -39,21 +39,27 @@ func (r *Reviewer) Application(ctx context.Context, req *ApplicationRequest) ver
 	v := verdict.Verdict{Kind: verdict.Allowed, Reason: verdict.ClassPermitted, Facts: verdict.Facts{
 		Subject: verdict.Subject{Kind: req.Object.Kind, Namespace: req.Namespace, Name: req.Object.Metadata.Name}, DryRun: req.DryRun,
 	}}
-	switch {
-	case req.Old != nil && patch.SameJSON(req.Old.Spec.AffinityClass, req.Object.Spec.AffinityClass):
+
+	if req.Old != nil && patch.SameJSON(req.Old.Spec.AffinityClass, req.Object.Spec.AffinityClass) {
 		v.Reason = verdict.Unchanged
 		return v
-	case ref.Class == "" && !ref.Malformed():
-		v.Kind, v.Reason = verdict.NotGoverned, verdict.NoClass
+	}
+	if ref.IsEmpty() {
+		v.Kind = verdict.NotGoverned
+		v.Reason = verdict.NoClass
 		return v
 	}
-	if d := r.checkClassUsable(ctx, req.Namespace, &ref); d != nil {
-		if d.Kind == verdict.Unknown && req.AdmitUnknown {
-			return verdict.AdmitWithWarning(verdict.Deny(v, d), "the class is validated again on the application's HelmRelease")
-		}
-		return verdict.Deny(v, d)
+
+	denial := r.checkClassUsable(ctx, req.Namespace, &ref)
+	if denial == nil {
+		v.Facts.Classes = []string{ref.Class}
+		return v
 	}
-	v.Facts.Classes = []string{ref.Class}
+
+	v = verdict.Deny(v, denial)
+	if denial.Kind == verdict.Unknown && req.AdmitUnknown {
+		return verdict.AdmitWithWarning(v, "the class is validated again on the application's HelmRelease")
+	}
 	return v
 }
 
@@ -62,6 +68,7 @@ func (r *Reviewer) checkClassUsable(ctx context.Context, namespace string, ref *
 	if ref.Malformed() {
 		return classref.MalformedName(ref)
 	}
+
 	policies, err := r.Policies.Current(ctx, namespace)
 	if err != nil {
 		return verdict.PolicyUnread(err)
@@ -69,6 +76,8 @@ func (r *Reviewer) checkClassUsable(ctx context.Context, namespace string, ref *
 	if classref.CheckNew(namespace, ref, policies) == nil {
 		return nil
 	}
+
+	// A denial is never based on a cache.
 	policies, err = r.Policies.Live(ctx, namespace, []string{ref.Class})
 	if err != nil {
 		return verdict.PolicyUnread(err)

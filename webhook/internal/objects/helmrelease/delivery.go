@@ -15,19 +15,33 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// deliveryTarget returns the facts that select the delivery. The status comes from the stored
-// release, because the API server discards the one in a request after mutation.
+// This file passes a release's class to its chart. Package delivery defines the forms in which that can be done.
+
+// deliveryTarget returns the facts that select the delivery. injected says that injection is on in the release's
+// target namespace.
 func (req *Request) deliveryTarget(injected bool) delivery.Target {
 	values, _ := req.Object.readValues()
-	t := delivery.Target{Chart: req.Object.chart(), Annotations: map[string]string{}, Injected: injected, Given: !patch.IsEmpty(values.Scheduling)}
-	maps.Copy(t.Annotations, classAnnotations(req.Object.Metadata.Annotations))
-	t.Annotations[delivery.RecordAnnotation] = req.deliveryRecord()
-	if old := req.Old; old != nil {
-		stored, _ := old.readValues()
-		t.Given, t.Closed = t.Given || !patch.IsEmpty(stored.Scheduling), old.object(req.Namespace).Release.Closed
-		t.InstalledChart = req.InstalledChart
+	target := delivery.Target{
+		Chart:       req.Object.chart(),
+		Annotations: map[string]string{},
+		Injected:    injected,
+		Given:       !patch.IsEmpty(values.Scheduling),
 	}
-	return t
+	maps.Copy(target.Annotations, classAnnotations(req.Object.Metadata.Annotations))
+	target.Annotations[delivery.RecordAnnotation] = req.deliveryRecord()
+	if req.Old == nil {
+		return target
+	}
+
+	stored, _ := req.Old.readValues()
+	if !patch.IsEmpty(stored.Scheduling) {
+		target.Given = true
+	}
+
+	// The status comes from the stored release, because the API server discards the one in a request after mutation.
+	target.Closed = req.Old.object(req.Namespace).Release.Closed
+	target.InstalledChart = req.InstalledChart
+	return target
 }
 
 // deliveryRecord returns the record of what was delivered. It falls back to the stored release,
@@ -46,63 +60,85 @@ func (req *Request) deliveredScheduling(config delivery.Config) jsontext.Value {
 	if req.Old == nil {
 		return nil
 	}
+
 	stored, _ := req.Old.readValues()
 	how, err := req.Old.deliveryForm(config, delivery.Target{Chart: req.Old.chart(), Annotations: req.Old.Metadata.Annotations})
-	if err != nil || how.Form != delivery.Scheduling && !req.Old.deliveredByEarlierConfig(stored.Scheduling) {
+	if err != nil {
 		return nil
 	}
-	return stored.Scheduling
+	if how.Form == delivery.Scheduling || req.Old.deliveredByEarlierConfig(stored.Scheduling) {
+		return stored.Scheduling
+	}
+	return nil
 }
 
-// deliver applies the class in the release's delivery form. An invalid form is denied only if the
-// update introduces it. Otherwise the release keeps what it has.
+// deliver applies the class in the release's delivery form, and sets d.delivered and d.notes. It returns a denial
+// if that form is invalid, or cannot be applied to the release's values.
 func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Denial {
-	have := delivery.Release{
-		Values: d.req.Object.Spec.Values, PostRenderers: d.req.Object.Spec.PostRenderers,
-		Record: d.req.deliveryRecord(), Given: d.req.deliveredScheduling(config), Elsewhere: !patch.IsEmpty(d.req.Object.Spec.ValuesFrom),
+	req := d.req
+	hasClass := d.derived.Class != ""
+	submitted := delivery.Release{
+		Values:        req.Object.Spec.Values,
+		PostRenderers: req.Object.Spec.PostRenderers,
+		Record:        req.deliveryRecord(),
+		Given:         req.deliveredScheduling(config),
+		Elsewhere:     !patch.IsEmpty(req.Object.Spec.ValuesFrom),
 	}
-	target := d.req.deliveryTarget(injected)
-	if d.derived.Class != "" {
-		have.Chart = config.MatchedChart(target)
+	target := req.deliveryTarget(injected)
+	if hasClass {
+		submitted.Chart = config.MatchedChart(target)
 	}
-	how, err := d.req.Object.deliveryForm(config, target)
-	_, object := d.req.Object.readValues()
-	wrong := err != nil || !object && (how.Form == delivery.Scheduling || how.Form == delivery.Values)
-	switch {
-	case !wrong:
-		d.given, d.notes = how.Deliver(have, d.scheduling)
-		if old := d.req.Old; how.Form == delivery.PostRenderer && old != nil && !old.failed() {
-			d.given = d.given.KeepPatches(delivery.Release{
+
+	// A form that cannot be applied is denied only if the update introduces it. Otherwise the release keeps what it has.
+	how, err := req.Object.deliveryForm(config, target)
+	_, valuesAreObject := req.Object.readValues()
+	writesValues := how.Form == delivery.Scheduling || how.Form == delivery.Values
+	cannotWriteValues := writesValues && !valuesAreObject
+	if err != nil || cannotWriteValues {
+		nothingChanges := d.inputsUnchanged() && req.sameDelivery()
+		switch {
+		case !hasClass || nothingChanges:
+			d.delivered = submitted
+			return nil
+		case err != nil:
+			return malformedDelivery(err)
+		}
+		return valuesNotObject(req.Object)
+	}
+
+	d.delivered, d.notes = how.Deliver(submitted, d.scheduling)
+
+	old := req.Old
+	switch how.Form {
+	case delivery.PostRenderer:
+		if old != nil && !old.failed() {
+			d.delivered = d.delivered.KeepPatches(delivery.Release{
 				Values: old.Spec.Values, PostRenderers: old.Spec.PostRenderers, Record: old.Metadata.Annotations[delivery.RecordAnnotation],
 			})
 		}
-		if how.Form == delivery.Scheduling && d.derived.Class != "" && d.req.Object.object("").Release.Closed {
+	case delivery.Scheduling:
+		if hasClass && req.Object.object("").Release.Closed {
 			d.notes = append(d.notes, delivery.ClosedSchemaAdvice)
 		}
-		if how.Form == delivery.Pod && d.derived.Class != "" && d.req.Old != nil && d.req.Old.storedClass().Class != d.derived.Class {
+	case delivery.Pod:
+		if hasClass && old != nil && old.storedClass().Class != d.derived.Class {
 			d.notes = append(d.notes, fmt.Sprintf("AffinityClass %q applies to new Pods only; running Pods move when they are recreated, for example by kubectl rollout restart", d.derived.Class))
 		}
-		return nil
-	case d.derived.Class == "" || d.inputsUnchanged() && d.req.sameDelivery():
-		d.given = have
-		return nil
-	case err != nil:
-		return malformedDelivery(err)
-	default:
-		return valuesNotObject(d.req.Object)
 	}
+	return nil
 }
 
+// sameDelivery reports whether an update keeps the annotations that select the delivery form.
 func (req *Request) sameDelivery() bool {
 	before, after := req.Old.Metadata.Annotations, req.Object.Metadata.Annotations
 	return before[delivery.FormAnnotation] == after[delivery.FormAnnotation] && before[delivery.ValuesAnnotation] == after[delivery.ValuesAnnotation]
 }
 
+// malformedDelivery is the denial for an invalid delivery annotation.
 func malformedDelivery(err error) *verdict.Denial {
-	var wrong *delivery.Error
 	field := "metadata.annotations"
-	if errors.As(err, &wrong) {
-		field = "metadata.annotations[" + wrong.Annotation + "]"
+	if invalid, ok := errors.AsType[*delivery.Error](err); ok {
+		field = "metadata.annotations[" + invalid.Annotation + "]"
 	}
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassMalformed, Code: http.StatusBadRequest, Cause: verdict.CauseClass, Field: field,
 		Problem: field + ": " + message.Clip(err.Error()), Fixes: verdict.ByUser("fix or remove the annotation")}
@@ -117,6 +153,7 @@ func (d *derivation) deliveryWarnings(title string) []string {
 	return warnings
 }
 
+// valuesNotObject is the denial for values to which no key can be added.
 func valuesNotObject(h *HelmRelease) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassMalformed, Code: http.StatusBadRequest, Cause: verdict.CauseClass, Field: "spec.values",
 		Problem: fmt.Sprintf("spec.values: it is %s, but must be an object so that %s can be added", classref.DescribeJSONKind(h.Spec.Values), delivery.SchedulingKey),

@@ -50,11 +50,10 @@ type HelmRelease struct {
 	read *decodedValues // decoded on first use, because values can be large
 }
 
-// decodedValues caches the class-related values. The object field is true if spec.values is an
-// object or absent.
+// decodedValues caches the class-related values.
 type decodedValues struct {
-	values values
-	object bool
+	values   values
+	isObject bool // spec.values is an object, or absent
 }
 
 // object converts the release for the owner walk.
@@ -86,8 +85,10 @@ func (h *HelmRelease) failed() bool {
 	return false
 }
 
+// remote reports whether the release deploys to another cluster.
 func (h *HelmRelease) remote() bool { return !patch.IsEmpty(h.Spec.KubeConfig) }
 
+// derived returns the class that the release's label and annotations record.
 func (h *HelmRelease) derived() policy.Derived {
 	return policy.ReadDerived(h.Metadata.Labels, h.Metadata.Annotations)
 }
@@ -101,9 +102,8 @@ type values struct {
 // classRef returns the class that a release names in its values or, for charts whose schema forbids
 // that, in its annotation.
 func (h *HelmRelease) classRef(v *values) classref.Ref {
-	r := classref.Read(classref.ValuesField, v.AffinityClass)
-	if r.Class != "" || r.Malformed() {
-		return r
+	if inValues := classref.Read(classref.ValuesField, v.AffinityClass); !inValues.IsEmpty() {
+		return inValues
 	}
 	name := h.Metadata.Annotations[policy.ClassAnnotation]
 	return classref.New("metadata.annotations["+policy.ClassAnnotation+"]", name)
@@ -111,14 +111,18 @@ func (h *HelmRelease) classRef(v *values) classref.Ref {
 
 // readValues decodes the class-related values once. It returns false if spec.values is not an
 // object.
-func (h *HelmRelease) readValues() (v values, object bool) {
+func (h *HelmRelease) readValues() (v values, isObject bool) {
 	if h.read == nil {
-		h.read = &decodedValues{object: true}
-		if !patch.IsEmpty(h.Spec.Values) {
-			h.read.object = h.Spec.Values.Kind() == '{' && json.Unmarshal(h.Spec.Values, &h.read.values) == nil
+		h.read = &decodedValues{}
+		switch {
+		case patch.IsEmpty(h.Spec.Values):
+			h.read.isObject = true
+		case h.Spec.Values.Kind() == '{':
+			err := json.Unmarshal(h.Spec.Values, &h.read.values)
+			h.read.isObject = err == nil
 		}
 	}
-	return h.read.values, h.read.object
+	return h.read.values, h.read.isObject
 }
 
 // chart returns the name by which the release's spec refers to its chart.
@@ -134,24 +138,32 @@ func (h *HelmRelease) deliveryForm(config delivery.Config, target delivery.Targe
 }
 
 // deliveredByEarlierConfig reports whether the release got _scheduling under an earlier deliveries
-// configuration.
+// configuration: no annotation selects its form, and that value names its class.
 func (h *HelmRelease) deliveredByEarlierConfig(scheduling jsontext.Value) bool {
-	notes := h.Metadata.Annotations
-	var given struct {
+	annotations := h.Metadata.Annotations
+	selectsForm := annotations[delivery.FormAnnotation] != "" || annotations[delivery.InjectAnnotation] != ""
+	if selectsForm || patch.IsEmpty(scheduling) {
+		return false
+	}
+
+	var delivered struct {
 		AffinityClass string `json:"affinityClass"`
 	}
-	return notes[delivery.FormAnnotation] == "" && notes[delivery.InjectAnnotation] == "" && !patch.IsEmpty(scheduling) &&
-		json.Unmarshal(scheduling, &given) == nil && given.AffinityClass != "" && given.AffinityClass == h.derived().Class
+	if err := json.Unmarshal(scheduling, &delivered); err != nil {
+		return false
+	}
+	return delivered.AffinityClass != "" && delivered.AffinityClass == h.derived().Class
 }
 
 // storedClass returns the derived class of a stored release. A release that names a class but has no
 // label was stored without admission. Deriving its class then does not count as a class change,
 // which would admit Pods without a class in the meantime.
 func (h *HelmRelease) storedClass() policy.Derived {
-	d := h.derived()
+	derived := h.derived()
 	values, _ := h.readValues()
-	if ref := h.classRef(&values); d.Class == "" && !ref.Malformed() && !h.remote() {
-		d.Class = ref.Class
+	named := h.classRef(&values)
+	if derived.Class == "" && !named.Malformed() && !h.remote() {
+		derived.Class = named.Class
 	}
-	return d
+	return derived
 }

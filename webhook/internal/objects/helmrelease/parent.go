@@ -25,9 +25,11 @@ type parentage struct {
 // application has no parent.
 func findParent(ctx context.Context, req *Request, get lineage.Getter) parentage {
 	self := req.Object.object(req.Namespace)
-	if self.Release.Remote || lineage.IsApplication(self) || len(self.Owners) == 0 && self.Labels[lineage.LabelFluxName] == "" {
+	mayHaveParent := len(self.Owners) > 0 || self.Labels[lineage.LabelFluxName] != ""
+	if self.Release.Remote || lineage.IsApplication(self) || !mayHaveParent {
 		return parentage{}
 	}
+
 	outcome := lineage.Trace(ctx, self, get)
 	switch outcome := outcome.(type) {
 	case lineage.Unknown:
@@ -38,35 +40,40 @@ func findParent(ctx context.Context, req *Request, get lineage.Getter) parentage
 	return parentIn(self, outcome)
 }
 
+// parentIn returns the parentage that a completed walk from the release self shows.
 func parentIn(self *lineage.Object, outcome lineage.Outcome) parentage {
-	var p parentage
+	var parent parentage
 	var classes []string
 	for _, branch := range walk.Branches(outcome) {
 		if branch.Release == self {
-			continue
+			continue // there is no release above it on this branch
 		}
-		p.child = true
+
+		parent.child = true
 		branch.Chain = branch.Chain[1:] // the release's own labels are not evidence
-		if _, class := lookup.TopmostClass(branch); class != "" && !slices.Contains(classes, class) {
+		_, class := lookup.TopmostClass(branch)
+		if class != "" && !slices.Contains(classes, class) {
 			classes = append(classes, class)
 		}
 	}
-	switch len(classes) {
-	case 0:
-	case 1:
-		p.class = classes[0]
-	default:
-		p.denial = parentsDiffer(classes)
+
+	switch {
+	case len(classes) == 1:
+		parent.class = classes[0]
+	case len(classes) > 1:
+		parent.denial = parentsDiffer(classes)
 	}
-	return p
+	return parent
 }
 
+// parentDiffers is the denial for a child that names another class than its parent has.
 func parentDiffers(r *classref.Ref, parent string) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassOfParent, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
 		Problem: fmt.Sprintf("%s differs from %q, the class of its parent release", r, parent),
 		Fixes:   verdict.ByUser("remove the name: a child release inherits its parent's class")}
 }
 
+// parentsDiffer is the denial for a child of several releases that have different classes.
 func parentsDiffer(classes []string) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassOfParent, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: verdict.OwnersField,
 		Problem: fmt.Sprintf("its parent releases have different AffinityClasses (%s)", strings.Join(classes, ", ")),
@@ -77,7 +84,8 @@ func parentsDiffer(classes []string) *verdict.Denial {
 func parentUnread(outcome lineage.Unknown) *verdict.Denial {
 	d := verdict.UnreadOwner(outcome)
 	if outcome.Lasting {
-		d.Reason, d.Code = verdict.OwnerForbidden, http.StatusForbidden
+		d.Reason = verdict.OwnerForbidden
+		d.Code = http.StatusForbidden
 		d.Problem = fmt.Sprintf("its owner's kind %s cannot be read by the affinity webhook", verdict.OwnerKind(outcome))
 		d.Fixes = append(verdict.ByAdmin("add the kind to the chart value extraOwnerKinds"), verdict.ByUser("remove the owner reference")...)
 	}

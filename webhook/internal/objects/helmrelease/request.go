@@ -38,26 +38,37 @@ type Request struct {
 // classRef returns the class that the release names, directly or through valuesFrom.
 func (req *Request) classRef() classref.Ref {
 	values, _ := req.Object.readValues()
-	if ref := req.Object.classRef(&values); req.taken == nil || ref.Class != "" || ref.Malformed() {
-		if req.ClassOrigin != "" {
-			ref.Field = req.ClassOrigin
-		}
-		return ref
+	ref := req.Object.classRef(&values)
+	if ref.IsEmpty() && req.taken != nil {
+		return *req.taken
 	}
-	return *req.taken
+
+	if req.ClassOrigin != "" {
+		ref.Field = req.ClassOrigin
+	}
+	return ref
 }
 
 // choice returns the inputs from which the class is derived.
 func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Choice {
 	own, _ := req.Object.readValues()
 	ref := req.classRef()
-	c := policy.Choice{Named: ref.Class, Taken: req.Object.classRef(&own).Class == "", Unread: ref.Unread != "", Remote: req.Object.remote(), Child: parent.child, Parent: parent.class, Default: tenancy.ReleaseDefault()}
-	if req.Old != nil {
-		before := req.Old.storedClass()
-		c.Before, c.Settled = &before, req.Old.object(req.Namespace).Release.Settled()
-		c.Anew = req.asksDefault()
+	choice := policy.Choice{
+		Named:   ref.Class,
+		Taken:   req.Object.classRef(&own).Class == "",
+		Unread:  ref.Unread != "",
+		Remote:  req.Object.remote(),
+		Child:   parent.child,
+		Parent:  parent.class,
+		Default: tenancy.ReleaseDefault(),
 	}
-	return c
+
+	if req.Old != nil {
+		choice.Before = new(req.Old.storedClass())
+		choice.Settled = req.Old.object(req.Namespace).Release.Settled()
+		choice.Anew = req.asksDefault()
+	}
+	return choice
 }
 
 // asksDefault reports whether an update asks for the namespace's default class, by removing the
@@ -66,10 +77,15 @@ func (req *Request) asksDefault() bool {
 	if req.Old == nil {
 		return false
 	}
+	if ref := req.classRef(); !ref.IsEmpty() {
+		return false
+	}
+
 	old, _ := req.Old.readValues()
-	now, _ := req.Object.readValues()
-	was, ref := req.Old.classRef(&old), req.classRef()
-	return ref.Class == "" && !ref.Malformed() && (was.Class != "" || len(old.AffinityClass) == 0 && len(now.AffinityClass) > 0)
+	updated, _ := req.Object.readValues()
+	removesName := req.Old.classRef(&old).Class != ""
+	addsNull := len(old.AffinityClass) == 0 && len(updated.AffinityClass) > 0
+	return removesName || addsNull
 }
 
 func (req *Request) deleted() bool { return req.Object.Metadata.DeletionTimestamp != nil }
@@ -79,32 +95,49 @@ func (req *Request) sameInputs() bool {
 	before, after := req.Old, req.Object
 	old, _ := before.readValues()
 	updated, _ := after.readValues()
-	return patch.SameJSON(old.AffinityClass, updated.AffinityClass) && !req.asksDefault() &&
+
+	sameName := patch.SameJSON(old.AffinityClass, updated.AffinityClass) &&
+		!req.asksDefault() &&
 		before.Metadata.Annotations[policy.ClassAnnotation] == after.Metadata.Annotations[policy.ClassAnnotation] &&
-		patch.SameJSON(before.Spec.ValuesFrom, after.Spec.ValuesFrom) &&
-		before.remote() == after.remote() && sameParents(&before.Metadata.Metadata, &after.Metadata.Metadata)
+		patch.SameJSON(before.Spec.ValuesFrom, after.Spec.ValuesFrom)
+	return sameName && before.remote() == after.remote() && sameParents(&before.Metadata.Metadata, &after.Metadata.Metadata)
 }
 
+// sameParents reports whether an update keeps the labels and owner references that lead to a parent release.
 func sameParents(before, after *decoded.Metadata) bool {
-	labels := append(decoded.ApplicationLabels(), lineage.LabelFluxName, lineage.LabelFluxNamespace)
-	return !slices.ContainsFunc(labels, func(key string) bool { return before.Labels[key] != after.Labels[key] }) &&
-		slices.EqualFunc(before.OwnerReferences, after.OwnerReferences, func(a, b metav1.OwnerReference) bool {
-			return a.UID == b.UID && a.Name == b.Name && a.Kind == b.Kind && a.APIVersion == b.APIVersion && decoded.Controls(a) == decoded.Controls(b)
-		})
+	for _, key := range append(decoded.ApplicationLabels(), lineage.LabelFluxName, lineage.LabelFluxNamespace) {
+		if before.Labels[key] != after.Labels[key] {
+			return false
+		}
+	}
+
+	return slices.EqualFunc(before.OwnerReferences, after.OwnerReferences, func(a, b metav1.OwnerReference) bool {
+		return a.UID == b.UID && a.Name == b.Name && a.Kind == b.Kind && a.APIVersion == b.APIVersion && decoded.Controls(a) == decoded.Controls(b)
+	})
 }
 
-// unchanged reports whether an update also keeps the derived fields. There is then nothing to
-// validate, which makes controllers' updates cheap.
+// unchanged reports whether an update keeps both the inputs of the class and the derived fields. There is then nothing
+// to validate, which makes controllers' updates cheap.
 func (req *Request) unchanged() bool {
 	if req.Old == nil || !req.sameInputs() {
 		return false
 	}
+
 	before, after := req.Old, req.Object
+	sameMetadata := before.Metadata.Labels[policy.ClassLabel] == after.Metadata.Labels[policy.ClassLabel] &&
+		maps.Equal(classAnnotations(before.Metadata.Annotations), classAnnotations(after.Metadata.Annotations))
+	if !sameMetadata {
+		return false
+	}
+
 	old, _ := before.readValues()
 	updated, _ := after.readValues()
-	return before.Metadata.Labels[policy.ClassLabel] == after.Metadata.Labels[policy.ClassLabel] &&
-		maps.Equal(classAnnotations(before.Metadata.Annotations), classAnnotations(after.Metadata.Annotations)) &&
-		patch.SameJSON(old.Scheduling, updated.Scheduling) && (req.deliveryRecord() == "" || sameSpec(before, after))
+	if !patch.SameJSON(old.Scheduling, updated.Scheduling) {
+		return false
+	}
+
+	// With a delivery record, the class may be anywhere in the values or the post-renderers.
+	return req.deliveryRecord() == "" || sameSpec(before, after)
 }
 
 // sameSpec reports whether an update keeps the fields in which a class can be delivered.
@@ -148,6 +181,8 @@ func (req *Request) hasOurAnnotations() bool {
 			}
 		}
 	}
-	// A release that deployed to another cluster kept its delivered values but has no annotation.
+
+	// A release that deployed to another cluster has no annotation, but may have kept its delivered values. It counts
+	// too when it returns to this cluster.
 	return req.Old != nil && req.Old.remote() && !req.Object.remote()
 }

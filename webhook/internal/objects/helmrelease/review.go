@@ -36,12 +36,12 @@ type derivation struct {
 	tenancy *policy.Tenancy
 	derived policy.Derived
 	// scheduling is the class as JSON for the chart. It is empty if there is no class.
-	scheduling jsontext.Value
-	given      delivery.Release // the release after delivery
-	notes      []string         // warnings about the delivery
-	stored     bool             // the class is no longer usable, so the stored fields are kept
-	untouched  bool             // the release has no class and needs no change
-	denial     *verdict.Denial
+	scheduling  jsontext.Value
+	delivered   delivery.Release // the release after delivery
+	notes       []string         // warnings about the delivery
+	keepsStored bool             // the class is no longer usable, so the stored fields are kept
+	untouched   bool             // the release has no class and needs no change
+	denial      *verdict.Denial
 }
 
 // CompleteRelease returns the patch that sets a release's derived fields: the class label, our
@@ -65,8 +65,12 @@ func (r *Reviewer) Release(ctx context.Context, req *Request) verdict.Verdict {
 	if req.deleted() || req.unchanged() {
 		return req.verdict(verdict.Allowed, verdict.Unchanged)
 	}
+
 	v := r.deriveConfirmed(ctx, req).verdict()
-	if ref := req.classRef(); !v.Admits() && !lookup.Enforces(req.Mode) && ref.Class == "" && !ref.Malformed() {
+
+	// In warn and audit mode, a release that names no class is never denied.
+	ref := req.classRef()
+	if !v.Admits() && !lookup.Enforces(req.Mode) && ref.IsEmpty() {
 		return verdict.AdmitWithWarning(v, verdict.NotEnforced(req.Mode))
 	}
 	return v
@@ -93,42 +97,62 @@ func (r *Reviewer) deriveCached(ctx context.Context, req *Request) *derivation {
 func (r *Reviewer) deriveLive(ctx context.Context, req *Request) *derivation {
 	get := r.Begin(req.Namespace).Live()
 	parent := findParent(ctx, req, get)
-	var asked []string
-	named := []string{req.classRef().Class, parent.class}
+
+	// Read each class that the release could get: the one that it names, its parent's, and its current one.
+	classes := []string{req.classRef().Class, parent.class}
 	if req.Old != nil {
-		named = append(named, req.Old.derived().Class)
+		classes = append(classes, req.Old.derived().Class)
 	}
-	for _, name := range named {
+	var valid []string
+	for _, name := range classes {
 		if policy.MalformedName(name) == "" {
-			asked = append(asked, name)
+			valid = append(valid, name)
 		}
 	}
-	policies, err := r.Policies.Live(ctx, req.Namespace, asked)
+	policies, err := r.Policies.Live(ctx, req.Namespace, valid)
 	if err != nil {
 		return &derivation{req: req, denial: verdict.PolicyUnread(err)}
 	}
+
 	return r.derive(ctx, req, get, policies)
 }
 
-// derive determines the release's class and delivers it. If the class has become unusable but the
-// update does not ask for a change, the release keeps its stored fields.
+// derive determines the release's class and delivers it.
 func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter, policies *policy.Snapshot) *derivation {
 	d := &derivation{req: req, tenancy: policies.Tenancy(req.Namespace)}
+
+	// 1. Read the inputs that are outside the release: its parent, and the objects in its valuesFrom.
 	parent := findParent(ctx, req, get)
-	if parent.denial == nil {
+	d.denial = parent.denial
+	if d.denial == nil {
 		namespace, _ := policies.Namespace(req.Namespace)
-		parent.denial = r.readValuesFrom(ctx, req, &parent, lookup.Enforces(namespace.Mode) && lookup.Enforces(req.Mode))
+		strict := lookup.Enforces(namespace.Mode) && lookup.Enforces(req.Mode)
+		d.denial = r.readValuesFrom(ctx, req, &parent, strict)
 	}
+
+	// 2. Choose the class, and check that the release may use it.
 	d.derived = policy.Derive(req.choice(&parent, d.tenancy))
-	d.denial = d.resolveClass(&parent, policies)
+	if d.denial == nil {
+		d.denial = d.resolveClass(parent.class, policies)
+	}
+
+	// 3. If the class has become unusable but the update does not ask for a change, keep the stored fields.
 	if d.denial != nil && d.inputsUnchanged() {
 		d.keepStored()
 	}
-	d.untouched = d.denial == nil && !d.tenancy.Tenant && d.derived.Source == "" && !req.hasOurAnnotations() && d.labelIsAllowed()
-	if d.denial == nil && !d.untouched && !req.ClassOnly {
-		target, _ := policies.Namespace(cmp.Or(req.Object.Spec.TargetNamespace, req.Namespace))
-		d.denial = d.deliver(r.Deliveries, target.Inject || r.Inject)
+	if d.denial != nil {
+		return d
 	}
+
+	// 4. Leave a release outside a tenant alone if it has no class from us, and has never had one.
+	d.untouched = !d.tenancy.Tenant && d.derived.Source == "" && !req.hasOurAnnotations() && d.labelIsAllowed()
+	if d.untouched || req.ClassOnly {
+		return d
+	}
+
+	// 5. Deliver the class to the chart.
+	target, _ := policies.Namespace(cmp.Or(req.Object.Spec.TargetNamespace, req.Namespace))
+	d.denial = d.deliver(r.Deliveries, target.Inject || r.Inject)
 	return d
 }
 
@@ -139,23 +163,31 @@ func (d *derivation) labelIsAllowed() bool {
 	return !labelled || d.tenancy.Allows(class)
 }
 
-// resolveClass returns a denial if the release cannot use its class. Otherwise it sets d.scheduling.
-func (d *derivation) resolveClass(parent *parentage, policies *policy.Snapshot) *verdict.Denial {
+// resolveClass returns a denial if the release cannot use its derived class. Otherwise it sets d.scheduling.
+// parentClass is empty unless the release has a parent with a class.
+func (d *derivation) resolveClass(parentClass string, policies *policy.Snapshot) *verdict.Denial {
+	// Check what the release names.
 	ref := d.req.classRef()
-	switch {
-	case parent.denial != nil:
-		return parent.denial
-	case ref.Malformed() && !d.req.Object.remote():
+	if ref.Malformed() && !d.req.Object.remote() {
 		return classref.MalformedName(&ref)
-	case d.derived.Class == "":
-		return nil
-	case parent.class != "" && ref.Class != "" && ref.Class != parent.class && !d.inputsUnchanged():
-		return parentDiffers(&ref, parent.class)
 	}
-	if _, err := policies.Class(ref.Class); ref.Hidden && ref.Class == d.derived.Class && err != nil {
+	if d.derived.Class == "" {
+		return nil
+	}
+	differsFromParent := parentClass != "" && ref.Class != "" && ref.Class != parentClass
+	if differsFromParent && !d.inputsUnchanged() {
+		return parentDiffers(&ref, parentClass)
+	}
+
+	// The denials below show the name, which must not come from a Secret unless it is that of a class.
+	_, err := policies.Class(ref.Class)
+	if ref.Hidden && ref.Class == d.derived.Class && err != nil {
 		return hiddenClass(&ref)
 	}
-	ref.Class, ref.Field = d.derived.Class, d.classOrigin(&ref)
+
+	// Check the derived class, which may be a default or the parent's.
+	ref.Field = d.classOrigin(&ref)
+	ref.Class = d.derived.Class
 	if denied := classref.CheckAllowed(d.req.Namespace, &ref, policies); denied != nil {
 		return denied
 	}
@@ -166,8 +198,9 @@ func (d *derivation) resolveClass(parent *parentage, policies *policy.Snapshot) 
 	if class.Terminating() && !d.alreadyHas(class.Name()) {
 		return classref.Terminating(&ref)
 	}
+
 	if !d.req.ClassOnly {
-		d.scheduling, _ = json.Marshal(class.Scheduling(), json.Deterministic(true))
+		d.scheduling, _ = json.Marshal(class.Scheduling(), json.Deterministic(true)) // plain data
 	}
 	return nil
 }
@@ -195,9 +228,12 @@ func (d *derivation) classOrigin(ref *classref.Ref) string {
 	return ref.Field
 }
 
-// keepStored keeps the derived fields of the stored release.
+// keepStored drops the denial, and keeps the derived fields of the stored release.
 func (d *derivation) keepStored() {
-	d.denial, d.derived, d.stored = nil, d.req.Old.derived(), true
+	d.denial = nil
+	d.keepsStored = true
+	d.derived = d.req.Old.derived()
+
 	d.scheduling = delivery.Delivered(d.req.Old.Metadata.Annotations[delivery.RecordAnnotation])
 	if patch.IsEmpty(d.scheduling) {
 		stored, _ := d.req.Old.readValues()
@@ -205,7 +241,7 @@ func (d *derivation) keepStored() {
 	}
 }
 
-// verdict checks that the release has its derived fields.
+// verdict returns the verdict on the release. It is Unknown if the release lacks its derived fields.
 func (d *derivation) verdict() verdict.Verdict {
 	v := d.req.verdict(verdict.Allowed, verdict.ClassDerived)
 	switch {
@@ -219,7 +255,8 @@ func (d *derivation) verdict() verdict.Verdict {
 		return verdict.Deny(v, &verdict.Denial{Kind: verdict.Unknown, Reason: verdict.ClassUnderived, Code: http.StatusServiceUnavailable,
 			Problem: "it lacks the fields that the mutating webhook derives from its class", Fixes: verdict.Retry()})
 	}
-	if !d.stored && d.derived.Class != "" { // a stored class was not checked for existence
+
+	if !d.keepsStored && d.derived.Class != "" { // a stored class was not checked for existence
 		v.Facts.Classes = []string{d.derived.Class}
 	}
 	title := verdict.Title(v.Facts.Subject)
@@ -232,19 +269,22 @@ func (d *derivation) patch() []patch.Op {
 	if d.untouched {
 		return nil
 	}
+
 	meta := &d.req.Object.Metadata
 	labels := map[string]string{}
 	if d.derived.Class != "" {
 		labels[policy.ClassLabel] = d.derived.Class
 	}
 	ops := patch.Map("labels", meta.Labels, labels, decoded.ClassLabels())
+
 	annotations := d.derived.Annotations()
-	if d.given.Record != "" {
-		annotations[delivery.RecordAnnotation] = d.given.Record
+	if d.delivered.Record != "" {
+		annotations[delivery.RecordAnnotation] = d.delivered.Record
 	}
 	ops = append(ops, patch.Map("annotations", meta.Annotations, annotations,
 		decoded.LabelSet{delivery.RecordAnnotation, policy.PreviousAnnotation, policy.SourceAnnotation})...)
+
 	spec := &d.req.Object.Spec
-	ops = append(ops, patch.JSON("/spec/postRenderers", spec.PostRenderers, d.given.PostRenderers)...)
-	return append(ops, patch.JSON("/spec/values", spec.Values, d.given.Values)...)
+	ops = append(ops, patch.JSON("/spec/postRenderers", spec.PostRenderers, d.delivered.PostRenderers)...)
+	return append(ops, patch.JSON("/spec/values", spec.Values, d.delivered.Values)...)
 }

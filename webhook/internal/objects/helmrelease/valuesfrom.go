@@ -64,49 +64,59 @@ const classKey = "affinityClass"
 const platformValues = "cozystack-values"
 
 // usesValuesFrom reports whether valuesFrom could decide the release's class: the release names none
-// itself and inherits none. As in Helm, a name in the release's own values wins, even an empty one.
-// The annotation wins too.
+// itself and inherits none.
 func (req *Request) usesValuesFrom(parent *parentage) bool {
+	if patch.IsEmpty(req.Object.Spec.ValuesFrom) || req.Object.remote() || parent.class != "" {
+		return false
+	}
+
+	// As in Helm, a name in the release's own values wins, even an empty one. The annotation wins too.
 	own, _ := req.Object.readValues()
-	_, noted := req.Object.Metadata.Annotations[policy.ClassAnnotation]
+	_, annotated := req.Object.Metadata.Annotations[policy.ClassAnnotation]
 	ref := req.classRef()
-	return !noted && !patch.IsEmpty(req.Object.Spec.ValuesFrom) && !req.Object.remote() && parent.class == "" &&
-		len(own.AffinityClass) == 0 && ref.Class == "" && !ref.Malformed()
+	return len(own.AffinityClass) == 0 && !annotated && ref.IsEmpty()
 }
 
-// readValuesFrom looks for a class in valuesFrom, once per request. A source that cannot be read
-// might name a class, so it is a denial if strict is set.
+// readValuesFrom looks for a class in valuesFrom, once per request, and stores the result in req.taken. A source that
+// cannot be read might name a class, so it is a denial if strict is set.
 func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *parentage, strict bool) *verdict.Denial {
 	if req.taken != nil || !req.usesValuesFrom(parent) {
 		return nil
 	}
+
 	var references []ValuesReference
-	if err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, 0); err != nil || len(references) > maxReferences {
+	err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, 0)
+	if err != nil || len(references) > maxReferences {
 		return valuesUnread("spec.valuesFrom", fmt.Errorf("it must be a list of at most %d references: %w", maxReferences, err))
 	}
-	req.taken = &classref.Ref{}
-	left := maxValues
+
+	// A later entry overrides an earlier one.
+	taken := &classref.Ref{}
+	valuesLeft := maxValues
 	for i := range references {
 		from := &references[i]
 		if from.TargetPath != "" && from.TargetPath != classKey {
-			continue
+			continue // it sets another value
 		}
+
 		field := fmt.Sprintf("spec.valuesFrom[%d], %s %s/%s", i, from.Kind, req.Namespace, from.Name)
 		if !slices.Contains(r.Deliveries.Reads(), from.Kind) {
 			req.noteSkipped(from, field)
 			continue
 		}
-		ref, err := r.readReference(ctx, req.Namespace, from, field, &left)
+
+		ref, err := r.readReference(ctx, req.Namespace, from, field, &valuesLeft)
 		switch {
 		case err != nil && strict:
-			req.taken = nil
 			return valuesUnread(field, err)
 		case err != nil:
-			req.taken = &classref.Ref{Unread: field + " could not be read"}
+			taken = &classref.Ref{Unread: field + " could not be read"}
 		case ref != nil:
-			req.taken = ref
+			taken = ref
 		}
 	}
+
+	req.taken = taken
 	return nil
 }
 
@@ -125,8 +135,9 @@ func (r *Reviewer) Taken(ctx context.Context, req *Request) (string, error) {
 	return req.taken.Class, nil
 }
 
-// readReference returns the class that one valuesFrom entry names, or nil.
-func (r *Reviewer) readReference(ctx context.Context, namespace string, from *ValuesReference, field string, left *int) (*classref.Ref, error) {
+// readReference returns the class that one valuesFrom entry names, or nil. field describes the entry for
+// messages.
+func (r *Reviewer) readReference(ctx context.Context, namespace string, from *ValuesReference, field string, valuesLeft *int) (*classref.Ref, error) {
 	text, err := r.Values.Values(ctx, namespace, *from)
 	switch {
 	case errors.Is(err, ErrNoValues) && from.Optional:
@@ -136,16 +147,18 @@ func (r *Reviewer) readReference(ctx context.Context, namespace string, from *Va
 	case err != nil:
 		return nil, err
 	}
+
 	if from.TargetPath != "" && !from.Literal {
 		text = trimQuotes(text)
 	}
-	class, there, err := findClassInValues(text, from.TargetPath, left)
+	class, found, err := findClassInValues(text, from.TargetPath, valuesLeft)
 	if err != nil && from.Kind == secretKind {
 		err = errors.New("it does not contain a YAML object") // the original error may quote the Secret
 	}
-	if err != nil || !there {
+	if err != nil || !found {
 		return nil, err
 	}
+
 	ref := classref.Read(field+": "+classKey, class)
 	if from.Kind == secretKind {
 		ref.Hide()
@@ -155,7 +168,13 @@ func (r *Reviewer) readReference(ctx context.Context, namespace string, from *Va
 
 // trimQuotes removes the quotes around a targetPath value, as Flux does.
 func trimQuotes(text []byte) []byte {
-	if len(text) < 2 || text[0] != text[len(text)-1] || text[0] != '"' && text[0] != '\'' {
+	if len(text) < 2 {
+		return text
+	}
+
+	first, last := text[0], text[len(text)-1]
+	startsWithQuote := first == '"' || first == '\''
+	if !startsWithQuote || last != first {
 		return text
 	}
 	return bytes.Trim(text, `"'`)
@@ -170,25 +189,27 @@ func (req *Request) noteSkipped(from *ValuesReference, field string) {
 
 const secretKind = "Secret"
 
-// findClassInValues returns the class in a values document, and whether the key is present. It
-// subtracts the number of decoded values from *left.
-func findClassInValues(text []byte, path string, left *int) (class jsontext.Value, there bool, err error) {
-	switch {
-	case len(text) > maxValuesText:
+// findClassInValues returns the class in a values document, and whether the key is present. With a targetPath, the
+// whole text is the class. It subtracts the number of decoded values from *valuesLeft.
+func findClassInValues(text []byte, targetPath string, valuesLeft *int) (class jsontext.Value, found bool, err error) {
+	if len(text) > maxValuesText {
 		return nil, false, fmt.Errorf("it has %d bytes, and the limit is %d", len(text), maxValuesText)
-	case path != "":
+	}
+	if targetPath != "" {
 		class, err = json.Marshal(string(text))
 		return class, true, err
 	}
+
+	// A document that is too large to decode is an error only if it mentions the key.
 	values := bounded.YAMLValues(text)
-	switch {
-	case values <= *left:
-		*left -= values
-	case !bytes.Contains(text, []byte(classKey)):
-		return nil, false, nil
-	default:
+	if values > *valuesLeft {
+		if !bytes.Contains(text, []byte(classKey)) {
+			return nil, false, nil
+		}
 		return nil, false, fmt.Errorf("all references together exceed the limit of %d values", maxValues)
 	}
+	*valuesLeft -= values
+
 	converted, err := bounded.YAMLToJSON(text)
 	if err != nil {
 		return nil, false, err
@@ -197,8 +218,8 @@ func findClassInValues(text []byte, path string, left *int) (class jsontext.Valu
 	if !ok {
 		return nil, false, errors.New("it is not a YAML object")
 	}
-	class, there = fields[classKey]
-	return class, there, nil
+	class, found = fields[classKey]
+	return class, found, nil
 }
 
 // valuesUnread is the verdict when a valuesFrom source that might name a class could not be read.
@@ -213,20 +234,28 @@ const useAnnotationAdvice = "name the class in the annotation " + policy.ClassAn
 // missingClassWarnings warns about a release that has no class because valuesFrom was not read, or
 // that has none in a restricted namespace.
 func (d *derivation) missingClassWarnings(title string) []string {
-	req, say := d.req, ""
-	switch {
-	case req.taken != nil && req.taken.Unread != "" && d.derived.Awaited():
-		say = message.Quoted(req.taken.Unread) + ", and may name the AffinityClass: until it can be read, deny mode rejects the release's Pods"
-	case req.taken != nil && req.taken.Unread != "":
-		say = message.Quoted(req.taken.Unread) + ", and may name the AffinityClass: until it can be read, the release keeps its current class, if any"
-	case d.derived.Class == "" && req.skipped != "" && (req.Old == nil || !patch.SameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)):
-		say = message.Quoted(req.skipped) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice
-	case d.derived.Class == "" && d.tenancy.Restricted && !req.Object.remote() && req.Object.derived().Class == "":
-		say = "the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + classref.ValuesField
-	default:
+	req := d.req
+	warn := func(text string) []string { return []string{message.Clip(title + ": " + text)} }
+
+	if req.taken != nil && req.taken.Unread != "" {
+		effect := "the release keeps its current class, if any"
+		if d.derived.Awaited() {
+			effect = "deny mode rejects the release's Pods"
+		}
+		return warn(message.Quoted(req.taken.Unread) + ", and may name the AffinityClass: until it can be read, " + effect)
+	}
+	if d.derived.Class != "" {
 		return nil
 	}
-	return []string{message.Clip(title + ": " + say)}
+
+	// A skipped entry is reported only when valuesFrom is written.
+	if req.skipped != "" && (req.Old == nil || !patch.SameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)) {
+		return warn(message.Quoted(req.skipped) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice)
+	}
+	if d.tenancy.Restricted && !req.Object.remote() && req.Object.derived().Class == "" {
+		return warn("the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + classref.ValuesField)
+	}
+	return nil
 }
 
 // hiddenClass is the verdict for a value in a Secret that matches no cached class. The value could

@@ -31,11 +31,15 @@ const maxNamespaceClasses = 256
 func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, namespace *Namespace) []string {
 	meta := &namespace.Metadata
 	settings, governed := scope.ReadMetadata(meta.Name, meta.Labels, meta.Annotations)
+
 	var warnings []string
-	for _, m := range mistakes.Keys(&lineage.Object{GroupKind: decoded.NamespaceKind, Name: meta.Name, Labels: meta.Labels, Annotations: meta.Annotations}) {
+	object := &lineage.Object{GroupKind: decoded.NamespaceKind, Name: meta.Name, Labels: meta.Labels, Annotations: meta.Annotations}
+	for _, m := range mistakes.Keys(object) {
 		warnings = append(warnings, mistakes.Warning(m))
 	}
-	if !governed && (settings.Inject || settings.Restricted || settings.DefaultClass != "") {
+
+	hasSettings := settings.Inject || settings.Restricted || settings.DefaultClass != ""
+	if hasSettings && !governed {
 		why := fmt.Sprintf("until it is governed; label it %s=deny, warn or audit", policy.EnforceLabel)
 		if scope.Excludes(meta.Name, meta.Labels) {
 			why = "because it is a system namespace or in the chart value excludedNamespaces"
@@ -46,6 +50,7 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 		warnings = append(warnings, fmt.Sprintf("only the label %s=deny makes its allow-list a fence; platformNamespaces.all does not", policy.EnforceLabel))
 	}
 	warnings = append(warnings, r.namespaceClassWarnings(ctx, meta.Name, settings)...)
+
 	warnings = warnings[:min(len(warnings), message.MaxWarnings)]
 	for i, warning := range warnings {
 		warnings[i] = message.Clip(message.Printable("Namespace " + meta.Name + ": " + warning))
@@ -55,7 +60,7 @@ func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, na
 
 // namespaceClassWarnings describes the named classes that the namespace cannot use. It reads them
 // live, because they are often created a moment before the Namespace.
-func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, settings policy.Namespace) (warnings []string) {
+func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, settings policy.Namespace) []string {
 	classes := slices.DeleteFunc(settings.Classes(), func(class string) bool { return policy.MalformedName(class) != "" })
 	if len(classes) == 0 {
 		return nil
@@ -65,6 +70,8 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 	if err != nil {
 		return []string{"could not check that its AffinityClasses exist; run kubectl get affinityclasses"}
 	}
+
+	// byTenants is what the namespace may use without its own annotations, which can only narrow that.
 	byTenants := policies.WithNamespace(name, policy.Namespace{Mode: settings.Mode, Tenant: settings.Tenant}).Tenancy(name)
 	var missing, terminating, notAllowed []string
 	for _, className := range classes {
@@ -78,30 +85,46 @@ func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, sett
 			notAllowed = append(notAllowed, className)
 		}
 	}
-	warn := func(classes []string, problem string) {
-		if len(classes) > 0 {
-			warnings = append(warnings, fmt.Sprintf(problem, bounded.JoinTruncated(classes, message.MaxNamed, len(classes))))
-		}
-	}
-	var candidates []string
+
+	var warnings []string
 	if len(missing) > 0 {
-		if cached, err := r.Policies.Current(ctx, name); err == nil { // the live policy has only the named classes
-			candidates = slices.DeleteFunc(slices.Clone(cached.Names()), func(class string) bool { return !byTenants.Allows(class) })
-		}
+		warnings = r.missingClassWarnings(ctx, name, missing, byTenants)
 	}
-	missing = slices.DeleteFunc(missing, func(class string) bool {
-		nearest := classref.NearestName(class, candidates)
-		if nearest != "" {
-			warnings = append(warnings, fmt.Sprintf("AffinityClass %s does not exist; did you mean %s?", class, nearest))
-		}
-		return nearest != ""
-	})
-	warn(missing, "AffinityClass %s does not exist, so no Pod can use it; create it, or correct the annotation")
-	warn(terminating, "AffinityClass %s is being deleted; name another class, so that the deletion can finish")
-	fix := "add it to the Tenant's spec.allowedAffinityClasses"
-	if above := byTenants.RestrictedByAncestor; above != "" {
-		fix = "allow it" + inAnnotationOf(above)
+	if len(terminating) > 0 {
+		warnings = append(warnings, fmt.Sprintf("AffinityClass %s is being deleted; name another class, so that the deletion can finish", joinNames(terminating)))
 	}
-	warn(notAllowed, "its Tenant does not allow AffinityClass %s, so the annotations cannot grant it; "+fix)
+	if len(notAllowed) > 0 {
+		advice := "add it to the Tenant's spec.allowedAffinityClasses"
+		if ancestor := byTenants.RestrictedByAncestor; ancestor != "" {
+			advice = "allow it" + inAnnotationOf(ancestor)
+		}
+		warnings = append(warnings, fmt.Sprintf("its Tenant does not allow AffinityClass %s, so the annotations cannot grant it; %s", joinNames(notAllowed), advice))
+	}
 	return warnings
+}
+
+// missingClassWarnings returns a warning for each name that looks like a typo of an allowed class, and one for all
+// other names.
+func (r *Reviewer) missingClassWarnings(ctx context.Context, namespace string, missing []string, tenancy *policy.Tenancy) []string {
+	var candidates []string
+	if cached, err := r.Policies.Current(ctx, namespace); err == nil { // the live policy has only the named classes
+		candidates = slices.DeleteFunc(slices.Clone(cached.Names()), func(class string) bool { return !tenancy.Allows(class) })
+	}
+
+	var warnings, unknown []string
+	for _, class := range missing {
+		if nearest := classref.NearestName(class, candidates); nearest != "" {
+			warnings = append(warnings, fmt.Sprintf("AffinityClass %s does not exist; did you mean %s?", class, nearest))
+		} else {
+			unknown = append(unknown, class)
+		}
+	}
+	if len(unknown) > 0 {
+		warnings = append(warnings, fmt.Sprintf("AffinityClass %s does not exist, so no Pod can use it; create it, or correct the annotation", joinNames(unknown)))
+	}
+	return warnings
+}
+
+func joinNames(names []string) string {
+	return bounded.JoinTruncated(names, message.MaxNamed, len(names))
 }

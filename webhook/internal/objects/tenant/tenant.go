@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/classref"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
@@ -49,18 +48,21 @@ func (r *Reviewer) Tenant(ctx context.Context, req *Request) verdict.Verdict {
 	switch {
 	case req.Object == nil:
 		return r.tenantDeletion(ctx, req)
-	case req.Object.DeletionTimestamp != nil || req.keepsLists():
+	case req.Object.DeletionTimestamp != nil || req.keepsClasses():
 		return req.verdict(verdict.Allowed, verdict.Unchanged)
 	}
+
 	v := req.verdict(verdict.Allowed, verdict.TenantSound)
 	if d := req.checkName(); d != nil {
 		return verdict.Deny(v, d)
 	}
+
 	before, err := r.Policies.Current(ctx, req.Namespace)
 	if err != nil {
 		return verdict.Deny(v, verdict.PolicyUnread(err))
 	}
 	if req.checkClasses(before) != nil {
+		// A denial is never based on a cache.
 		live, err := r.Policies.Live(ctx, req.governedNamespace(), req.namedClasses())
 		if err != nil {
 			return verdict.Deny(v, verdict.PolicyUnread(err))
@@ -69,6 +71,7 @@ func (r *Reviewer) Tenant(ctx context.Context, req *Request) verdict.Verdict {
 			return verdict.Deny(v, classref.Suggest(ctx, r.Policies, req.Namespace, d))
 		}
 	}
+
 	v.Warnings = r.narrowingWarnings(req, before)
 	return v
 }
@@ -79,6 +82,7 @@ func (req *Request) tenant() policy.Tenant {
 	return policy.Tenant{Namespace: req.Namespace, Name: req.Object.Name, Allowed: spec.AllowedAffinityClasses, Default: spec.DefaultAffinityClass}
 }
 
+// governedNamespace returns the namespace that the Tenant governs, or "" if its name maps to none.
 func (req *Request) governedNamespace() string {
 	tenant := req.tenant()
 	namespace, _ := tenant.Governs()
@@ -94,7 +98,9 @@ func (req *Request) namedClasses() []string {
 	return names
 }
 
-func (req *Request) keepsLists() bool {
+// keepsClasses reports whether an update keeps the allow-list and the default class. A nil list sets no restriction,
+// so it differs from an empty one.
+func (req *Request) keepsClasses() bool {
 	if req.Old == nil {
 		return false
 	}
@@ -122,109 +128,55 @@ const defaultField = "spec.defaultAffinityClass"
 // does not exist.
 func (req *Request) checkClasses(policies *policy.Snapshot) *verdict.Denial {
 	tenant := req.tenant()
-	list := tenant.Allowed
-	tenant.Allowed = nil
-	left := policies.WithTenant(tenant).Tenancy(req.governedNamespace()) // what the parents allow
-	tenant.Allowed = list
-	own := policies.WithTenant(tenant).Tenancy(req.governedNamespace())
-	for _, name := range list {
+
+	// Without a list of its own, the Tenant would get what its parents allow.
+	unrestricted := tenant
+	unrestricted.Allowed = nil
+	byParents := policies.WithTenant(unrestricted).Tenancy(req.governedNamespace())
+	effective := policies.WithTenant(tenant).Tenancy(req.governedNamespace())
+
+	for _, name := range tenant.Allowed {
 		ref := &classref.Ref{Class: name, Field: classref.AllowedField}
-		if d := checkAllowedByParents(ref, left); d != nil {
+		if d := checkAllowedByParents(ref, byParents); d != nil {
 			return d
 		}
 		if d := req.checkExists(ref, policies); d != nil {
 			return d
 		}
 	}
+
 	if tenant.Default == "" {
 		return nil
 	}
 	ref := &classref.Ref{Class: tenant.Default, Field: defaultField}
-	if list != nil && !slices.Contains(list, tenant.Default) {
-		return defaultNotListed(ref, list)
+	if tenant.Allowed != nil && !slices.Contains(tenant.Allowed, tenant.Default) {
+		return defaultNotListed(ref, tenant.Allowed)
 	}
-	if d := checkAllowedByParents(ref, own); d != nil {
+	if d := checkAllowedByParents(ref, effective); d != nil {
 		return d
 	}
 	return req.checkExists(ref, policies)
 }
 
-// checkExists checks only the classes that the update adds.
+// checkExists returns a denial if a class that the request adds to the Tenant is missing, invalid or being deleted.
 func (req *Request) checkExists(ref *classref.Ref, policies *policy.Snapshot) *verdict.Denial {
-	if old := req.Old; old != nil && (slices.Contains(old.Spec.AllowedAffinityClasses, ref.Class) || old.Spec.DefaultAffinityClass == ref.Class) {
-		return nil
+	if req.Old != nil {
+		old := &req.Old.Spec
+		if slices.Contains(old.AllowedAffinityClasses, ref.Class) || old.DefaultAffinityClass == ref.Class {
+			return nil
+		}
 	}
 	return classref.CheckExists(ref, policies)
 }
 
-func (req *Request) subject() *Tenant {
-	if req.Object != nil {
-		return req.Object
-	}
-	return req.Old
+// subject identifies the Tenant in a verdict.
+func (req *Request) subject() verdict.Subject {
+	tenant := cmp.Or(req.Object, req.Old)
+	return verdict.Subject{Kind: "Tenant", Namespace: req.Namespace, Name: tenant.Name}
 }
 
 func (req *Request) verdict(kind verdict.Kind, reason verdict.Reason) verdict.Verdict {
-	return verdict.Verdict{Kind: kind, Reason: reason, Facts: verdict.Facts{
-		Subject: verdict.Subject{Kind: "Tenant", Namespace: req.Namespace, Name: req.subject().Name}, DryRun: req.DryRun,
-	}}
-}
-
-// Releases lists the cached HelmReleases of the given namespaces.
-type Releases interface {
-	Releases(namespaces []string) []*lineage.Object
-}
-
-// narrowingWarnings names the child tenants and releases that use a class which the new allow-list
-// removes. The new list applies to new Pods at once.
-func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []string {
-	tenant, governs, title := req.tenant(), req.governedNamespace(), verdict.Title(req.verdict(verdict.Allowed, verdict.TenantSound).Facts.Subject)
-	after := before.WithTenant(tenant)
-	if allowsAllOf(before.Tenancy(governs), after.Tenancy(governs)) {
-		return nil
-	}
-	var tenants, releases []string
-	for _, namespace := range append(before.Below(governs), governs) {
-		was, is := before.Tenancy(namespace), after.Tenancy(namespace) // computed once, because the two snapshots evict each other's cached result
-		if own, ok := before.TenantOf(namespace); ok && namespace != governs && losesClass(&own, was, is) {
-			tenants = append(tenants, own.Namespace+"/"+own.Name)
-		}
-		for _, release := range r.releasesIn(namespace) {
-			if class := policy.OfRelease(release).Class; class != "" && was.Allows(class) && !is.Allows(class) {
-				releases = append(releases, release.Namespace+"/"+release.Name)
-			}
-		}
-	}
-	slices.Sort(tenants)
-	slices.Sort(releases)
-	var warnings []string
-	if len(tenants) > 0 {
-		warnings = append(warnings, message.Clip(title+": these child tenants name classes that it no longer allows, and lose them: "+bounded.JoinTruncated(tenants, message.MaxNamed, len(tenants))))
-	}
-	if r.Releases == nil {
-		warnings = append(warnings, message.Clip(title+": could not determine whether releases use a removed class, because HelmReleases were not read"))
-	}
-	if len(releases) > 0 {
-		warnings = append(warnings, message.Clip(title+": the class of these releases is no longer allowed, and their new Pods will be denied: "+bounded.JoinTruncated(releases, message.MaxNamed, len(releases))))
-	}
-	return warnings
-}
-
-// allowsAllOf reports whether the new tenancy allows everything that the old one did.
-func allowsAllOf(was, is *policy.Tenancy) bool {
-	if !is.Restricted {
-		return true
-	}
-	return was.Restricted && !slices.ContainsFunc(was.Allowed, func(class string) bool { return !is.Allows(class) })
-}
-
-// losesClass reports whether a class that the tenant names is no longer allowed.
-func losesClass(own *policy.Tenant, was, is *policy.Tenancy) bool {
-	names := own.Allowed
-	if own.Default != "" {
-		names = append(slices.Clone(names), own.Default)
-	}
-	return slices.ContainsFunc(names, func(class string) bool { return was.Allows(class) && !is.Allows(class) })
+	return verdict.Verdict{Kind: kind, Reason: reason, Facts: verdict.Facts{Subject: req.subject(), DryRun: req.DryRun}}
 }
 
 // tenantDeletion denies deleting a Tenant that has children. Their chain of parents would have a
@@ -236,6 +188,7 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 	if !ok {
 		return v
 	}
+
 	names, total, err := r.Subtenants.Subtenants(ctx, governs, message.MaxNamed+1)
 	if err != nil {
 		return verdict.Deny(v, verdict.PolicyUnread(err))
@@ -244,6 +197,7 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 		names = slices.DeleteFunc(names, func(name string) bool { return name == req.Old.Name })
 		total--
 	}
+
 	if total <= 0 {
 		v.Warnings = r.orphanedReleaseWarnings(req, governs)
 		return v
@@ -252,33 +206,20 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *Request) verdict.Ver
 		Problem: "it has child tenants: " + bounded.JoinTruncated(names, message.MaxNamed, total), Fixes: verdict.ByUser("delete them first")})
 }
 
-// orphanedReleaseWarnings names the releases in the namespace of a deleted Tenant. Without the
-// Tenant no class is allowed there, so their new Pods are denied.
-func (r *Reviewer) orphanedReleaseWarnings(req *Request, governs string) []string {
-	var names []string
-	for _, release := range r.releasesIn(governs) {
-		if !release.Release.Terminating {
-			names = append(names, release.Name)
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s, and new Pods of these releases will be denied: %s",
-		verdict.Title(req.verdict(verdict.Allowed, verdict.TenantSound).Facts.Subject), governs, bounded.JoinTruncated(names, message.MaxNamed, len(names))))}
-}
-
 // checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not
 // allow.
-func checkAllowedByParents(r *classref.Ref, left *policy.Tenancy) *verdict.Denial {
-	if left.Allows(r.Class) {
+func checkAllowedByParents(r *classref.Ref, tenancy *policy.Tenancy) *verdict.Denial {
+	if tenancy.Allows(r.Class) {
 		return nil
 	}
-	who, allow := "the parent tenants", "allow it in the parent Tenant"
-	if above := left.RestrictedByAncestor; above != "" {
-		who, allow = who+" and the annotation of namespace "+above, "allow it"+inAnnotationOf(above)
+
+	who := "the parent tenants"
+	advice := "allow it in the parent Tenant"
+	if ancestor := tenancy.RestrictedByAncestor; ancestor != "" {
+		who += " and the annotation of namespace " + ancestor
+		advice = "allow it" + inAnnotationOf(ancestor)
 	}
-	return classref.NotAllowed(r, left, who+" allow", append(verdict.ByUser("remove it"), verdict.ByAdmin(allow)...))
+	return classref.NotAllowed(r, tenancy, who+" allow", append(verdict.ByUser("remove it"), verdict.ByAdmin(advice)...))
 }
 
 // inAnnotationOf names the places that must allow a class if an ancestor's annotation restricts a tenant.
@@ -292,11 +233,4 @@ func defaultNotListed(r *classref.Ref, list []string) *verdict.Denial {
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassNotAllowed, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
 		Problem: fmt.Sprintf("%s is not in the Tenant's own list, %s: %s", r, classref.AllowedField, cmp.Or(strings.Join(list, ", "), "which is empty")),
 		Fixes:   verdict.ByUser("add it there, or name another default")}
-}
-
-func (r *Reviewer) releasesIn(namespace string) []*lineage.Object {
-	if r.Releases == nil {
-		return nil
-	}
-	return r.Releases.Releases([]string{namespace})
 }

@@ -1,0 +1,100 @@
+package tenant
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/internal/verdict"
+)
+
+// This file warns about the child tenants and releases that lose a class through a change to a Tenant.
+
+// Releases lists the cached HelmReleases of the given namespaces.
+type Releases interface {
+	Releases(namespaces []string) []*lineage.Object
+}
+
+// narrowingWarnings names the child tenants and releases that use a class which the new allow-list
+// removes. The new list applies to new Pods at once.
+func (r *Reviewer) narrowingWarnings(req *Request, before *policy.Snapshot) []string {
+	governed := req.governedNamespace()
+	after := before.WithTenant(req.tenant())
+	if allowsAllOf(before.Tenancy(governed), after.Tenancy(governed)) {
+		return nil
+	}
+
+	var tenants, releases []string
+	for _, namespace := range append(before.Below(governed), governed) {
+		// Compute each tenancy once, because the two snapshots evict each other's cached result.
+		was, is := before.Tenancy(namespace), after.Tenancy(namespace)
+
+		child, hasTenant := before.TenantOf(namespace)
+		if hasTenant && namespace != governed && losesClass(&child, was, is) {
+			tenants = append(tenants, child.Namespace+"/"+child.Name)
+		}
+		for _, release := range r.releasesIn(namespace) {
+			class := policy.OfRelease(release).Class
+			if class != "" && was.Allows(class) && !is.Allows(class) {
+				releases = append(releases, release.Namespace+"/"+release.Name)
+			}
+		}
+	}
+	slices.Sort(tenants)
+	slices.Sort(releases)
+
+	title := verdict.Title(req.subject())
+	var warnings []string
+	if len(tenants) > 0 {
+		warnings = append(warnings, message.Clip(title+": these child tenants name classes that it no longer allows, and lose them: "+joinNames(tenants)))
+	}
+	if r.Releases == nil {
+		warnings = append(warnings, message.Clip(title+": could not determine whether releases use a removed class, because HelmReleases were not read"))
+	}
+	if len(releases) > 0 {
+		warnings = append(warnings, message.Clip(title+": the class of these releases is no longer allowed, and their new Pods will be denied: "+joinNames(releases)))
+	}
+	return warnings
+}
+
+// allowsAllOf reports whether the new tenancy allows everything that the old one did.
+func allowsAllOf(was, is *policy.Tenancy) bool {
+	if !is.Restricted {
+		return true
+	}
+	return was.Restricted && !slices.ContainsFunc(was.Allowed, func(class string) bool { return !is.Allows(class) })
+}
+
+// losesClass reports whether a class that the tenant names is no longer allowed.
+func losesClass(own *policy.Tenant, was, is *policy.Tenancy) bool {
+	names := own.Allowed
+	if own.Default != "" {
+		names = append(slices.Clone(names), own.Default)
+	}
+	return slices.ContainsFunc(names, func(class string) bool { return was.Allows(class) && !is.Allows(class) })
+}
+
+// orphanedReleaseWarnings names the releases in the namespace of a deleted Tenant. Without the
+// Tenant no class is allowed there, so their new Pods are denied.
+func (r *Reviewer) orphanedReleaseWarnings(req *Request, governs string) []string {
+	var names []string
+	for _, release := range r.releasesIn(governs) {
+		if !release.Release.Terminating {
+			names = append(names, release.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{message.Clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s, and new Pods of these releases will be denied: %s",
+		verdict.Title(req.subject()), governs, joinNames(names)))}
+}
+
+func (r *Reviewer) releasesIn(namespace string) []*lineage.Object {
+	if r.Releases == nil {
+		return nil
+	}
+	return r.Releases.Releases([]string{namespace})
+}
