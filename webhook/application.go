@@ -33,34 +33,40 @@ var (
 // evaluate a request, it admits it with a warning in every mode, because that HelmRelease is
 // validated too.
 func ValidateApplication(config Config) http.Handler {
-	return newHandler(&config, alwaysFailOpen, newEndpoint(withReporting(&config, applicationsLabel, func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
-		if req.Resource.Group != applicationGroup || req.Resource == tenantResource || req.Subresource != "" || !req.isCreateOrUpdate() {
+	decide := func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
+		isApplication := req.Resource.Group == applicationGroup && req.Resource != tenantResource && req.Subresource == ""
+		if !isApplication || !req.isCreateOrUpdate() {
 			return review.Verdict{}, errNotApplication
 		}
+
 		object, old := req.objects()
 		verdict := config.Reviewer.Application(ctx, &review.ApplicationRequest{
 			Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, AdmitUnknown: true,
 		})
 		verdict.Warnings = append(warnAboutApplicationVolumes(ctx, &config, req, &verdict), verdict.Warnings...)
 		return verdict, nil
-	})))
+	}
+	return newHandler(&config, alwaysFailOpen, newEndpoint(withReporting(&config, applicationsLabel, decide)))
 }
 
 // ValidateTenant returns a handler that validates a Tenant, and denies the deletion of one that has
 // subtenants.
 func ValidateTenant(config Config) http.Handler {
-	return newHandler(&config, nil, newEndpoint(withReporting(&config, tenantResource.Resource, func(ctx context.Context, req *request[rawTenant]) (review.Verdict, error) {
-		if !req.isFor(tenantResource) || req.Object == nil && req.OldObject == nil {
+	decide := func(ctx context.Context, req *request[rawTenant]) (review.Verdict, error) {
+		if !req.isFor(tenantResource) || !req.hasAnyObject() {
 			return review.Verdict{}, errNotTenant
 		}
+
 		rawObject, rawOld := req.objects()
 		object, err := rawObject.decode()
 		if err != nil {
 			return review.Verdict{}, err
 		}
 		old, _ := rawOld.decode() // a malformed stored Tenant must remain possible to fix or delete
+
 		return config.Reviewer.Tenant(ctx, &review.TenantRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun}), nil
-	})))
+	}
+	return newHandler(&config, nil, newEndpoint(withReporting(&config, tenantResource.Resource, decide)))
 }
 
 // rawTenant is a Tenant whose spec is not decoded yet. A platform that serves Tenants itself may
@@ -76,6 +82,7 @@ func (t *rawTenant) decode() (*review.Tenant, error) {
 	if t == nil {
 		return nil, nil
 	}
+
 	tenant := &review.Tenant{ObjectMeta: t.Metadata}
 	if len(t.Spec) == 0 {
 		return tenant, nil
@@ -84,7 +91,9 @@ func (t *rawTenant) decode() (*review.Tenant, error) {
 	if err == nil {
 		return tenant, nil
 	}
-	tenant.Spec.AllowedAffinityClasses, tenant.Spec.DefaultAffinityClass = []string{}, ""
+
+	tenant.Spec.AllowedAffinityClasses = []string{} // nil would allow every class
+	tenant.Spec.DefaultAffinityClass = ""
 	if many, ok := errors.AsType[*bounded.TooMany](err); ok {
 		return tenant, &bounded.TooMany{Place: "spec." + many.Place, Names: many.Names}
 	}

@@ -20,17 +20,21 @@ var (
 // only a warning, because anyone who can annotate a Pod could otherwise block the deletion.
 func ValidateClass(config Config) http.Handler {
 	deletions := &classDeletionWarner{config: &config}
-	return newHandler(&config, classFailurePolicy, newEndpoint(withReporting(&config, classResource.Resource, func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
-		if !req.isFor(classResource) || req.Object == nil && req.OldObject == nil {
+	decide := func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
+		if !req.isFor(classResource) || !req.hasAnyObject() {
 			return review.Verdict{}, errNotClass
 		}
+
 		object, old := req.objects()
 		verdict := config.Reviewer.Class(ctx, &review.ClassRequest{Object: object, Old: old, DryRun: req.DryRun})
-		if object == nil && verdict.Admits() && config.CountClassUsers != nil {
+
+		isAdmittedDeletion := object == nil && verdict.Admits()
+		if isAdmittedDeletion && config.CountClassUsers != nil {
 			verdict.Warnings = append(verdict.Warnings, deletions.warnings(ctx, old.Name)...)
 		}
 		return verdict, nil
-	})))
+	}
+	return newHandler(&config, classFailurePolicy, newEndpoint(withReporting(&config, classResource.Resource, decide)))
 }
 
 // classDeletionWarner warns about the workloads that a deletion leaves without their class.
@@ -39,26 +43,34 @@ type classDeletionWarner struct {
 	counting sync.Mutex // a count holds many Pods in memory, so only one runs at a time
 }
 
-// warnings names no workload, because the user may not be allowed to read its namespace.
+// warnings returns the warning about the users of a class, if it has any. The warning names no workload, because the
+// user may not be allowed to read its namespace.
 func (w *classDeletionWarner) warnings(ctx context.Context, class string) []string {
-	workloads, pods, err := 0, 0, errors.New("another count is in progress")
-	if w.counting.TryLock() {
-		defer w.counting.Unlock()
-		workloads, pods, err = w.config.CountClassUsers(ctx, class)
+	workloads, pods, err := w.count(ctx, class)
+	if err == nil && workloads == 0 {
+		return nil
 	}
+
 	users := plural(pods, "Pod") + " of " + plural(workloads, "workload")
 	if err != nil {
 		w.config.Log.Info("could not count all users of a class that is being deleted", "class", class, "error", err.Error())
 		users = "at least " + users
 	}
+
 	problem := "it is in use by " + users + ", and deny mode will reject their replacements"
-	switch {
-	case workloads == 0 && err == nil:
-		return nil
-	case workloads == 0:
+	if workloads == 0 {
 		problem = "could not determine whether workloads use it"
 	}
 	return []string{fmt.Sprintf("AffinityClass %s: %s; list the workloads that need another class: affinityctl workloads --class %[1]s", class, problem)}
+}
+
+// count calls Config.CountClassUsers, unless another count is running.
+func (w *classDeletionWarner) count(ctx context.Context, class string) (workloads, pods int, err error) {
+	if !w.counting.TryLock() {
+		return 0, 0, errors.New("another count is in progress")
+	}
+	defer w.counting.Unlock()
+	return w.config.CountClassUsers(ctx, class)
 }
 
 func plural(n int, noun string) string {

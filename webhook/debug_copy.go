@@ -10,6 +10,7 @@ import (
 
 const debugCopyHint = "; if you make a debug copy with --copy-to, add --keep-annotations instead, so that the copy keeps its class"
 
+// podDecider returns the verdict on a request for a Pod.
 type podDecider = func(context.Context, *request[review.Pod]) (review.Verdict, error)
 
 // withDebugCopyHint adds a hint to the denial of a Pod from "kubectl debug --copy-to". The copy has the
@@ -50,6 +51,7 @@ func isDebugCopyWithoutAnnotations(req *request[review.Pod]) bool {
 	if !createsBarePod || debugsNode || req.Options.FieldManager != "" {
 		return false
 	}
+
 	written, err := decodeRequest[podManagers](req.body)
 	if err != nil || written.Object == nil || len(written.Object.Metadata.ManagedFields) != 1 {
 		return false

@@ -63,28 +63,34 @@ var failureCauses = map[string]string{
 // invalidRequest is the failure for a request that cannot be decoded, has too many elements,
 // or was sent to the wrong path.
 func invalidRequest(uid types.UID, err error) *failure {
-	f := &failure{failMalformed, http.StatusBadRequest, metav1.StatusReasonBadRequest, bounded.Shorten(err.Error(), maxErrorBytes), uid}
-	var many *bounded.TooMany
-	if errors.As(err, &many) {
-		f.why, f.code, f.reason = failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge
+	message := bounded.Shorten(err.Error(), maxErrorBytes)
+	if _, tooMany := errors.AsType[*bounded.TooMany](err); tooMany {
+		return tooLarge(uid, message)
 	}
-	return f
+	return &failure{why: failMalformed, code: http.StatusBadRequest, reason: metav1.StatusReasonBadRequest, message: message, uid: uid}
+}
+
+// tooLarge is the failure for a request that has too many bytes or elements.
+func tooLarge(uid types.UID, message string) *failure {
+	return &failure{why: failTooLarge, code: http.StatusRequestEntityTooLarge, reason: metav1.StatusReasonRequestEntityTooLarge, message: message, uid: uid}
 }
 
 // overloaded is the failure for a request that exceeded a memory or concurrency limit.
 func overloaded(uid types.UID, err error) *failure {
-	return &failure{failOverload, http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable, "the affinity webhook has " + err.Error() + "; try again", uid}
+	message := "the affinity webhook has " + err.Error() + "; try again"
+	return &failure{why: failOverload, code: http.StatusServiceUnavailable, reason: metav1.StatusReasonServiceUnavailable, message: message, uid: uid}
 }
 
 // readFailure is the failure for a request whose body could not be read to its end.
 func readFailure(uid types.UID, err error) *failure {
-	var tooLarge *http.MaxBytesError
+	var maxBytes *http.MaxBytesError
 	switch {
 	case errors.Is(err, inflight.ErrNoMemory):
 		return overloaded(uid, inflight.ErrNoSlot)
-	case errors.As(err, &tooLarge):
-		return &failure{failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the request is larger than the affinity webhook's --max-review-bytes", uid}
+	case errors.As(err, &maxBytes):
+		return tooLarge(uid, "the request is larger than the affinity webhook's --max-review-bytes")
 	}
+
 	// The connection failed or timed out. The object is not at fault, so it is not denied.
 	return &failure{why: failMalformed, code: http.StatusBadRequest, message: "the request body could not be read"}
 }
@@ -93,16 +99,19 @@ func readFailure(uid types.UID, err error) *failure {
 // the request as was read.
 func (h *handler) respondToFailure(f *failure, body []byte) response {
 	h.config.Metrics.failed.WithLabelValues(f.why).Inc()
+
 	uid := f.uid
 	if h.onFailure != nil {
 		request := summarize(body)
-		switch action := h.onFailure(request); {
-		case action == failOpen && request.UID != "":
+		action := h.onFailure(request)
+		if action == failOpen && request.UID != "" {
 			return h.admitUnevaluated(f, request)
-		case action != failClosed:
-			uid = ""
+		}
+		if action != failClosed {
+			uid = "" // respond with an HTTP error, so that the webhook's failurePolicy decides
 		}
 	}
+
 	// Overload is not logged, because a line per request would add to it. A panic is already logged.
 	if f.why == failMalformed || f.why == failTooLarge {
 		h.config.Log.Info("rejected a request that could not be evaluated", "uid", f.uid, "error", f.message)
@@ -120,6 +129,7 @@ func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response
 		Facts: review.Facts{Subject: subject, Top: request.eventTarget()},
 	}
 	h.config.Log.Info("request admitted without evaluation", "uid", request.UID, "object", subject, "why", f.why, "error", f.message)
+
 	// dryRun follows the objects in a request, so a partly read request may be a dry run,
 	// which must have no side effects.
 	if request.complete && !request.DryRun && verdict.Facts.Top != nil {

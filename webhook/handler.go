@@ -31,7 +31,9 @@ func newEndpoint[T any](evaluate evaluator[T]) endpoint {
 		if err := in.AcquireSlot(ctx, req.Namespace); err != nil {
 			return response{}, overloaded(req.UID, err)
 		}
-		req.size, req.body = in.ReservedBytes(), in.Body()
+
+		req.size = in.ReservedBytes()
+		req.body = in.Body()
 		resp, err := evaluate(ctx, req)
 		if err != nil {
 			return response{}, invalidRequest(req.UID, err)
@@ -65,19 +67,24 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "Content-Type must be application/json", http.StatusUnsupportedMediaType)
 		return
 	}
+
 	// Ignore the cancellation of the request's context, so that the reviews in flight at shutdown
 	// still complete.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), h.config.Limits.Deadline)
 	defer cancel()
 	in := h.limiter.Begin()
 	defer in.End()
+
 	resp, failed := h.evaluate(ctx, in, w, r)
 	if failed != nil {
 		resp = h.respondToFailure(failed, in.Body())
 	}
+
 	if resp.UID == "" { // an AdmissionReview needs the request's UID
 		http.Error(w, resp.Status.Message, int(resp.Status.Code))
-	} else if err := writeResponse(w, resp); err != nil {
+		return
+	}
+	if err := writeResponse(w, resp); err != nil {
 		h.config.Log.Error(err, "could not write the response", "uid", resp.UID)
 	}
 }
@@ -91,6 +98,7 @@ func (h *handler) evaluate(ctx context.Context, in *inflight.Request, w http.Res
 			failed = &failure{why: failPanic, code: http.StatusInternalServerError, message: "internal error in the affinity webhook; see its log"}
 		}
 	}()
+
 	if err := h.readBody(ctx, in, w, r); err != nil {
 		prefix := in.Body()[:min(len(in.Body()), inflight.PrefixBytes)]
 		return response{}, readFailure(readUID(prefix), err)
@@ -115,10 +123,15 @@ func (h *handler) readBody(ctx context.Context, in *inflight.Request, w http.Res
 	if r.ProtoMajor == 2 {
 		// Setting a read deadline on HTTP/2 waits for the connection's goroutine. Closing the body
 		// does not.
-		defer context.AfterFunc(ctx, func() { _ = r.Body.Close() })()
-	} else if err := http.NewResponseController(w).SetReadDeadline(time.Now().Add(limits.Deadline)); err != nil && !errors.Is(err, http.ErrNotSupported) {
-		return err
+		stop := context.AfterFunc(ctx, func() { _ = r.Body.Close() })
+		defer stop()
+	} else {
+		err := http.NewResponseController(w).SetReadDeadline(time.Now().Add(limits.Deadline))
+		if err != nil && !errors.Is(err, http.ErrNotSupported) {
+			return err
+		}
 	}
+
 	if r.ContentLength > limits.Body {
 		in.ReadPrefix(r.Body) // for the request's UID
 		return &http.MaxBytesError{Limit: limits.Body}

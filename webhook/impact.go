@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +30,10 @@ const impactDeadline = 9 * time.Second
 // in total, the API server truncates each to 256.
 const maxImpactBytes = 400
 
-var errNotDryRun = errors.New("this path handles only dry runs")
+var (
+	errNotDryRun  = errors.New("this path handles only dry runs")
+	errMayNotList = errors.New("you need permission to list nodes and Pods in all namespaces")
+)
 
 // PreviewImpact returns a handler that admits the dry run of a policy change, with warnings that
 // describe the effect of the change. The effect spans all namespaces, so only users who may list
@@ -51,25 +53,34 @@ func PreviewImpact(config Config, predictor ImpactPredictor) http.Handler {
 			} `json:"request"`
 		}
 		req := &decoded.Request
-		if err := bounded.Unmarshal(in.Body(), &decoded, objectDepth); err != nil || req.UID == "" || !req.DryRun {
-			return response{}, invalidRequest(req.UID, cmp.Or(err, errNotDryRun))
+		if err := bounded.Unmarshal(in.Body(), &decoded, objectDepth); err != nil {
+			return response{}, invalidRequest(req.UID, err)
 		}
-		if req.Operation == opDelete {
-			req.Object = req.OldObject
+		if req.UID == "" || !req.DryRun {
+			return response{}, invalidRequest(req.UID, errNotDryRun)
 		}
-		lines, err := []string(nil), errors.New("you need permission to list nodes and Pods in all namespaces")
-		if config.Access != nil && config.Access.MayListCluster(ctx, req.UserInfo) {
-			lines, err = predictor.Foretell(ctx, schema.GroupKind{Group: req.Kind.Group, Kind: req.Kind.Kind}, req.Object, req.Operation == opDelete)
+
+		if config.Access == nil || !config.Access.MayListCluster(ctx, req.UserInfo) {
+			return response{UID: req.UID, Allowed: true, Warnings: impactWarnings(nil, errMayNotList)}, nil
 		}
+
+		object := req.Object
+		deletes := req.Operation == opDelete
+		if deletes {
+			object = req.OldObject
+		}
+		lines, err := predictor.Foretell(ctx, schema.GroupKind{Group: req.Kind.Group, Kind: req.Kind.Kind}, object, deletes)
 		return response{UID: req.UID, Allowed: true, Warnings: impactWarnings(lines, err)}, nil
 	})
 }
 
+// impactWarnings turns a prediction, or its error, into warnings that fit the API server's limits.
 func impactWarnings(lines []string, err error) []string {
 	if err != nil {
 		lines = []string{"unavailable (try affinityctl impact -f FILE): " + err.Error()}
 	}
-	if kept := maxWarnings - 1; len(lines) > maxWarnings {
+	if len(lines) > maxWarnings {
+		kept := maxWarnings - 1
 		lines = append(lines[:kept], fmt.Sprintf("%d more; run affinityctl impact -f FILE to list all", len(lines)-kept))
 	}
 	for i, line := range lines {

@@ -37,6 +37,7 @@ func ValidateMetadata(config Config) http.Handler {
 		if !req.isCreateOrUpdate() {
 			return response{}, errNotWrite
 		}
+
 		meta := &req.Object.Metadata
 		object := &lineage.Object{
 			GroupKind: schema.GroupKind{Group: req.Resource.Group, Kind: req.Object.Kind},
@@ -51,6 +52,7 @@ func ValidateMetadata(config Config) http.Handler {
 			}
 			mistakes = append(mistakes, review.ExemptionMistakes(meta.Name, exemption.Object.Spec, time.Now())...)
 		}
+
 		resp := response{UID: req.UID, Allowed: true}
 		for _, mistake := range mistakes {
 			resp.Warnings = append(resp.Warnings, mistake.Warning())
@@ -70,6 +72,7 @@ func namesNewClass(req *request[anyObject]) bool {
 	if req.Namespace == "" || group == releaseResource.Group || group == applicationGroup {
 		return false
 	}
+
 	object, old := req.objects()
 	class := object.Metadata.Annotations[policy.ClassAnnotation]
 	isNew := old == nil || old.Metadata.Annotations[policy.ClassAnnotation] != class

@@ -77,7 +77,9 @@ const (
 // severalClasses is the "class" label of a Pod that has more than one class.
 const severalClasses = "several"
 
+// observeVerdict counts a verdict in each metric that it concerns.
 func (m *Metrics) observeVerdict(info requestInfo, v *review.Verdict) {
+	// Only these reasons show that the class exists. Any other name is untrusted input.
 	class := ""
 	switch v.Reason {
 	case review.ContractKept, review.ContractBroken, review.ClassChanging, review.ClassDerived, review.ClassInvalid, review.Exempt, review.Gated:
@@ -87,12 +89,14 @@ func (m *Metrics) observeVerdict(info requestInfo, v *review.Verdict) {
 		class = severalClasses // otherwise a tenant could create a series per combination
 	}
 	m.reviews.WithLabelValues(info.resource, string(v.Kind), string(v.Reason), class, v.Facts.Action).Inc()
+
 	if v.Facts.Weighted != nil && !v.Facts.DryRun {
 		m.weights.WithLabelValues(info.resource).Inc()
 	}
 	if v.Facts.Tolerated != "" {
 		m.tolerated.WithLabelValues(string(v.Facts.Tolerated)).Inc()
 	}
+
 	m.seconds.Observe(info.duration.Seconds())
 	if info.resource == podResource.Resource {
 		m.hops.Observe(float64(v.Facts.Hops))

@@ -22,24 +22,30 @@ var (
 // never comes from a stale cache.
 func ValidatePod(config Config, mode review.Mode) http.Handler {
 	decide := func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
-		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate && req.OldObject == nil {
+		lacksOldObject := req.Operation != opCreate && req.OldObject == nil
+		if !req.isFor(podResource) || req.Object == nil || lacksOldObject {
 			return review.Verdict{}, errNotPod
 		}
+		if !req.isCreateOrUpdate() {
+			return review.Verdict{Kind: review.NotGoverned, Reason: review.Unchanged}, nil
+		}
+
 		reviewRequest := podRequest(req, mode)
 		_, old := req.objects()
-		switch {
-		case req.Operation != opCreate && req.Operation != opUpdate:
-			return review.Verdict{Kind: review.NotGoverned, Reason: review.Unchanged}, nil
-		case config.Record == nil:
+		if config.Record == nil {
 			return config.Reviewer.Judge(ctx, reviewRequest, old), nil
 		}
+
 		verdict, recording := config.Reviewer.Record(ctx, reviewRequest, old)
 		if recording != nil {
 			config.Record(recording)
 		}
 		return verdict, nil
 	}
-	evaluate := withReporting(&config, podResource.Resource, withDebugCopyHint(withoutSecondReport(&config, mode, decide)))
+
+	decide = withoutSecondReport(&config, mode, decide)
+	decide = withDebugCopyHint(decide)
+	evaluate := withReporting(&config, podResource.Resource, decide)
 	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, evaluate, podDraft))
 }
 
@@ -76,7 +82,8 @@ func (d *deviceList) UnmarshalJSON(pod []byte) error {
 // twice, with failurePolicy Fail for those Pods and Ignore for all others, so the API server can
 // decide when the server could not read the annotations.
 func podFailurePolicy(request *requestSummary) failureAction {
-	switch found, known := request.binaryAffinity(); {
+	found, known := request.binaryAffinity()
+	switch {
 	case found:
 		return failClosed
 	case known:
@@ -96,20 +103,26 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate {
 			return response{}, errNotPod
 		}
-		reviewRequest := &review.Request{Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: req.Object.Metadata.NotBefore(time.Now())}
-		reviewRequest.Devices = func() []string { return requestedDevices(req.body) }
+		reviewRequest := &review.Request{
+			Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode,
+			Now: req.Object.Metadata.NotBefore(time.Now()), Devices: func() []string { return requestedDevices(req.body) },
+		}
+
 		var ops []review.PatchOp
 		if config.Mark && req.Object.Metadata.Labels == nil {
 			// The derived labels and the mark would each create the map, and the second would replace the first.
 			reviewRequest.Pod.Metadata.Labels = map[string]string{}
 			ops = append(ops, review.PatchOp{Op: "add", Path: "/metadata/labels", Value: map[string]string{}})
 		}
+
+		// The later patches apply to the Pod as the injection leaves it.
 		mutation := config.Reviewer.Mutate(ctx, reviewRequest, config.Labels)
 		reviewRequest.Pod = mutation.Pod
 		ops = slices.Concat(ops, mutation.Patch, review.Terms(reviewRequest))
 		if config.Mark {
 			ops = append(ops, review.Mark(reviewRequest)...)
 		}
+
 		resp := patchResponse(&config, req.UID, ops)
 		resp.Warnings = append(mutation.Warnings, warnAboutPodVolumes(ctx, &config, req, &mutation)...)
 		return resp, nil

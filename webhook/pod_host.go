@@ -14,6 +14,7 @@ func withHostVolumes(req *request[review.Pod]) review.Pod {
 	if pod.Spec.Host || !bytes.Contains(req.body, []byte(`hostPath"`)) {
 		return pod
 	}
+
 	again, err := decodeRequest[hostPodFlag](req.body)
 	pod.Spec.Host = err == nil && again.Object != nil && bool(*again.Object)
 	return pod

@@ -41,16 +41,20 @@ const maxWarnings = 8
 // decoded only for a preview.
 func withPreview[T, O any](config *Config, evaluate evaluator[T], draft func(O) *review.Draft) endpoint {
 	return func(ctx context.Context, in *inflight.Request) (response, *failure) {
-		previewed := false
-		resp, failed := newEndpoint(func(ctx context.Context, req *request[T]) (response, error) {
-			previewed = req.DryRun && (req.Resource != podResource || req.Operation == opCreate)
+		// Only the evaluator sees the decoded request.
+		wantsPreview := false
+		respond := newEndpoint(func(ctx context.Context, req *request[T]) (response, error) {
+			wantsPreview = req.DryRun && (req.Resource != podResource || req.Operation == opCreate)
 			return evaluate(ctx, req)
-		})(ctx, in)
-		if previewed && resp.Allowed && config.Access != nil {
-			remaining := max(0, maxWarnings-len(resp.Warnings))
-			previews := config.runPreview(ctx, func() []string { return previewObject(ctx, config, in.Body(), draft) })
-			resp.Warnings = append(resp.Warnings, previews[:min(remaining, len(previews))]...)
+		})
+		resp, failed := respond(ctx, in)
+		if !wantsPreview || !resp.Allowed || config.Access == nil {
+			return resp, failed
 		}
+
+		remaining := max(0, maxWarnings-len(resp.Warnings))
+		previews := config.runPreview(ctx, func() []string { return previewObject(ctx, config, in.Body(), draft) })
+		resp.Warnings = append(resp.Warnings, previews[:min(remaining, len(previews))]...)
 		return resp, failed
 	}
 }
@@ -71,6 +75,7 @@ func (c *Config) runPreview(ctx context.Context, preview func() []string) (warni
 			warnings = []string{"preview: skipped: internal error in the affinity webhook"}
 		}
 	}()
+
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < c.Limits.Deadline/3 {
 		return []string{"preview: skipped: too little time left before the admission deadline"}
 	}
@@ -98,11 +103,14 @@ func previewObject[O any](ctx context.Context, c *Config, body []byte, draft fun
 	case err != nil:
 		return []string{"preview: skipped: the object could not be decoded"}
 	}
+
 	d := draft(in.Request.Object)
 	if old := in.Request.OldObject; old.Kind() == '{' {
 		d.OldWorkload = old
 	}
-	d.Namespace, d.All = in.Request.Namespace, c.Access.MayListCluster(ctx, in.Request.UserInfo)
+	d.Namespace = in.Request.Namespace
+	d.All = c.Access.MayListCluster(ctx, in.Request.UserInfo)
+
 	ctx, cancel := context.WithTimeout(ctx, c.Limits.Deadline/3) // other reviews may be waiting for the snapshot
 	defer cancel()
 	d.Done = ctx.Done()

@@ -41,15 +41,17 @@ func ValidateRelease(config Config) http.Handler { return ValidateReleaseInMode(
 // ValidateReleaseInMode returns a handler that validates the class of a HelmRelease. If it cannot
 // evaluate a request, it denies it in deny mode and admits it with a warning in warn and audit mode.
 func ValidateReleaseInMode(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(withReporting(&config, releaseResource.Resource, func(ctx context.Context, req *request[review.HelmRelease]) (review.Verdict, error) {
+	decide := func(ctx context.Context, req *request[review.HelmRelease]) (review.Verdict, error) {
 		reviewRequest, err := releaseRequest(req, mode)
 		if err != nil {
 			return review.Verdict{}, err
 		}
+
 		verdict := config.Reviewer.Release(ctx, reviewRequest)
 		verdict.Warnings = append(warnAboutReleaseVolumes(ctx, &config, reviewRequest, &verdict), verdict.Warnings...)
 		return verdict, nil
-	})))
+	}
+	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(withReporting(&config, releaseResource.Resource, decide)))
 }
 
 // RefuseTouch returns a handler that denies every request. The server only ever changes one
@@ -63,10 +65,12 @@ func RefuseTouch(config Config) http.Handler {
 	}))
 }
 
+// releaseRequest converts a request to mutate or validate a HelmRelease.
 func releaseRequest(req *request[review.HelmRelease], mode review.Mode) (*review.ReleaseRequest, error) {
 	if !req.isFor(releaseResource) || !req.isCreateOrUpdate() {
 		return nil, errNotRelease
 	}
+
 	object, old := req.objects()
 	reviewRequest := &review.ReleaseRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, Mode: mode}
 	if old != nil {

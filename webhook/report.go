@@ -33,9 +33,11 @@ func withReporting[T any](config *Config, resource string, decide func(context.C
 		if err != nil {
 			return response{}, err
 		}
-		info := requestInfo{req.UID, resource, req.UserInfo.Username, time.Since(start)}
+
+		info := requestInfo{uid: req.UID, resource: resource, user: req.UserInfo.Username, duration: time.Since(start)}
 		config.Metrics.observeVerdict(info, &verdict)
 		logVerdict(config.Log, info, &verdict)
+
 		if verdict.Wrong() && !verdict.Facts.DryRun {
 			if verdict.Kind == review.Warned && verdict.Facts.Top == nil && verdict.Facts.Release == nil {
 				// No owner could be read, so the Event needs another object.
@@ -44,6 +46,7 @@ func withReporting[T any](config *Config, resource string, decide func(context.C
 			config.Recorder.Record(&verdict)
 		}
 		recordWeights(config.Recorder, &verdict)
+
 		return verdictResponse(req.UID, &verdict), nil
 	}
 }
@@ -64,6 +67,7 @@ func logVerdict(log logr.Logger, info requestInfo, v *review.Verdict) {
 	if !log.Enabled() {
 		return
 	}
+
 	annotations := newAuditAnnotations(v)
 	fields := []any{
 		"uid", info.uid, "object", v.Facts.Subject, "verdict", v.Kind, "reason", v.Reason,

@@ -47,8 +47,17 @@ func (r *request[T]) isFor(wanted resource) bool { return r.Resource == wanted &
 
 // isCreateOrUpdate reports whether the request is a CREATE or an UPDATE with the objects it needs.
 func (r *request[T]) isCreateOrUpdate() bool {
-	return r.Object != nil && (r.Operation == opCreate || r.Operation == opUpdate && r.OldObject != nil)
+	switch r.Operation {
+	case opCreate:
+		return r.Object != nil
+	case opUpdate:
+		return r.Object != nil && r.OldObject != nil
+	}
+	return false
 }
+
+// hasAnyObject reports whether the request has a new or an old object.
+func (r *request[T]) hasAnyObject() bool { return r.Object != nil || r.OldObject != nil }
 
 // objects returns the new and the old object. Each is nil if the operation has none.
 func (r *request[T]) objects() (object, old *T) {

@@ -33,22 +33,26 @@ func ValidateReservedNodes(config Config, mode review.Mode) http.Handler {
 }
 
 // ValidateReservedNodesClosed is like ValidateReservedNodes in deny mode, but denies a Pod that it cannot
-// evaluate. It reports only those Pods, because the API server sends each of its requests to that handler too.
+// evaluate. It logs, counts and records only those Pods, because the API server sends each request to
+// ValidateReservedNodes too, which reports the others.
 func ValidateReservedNodesClosed(config Config) http.Handler {
 	return newHandler(&config, nil, newEndpoint(func(ctx context.Context, req *request[review.Pod]) (response, error) {
 		v, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Deny)
 		if v.Kind != review.Unknown {
 			return verdictResponse(req.UID, &v), err
 		}
+
 		decided := func(context.Context, *request[review.Pod]) (review.Verdict, error) { return v, nil }
 		return withReporting(&config, podResource.Resource, decided)(ctx, req)
 	}))
 }
 
+// reviewReservedNodes returns the verdict of the rule for reserved nodes alone.
 func reviewReservedNodes(ctx context.Context, reviewer *review.Reviewer, req *request[review.Pod], mode review.Mode) (review.Verdict, error) {
 	if !req.isFor(podResource) || !req.isCreateOrUpdate() {
 		return review.Verdict{}, errNotPod
 	}
+
 	pod := podRequest(req, mode)
 	pod.ReservedNodesOnly = true
 	_, old := req.objects()
@@ -61,17 +65,22 @@ func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) po
 	if config.ReservedNodes == "" || lookup.Enforces(mode) {
 		return decide
 	}
+
 	return func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
+		// This report is redundant if it has the same reason as the other one, or if the other handler denies the Pod.
 		v, err := decide(ctx, req)
-		mayRepeat := v.Admits() && v.Wrong() && (v.Reason == review.ClassReserved || config.ReservedNodes == policy.Deny)
-		if err != nil || !mayRepeat {
+		mayBeRedundant := v.Admits() && v.Wrong() && (v.Reason == review.ClassReserved || config.ReservedNodes == policy.Deny)
+		if err != nil || !mayBeRedundant {
 			return v, err
 		}
+
+		// Find out whether the other handler reports the Pod. The API server sends it no node agents.
 		isNodeAgent := slices.Contains(review.Creators(decoded.DaemonSetKind), req.UserInfo.Username) && withHostVolumes(req).Spec.Host
 		reserved, err := reviewReservedNodes(ctx, config.Reviewer, req, policy.Warn) // warn mode reads only caches
 		if isNodeAgent || reserved.Reason != review.ClassReserved {
 			return v, err
 		}
+
 		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, DryRun: v.Facts.DryRun}}, nil
 	}
 }

@@ -68,12 +68,14 @@ func patchResponse(config *Config, uid types.UID, ops []review.PatchOp) response
 	if len(ops) == 0 {
 		return resp
 	}
+
 	patch, err := jsonv2.Marshal(ops, jsonv2.Deterministic(true))
 	if err != nil {
 		config.Log.Error(err, "could not encode the patch; admitting the object unchanged", "uid", uid)
 		return resp
 	}
-	resp.Patch, resp.PatchType = patch, "JSONPatch"
+	resp.Patch = patch
+	resp.PatchType = "JSONPatch"
 	return resp
 }
 

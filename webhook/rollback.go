@@ -13,15 +13,25 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// warnAboutRollback warns if an update takes a Deployment's class away. "kubectl rollout undo" does so
-// unasked, because it also restores the annotations of the old revision.
+// warnAboutRollback warns if an update removes a Deployment's class annotation, or seems to replace it by accident.
+// "kubectl rollout undo" does that as a side effect, because it also restores the annotations of the old revision.
 func warnAboutRollback(req *request[jsontext.Value], updated *review.Request, verdict *review.Verdict) []string {
 	owner := updated.Template.Owner
-	before, after := updated.Template.OldAnnotations[policy.ClassAnnotation], owner.Annotations[policy.ClassAnnotation]
-	if owner.Kind != "Deployment" || before == after || len(content.IsDNS1123Label(before)) > 0 ||
-		updated.Pod.Metadata.Annotations[policy.ClassAnnotation] != "" || slices.Contains(verdict.Facts.Classes, before) {
+	before := updated.Template.OldAnnotations[policy.ClassAnnotation]
+	after := owner.Annotations[policy.ClassAnnotation]
+	if owner.Kind != "Deployment" || before == after {
 		return nil
 	}
+	if len(content.IsDNS1123Label(before)) > 0 {
+		return nil // it named no valid class
+	}
+
+	// The change has no effect if the template names a class, or if the Pods get the old class in another way.
+	templateNamesClass := updated.Pod.Metadata.Annotations[policy.ClassAnnotation] != ""
+	if templateNamesClass || slices.Contains(verdict.Facts.Classes, before) {
+		return nil
+	}
+
 	change := "removes"
 	if after != "" {
 		if !mayBeRollback(req, updated) {
@@ -41,6 +51,7 @@ func mayBeRollback(req *request[jsontext.Value], updated *review.Request) bool {
 	if req.Options.FieldManager != "" {
 		return false
 	}
+
 	kind := updated.Template.Owner.GroupKind
 	before, _, _ := workload.Find(kind, *req.OldObject) // an unreadable template counts as changed
 	after, _, _ := workload.Find(kind, *req.Object)

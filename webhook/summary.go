@@ -73,6 +73,7 @@ func (s *requestSummary) eventTarget() *review.Owner {
 	if ref.Kind == "" || ref.Name == "" {
 		return nil
 	}
+
 	apiVersion := shortName(ref.APIVersion)
 	return &review.Owner{APIVersion: apiVersion, Object: &lineage.Object{
 		GroupKind: schema.FromAPIVersionAndKind(apiVersion, shortName(ref.Kind)).GroupKind(),
@@ -114,16 +115,19 @@ func (o *mainOwner) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if _, err := dec.ReadToken(); err != nil {
 		return err
 	}
+
 	var ref metav1.OwnerReference // reused, because the list may be very long
 	for dec.PeekKind() != jsontext.KindEndArray {
 		ref = metav1.OwnerReference{}
 		if err := json.UnmarshalDecode(dec, &ref); err != nil {
 			return err
 		}
-		if o.Name == "" || ref.Controller != nil && *ref.Controller {
+		isController := ref.Controller != nil && *ref.Controller
+		if isController || o.Name == "" {
 			*o = mainOwner(ref)
 		}
 	}
+
 	_, err := dec.ReadToken()
 	return err
 }

@@ -39,10 +39,12 @@ func warnAboutPodVolumes(ctx context.Context, config *Config, req *request[revie
 	if len(mutation.Classes) == 0 || !bytes.Contains(req.body, []byte(`"persistentVolumeClaim"`)) {
 		return nil
 	}
+
 	facts := mutation.Facts
-	if facts.Top == nil && facts.Release == nil {
+	if facts.Top == nil && facts.Release == nil { // the Event needs an object
 		facts.Top = summarize(req.body).eventTarget()
 	}
+
 	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
 		pod, err := decodeRequest[podClaims](req.body)
 		if err != nil {
@@ -64,7 +66,9 @@ func warnAboutReleaseVolumes(ctx context.Context, config *Config, req *review.Re
 	if req.Old == nil || !verdict.Admits() || class == "" || class == req.Old.Metadata.Labels[policy.ClassLabel] {
 		return nil
 	}
-	facts, meta := verdict.Facts, &req.Object.Metadata
+
+	meta := &req.Object.Metadata
+	facts := verdict.Facts
 	facts.Release = &lineage.Object{GroupKind: lineage.HelmRelease, Namespace: req.Namespace, Name: meta.Name, UID: meta.UID}
 	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
 		owner := lineage.Ref{GroupKind: lineage.HelmRelease, Namespace: req.Namespace, Name: meta.Name}
@@ -75,13 +79,18 @@ func warnAboutReleaseVolumes(ctx context.Context, config *Config, req *review.Re
 // warnAboutWorkloadVolumes returns warnings for an update that changes the class annotation of a
 // workload or of its Pod template.
 func warnAboutWorkloadVolumes(ctx context.Context, config *Config, req *request[jsontext.Value], updated *review.Request, verdict *review.Verdict) []string {
-	if req.Operation != opUpdate || req.OldObject == nil || len(verdict.Facts.Classes) == 0 || !bytes.Contains(req.body, []byte(`"`+policy.ClassAnnotation+`"`)) {
+	if req.Operation != opUpdate || req.OldObject == nil || len(verdict.Facts.Classes) == 0 {
 		return nil
 	}
+	if !bytes.Contains(req.body, []byte(`"`+policy.ClassAnnotation+`"`)) {
+		return nil // neither object has the annotation, so the old one need not be decoded
+	}
+
 	named := func(r *review.Request) string {
 		return cmp.Or(r.Pod.Metadata.Annotations[policy.ClassAnnotation], r.Template.Owner.Annotations[policy.ClassAnnotation])
 	}
-	if old, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.OldObject); err != nil || named(old) == named(updated) {
+	old, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.OldObject)
+	if err != nil || named(old) == named(updated) {
 		return nil
 	}
 	return warnAboutOwnerVolumes(ctx, config, verdict.Facts, req.Resource, updated.Template.Owner)
@@ -98,7 +107,10 @@ func warnAboutResourceVolumes(ctx context.Context, config *Config, req *request[
 
 // warnAboutOwnerVolumes returns warnings about the volumes of the Pods that an object owns.
 func warnAboutOwnerVolumes(ctx context.Context, config *Config, facts review.Facts, of resource, owner *lineage.Object) []string {
-	facts.Top, facts.Release = &review.Owner{APIVersion: of.Group + "/" + of.Version, Object: owner}, nil
+	// The Event goes to that object only.
+	facts.Top = &review.Owner{APIVersion: of.Group + "/" + of.Version, Object: owner}
+	facts.Release = nil
+
 	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
 		ref := lineage.Ref{GroupKind: owner.GroupKind, Namespace: owner.Namespace, Name: owner.Name}
 		return check.Owner(ctx, owner.Namespace, ref, facts.Classes)
@@ -122,16 +134,19 @@ func checkVolumes(ctx context.Context, config *Config, facts review.Facts, find 
 	if config.Volumes == nil {
 		return nil
 	}
+
 	timeout := volumeCheckTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/2)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	conflicts, err := find(ctx, review.VolumeCheck{Reviewer: config.Reviewer, Volumes: config.Volumes})
 	if err != nil {
 		config.Log.Info("could not check whether the class can reach the volumes", "object", facts.Subject, "error", bounded.Shorten(err.Error(), maxErrorBytes))
 	}
+
 	verdict := review.VolumeVerdict(facts, conflicts, err)
 	if verdict.Wrong() && !facts.DryRun {
 		config.Recorder.Record(&verdict)

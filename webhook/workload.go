@@ -30,27 +30,38 @@ func isWorkload(r resource) bool {
 // has a malformed or deprecated binary affinity value. It never denies a request: other webhooks
 // may still change the Pods, which are validated when they are created.
 func ValidateWorkload(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, alwaysFailOpen, withPreview(&config, func(ctx context.Context, req *request[jsontext.Value]) (response, error) {
+	evaluate := func(ctx context.Context, req *request[jsontext.Value]) (response, error) {
 		if req.Object == nil || req.Subresource != "" || !isWorkload(req.Resource) {
 			return response{}, review.ErrNoTemplate
 		}
+
 		reviewRequest, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.Object)
 		if err != nil {
 			return response{}, err
 		}
-		reviewRequest.Mode, reviewRequest.DryRun, reviewRequest.Now = mode, req.DryRun, time.Now()
+		reviewRequest.Mode = mode
+		reviewRequest.DryRun = req.DryRun
+		reviewRequest.Now = time.Now()
 		if _, old := req.objects(); old != nil {
-			if reviewRequest.Template.OldAnnotations, err = annotationsOf(*old); err != nil {
+			reviewRequest.Template.OldAnnotations, err = annotationsOf(*old)
+			if err != nil {
 				return response{}, err
 			}
 		}
+
 		start := time.Now()
 		verdict := config.Reviewer.Template(ctx, reviewRequest)
 		config.Metrics.observeVerdict(requestInfo{resource: req.Resource.Resource, duration: time.Since(start)}, &verdict)
 		recordWeights(config.Recorder, &verdict)
-		warnings := slices.Concat(warnAboutRollback(req, reviewRequest, &verdict), warnAboutWorkloadVolumes(ctx, &config, req, reviewRequest, &verdict), verdict.Warnings)
+
+		warnings := slices.Concat(
+			warnAboutRollback(req, reviewRequest, &verdict),
+			warnAboutWorkloadVolumes(ctx, &config, req, reviewRequest, &verdict),
+			verdict.Warnings,
+		)
 		return response{UID: req.UID, Allowed: true, Warnings: warnings}, nil
-	}, workloadDraft))
+	}
+	return newHandler(&config, alwaysFailOpen, withPreview(&config, evaluate, workloadDraft))
 }
 
 // MutateWorkload returns a handler that injects a class into the template of a DaemonSet that names
@@ -62,6 +73,7 @@ func MutateWorkload(config Config) http.Handler {
 		if !req.isCreateOrUpdate() || req.Subresource != "" || !isWorkload(req.Resource) {
 			return response{}, review.ErrNoTemplate
 		}
+
 		var old []byte
 		if req.Operation == opUpdate {
 			old = *req.OldObject
@@ -71,6 +83,7 @@ func MutateWorkload(config Config) http.Handler {
 		if err != nil {
 			return response{}, err
 		}
+
 		resp := patchResponse(&config, req.UID, mutation.Patch)
 		resp.Warnings = mutation.Warnings
 		return resp, nil

@@ -52,6 +52,8 @@ func (a *accessChecker) MayListCluster(ctx context.Context, user webhook.User) b
 	if allowed, ok := a.cache.Get(key); ok {
 		return allowed
 	}
+
+	// Concurrent requests of one user share the reviews.
 	allowed, err := a.inFlight.Do(ctx, key, cluster.Ticket{}, func(ctx context.Context) (bool, error) {
 		return a.mayListNodesAndPods(ctx, user)
 	})
@@ -59,6 +61,7 @@ func (a *accessChecker) MayListCluster(ctx context.Context, user webhook.User) b
 		a.log.Info("SubjectAccessReview failed; omitting names from the preview", "user", user.Username, "error", err.Error())
 		return false
 	}
+
 	a.cache.Add(key, allowed)
 	return allowed
 }

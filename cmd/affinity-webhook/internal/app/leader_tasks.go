@@ -35,6 +35,7 @@ func (s *server) setUpLeaderTasks() error {
 	if !o.leaderElect {
 		return nil
 	}
+
 	var placements *reconcile.Placements
 	if o.recordsRetention > 0 {
 		scheduler, err := files.Source{}.Scheduler(o.schedulerConfigFile)
@@ -49,16 +50,20 @@ func (s *server) setUpLeaderTasks() error {
 		}
 		s.watch.Bound = placements.Bound
 	}
+
 	s.checks.Violations = s.auditor.ReleaseViolations
 	var reports *reconcile.Reports
 	if o.reportsInterval > 0 {
 		reports = &reconcile.Reports{Audit: s.auditor.PolicyReports, Reader: s.live, Every: o.reportsInterval}
 	}
+
 	publisher, err := s.newPublisher()
 	if err != nil {
 		return err
 	}
-	election, err := newLeaderElection(s.config, o.leaderNamespace, func(ctx context.Context) { s.runLeaderTasks(ctx, placements, reports, publisher) }, s.manager)
+
+	tasks := func(ctx context.Context) { s.runLeaderTasks(ctx, placements, reports, publisher) }
+	election, err := newLeaderElection(s.config, o.leaderNamespace, tasks, s.manager)
 	if err != nil {
 		return err
 	}
@@ -70,6 +75,7 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 	if !s.options.failStaticReplay {
 		return nil, nil
 	}
+
 	owners, err := s.newOwnerReader(cluster.Options{Share: cluster.Share{Holder: tenantv1.Top}})
 	if err != nil {
 		return nil, err
@@ -78,11 +84,19 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create the Pod client: %w", err)
 	}
+
 	options := s.auditor.Options
-	options.Node, options.Deployers = s.cachedNode, state.Fixed{State: s.state}
+	options.Node = s.cachedNode
+	options.Deployers = state.Fixed{State: s.state}
 	return &failstatic.Publisher{
-		Policy: s.state.Policy, Synced: s.auditor.Synced, Decider: decisions.Decider{Options: options, Labels: s.options.derivedLabels()},
-		Owners: owners, Config: s.config, Pods: core.Pods(""), Reader: s.live, Client: s.manager.GetClient(),
+		Policy:     s.state.Policy,
+		Synced:     s.auditor.Synced,
+		Decider:    decisions.Decider{Options: options, Labels: s.options.derivedLabels()},
+		Owners:     owners,
+		Config:     s.config,
+		Pods:       core.Pods(""),
+		Reader:     s.live,
+		Client:     s.manager.GetClient(),
 		PolicyName: s.options.failStatic.name.Name + "-replay",
 	}, nil
 }
@@ -93,13 +107,15 @@ func (s *server) labelDeriver() func(context.Context, *corev1.Pod) map[string]st
 	begin := func(namespace string) review.Reads { return s.auditor.Lineage.Begin(namespace) }
 	reviewer := review.New(begin, state.Fixed{State: s.state}, s.auditor.Options)
 	keys := slices.Concat(review.ClassLabels(), review.ApplicationLabels())
+
 	return func(ctx context.Context, pod *corev1.Pod) map[string]string {
 		labels := map[string]string{} // not nil, so that the patch has one operation for each label
 		maps.Copy(labels, pod.Labels)
 		request := &review.Request{Namespace: pod.Namespace}
 		request.Pod.Metadata = review.Metadata{Name: pod.Name, UID: pod.UID, Labels: labels, Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences}
+
 		for _, op := range reviewer.Labels(ctx, request, keys) {
-			labels[op.Key], _ = op.Value.(string)
+			labels[op.Key], _ = op.Value.(string) // a removed label becomes empty
 		}
 		return labels
 	}
@@ -119,6 +135,7 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 	if publisher != nil {
 		go publisher.Run(ctx, log)
 	}
+
 	err := reconcile.Run(ctx, reconcile.Config{
 		State: s.state, Client: s.manager.GetClient(), Changes: s.changes,
 		Usage: s.usage, Children: s.children, Closed: s.closed, Checks: s.checks, Live: s.policies, Log: log,

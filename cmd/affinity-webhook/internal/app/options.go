@@ -51,6 +51,8 @@ type options struct {
 
 func (o *options) addFlags(f *pflag.FlagSet) {
 	o.limits = webhook.DefaultLimits()
+
+	// Listeners and client authentication.
 	f.StringVar(&o.https.Host, "webhook-host", "",
 		"address that the webhook server listens on; empty for all interfaces")
 	f.IntVar(&o.https.Port, "webhook-port", 9443,
@@ -69,6 +71,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"`address` that serves /metrics; 0 disables it")
 	f.StringVar(&o.probeAddr, "health-probe-bind-address", ":8081",
 		"`address` that serves /healthz and /readyz; 0 disables them")
+
+	// Leader election and the published settings.
 	f.BoolVar(&o.leaderElect, "leader-elect", false,
 		"elect a leader, which updates status, finalizers and HelmReleases; without this flag no replica does that work. Every replica serves admission requests")
 	f.StringVar(&o.leaderNamespace, "leader-election-namespace", "",
@@ -77,6 +81,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"make the leader write the server's settings to the ConfigMap "+settings.Namespace+"/"+settings.Name+", from which affinityctl reads them")
 	f.StringVar(&o.name, "name", "affinity-webhook",
 		"`name` of the server's Deployment, Service and webhook configurations; used only in the published settings")
+
+	// Reviews.
 	f.BoolVar(&o.podLabels, "pod-labels", true,
 		"label Pods with their class and application; if false, --lineage-labels has no effect")
 	f.BoolVar(&o.lineageLabels, "lineage-labels", true,
@@ -88,6 +94,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"comma-separated `taints`, as key[=value]:effect, that the webhook configurations protect while the server is down; used only in the published settings")
 	f.StringVar(&o.configFile, "config", "",
 		"configuration `file` that says how to deliver a class to charts that do not read the _scheduling value")
+
+	// Optional features.
 	f.BoolVar(&o.previews, "previews", true,
 		"add placement and impact previews to the responses to dry runs; if false, the server caches only Pods with binary affinity tags and creates no SubjectAccessReviews")
 	f.StringVar(&o.schedulerConfigFile, "scheduler-config", "",
@@ -104,6 +112,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"`namespace/name` of the ConfigMap that the leader maintains for the fail-static admission policy, which validates Pods while the server is down; empty disables it")
 	f.BoolVar(&o.failStaticReplay, "fail-static-replay", false,
 		"make the leader publish its decisions as AffinityReplays, which admission policies replay while the server is down. Needs --fail-static and --leader-elect")
+
+	// Limits.
 	f.Float32Var(&o.qps, "kube-api-qps", 200,
 		"maximum sustained requests per second to the API server, for each of the server's clients")
 	f.IntVar(&o.burst, "kube-api-burst", 400,
@@ -116,6 +126,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"maximum memory in `bytes` for all admission requests in progress, counting their bodies and decoded objects; further requests wait until their deadline")
 	f.Int64Var(&o.limits.Body, "max-review-bytes", o.limits.Body,
 		"maximum size of one admission request in `bytes`")
+
+	// Logging: controller-runtime's flags, with our own help text.
 	zapFlags := flag.NewFlagSet("zap", flag.ContinueOnError)
 	o.zap.BindFlags(zapFlags)
 	for name, usage := range map[string]string{
@@ -133,21 +145,31 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 // validate checks the flags that depend on one another.
 func (o *options) validate() error {
 	errs := []error{o.https.ClientAuth.Validate()}
+
+	canRecord := o.recordsNamespace != "" && o.previews && o.leaderElect
 	switch {
 	case o.recordsRetention < 0:
 		errs = append(errs, errors.New("--placement-records must not be negative"))
-	case o.recordsRetention > 0 && (o.recordsNamespace == "" || !o.previews || !o.leaderElect):
+	case o.recordsRetention > 0 && !canRecord:
 		errs = append(errs, errors.New("--placement-records needs --placement-records-namespace, --leader-elect and --previews"))
 	}
-	if o.reportsInterval < 0 || o.reportsInterval > 0 && !o.leaderElect {
+
+	reportsWithoutLeader := o.reportsInterval > 0 && !o.leaderElect
+	if o.reportsInterval < 0 || reportsWithoutLeader {
 		errs = append(errs, errors.New("--policy-reports must not be negative, and needs --leader-elect"))
 	}
-	if o.failStaticReplay && (!o.failStatic.isSet() || !o.leaderElect) {
+
+	canReplay := o.failStatic.isSet() && o.leaderElect
+	if o.failStaticReplay && !canReplay {
 		errs = append(errs, errors.New("--fail-static-replay needs --fail-static and --leader-elect"))
 	}
-	if o.rules.Scope.PlatformInject && o.rules.Scope.PlatformKey == "" && o.rules.Scope.AllMode == "" {
+
+	scope := &o.rules.Scope
+	selectsPlatform := scope.PlatformKey != "" || scope.AllMode != ""
+	if scope.PlatformInject && !selectsPlatform {
 		errs = append(errs, errors.New("--platform-inject needs --platform-label or --platform-all"))
 	}
+
 	return errors.Join(errs...)
 }
 

@@ -36,6 +36,7 @@ func run(ctx context.Context, o *options) error {
 		return err
 	}
 	telemetry.SetGlobalLogger(telemetry.NewLogger(&o.zap))
+
 	limit, err := setMemoryLimit()
 	if err != nil {
 		return err
@@ -43,12 +44,15 @@ func run(ctx context.Context, o *options) error {
 	if limit > 0 {
 		ctrl.Log.Info("set the Go runtime's soft memory limit", "bytes", limit)
 	}
+
 	config, err := ctrl.GetConfig()
 	if err != nil {
 		return fmt.Errorf("load the kubeconfig or in-cluster configuration: %w", err)
 	}
-	config.QPS, config.Burst = o.qps, o.burst
+	config.QPS = o.qps
+	config.Burst = o.burst
 	config.Wrap(feed.FieldFilterTransport)
+
 	server, err := newServer(o, config)
 	if err != nil {
 		return err
@@ -93,6 +97,7 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 	if o.exemptApplications {
 		o.https.ClientAuth.ExemptPaths = []string{validateTenantPath, validateApplicationPath, validateMetadataPath}
 	}
+
 	var err error
 	s.manager, err = manager.New(config, manager.Options{
 		Scheme:                  state.Scheme(),
@@ -105,14 +110,26 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create the controller manager: %w", err)
 	}
-	if s.deliveries, err = files.ReadDeliveryConfig(o.configFile); err != nil {
+	s.deliveries, err = files.ReadDeliveryConfig(o.configFile)
+	if err != nil {
 		return nil, err
 	}
-	if s.events, s.stopEvents, err = telemetry.NewEvents(config, s.manager.GetScheme()); err != nil {
+	s.events, s.stopEvents, err = telemetry.NewEvents(config, s.manager.GetScheme())
+	if err != nil {
 		return nil, fmt.Errorf("create the Event recorder: %w", err)
 	}
+
 	// Each step uses what the earlier ones have set.
-	for _, step := range []func() error{s.setUpState, s.setUpReaders, s.setUpAuditor, s.setUpOlderReplicas, s.setUpWebhooks, s.setUpLeaderTasks, s.setUpMonitoring} {
+	steps := []func() error{
+		s.setUpState,
+		s.setUpReaders,
+		s.setUpAuditor,
+		s.setUpOlderReplicas,
+		s.setUpWebhooks,
+		s.setUpLeaderTasks,
+		s.setUpMonitoring,
+	}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			s.stopEvents()
 			return nil, err
@@ -131,9 +148,12 @@ func (s *server) setUpReaders() (err error) {
 	if err != nil {
 		return err
 	}
-	s.live = liveReader{s.manager.GetAPIReader(), s.owners.Ready}
-	s.policies, s.places = feed.NewPolicies(s.state, s.live), feed.NewPlaces(s.state, s.watch, s.live)
-	s.policies.Watch, s.watch.Ready = s.watch, s.owners.Ready
+
+	s.live = liveReader{Reader: s.manager.GetAPIReader(), ready: s.owners.Ready}
+	s.policies = feed.NewPolicies(s.state, s.live)
+	s.policies.Watch = s.watch
+	s.places = feed.NewPlaces(s.state, s.watch, s.live)
+	s.watch.Ready = s.owners.Ready
 	return nil
 }
 
@@ -163,12 +183,14 @@ func (s *server) setUpMonitoring() error {
 		UnknownModes: func() []string { return s.state.Policy().UnknownModes() },
 		CertDir:      s.options.https.CertDir,
 	})
-	for name, check := range map[string]healthz.Checker{
+
+	checks := map[string]healthz.Checker{
 		"classes":   syncedCheck(s.watch.HasSynced, state.AffinityClass, state.AffinityExemption, s.state.Options().Tenants.Kind().GroupKind(), state.Namespace),
 		"inventory": syncedCheck(s.watch.HasSynced, feed.Placed()...),
 		"releases":  syncedCheck(s.watch.HasSynced, state.HelmRelease),
 		"webhook":   s.manager.GetWebhookServer().StartedChecker(),
-	} {
+	}
+	for name, check := range checks {
 		startup := &startupCheck{check: check, log: s.manager.GetLogger().WithName("readiness").WithValues("check", name)}
 		if err := s.manager.AddReadyzCheck(name, startup.run); err != nil {
 			return err

@@ -40,26 +40,33 @@ func (s *server) publishSettings(ctx context.Context) {
 	if !s.options.publishSettings {
 		return
 	}
-	published, failing := s.configuredSettings(), false
+
+	published := s.configuredSettings()
 	log := s.manager.GetLogger().WithName("settings")
 	authorization, err := authorizationclient.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
 	if err != nil {
 		log.Error(err, "cannot publish the settings")
 		return
 	}
-	if published.SchedulerConfig, err = readPublicSchedulerConfig(s.options.schedulerConfigFile); err != nil {
+	published.SchedulerConfig, err = readPublicSchedulerConfig(s.options.schedulerConfigFile)
+	if err != nil {
 		log.Error(err, "publishing the settings without the scheduler configuration")
 	}
+
+	failedBefore := false
 	for ctx.Err() == nil {
 		published.CertificateNotAfter, _ = telemetry.CertificateExpiry(s.options.https.CertDir) // zero means unknown
 		published.ReadableKinds, published.ReadableKindsComplete, err = readableKinds(ctx, authorization.SelfSubjectRulesReviews())
 		err = errors.Join(err, storeSettings(ctx, s.live, s.manager.GetClient(), published))
+
+		// Only the first failure in a row is logged, and retried early.
 		wait := settingsInterval
-		if err != nil && !failing && ctx.Err() == nil {
+		if err != nil && !failedBefore && ctx.Err() == nil {
 			log.Info("could not publish all settings; will retry", "error", err.Error())
 			wait = settingsRetryInterval
 		}
-		failing = err != nil
+		failedBefore = err != nil
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(wait):
@@ -71,13 +78,22 @@ func (s *server) publishSettings(ctx context.Context) {
 func (s *server) configuredSettings() *settings.Settings {
 	o := s.options
 	podNamespace, _ := os.ReadFile(podNamespaceFile) // outside a cluster, the flag is required
+
 	published := settings.FromRules(&o.rules)
-	published.Version, published.Name = version(), o.name
+	published.Version = version()
+	published.Name = o.name
 	published.Namespace = cmp.Or(o.leaderNamespace, strings.TrimSpace(string(podNamespace)))
-	published.Delivery, published.OwnerKindsRole = s.deliveries, o.ownerKindsRole
-	published.PodLabels, published.LineageLabels = o.podLabels, o.lineageLabels
-	published.Previews, published.FailStatic, published.PolicyReports = o.previews, o.failStatic.isSet(), o.reportsInterval > 0
-	published.FailStaticReplay, published.ReservedNodes.Taints = o.failStaticReplay, o.reservedTaints
+
+	published.Delivery = s.deliveries
+	published.OwnerKindsRole = o.ownerKindsRole
+	published.PodLabels = o.podLabels
+	published.LineageLabels = o.lineageLabels
+	published.ReservedNodes.Taints = o.reservedTaints
+
+	published.Previews = o.previews
+	published.PolicyReports = o.reportsInterval > 0
+	published.FailStatic = o.failStatic.isSet()
+	published.FailStaticReplay = o.failStaticReplay
 	if o.recordsRetention > 0 {
 		published.PlacementRecordsNamespace = o.recordsNamespace
 	}
@@ -90,13 +106,16 @@ func storeSettings(ctx context.Context, reader client.Reader, writer client.Writ
 	if err != nil {
 		return err
 	}
-	key, stored := client.ObjectKey{Namespace: settings.Namespace, Name: settings.Name}, &corev1.ConfigMap{}
+
+	key := client.ObjectKey{Namespace: settings.Namespace, Name: settings.Name}
+	stored := &corev1.ConfigMap{}
 	if err := reader.Get(ctx, key, stored); err != nil {
 		return fmt.Errorf("read ConfigMap %s: %w", key, err)
 	}
 	if stored.Data[settings.Key] == string(text) {
 		return nil
 	}
+
 	updated := stored.DeepCopy()
 	updated.Data = map[string]string{settings.Key: string(text)}
 	if err := writer.Patch(ctx, updated, client.MergeFrom(stored)); err != nil {
@@ -105,20 +124,26 @@ func storeSettings(ctx context.Context, reader client.Reader, writer client.Writ
 	return nil
 }
 
-// readableKinds returns the resources that the server may get, by API group. A review needs a
-// namespace. In that of the settings, the server has only cluster-wide rules and rules for one name.
+// readableKinds returns the resources that the server may get, by API group. A SelfSubjectRulesReview
+// needs a namespace. In the namespace of the settings, the server has only cluster-wide rules and rules for
+// one named object, so skipping the latter leaves the cluster-wide ones.
 func readableKinds(ctx context.Context, reviews authorizationclient.SelfSubjectRulesReviewInterface) (kinds map[string][]string, complete bool, err error) {
 	review := &authorizationv1.SelfSubjectRulesReview{Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: settings.Namespace}}
-	if review, err = reviews.Create(ctx, review, metav1.CreateOptions{}); err != nil {
+	review, err = reviews.Create(ctx, review, metav1.CreateOptions{})
+	if err != nil {
 		return nil, false, fmt.Errorf("list the server's permissions: %w", err)
 	}
+
 	kinds = map[string][]string{}
 	for _, rule := range review.Status.ResourceRules {
-		if len(rule.ResourceNames) > 0 || !slices.Contains(rule.Verbs, "get") && !slices.Contains(rule.Verbs, "*") {
+		allowsGet := slices.Contains(rule.Verbs, "get") || slices.Contains(rule.Verbs, "*")
+		if !allowsGet || len(rule.ResourceNames) > 0 {
 			continue
 		}
 		for _, group := range rule.APIGroups {
-			kinds[group] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(kinds[group], rule.Resources))))
+			resources := slices.Concat(kinds[group], rule.Resources)
+			slices.Sort(resources)
+			kinds[group] = slices.Compact(resources)
 		}
 	}
 	return kinds, !review.Status.Incomplete, nil
@@ -130,6 +155,7 @@ func readPublicSchedulerConfig(file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
+
 	in, err := os.Open(file)
 	if err != nil {
 		return "", err
@@ -146,6 +172,7 @@ func readPublicSchedulerConfig(file string) (string, error) {
 	if err := json.Unmarshal(documents[0].JSON, &config); err != nil {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}
+
 	public := configv1.KubeSchedulerConfiguration{TypeMeta: config.TypeMeta, Profiles: config.Profiles, PercentageOfNodesToScore: config.PercentageOfNodesToScore}
 	for i := range config.Extenders {
 		e := &config.Extenders[i]
@@ -153,6 +180,7 @@ func readPublicSchedulerConfig(file string) (string, error) {
 			URLPrefix: fmt.Sprintf("#%d", i+1), FilterVerb: e.FilterVerb, PrioritizeVerb: e.PrioritizeVerb, Weight: e.Weight,
 		})
 	}
+
 	text, err := json.Marshal(&public)
 	return string(text), err
 }

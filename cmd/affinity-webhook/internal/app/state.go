@@ -24,20 +24,23 @@ func (s *server) setUpState() error {
 	if err != nil {
 		return fmt.Errorf("create the watch client: %w", err)
 	}
+
 	options := s.options.rules
 	options.Extent = state.TagsOnly
+	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace}
 	if s.options.previews {
 		options.Extent = state.Previews
-	}
-	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace}
-	if s.options.previews { // they are watched anyway, so warnings about volumes need no API call
+		// Previews watch claims and volumes anyway. Caching them whole saves the warnings about volumes an API call.
 		options.Whole = append(options.Whole, state.PersistentVolumeClaim, state.PersistentVolume)
 	}
 	options.Observe = state.Observer{Object: s.onObject, Gone: s.onGone, Release: s.onRelease, Tenant: s.onTenant}
 	s.state = state.New(options)
 
+	// The observers above pass each change on to these inputs of the leader's reconcilers.
 	releases := s.state.Releases()
-	s.usage, s.changes, s.closed = reconcile.NewUsage(), &reconcile.Changes{}, &reconcile.Closed{Releases: releases}
+	s.usage = reconcile.NewUsage()
+	s.changes = &reconcile.Changes{}
+	s.closed = &reconcile.Closed{Releases: releases}
 	s.children = reconcile.NewChildren(releases)
 	s.children.Adopt = &reconcile.Adoption{All: releases.All, In: releases.Releases, Deploying: releases.Deploying, Policy: s.state.Policy, Deliveries: s.deliveries}
 	s.checks = &reconcile.ReleaseChecks{Releases: releases, Policy: s.state.Policy, Deliveries: s.deliveries}
@@ -50,7 +53,8 @@ func (s *server) setUpState() error {
 // newOwnerReader returns a reader of owners that takes HelmReleases from the cached state. It must be
 // called before the watch starts.
 func (s *server) newOwnerReader(options cluster.Options) (*cluster.Reader, error) {
-	options.Config, options.Releases = s.config, s.state.Releases()
+	options.Config = s.config
+	options.Releases = s.state.Releases()
 	reader, err := cluster.New(options)
 	if err != nil {
 		return nil, err
@@ -69,13 +73,18 @@ func (s *server) clearOwnerCaches() {
 // onObject handles an object that was created or updated.
 func (s *server) onObject(kind schema.GroupKind, object client.Object) {
 	s.onChange(kind, client.ObjectKeyFromObject(object))
-	if kind == state.Namespace {
-		namespace, _ := s.options.rules.Scope.ReadMetadata(object.GetName(), object.GetLabels(), object.GetAnnotations())
-		s.usage.SetNamespace(object.GetName(), namespace.Classes())
-		for _, name := range append(s.state.Policy().Below(object.GetName()), object.GetName()) { // its allow-list applies below it
-			s.children.Namespace(name)
-			s.checks.Namespace(name)
-		}
+	if kind != state.Namespace {
+		return
+	}
+
+	name := object.GetName()
+	namespace, _ := s.options.rules.Scope.ReadMetadata(name, object.GetLabels(), object.GetAnnotations())
+	s.usage.SetNamespace(name, namespace.Classes())
+
+	// The allow-list of a namespace also applies to the tenant namespaces below it.
+	for _, affected := range append(s.state.Policy().Below(name), name) {
+		s.children.Namespace(affected)
+		s.checks.Namespace(affected)
 	}
 }
 
@@ -95,11 +104,12 @@ func (s *server) onChange(kind schema.GroupKind, name types.NamespacedName) {
 // onRelease records which classes a HelmRelease uses, and notifies the release reconcilers. before
 // is nil for a new release, and after is nil for a deleted one.
 func (s *server) onRelease(before, after *lineage.Object) {
-	release, classes := before, []string(nil)
 	if after != nil {
-		release, classes = after, policy.Refers(after)
+		s.usage.Set(after.Namespace+"/"+after.Name, policy.Refers(after)...)
+	} else {
+		s.usage.Set(before.Namespace + "/" + before.Name)
 	}
-	s.usage.Set(release.Namespace+"/"+release.Name, classes...)
+
 	s.children.Changed(before, after)
 	s.closed.Changed(before, after)
 	s.checks.Changed(before, after)

@@ -37,6 +37,7 @@ func (c claimReader) boundVolumes(ctx context.Context, namespace string, claims 
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	var volumes []*corev1.PersistentVolume
 	for _, claim := range claims {
 		volume, err := c.volumes.Bound(ctx, namespace, claim)
@@ -45,7 +46,9 @@ func (c claimReader) boundVolumes(ctx context.Context, namespace string, claims 
 		}
 		if volume != nil {
 			volumes = append(volumes, volume)
-		} else if err := c.checkUnbound(ctx, namespace, claim); err != nil {
+			continue
+		}
+		if err := c.checkUnbound(ctx, namespace, claim); err != nil {
 			return nil, err
 		}
 	}
@@ -60,6 +63,8 @@ func (c claimReader) checkUnbound(ctx context.Context, namespace, name string) e
 		return err
 	}
 	defer release()
+
+	// The claim must ask for a new, empty volume that has no node yet.
 	var claim corev1.PersistentVolumeClaim
 	if err := c.reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &claim); err != nil {
 		return client.IgnoreNotFound(err)
@@ -67,9 +72,12 @@ func (c claimReader) checkUnbound(ctx context.Context, namespace, name string) e
 	spec := &claim.Spec
 	isPlaced := spec.VolumeName != "" || claim.Annotations[selectedNodeAnnotation] != ""
 	hasSource := spec.DataSource != nil || spec.DataSourceRef != nil || spec.Selector != nil
-	if isPlaced || hasSource || spec.StorageClassName == nil || *spec.StorageClassName == "" {
+	hasClass := spec.StorageClassName != nil && *spec.StorageClassName != ""
+	if isPlaced || hasSource || !hasClass {
 		return errVolumeMayBeElsewhere
 	}
+
+	// Its StorageClass must create the volume wherever the Pod is scheduled.
 	var class storagev1.StorageClass
 	if err := c.reader.Get(ctx, client.ObjectKey{Name: *spec.StorageClassName}, &class); err != nil {
 		return err

@@ -33,6 +33,7 @@ func (s *server) setUpWebhooks() error {
 	if err != nil {
 		return err
 	}
+
 	config := webhook.Config{
 		Labels:   o.derivedLabels(),
 		Recorder: s.events,
@@ -51,6 +52,7 @@ func (s *server) setUpWebhooks() error {
 		}
 		config.Access = newAccessChecker(clients.AuthorizationV1().SubjectAccessReviews(), s.manager.GetLogger().WithName("access"))
 	}
+
 	options := s.configuredSettings().ReviewOptions()
 	begin := review.Begin(func(namespace string) review.Reads { return s.owners.Begin(namespace) })
 	if o.reviewLogFile != "" {
@@ -58,20 +60,45 @@ func (s *server) setUpWebhooks() error {
 		if err := s.manager.Add(reviewLog); err != nil {
 			return err
 		}
-		config.Record, begin = reviewLog.Record, review.RecordReads(begin)
+		config.Record = reviewLog.Record
+		begin = review.RecordReads(begin)
 	}
-	options.Referrers, options.Subtenants, options.Deployers = s.policies, s.policies, s.policies
-	options.Releases, options.Values = s.state.Releases(), valuesReader{s.live, s.owners.Enter}
-	options.State, options.Scheduler, options.Admission = s.places, scheduler, s.state
-	options.Nodes = func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) }
-	options.ReadNode, options.BoundVolumes = s.policies.ReadNode, claimReader{config.Volumes, s.live, s.owners.Enter}.boundVolumes
-	options.Node = s.cachedNode
-	options.OlderReplicas = s.older.exist.Load
-	options.Namespaces = s.listNamespaces
-	s.reviewer = review.New(begin, s.policies, options)
-	config.Reviewer, config.CountClassUsers = s.reviewer, s.auditor.CountClassUsers
 
+	options.Scheduler = scheduler
+	s.setDataSources(&options, config.Volumes)
+	s.reviewer = review.New(begin, s.policies, options)
+
+	config.Reviewer = s.reviewer
+	config.CountClassUsers = s.auditor.CountClassUsers
+	s.registerHandlers(config)
+	return nil
+}
+
+// setDataSources connects the Reviewer's options to the server's caches and readers.
+func (s *server) setDataSources(options *review.Options, volumes review.Volumes) {
+	options.Releases = s.state.Releases()
+	options.Deployers = s.policies
+	options.Referrers = s.policies
+	options.Subtenants = s.policies
+	options.Namespaces = s.listNamespaces
+	options.Values = valuesReader{reader: s.live, acquire: s.owners.Enter}
+
+	options.Nodes = func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) }
+	options.Node = s.cachedNode
+	options.ReadNode = s.policies.ReadNode
+	options.State = s.places
+
+	options.Admission = s.state
+	options.BoundVolumes = claimReader{volumes: volumes, reader: s.live, acquire: s.owners.Enter}.boundVolumes
+	options.OlderReplicas = s.older.exist.Load
+}
+
+// registerHandlers serves every webhook path.
+func (s *server) registerHandlers(config webhook.Config) {
+	o := s.options
 	register := s.manager.GetWebhookServer().Register
+
+	// These paths exist once for each mode.
 	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {
 		// In deny mode every replica marks Pods, because failStatic can be turned on before the replica is
 		// replaced. In the other modes the mark covers the moment in which a namespace changes its mode.
@@ -83,6 +110,7 @@ func (s *server) setUpWebhooks() error {
 		register("/mutate-helmrelease"+suffix, webhook.MutateReleaseInMode(config, mode))
 		register("/validate-helmrelease"+suffix, webhook.ValidateReleaseInMode(config, mode))
 	}
+
 	register("/validate-reserved-nodes", webhook.ValidateReservedNodes(config, policy.Deny))
 	register("/validate-reserved-nodes/warn", webhook.ValidateReservedNodes(config, policy.Warn))
 	register("/validate-reserved-nodes/closed", webhook.ValidateReservedNodesClosed(config))
@@ -95,7 +123,6 @@ func (s *server) setUpWebhooks() error {
 	register("/validate-namespace", webhook.ValidateNamespace(config, o.rules.Scope))
 	register(validateMetadataPath, webhook.ValidateMetadata(config))
 	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
-	return nil
 }
 
 // cachedNode returns the named node, or nil if it is not cached.

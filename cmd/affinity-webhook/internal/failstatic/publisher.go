@@ -77,6 +77,7 @@ func (p *Publisher) Run(ctx context.Context, log logr.Logger) {
 	if !cache.WaitForCacheSync(ctx.Done(), p.Synced) {
 		return
 	}
+
 	run := func(task func(context.Context) error) {
 		if err := task(ctx); err != nil && ctx.Err() == nil {
 			log.Info("the published decisions may be out of date; will retry", "error", err.Error())
@@ -85,6 +86,7 @@ func (p *Publisher) Run(ctx context.Context, log logr.Logger) {
 	repeat := func(interval time.Duration, task func(context.Context) error) {
 		wait.Until(func() { run(task) }, interval, ctx.Done())
 	}
+
 	run(t.chooseFormat) // before the first write
 	go repeat(syncInterval, t.chooseFormat)
 	go repeat(syncInterval, t.watchPods)
@@ -97,6 +99,7 @@ func (p *Publisher) Run(ctx context.Context, log logr.Logger) {
 func (t *term) chooseFormat(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, syncInterval)
 	defer cancel()
+
 	compact := true
 	for _, kind := range []string{"MutatingAdmissionPolicy", "ValidatingAdmissionPolicy"} {
 		object := &unstructured.Unstructured{}
@@ -105,9 +108,13 @@ func (t *term) chooseFormat(ctx context.Context) error {
 		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
 			return fmt.Errorf("read %s %s: %w", kind, t.PolicyName, err)
 		}
-		compact = compact && decisions.ReadsCompact(object)
+		if !decisions.ReadsCompact(object) { // the object is empty if it could not be read
+			compact = false
+		}
 	}
-	if t.compact.Swap(compact) != compact {
+
+	wasCompact := t.compact.Swap(compact)
+	if compact != wasCompact {
 		t.log.Info("selected the format of AffinityReplays that the installed policies read", "compact", compact)
 	}
 	return nil
@@ -138,6 +145,7 @@ func (t *term) enforces(namespace string) bool {
 // watchPods passes each new or changed Pod that has an owner to its worker, until the watch cannot be
 // resumed.
 func (t *term) watchPods(ctx context.Context) error {
+	// This list only provides the resourceVersion at which the watch starts.
 	list, err := t.Pods.List(ctx, metav1.ListOptions{Limit: 1})
 	if err != nil {
 		return fmt.Errorf("list Pods: %w", err)
@@ -152,33 +160,48 @@ func (t *term) watchPods(ctx context.Context) error {
 		return fmt.Errorf("watch Pods: %w", err)
 	}
 	defer watcher.Stop()
+
+	// The workers may have missed Pods while there was no watch.
 	t.mu.Lock()
 	for _, w := range t.workers {
-		w.wantsList.Store(true) // it may have missed Pods
+		w.wantsList.Store(true)
 	}
 	t.mu.Unlock()
+
 	for event := range watcher.ResultChan() {
-		pod, isPod := event.Object.(*corev1.Pod)
-		if !isPod || event.Type == watch.Deleted || pod.DeletionTimestamp != nil || len(pod.OwnerReferences) == 0 {
-			continue
-		}
-		t.mu.Lock()
-		w := t.workers[pod.Namespace]
-		t.mu.Unlock()
-		if w == nil {
-			continue
-		}
-		stripPod(pod)
-		text, err := json.Marshal(pod)
-		switch {
-		case err != nil:
-		case event.Type == watch.Added:
-			w.addNewPod(text)
-		default:
-			w.addUpdatedPod(text)
-		}
+		t.passToWorker(event)
 	}
 	return errors.New("the watch of Pods ended")
+}
+
+// passToWorker gives the Pod of a watch event to the worker of its namespace, if the Pod can be a sample.
+func (t *term) passToWorker(event watch.Event) {
+	pod, isPod := event.Object.(*corev1.Pod)
+	if !isPod {
+		return
+	}
+	isGoingAway := event.Type == watch.Deleted || pod.DeletionTimestamp != nil
+	if isGoingAway || len(pod.OwnerReferences) == 0 {
+		return
+	}
+
+	t.mu.Lock()
+	w := t.workers[pod.Namespace]
+	t.mu.Unlock()
+	if w == nil {
+		return // the namespace is not in deny mode
+	}
+
+	stripPod(pod)
+	text, err := json.Marshal(pod)
+	if err != nil {
+		return
+	}
+	if event.Type == watch.Added {
+		w.addNewPod(text)
+	} else {
+		w.addUpdatedPod(text)
+	}
 }
 
 // stripPod removes the large fields that no sample needs. The limits of the containers show the Pod's devices.
@@ -200,6 +223,7 @@ func (t *term) checkStored(ctx context.Context) error {
 	if err := t.Reader.List(ctx, list); err != nil {
 		return fmt.Errorf("list AffinityReplays: %w", err)
 	}
+
 	var errs []error
 	versions := map[string]string{}
 	for i := range list.Items {
@@ -209,11 +233,13 @@ func (t *term) checkStored(ctx context.Context) error {
 			errs = append(errs, t.remove(ctx, item.Namespace))
 		}
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for namespace, w := range t.workers {
-		if stored := w.stored.Load(); stored != nil && stored.resourceVersion != versions[namespace] {
-			w.stored.Store(nil)
+		stored := w.stored.Load()
+		if stored != nil && stored.resourceVersion != versions[namespace] {
+			w.stored.Store(nil) // its next sync writes the object
 		}
 	}
 	return errors.Join(errs...)

@@ -16,20 +16,21 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file keeps the samples of one namespace within the limits.
+// This file keeps the samples of one namespace within the limits. A sample holds the scheduling fields that the Pods
+// of one owner share, and the server's decision on it is what the admission policies replay.
 
 // A priority says which samples are kept when a namespace reaches a limit. Lower values come first.
 type priority int
 
 const (
-	servicePriority priority = iota
-	daemonPriority
-	batchPriority  // the Pod is not restarted in place, like that of a Job
-	formerPriority // the last list had no such Pod
+	servicePriority priority = iota // a long-running Pod, such as that of a Deployment
+	daemonPriority                  // the Pod of a DaemonSet
+	batchPriority                   // the Pod is not restarted in place, like that of a Job
+	formerPriority                  // the last list had no such Pod
 )
 
-// retention is how long a sample outlives its Pods. A failure may take all Pods of a workload shortly
-// before it takes the server.
+// retention is how long a sample outlives its Pods. An outage may remove all Pods of a workload shortly
+// before it stops the server.
 const retention = 10 * time.Minute
 
 // maxSampleBytes limits the samples of one namespace. It leaves room for more than 1,000 controllers.
@@ -64,6 +65,7 @@ func newEntry(text []byte, now time.Time) *entry {
 	if bounded.Unmarshal(text, &pod, 0) != nil {
 		return nil // admission cannot decode it either
 	}
+
 	sample, _ := decisions.NewSample(&review.Pod{Metadata: pod.Metadata, Spec: pod.Spec.Spec})
 	if sample == nil {
 		return nil
@@ -102,14 +104,24 @@ func (s *sampleSet) add(e *entry) {
 	if s.byID == nil {
 		s.byID = map[string]*entry{}
 	}
+
 	if known := s.byID[e.ID]; known != nil {
-		e.MayBeTied = e.MayBeTied || known.MayBeTied && !known.inherited
+		// Keep what earlier Pods have shown about the sample.
+		if known.MayBeTied && !known.inherited {
+			e.MayBeTied = true
+		}
 		if e.Devices == nil {
 			e.Devices = known.Devices
 		}
-		e.firstSeen, e.decision, e.reason, e.decidedUnder = known.firstSeen, known.decision, known.reason, known.decidedUnder
+		e.firstSeen = known.firstSeen
+
+		// Keep the last decision until it has been made again.
+		e.decision = known.decision
+		e.reason = known.reason
+		e.decidedUnder = known.decidedUnder
 		s.bytes -= known.Size
 	}
+
 	s.byID[e.ID] = e
 	s.bytes += e.Size
 	if s.bytes > maxSampleBytes*3/2 { // the slack makes trimming rare
@@ -138,14 +150,24 @@ func (s *sampleSet) mergeMissing(other *sampleSet) {
 // that no longer have a Pod.
 func (s *sampleSet) mergeList(listed *sampleSet, began time.Time) {
 	for id, e := range s.byID {
-		switch {
-		case listed.byID[id] != nil || e.lastSeen.After(began):
-		case e.priority == batchPriority, e.priority == formerPriority && began.Sub(e.lastSeen) > retention:
+		hasPod := listed.byID[id] != nil || e.lastSeen.After(began)
+		if hasPod {
+			continue
+		}
+
+		switch e.priority {
+		case batchPriority:
 			s.remove(e)
-		case e.priority != formerPriority:
-			e.priority, e.lastSeen = formerPriority, began
+		case formerPriority:
+			if began.Sub(e.lastSeen) > retention {
+				s.remove(e)
+			}
+		default: // its retention starts now
+			e.priority = formerPriority
+			e.lastSeen = began
 		}
 	}
+
 	s.full = false
 	s.merge(listed)
 }
@@ -156,17 +178,25 @@ func (s *sampleSet) remove(e *entry) {
 }
 
 // trim drops the entries that exceed a limit, and returns the others by priority and age.
-func (s *sampleSet) trim() (kept []*entry) {
-	bytes, perOwner := 0, map[types.UID]int{}
-	for _, e := range slices.SortedFunc(maps.Values(s.byID), func(a, b *entry) int {
+func (s *sampleSet) trim() []*entry {
+	sorted := slices.SortedFunc(maps.Values(s.byID), func(a, b *entry) int {
 		return cmp.Or(cmp.Compare(a.priority, b.priority), a.firstSeen.Compare(b.firstSeen), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.ID, b.ID))
-	}) {
-		if bytes+e.Size > maxSampleBytes || perOwner[e.Owner] == decisions.MaxPerOwner {
-			s.full = s.full || e.priority != formerPriority
+	})
+
+	var kept []*entry
+	keptBytes := 0
+	perOwner := map[types.UID]int{}
+	for _, e := range sorted {
+		if keptBytes+e.Size > maxSampleBytes || perOwner[e.Owner] == decisions.MaxPerOwner {
+			if e.priority != formerPriority {
+				s.full = true
+			}
 			s.remove(e)
 			continue
 		}
-		bytes, kept = bytes+e.Size, append(kept, e)
+
+		kept = append(kept, e)
+		keptBytes += e.Size
 		perOwner[e.Owner]++
 	}
 	return kept
@@ -174,8 +204,10 @@ func (s *sampleSet) trim() (kept []*entry) {
 
 // spec returns as many decisions as fit into an AffinityReplay.
 func (s *sampleSet) spec(settings policy.Namespace, compact bool) *decisions.Spec {
-	entries, builder := s.trim(), decisions.NewBuilder(decisions.SettingsOf(settings), compact)
+	entries := s.trim()
+	builder := decisions.NewBuilder(decisions.SettingsOf(settings), compact)
 	builder.Spec.Full = s.full
+
 	for _, e := range entries {
 		var fits bool
 		if e.decision == nil {

@@ -46,6 +46,7 @@ func (w *worker) load(ctx context.Context) (*sampleSet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the AffinityReplay: %w", err)
 	}
+
 	spec, err := decisions.Decode(object)
 	if err != nil {
 		w.log.Info("the stored decisions are invalid; replacing them", "namespace", w.namespace, "error", err.Error())
@@ -64,12 +65,14 @@ func (w *worker) store(ctx context.Context, spec *decisions.Spec) error {
 	if last := w.stored.Load(); last != nil && last.digest == next.digest {
 		return nil
 	}
-	w.stored.Store(nil)
+
+	w.stored.Store(nil) // the stored object is not known until the write succeeds
 	if spec.IsEmpty() {
 		err = w.remove(ctx, w.namespace)
 	} else {
 		next.resourceVersion, err = w.replace(ctx, text)
 	}
+
 	switch {
 	case err == nil, apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		w.stored.Store(next)
@@ -88,9 +91,12 @@ func (w *worker) replace(ctx context.Context, spec json.RawMessage) (string, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	object, existing := newObject(w.namespace), &metav1.PartialObjectMetadata{}
+
+	object := newObject(w.namespace)
 	object.Object["spec"] = spec
 	object.SetLabels(map[string]string{"velero.io/exclude-from-backup": "true"}) // only the server may create it
+
+	existing := &metav1.PartialObjectMetadata{}
 	existing.SetGroupVersionKind(decisions.Kind)
 	err := w.Reader.Get(ctx, client.ObjectKeyFromObject(object), existing)
 	if apierrors.IsNotFound(err) {
@@ -105,6 +111,7 @@ func (w *worker) replace(ctx context.Context, spec json.RawMessage) (string, err
 	return object.GetResourceVersion(), nil
 }
 
+// remove deletes the AffinityReplay of a namespace, if there is one.
 func (t *term) remove(ctx context.Context, namespace string) error {
 	if err := t.writes.Wait(ctx); err != nil {
 		return err

@@ -54,33 +54,39 @@ type worker struct {
 
 	// Only sync uses these.
 	set      sampleSet
-	counted  int // this namespace's share of term.samples
-	listed   bool
-	tookOver bool
+	counted  int  // this namespace's share of term.samples
+	listed   bool // set includes the result of a list
+	tookOver bool // this leader's decisions may replace the stored ones
 }
 
 // inbox holds the samples that have arrived since the last sync.
 type inbox struct {
-	created   sampleSet
-	updated   sampleSet
-	inherited *sampleSet
-	listed    *sampleSet
+	created   sampleSet  // from the watch
+	updated   sampleSet  // from the watch
+	inherited *sampleSet // from the stored decisions, or nil
+	listed    *sampleSet // from the latest list, or nil
 	listBegan time.Time
 }
 
+// startWorker starts the two goroutines of a namespace: one lists its Pods, and the other syncs its decisions.
 func (t *term) startWorker(ctx context.Context, namespace string) *worker {
 	w := &worker{term: t, namespace: namespace, started: time.Now()}
 	ctx, w.stop = context.WithCancel(ctx)
+
 	var lastList time.Time
-	go wait.JitterUntilWithContext(ctx, func(ctx context.Context) {
-		if w.wantsList.Swap(false) || time.Since(lastList) > maxListInterval {
-			if err := w.list(ctx); err != nil {
-				w.wantsList.Store(true)
-				w.logFailure(ctx, err)
-			}
-			lastList = time.Now()
+	listIfDue := func(ctx context.Context) {
+		wanted := w.wantsList.Swap(false)
+		if !wanted && time.Since(lastList) <= maxListInterval {
+			return
 		}
-	}, minListInterval, 0.1, true)
+		if err := w.list(ctx); err != nil {
+			w.wantsList.Store(true)
+			w.logFailure(ctx, err)
+		}
+		lastList = time.Now()
+	}
+	go wait.JitterUntilWithContext(ctx, listIfDue, minListInterval, 0.1, true)
+
 	go func() {
 		wait.UntilWithContext(ctx, func(ctx context.Context) { w.logFailure(ctx, w.sync(ctx)) }, syncInterval)
 		t.samples.Add(int64(-w.counted))
@@ -98,14 +104,16 @@ func (w *worker) logFailure(ctx context.Context, err error) {
 // finished by then. Job churn then causes few writes.
 func (w *worker) addNewPod(text []byte) {
 	e := newEntry(text, time.Now())
+	if e == nil {
+		return
+	}
+
 	w.inboxMu.Lock()
 	defer w.inboxMu.Unlock()
-	switch {
-	case e == nil:
-	case e.priority == batchPriority:
+	if e.priority == batchPriority {
 		w.batch.add(e)
 		w.wantsList.Store(true)
-	default:
+	} else {
 		w.inbox.created.add(e)
 	}
 }
@@ -132,7 +140,9 @@ func (w *worker) list(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	listed, began := &sampleSet{}, time.Now()
+
+	listed := &sampleSet{}
+	began := time.Now()
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
 	_, err := feed.Items(ctx, w.Config, pods, w.namespace, func(text []byte) error {
 		if e := newEntry(text, began); e != nil {
@@ -143,27 +153,35 @@ func (w *worker) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var inherited *sampleSet
 	if !w.loaded {
-		if inherited, err = w.load(ctx); err != nil {
+		inherited, err = w.load(ctx)
+		if err != nil {
 			return err
 		}
 		w.loaded = true
 	}
+
+	// Hand the results to the next sync.
 	w.inboxMu.Lock()
 	defer w.inboxMu.Unlock()
 	w.inbox.inherited = cmp.Or(inherited, w.inbox.inherited)
 	listed.merge(&w.batch)
-	w.inbox.listed, w.inbox.listBegan, w.batch = listed, began, sampleSet{}
+	w.batch = sampleSet{}
+	w.inbox.listed = listed
+	w.inbox.listBegan = began
 	return nil
 }
 
 // sync brings the decisions up to date, and writes them if they have changed.
 func (w *worker) sync(ctx context.Context) error {
+	// 1. Merge the samples that have arrived since the last sync.
 	w.inboxMu.Lock()
 	in := w.inbox
 	w.inbox = inbox{}
 	w.inboxMu.Unlock()
+
 	if in.listed != nil {
 		w.set.mergeList(in.listed, in.listBegan)
 		w.listed = true
@@ -173,16 +191,29 @@ func (w *worker) sync(ctx context.Context) error {
 	}
 	w.set.merge(&in.created)
 	w.set.mergeMissing(&in.updated)
+
 	entries := w.set.trim()
 	w.samples.Add(int64(len(entries) - w.counted))
 	w.counted = len(entries)
 
+	// 2. Decide on them.
 	policies := w.Policy()
 	decided, complete := w.decide(ctx, entries, policies)
-	w.tookOver = w.tookOver || w.listed && complete || time.Since(w.started) > takeoverTimeout
-	stored, compact := w.stored.Load(), w.compact.Load()
+
+	// 3. A new leader keeps the stored decisions until its own are complete, or until the timeout.
+	hasAllDecisions := w.listed && complete
+	if hasAllDecisions || time.Since(w.started) > takeoverTimeout {
+		w.tookOver = true
+	}
+	if !w.tookOver {
+		return nil
+	}
+
+	// 4. Write the decisions, unless nothing has happened that could change them.
+	stored := w.stored.Load()
+	compact := w.compact.Load()
 	unchanged := !decided && in.listed == nil && stored != nil && stored.compact == compact
-	if !w.tookOver || unchanged {
+	if unchanged {
 		return nil
 	}
 	settings, _ := policies.Namespace(w.namespace)
@@ -198,21 +229,40 @@ func (w *worker) sync(ctx context.Context) error {
 func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.Snapshot) (decided, complete bool) {
 	ctx, cancel := context.WithTimeout(ctx, syncInterval)
 	defer cancel()
+
 	ownerInterval := max(minOwnerInterval, time.Duration(w.samples.Load())*ownerIntervalPerSample)
-	now, ticket, complete := time.Now(), cluster.Now(), true
+	now := time.Now()
+	ticket := cluster.Now()
+	complete = true
+
 	for _, e := range entries {
-		if now.Sub(e.ownersReset) >= ownerInterval {
-			e.ownersAsOf, e.ownersReset = ticket, now
-		} else if e.decidedUnder == policies && now.Sub(e.decidedAt) < maxDecisionAge {
+		ownersAreDue := now.Sub(e.ownersReset) >= ownerInterval
+		decisionIsCurrent := e.decidedUnder == policies && now.Sub(e.decidedAt) < maxDecisionAge
+		if decisionIsCurrent && !ownersAreDue {
 			continue
 		}
+		if ownersAreDue {
+			e.ownersAsOf = ticket
+			e.ownersReset = now
+		}
+
 		decision, reason := w.Decide(ctx, w.namespace, e.Sample, policies, w.Owners.BeginAsOf(w.namespace, e.ownersAsOf))
-		if decided, e.decidedAt = true, now; reason == decisions.OwnerUnreadable {
-			if complete, e.decidedAt = false, (time.Time{}); e.decidedUnder == policies {
-				continue // the last decision is still inside the fence
+		decided = true
+		e.decidedAt = now
+
+		// After a failed read, the next sync tries again. Until then the last decision stays if the policy is the
+		// same, because it is still inside the fence.
+		if reason == decisions.OwnerUnreadable {
+			complete = false
+			e.decidedAt = time.Time{}
+			if e.decidedUnder == policies {
+				continue
 			}
 		}
-		e.decision, e.reason, e.decidedUnder = decision, reason, policies
+
+		e.decision = decision
+		e.reason = reason
+		e.decidedUnder = policies
 	}
 	return decided, complete
 }

@@ -58,11 +58,14 @@ func (w *Writer) sync(ctx context.Context) error {
 	if !w.Watch.HasSynced(state.AffinityClass, state.AffinityExemption, w.State.Options().Tenants.Kind().GroupKind(), state.Namespace, state.HelmRelease) {
 		return nil
 	}
-	policies, governed := w.State.Policy(), map[string][]string{}
+
+	policies := w.State.Policy()
+	governed := map[string][]string{}
 	for namespace := range policies.Governed() {
 		tenant := tenantv1.Top(namespace)
 		governed[tenant] = append(governed[tenant], namespace)
 	}
+
 	selectors := w.computeSelectors(ctx, governed, w.State.Releases().All())
 	for namespace, found := range selectors {
 		selectors[namespace] = review.StaticParameter(policies, namespace, found)
@@ -76,12 +79,15 @@ const tenantTimeout = time.Second
 
 // computeSelectors returns the selectors by namespace. governed lists the namespaces by tenant.
 func (w *Writer) computeSelectors(ctx context.Context, governed map[string][]string, all []*lineage.Object) map[string]string {
-	found, releases := map[string]string{}, map[string][]*lineage.Object{}
+	// A release concerns the tenant that it is in, and the one that it deploys into.
+	releases := map[string][]*lineage.Object{}
 	for _, release := range all {
 		for _, tenant := range slices.Compact([]string{tenantv1.Top(release.Namespace), tenantv1.Top(release.Release.TargetNamespace)}) {
 			releases[tenant] = append(releases[tenant], release)
 		}
 	}
+
+	found := map[string]string{}
 	for tenant, namespaces := range governed {
 		ctx, cancel := context.WithTimeout(ctx, tenantTimeout)
 		maps.Copy(found, w.Reviewer.Static(ctx, namespaces, releases[tenant]).Selectors)
@@ -96,6 +102,7 @@ func (w *Writer) updateConfigMap(ctx context.Context, selectors map[string]strin
 	if err := w.Reader.Get(ctx, w.ConfigMap, configMap); err != nil {
 		return fmt.Errorf("read ConfigMap %s: %w", w.ConfigMap, err)
 	}
+
 	fitting, omitted := fitSelectors(selectors)
 	err := w.storeSelectors(ctx, configMap, fitting)
 	if omitted > 0 {
@@ -114,6 +121,7 @@ func (w *Writer) storeSelectors(ctx context.Context, configMap *corev1.ConfigMap
 	if err == nil {
 		return nil
 	}
+
 	stillValid := maps.Clone(configMap.Data)
 	maps.DeleteFunc(stillValid, func(namespace, was string) bool {
 		now, found := selectors[namespace]
@@ -145,9 +153,12 @@ func fitSelectors(selectors map[string]string) (fitting map[string]string, omitt
 	names := slices.SortedFunc(maps.Keys(selectors), func(a, b string) int {
 		return cmp.Or(cmp.Compare(size(a), size(b)), cmp.Compare(a, b))
 	})
-	fitting, taken := map[string]string{}, 0
+
+	fitting = map[string]string{}
+	total := 0
 	for i, namespace := range names {
-		if taken += size(namespace); taken > maxConfigMapBytes {
+		total += size(namespace)
+		if total > maxConfigMapBytes {
 			return fitting, len(names) - i
 		}
 		fitting[namespace] = selectors[namespace]

@@ -61,15 +61,18 @@ func (c *ClientAuth) configureTLS(config *tls.Config) {
 	}
 }
 
+// verify checks a client's certificate chain and its name. It reads the CA each time, so a new CA needs no restart.
 func (c *ClientAuth) verify(chain []*x509.Certificate) error {
 	text, err := os.ReadFile(c.CAFile)
 	if err != nil {
 		return fmt.Errorf("read --client-ca: %w", err)
 	}
-	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
+	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
 		return fmt.Errorf("read --client-ca: %s: the file holds no PEM certificate", c.CAFile)
 	}
+
+	intermediates := x509.NewCertPool()
 	for _, certificate := range chain[1:] {
 		intermediates.AddCert(certificate)
 	}
@@ -77,7 +80,9 @@ func (c *ClientAuth) verify(chain []*x509.Certificate) error {
 	if _, err := chain[0].Verify(options); err != nil {
 		return err
 	}
-	if name := chain[0].Subject.CommonName; len(c.AllowedNames) > 0 && !slices.Contains(c.AllowedNames, name) {
+
+	name := chain[0].Subject.CommonName
+	if len(c.AllowedNames) > 0 && !slices.Contains(c.AllowedNames, name) {
 		return fmt.Errorf("the client's common name %q is not in --client-allowed-names", name)
 	}
 	return nil

@@ -62,7 +62,8 @@ func (d *drainer) trackConnection(conn net.Conn, state http.ConnState) {
 func (c *connState) setBusy(busy bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.busy, c.wasIdle = busy, false
+	c.busy = busy
+	c.wasIdle = false
 }
 
 // closeWhenDraining adds "Connection: close" to every response once the drain has begun.
@@ -81,11 +82,15 @@ func (d *drainer) closeWhenDraining(next http.Handler) http.Handler {
 func (d *drainer) drain() (left int) {
 	d.draining.Store(true)
 	for range drainTimeout / drainInterval {
-		for conn, c := range d.conns.Range {
-			c.(*connState).closeRequested.Do(func() { go d.askToClose(conn.(*tls.Conn), c.(*connState)) })
+		for conn, value := range d.conns.Range {
+			state := value.(*connState)
+			state.closeRequested.Do(func() { go d.askToClose(conn.(*tls.Conn), state) })
 		}
 		time.Sleep(drainInterval)
-		if left = d.countConns(); !d.sawRequest.Swap(false) && left == 0 {
+
+		left = d.countConns()
+		sawRequest := d.sawRequest.Swap(false)
+		if left == 0 && !sawRequest {
 			break
 		}
 	}
@@ -105,8 +110,16 @@ func (d *drainer) countConns() (n int) {
 func (d *drainer) askToClose(conn *tls.Conn, c *connState) {
 	if conn.Handshake() != nil || conn.ConnectionState().NegotiatedProtocol == "h2" {
 		d.conns.Delete(conn)
+		return
 	}
-	for _, open := d.conns.Load(conn); open && !c.sendIfIdle(conn); _, open = d.conns.Load(conn) {
+
+	for {
+		if _, open := d.conns.Load(conn); !open {
+			return
+		}
+		if c.sendIfIdle(conn) {
+			return
+		}
 		time.Sleep(drainInterval)
 	}
 }

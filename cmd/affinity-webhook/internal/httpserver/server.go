@@ -91,12 +91,14 @@ func (s *Server) Start(ctx context.Context) error {
 	if certificate == nil {
 		return nil
 	}
+
 	config := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}, GetCertificate: certificate.GetCertificate}
 	s.clientAuth.configureTLS(config)
 	listener, err := tls.Listen("tcp", s.address, config)
 	if err != nil {
 		return err
 	}
+
 	go func() {
 		if err := certificate.Start(ctx); err != nil {
 			s.log.Error(err, "cannot watch the serving certificate; it will not be reloaded when it is renewed")
@@ -111,11 +113,13 @@ func (s *Server) serve(ctx context.Context, listener net.Listener) error {
 	go func() { failed <- server.Serve(listener) }()
 	s.serving.Store(true)
 	s.log.Info("serving", "address", s.address)
+
 	select {
 	case err := <-failed:
 		return err
 	case <-ctx.Done():
-		s.log.Info("drained", "connectionsLeft", s.drainer.drain())
+		left := s.drainer.drain()
+		s.log.Info("drained", "connectionsLeft", left)
 		return server.Shutdown(context.WithoutCancel(ctx)) // the manager's shutdown timeout applies
 	}
 }
@@ -123,7 +127,8 @@ func (s *Server) serve(ctx context.Context, listener net.Listener) error {
 // waitForCertificate waits until the certificate can be loaded, and returns nil if ctx ends first.
 // The issuer may be slower than the server, and exiting would put the Pod into CrashLoopBackOff.
 func (s *Server) waitForCertificate(ctx context.Context) *certwatcher.CertWatcher {
-	for lastError := ""; ; {
+	var lastError string
+	for {
 		watcher, err := certwatcher.New(filepath.Join(s.certDir, "tls.crt"), filepath.Join(s.certDir, "tls.key"))
 		if err == nil {
 			return watcher

@@ -67,6 +67,7 @@ func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func
 	if err != nil {
 		return Events{}, nil, err
 	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	newRecorder := func(options record.CorrelatorOptions) record.EventRecorder {
 		broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(options))
@@ -84,7 +85,9 @@ func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func
 // Record records the verdict on the HelmRelease and on the Pod's top owner. If a denied Pod has
 // neither, the Event names the Pod, although that was never stored. It does not block.
 func (e Events) Record(v *review.Verdict) {
-	owner, subject := v.Facts.Top, v.Facts.Subject
+	owner := v.Facts.Top
+	subject := v.Facts.Subject
+
 	// A missing owner is usually one that was just deleted, so its Pod is no longer wanted.
 	isDeniedPod := subject.Kind == "Pod" && v.Kind == review.Denied && v.Reason != review.OwnerBroken
 	switch {
@@ -94,6 +97,7 @@ func (e Events) Record(v *review.Verdict) {
 		pod := &corev1.ObjectReference{APIVersion: "v1", Kind: subject.Kind, Namespace: subject.Namespace, Name: subject.Name}
 		e.ownerless.Event(pod, corev1.EventTypeWarning, string(v.Reason), bounded.Shorten(v.EventMessage(), maxMessageBytes))
 	}
+
 	if release := v.Facts.Release; release != nil {
 		e.warn(&review.Owner{APIVersion: releaseAPIVersion, Object: release}, string(v.Reason), v.EventMessage())
 	}
@@ -107,10 +111,12 @@ const reasonWeighted = "BinaryWeighted"
 func (e Events) RecordWeights(v *review.Verdict) {
 	w := v.Facts.Weighted
 	if w.Once != "" {
-		if reported, _ := e.reportedWeights.ContainsOrAdd(weightsKey{w.Once, w.Message}, struct{}{}); reported {
+		reported, _ := e.reportedWeights.ContainsOrAdd(weightsKey{w.Once, w.Message}, struct{}{})
+		if reported {
 			return
 		}
 	}
+
 	target := &w.Self
 	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
 		target = owner

@@ -56,13 +56,17 @@ func NewReviewLog(file string, policy func() *policy.Snapshot, basis review.Basi
 // review, so it does not block and leaves the encoding to the writer goroutine.
 func (r *ReviewLog) Record(recording *review.Recording) {
 	lost := r.lost.Swap(0)
-	if before := r.queuedBytes.Add(recording.Size) - recording.Size; before < maxQueuedBytes {
+	queuedBefore := r.queuedBytes.Add(recording.Size) - recording.Size
+	if queuedBefore < maxQueuedBytes {
+		line := review.Line{Review: recording, Lost: int(lost)}
 		select {
-		case r.queue <- queuedRecording{review.Line{Review: recording, Lost: int(lost)}, r.policy()}:
+		case r.queue <- queuedRecording{Line: line, policy: r.policy()}:
 			return
 		default:
 		}
 	}
+
+	// The queue is full. The next recording that fits reports the losses.
 	r.queuedBytes.Add(-recording.Size)
 	r.lost.Add(lost + 1)
 }
@@ -85,21 +89,11 @@ func (r *ReviewLog) Start(ctx context.Context) error {
 	}
 }
 
-// write appends a recording. Each file starts with the policy, so that it can be replayed alone.
+// write appends a recording, or counts it as lost if that fails.
 func (r *ReviewLog) write(next queuedRecording) {
 	defer r.queuedBytes.Add(-next.Review.Size)
-	var err error
-	if r.mustRotate || r.writtenBytes > maxFileBytes {
-		err = r.out.Rotate()
-		r.writtenPolicy, r.writtenBytes, r.mustRotate = nil, 0, err != nil
-	}
-	if err == nil && r.writtenPolicy != next.policy {
-		basis := r.basis
-		basis.Policy = next.policy.Basis()
-		if err = r.writeLine(review.Line{Basis: &basis}); err == nil {
-			r.writtenPolicy = next.policy
-		}
-	}
+
+	err := r.prepareFile(next.policy)
 	if err == nil {
 		err = r.writeLine(next.Line)
 	}
@@ -109,13 +103,39 @@ func (r *ReviewLog) write(next queuedRecording) {
 	}
 }
 
+// prepareFile rotates the file if that is due, and writes the policy unless the file already has it. Each file
+// thus starts with the policy, so that it can be replayed alone.
+func (r *ReviewLog) prepareFile(policies *policy.Snapshot) error {
+	if r.mustRotate || r.writtenBytes > maxFileBytes {
+		err := r.out.Rotate()
+		r.writtenPolicy = nil
+		r.writtenBytes = 0
+		r.mustRotate = err != nil
+		if err != nil {
+			return err
+		}
+	}
+
+	if r.writtenPolicy == policies {
+		return nil
+	}
+	basis := r.basis
+	basis.Policy = policies.Basis()
+	if err := r.writeLine(review.Line{Basis: &basis}); err != nil {
+		return err
+	}
+	r.writtenPolicy = policies
+	return nil
+}
+
 func (r *ReviewLog) writeLine(line review.Line) error {
 	r.buffer.Reset()
 	if err := json.NewEncoder(&r.buffer).Encode(line); err != nil {
 		return err
 	}
+
 	n, err := r.out.Write(r.buffer.Bytes())
 	r.writtenBytes += n
-	r.mustRotate = 0 < n && n < r.buffer.Len()
+	r.mustRotate = 0 < n && n < r.buffer.Len() // the file ends in a partial line
 	return err
 }
