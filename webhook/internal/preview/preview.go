@@ -150,7 +150,7 @@ func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *pl
 	d.limitToNodes(s.Nodes())
 	options := placement.Options{Limit: maxSteps, Done: draft.Done, Scheduler: scheduler}
 	if !draft.All {
-		options.Heard = draft.Namespace // ignore the labels and affinity of other namespaces' Pods
+		options.Heard = draft.Namespace // do not reveal the anti-affinity of other namespaces' Pods
 	}
 	previews := placement.Rank(s, d.requests, options)
 

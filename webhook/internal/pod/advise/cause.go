@@ -23,6 +23,7 @@ import (
 // explain returns the cause of a Pod's violations, and the fixes. first is the most important violation,
 // and rule is its rule.
 func (a *adviser) explain(rule decide.Rule, first affinityclass.Violation) (string, []fix.Fix) {
+	// unusable is the index of the first class that does not exist, or that the namespace may not use.
 	unusable := slices.IndexFunc(a.Classes.Names, func(name string) bool {
 		class, err := a.Policy.Class(name)
 		return err != nil || !a.MayUse(class)
