@@ -1,0 +1,226 @@
+package gather_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+)
+
+// resolved is what a description says about a Pod's classes, with each class replaced by its name.
+type resolved struct {
+	Classes    gather.Classes
+	PinnedNode string
+	Injects    bool
+	Optional   string
+	Compiled   []string
+	Forbidden  []string
+	Reserved   []string
+	Unusable   string
+	Malformed  bool
+}
+
+func resolvedIn(d *gather.Description) resolved {
+	r := resolved{
+		Classes: d.Classes, PinnedNode: d.PinnedNode, Injects: d.Injects,
+		Compiled: names(d.Compiled), Forbidden: d.Forbidden, Reserved: names(d.Reserved),
+	}
+	if d.Optional != nil {
+		r.Optional = d.Optional.Class.Name()
+	}
+	if d.Unusable != nil {
+		r.Unusable = d.Unusable.Name
+		r.Malformed = d.Unusable.Malformed
+	}
+	return r
+}
+
+func names(classes []*affinityclass.Class) (list []string) {
+	for _, class := range classes {
+		list = append(list, class.Name())
+	}
+	return list
+}
+
+func zoneClass(name string) *v1alpha1.AffinityClass {
+	return objects.Class(name, map[string]string{"zone": name})
+}
+
+// oneClass returns the classes of a Pod that has only one. source is "" for the class of a release.
+func oneClass(name, origin, source string) gather.Classes {
+	classes := gather.Classes{Names: []string{name}, Origins: map[string]string{name: origin}}
+	if source != "" {
+		classes.Sources = map[string]string{name: source}
+	}
+	return classes
+}
+
+// underDeployment returns the walk from a Pod to a Deployment that names a class.
+func underDeployment(class string) lineage.Outcome {
+	deployment := &lineage.Object{Name: "web", Annotations: map[string]string{policy.ClassAnnotation: class}}
+	deployment.Kind = "Deployment"
+	return lineage.Unmanaged{Chain: []lineage.Hop{{Object: &lineage.Object{}}, {Object: deployment}}}
+}
+
+// underRelease returns the walk from a Pod to a release that is not ready, and may have a previous class.
+func underRelease(class, previous string) lineage.Outcome {
+	release := &lineage.Object{
+		GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", Release: &lineage.Release{},
+		Labels: map[string]string{policy.ClassLabel: class}, Annotations: map[string]string{policy.PreviousAnnotation: previous},
+	}
+	return lineage.Resolved{Release: release, Chain: []lineage.Hop{{Object: &lineage.Object{}}, {Object: release}}}
+}
+
+func TestDescription_ResolvesClasses(t *testing.T) {
+	const (
+		byPod        = "annotation " + policy.ClassAnnotation + " of the Pod"
+		byDeployment = "annotation " + policy.ClassAnnotation + " of Deployment web"
+		byRecord     = "annotation " + affinityclass.InjectedAnnotation + " of the Pod"
+		byNamespace  = "annotation " + policy.DefaultClassAnnotation + " of the namespace"
+	)
+	dc1 := []string{"dc1"}
+	dc2 := []string{"dc2"}
+
+	clusterDefault := zoneClass("general")
+	clusterDefault.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
+	exclusive := zoneClass("gpu")
+	exclusive.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: "NoSchedule"}}}
+
+	changedFromDC1 := func(classes gather.Classes) gather.Classes {
+		classes.Former = map[string][]string{"dc2": dc1}
+		return classes
+	}
+
+	tests := []struct {
+		name       string
+		namespace  policy.Namespace
+		extraClass *v1alpha1.AffinityClass // in addition to dc1 and dc2
+		kind       gather.Kind
+		owners     lineage.Outcome
+		controller string // the kind of the Pod's controller
+		class      string // the Pod's class annotation
+		record     string // the Pod's injection record
+		zone, node string
+		want       resolved
+	}{
+		{name: "no class"},
+		{
+			name: "the Pod's annotation", class: "dc1",
+			want: resolved{Classes: oneClass("dc1", gather.FromAnnotation, byPod), Compiled: dc1},
+		},
+		{
+			name: "the owner's annotation", controller: "ReplicaSet", owners: underDeployment("dc2"),
+			want: resolved{Classes: oneClass("dc2", gather.FromAnnotation, byDeployment), Compiled: dc2},
+		},
+		{
+			name: "the Pod's annotation overrides the owner's", class: "dc1", controller: "ReplicaSet", owners: underDeployment("dc2"),
+			want: resolved{Classes: oneClass("dc1", gather.FromAnnotation, byPod), Compiled: dc1},
+		},
+		{
+			name: "an annotation adds to the release's class", class: "dc1", owners: underRelease("dc2", ""),
+			want: resolved{
+				Classes: gather.Classes{
+					Names:   []string{"dc2", "dc1"},
+					Origins: map[string]string{"dc2": gather.FromRelease, "dc1": gather.FromAnnotation},
+					Sources: map[string]string{"dc1": byPod},
+				},
+				Compiled: []string{"dc2", "dc1"},
+			},
+		},
+		{
+			name: "a release that changes its class", owners: underRelease("dc2", "dc1"),
+			want: resolved{Classes: changedFromDC1(oneClass("dc2", gather.FromRelease, "")), Compiled: dc2},
+		},
+		{
+			name: "a copy keeps the recorded class", record: `{"classes":["dc1"],"sources":{"dc1":"release"}}`,
+			want: resolved{Classes: oneClass("dc1", gather.FromAnnotation, byRecord), Compiled: dc1},
+		},
+		{name: "a copy loses the recorded default", record: `{"classes":["dc1"],"sources":{"dc1":"default"}}`},
+		{
+			name: "the owner's class changed after the mutation", namespace: policy.Namespace{Inject: true}, kind: gather.MutatedPod,
+			controller: "ReplicaSet", owners: underDeployment("dc2"), record: `{"classes":["dc1"],"sources":{"dc1":"annotation"}}`,
+			want: resolved{Classes: changedFromDC1(oneClass("dc2", gather.FromAnnotation, byDeployment)), Compiled: dc2, Injects: true},
+		},
+
+		{
+			name: "the namespace's default", namespace: policy.Namespace{DefaultClass: "dc1"},
+			want: resolved{Classes: oneClass("dc1", gather.FromDefault, byNamespace), Compiled: dc1},
+		},
+		{name: "the namespace's default skips a DaemonSet", namespace: policy.Namespace{DefaultClass: "dc1"}, controller: "DaemonSet"},
+		{
+			name: "the cluster's default is optional", namespace: policy.Namespace{Inject: true}, extraClass: clusterDefault,
+			want: resolved{Injects: true, Optional: "general"},
+		},
+		{
+			name: "the cluster's default counts if the Pod satisfies it", namespace: policy.Namespace{Inject: true}, extraClass: clusterDefault, zone: "general",
+			want: resolved{
+				Classes: oneClass("general", gather.FromDefault, "the cluster's default"),
+				Injects: true, Optional: "general", Compiled: []string{"general"},
+			},
+		},
+		{name: "the cluster's default needs injection", extraClass: clusterDefault},
+		{
+			name: "the cluster's default skips a pinned Pod", namespace: policy.Namespace{Inject: true}, extraClass: clusterDefault, node: "n1",
+			want: resolved{Injects: true, PinnedNode: "n1"},
+		},
+		{name: "the node of a stored Pod is no pin", kind: gather.StoredPod, node: "n1"},
+
+		{
+			name: "a class outside the allow-list", namespace: policy.Namespace{Restricted: true, AllowedClasses: "dc1"}, class: "dc2",
+			want: resolved{Classes: oneClass("dc2", gather.FromAnnotation, byPod), Forbidden: dc2},
+		},
+		{
+			name: "a release's class outside the allow-list", namespace: policy.Namespace{Restricted: true, AllowedClasses: "dc1"}, owners: underRelease("dc2", ""),
+			want: resolved{Classes: oneClass("dc2", gather.FromRelease, ""), Compiled: dc2},
+		},
+		{
+			name: "an exclusive class without a grant", extraClass: exclusive, class: "gpu",
+			want: resolved{Classes: oneClass("gpu", gather.FromAnnotation, byPod), Forbidden: []string{"gpu"}, Reserved: []string{"gpu"}},
+		},
+		{
+			name: "a missing class", class: "dc3",
+			want: resolved{Classes: oneClass("dc3", gather.FromAnnotation, byPod), Unusable: "dc3"},
+		},
+		{
+			name: "a malformed name", class: "Dc_1",
+			want: resolved{Classes: oneClass("Dc_1", gather.FromAnnotation, byPod), Unusable: "Dc_1", Malformed: true},
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			tt.namespace.Mode = policy.Deny
+			policies := policy.New(zoneClass("dc1"), zoneClass("dc2")).WithNamespace("shop", tt.namespace)
+			if tt.extraClass != nil {
+				policies = policies.With(tt.extraClass)
+			}
+
+			var pod decoded.Pod
+			pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: tt.class, affinityclass.InjectedAnnotation: tt.record}
+			pod.Spec.NodeName = tt.node
+			if tt.zone != "" {
+				pod.Spec.NodeSelector = map[string]string{"zone": tt.zone}
+			}
+			if tt.controller != "" {
+				pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: tt.controller, Name: "web", Controller: new(true)}}
+			}
+			if tt.owners == nil {
+				tt.owners = lineage.Unmanaged{}
+			}
+
+			req := &gather.Request{Kind: tt.kind, Namespace: "shop", Pod: pod}
+			d := gather.Describe(req, &gather.Settings{}, tt.owners).WithPolicy(policies)
+			if diff := cmp.Diff(tt.want, resolvedIn(d), cmpopts.EquateEmpty()); diff != "" {
+				t.Errorf("unexpected description (-want +got):\n%s", diff)
+			}
+		})
+	}
+}

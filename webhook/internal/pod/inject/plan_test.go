@@ -1,0 +1,223 @@
+package inject_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/webhook/internal/decoded"
+	"github.com/cozystack/affinityclass/webhook/internal/patch"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/inject"
+)
+
+var (
+	injecting    = policy.Namespace{Mode: policy.Deny, Inject: true}
+	notInjecting = policy.Namespace{Mode: policy.Deny}
+
+	classSpecs = map[string]string{
+		"dc1":     `{nodeSelector: {zone: dc1}}`,
+		"dc2":     `{nodeSelector: {zone: dc2}}`,
+		"general": `{nodeSelector: {pool: general}}`, // the cluster's default
+		"gpu":     `{nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}]}`,
+		"either": `{nodeSelectorTerms: [
+			{matchExpressions: [{key: zone, operator: In, values: [a]}]},
+			{matchExpressions: [{key: zone, operator: In, values: [b]}]}]}`,
+	}
+)
+
+func fromYAML[T any](t *testing.T, text string) T {
+	t.Helper()
+	var value T
+	objects.Must(t, yaml.UnmarshalStrict([]byte(text), &value))
+	return value
+}
+
+// podWith returns a Pod with a spec in YAML, and with a class annotation and an injection record unless they are "".
+func podWith(t *testing.T, spec, class, record string) *corev1.Pod {
+	t.Helper()
+	pod := &corev1.Pod{Spec: fromYAML[corev1.PodSpec](t, spec)}
+	for key, value := range map[string]string{policy.ClassAnnotation: class, affinityclass.InjectedAnnotation: record} {
+		if value != "" {
+			metav1.SetMetaDataAnnotation(&pod.ObjectMeta, key, value)
+		}
+	}
+	return pod
+}
+
+func toJSON(t *testing.T, value any) []byte {
+	t.Helper()
+	text, err := json.Marshal(value)
+	objects.Must(t, err)
+	return text
+}
+
+func decode(t *testing.T, pod *corev1.Pod) *decoded.Pod {
+	t.Helper()
+	var fields decoded.Pod
+	objects.Must(t, json.Unmarshal(toJSON(t, pod), &fields))
+	return &fields
+}
+
+// patched returns the Pod after the API server has applied the operations.
+func patched(t *testing.T, pod *corev1.Pod, ops []patch.Op) *corev1.Pod {
+	t.Helper()
+	parsed, err := jsonpatch.DecodePatch(toJSON(t, append([]patch.Op{}, ops...)))
+	objects.Must(t, err)
+	text, err := parsed.Apply(toJSON(t, pod))
+	objects.Must(t, err)
+
+	var result corev1.Pod
+	objects.Must(t, json.Unmarshal(text, &result))
+	return &result
+}
+
+// planFor returns the plan for a new Pod without owners. Each node is in the zone that has its name.
+func planFor(t *testing.T, namespace policy.Namespace, pod *corev1.Pod) inject.Plan {
+	t.Helper()
+	policies := policy.New().WithNamespace("shop", namespace)
+	for name, spec := range classSpecs {
+		class := objects.Class(name, nil)
+		class.Spec = fromYAML[v1alpha1.AffinityClassSpec](t, spec)
+		if name == "general" {
+			class.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
+		}
+		policies = policies.With(class)
+	}
+
+	req := &gather.Request{Namespace: "shop", Mode: namespace.Mode, Pod: *decode(t, pod)}
+	d := gather.Describe(req, &gather.Settings{}, lineage.Unmanaged{}).WithPolicy(policies)
+	d.Lookups.Node = func(name string) (*corev1.Node, error) {
+		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"zone": name}}}, nil
+	}
+	return inject.Classes(d)
+}
+
+// required returns the field affinity of a spec in YAML. Each term is a list of requirements.
+func required(terms ...string) string {
+	text := "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: ["
+	for _, term := range terms {
+		text += "{matchExpressions: [" + term + "]},"
+	}
+	return text + "]}}}"
+}
+
+func in(key, value string) string { return "{key: " + key + ", operator: In, values: [" + value + "]}" }
+
+func TestClasses_PatchesThePod(t *testing.T) {
+	// result is a plan, with its patch applied.
+	type result struct {
+		Decided, Failed, Reverted bool
+		Classes                   []string
+		Spec                      corev1.PodSpec
+		// The fields of the Pod's record that do not repeat its spec.
+		Sources map[string]string
+		Node    string
+	}
+	annotated := func(class string) map[string]string { return map[string]string{class: gather.FromAnnotation} }
+
+	tests := []struct {
+		name                string
+		namespace           policy.Namespace
+		spec, class, record string
+		want                result
+		wantSpec            string // "" if the spec stays the same
+	}{
+		{name: "injection is off", namespace: notInjecting, spec: `{}`, class: "dc1"},
+		{name: "the class is missing", namespace: injecting, spec: `{}`, class: "dc3"},
+		{
+			name: "a class adds to the Pod's own fields", namespace: injecting, class: "gpu",
+			spec:     `{nodeSelector: {disk: ssd}, tolerations: [{key: own, operator: Exists}]}`,
+			wantSpec: `{nodeSelector: {disk: ssd, pool: gpu}, tolerations: [{key: own, operator: Exists}, {key: gpu, operator: Exists}]}`,
+			want:     result{Decided: true, Classes: []string{"gpu"}, Sources: annotated("gpu")},
+		},
+		{
+			name: "the terms of a class split the Pod's term", namespace: injecting, class: "either",
+			spec:     "{" + required(in("disk", "ssd")) + "}",
+			wantSpec: "{" + required(in("disk", "ssd")+","+in("zone", "a"), in("disk", "ssd")+","+in("zone", "b")) + "}",
+			want:     result{Decided: true, Classes: []string{"either"}, Sources: annotated("either")},
+		},
+		{
+			name: "a contradiction adds nothing", namespace: injecting, class: "dc1", spec: `{nodeSelector: {zone: dc2}}`,
+			want: result{Decided: true, Failed: true, Sources: annotated("dc1")},
+		},
+		{
+			name: "an earlier injection is replaced", namespace: injecting, class: "dc2",
+			record:   `{"classes":["dc1"],"sources":{"dc1":"annotation"},"nodeSelector":{"zone":"dc1"}}`,
+			spec:     `{nodeSelector: {disk: ssd, zone: dc1}}`,
+			wantSpec: `{nodeSelector: {disk: ssd, zone: dc2}}`,
+			want:     result{Decided: true, Reverted: true, Classes: []string{"dc2"}, Sources: annotated("dc2")},
+		},
+		{
+			name: "a class outside the allow-list is left out", class: "gpu", spec: `{}`,
+			namespace: policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: true, AllowedClasses: "dc1"},
+			want:      result{Decided: true, Sources: annotated("gpu")},
+		},
+
+		{
+			name: "a Pod without constraints requires the default", namespace: injecting, spec: `{}`,
+			wantSpec: `{nodeSelector: {pool: general}}`,
+			want:     result{Decided: true, Classes: []string{"general"}, Sources: map[string]string{"general": gather.FromDefault}},
+		},
+		{
+			name: "a Pod with constraints prefers the default", namespace: injecting, spec: `{nodeSelector: {disk: ssd}}`,
+			wantSpec: `{nodeSelector: {disk: ssd}, affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [
+				{weight: 100, preference: {matchExpressions: [` + in("pool", "general") + `]}}]}}}`,
+			want: result{Decided: true, Sources: map[string]string{}},
+		},
+		{
+			name: "an allow-list makes that Pod require the default", spec: `{nodeSelector: {disk: ssd}}`,
+			namespace: policy.Namespace{Mode: policy.Deny, Inject: true, Restricted: true, AllowedClasses: "general"},
+			wantSpec:  `{nodeSelector: {disk: ssd, pool: general}}`,
+			want:      result{Decided: true, Classes: []string{"general"}, Sources: map[string]string{"general": gather.FromDefault}},
+		},
+
+		{
+			name: "a pinned Pod gets node affinity where injection is off", namespace: notInjecting, class: "dc1", spec: `{nodeName: dc1}`,
+			wantSpec: "{nodeName: dc1, " + required(in("zone", "dc1")) + "}",
+			want:     result{Decided: true, Classes: []string{"dc1"}, Sources: annotated("dc1"), Node: "dc1"},
+		},
+		{
+			name: "a pinned Pod gets only a record in warn mode", namespace: policy.Namespace{Mode: policy.Warn}, class: "dc1", spec: `{nodeName: dc1}`,
+			want: result{Decided: true, Sources: annotated("dc1"), Node: "dc1"},
+		},
+		{
+			name: "a Pod on the wrong node gets no constraints", namespace: injecting, class: "dc1", spec: `{nodeName: dc2}`,
+			want: result{Decided: true, Failed: true, Sources: annotated("dc1"), Node: "dc2"},
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			pod := podWith(t, tt.spec, tt.class, tt.record)
+			plan := planFor(t, tt.namespace, pod)
+
+			admitted := patched(t, pod, plan.Patch)
+			got := result{Decided: plan.Decided, Failed: plan.Err != nil, Reverted: plan.Reverted != nil, Spec: admitted.Spec}
+			for _, class := range plan.Classes {
+				got.Classes = append(got.Classes, class.Name())
+			}
+			if record := affinityclass.RecordedInjection(admitted.Annotations); record != nil {
+				got.Sources = record.Sources
+				got.Node = record.Node
+			}
+
+			tt.want.Spec = pod.Spec
+			if tt.wantSpec != "" {
+				tt.want.Spec = fromYAML[corev1.PodSpec](t, tt.wantSpec)
+			}
+			if diff := cmp.Diff(tt.want, got); diff != "" {
+				t.Errorf("unexpected result (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
