@@ -27,7 +27,7 @@ func (r fakeReferrers) Referrers(context.Context, string, int) ([]string, int, e
 const classReview = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1",
 "resource":{"group":"cozystack.io","version":"v1alpha1","resource":"affinityclasses"},"operation":"%s","userInfo":{"username":"jane"},%s}}`
 
-func TestValidateClass(t *testing.T) {
+func TestValidateClass_DeniesOnlyDeletionInUse(t *testing.T) {
 	class := func(zone string) string {
 		return `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"dc1"},"spec":{"nodeSelector":{"zone":"` + zone + `"}}}`
 	}

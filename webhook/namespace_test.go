@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -17,9 +18,7 @@ const namespaceReview = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionRe
 
 func TestValidateNamespace_WarnsAndAdmits(t *testing.T) {
 	class := func(name string) *v1alpha1.AffinityClass {
-		made := &v1alpha1.AffinityClass{Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": name}}}
-		made.Name = name
-		return made
+		return objects.Class(name, map[string]string{"zone": name})
 	}
 	policies := policy.New(class("dc1"), class("dc2")).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
 	s := newServer(releaseInDC1)

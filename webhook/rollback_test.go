@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-func TestValidateWorkload_WarnsIfRollbackTakesTheClass(t *testing.T) {
+func TestValidateWorkload_WarnsIfRollbackRemovesTheClass(t *testing.T) {
 	deployment := func(class, image string) string {
 		return fmt.Sprintf(`{"kind":"Deployment","metadata":{"name":"web","annotations":{%q:%q}},"spec":{"template":{"spec":{"containers":[{"image":%q}]}}}}`, policy.ClassAnnotation, class, image)
 	}

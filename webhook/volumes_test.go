@@ -44,7 +44,7 @@ func (z *zonalVolumes) PodsWithClaims(_ context.Context, namespace string) (pods
 	return pods, nil
 }
 
-func TestVolumeWarnings(t *testing.T) {
+func TestVolumeWarnings_VolumeOutsideClass(t *testing.T) {
 	class := &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{corev1.LabelTopologyZone: "dc1"}
 	const named = `"annotations":{"affinity.cozystack.io/class":"dc1"}`

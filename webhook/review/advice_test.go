@@ -145,7 +145,7 @@ func TestBinary_RefuseWeights(t *testing.T) {
 	w, req := shop()
 	req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: `{"db":5}`}
 	req.Template = &review.Template{Owner: w.cached["ReplicaSet/web-7c"], Path: "spec.template"}
-	if v := evaluatePod(w, req); !v.Admits() || !strings.Contains(v.Warnings[0], "has weights, which are deprecated") {
+	if v := evaluatePod(w, req); !v.Admits() || v.Facts.Weighted == nil || len(v.Warnings) != 1 {
 		t.Errorf("%s: %q", v.Reason, v.Warnings)
 	}
 	v := review.New(w.begin, w, review.Options{Binary: policy.Binary{RefuseWeights: true}}).Pod(t.Context(), req)

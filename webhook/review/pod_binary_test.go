@@ -33,7 +33,7 @@ func TestBinary_MalformedValueIsAlwaysDenied(t *testing.T) {
 		want   string
 	}{
 		{"a Pod that keeps its class", func(*world, *review.Request) {}, "Pod shop/web-7c-* (Postgres web): " + message + ofSet},
-		{"one that breaks it is told of its value first", func(_ *world, r *review.Request) { r.Pod.Spec.NodeSelector = nil }, "Pod shop/web-7c-* (Postgres web): " + message + ofSet},
+		{"a violating Pod is denied for its value first", func(_ *world, r *review.Request) { r.Pod.Spec.NodeSelector = nil }, "Pod shop/web-7c-* (Postgres web): " + message + ofSet},
 		{"a class that only records", func(w *world, _ *review.Request) {
 			soft := class("dc1", "dc1")
 			soft.Spec.EnforcementAction = v1alpha1.Audit
@@ -95,17 +95,17 @@ func TestBinary_WeightsWarning(t *testing.T) {
 		w.cached[owner.Kind+"/"+owner.Name] = owner
 	}
 	for _, tt := range []struct {
-		reason       string
-		change       func(*world, *review.Request)
-		warned, told bool
-		by, top      string
+		reason           string
+		change           func(*world, *review.Request)
+		warned, reported bool
+		by, top          string
 	}{
 		{"whoever makes a Pod, once for the controller", func(*world, *review.Request) {}, true, true, "uid-web-7c", "web-7c"},
 		{"whoever makes one by hand", func(_ *world, r *review.Request) { r.Pod.Metadata.OwnerReferences = nil }, true, true, "", ""},
 		{"an operator's Pods", func(w *world, _ *review.Request) {
 			under(w, object(schema.GroupKind{Group: "postgresql.cnpg.io", Kind: "Cluster"}, "db"))
 		}, true, true, "uid-web-7c", "db"},
-		{"nobody of the Pods of a workload, whose author was told", func(w *world, _ *review.Request) { under(w, object(deployment, "web")) }, false, false, "", ""},
+		{"not for the Pods of a workload, whose author was warned", func(w *world, _ *review.Request) { under(w, object(deployment, "web")) }, false, false, "", ""},
 		{"nobody of words", func(_ *world, r *review.Request) { ask(r, `{"prefer_with_tag":["a"]}`) }, false, false, "", ""},
 		{"nobody of a Pod that is refused", func(_ *world, r *review.Request) { r.Pod.Spec.NodeSelector = nil }, false, false, "", ""},
 	} {
@@ -115,19 +115,19 @@ func TestBinary_WeightsWarning(t *testing.T) {
 			tt.change(w, req)
 			w.live = w.cached
 			got := evaluatePod(w, req)
-			told := got.Facts.Weighted
-			if (told != nil) != tt.told || (len(got.Warnings) == 1) != tt.warned {
-				t.Fatalf("got %s, warnings %q, told %+v", got.Reason, got.Warnings, told)
+			weighted := got.Facts.Weighted
+			if (weighted != nil) != tt.reported || (len(got.Warnings) == 1) != tt.warned {
+				t.Fatalf("got %s, warnings %q, weighted %+v", got.Reason, got.Warnings, weighted)
 			}
-			if told == nil {
+			if weighted == nil {
 				return
 			}
 			top := ""
 			if got.Facts.Top != nil {
 				top = got.Facts.Top.Object.Name
 			}
-			if told.Once != tt.by || top != tt.top || told.Self.Object.Name != "web-7c-x2x4z" {
-				t.Errorf("told of by %q, top %q, self %s", told.Once, top, told.Self.Object.Name)
+			if weighted.Once != tt.by || top != tt.top || weighted.Self.Object.Name != "web-7c-x2x4z" {
+				t.Errorf("reported once for %q, top %q, self %s", weighted.Once, top, weighted.Self.Object.Name)
 			}
 		})
 	}

@@ -73,10 +73,10 @@ func TestExemption_DoesNotCoverGatedPod(t *testing.T) {
 	gated := *req
 	gated.Pod = gatedBy(req.Pod, "quota")
 	got := evaluatePod(w, &gated)
-	told := func(text string) bool {
+	explainsGates := func(text string) bool {
 		return strings.Contains(text, `AffinityExemption "queue" does not cover Pods with scheduling gates`)
 	}
-	if got.Kind != review.Allowed || got.Reason != review.Gated || got.Facts.Exempt != "" || !slices.ContainsFunc(got.Warnings, told) {
+	if got.Kind != review.Allowed || got.Reason != review.Gated || got.Facts.Exempt != "" || !slices.ContainsFunc(got.Warnings, explainsGates) {
 		t.Errorf("with gates: got %s %s, exempt %q, warnings %q", got.Kind, got.Reason, got.Facts.Exempt, got.Warnings)
 	}
 	if got := lift(t, w, req, req.Creator); got.Reason != review.FenceBroken {

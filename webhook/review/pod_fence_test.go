@@ -115,13 +115,13 @@ func TestPod_PreviousClassOfChildRelease(t *testing.T) {
 		settled                 bool
 		want                    review.Reason
 	}{
-		{"before the part is told", "dc1", "dc1", "parent", "", true, review.ClassChanging},
+		{"before the child is updated", "dc1", "dc1", "parent", "", true, review.ClassChanging},
 		{"while its own upgrade is not done", "dc1", "dc2", "parent", "dc1", false, review.ClassChanging},
 		{"the new class passes meanwhile", "dc2", "dc2", "parent", "dc1", false, review.ContractKept},
 		{"not when it is done", "dc1", "dc2", "parent", "dc1", true, review.ContractBroken},
 		{"a class that it chose itself counts for nothing", "dc1", "dc1", "explicit", "", true, review.ContractBroken},
 		{"nor does one outside the fence", "dc3", "dc3", "parent", "", true, review.FenceBroken},
-		{"from no class to one, before it is told", "dc1", "", "", "", true, review.ContractBroken},
+		{"from no class to one, before the child is updated", "dc1", "", "", "", true, review.ContractBroken},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := tenantWorld()

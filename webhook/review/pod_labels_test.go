@@ -16,7 +16,7 @@ import (
 
 func allLabels() review.LabelSet { return append(review.ApplicationLabels(), review.ClassLabels()...) }
 
-func TestLabels(t *testing.T) {
+func TestLabels_FromReleaseAndClass(t *testing.T) {
 	derived := map[string]string{
 		lineage.LabelApplicationGroup: "apps.cozystack.io", lineage.LabelApplicationKind: "Postgres",
 		lineage.LabelApplicationName: "web", policy.ClassLabel: "dc1",

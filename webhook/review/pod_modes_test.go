@@ -109,7 +109,7 @@ func TestPod_WarningsFitAPIServerLimits(t *testing.T) {
 	}
 }
 
-func TestExemptions(t *testing.T) {
+func TestExemption_MatchesCreation(t *testing.T) {
 	now := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 	exemption := &v1alpha1.AffinityExemption{}
 	exemption.Name = "disk-import"
@@ -130,7 +130,7 @@ func TestExemptions(t *testing.T) {
 		{"a Pod that keeps its class needs none", "system:serviceaccount:cdi:importer", func(_ *world, r *review.Request) {
 			r.Pod.Spec.NodeSelector = map[string]string{"zone": "dc1", "disk": "ssd"}
 		}, review.ContractKept},
-		{"one that the watch has not told of yet counts", "system:serviceaccount:cdi:importer", func(w *world, _ *review.Request) {
+		{"one that is not cached yet counts", "system:serviceaccount:cdi:importer", func(w *world, _ *review.Request) {
 			w.liveClasses, w.classes = w.classes, w.classes.WithoutExemption("disk-import")
 		}, review.Exempt},
 		{"one that exists no more does not undo a denial", "system:serviceaccount:cdi:other", func(w *world, _ *review.Request) {

@@ -148,7 +148,7 @@ func TestNeighbours_Verdicts(t *testing.T) {
 			reason: review.RequireUnsatisfied, message: strings.ReplaceAll(refusing, "2 node(s)", "1 node(s)") + later, lists: 1},
 		{name: "but where live says so, too", value: withWeb, change: bound, state: placedAt{cached: with(bearer("shop", "n1", "web")), live: with(bearer("shop", "n1", "web"))},
 			reason: review.ContractKept, lists: 1},
-		{name: "the first of its group is told how to begin one", value: withWeb, state: placedAt{cached: nodes, live: nodes},
+		{name: "the first of its group gets advice on how to start it", value: withWeb, state: placedAt{cached: nodes, live: nodes},
 			change: func(r *review.Request) {
 				r.Pod.Metadata.Labels = map[string]string{binaryaffinity.TagPrefix + "web": ""}
 			},

@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -63,10 +64,7 @@ func (w *world) Live(context.Context, string, []string) (*policy.Snapshot, error
 }
 
 func class(name, zone string) *v1alpha1.AffinityClass {
-	c := &v1alpha1.AffinityClass{}
-	c.Name = name
-	c.Spec.NodeSelector = map[string]string{"zone": zone, "disk": "ssd"}
-	return c
+	return objects.Class(name, map[string]string{"zone": zone, "disk": "ssd"})
 }
 
 func object(kind schema.GroupKind, name string, owners ...*lineage.Object) *lineage.Object {
@@ -98,9 +96,9 @@ var replicaSet = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
 func shop() (*world, *review.Request) {
 	owner := object(replicaSet, "web-7c")
 	owner.Labels = map[string]string{lineage.LabelFluxName: "web"}
-	objects := map[string]*lineage.Object{"ReplicaSet/web-7c": owner, "HelmRelease/web": release("web", "dc1")}
+	owners := map[string]*lineage.Object{"ReplicaSet/web-7c": owner, "HelmRelease/web": release("web", "dc1")}
 	classes := policy.New(class("dc1", "dc1"), class("dc2", "dc2"))
-	w := &world{cached: objects, live: objects, failing: map[string]error{}, classes: classes, liveClasses: classes}
+	w := &world{cached: owners, live: owners, failing: map[string]error{}, classes: classes, liveClasses: classes}
 	return w, podOwnedBy(owner)
 }
 
@@ -125,19 +123,19 @@ func TestPod_Verdicts(t *testing.T) {
 		code    int32
 		message string
 	}{
-		{"a Pod that keeps its class is allowed", func(*world, *review.Request) {},
+		{"a Pod that satisfies its class is allowed", func(*world, *review.Request) {},
 			review.Allowed, review.ContractKept, 0, ""},
 		{"a Pod with a conflicting selector is denied", func(_ *world, r *review.Request) { r.Pod.Spec.NodeSelector = map[string]string{"zone": "dc2"} },
 			review.Denied, review.ContractBroken, 403,
 			`Pod shop/web-7c-* (Postgres web): its nodeSelector zone=dc2 conflicts with class "dc1" (disk=ssd, zone=dc1); set the class's selector in spec.template.spec.nodeSelector, through its Helm chart`},
 		{"a release without a class governs nothing", func(w *world, _ *review.Request) { w.cached["HelmRelease/web"] = release("web", "") },
 			review.NotGoverned, review.NoClass, 0, ""},
-		{"a class that does not exist may still be made", func(w *world, _ *review.Request) { w.classes, w.liveClasses = policy.New(), policy.New() },
+		{"a missing class is a conflict, because it may still be created", func(w *world, _ *review.Request) { w.classes, w.liveClasses = policy.New(), policy.New() },
 			review.Denied, review.ClassNotFound, 409,
 			`Pod shop/web-7c-* (Postgres web): AffinityClass "dc1" not found; as an admin, create it`},
-		{"a label that is no name of a class is malformed", func(w *world, _ *review.Request) { w.cached["HelmRelease/web"] = release("web", "Dc_1") },
+		{"a label that is not a class name is malformed", func(w *world, _ *review.Request) { w.cached["HelmRelease/web"] = release("web", "Dc_1") },
 			review.Denied, review.ClassMalformed, 400, ""},
-		{"a class stored without a selector holds nothing", func(w *world, _ *review.Request) {
+		{"a class stored without a selector is invalid", func(w *world, _ *review.Request) {
 			empty := &v1alpha1.AffinityClass{}
 			empty.Name = "dc1"
 			w.classes, w.liveClasses = policy.New(empty), policy.New(empty)
@@ -159,10 +157,10 @@ func TestPod_Verdicts(t *testing.T) {
 		{"a forbidden kind names the role to extend", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrForbidden },
 			review.Unknown, review.OwnerForbidden, 403,
 			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; as an admin, add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"},
-		{"a kind nobody serves is lasting too", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrNoKind },
+		{"a kind that is not served is a permanent failure too", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrNoKind },
 			review.Unknown, review.OwnerForbidden, 403,
 			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps is not served by this cluster; remove the owner reference"},
-		{"nobody is asked to open Secrets to us", func(w *world, r *review.Request) {
+		{"the fix for a Secret owner asks for no RBAC permission", func(w *world, r *review.Request) {
 			r.Pod.Metadata.OwnerReferences[0].APIVersion, r.Pod.Metadata.OwnerReferences[0].Kind = "v1", "Secret"
 			w.failing["Secret"] = lineage.ErrForbidden
 		}, review.Unknown, review.OwnerForbidden, 403,

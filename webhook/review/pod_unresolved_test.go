@@ -141,7 +141,7 @@ func TestPod_WarningsKeepTheFixWhenLong(t *testing.T) {
 	}
 }
 
-func TestReplay_MissingOwnerGivesRecordedAnswer(t *testing.T) {
+func TestReplay_MissingOwnerRepeatsRecordedVerdict(t *testing.T) {
 	for _, selector := range []map[string]string{nil, {"zone": "dc1", "disk": "ssd"}} {
 		w, req := shop()
 		delete(w.cached, "ReplicaSet/web-7c")

@@ -18,9 +18,9 @@ import (
 // size of each is over the preview limit.
 func TestPreview_LimitsMemory(t *testing.T) {
 	const (
-		most    = 64 << 20 // total bytes allocated
-		told    = "of 4 nodes"
-		tooMuch = "preview: skipped: the object has too many fields and elements"
+		most      = 64 << 20 // total bytes allocated
+		previewed = "of 4 nodes"
+		tooMuch   = "preview: skipped: the object has too many fields and elements"
 	)
 	many := func(text string, times int) string { return strings.TrimSuffix(strings.Repeat(text, times), ",") }
 	tests := []struct {
@@ -28,12 +28,12 @@ func TestPreview_LimitsMemory(t *testing.T) {
 		want                   string
 	}{
 		{"arguments", "", `,"args":[` + many(`"",`, 900_000) + `]`, tooMuch},
-		{"some arguments", "", `,"args":[` + many(`"`+strings.Repeat("x", 1200)+`",`, 2_000) + `]`, told},
-		{"containers", `"initContainers":[` + many(`{},`, 2_000) + `],`, "", told},
+		{"some arguments", "", `,"args":[` + many(`"`+strings.Repeat("x", 1200)+`",`, 2_000) + `]`, previewed},
+		{"containers", `"initContainers":[` + many(`{},`, 2_000) + `],`, "", previewed},
 		{"more containers", `"initContainers":[` + many(`{},`, 8_000) + `],`, "", tooMuch},
-		{"environment", "", `,"env":[` + many(`{"name":"a"},`, 2_000) + `]`, told},
-		{"volumes", `"volumes":[` + many(`{"name":"a","emptyDir":{}},`, 2_000) + `],`, "", told},
-		{"tolerations", `"tolerations":[` + many(`{"key":"a","operator":"Exists"},`, 2_000) + `],`, "", told},
+		{"environment", "", `,"env":[` + many(`{"name":"a"},`, 2_000) + `]`, previewed},
+		{"volumes", `"volumes":[` + many(`{"name":"a","emptyDir":{}},`, 2_000) + `],`, "", previewed},
+		{"tolerations", `"tolerations":[` + many(`{"key":"a","operator":"Exists"},`, 2_000) + `],`, "", previewed},
 	}
 	for _, kind := range []string{"Deployment", "StatefulSet"} {
 		for _, tt := range tests {
@@ -47,7 +47,7 @@ func TestPreview_LimitsMemory(t *testing.T) {
 				got := r.Preview(draft(t, "shop", object, false))
 				runtime.ReadMemStats(&after)
 				if len(got) != 1 || !strings.Contains(got[0], tt.want) {
-					t.Errorf("told %q", got)
+					t.Errorf("got %q", got)
 				}
 				t.Logf("%d kB took %d kB", len(object)>>10, (after.TotalAlloc-before.TotalAlloc)>>10)
 				if took := after.TotalAlloc - before.TotalAlloc; took > most {
@@ -79,17 +79,17 @@ func TestPreview_LimitsConcurrency(t *testing.T) {
 		"tenant-a tenant-b tenant-c": {busy, made, made},
 		"tenant-a tenant-a-b":        {busy, made}, // otherwise one tenant could hold every slot
 	} {
-		var told []string
+		var lines []string
 		left := strings.Fields(namespaces)
 		state.more = func() {
 			if len(left) > 0 {
 				next := *draft
 				next.Namespace, next.Pod, left = left[0], draft.Pod.DeepCopy(), left[1:]
-				told = append(told, r.Preview(&next)...)
+				lines = append(lines, r.Preview(&next)...)
 			}
 		}
 		state.more()
-		if diff := cmp.Diff(want, told); diff != "" {
+		if diff := cmp.Diff(want, lines); diff != "" {
 			t.Errorf("%s: the last is not made, and the others are (-want +got):\n%s", namespaces, diff)
 		}
 	}

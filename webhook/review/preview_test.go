@@ -116,11 +116,11 @@ func TestPreview_Lines(t *testing.T) {
 			r := review.New(w.begin, w, review.Options{State: &placedAt{cached: state}})
 			whole := r.Preview(draft(t, "shop", tt.object, true))
 			if diff := cmp.Diff(tt.all, whole, cmpopts.EquateEmpty()); diff != "" {
-				t.Errorf("told to who may see all (-want +got):\n%s", diff)
+				t.Errorf("for a user who may list the cluster (-want +got):\n%s", diff)
 			}
 			counts := r.Preview(draft(t, "shop", tt.object, false))
 			if diff := cmp.Diff(tt.some, strings.Join(counts, "\n")); diff != "" {
-				t.Errorf("told to others (-want +got):\n%s", diff)
+				t.Errorf("for other users (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -179,29 +179,29 @@ func TestPreview_FitsWarningLimits(t *testing.T) {
 	object = strings.ReplaceAll(object, `"cpu":"3"`, `"cpu":"0"`)
 	w, _ := shop()
 	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: state}})
-	told := r.Preview(draft(t, "shop", object, true))
-	if len(told) == 0 || len(told) > 4 {
-		t.Errorf("%d warnings: %q", len(told), told)
+	lines := r.Preview(draft(t, "shop", object, true))
+	if len(lines) == 0 || len(lines) > 4 {
+		t.Errorf("%d warnings: %q", len(lines), lines)
 	}
-	for _, text := range told {
+	for _, text := range lines {
 		if len(text) > 256 {
 			t.Errorf("%d bytes: %s", len(text), text)
 		}
 	}
-	if !strings.Contains(told[0], "100 of the first 100 of 2000000000 Pods") {
-		t.Errorf("the bound is not told: %s", told[0])
+	if !strings.Contains(lines[0], "100 of the first 100 of 2000000000 Pods") {
+		t.Errorf("the limit is not reported: %s", lines[0])
 	}
 }
 
 func TestPreview_BeforeCacheSync(t *testing.T) {
 	w, _ := shop()
 	draft := draft(t, "shop", podThat("", "1"), true)
-	if told := review.New(w.begin, w, review.Options{State: review.NotAsked{}}).Preview(draft); told != nil {
-		t.Errorf("it is not the question, and %q is told", told)
+	if lines := review.New(w.begin, w, review.Options{State: review.NotAsked{}}).Preview(draft); lines != nil {
+		t.Errorf("previews are off, but got %q", lines)
 	}
 	for _, state := range []review.State{&placedAt{}, nil} {
-		told := review.New(w.begin, w, review.Options{State: state}).Preview(draft)
-		if diff := cmp.Diff([]string{"preview: skipped: the cache of nodes and Pods has not synced yet"}, told); diff != "" {
+		lines := review.New(w.begin, w, review.Options{State: state}).Preview(draft)
+		if diff := cmp.Diff([]string{"preview: skipped: the cache of nodes and Pods has not synced yet"}, lines); diff != "" {
 			t.Error(diff)
 		}
 	}
@@ -275,13 +275,13 @@ func TestPreview_HidesOtherNamespaces(t *testing.T) {
 				r := review.New(w.begin, w, review.Options{State: &placedAt{cached: state}})
 				return strings.Join(r.Preview(draft(t, "shop", object, all)), "\n")
 			}
-			for told, state := range map[string][]any{"with": with, "without": without} {
+			for variant, state := range map[string][]any{"with": with, "without": without} {
 				if diff := cmp.Diff(tt.want, ask(state, false)); diff != "" {
-					t.Errorf("%s the other's Pod (-want +got):\n%s", told, diff)
+					t.Errorf("%s the other's Pod (-want +got):\n%s", variant, diff)
 				}
 			}
 			if got := ask(with, true) != ask(without, true); got != tt.differs {
-				t.Errorf("who may see all is told of the difference: %t, want %t", got, tt.differs)
+				t.Errorf("a user who may list the cluster sees the difference: %t, want %t", got, tt.differs)
 			}
 		})
 	}

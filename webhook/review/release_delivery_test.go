@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// bearing returns a release with the given annotations and spec fields.
-func bearing(annotations map[string]string, spec string) string {
+// annotatedRelease returns a release with the given annotations and spec fields.
+func annotatedRelease(annotations map[string]string, spec string) string {
 	text, _ := json.Marshal(annotations)
 	return `{"metadata":{"name":"web","annotations":` + string(text) + `},"spec":` + spec + `}`
 }
@@ -36,7 +36,7 @@ func specOf(t *testing.T, release string) string {
 func TestDelivery_EveryForm(t *testing.T) {
 	w := tenantWorld()
 	const user = `{"values":{"affinityClass":"dc1","controller":{"nodeSelector":{"disk":"ssd","zone":"dc7"}}}}`
-	created, v := admit(t, w, elsewhere, "", bearing(atNodeSelector, user))
+	created, v := admit(t, w, elsewhere, "", annotatedRelease(atNodeSelector, user))
 	if diff := cmp.Diff(`{"values":{"affinityClass":"dc1","controller":{"nodeSelector":{"disk":"ssd","zone":"dc1"}}}}`, specOf(t, created)); diff != "" || !v.Admits() {
 		t.Fatalf("created with %s (-want +got):\n%s", v.Message, diff)
 	}
@@ -59,7 +59,7 @@ func TestDelivery_EveryForm(t *testing.T) {
 // Server-side apply restores the manager's own fields and leaves ours.
 func TestDelivery_ReapplyChangesNothing(t *testing.T) {
 	const user = `{"values":{"affinityClass":"dc1","controller":{"nodeSelector":{"zone":"dc7"}}}}`
-	stored, _ := admit(t, tenantWorld(), elsewhere, "", bearing(atNodeSelector, user))
+	stored, _ := admit(t, tenantWorld(), elsewhere, "", annotatedRelease(atNodeSelector, user))
 	for round := range 3 {
 		applied := strings.Replace(stored, `"zone":"dc1"`, `"zone":"dc7"`, 1)
 		again, v := admit(t, tenantWorld(), elsewhere, stored, applied)
@@ -85,12 +85,12 @@ func TestDelivery_InvalidFormIsDeniedWithPath(t *testing.T) {
 		delivery.FormAnnotation:   {delivery.FormAnnotation: "magic"},
 		delivery.ValuesAnnotation: {delivery.ValuesAnnotation: "a: selector"},
 	} {
-		_, v := admit(t, tenantWorld(), elsewhere, "", bearing(annotations, user))
+		_, v := admit(t, tenantWorld(), elsewhere, "", annotatedRelease(annotations, user))
 		if v.Code != 400 || v.Reason != review.ClassMalformed || !strings.Contains(v.Message, "metadata.annotations["+field+"]: ") {
 			t.Errorf("got %d %s: %s", v.Code, v.Reason, v.Message)
 		}
 		// A release that was stored like this without admission can still be updated.
-		if _, v := admit(t, tenantWorld(), elsewhere, bearing(annotations, user), bearing(annotations, user[:len(user)-2]+`,"a":1}}`)); !v.Admits() {
+		if _, v := admit(t, tenantWorld(), elsewhere, annotatedRelease(annotations, user), annotatedRelease(annotations, user[:len(user)-2]+`,"a":1}}`)); !v.Admits() {
 			t.Errorf("an unrelated edit: %s", v.Message)
 		}
 	}
@@ -113,7 +113,7 @@ func TestDelivery_ConfigChangeRemovesValues(t *testing.T) {
 // failed release gets the current ones, because the earlier ones may be the cause.
 func TestDelivery_EarlierPatchesStayUntilReleaseFails(t *testing.T) {
 	w := tenantWorld()
-	created, _ := admit(t, w, elsewhere, "", bearing(map[string]string{delivery.FormAnnotation: "postRenderer"}, `{"values":{"affinityClass":"dc1"}}`))
+	created, _ := admit(t, w, elsewhere, "", annotatedRelease(map[string]string{delivery.FormAnnotation: "postRenderer"}, `{"values":{"affinityClass":"dc1"}}`))
 	for ready, kept := range map[string]bool{"True": true, "False": false} {
 		stored := strings.ReplaceAll(created, "CronJob", "EarlierVersion")
 		stored = `{"status":{"conditions":[{"type":"Ready","status":"` + ready + `"}]},` + stored[1:]
@@ -136,7 +136,7 @@ func TestDelivery_WhereInjectionIsOn(t *testing.T) {
 	earlier, _ := admit(t, w, elsewhere, "", namesDC1)
 	rejected := `{"status":{"conditions":[{"type":"Ready","status":"False","message":"additional properties '_scheduling' not allowed"}]},` + earlier[1:]
 	form := func(name string) string {
-		return bearing(map[string]string{delivery.FormAnnotation: name}, `{"values":{"affinityClass":"dc1"}}`)
+		return annotatedRelease(map[string]string{delivery.FormAnnotation: name}, `{"values":{"affinityClass":"dc1"}}`)
 	}
 	for _, tt := range []struct {
 		name, namespace, before, object string
@@ -162,7 +162,7 @@ func TestDelivery_WhereInjectionIsOn(t *testing.T) {
 	}
 }
 
-func TestRelease_HeldToNamespaceAllowList(t *testing.T) {
+func TestRelease_MustSatisfyNamespaceAllowList(t *testing.T) {
 	w := injectingWorld()
 	if _, v := admit(t, w, "injected", "", strings.Replace(namesDC1, "dc1", "dc3", 1)); v.Reason != review.ClassNotAllowed {
 		t.Errorf("a class outside the list: got %s %s", v.Kind, v.Reason)

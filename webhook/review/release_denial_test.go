@@ -21,21 +21,21 @@ func TestRelease_Denials(t *testing.T) {
 		reason                          review.Reason
 		message                         string
 	}{
-		{"for a class that is no string", atHome, "", named("7"), nil, 400, review.ClassMalformed, "spec.values.affinityClass: it is a number, but must be a string"},
+		{"for a class that is not a string", atHome, "", named("7"), nil, 400, review.ClassMalformed, "spec.values.affinityClass: it is a number, but must be a string"},
 		{"outside tenants as well", elsewhere, "", named("{}"), nil, 400, review.ClassMalformed, "it is an object"},
-		{"for a class that is no name", atHome, "", named(`"Dc1"`), nil, 400, review.ClassMalformed, `"Dc1" is not the name of an AffinityClass`},
-		{"for values that cannot be given any", atHome, "", `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/class":"dc1"}},"spec":{"values":"x"}}`, nil,
+		{"for a class that is not a valid name", atHome, "", named(`"Dc1"`), nil, 400, review.ClassMalformed, `"Dc1" is not the name of an AffinityClass`},
+		{"for values that are not an object", atHome, "", `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/class":"dc1"}},"spec":{"values":"x"}}`, nil,
 			400, review.ClassMalformed, "spec.values: it is a string, but must be an object"},
 		{"for a class that its tenant may not use", atHome, "", named(`"dc3"`), nil, 403, review.ClassNotAllowed,
 			`AffinityClass "dc3" (spec.values.affinityClass) is not allowed`},
 		{"whether it exists or not", atHome, "", named(`"dc7"`), nil, 403, review.ClassNotAllowed, "dc1, dc2 and dc9"},
 		{"for a class that does not exist", atHome, "", named(`"dc9"`), nil, 403, review.ClassNotFound, `AffinityClass "dc9" (spec.values.affinityClass) not found`},
-		{"for a class that goes away", atHome, "", named(`"dc2"`), func(w *world) {
+		{"for a class that is being deleted", atHome, "", named(`"dc2"`), func(w *world) {
 			going := simple("dc2")
 			going.DeletionTimestamp = &pastTime
 			w.classes = w.classes.With(going)
 		}, 403, review.ClassNotFound, `AffinityClass "dc2" (spec.values.affinityClass) is being deleted`},
-		{"in a tenant whose Tenant is lost", atHome, "", named(`"dc1"`), func(w *world) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
+		{"in a tenant whose Tenant is missing", atHome, "", named(`"dc1"`), func(w *world) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
 			403, review.ClassNotAllowed, "does not exist, so no class is allowed"},
 		{"for another class than before", atHome, namesDC1, named(`"dc3"`), nil, 403, review.ClassNotAllowed, "dc3"},
 		{"for another class than its parent's", atHome, "", `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}},"spec":{"values":{"affinityClass":"dc2"}}}`,
