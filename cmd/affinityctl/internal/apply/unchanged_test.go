@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-func TestIsUnchanged(t *testing.T) {
+func TestIsUnchanged_ComparesWithStoredObject(t *testing.T) {
 	const (
 		quota    = "apiVersion: v1, kind: ResourceQuota"
 		limits   = "apiVersion: v1, kind: LimitRange"

@@ -187,9 +187,9 @@ func TestChart_DuplicateField(t *testing.T) {
 	t.Parallel()
 	own := "      nodeSelector: {topology.kubernetes.io/zone: dc1}\n"
 	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {a: b}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, own)})
-	code, out, errs := checkChart(t, dir, "--class", "dc1")
-	if code != 1 || !strings.Contains(out, "spec.template.spec.nodeSelector is duplicated") || !strings.Contains(out, "1 unknown") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
+	code, _, out := checkChartJSON(t, dir)
+	if code != 1 || !strings.Contains(out, "spec.template.spec.nodeSelector is duplicated") || decodeReport(t, out).Summary.Unknown != 1 {
+		t.Errorf("exit code %d: %s", code, out)
 	}
 }
 

@@ -262,7 +262,9 @@ func TestCheck_NotesLookupsThatFindNothing(t *testing.T) {
 
 func TestCheck_RemoteReleaseIsNotEvaluated(t *testing.T) {
 	enterRepo(t, repoFiles{"app.yaml": helmRelease("chart: {spec: {chart: web}}, kubeConfig: {secretRef: {name: a}}"), "pod.yaml": podIn("web", "dc1")})
-	if _, out, _ := clitest.Invoke(t, "", repoArgs...); !strings.Contains(out, "spec.kubeConfig") || !strings.Contains(out, "not evaluated: 0 workloads, 1 release") {
+	_, out := checkRepo(t)
+	coverage := decodeReport(t, out).Coverage
+	if !strings.Contains(out, "spec.kubeConfig") || coverage.Workloads.NotEvaluated != 0 || coverage.Releases.NotEvaluated != 1 {
 		t.Error(out)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 const (
@@ -73,15 +74,16 @@ func TestCheck_ExemptionDependsOnCreator(t *testing.T) {
 	for _, tt := range []struct {
 		creator string
 		code    int
-		want    string
+		want    audit.Verdicts
+		message string
 	}{
-		{"", 1, "admitted only if jane creates it (AffinityExemption a)"},
-		{"jane", 0, "1 allowed, 0 denied"},
-		{"joe", 1, "0 allowed, 1 denied"},
+		{"", 1, audit.Verdicts{Unknown: 1}, "admitted only if jane creates it (AffinityExemption a)"},
+		{"jane", 0, audit.Verdicts{Allowed: 1}, ""},
+		{"joe", 1, audit.Verdicts{Denied: 1}, ""},
 	} {
-		code, out, _ := clitest.Invoke(t, exemption+"\n---\n"+badPod, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1", "--creator", tt.creator)
-		if out = strings.Join(strings.Fields(out), " "); code != tt.code || !strings.Contains(out, tt.want) {
-			t.Errorf("created by %q: exit code %d, no %q in: %s", tt.creator, code, tt.want, out)
+		code, out, _ := clitest.Invoke(t, exemption+"\n---\n"+badPod, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1", "--creator", tt.creator, "-o", "json")
+		if code != tt.code || decodeReport(t, out).Summary != tt.want || !strings.Contains(out, tt.message) {
+			t.Errorf("created by %q: exit code %d, want %+v and %q in: %s", tt.creator, code, tt.want, tt.message, out)
 		}
 	}
 }

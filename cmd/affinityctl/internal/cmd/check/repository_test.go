@@ -80,6 +80,16 @@ func checkRepo(t *testing.T, args ...string) (results, out string) {
 	return strings.Join(lines, ", "), out
 }
 
+// decodeReport decodes the output of -o json.
+func decodeReport(t *testing.T, out string) *check.Report {
+	t.Helper()
+	report := &check.Report{}
+	if err := json.Unmarshal([]byte(out), report); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return report
+}
+
 func fluxKustomization(name, spec string) string {
 	return "---\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {name: " + name + ", namespace: flux}\n" +
 		"spec: {sourceRef: {kind: GitRepository, name: flux-system}, " + spec + "}\n"

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestReadMarks(t *testing.T) {
+func TestReadMarks_MapsRenderedLinesToSource(t *testing.T) {
 	tests := []struct {
 		name, text string
 		newlines   int
@@ -26,7 +26,7 @@ func TestReadMarks(t *testing.T) {
 	}
 }
 
-func TestNormalizeSeparators(t *testing.T) {
+func TestNormalizeSeparators_SplitsAsHelmDoes(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: 1\n---b: 2\n": "a: 1\n---\nb: 2\n", "---  b: 2": "---\nb: 2", "---# why\nb: 2": "---\n# why\nb: 2",
 		"--- # why\nb: 2": "--- # why\nb: 2", "---\nb: 2": "---\nb: 2", "a: |\n  x\n-----\n": "a: |\n  x\n-----\n",
