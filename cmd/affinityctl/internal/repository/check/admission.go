@@ -20,45 +20,47 @@ import (
 )
 
 // evaluateResource evaluates the kinds that have their own admission rules: classes, exemptions,
-// Namespaces, Tenants, HelmReleases and applications. It returns false if there is no verdict to report.
-func (c *checker) evaluateResource(ctx context.Context, document *manifest.Document) (*review.Verdict, bool, error) {
-	if broken, err := validateAgainstCRD(ctx, document); broken != nil || err != nil {
-		return broken, broken != nil, err
+// Namespaces, Tenants, HelmReleases and applications. It returns nil if there is no verdict to report.
+func (c *checker) evaluateResource(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
+	malformed, err := validateAgainstCRD(ctx, document)
+	if malformed != nil || err != nil {
+		return malformed, err
 	}
-	var verdict review.Verdict
-	switch document.Object.GroupKind {
-	case state.Namespace:
-		invalid := validateNamespace(document.Object)
-		return invalid, invalid != nil, nil
-	case state.AffinityClass:
+
+	namespace := document.Object.Namespace
+	switch kind := document.Object.GroupKind; {
+	case kind == state.Namespace:
+		return validateNamespace(document.Object), nil
+
+	case kind == state.AffinityClass:
 		class, err := decodeTyped[*v1alpha1.AffinityClass](document)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
-		verdict = c.Reviewer().Class(ctx, &review.ClassRequest{Object: class})
-	case state.Tenant:
+		return new(c.Reviewer().Class(ctx, &review.ClassRequest{Object: class})), nil
+
+	case kind == state.Tenant:
 		tenant, err := decodeTyped[*tenantv1.Tenant](document)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
-		verdict = c.Reviewer().Tenant(ctx, &review.TenantRequest{Namespace: document.Object.Namespace, Object: tenant})
-	case lineage.HelmRelease:
+		return new(c.Reviewer().Tenant(ctx, &review.TenantRequest{Namespace: namespace, Object: tenant})), nil
+
+	case kind == lineage.HelmRelease:
 		req, err := c.releaseRequest(document)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
-		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return c.evaluateRelease(ctx, r, req) })
-	default:
-		if !IsApplication(document.Object.GroupKind) {
-			return nil, false, nil
+		return new(c.Told(namespace, func(r *review.Reviewer) review.Verdict { return c.evaluateRelease(ctx, r, req) })), nil
+
+	case IsApplication(kind):
+		req := &review.ApplicationRequest{Namespace: namespace, Object: &review.Application{}}
+		if err := json.Unmarshal(document.JSON, req.Object); err != nil {
+			return nil, errorAt(document, fmt.Errorf("%s: %w", document.Object, err))
 		}
-		asked := &review.ApplicationRequest{Namespace: document.Object.Namespace, Object: &review.Application{}}
-		if err := json.Unmarshal(document.JSON, asked.Object); err != nil {
-			return nil, false, errorAt(document, fmt.Errorf("%s: %w", document.Object, err))
-		}
-		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return r.Application(ctx, asked) })
+		return new(c.Told(namespace, func(r *review.Reviewer) review.Verdict { return r.Application(ctx, req) })), nil
 	}
-	return &verdict, true, nil
+	return nil, nil
 }
 
 // ApplicationDefinition is the Cozystack kind that maps a kind of application to a chart.
@@ -91,6 +93,7 @@ func (c *checker) evaluateRelease(ctx context.Context, reviewer *review.Reviewer
 	if verdict.Kind != review.Warned || verdict.Facts.Err == nil {
 		return verdict
 	}
+
 	enforced := *req
 	enforced.Mode = policy.Deny
 	if strict := reviewer.Release(ctx, &enforced); strict.Kind == review.Unknown {
@@ -121,11 +124,11 @@ func (c *checker) mutateReleases(ctx context.Context, documents []manifest.Docum
 			if documents[i].Object.GroupKind != lineage.HelmRelease {
 				continue
 			}
-			did, err := c.mutateRelease(ctx, &documents[i])
+			mutated, err := c.mutateRelease(ctx, &documents[i])
 			if err != nil {
 				return err
 			}
-			changed = changed || did
+			changed = changed || mutated
 		}
 		if !changed {
 			break
@@ -134,47 +137,58 @@ func (c *checker) mutateReleases(ctx context.Context, documents []manifest.Docum
 	return nil
 }
 
+// mutateRelease applies the mutating webhook to a HelmRelease, in the document and in the State. It reports
+// whether the release changed.
 func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document) (bool, error) {
 	req, err := c.releaseRequest(document)
 	if err != nil {
 		return false, err
 	}
-	ops := c.Able(req.Namespace).CompleteRelease(ctx, req)
-	if len(ops) == 0 {
-		ops = c.markAwaitingValues(ctx, req)
+
+	patch := c.Able(req.Namespace).CompleteRelease(ctx, req)
+	if len(patch) == 0 {
+		patch = c.awaitValuesPatch(ctx, req)
 	}
-	if len(ops) == 0 {
+	if len(patch) == 0 {
 		return false, nil
 	}
-	if document.JSON, err = audit.Patched(document.JSON, ops); err != nil {
+
+	document.JSON, err = audit.Patched(document.JSON, patch)
+	if err != nil {
 		return false, errorAt(document, fmt.Errorf("complete %s: %w", document.Object, err))
 	}
-	completed, err := c.releaseRequest(document)
+
+	// The owner index and the State must see the patched release too.
+	patched, err := c.releaseRequest(document)
 	if err != nil {
 		return false, err
 	}
-	document.Object.Labels, document.Object.Annotations = completed.Object.Metadata.Labels, completed.Object.Metadata.Annotations
+	document.Object.Labels = patched.Object.Metadata.Labels
+	document.Object.Annotations = patched.Object.Metadata.Annotations
+
 	object, err := decodeTyped[client.Object](document)
-	if err == nil {
-		err = c.state.Set(state.HelmRelease, object)
+	if err != nil {
+		return true, err
 	}
-	return true, err
+	return true, c.state.Set(state.HelmRelease, object)
 }
 
-// markAwaitingValues marks a release whose class may come from a spec.valuesFrom source that is not in
-// the input. The server does the same for a release created before its source, so that its Pods are not
-// treated as having no class.
-func (c *checker) markAwaitingValues(ctx context.Context, req *review.ReleaseRequest) []review.PatchOp {
-	marked := maps.Clone(req.Object.Metadata.Annotations)
-	if known := policy.ReadDerived(req.Object.Metadata.Labels, marked); known.Class != "" || known.Awaited() {
+// awaitValuesPatch returns a patch that marks a release whose class may come from a spec.valuesFrom source
+// that is not in the input, or nil. The server does the same for a release created before its source, so
+// that its Pods are not treated as having no class.
+func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseRequest) []review.PatchOp {
+	annotations := maps.Clone(req.Object.Metadata.Annotations)
+	derived := policy.ReadDerived(req.Object.Metadata.Labels, annotations)
+	if derived.Class != "" || derived.Awaited() {
 		return nil
 	}
 	if _, err := c.Able(req.Namespace).Taken(ctx, req); err == nil {
-		return nil
+		return nil // every source could be read
 	}
-	if marked == nil {
-		marked = map[string]string{}
+
+	if annotations == nil {
+		annotations = map[string]string{}
 	}
-	marked[policy.SourceAnnotation] = string(policy.Taken)
-	return []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: marked}}
+	annotations[policy.SourceAnnotation] = string(policy.Taken)
+	return []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}}
 }

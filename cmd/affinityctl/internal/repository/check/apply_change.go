@@ -30,6 +30,7 @@ import (
 // The State must keep whole objects. The warnings point out likely typos, which would make the change
 // smaller than intended. An error gives the position of the document.
 func Changes(ctx context.Context, s *state.State, documents []manifest.Document, gone bool, merger *apply.Merger) (changes []audit.Change, warnings []string, err error) {
+	// The documents are loaded into a second State, whose observer records each decoded object as a change.
 	options := s.Options()
 	options.Observe = state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
 		changes = append(changes, audit.Change{Kind: kind, Object: object})
@@ -37,28 +38,39 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 	applied := state.New(options)
 	loader := files.NewLoader(applied)
 	loader.Existing = true
+
 	for i, d := range documents {
 		if isRepeated(&d, documents[:i]) {
 			continue
 		}
-		switch before := cmp.Or(existingObject(applied, &d), existingObject(s, &d)); {
-		case gone && before == nil:
-			return nil, nil, errorAt(&d, fmt.Errorf("%s does not exist", d.Object))
-		case gone:
-			changes = append(changes, audit.Change{Kind: d.Object.GroupKind, Object: before, Gone: true})
-		default:
-			if err := applyDocument(ctx, loader, merger, before, &d); err != nil {
-				return nil, nil, err
+		kind := d.Object.GroupKind
+		before := cmp.Or(existingObject(applied, &d), existingObject(s, &d))
+
+		if gone {
+			if before == nil {
+				return nil, nil, errorAt(&d, fmt.Errorf("%s does not exist", d.Object))
 			}
-			isUnclear := slices.ContainsFunc(merger.Unclear, func(u apply.Unclear) bool { return u.Object == d.Object })
-			if kind := d.Object.GroupKind; before == nil && kind != state.AffinityExemption { // an exemption takes effect whatever its name
-				warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
-			} else if kept := keptSettings(&d, existingObject(applied, &d)); kept != nil && isUnclear {
-				warnings = append(warnings, fmt.Sprintf("Namespace %s is assumed to keep %s, which the file omits; if Helm or server-side apply would remove a key, set it to null",
-					d.Object.Name, strings.Join(kept, ", ")))
-			}
+			changes = append(changes, audit.Change{Kind: kind, Object: before, Gone: true})
+			continue
+		}
+
+		if err := applyDocument(ctx, loader, merger, before, &d); err != nil {
+			return nil, nil, err
+		}
+
+		// A new name may be a typo. An exemption takes effect whatever its name is.
+		if before == nil && kind != state.AffinityExemption {
+			warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
+			continue
+		}
+		kept := keptSettings(&d, existingObject(applied, &d))
+		isUnclear := slices.ContainsFunc(merger.Unclear, func(u apply.Unclear) bool { return u.Object == d.Object })
+		if kept != nil && isUnclear {
+			warnings = append(warnings, fmt.Sprintf("Namespace %s is assumed to keep %s, which the file omits; if Helm or server-side apply would remove a key, set it to null",
+				d.Object.Name, strings.Join(kept, ", ")))
 		}
 	}
+
 	for i := range loader.Findings {
 		warnings = append(warnings, loader.Findings[i].String())
 	}
@@ -92,12 +104,14 @@ func isRepeated(d *manifest.Document, earlier []manifest.Document) bool {
 	return false
 }
 
-// keptSettings returns the settings that a merged Namespace has although its document omits them. A namespace
-// that is no longer governed makes no workload worse, so a report would not show that these may be removed.
+// keptSettings returns the settings that a merged Namespace has although its document omits them. Another
+// way of applying the file may remove them. They need a warning, because a report lists only the workloads
+// that get worse, and none does when its namespace stops being governed.
 func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
 	if d.Object.GroupKind != state.Namespace || merged == nil {
 		return nil
 	}
+
 	check := func(written, result map[string]string, keys ...string) {
 		for _, key := range keys {
 			_, isWritten := written[key]
@@ -119,15 +133,17 @@ func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (re
 		if !stored || change.Gone || change.Kind.Group != state.AffinityClass.Group {
 			continue
 		}
-		var texts [2][]byte
-		for n, object := range []client.Object{change.Object, before} {
-			typed := object.DeepCopyObject()
-			typed.GetObjectKind().SetGroupVersionKind(state.Lookup(change.Kind).GroupVersionKind) // list items have none
-			if texts[n], err = json.Marshal(typed); err != nil {
-				return nil, err
-			}
+
+		newJSON, err := marshalWithKind(change.Object, change.Kind)
+		if err != nil {
+			return nil, err
 		}
-		invalid, err := crd.Validate(ctx, texts[0], texts[1])
+		oldJSON, err := marshalWithKind(before, change.Kind)
+		if err != nil {
+			return nil, err
+		}
+
+		invalid, err := crd.Validate(ctx, newJSON, oldJSON)
 		if err != nil {
 			return nil, err
 		}
@@ -136,6 +152,13 @@ func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (re
 		}
 	}
 	return rejected, nil
+}
+
+// marshalWithKind returns the JSON of an object with its apiVersion and kind, which list items lack.
+func marshalWithKind(object client.Object, kind schema.GroupKind) ([]byte, error) {
+	typed := object.DeepCopyObject()
+	typed.GetObjectKind().SetGroupVersionKind(state.Lookup(kind).GroupVersionKind)
+	return json.Marshal(typed)
 }
 
 // existingObject returns the State's object with the document's name, or nil.
@@ -159,11 +182,13 @@ func applyDocument(ctx context.Context, loader *files.Loader, merger *apply.Merg
 			return errorAt(d, err)
 		}
 	}
-	switch broken, err := validateAgainstCRD(ctx, d); {
-	case err != nil:
+
+	malformed, err := validateAgainstCRD(ctx, d)
+	if err != nil {
 		return err
-	case broken != nil:
-		return errorAt(d, errors.New(broken.Message))
+	}
+	if malformed != nil {
+		return errorAt(d, errors.New(malformed.Message))
 	}
 	return loader.Add(d)
 }

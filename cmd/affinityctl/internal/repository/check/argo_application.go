@@ -48,21 +48,29 @@ func readArgoItem(document *manifest.Document) (*argoItem, error) {
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(document.JSON, &object); err != nil {
 		return nil, errorAt(document, err)
 	}
-	item := &argoItem{}
-	spec, path := object.Spec.applicationSpec, field.NewPath("spec")
-	if document.Object.GroupKind == ArgoApplicationSet {
-		spec, path = object.Spec.Template.Spec, path.Child("template", "spec")
+
+	isSet := document.Object.GroupKind == ArgoApplicationSet
+	spec := object.Spec.applicationSpec
+	path := field.NewPath("spec")
+	if isSet {
+		spec = object.Spec.Template.Spec
+		path = path.Child("template", "spec")
 	}
-	item.destination = spec.Destination.Namespace
-	if metadata := spec.SyncPolicy.Metadata; metadata != nil {
-		if document.Object.GroupKind == ArgoApplicationSet {
-			templated := func(key, value string) bool { return strings.Contains(key+value, "{{") }
-			maps.DeleteFunc(metadata.Labels, templated)
-			maps.DeleteFunc(metadata.Annotations, templated)
-		}
-		item.namespace = &lineage.Object{GroupKind: state.Namespace, Name: spec.Destination.Namespace, Labels: metadata.Labels, Annotations: metadata.Annotations}
-		item.namespacePath = path.Child("syncPolicy", "managedNamespaceMetadata")
+
+	item := &argoItem{destination: spec.Destination.Namespace}
+	metadata := spec.SyncPolicy.Metadata
+	if metadata == nil {
+		return item, nil
 	}
+
+	// An entry with a template parameter cannot be validated before the parameter has its value.
+	if isSet {
+		templated := func(key, value string) bool { return strings.Contains(key+value, "{{") }
+		maps.DeleteFunc(metadata.Labels, templated)
+		maps.DeleteFunc(metadata.Annotations, templated)
+	}
+	item.namespace = &lineage.Object{GroupKind: state.Namespace, Name: item.destination, Labels: metadata.Labels, Annotations: metadata.Annotations}
+	item.namespacePath = path.Child("syncPolicy", "managedNamespaceMetadata")
 	return item, nil
 }
 
@@ -78,14 +86,20 @@ func ManagedNamespace(application *manifest.Document) *lineage.Object {
 
 // addArgoItem validates managedNamespaceMetadata.
 func (c *checker) addArgoItem(report *Report, item *Item) {
-	argo, object := item.argo, item.document.Object
+	argo := item.argo
+	if argo.namespace == nil {
+		return
+	}
+
 	title := objectTitle(&Result{Object: audit.ObjectOf(&item.document)})
-	if argo.namespace != nil {
-		for _, mistake := range review.KeyMistakes(argo.namespace) {
-			report.Warn(title + ": managedNamespaceMetadata: " + mistake.Problem + "; " + cmp.Or(mistake.Edit, mistake.Fix.Text))
-		}
-		if broken := validateNamespaceMetadata(argo.namespacePath, argo.namespace); len(broken) > 0 {
-			report.Add(item.result(nil, new(review.Malformed(review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}, NamespaceMalformed, broken))))
-		}
+	for _, mistake := range review.KeyMistakes(argo.namespace) {
+		report.Warn(title + ": managedNamespaceMetadata: " + mistake.Problem + "; " + cmp.Or(mistake.Edit, mistake.Fix.Text))
+	}
+
+	if invalid := validateNamespaceMetadata(argo.namespacePath, argo.namespace); len(invalid) > 0 {
+		object := item.document.Object
+		subject := review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}
+		verdict := review.Malformed(subject, NamespaceMalformed, invalid)
+		report.Add(item.result(nil, &verdict))
 	}
 }

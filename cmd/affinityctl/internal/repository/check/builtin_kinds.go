@@ -31,7 +31,10 @@ const removedGroup = "extensions"
 // isBuiltIn reports whether a kind belongs to Kubernetes or to this project. For these it is known
 // whether they create Pods.
 func isBuiltIn(kind schema.GroupKind) bool {
-	return slices.Contains(extraBuiltInKinds, kind) || kind.Group != removedGroup && clientKinds()[kind]
+	if slices.Contains(extraBuiltInKinds, kind) {
+		return true
+	}
+	return kind.Group != removedGroup && clientKinds()[kind]
 }
 
 // clientKinds caches the kinds in client-go's scheme, whose own lookup is a linear scan.
@@ -46,8 +49,11 @@ var clientKinds = sync.OnceValue(func() map[schema.GroupKind]bool {
 // isBuiltInGroup reports whether all kinds of the API group are known. This project's group is not
 // such a group, because Cozystack has kinds in it too.
 func isBuiltInGroup(group string) bool {
-	return group != state.AffinityClass.Group &&
-		(scheme.Scheme.IsGroupRegistered(group) || slices.ContainsFunc(extraBuiltInKinds, func(k schema.GroupKind) bool { return k.Group == group }))
+	if group == state.AffinityClass.Group {
+		return false
+	}
+	isInGroup := func(kind schema.GroupKind) bool { return kind.Group == group }
+	return scheme.Scheme.IsGroupRegistered(group) || slices.ContainsFunc(extraBuiltInKinds, isInGroup)
 }
 
 // closestOwnKind returns the kind of this project that an unknown kind is a misspelling of, or "".
@@ -65,12 +71,14 @@ func unknownKindMessage(document *manifest.Document) string {
 	if own := closestOwnKind(kind); own != "" {
 		return fmt.Sprintf("there is no kind %s in %s; did you mean %s of %s?", kind.Kind, document.APIVersion, own, v1alpha1.GroupVersion)
 	}
+
 	text := fmt.Sprintf("Kubernetes has no kind %s in %s", kind.Kind, document.APIVersion)
 	known := builtInKinds(kind.Group)
 	var names []string
 	for _, k := range known {
 		names = append(names, k.Kind)
 	}
+
 	at := slices.Index(names, suggest.Closest(kind.Kind, names, len(kind.Kind)/2))
 	if at < 0 {
 		return text
@@ -82,11 +90,13 @@ func unknownKindMessage(document *manifest.Document) string {
 // before older ones.
 func builtInKinds(group string) []schema.GroupVersionKind {
 	var kinds []schema.GroupVersionKind
-	for kind, of := range scheme.Scheme.AllKnownTypes() {
-		if _, isObject := reflect.New(of).Interface().(metav1.Object); isObject && kind.Group != removedGroup {
+	for kind, goType := range scheme.Scheme.AllKnownTypes() {
+		_, isObject := reflect.New(goType).Interface().(metav1.Object) // lists and options are not
+		if isObject && kind.Group != removedGroup {
 			kinds = append(kinds, kind)
 		}
 	}
+
 	slices.SortFunc(kinds, func(a, b schema.GroupVersionKind) int {
 		switch {
 		case a.Group == b.Group:

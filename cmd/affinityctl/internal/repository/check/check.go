@@ -44,8 +44,12 @@ type Input struct {
 	repeated bool // an earlier run has reported on the Context
 }
 
+// hasClassFlag reports whether the user asked about one class with --class.
+func (in *Input) hasClassFlag() bool { return in.Class != "" || in.ChartClass != "" }
+
 // Run evaluates the input. An error means invalid input, and gives the position of the object.
 func Run(ctx context.Context, in Input) (*Report, error) {
+	// 1. Load all documents, and mutate the releases among them as admission would.
 	if err := in.RejectInvalid(); err != nil {
 		return nil, err
 	}
@@ -54,12 +58,17 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i, at := 0, len(in.Context); i < len(in.Items); i++ {
+
+	// 2. Copy the mutated documents back to their items. In known, the valid items follow the context.
+	mutated := known[len(in.Context):]
+	for i := range in.Items {
 		if !in.Items[i].invalid {
-			in.Items[i].document = known[at] // admission may have changed it
-			at++
+			in.Items[i].document = mutated[0]
+			mutated = mutated[1:]
 		}
 	}
+
+	// 3. Resolve the references between items, and evaluate each item.
 	resolveWorkloadRefs(in.Items)
 	resolveNodePools(in.Items)
 	c.installed = installedReleases(in.Items)
@@ -67,6 +76,8 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// 4. Warn about likely mistakes in the input.
 	for i := range in.Items {
 		loader.Findings = append(loader.Findings, in.Items[i].findings...)
 	}
@@ -79,6 +90,7 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 			report.Warn(mistake.Warning())
 		}
 	}
+
 	if in.Class != "" && slices.ContainsFunc(report.Results, func(r Result) bool { return r.isPod }) {
 		for _, class := range c.state.Policy().Exclusive() {
 			report.addGap(gapExclusive, "AffinityClass "+class.Name())
@@ -89,50 +101,70 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 
 // newChecker loads the documents and applies the admission mutations to the releases among them.
 func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*checker, *stateLoader, error) {
-	read, loader, err := in.loadState(known)
+	st, loader, err := in.loadState(known)
 	if err != nil {
 		return nil, nil, err
 	}
-	options := audit.Options{Creator: in.Creator, Now: in.Now}
-	options.Class, options.Releases, options.State, options.Deliveries = in.Class, read.Releases(), review.NotAsked{}, in.Deliveries
-	options.Inject, options.Deployers = in.Inject, state.Fixed{State: read}
-	values, owners := valuesSources{}, newOwnerIndex(known)
+	values := valuesSources{}
 	values.add(known)
+
+	options := audit.Options{Creator: in.Creator, Now: in.Now}
+	options.Class = in.Class
+	options.Inject = in.Inject
+	options.Deliveries = in.Deliveries
+	options.Releases = st.Releases()
+	options.Deployers = state.Fixed{State: st}
 	options.Values = values
+
+	// Binary affinity depends on the nodes and Pods of a cluster, so only a snapshot allows it to be checked.
+	options.State = review.NotAsked{}
 	isSnapshot := slices.ContainsFunc(in.Context, func(d manifest.Document) bool {
 		return d.JSON != nil && (d.Object.GroupKind == state.Node || d.Object.GroupKind == state.Pod)
 	})
 	if isSnapshot {
 		loader.Lacking(state.Node, state.Pod)
-		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
+		options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	}
-	granted, err := grantExclusiveClass(read, in.ChartClass, known)
+
+	granted, err := grantExclusiveClass(st, in.ChartClass, known)
 	if err != nil {
 		return nil, nil, err
 	}
-	assumed, err := assumeNamespaces(read, known)
+	assumed, err := assumeNamespaces(st, known)
 	if err != nil {
 		return nil, nil, err
 	}
-	c := &checker{in: in, state: read, assumed: assumed, granted: granted, values: values, owners: owners, noteNamespace: audit.LackTenants(read)}
-	c.Evaluator = audit.NewEvaluator(read, review.Files(owners), &in.Kinds.Kinds, options)
+
+	c := &checker{
+		in:            in,
+		state:         st,
+		assumed:       assumed,
+		granted:       granted,
+		values:        values,
+		owners:        newOwnerIndex(known),
+		noteNamespace: audit.LackTenants(st),
+	}
+	c.Evaluator = audit.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
 	if in.ChartClass != "" {
 		options.Class = in.ChartClass
-		c.chartClass = audit.NewEvaluator(read, review.Files(manifest.NewIndex()), &in.Kinds.Kinds, options).WithoutTenants()
+		c.chartClass = audit.NewEvaluator(st, review.Files(manifest.NewIndex()), &in.Kinds.Kinds, options).WithoutTenants()
 	}
 	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Evaluator = c.WithoutTenants()
 	}
+
 	return c, loader, c.mutateReleases(ctx, known)
 }
 
 // loadState builds a State from the classes, exemptions, Tenants, namespaces, releases, nodes
 // and RuntimeClasses among the documents.
 func (in *Input) loadState(known []manifest.Document) (*state.State, *stateLoader, error) {
-	in.Rules.Whole, in.Rules.Tentative = []schema.GroupKind{state.Namespace, state.Node}, true
-	read := state.New(in.Rules)
-	loader := &stateLoader{Loader: files.NewLoader(read), state: read, texts: map[Key][]byte{}}
+	in.Rules.Whole = []schema.GroupKind{state.Namespace, state.Node}
+	in.Rules.Tentative = true
+	st := state.New(in.Rules)
+	loader := &stateLoader{Loader: files.NewLoader(st), state: st, texts: map[Key][]byte{}}
 	loader.Strict = in.Strict
+
 	for i := range known {
 		document := &known[i]
 		if document.JSON == nil {
@@ -142,7 +174,7 @@ func (in *Input) loadState(known []manifest.Document) (*state.State, *stateLoade
 			return nil, nil, err
 		}
 	}
-	return read, loader, nil
+	return st, loader, nil
 }
 
 // allDocuments returns the context documents followed by those of the valid items.
@@ -164,20 +196,22 @@ const chunkSize = 64
 // evaluateAll evaluates the items on all CPUs and returns the results in input order. If several items
 // fail, it returns the error of the first.
 func evaluateAll(ctx context.Context, items []Item, evaluate func(context.Context, *Item) (*Report, error)) (*Report, error) {
-	found, errs := make([]*Report, len(items)), make([]error, len(items))
+	found := make([]*Report, len(items))
+	errs := make([]error, len(items))
 	workqueue.ParallelizeUntil(ctx, runtime.GOMAXPROCS(0), len(items), func(i int) {
 		found[i], errs[i] = evaluate(ctx, &items[i])
 	}, workqueue.WithChunkSize(chunkSize))
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	report := NewReport()
 	for i := range items {
 		if errs[i] != nil {
 			return nil, errs[i]
 		}
 		report.Append(found[i])
-		found[i] = nil
+		found[i] = nil // lets the garbage collector free it
 	}
 	return report, nil
 }

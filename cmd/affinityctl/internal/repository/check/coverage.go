@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -112,6 +111,7 @@ func categoryOf(object audit.Object) category {
 	return uncounted
 }
 
+// cover records whether an object was evaluated in full. One failure among several calls counts.
 func (r *Report) cover(object audit.Object, c category, evaluated bool) {
 	r.coverKey(coveredObject{object.Kind, object.Namespace, object.Name, c}, evaluated)
 }
@@ -120,8 +120,10 @@ func (r *Report) coverKey(key coveredObject, evaluated bool) {
 	if r.covered == nil {
 		r.covered = map[coveredObject]bool{}
 	}
-	before, known := r.covered[key]
-	r.covered[key] = evaluated && (before || !known)
+	if evaluatedBefore, known := r.covered[key]; known && !evaluatedBefore {
+		return
+	}
+	r.covered[key] = evaluated
 }
 
 // AddSource reports on a chart or a kustomization. err says what was not evaluated, and may be nil.
@@ -149,10 +151,16 @@ func (r *Report) countCoverage() {
 		if result.isPod || result.Cause == UnknownKind {
 			c = workloads
 		}
-		isDenied := result.Verdict == review.Denied && c == releases // so its chart was not rendered
-		r.cover(result.Object, c, result.Verdict != review.Unknown && !isDenied)
+		isDeniedRelease := result.Verdict == review.Denied && c == releases // its chart was not rendered
+		r.cover(result.Object, c, result.Verdict != review.Unknown && !isDeniedRelease)
 	}
-	counts := map[category]*Counts{uncounted: {}, workloads: &r.Coverage.Workloads, releases: &r.Coverage.Releases, kustomizations: &r.Coverage.Kustomizations}
+
+	counts := map[category]*Counts{
+		uncounted:      {},
+		workloads:      &r.Coverage.Workloads,
+		releases:       &r.Coverage.Releases,
+		kustomizations: &r.Coverage.Kustomizations,
+	}
 	for key, evaluated := range r.covered {
 		if evaluated {
 			counts[key.category].Evaluated++
@@ -174,46 +182,6 @@ func (c Coverage) String() string {
 	return "evaluated: " + list(func(n Counts) int { return n.Evaluated }) + "; not evaluated: " + list(func(n Counts) int { return n.NotEvaluated })
 }
 
-// Warn adds a warning, unless the report already has it.
-func (r *Report) Warn(text string) {
-	if r.warned == nil {
-		r.warned = map[string]bool{}
-	}
-	if !r.warned[text] {
-		r.Warnings, r.warned[text] = append(r.Warnings, text), true
-	}
-}
-
-// Append adds everything in another report.
-func (r *Report) Append(other *Report) {
-	r.Add(other.Results...)
-	for _, text := range other.Warnings {
-		r.Warn(text)
-	}
-	for key, evaluated := range other.covered {
-		r.coverKey(key, evaluated)
-	}
-	for kind, names := range other.gaps {
-		for name := range names {
-			r.addGap(kind, name)
-		}
-	}
-}
-
-// Merge is like Append for a report on another class or cluster. It leaves out the results that the
-// report already has.
-func (r *Report) Merge(other *Report) {
-	known := map[Source][]*Result{}
-	for i := range r.Results {
-		known[r.Results[i].Source] = append(known[r.Results[i].Source], &r.Results[i])
-	}
-	rest := *other
-	rest.Results = slices.DeleteFunc(slices.Clone(other.Results), func(result Result) bool {
-		return slices.ContainsFunc(known[result.Source], func(earlier *Result) bool { return reflect.DeepEqual(*earlier, result) })
-	})
-	r.Append(&rest)
-}
-
 // HasGovernedObject reports whether a class or a fence applies to a Pod, a release or an application.
 func (r *Report) HasGovernedObject() bool {
 	return slices.ContainsFunc(r.Results, func(result Result) bool {
@@ -221,31 +189,44 @@ func (r *Report) HasGovernedObject() bool {
 	})
 }
 
-// Finish counts the coverage and adds the notes on what was not covered. If the check would pass without having proved
-// anything, it adds a warning or, if strict is set, an Unknown result for input, the first path that
-// was checked. wantsPods is true if the user asked about a class or a chart.
+// Finish counts the coverage and adds the notes on what was not covered. If the check would pass without
+// having proved anything, it adds a warning or, if strict is set, an Unknown result. input is the first path
+// that was checked. wantsPods is true if the user asked about a class or a chart.
 func (r *Report) Finish(input string, wantsPods, strict bool) {
 	r.countCoverage()
 	for i := range r.Results {
 		r.Downloads = appendNew(r.Downloads, r.Results[i].omission.Commands...)
 	}
-	for _, kind := range slices.Sorted(maps.Keys(r.gaps)) {
-		r.Notes = append(r.Notes, strings.Replace(string(kind), "NAMES", output.Some(slices.Sorted(maps.Keys(r.gaps[kind])), maxGapNames), 1))
+	for _, note := range slices.Sorted(maps.Keys(r.gaps)) {
+		names := output.Some(slices.Sorted(maps.Keys(r.gaps[note])), maxGapNames)
+		r.Notes = append(r.Notes, strings.Replace(string(note), "NAMES", names, 1))
 	}
-	hasPods := slices.ContainsFunc(r.Results, func(result Result) bool { return result.isPod })
-	hasWorkloads := hasPods || slices.ContainsFunc(r.Results, func(result Result) bool { return result.installsChart })
-	problem := ""
-	switch {
-	case !r.OK():
-	case !hasPods && (wantsPods || len(r.Results) == 0):
-		problem = "nothing was evaluated: the input has no Pod or Pod template"
-	case hasWorkloads && !r.HasGovernedObject():
-		problem = "no AffinityClass applies, so placement was not checked; name a class with --class, or with the annotation " + policy.ClassAnnotation
+
+	problem := r.whyNothingIsProved(wantsPods)
+	if problem == "" {
+		return
 	}
-	switch {
-	case problem != "" && strict:
+	if strict {
 		r.AddSource(audit.Object{Kind: "Input", Name: input}, input, Omit(OutOfScope, "%s", problem))
-	case problem != "":
+	} else {
 		r.Warn(problem)
 	}
+}
+
+// whyNothingIsProved returns the reason why a passing report says nothing about placement, or "".
+func (r *Report) whyNothingIsProved(wantsPods bool) string {
+	if !r.OK() {
+		return ""
+	}
+
+	hasPods := slices.ContainsFunc(r.Results, func(result Result) bool { return result.isPod })
+	if !hasPods && (wantsPods || len(r.Results) == 0) {
+		return "nothing was evaluated: the input has no Pod or Pod template"
+	}
+
+	hasReleases := slices.ContainsFunc(r.Results, func(result Result) bool { return result.installsChart })
+	if (hasPods || hasReleases) && !r.HasGovernedObject() {
+		return "no AffinityClass applies, so placement was not checked; name a class with --class, or with the annotation " + policy.ClassAnnotation
+	}
+	return ""
 }

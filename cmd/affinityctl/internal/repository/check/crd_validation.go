@@ -25,10 +25,11 @@ var malformedReasons = map[schema.GroupKind]review.Reason{
 // validateAgainstCRD validates an object against its CRD, as the API server does before it calls the
 // webhook. It returns a verdict with the API server's code and message, or nil if the object is valid.
 func validateAgainstCRD(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
-	reason, ruled := malformedReasons[document.Object.GroupKind]
-	if !ruled {
+	reason, hasCRD := malformedReasons[document.Object.GroupKind]
+	if !hasCRD {
 		return nil, nil
 	}
+
 	broken, err := crd.Validate(ctx, document.JSON, nil)
 	if err != nil {
 		return nil, errorAt(document, err)
@@ -36,6 +37,7 @@ func validateAgainstCRD(ctx context.Context, document *manifest.Document) (*revi
 	if len(broken) == 0 {
 		return nil, nil
 	}
+
 	object := document.Object
 	verdict := review.Malformed(review.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}, reason, broken)
 	return &verdict, nil

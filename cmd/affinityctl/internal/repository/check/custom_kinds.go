@@ -18,6 +18,7 @@ func ReadPaths(text []byte) ([]workload.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var file struct {
 		Kinds []workload.Entry `json:"kinds"`
 	}
@@ -28,6 +29,7 @@ func ReadPaths(text []byte) ([]workload.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if len(file.Kinds) == 0 {
 		return nil, fmt.Errorf("kinds: the list is empty")
 	}
@@ -50,7 +52,9 @@ func (k *Kinds) Define(documents []manifest.Document) error {
 		if err != nil {
 			return errorAt(&documents[i], err)
 		}
-		if kind := (schema.GroupKind{Group: entry.Group, Kind: entry.Kind}); !k.Custom.Has(kind) && !isPodless(kind) {
+
+		kind := schema.GroupKind{Group: entry.Group, Kind: entry.Kind}
+		if !k.Custom.Has(kind) && !isPodless(kind) {
 			k.Custom = k.Custom.With(entry)
 		}
 	}

@@ -40,7 +40,7 @@ const (
 	objectRoot  = "."
 )
 
-// below returns the paths of a field of the objects at several paths.
+// below appends a field to each of several paths. For example, below("a b", "x") is "a.x b.x".
 func below(paths, field string) string {
 	return strings.ReplaceAll(paths, " ", "."+field+" ") + "." + field
 }
@@ -158,9 +158,10 @@ func indexFields(rows []fieldRow) map[string]fieldUse {
 	uses := map[string]fieldUse{}
 	for _, row := range rows {
 		for _, at := range strings.Fields(row.at) {
-			for parent := at; parent != ""; parent = parent[:max(0, strings.LastIndex(parent, "."))] {
-				uses[parent] = container
+			for path := at; path != ""; path = parentPath(path) {
+				uses[path] = container
 			}
+
 			for use, names := range map[fieldUse]string{applied: row.applied, irrelevant: row.irrelevant, unsupported: row.unsupported} {
 				for _, name := range strings.Fields(names) {
 					uses[strings.TrimLeft(at+"."+name, ".")] = use
@@ -170,6 +171,9 @@ func indexFields(rows []fieldRow) map[string]fieldUse {
 	}
 	return uses
 }
+
+// parentPath returns "a.b" for "a.b.c", and "" for "a".
+func parentPath(path string) string { return path[:max(0, strings.LastIndex(path, "."))] }
 
 // ValidateFields returns an Omission that names the unknown and unsupported fields of an Application, a
 // HelmRelease or a Flux Kustomization, or nil if it has none.
@@ -198,6 +202,7 @@ func checkDocumentFields(document *manifest.Document) error {
 	return ValidateFields(document.Object.GroupKind, content)
 }
 
+// findUnsupported describes each unknown or unsupported field in the decoded JSON value at a path.
 func findUnsupported(uses map[string]fieldUse, path string, value any) (problems []string) {
 	switch value := value.(type) {
 	case []any:
@@ -208,7 +213,7 @@ func findUnsupported(uses map[string]fieldUse, path string, value any) (problems
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			field := strings.TrimPrefix(path+"."+name, ".")
 			switch use := uses[field]; {
-			case use == 0 || strings.Contains(name, "."):
+			case use == 0 || strings.Contains(name, "."): // a name with a dot could pass for a listed path
 				problems = append(problems, "unknown field "+field)
 			case use == container:
 				problems = append(problems, findUnsupported(uses, field, value[name])...)

@@ -3,24 +3,18 @@ package check
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file evaluates one item, and decides what to report if its Pods cannot be evaluated.
+// This file evaluates one item as an object, and decides what to report if its Pods cannot be evaluated.
+// evaluate_pod.go evaluates the Pods.
 
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
@@ -37,39 +31,28 @@ type checker struct {
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
 }
 
-// evaluate returns the results of an item, and what else the user should know about it.
+// evaluate returns the results of an item, with its warnings and notes.
 func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
-	object, report := item.document.Object, &Report{}
+	object := item.document.Object
 	c.noteNamespace(object.Namespace)
+
+	report := &Report{}
 	if item.invalid {
 		report.addOmissions(item, item.omissions)
 		return report, nil
 	}
-	verdict, ok, err := c.evaluateResource(ctx, &item.document)
-	var unknownValue *Omission
-	if ok && !verdict.Admits() {
-		unknownValue = placeholderInObject(&item.document)
-	}
+
+	verdict, err := c.evaluateResource(ctx, &item.document)
 	switch {
-	case err != nil && item.Discovered:
+	case err == nil:
+		c.addObject(ctx, report, item, verdict)
+	case item.Discovered:
 		report.addOmissions(item, []Omission{*invalidInput(err)})
-	case err != nil:
+	default:
 		return nil, err
-	case item.derived:
-	case item.argo != nil || object.GroupKind == FluxKustomization:
-		c.addDeployer(report, item)
-	case unknownValue != nil:
-		report.addOmissions(item, []Omission{*unknownValue})
-	case len(item.omissions) > 0 && (!ok || verdict.Admits()):
-		report.addOmissions(item, slices.Concat(item.omissions, item.missingChart))
-	case ok && verdict.Admits() && c.isUnrendered(item):
-		c.addUnrendered(report, item, verdict)
-	case ok:
-		report.Add(item.result(nil, verdict))
-	case item.unknownKind && !c.isExcluded(object.Namespace):
-		c.addUnknownKind(ctx, report, item)
 	}
 	c.waiveExcluded(report, item)
+
 	if object.Release != nil && object.Release.Remote {
 		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
 		report.cover(audit.ObjectOf(&item.document), releases, false)
@@ -77,11 +60,14 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	if item.keepsGiven {
 		report.addGap(gapKept, object.Kind+" "+object.Name)
 	}
-	if len(item.requests) == 0 && len(object.Owners) == 0 && object.GroupKind != state.Namespace { // the others are reported with their verdict
+
+	// The misspelled keys of workloads, owned objects and Namespaces are reported with their verdicts.
+	if len(item.requests) == 0 && len(object.Owners) == 0 && object.GroupKind != state.Namespace {
 		for _, warning := range KeyWarnings(object) {
 			report.Warn(warning)
 		}
 	}
+
 	for _, request := range item.requests {
 		if len(report.Results) > 0 && !report.Results[0].isPod {
 			break // the object is reported as a whole
@@ -91,25 +77,31 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	return report, nil
 }
 
-// verdict returns the verdict on a Pod. If its release does not give it Input.ChartClass, that class is
-// applied as Input.Class would be, with a warning that a cluster would not do so.
-func (c *checker) verdict(ctx context.Context, report *Report, item *Item, request *review.Request) review.Verdict {
-	v := c.Verdict(ctx, request)
-	if c.isExcluded(request.Namespace) {
-		report.addGap(gapExcluded, request.Namespace)
-		return notGoverned(&v)
+// addObject adds the results for the object itself, as opposed to its Pod templates. The verdict is that
+// of evaluateResource, and may be nil.
+func (c *checker) addObject(ctx context.Context, report *Report, item *Item, verdict *review.Verdict) {
+	object := item.document.Object
+	switch {
+	case item.derived:
+		return
+	case item.argo != nil || object.GroupKind == FluxKustomization:
+		c.addDeployer(report, item)
+	case verdict != nil && !verdict.Admits():
+		// The object may be valid once a variable in it has its value.
+		if omission := placeholderInObject(&item.document); omission != nil {
+			report.addOmissions(item, []Omission{*omission})
+		} else {
+			report.Add(item.result(nil, verdict))
+		}
+	case len(item.omissions) > 0:
+		report.addOmissions(item, slices.Concat(item.omissions, item.missingChart))
+	case verdict != nil && c.isUnrendered(item):
+		c.addUnrendered(report, item, verdict)
+	case verdict != nil:
+		report.Add(item.result(nil, verdict))
+	case item.unknownKind && !c.isExcluded(object.Namespace):
+		c.addUnknownKind(ctx, report, item)
 	}
-	if c.granted[request.Namespace] {
-		report.addGap(gapGranted, request.Namespace)
-	}
-	missesRelease := v.Reason == review.NoRelease || c.chartClass != nil && v.Facts.Release == nil && !slices.Contains(v.Facts.Classes, c.in.ChartClass)
-	if item.FromRelease && missesRelease {
-		report.Warn(outsideReleaseWarning(&item.document))
-	}
-	if c.chartClass == nil || slices.Contains(v.Facts.Classes, c.in.ChartClass) {
-		return v
-	}
-	return c.chartClass.Verdict(ctx, request)
 }
 
 // isExcluded reports whether the API server never calls the webhook for a namespace, which need not be in
@@ -118,88 +110,13 @@ func (c *checker) isExcluded(namespace string) bool {
 	return c.Never(namespace) || c.in.Rules.Scope.Excludes(namespace, nil)
 }
 
+// notGoverned returns the verdict that replaces v in an excluded namespace.
 func notGoverned(v *review.Verdict) review.Verdict {
-	return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, Sources: v.Facts.Sources}}
-}
-
-// outsideReleaseWarning describes an object of a chart that the class of its release does not reach.
-func outsideReleaseWarning(d *manifest.Document) string {
-	title := objectTitle(&Result{Object: audit.ObjectOf(d)})
-	if d.Object.Labels[lineage.LabelFluxName] == "" {
-		return title + " is a hook, so with postRenderStrategy nohooks the release's class does not apply to it; annotate the hook, or use another strategy"
+	return review.Verdict{
+		Kind:   review.NotGoverned,
+		Reason: review.NoClass,
+		Facts:  review.Facts{Subject: v.Facts.Subject, Sources: v.Facts.Sources},
 	}
-	return title + " is outside the namespace of its release, so in a cluster the release's class does not apply to it; " +
-		"set the release's namespace with -n, or annotate the object"
-}
-
-// addPod adds the verdict on one Pod or Pod template.
-func (c *checker) addPod(ctx context.Context, report *Report, item *Item, request *review.Request) {
-	verdict := c.verdict(ctx, report, item, request)
-	c.checkOS(item, request, &verdict)
-	result := item.result(request.Template, &verdict)
-	if verdict.Admits() {
-		result = *cmp.Or(c.findDeniedTolerations(ctx, report, item, request), &result)
-	}
-	if c.in.Class+c.in.ChartClass == "" && verdict.Admits() && strings.ContainsAny(request.Namespace, "${") {
-		result = item.notChecked("metadata.namespace", &Omission{
-			Cause: MissingVariable, Detail: "metadata.namespace is a placeholder, so the rules of its namespace are unknown", Fix: VariableFix,
-		})
-	}
-	if verdict.Kind == review.Denied || verdict.Kind == review.Unknown && len(item.Variables) > 0 {
-		if unknownValue := placeholderInPod(item, request, result.Violations, verdict.Facts.Classes); unknownValue != nil {
-			result = item.notChecked(result.Path, unknownValue)
-		}
-	}
-	if item.workloadRef.Name != "" && result.Message != "" {
-		where := "; the template is in " + item.workloadRef.String()
-		result.Message, result.Problem = result.Message+where, result.Problem+where
-		for i := range result.Fixes {
-			if f := &result.Fixes[i]; strings.HasPrefix(f.Field, request.Template.Path) {
-				f.Object.Group, f.Object.Kind, f.Object.Name = item.workloadRef.Group, item.workloadRef.Kind, item.workloadRef.Name
-			}
-		}
-	}
-	isPerNode := item.document.Object.Kind == "DaemonSet" || workload.IsPerNodeKind(item.document.Object.GroupKind)
-	result.isPod, result.Pinned = true, isPerNode || request.Pod.Spec.NodeName != ""
-	report.Add(result)
-
-	for _, warning := range podKeyWarnings(result.Object, &verdict) {
-		report.Warn(warning)
-	}
-	if c.assumed[request.Namespace] {
-		report.Warn(fmt.Sprintf("Namespace %s is not in the input, so it is checked as a new namespace without labels", request.Namespace))
-	}
-	_, inInput := state.Object[*corev1.Namespace](c.state, state.Namespace, types.NamespacedName{Name: request.Namespace})
-	if _, governed := c.state.Policy().Namespace(request.Namespace); inInput && !governed && !c.isExcluded(request.Namespace) {
-		if len(verdict.Facts.Sources) > 0 {
-			report.Warn(ungovernedWarning(request.Namespace))
-		} else if verdict.Facts.Injection != nil && !c.in.Inject {
-			report.Warn(uninjectedWarning(request.Namespace))
-		}
-	}
-	if c.lacksSoftConstraints(request, &verdict) {
-		report.addGap(gapSoftConstraints, objectTitle(&result))
-	}
-}
-
-// lacksSoftConstraints reports whether an admitted Pod goes without the preferences or the topology
-// spread of its classes, which the server does not enforce.
-func (c *checker) lacksSoftConstraints(request *review.Request, verdict *review.Verdict) bool {
-	if verdict.Reason != review.ContractKept || verdict.Facts.Injection != nil || request.Template == nil ||
-		request.Template.Fields != nil || request.Template.Owner.Kind == "DaemonSet" {
-		return false
-	}
-	pod := &corev1.Pod{Spec: request.Pod.Spec.PodSpec()}
-	pod.Spec.TopologySpreadConstraints = request.Pod.Spec.TopologySpreadConstraints
-	pod.OwnerReferences = []metav1.OwnerReference{{Kind: request.Template.Owner.Kind, Name: request.Template.Owner.Name, Controller: new(true)}}
-	return slices.ContainsFunc(verdict.Facts.Classes, func(name string) bool {
-		class, err := c.state.Policy().Class(name)
-		if err != nil {
-			return false
-		}
-		missing, err := affinityclass.Inject(pod, class)
-		return err == nil && missing != nil && len(missing.Preferred)+len(missing.TopologySpread) > 0
-	})
 }
 
 // isUnrendered reports whether the item is a release or an application whose objects are not in the
@@ -214,22 +131,26 @@ func (c *checker) isUnrendered(item *Item) bool {
 // the user asked about the Pods of a class, or for strictness.
 func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verdict) {
 	result := item.result(nil, verdict)
+
 	object := item.document.Object
-	target := object.Namespace
+	targetNamespace := object.Namespace
 	if object.Release != nil {
-		target = cmp.Or(object.Release.TargetNamespace, target)
+		targetNamespace = cmp.Or(object.Release.TargetNamespace, targetNamespace)
 	}
-	tenancy := c.state.Policy().Tenancy(target)
-	governed := result.Class != "" || tenancy.Restricted || tenancy.Default != "" || c.state.Policy().Tenancy(object.Namespace).Restricted
-	switch {
-	case c.in.Class != "" || governed && c.in.Strict:
-		why := item.missingChart
-		if len(why) == 0 {
-			why = []Omission{*Omit(MissingChart, "its chart was not rendered; pass the directory that contains the chart with --charts DIR")}
+	target := c.state.Policy().Tenancy(targetNamespace)
+	governed := result.Class != "" || target.Restricted || target.Default != "" || c.state.Policy().Tenancy(object.Namespace).Restricted
+
+	strictlyGoverned := governed && c.in.Strict
+	if c.in.Class != "" || strictlyGoverned {
+		omissions := item.missingChart
+		if len(omissions) == 0 {
+			omissions = []Omission{*Omit(MissingChart, "its chart was not rendered; pass the directory that contains the chart with --charts DIR")}
 		}
-		report.addOmissions(item, why)
+		report.addOmissions(item, omissions)
 		return
-	case governed:
+	}
+
+	if governed {
 		report.addGap(gapUnrendered, objectTitle(&result))
 	}
 	report.Add(result)
@@ -240,21 +161,28 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 // Like an unrendered chart, a source that needs a download is Unknown only if the user asked about a
 // class or for strictness.
 func (c *checker) addDeployer(report *Report, item *Item) {
-	object, omissions := audit.ObjectOf(&item.document), item.omissions
-	title, isFlux := objectTitle(&Result{Object: object}), item.argo == nil
-	report.cover(object, categoryOf(object), item.rendered && len(omissions) == 0)
-	if !isFlux {
+	object := audit.ObjectOf(&item.document)
+	title := objectTitle(&Result{Object: object})
+	report.cover(object, categoryOf(object), item.rendered && len(item.omissions) == 0)
+
+	isArgo := item.argo != nil
+	if isArgo {
 		c.addArgoItem(report, item)
 	}
-	switch {
-	case item.rendered:
-	case isFlux && !c.in.Strict:
-		report.addGap(gapDeployers, title)
-	default:
-		omissions = append(slices.Clone(omissions), *Omit(RemoteSource, "its source was not followed; pass this object and the root of its repository with -f"))
+
+	omissions := item.omissions
+	if !item.rendered {
+		if isArgo || c.in.Strict {
+			notFollowed := Omit(RemoteSource, "its source was not followed; pass this object and the root of its repository with -f")
+			omissions = append(slices.Clone(omissions), *notFollowed)
+		} else {
+			report.addGap(gapDeployers, title)
+		}
 	}
+
+	downloadsAreOptional := !c.in.hasClassFlag() && !c.in.Strict
 	for _, omission := range mergeOmissions(omissions) {
-		if omission.Cause.needsDownload() && c.in.Class+c.in.ChartClass == "" && !c.in.Strict {
+		if downloadsAreOptional && omission.Cause.needsDownload() {
 			report.addGap(gap("NAMES: not checked: "+omission.Error()), title)
 		} else {
 			report.Add(item.notChecked("", &omission))
@@ -272,20 +200,30 @@ func (r *Report) addOmissions(item *Item, omissions []Omission) {
 // to create Pods that could be denied. A Pod without constraints stands in for them.
 func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item) {
 	object := item.document.Object
-	field, note := item.podField, gapUnknownKinds
-	if field.certain || field.path != "" {
-		blank := c.verdict(ctx, report, item, &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}})
+	sign := item.podField
+	note := gapUnknownKinds
+
+	if sign.certain || sign.path != "" {
+		blankPod := &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}}
+		blank := c.podVerdict(ctx, report, item, blankPod)
+
+		// Injection gives the Pods their class whatever their template is, unless the object itself selects nodes.
 		injected := blank.Admits() && blank.Facts.Injection != nil
 		noClassToInject := c.in.Inject && blank.Kind == review.NotGoverned
-		if field.selectsNodes || !injected && !noClassToInject && (field.certain || blank.Wrong() || !blank.Admits()) {
-			report.Add(item.notChecked(field.path, item.unknownWorkload()))
+		templateMatters := !injected && !noClassToInject
+		isSuspect := sign.certain || blank.Wrong() || !blank.Admits()
+		mayBeDenied := templateMatters && isSuspect
+		if sign.selectsNodes || mayBeDenied {
+			report.Add(item.notChecked(sign.path, item.unknownWorkload()))
 			return
 		}
+
 		report.cover(audit.ObjectOf(&item.document), workloads, false)
 		if injected {
 			note = gapInjectedKinds
 		}
 	}
+
 	if denied := c.findDeniedSetting(ctx, report, item); denied != nil {
 		report.Add(*denied)
 		return

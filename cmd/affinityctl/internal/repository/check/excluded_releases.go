@@ -20,8 +20,15 @@ func (c *checker) waiveExcluded(report *Report, item *Item) {
 		report.addGap(gapExcludedReleases, objectTitle(result))
 		report.cover(result.Object, releases, false)
 		*result = Result{
-			Object: result.Object, Verdict: review.NotGoverned, Reason: review.NoClass, Violations: result.Violations, Source: result.Source,
-			Application: result.Application, Kustomization: result.Kustomization, omission: result.omission, deployers: result.deployers,
+			Object:        result.Object,
+			Verdict:       review.NotGoverned,
+			Reason:        review.NoClass,
+			Violations:    result.Violations,
+			Source:        result.Source,
+			Application:   result.Application,
+			Kustomization: result.Kustomization,
+			omission:      result.omission,
+			deployers:     result.deployers,
 		}
 	}
 }

@@ -22,15 +22,17 @@ import (
 type stateLoader struct {
 	*files.Loader
 	state *state.State
-	texts map[Key][]byte // of the policy objects
+	texts map[Key][]byte // the JSON of each policy object and HelmRelease that was added
 }
 
 // Add stores an object in the State. Of two copies, the later one counts.
 func (l *stateLoader) Add(d *manifest.Document) error {
-	key, err := KeyOf(d.Object), l.Loader.Add(d)
+	key := KeyOf(d.Object)
+	err := l.Loader.Add(d)
 	if errors.Is(err, files.ErrDuplicate) && hasSameSpec(l.texts[key], d.JSON) {
-		return files.NewLoader(l.state).Add(d)
+		return files.NewLoader(l.state).Add(d) // a new Loader has not seen the first copy
 	}
+
 	if err == nil && (IsPolicy(key.GroupKind) || key.GroupKind == lineage.HelmRelease) {
 		l.texts[key] = d.JSON
 	}
@@ -61,6 +63,7 @@ func (in *Input) keepGivenMetadata() {
 			given[KeyOf(object)] = object
 		}
 	}
+
 	for i := range in.Items {
 		item := &in.Items[i]
 		if stored := given[KeyOf(item.document.Object)]; stored != nil && !item.invalid {
@@ -69,18 +72,27 @@ func (in *Input) keepGivenMetadata() {
 	}
 }
 
+// keepMetadataOf adds the labels of the stored copy and its annotations of this project. The item's own win.
 func (i *Item) keepMetadataOf(stored *lineage.Object) {
-	own, merged := i.document.Object, *i.document.Object
-	merged.Labels, merged.Annotations = labels.Merge(stored.Labels, own.Labels), labels.Merge(OwnMetadata(stored.Annotations), own.Annotations)
+	own := i.document.Object
+	merged := *own
+	merged.Labels = labels.Merge(stored.Labels, own.Labels)
+	merged.Annotations = labels.Merge(OwnMetadata(stored.Annotations), own.Annotations)
+
 	text, err := audit.Patched(i.document.JSON, []review.PatchOp{
-		{Op: "add", Path: "/metadata/labels", Value: merged.Labels}, {Op: "add", Path: "/metadata/annotations", Value: merged.Annotations},
+		{Op: "add", Path: "/metadata/labels", Value: merged.Labels},
+		{Op: "add", Path: "/metadata/annotations", Value: merged.Annotations},
 	})
 	if err != nil {
 		i.invalidate(err)
 		return
 	}
-	if len(OwnMetadata(merged.Labels)) > len(OwnMetadata(own.Labels)) || len(merged.Annotations) > len(own.Annotations) {
+	i.document.JSON = text
+	i.document.Object = &merged
+
+	gainedLabel := len(OwnMetadata(merged.Labels)) > len(OwnMetadata(own.Labels))
+	gainedAnnotation := len(merged.Annotations) > len(own.Annotations)
+	if gainedLabel || gainedAnnotation {
 		i.keepsGiven = true
 	}
-	i.document.JSON, i.document.Object = text, &merged
 }

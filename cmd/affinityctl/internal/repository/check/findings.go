@@ -15,9 +15,11 @@ type finding struct {
 
 // findingOf returns the finding of a result, or false if the result needs no attention.
 func findingOf(r *Result) (finding, bool) {
-	if r.Verdict == review.Allowed && r.Reason != review.Gated || r.Verdict == review.NotGoverned {
+	passes := r.Verdict == review.Allowed && r.Reason != review.Gated
+	if passes || r.Verdict == review.NotGoverned {
 		return finding{}, false
 	}
+
 	found := finding{result: r, field: r.Path, text: objectTitle(r) + ": " + r.Problem}
 	if len(r.Violations) > 0 {
 		found.field = r.Violations[0].Field
@@ -31,6 +33,15 @@ func findingOf(r *Result) (finding, bool) {
 // isAdmitted reports whether the object would be admitted, in which case its finding is a warning.
 func (r *Result) isAdmitted() bool { return r.Verdict != review.Denied && r.Verdict != review.Unknown }
 
+// level returns the severity of the finding, as both SARIF and GitHub Actions name it.
+func (f *finding) level() string {
+	if f.result.isAdmitted() {
+		return "warning"
+	}
+	return "error"
+}
+
+// objectTitle returns the kind and name of a result's object, such as "Deployment shop/web".
 func objectTitle(r *Result) string {
 	name := r.Object.Name
 	if r.Object.Namespace != "" {

@@ -22,23 +22,22 @@ func GitHub(w io.Writer, report *Report) error {
 	var b strings.Builder
 	for i := range report.Results {
 		if found, ok := findingOf(&report.Results[i]); ok {
-			level, source := "error", found.result.Source
-			if found.result.isAdmitted() {
-				level = "warning"
-			}
-			fmt.Fprintf(&b, "::%s file=%s,line=%d,", level, propertyEscaper.Replace(source.File), max(1, source.Line))
+			source := found.result.Source
+			fmt.Fprintf(&b, "::%s file=%s,line=%d,", found.level(), propertyEscaper.Replace(source.File), max(1, source.Line))
 			if source.End > 0 {
 				fmt.Fprintf(&b, "endLine=%d,", source.End)
 			}
 			fmt.Fprintf(&b, "title=%s::%s\n", propertyEscaper.Replace(found.ruleID()), messageEscaper.Replace(found.text))
 		}
 	}
+
 	for _, warning := range report.Warnings {
 		fmt.Fprintf(&b, "::warning::%s\n", messageEscaper.Replace(warning))
 	}
 	for _, note := range report.Notes {
 		fmt.Fprintf(&b, "::notice::%s\n", messageEscaper.Replace(note))
 	}
+
 	_, err := io.WriteString(w, output.Visible(b.String()))
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -22,6 +23,7 @@ func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	class, err := read.Policy().Class(name)
 	if names := read.Policy().Names(); errors.Is(err, policy.ErrClassNotFound) && len(names) > 0 {
 		err = fmt.Errorf("%w among %s", err, strings.Join(names, ", "))
@@ -51,22 +53,37 @@ func (in *Input) TakeReleases(take func(*Item) bool) ([]Item, error) {
 			rest = append(rest, item)
 			continue
 		}
+
 		release := &item.document
-		release.Object = new(*release.Object)
-		if in.Class != "" && release.Object.GroupKind == lineage.HelmRelease && release.Object.Annotations[policy.ClassAnnotation] == "" {
-			annotations := map[string]string{}
-			maps.Copy(annotations, release.Object.Annotations)
-			annotations[policy.ClassAnnotation] = in.Class
-			patched, err := audit.Patched(release.JSON, []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}})
-			if err != nil {
-				return nil, errorAt(release, err)
+		release.Object = new(*release.Object) // copies of the Input share the original
+		lacksClass := release.Object.GroupKind == lineage.HelmRelease && release.Object.Annotations[policy.ClassAnnotation] == ""
+		if lacksClass && in.Class != "" {
+			if err := setClassAnnotation(release, in.Class); err != nil {
+				return nil, err
 			}
-			release.JSON, release.Object.Annotations = patched, annotations
 		}
-		taken, in.Context = append(taken, item), append(in.Context, *release)
+
+		taken = append(taken, item)
+		in.Context = append(in.Context, *release)
 	}
+
 	in.Items = rest
 	return taken, nil
+}
+
+// setClassAnnotation sets the annotation in both the JSON and the metadata of a document.
+func setClassAnnotation(document *manifest.Document, class string) error {
+	annotations := map[string]string{}
+	maps.Copy(annotations, document.Object.Annotations)
+	annotations[policy.ClassAnnotation] = class
+
+	patched, err := audit.Patched(document.JSON, []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}})
+	if err != nil {
+		return errorAt(document, err)
+	}
+	document.JSON = patched
+	document.Object.Annotations = annotations
+	return nil
 }
 
 // AsContext returns a copy of the input in which the items have become context, and Class has become
@@ -74,6 +91,9 @@ func (in *Input) TakeReleases(take func(*Item) bool) ([]Item, error) {
 func (in *Input) AsContext() Input {
 	result := *in
 	result.ChartClass = in.Class
-	result.Context, result.Items, result.Class, result.repeated = in.allDocuments(), nil, "", true
+	result.Class = ""
+	result.Context = in.allDocuments()
+	result.Items = nil
+	result.repeated = true
 	return result
 }

@@ -70,6 +70,8 @@ func (in *Input) RejectInvalid() error {
 	if !slices.ContainsFunc(in.Items, func(item Item) bool { return item.Discovered }) {
 		return nil
 	}
+
+	// An error in the context or in a file that the user named ends the check.
 	known := slices.Clone(in.Context)
 	for i := range in.Items {
 		if !in.Items[i].Discovered {
@@ -80,16 +82,21 @@ func (in *Input) RejectInvalid() error {
 	if err != nil {
 		return err
 	}
+
+	// Load the discovered items one at a time, so that an error affects only its own item.
 	for i := range in.Items {
-		if item := &in.Items[i]; item.Discovered && item.document.JSON != nil {
-			if err := loadItem(loader, &item.document); err != nil {
-				item.invalidate(err)
-			}
+		item := &in.Items[i]
+		if !item.Discovered || item.document.JSON == nil {
+			continue
+		}
+		if err := loadItem(loader, &item.document); err != nil {
+			item.invalidate(err)
 		}
 	}
 	return nil
 }
 
+// loadItem adds a document to the State. A HelmRelease must also decode as it does in an admission request.
 func loadItem(loader *stateLoader, document *manifest.Document) error {
 	if document.Object.GroupKind == lineage.HelmRelease {
 		if err := json.Unmarshal(document.JSON, &review.HelmRelease{}); err != nil {

@@ -61,12 +61,18 @@ func NewKinds(custom *workload.Table, strict bool) *Kinds {
 func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	document = withoutSOPSMetadata(document)
 	k.APIs.Add(document)
+
 	item := Item{document: *document}
 	item.Omit(checkDocumentFields(document))
-	switch kind := document.Object.GroupKind; {
+
+	kind := document.Object.GroupKind
+	switch {
 	case IsEncrypted(kind.Kind):
+		// SOPS has encrypted the whole object, so the result names its file. invalidate recognizes the
+		// encrypted value in the error.
 		item.invalidate(errors.New(kind.Kind))
-		item.document.APIVersion, item.document.Object = "", &lineage.Object{GroupKind: schema.GroupKind{Kind: FileKind}, Name: document.File}
+		item.document.APIVersion = ""
+		item.document.Object = &lineage.Object{GroupKind: schema.GroupKind{Kind: FileKind}, Name: document.File}
 		return item, nil
 	case IsPolicy(kind), IsFluxSource(kind), kind == lineage.HelmRelease, kind == FluxKustomization:
 		return item, nil // the JSON is needed later, to build the State or to find what is deployed
@@ -75,49 +81,81 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		item.argo = argo
 		return item, err
 	}
-	err := state.Refusal(document.Object.GroupKind, document.JSON)
+
+	// Look for invalid, misspelled and duplicate fields.
+	if err := state.Refusal(kind, document.JSON); err != nil {
+		return Item{}, errorAt(document, err)
+	}
+	findings, err := files.Inspect(document, k.strict)
+	if err != nil {
+		return Item{}, err
+	}
+	item.findings = findings
+	if IsApplication(kind) {
+		return item, nil
+	}
+
+	keepsValues := k.KeepValues && kind.Kind == "ConfigMap"
+	if !mayNameAClass(document) && !keepsValues {
+		item.document = withoutContent(document)
+	}
+
+	// Build an admission request for each Pod template.
+	item.requests, err = k.Requests(document)
 	if err != nil {
 		return Item{}, errorAt(document, err)
 	}
-	if item.findings, err = files.Inspect(document, k.strict); err != nil {
-		return Item{}, err
-	}
-	if IsApplication(document.Object.GroupKind) {
-		return item, nil
-	}
-	if !mayNameAClass(document) && (!k.KeepValues || document.Object.Kind != "ConfigMap") {
-		item.document = manifest.Document{
-			File: document.File, Index: document.Index, Line: document.Line, End: document.End,
-			APIVersion: document.APIVersion, Object: document.Object, GenerateName: document.GenerateName, Defaulted: document.Defaulted,
-		}
-	}
-	if item.requests, err = k.Requests(document); err != nil {
-		return Item{}, errorAt(document, err)
-	}
 	item.readWorkload(document)
-	switch kind := document.Object.GroupKind; {
-	case item.requests != nil:
+	if item.requests != nil {
 		item.osNames = findOSNames(document.JSON)
+	} else {
+		k.classifyWithoutTemplate(&item, document)
+	}
+
+	isCustomWorkload := len(item.requests) > 0 && !isBuiltIn(kind)
+	if item.unknownKind || isCustomWorkload {
+		item.podSettings = findPodSettings(document.JSON)
+	}
+	return item, nil
+}
+
+// withoutContent returns the position and the metadata of a document.
+func withoutContent(d *manifest.Document) manifest.Document {
+	return manifest.Document{
+		File: d.File, Index: d.Index, Line: d.Line, End: d.End,
+		APIVersion: d.APIVersion, Object: d.Object, GenerateName: d.GenerateName, Defaulted: d.Defaulted,
+	}
+}
+
+// classifyWithoutTemplate records in the item whether an object in which no Pod template was found is
+// invalid, or may create Pods all the same.
+func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document) {
+	kind := document.Object.GroupKind
+	switch {
 	case k.Custom.Bare(kind):
-		item.unknownKind, item.podField = true, findPodField(document.JSON)
-		item.podField.certain, item.podField.why = true, "its CustomResourceDefinition has Pod scheduling fields, but the object sets none"
+		item.unknownKind = true
+		item.podField = findPodField(document.JSON)
+		item.podField.certain = true
+		item.podField.why = "its CustomResourceDefinition has Pod scheduling fields, but the object sets none"
+
 	case k.Custom.Described(kind) || isBuiltIn(kind) || isPodless(kind):
+		// The kind is known, so the object creates no Pods.
+
 	case isBuiltInGroup(kind.Group) || closestOwnKind(kind) != "":
 		item.Omit(Omit(InvalidInput, "%s", unknownKindMessage(document)))
+
 	case kind.Group == kustomizeGroup:
 		item.Omit(Omit(InvalidInput, "a kustomization must be built; pass its directory with -k"))
+
 	default:
+		isInTable := k.Custom.Has(kind)
 		item.podField = findPodField(document.JSON)
-		item.unknownKind = item.podField.certain || !k.Custom.Has(kind)
-		if !item.podField.certain && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
+		item.unknownKind = item.podField.certain || !isInTable
+		if !item.podField.certain && !isInTable && k.Custom.Operates(kind.Group) {
 			item.podField.certain = true
 			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do"
 		}
 	}
-	if item.unknownKind || len(item.requests) > 0 && !isBuiltIn(document.Object.GroupKind) {
-		item.podSettings = findPodSettings(document.JSON)
-	}
-	return item, nil
 }
 
 // SamePlacement reports whether two renderings of one object get the same verdicts.
@@ -125,6 +163,7 @@ func (k *Kinds) SamePlacement(a, b *manifest.Document) bool {
 	if bytes.Equal(a.JSON, b.JSON) {
 		return true
 	}
+
 	first, errFirst := k.Item(a)
 	second, errSecond := k.Item(b)
 	if errFirst != nil || errSecond != nil || first.InstallsChart() {
@@ -170,10 +209,15 @@ func (i *Item) readWorkload(document *manifest.Document) {
 			WorkloadRef workloadRef `json:"workloadRef"`
 		} `json:"spec"`
 	}
+
 	switch document.Object.GroupKind {
 	case schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}:
 		// An earlier revision creates no Pods. Its owner's template is evaluated instead.
-		if json.Unmarshal(document.JSON, &workload) == nil && len(document.Object.Owners) > 0 && workload.Spec.Replicas != nil && *workload.Spec.Replicas == 0 {
+		if json.Unmarshal(document.JSON, &workload) != nil {
+			return
+		}
+		isScaledToZero := workload.Spec.Replicas != nil && *workload.Spec.Replicas == 0
+		if isScaledToZero && len(document.Object.Owners) > 0 {
 			i.requests = nil
 		}
 	case rolloutKind:
@@ -195,11 +239,18 @@ func (i *Item) MarkRendered() { i.rendered = true }
 
 // MakesPods reports whether an object may create Pods, based on its kind or on its fields.
 func MakesPods(document *manifest.Document) bool {
-	if kind := document.Object.GroupKind; kind == lineage.HelmRelease || IsApplication(kind) {
+	kind := document.Object.GroupKind
+	if kind == lineage.HelmRelease || IsApplication(kind) {
 		return true
 	}
+
 	item, err := NewKinds(workload.Operators(), false).Item(document)
-	return err != nil || len(item.requests) > 0 || item.podField.certain || len(item.omissions) > 0 && deployerFields[document.Object.GroupKind] == nil
+	if err != nil {
+		return true // an invalid object could be anything
+	}
+	// The omissions of an Application or a Kustomization only name its unsupported fields.
+	isUnreadable := len(item.omissions) > 0 && deployerFields[kind] == nil
+	return len(item.requests) > 0 || item.podField.certain || isUnreadable
 }
 
 // Number makes the item's index relative to its file, given the number of objects before its document.

@@ -60,6 +60,7 @@ func JUnit(w io.Writer, report *Report, at time.Time) error {
 		result := &report.Results[i]
 		all.suite(cmp.Or(result.Source.File, "input"), at).add(result)
 	}
+
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}
@@ -87,6 +88,7 @@ func (s *testSuite) add(r *Result) {
 	if r.Path != "" {
 		name += " " + r.Path
 	}
+
 	found, ok := findingOf(r)
 	if ok && !r.isAdmitted() {
 		s.fail(name, &found)

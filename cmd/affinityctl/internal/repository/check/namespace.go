@@ -34,7 +34,8 @@ func validateNamespace(object *lineage.Object) *review.Verdict {
 	if problems := validation.IsDNS1123Label(object.Name); len(problems) > 0 {
 		broken = append(broken, field.Invalid(field.NewPath("metadata", "name"), object.Name, problems[0]))
 	}
-	if broken = append(broken, validateNamespaceMetadata(field.NewPath("metadata"), object)...); len(broken) == 0 {
+	broken = append(broken, validateNamespaceMetadata(field.NewPath("metadata"), object)...)
+	if len(broken) == 0 {
 		return nil
 	}
 	return new(review.Malformed(review.Subject{Kind: object.Kind, Name: object.Name}, NamespaceMalformed, broken))
@@ -42,27 +43,34 @@ func validateNamespace(object *lineage.Object) *review.Verdict {
 
 // validateNamespaceMetadata validates this project's labels and annotations, which are below path.
 func validateNamespaceMetadata(path *field.Path, object *lineage.Object) (broken field.ErrorList) {
-	labels, annotations := path.Child("labels"), path.Child("annotations")
+	labels := path.Child("labels")
 	if mode, set := object.Labels[policy.EnforceLabel]; set && !slices.Contains(policy.Modes(), policy.Mode(mode)) {
 		broken = append(broken, field.Invalid(labels.Key(policy.EnforceLabel), mode, "it must be audit, deny or warn"))
 	}
 	if inject, set := object.Labels[policy.InjectLabel]; set && inject != "true" && inject != "false" {
 		broken = append(broken, field.Invalid(labels.Key(policy.InjectLabel), inject, "it must be true or false"))
 	}
+
 	settings, _ := policy.Scope{}.ReadMetadata(object.Name, object.Labels, object.Annotations)
 	allowed := settings.Allowed()
-	switch at, name := annotations.Key(policy.DefaultClassAnnotation), settings.DefaultClass; {
-	case name == "":
-	case policy.MalformedName(name) != "":
-		broken = append(broken, field.Invalid(at, name, "it must be the name of one AffinityClass, such as dc1"))
-	case settings.Restricted && !slices.Contains(allowed, name):
-		broken = append(broken, field.Invalid(at, name, "it must be in "+policy.AllowedClassesAnnotation))
+	annotations := path.Child("annotations")
+	isMalformed := func(name string) bool { return policy.MalformedName(name) != "" }
+
+	if name := settings.DefaultClass; name != "" {
+		defaultPath := annotations.Key(policy.DefaultClassAnnotation)
+		switch {
+		case isMalformed(name):
+			broken = append(broken, field.Invalid(defaultPath, name, "it must be the name of one AffinityClass, such as dc1"))
+		case settings.Restricted && !slices.Contains(allowed, name):
+			broken = append(broken, field.Invalid(defaultPath, name, "it must be in "+policy.AllowedClassesAnnotation))
+		}
 	}
-	at := annotations.Key(policy.AllowedClassesAnnotation)
+
+	allowedPath := annotations.Key(policy.AllowedClassesAnnotation)
 	if len(allowed) > maxAllowedClasses {
-		broken = append(broken, field.TooMany(at, len(allowed), maxAllowedClasses))
-	} else if bad := slices.IndexFunc(allowed, func(name string) bool { return policy.MalformedName(name) != "" }); bad >= 0 {
-		broken = append(broken, field.Invalid(at, allowed[bad], "it is not a class name; list names separated by commas, such as dc1,dc2"))
+		broken = append(broken, field.TooMany(allowedPath, len(allowed), maxAllowedClasses))
+	} else if bad := slices.IndexFunc(allowed, isMalformed); bad >= 0 {
+		broken = append(broken, field.Invalid(allowedPath, allowed[bad], "it is not a class name; list names separated by commas, such as dc1,dc2"))
 	}
 	return broken
 }
@@ -77,12 +85,14 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 	if !coversCluster(into.Options().Scope) {
 		return assumed, nil
 	}
+
 	for i := range documents {
 		name := documents[i].Object.Namespace
 		_, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name})
 		if known || name == "" || tenantv1.Path(name) != nil { // a tenant's namespace has labels
 			continue
 		}
+
 		assumed[name] = true
 		if err := into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
 			return nil, err
@@ -98,17 +108,20 @@ func grantExclusiveClass(into *state.State, class string, documents []manifest.D
 	if compiled, err := into.Policy().Class(class); err != nil || len(compiled.ExclusiveTaints()) == 0 {
 		return granted, nil
 	}
+
 	for i := range documents {
 		name := documents[i].Object.Namespace
 		if _, governed := into.Policy().Namespace(name); governed || name == "" || tenantv1.Path(name) != nil {
 			continue
 		}
+
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		if stored, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name}); known {
 			namespace = stored.DeepCopy()
 		}
 		metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Deny))
 		metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, policy.AllowedClassesAnnotation, class)
+
 		granted[name] = true
 		if err := into.Set(state.Namespace, namespace); err != nil {
 			return nil, err
@@ -137,12 +150,15 @@ func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents
 		if object.GroupKind != state.Namespace {
 			continue
 		}
+
 		if invalid := validateNamespace(object); invalid != nil {
-			if i < len(c.in.Context) && !c.in.repeated {
+			isContext := i < len(c.in.Context)
+			if isContext && !c.in.repeated {
 				report.Warn(invalid.Message)
 			}
 			continue
 		}
+
 		namespace := &review.Namespace{Metadata: review.Metadata{Name: object.Name, Labels: object.Labels, Annotations: object.Annotations}}
 		for _, text := range c.Able(object.Name).NamespaceWarnings(ctx, c.in.Rules.Scope, namespace) {
 			report.Warn(text)

@@ -88,6 +88,7 @@ func omissionsIn(err error, fallback Cause) (all []Omission) {
 	if _, found := errors.AsType[*Omission](err); !found {
 		return []Omission{{Cause: fallback, Detail: strings.Join(strings.Fields(err.Error()), " ")}}
 	}
+
 	switch err := err.(type) { //nolint:errorlint // this function does the unwrapping
 	case *Omission:
 		return []Omission{*err}
@@ -102,21 +103,23 @@ func omissionsIn(err error, fallback Cause) (all []Omission) {
 
 // mergeOmissions joins the omissions that have the same cause and fix, such as two missing charts.
 func mergeOmissions(all []Omission) (merged []Omission) {
-	for i, o := range all {
-		at := slices.IndexFunc(merged, func(m Omission) bool { return m.Cause == o.Cause && m.Fix == o.Fix })
-		switch {
-		case at < 0:
-			merged = append(merged, o)
-		case !slices.ContainsFunc(all[:i], func(earlier Omission) bool { return earlier.Detail == o.Detail }):
-			merged[at].Detail += "; " + o.Detail
+	for i, omission := range all {
+		at := slices.IndexFunc(merged, func(m Omission) bool { return m.Cause == omission.Cause && m.Fix == omission.Fix })
+		if at < 0 {
+			merged = append(merged, omission)
+			continue
 		}
-		if at >= 0 {
-			merged[at].Commands = appendNew(slices.Clone(merged[at].Commands), o.Commands...)
+
+		isRepeated := slices.ContainsFunc(all[:i], func(earlier Omission) bool { return earlier.Detail == omission.Detail })
+		if !isRepeated {
+			merged[at].Detail += "; " + omission.Detail
 		}
+		merged[at].Commands = appendNew(slices.Clone(merged[at].Commands), omission.Commands...)
 	}
 	return merged
 }
 
+// appendNew appends the strings that the list does not have yet.
 func appendNew(list []string, more ...string) []string {
 	for _, text := range more {
 		if !slices.Contains(list, text) {

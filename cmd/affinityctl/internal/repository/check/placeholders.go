@@ -66,11 +66,13 @@ func OwnMetadata(all map[string]string) map[string]string {
 // if there is none, or if the Pod contradicts its class whatever the placeholders stand for.
 func placeholderInPod(item *Item, request *review.Request, violations []affinityclass.Violation, classes []string) *Omission {
 	contradicts := slices.ContainsFunc(violations, func(v affinityclass.Violation) bool {
-		return v.Key != "" && v.Got != "" && v.Got != affinityclass.NotImplied && findPlaceholder(v.Key, v.Got, v.Want) == nil
+		hasOtherValue := v.Key != "" && v.Got != "" && v.Got != affinityclass.NotImplied
+		return hasOtherValue && findPlaceholder(v.Key, v.Got, v.Want) == nil
 	})
 	if contradicts {
 		return nil
 	}
+
 	spec := request.Pod.Spec.PodSpec()
 	values := []any{classes, request.Namespace, spec.NodeSelector, spec.NodeName, spec.RuntimeClassName}
 	if spec.Affinity != nil && spec.Affinity.NodeAffinity != nil {
@@ -81,10 +83,14 @@ func placeholderInPod(item *Item, request *review.Request, violations []affinity
 
 // withoutSOPSMetadata returns the object without the top-level field that SOPS adds and Flux removes.
 func withoutSOPSMetadata(document *manifest.Document) *manifest.Document {
-	var fields map[string]stdjson.RawMessage
-	if !bytes.Contains(document.JSON, []byte(encryptedPrefix)) || stdjson.Unmarshal(document.JSON, &fields) != nil || fields["sops"] == nil {
+	if !bytes.Contains(document.JSON, []byte(encryptedPrefix)) {
 		return document
 	}
+	var fields map[string]stdjson.RawMessage
+	if err := stdjson.Unmarshal(document.JSON, &fields); err != nil || fields["sops"] == nil {
+		return document
+	}
+
 	delete(fields, "sops")
 	stripped := *document
 	stripped.JSON, _ = stdjson.Marshal(fields) // it was decoded from JSON

@@ -29,6 +29,7 @@ func findOSNames(object []byte) (names map[string]string) {
 	if !bytes.Contains(object, []byte(`"os"`)) || json.Unmarshal(object, &fields) != nil {
 		return nil
 	}
+
 	names = map[string]string{}
 	walkFields(fields, "", func(path, _ string, value any) bool {
 		if spec, isOS := strings.CutSuffix(path, ".os.name"); isOS {
@@ -41,43 +42,68 @@ func findOSNames(object []byte) (names map[string]string) {
 
 // checkOS denies an admitted Pod whose constraints, after injection, exclude its operating system. If
 // only the nodes in the input rule it out, it warns, because other nodes may be added.
-func (c *checker) checkOS(item *Item, request *review.Request, v *review.Verdict) {
-	path := "spec"
-	if t := request.Template; t != nil && t.Fields != nil {
-		path = t.Path
-	} else if t != nil {
-		path = t.Path + ".spec"
-	}
-	name := item.osNames[path]
-	if name == "" || !v.Admits() || len(v.Facts.Classes) == 0 || v.Reason == review.Exempt {
+func (c *checker) checkOS(item *Item, request *review.Request, verdict *review.Verdict) {
+	path := podSpecPath(request.Template)
+	osName := item.osNames[path]
+	isPlacedByClass := verdict.Admits() && len(verdict.Facts.Classes) > 0 && verdict.Reason != review.Exempt
+	if osName == "" || !isPlacedByClass {
 		return
 	}
+
 	pod := (&corev1.Pod{Spec: request.Pod.Spec.PodSpec()}).DeepCopy()
-	if v.Facts.Injection != nil {
-		v.Facts.Injection.Apply(pod)
+	if verdict.Facts.Injection != nil {
+		verdict.Facts.Injection.Apply(pod)
 	}
-	problem := fmt.Sprintf("%s.os.name is %s, but in class %q it can run only on nodes with another OS, whose kubelet rejects it", path, name, v.Facts.Class())
-	if excludesOS(&pod.Spec, name) {
-		change, subject := review.Fix{Kind: fix.Correct, Actor: fix.User, Text: "name a class that has " + name + " nodes"}, v.Facts.Subject
-		v.Kind, v.Reason, v.Code, v.Problem, v.Fixes = review.Denied, OSMismatch, http.StatusConflict, problem, []review.Fix{change}
-		v.Message = fmt.Sprintf("%s %s/%s: %s; %s", subject.Kind, subject.Namespace, subject.Name, problem, change.Text)
-		return
+
+	problem := fmt.Sprintf("%s.os.name is %s, but in class %q it can run only on nodes with another OS, whose kubelet rejects it",
+		path, osName, verdict.Facts.Class())
+	switch {
+	case excludesOS(&pod.Spec, osName):
+		change := review.Fix{Kind: fix.Correct, Actor: fix.User, Text: "name a class that has " + osName + " nodes"}
+		subject := verdict.Facts.Subject
+		verdict.Kind = review.Denied
+		verdict.Reason = OSMismatch
+		verdict.Code = http.StatusConflict
+		verdict.Problem = problem
+		verdict.Fixes = []review.Fix{change}
+		verdict.Message = fmt.Sprintf("%s %s/%s: %s; %s", subject.Kind, subject.Namespace, subject.Name, problem, change.Text)
+	case c.matchesOnlyOtherOS(pod, osName):
+		verdict.Warnings = slices.Concat([]string{problem + ", unless a " + osName + " node is added"}, verdict.Warnings)
 	}
+}
+
+// podSpecPath returns the path of the Pod spec within its object. The template is nil for a Pod.
+func podSpecPath(template *review.Template) string {
+	switch {
+	case template == nil:
+		return "spec"
+	case template.Fields != nil: // a custom resource, whose Pod fields are directly at the path
+		return template.Path
+	}
+	return template.Path + ".spec"
+}
+
+// matchesOnlyOtherOS reports whether the Pod matches some nodes in the input, and all of them are labelled
+// with another operating system.
+func (c *checker) matchesOnlyOtherOS(pod *corev1.Pod, osName string) bool {
 	required := nodeaffinity.GetRequiredNodeAffinity(pod)
-	nodes := slices.DeleteFunc(state.Objects[*corev1.Node](c.state, state.Node), func(node *corev1.Node) bool {
-		matches, _ := required.Match(node) // an invalid term matches nothing
-		return !matches
-	})
-	if len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node *corev1.Node) bool {
-		os, labelled := node.Labels[corev1.LabelOSStable]
-		return !labelled || os == name
-	}) {
-		v.Warnings = slices.Concat([]string{problem + ", unless a " + name + " node is added"}, v.Warnings)
+	matchesAny := false
+	for _, node := range state.Objects[*corev1.Node](c.state, state.Node) {
+		if matches, _ := required.Match(node); !matches { // an invalid term matches nothing
+			continue
+		}
+		nodeOS, labelled := node.Labels[corev1.LabelOSStable]
+		if !labelled || nodeOS == osName {
+			return false
+		}
+		matchesAny = true
 	}
+	return matchesAny
 }
 
 // excludesOS reports whether no node with the operating system can satisfy the Pod's constraints.
 func excludesOS(spec *corev1.PodSpec, name string) bool {
+	// Add the operating system to a copy of the nodeSelector.
 	selector := map[string]string{}
 	maps.Copy(selector, spec.NodeSelector)
 	for _, key := range []string{corev1.LabelOSStable, "beta." + corev1.LabelOSStable} {
@@ -86,6 +112,7 @@ func excludesOS(spec *corev1.PodSpec, name string) bool {
 		}
 		selector[key] = name
 	}
+
 	if spec.Affinity == nil || spec.Affinity.NodeAffinity == nil {
 		return false
 	}
@@ -93,6 +120,9 @@ func excludesOS(spec *corev1.PodSpec, name string) bool {
 	if required == nil {
 		return false
 	}
+
+	// The operating system is the cause if it makes every term impossible, and some term is possible without it.
 	terms := len(required.NodeSelectorTerms)
-	return len(nodeset.Nevers(selector, required)) == terms && len(nodeset.Nevers(spec.NodeSelector, required)) < terms
+	impossibleWithOS := len(nodeset.Nevers(selector, required)) == terms
+	return impossibleWithOS && len(nodeset.Nevers(spec.NodeSelector, required)) < terms
 }

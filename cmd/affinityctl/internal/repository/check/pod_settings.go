@@ -23,6 +23,7 @@ type podSetting struct {
 	tolerations []corev1.Toleration
 }
 
+// findPodSettings searches the JSON of an object for settings. It ignores metadata and status.
 func findPodSettings(object []byte) (settings []podSetting) {
 	var fields map[string]any
 	if json.Unmarshal(object, &fields) != nil {
@@ -30,6 +31,7 @@ func findPodSettings(object []byte) (settings []podSetting) {
 	}
 	delete(fields, "metadata")
 	delete(fields, "status")
+
 	walkFields(fields, "", func(path, name string, value any) bool {
 		setting := podSetting{path: path}
 		if name == policy.ClassAnnotation {
@@ -51,35 +53,40 @@ func findPodSettings(object []byte) (settings []podSetting) {
 // findDeniedSetting returns an Unknown result if a Pod with one of the settings of an unknown kind would
 // be denied, or nil.
 func (c *checker) findDeniedSetting(ctx context.Context, report *Report, item *Item) *Result {
-	object, settings := item.document.Object, item.podSettings
+	object := item.document.Object
+	settings := item.podSettings
+
+	// The object's own annotation counts as a setting if it names a class that is missing or invalid.
 	if class := object.Annotations[policy.ClassAnnotation]; class != "" {
 		if _, err := c.state.Policy().Class(class); err != nil {
 			settings = append([]podSetting{{path: "metadata.annotations", class: class}}, settings...)
 		}
 	}
+
 	for _, setting := range settings {
 		request := &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}}
 		request.Pod.Spec.Tolerations = setting.tolerations
 		if setting.class != "" {
 			request.Pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: setting.class}
 		}
-		if verdict := c.verdict(ctx, report, item, request); !verdict.Admits() {
+		if verdict := c.podVerdict(ctx, report, item, request); !verdict.Admits() {
 			return setting.denied(item, &verdict)
 		}
 	}
 	return nil
 }
 
-// findDeniedTolerations is like findDeniedSetting for one admitted role of a known operator, whose request
-// has no tolerations.
+// findDeniedTolerations is like findDeniedSetting for one role of a known operator. A role is one of the
+// resource's Pod templates. Its request has no tolerations, so each list within the role is tried on a copy.
 func (c *checker) findDeniedTolerations(ctx context.Context, report *Report, item *Item, role *review.Request) *Result {
 	for _, setting := range item.podSettings {
 		if len(setting.tolerations) == 0 || !item.isInRole(setting.path, role) {
 			continue
 		}
+
 		request := *role
 		request.Pod.Spec.Tolerations = setting.tolerations
-		if verdict := c.verdict(ctx, report, item, &request); !verdict.Admits() {
+		if verdict := c.podVerdict(ctx, report, item, &request); !verdict.Admits() {
 			return setting.denied(item, &verdict)
 		}
 	}
@@ -94,6 +101,7 @@ func (i *Item) isInRole(field string, role *review.Request) bool {
 	})
 }
 
+// denied returns the Unknown result for an object whose setting would get a Pod denied.
 func (s *podSetting) denied(item *Item, verdict *review.Verdict) *Result {
 	return new(item.notChecked(s.path, &Omission{
 		Cause: UnknownKind, Detail: "a Pod that gets " + s.path + " would be denied: " + cmp.Or(verdict.Problem, verdict.Message),

@@ -10,7 +10,8 @@ import (
 // This file identifies custom resources that create no Pods although they have Pod fields. A policy
 // quotes such fields, and a network or node configuration selects nodes.
 
-// podlessDomains maps an API group, with its subgroups, to the kinds in it that can create Pods.
+// podlessDomains lists the API groups, with their subgroups, whose kinds create no Pods. The value lists
+// the exceptions, which can create Pods.
 var podlessDomains = map[string][]string{
 	// Admission policies and tenancy
 	"kyverno.io": nil, "gatekeeper.sh": nil, "jspolicy.com": nil, "kubewarden.io": {"PolicyServer"}, "wgpolicyk8s.io": nil,
@@ -28,10 +29,13 @@ var podlessDomains = map[string][]string{
 
 // isPodless reports whether a custom kind is known to create no Pods.
 func isPodless(kind schema.GroupKind) bool {
-	for domain := kind.Group; domain != ""; _, domain, _ = strings.Cut(domain, ".") {
+	// Try the group and then its parents: policies.kyverno.io, kyverno.io, io.
+	domain := kind.Group
+	for domain != "" {
 		if exceptions, known := podlessDomains[domain]; known {
 			return !slices.Contains(exceptions, kind.Kind)
 		}
+		_, domain, _ = strings.Cut(domain, ".")
 	}
 	return false
 }

@@ -34,7 +34,9 @@ func (a *ReleaseAdmitter) AddValuesSources(documents []manifest.Document) {
 // Admit mutates a HelmRelease in place as admission would, and returns its verdict. Later releases can
 // have it as their parent. If Tenants could not be read, their restrictions are ignored.
 func (a *ReleaseAdmitter) Admit(ctx context.Context, release *manifest.Document) (review.Verdict, error) {
-	c, documents := a.checker, []manifest.Document{*release}
+	c := a.checker
+	documents := []manifest.Document{*release}
+
 	if err := files.NewLoader(c.state).Add(release); err != nil {
 		return review.Verdict{}, err
 	}
@@ -42,10 +44,12 @@ func (a *ReleaseAdmitter) Admit(ctx context.Context, release *manifest.Document)
 		return review.Verdict{}, err
 	}
 	c.owners.add(release.Object)
+
 	if err := c.mutateReleases(ctx, documents); err != nil {
 		return review.Verdict{}, err
 	}
 	*release = documents[0]
+
 	req, err := c.releaseRequest(release)
 	if err != nil {
 		return review.Verdict{}, err
@@ -59,8 +63,10 @@ func (a *ReleaseAdmitter) Injects(namespace string) bool {
 	if object, known := state.Object[*corev1.Namespace](a.checker.state, state.Namespace, types.NamespacedName{Name: namespace}); known {
 		labels = object.Labels
 	}
+
 	settings, governed := a.checker.in.Rules.Scope.Read(namespace, labels)
-	return governed && settings.Inject || a.checker.in.Inject
+	injectsHere := governed && settings.Inject
+	return injectsHere || a.checker.in.Inject
 }
 
 // ownerIndex finds owners among the documents of the input, and among the releases that are added later.

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -91,18 +92,34 @@ func NewReport() *Report { return &Report{Results: []Result{}} }
 // result builds the Result for the item or, if template is set, for one of its Pod templates.
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
-		Object: audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
-		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message, Problem: cmp.Or(v.Problem, v.Message), Fixes: v.Fixes,
-		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: SourceOf(&i.document),
-		ClassSources: v.Facts.Sources, Patch: v.Facts.InjectionPatch, installsChart: i.InstallsChart(), details: detailsOf(v),
+		Object:        audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
+		Class:         v.Facts.Class(),
+		Release:       audit.ReleaseOf(v),
+		Verdict:       v.Kind,
+		Reason:        v.Reason,
+		Code:          v.Code,
+		Message:       v.Message,
+		Problem:       cmp.Or(v.Problem, v.Message),
+		Fixes:         v.Fixes,
+		Warnings:      v.Warnings,
+		Violations:    audit.ViolationsOf(template, v),
+		Source:        SourceOf(&i.document),
+		Application:   i.Application,
+		Kustomization: i.Kustomization,
+		ClassSources:  v.Facts.Sources,
+		Patch:         v.Facts.InjectionPatch,
+		installsChart: i.InstallsChart(),
+		details:       detailsOf(v),
+		deployers:     i.Deployers,
 	}
-	result.Application, result.Kustomization, result.deployers = i.Application, i.Kustomization, i.Deployers
+
 	if i.Application != "" && !v.Admits() {
 		result.details = append(result.details, "deployed by Application "+i.Application)
 	}
 	if i.Kustomization != "" && !v.Admits() {
 		result.details = append(result.details, "deployed by Kustomization "+i.Kustomization)
 	}
+
 	if template != nil {
 		result.Path = template.Path
 		result.Place = &Place{
@@ -113,7 +130,7 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	return result
 }
 
-// PreferFix makes a change that only the command knows of the first fix, and rewrites Message.
+// PreferFix puts a fix that the caller found before the others, and rewrites Message to end with it.
 func (r *Result) PreferFix(text string) {
 	r.Fixes = append([]review.Fix{{Kind: fix.Correct, Actor: fix.User, Text: text}}, r.Fixes...)
 	r.Message = objectTitle(r) + ": " + r.Problem + "; " + text
@@ -130,14 +147,16 @@ func (r *Report) PointAtDeployers(isDownload func(file string) bool) {
 	for i := range r.Results {
 		result := &r.Results[i]
 		deployers := result.deployers
-		result.deployers = nil // Merge must not tell clusters apart by them
+		result.deployers = nil // otherwise Merge would keep the same result once for each cluster
 		if len(deployers) == 0 || !isDownload(result.Source.File) {
 			continue
 		}
+
 		at := slices.IndexFunc(deployers, func(s Source) bool { return !isDownload(s.File) })
 		if at < 0 {
 			continue
 		}
+
 		if !result.isAdmitted() {
 			result.details = append(result.details, fmt.Sprintf("rendered from %s:%d", result.Source.File, result.Source.Line))
 		}
@@ -151,4 +170,46 @@ func (r *Report) Add(results ...Result) {
 	for i := range results {
 		r.Summary.Count(results[i].Verdict)
 	}
+}
+
+// Warn adds a warning, unless the report already has it.
+func (r *Report) Warn(text string) {
+	if r.warned == nil {
+		r.warned = map[string]bool{}
+	}
+	if !r.warned[text] {
+		r.warned[text] = true
+		r.Warnings = append(r.Warnings, text)
+	}
+}
+
+// Append adds everything in another report.
+func (r *Report) Append(other *Report) {
+	r.Add(other.Results...)
+	for _, text := range other.Warnings {
+		r.Warn(text)
+	}
+	for key, evaluated := range other.covered {
+		r.coverKey(key, evaluated)
+	}
+	for kind, names := range other.gaps {
+		for name := range names {
+			r.addGap(kind, name)
+		}
+	}
+}
+
+// Merge is like Append for a report on another class or cluster. It leaves out the results that the
+// report already has.
+func (r *Report) Merge(other *Report) {
+	known := map[Source][]*Result{}
+	for i := range r.Results {
+		known[r.Results[i].Source] = append(known[r.Results[i].Source], &r.Results[i])
+	}
+
+	rest := *other
+	rest.Results = slices.DeleteFunc(slices.Clone(other.Results), func(result Result) bool {
+		return slices.ContainsFunc(known[result.Source], func(earlier *Result) bool { return reflect.DeepEqual(*earlier, result) })
+	})
+	r.Append(&rest)
 }

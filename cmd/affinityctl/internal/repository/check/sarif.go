@@ -104,17 +104,17 @@ func SARIF(w io.Writer, report *Report) error {
 }
 
 func (r *sarifRun) add(f *finding) {
-	level := "error"
-	if f.result.isAdmitted() {
-		level = "warning"
-	}
 	source := f.result.Source
 	name := objectTitle(f.result)
 	if f.field != "" {
 		name += " " + f.field
 	}
+
 	r.Results = append(r.Results, sarifResult{
-		RuleID: f.ruleID(), RuleIndex: r.ruleIndex(f), Level: level, Message: sarifText{sarifEscaper.Replace(f.text)},
+		RuleID:    f.ruleID(),
+		RuleIndex: r.ruleIndex(f),
+		Level:     f.level(),
+		Message:   sarifText{sarifEscaper.Replace(f.text)},
 		Locations: []sarifLocation{{
 			Physical: sarifPhysical{sarifArtifact{fileURI(source.File)}, sarifRegion{max(1, source.Line), source.End}},
 			Logical:  []sarifLogical{{FullyQualifiedName: name, Kind: "resource"}},
@@ -131,6 +131,7 @@ func (r *sarifRun) ruleIndex(f *finding) int {
 			return i
 		}
 	}
+
 	summary, detail, fix := describeRule(f.result.Reason)
 	url := sourceURL + "/blob/main/" + helpPage(f.result)
 	*rules = append(*rules, sarifRule{

@@ -39,9 +39,10 @@ func apiNames(kind schema.GroupVersionKind) []string {
 // CustomAPIs collects the APIs of the CustomResourceDefinitions in the input. The zero value is empty.
 // It is safe for concurrent use.
 type CustomAPIs struct {
-	mu               sync.Mutex
-	names            []string
-	listed, outdated bool
+	mu       sync.Mutex
+	names    []string
+	listed   bool // List was called in this pass
+	outdated bool // a name was added after that call
 }
 
 // Add records the served versions of a CustomResourceDefinition, and ignores any other object.
@@ -49,6 +50,7 @@ func (a *CustomAPIs) Add(d *manifest.Document) {
 	if d.Object.GroupKind != definitionKind {
 		return
 	}
+
 	var definition struct {
 		Spec struct {
 			Group    string
@@ -62,9 +64,12 @@ func (a *CustomAPIs) Add(d *manifest.Document) {
 	if json.Unmarshal(d.JSON, &definition) != nil {
 		return // an invalid definition serves nothing
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	spec, before := definition.Spec, len(a.names)
+
+	spec := definition.Spec
+	before := len(a.names)
 	for _, version := range spec.Versions {
 		if version.Served {
 			a.names = appendNew(a.names, apiNames(schema.GroupVersionKind{Group: spec.Group, Version: version.Name, Kind: spec.Names.Kind})...)
@@ -89,6 +94,7 @@ func (a *CustomAPIs) EndPass() (outdated bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	outdated = a.outdated
-	a.listed, a.outdated = false, false
+	a.listed = false
+	a.outdated = false
 	return outdated
 }

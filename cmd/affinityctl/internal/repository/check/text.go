@@ -23,16 +23,18 @@ const maxPassingRows = 40
 // Text formats the report for a terminal of the given width: a table of the verdicts, the Unknown
 // results by cause, and the totals.
 func (r *Report) Text(width int) string {
-	var b strings.Builder
 	groups, rows := groupUnknown(r.Results)
 	failing := slices.DeleteFunc(slices.Clone(rows), func(row Result) bool {
 		_, hasFinding := findingOf(&row)
 		return !hasFinding && len(row.Warnings) == 0
 	})
 	omitted := 0
-	if len(rows)-len(failing) > maxPassingRows {
-		omitted, rows = len(rows)-len(failing), failing
+	if passing := len(rows) - len(failing); passing > maxPassingRows {
+		omitted = passing
+		rows = failing
 	}
+
+	var b strings.Builder
 	if len(rows) > 0 {
 		b.WriteString(output.Table(width, tableHeader, tableRows(rows)))
 	}
@@ -43,6 +45,7 @@ func (r *Report) Text(width int) string {
 	if omitted > 0 {
 		b.WriteString(output.Notes([]string{fmt.Sprintf("%d results that need no attention are listed only by -o json", omitted)}, width))
 	}
+
 	s := r.Summary
 	b.WriteString(output.Wrap(fmt.Sprintf("%d allowed, %d denied, %d warned, %d not governed, %d unknown",
 		s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown), width, 2))
@@ -78,7 +81,10 @@ func detailsOf(v *review.Verdict) (details []string) {
 			details = append(details, "injected: "+strings.Join(added, ", "))
 		}
 	}
-	for _, warning := range v.Warnings[:max(0, len(v.Warnings)-v.Repeated)] {
+
+	// The last v.Repeated warnings only repeat the message.
+	unrepeated := v.Warnings[:max(0, len(v.Warnings)-v.Repeated)]
+	for _, warning := range unrepeated {
 		if warning != v.Message && !slices.Contains(v.Facts.Ignored, warning) {
 			details = append(details, "warning: "+warning)
 		}
@@ -104,11 +110,15 @@ func (r *Result) row() output.Row {
 		object += " " + r.Path // an operator's resource can have several Pod templates
 	}
 	row := output.Row{Cells: []string{string(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}}
+
 	var lines []string
 	if r.Problem != "" {
 		lines = append(lines, "cause: "+r.Problem)
 	}
-	row.Note, row.Fixes = strings.Join(append(lines, r.details...), "\n  "), r.Fixes
+	row.Note = strings.Join(append(lines, r.details...), "\n  ")
+
+	// A hint for a chart is shown with the template lines to change.
+	row.Fixes = r.Fixes
 	if len(r.Fixes) > 0 && r.Fixes[0].Text == r.FixHint {
 		row.Fixes = []review.Fix{{Text: fmt.Sprintf("%s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)}}
 	}

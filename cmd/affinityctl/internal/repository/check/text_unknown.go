@@ -30,23 +30,29 @@ func groupUnknown(results []Result) (groups []*unknownGroup, others []Result) {
 			counts[results[i].Reason]++
 		}
 	}
+
 	for i := range results {
 		r := &results[i]
-		if r.Verdict != review.Unknown || r.Reason != NotChecked && counts[r.Reason] <= maxExamples {
+		isOneOfFew := r.Reason != NotChecked && counts[r.Reason] <= maxExamples
+		if r.Verdict != review.Unknown || isOneOfFew {
 			others = append(others, *r)
 			continue
 		}
+
 		heading := cmp.Or(causeHeadings[r.Cause], "the verdict could not be determined ("+string(r.Reason)+")")
 		at := slices.IndexFunc(groups, func(g *unknownGroup) bool { return g.heading == heading && g.fix == r.omission.Fix })
 		if at < 0 {
-			at, groups = len(groups), append(groups, &unknownGroup{heading: heading, fix: r.omission.Fix})
+			at = len(groups)
+			groups = append(groups, &unknownGroup{heading: heading, fix: r.omission.Fix})
 		}
 		groups[at].results = append(groups[at].results, r)
 	}
+
 	slices.SortStableFunc(groups, func(a, b *unknownGroup) int { return len(b.results) - len(a.results) })
 	return groups, others
 }
 
+// text formats the heading of the group, a few examples, the fix, and the commands that carry out the fix.
 func (g *unknownGroup) text(width int) string {
 	var details, commands []string
 	titles := map[string][]string{} // by detail
@@ -55,9 +61,11 @@ func (g *unknownGroup) text(width int) string {
 		if r.Reason != NotChecked && len(r.Fixes) > 0 {
 			detail += "; " + r.Fixes[0].Text
 		}
-		details, commands = appendNew(details, detail), appendNew(commands, r.omission.Commands...)
+		details = appendNew(details, detail)
+		commands = appendNew(commands, r.omission.Commands...)
 		titles[detail] = append(titles[detail], objectTitle(r))
 	}
+
 	var b strings.Builder
 	b.WriteString(output.Wrap(fmt.Sprintf("Unknown (%d): %s", len(g.results), g.heading), width, 2))
 	rest := len(g.results)
@@ -68,6 +76,7 @@ func (g *unknownGroup) text(width int) string {
 	if rest > 0 {
 		fmt.Fprintf(&b, "  and %d more, which -o json lists\n", rest)
 	}
+
 	if g.fix != "" {
 		b.WriteString(output.Wrap("  fix: "+g.fix, width, len("  fix: ")))
 	}

@@ -40,14 +40,22 @@ func findPodField(object []byte) podField {
 	}
 	delete(fields, "metadata")
 	delete(fields, "status")
-	names, found := PodFields(), podField{selectsNodes: findField(fields, selectsNodes) != ""}
+
+	found := podField{selectsNodes: findField(fields, selectsNodes) != ""}
+
+	podFields := PodFields()
 	found.path = findField(fields, func(name string, value any) bool {
-		return slices.Contains(names, name) && isObjectOrList(value) && (name != "nodeSelector" || !isLabelSelector(value))
+		if name == "nodeSelector" && isLabelSelector(value) {
+			return false
+		}
+		return slices.Contains(podFields, name) && isObjectOrList(value)
 	})
 	if found.path == "" {
 		found.path = findField(fields, selectsPodNodes)
 	}
-	if found.certain = found.path != ""; !found.certain {
+
+	found.certain = found.path != ""
+	if !found.certain {
 		found.path = findField(fields, suggestsWorkload)
 	}
 	return found
@@ -79,10 +87,15 @@ var (
 func selectsNodes(name string, value any) bool {
 	switch value := value.(type) {
 	case string:
-		return value != "" && (nodeNameField.MatchString(name) || constraintName.MatchString(name)) ||
-			embeddedConstraint.MatchString(value) || embeddedNodeName.MatchString(value)
+		if value != "" && (nodeNameField.MatchString(name) || constraintName.MatchString(name)) {
+			return true
+		}
+		return embeddedConstraint.MatchString(value) || embeddedNodeName.MatchString(value)
 	case []any:
-		return len(value) > 0 && constraintName.MatchString(name) || slices.ContainsFunc(value, func(element any) bool {
+		if len(value) > 0 && constraintName.MatchString(name) {
+			return true
+		}
+		return slices.ContainsFunc(value, func(element any) bool {
 			text, _ := element.(string)
 			return isConstraintText(text)
 		})
@@ -166,9 +179,12 @@ func (i *Item) unknownWorkload() *Omission {
 	return &Omission{Cause: UnknownKind, Detail: cmp.Or(i.podField.why, detail), Fix: "describe the kind in a --paths file, or pass its CRD with --crds"}
 }
 
+// notChecked returns the Unknown result for the item, or for its field at path.
 func (i *Item) notChecked(path string, omission *Omission) Result {
 	result := omission.Result(audit.ObjectOf(&i.document), SourceOf(&i.document))
 	result.deployers = i.Deployers
-	result.Path, result.Application, result.Kustomization = path, i.Application, i.Kustomization
+	result.Path = path
+	result.Application = i.Application
+	result.Kustomization = i.Kustomization
 	return result
 }

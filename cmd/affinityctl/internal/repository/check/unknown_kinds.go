@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-// This file tells other commands which objects may matter although they cannot be evaluated.
+// This file lets other commands find the objects that may affect Pods although they cannot be evaluated.
 
 // deployerKinds deploy other manifests.
 var deployerKinds = map[schema.GroupKind]bool{
@@ -25,7 +25,7 @@ func isDeployer(kind schema.GroupKind) bool {
 	return deployerKinds[kind] || kind.Group == state.Tenant.Group
 }
 
-// IsUnknownKind reports whether it is not known if, and from which template, a kind creates Pods.
+// IsUnknownKind reports whether a kind is in none of the tables that say how a kind creates Pods.
 func IsUnknownKind(kind schema.GroupKind) bool {
 	return !isBuiltIn(kind) && !isPodless(kind) && !isDeployer(kind) && !workload.Operators().Has(kind) && state.Lookup(kind) == nil
 }

@@ -30,6 +30,7 @@ func (s valuesSources) add(documents []manifest.Document) {
 	}
 }
 
+// Values returns the data that a reference names, or nil if the object cannot name a class.
 func (s valuesSources) Values(_ context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
 	object, found := s[valuesSourceKey{from.Kind, namespace, from.Name}]
 	switch {
@@ -42,6 +43,7 @@ func (s valuesSources) Values(_ context.Context, namespace string, from review.V
 	case bytes.Contains(object, []byte(encryptedPrefix)):
 		return nil, errEncrypted
 	}
+
 	text, err := readDataKey(object, from.Kind, from.Key())
 	if IsEncrypted(string(text)) { // a secretGenerator has encoded an encrypted file
 		return nil, errEncrypted
@@ -55,6 +57,7 @@ var errNotInInput = errors.New("it is not in the input")
 
 var errEncrypted = errors.New("it is encrypted; pass a decrypted copy with --classes")
 
+// readDataKey returns one entry of a ConfigMap or a Secret.
 func readDataKey(object []byte, kind, key string) ([]byte, error) {
 	if kind == "ConfigMap" {
 		var read corev1.ConfigMap
@@ -64,6 +67,7 @@ func readDataKey(object []byte, kind, key string) ([]byte, error) {
 		}
 		return nil, review.ErrNoValues
 	}
+
 	var read corev1.Secret
 	err := json.UnmarshalCaseSensitivePreserveInts(object, &read)
 	if text, found := read.StringData[key]; found || err != nil {

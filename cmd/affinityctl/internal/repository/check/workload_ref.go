@@ -36,11 +36,14 @@ func (r workloadRef) String() string { return r.Kind + " " + r.Name }
 // any other Rollout, the workload's own result is enough.
 func resolveWorkloadRefs(items []Item) {
 	for i := range items {
-		rollout, owner := &items[i], items[i].document.Object
+		rollout := &items[i]
+		owner := rollout.document.Object
 		if owner.GroupKind != rolloutKind || rollout.workloadRef.Name == "" {
 			continue
 		}
-		switch referenced := findWorkload(items, owner.Namespace, rollout.workloadRef); {
+
+		referenced := findWorkload(items, owner.Namespace, rollout.workloadRef)
+		switch {
 		case referenced == nil || len(referenced.requests) != 1:
 			rollout.Omit(Omit(MissingObject, "spec.workloadRef names %s, which is not in the input; add its manifest", rollout.workloadRef))
 		case owner.Annotations[policy.ClassAnnotation] != "":
@@ -55,17 +58,22 @@ func resolveNodePools(items []Item) {
 	isBrokers := func(request *review.Request) bool { return request.Template.Path == kafkaBrokerPath }
 	var withPools []*Item
 	for i := range items {
-		pool, owner := &items[i], items[i].document.Object
+		pool := &items[i]
+		owner := pool.document.Object
 		if owner.GroupKind != nodePoolKind || pool.invalid {
 			continue
 		}
+
 		ref := workloadRef{Group: nodePoolKind.Group, Kind: "Kafka", Name: owner.Labels[kafkaLabel]}
-		kafka, brokers := findWorkload(items, owner.Namespace, ref), -1
+		kafka := findWorkload(items, owner.Namespace, ref)
+		brokers := -1 // the index of the brokers' template in kafka.requests
 		if kafka != nil {
-			withPools, brokers = append(withPools, kafka), slices.IndexFunc(kafka.requests, isBrokers)
+			withPools = append(withPools, kafka)
+			brokers = slices.IndexFunc(kafka.requests, isBrokers)
 		}
+
 		switch {
-		case len(pool.requests) > 0:
+		case len(pool.requests) > 0: // the pool has its own template
 		case brokers < 0:
 			pool.Omit(Omit(MissingObject, "it inherits its Pod template from the Kafka that the label %s names, which is not in the input; add its manifest", kafkaLabel))
 		default:
@@ -73,6 +81,7 @@ func resolveNodePools(items []Item) {
 			pool.inherit(kafka.requests[brokers])
 		}
 	}
+
 	for _, kafka := range withPools {
 		kafka.requests = slices.DeleteFunc(slices.Clone(kafka.requests), isBrokers)
 	}
@@ -88,9 +97,11 @@ func (i *Item) inherit(from *review.Request) {
 // findWorkload returns the item with Pod templates that a reference names, or nil.
 func findWorkload(items []Item, namespace string, ref workloadRef) *Item {
 	for i := range items {
-		object, requests := items[i].document.Object, items[i].requests
-		if object.Namespace == namespace && object.Kind == ref.Kind && object.Name == ref.Name && len(requests) > 0 && requests[0].Template != nil {
-			return &items[i]
+		item := &items[i]
+		object := item.document.Object
+		isNamed := object.Namespace == namespace && object.Kind == ref.Kind && object.Name == ref.Name
+		if isNamed && len(item.requests) > 0 && item.requests[0].Template != nil {
+			return item
 		}
 	}
 	return nil

@@ -1,0 +1,171 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file evaluates one Pod or Pod template of an item.
+
+// addPod adds the result for one Pod or Pod template, and the warnings about it.
+func (c *checker) addPod(ctx context.Context, report *Report, item *Item, request *review.Request) {
+	verdict := c.podVerdict(ctx, report, item, request)
+	c.checkOS(item, request, &verdict)
+
+	result := item.result(request.Template, &verdict)
+	if unknown := c.findUncertainty(ctx, report, item, request, &verdict, &result); unknown != nil {
+		result = *unknown
+	}
+	if item.workloadRef.Name != "" && result.Message != "" {
+		result.pointAtTemplate(item.workloadRef, request.Template)
+	}
+
+	object := item.document.Object
+	isPerNode := object.Kind == "DaemonSet" || workload.IsPerNodeKind(object.GroupKind)
+	result.Pinned = isPerNode || request.Pod.Spec.NodeName != ""
+	result.isPod = true
+	report.Add(result)
+
+	for _, warning := range podKeyWarnings(result.Object, &verdict) {
+		report.Warn(warning)
+	}
+	c.warnAboutNamespace(report, request.Namespace, &verdict)
+	if c.lacksSoftConstraints(request, &verdict) {
+		report.addGap(gapSoftConstraints, objectTitle(&result))
+	}
+}
+
+// podVerdict returns the verdict on a Pod, and adds the notes and warnings on how it was reached. If the
+// Pod's release does not give it Input.ChartClass, that class is applied as Input.Class would be, with a
+// warning that a cluster would not do so.
+func (c *checker) podVerdict(ctx context.Context, report *Report, item *Item, request *review.Request) review.Verdict {
+	verdict := c.Verdict(ctx, request)
+	if c.isExcluded(request.Namespace) {
+		report.addGap(gapExcluded, request.Namespace)
+		return notGoverned(&verdict)
+	}
+	if c.granted[request.Namespace] {
+		report.addGap(gapGranted, request.Namespace)
+	}
+
+	lacksChartClass := c.chartClass != nil && !slices.Contains(verdict.Facts.Classes, c.in.ChartClass)
+	lacksClassAndRelease := lacksChartClass && verdict.Facts.Release == nil
+	if item.FromRelease && (verdict.Reason == review.NoRelease || lacksClassAndRelease) {
+		report.Warn(outsideReleaseWarning(&item.document))
+	}
+
+	if lacksChartClass {
+		return c.chartClass.Verdict(ctx, request)
+	}
+	return verdict
+}
+
+// findUncertainty returns the Unknown result that replaces the result of a Pod, if the verdict depends on
+// something that the input does not show. Otherwise it returns nil.
+func (c *checker) findUncertainty(ctx context.Context, report *Report, item *Item, request *review.Request, verdict *review.Verdict, result *Result) *Result {
+	if verdict.Admits() {
+		unknown := c.findDeniedTolerations(ctx, report, item, request)
+		if !c.in.hasClassFlag() && strings.ContainsAny(request.Namespace, "${") {
+			unknown = new(item.notChecked("metadata.namespace", &Omission{
+				Cause:  MissingVariable,
+				Detail: "metadata.namespace is a placeholder, so the rules of its namespace are unknown",
+				Fix:    VariableFix,
+			}))
+		}
+		return unknown
+	}
+
+	// The Pod may be admitted once a variable in it has its value.
+	if verdict.Kind == review.Denied || len(item.Variables) > 0 {
+		if omission := placeholderInPod(item, request, result.Violations, verdict.Facts.Classes); omission != nil {
+			return new(item.notChecked(result.Path, omission))
+		}
+	}
+	return nil
+}
+
+// pointAtTemplate makes the message and the fixes of a result name the object that has the Pod template.
+func (r *Result) pointAtTemplate(ref workloadRef, template *review.Template) {
+	where := "; the template is in " + ref.String()
+	r.Message += where
+	r.Problem += where
+
+	for i := range r.Fixes {
+		fix := &r.Fixes[i]
+		if strings.HasPrefix(fix.Field, template.Path) {
+			fix.Object.Group, fix.Object.Kind, fix.Object.Name = ref.Group, ref.Kind, ref.Name
+		}
+	}
+}
+
+// warnAboutNamespace warns if the namespace of a Pod was assumed to exist, or if the Pod relies on a class
+// that has no effect because the namespace is not governed.
+func (c *checker) warnAboutNamespace(report *Report, namespace string, verdict *review.Verdict) {
+	if c.assumed[namespace] {
+		report.Warn(fmt.Sprintf("Namespace %s is not in the input, so it is checked as a new namespace without labels", namespace))
+	}
+
+	_, inInput := state.Object[*corev1.Namespace](c.state, state.Namespace, types.NamespacedName{Name: namespace})
+	_, governed := c.state.Policy().Namespace(namespace)
+	if !inInput || governed || c.isExcluded(namespace) {
+		return
+	}
+
+	switch {
+	case len(verdict.Facts.Sources) > 0:
+		report.Warn(ungovernedWarning(namespace))
+	case verdict.Facts.Injection != nil && !c.in.Inject:
+		report.Warn(uninjectedWarning(namespace))
+	}
+}
+
+// lacksSoftConstraints reports whether an admitted Pod goes without the preferences or the topology
+// spread of its classes, which the server does not enforce.
+func (c *checker) lacksSoftConstraints(request *review.Request, verdict *review.Verdict) bool {
+	if verdict.Reason != review.ContractKept || verdict.Facts.Injection != nil {
+		return false
+	}
+	template := request.Template
+	isBuiltInTemplate := template != nil && template.Fields == nil
+	if !isBuiltInTemplate || template.Owner.Kind == "DaemonSet" {
+		return false
+	}
+
+	pod := &corev1.Pod{Spec: request.Pod.Spec.PodSpec()}
+	pod.Spec.TopologySpreadConstraints = request.Pod.Spec.TopologySpreadConstraints
+	pod.OwnerReferences = []metav1.OwnerReference{{Kind: template.Owner.Kind, Name: template.Owner.Name, Controller: new(true)}}
+
+	// The Pod lacks whatever injection would add.
+	return slices.ContainsFunc(verdict.Facts.Classes, func(name string) bool {
+		class, err := c.state.Policy().Class(name)
+		if err != nil {
+			return false
+		}
+		missing, err := affinityclass.Inject(pod, class)
+		return err == nil && missing != nil && len(missing.Preferred)+len(missing.TopologySpread) > 0
+	})
+}
+
+// outsideReleaseWarning describes an object of a chart that the class of its release does not reach.
+func outsideReleaseWarning(d *manifest.Document) string {
+	title := objectTitle(&Result{Object: audit.ObjectOf(d)})
+	if d.Object.Labels[lineage.LabelFluxName] == "" {
+		return title + " is a hook, so with postRenderStrategy nohooks the release's class does not apply to it; annotate the hook, or use another strategy"
+	}
+	return title + " is outside the namespace of its release, so in a cluster the release's class does not apply to it; " +
+		"set the release's namespace with -n, or annotate the object"
+}
