@@ -25,6 +25,8 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 	open := func() (*Inventory, error) {
 		return s.OpenInventory(ctx, InventoryOptions{Mode: mode, Hypothetical: true, DryRun: true}, audit.Options{Running: true})
 	}
+
+	// First try to read the whole cluster.
 	in, err := open()
 	if err != nil {
 		return nil, err
@@ -34,8 +36,10 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 		return in, nil
 	}
 
-	// Start again, because the State has recorded the failure for all namespaces.
-	if in, err = open(); err != nil {
+	// Read only the adopted namespaces. That needs a new State, because the first one has recorded the
+	// failure for all namespaces.
+	in, err = open()
+	if err != nil {
 		return nil, err
 	}
 	for _, namespace := range namespaces {
@@ -49,6 +53,8 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 	if in.PodsUnread() {
 		return nil, exit.Unavailable(errors.New(in.Notes()[0]))
 	}
+
+	// An error of LoadPlacement makes the result of each restart unknown.
 	in.LoadPlacement = func(ctx context.Context) error {
 		if err := in.loadPlacement(ctx); err != nil {
 			return err
@@ -79,12 +85,14 @@ func (in *Inventory) loadAllNamespaces(ctx context.Context, adopted []string) er
 	if err := RequireKinds(st, "", needed...); err != nil {
 		return err
 	}
+
 	in.policies.valuesFrom.AssumeGoverned = adopted
 	for _, namespace := range adopted {
 		if err := in.policies.valuesFrom.Resolve(ctx, st, namespace); err != nil {
 			return err
 		}
 	}
+
 	objects := &trackedLists{Objects: trackedPods{in.Cluster.Objects(), st}}
 	err := in.Load(ctx, objects, in.Cluster.Mirror, "")
 	in.allPods = true

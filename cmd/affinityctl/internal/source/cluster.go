@@ -50,6 +50,8 @@ type Cluster struct {
 func (s *Source) Connect() (*Cluster, error) {
 	loader := s.ToRawKubeConfigLoader()
 	config, err := s.ToRESTConfig()
+
+	// Report a wrong name in a flag before err, which would call the cluster unavailable.
 	if raw, rawErr := loader.RawConfig(); rawErr == nil {
 		if nameErr := s.checkKubeconfigNames(&raw); nameErr != nil {
 			return nil, nameErr
@@ -58,23 +60,41 @@ func (s *Source) Connect() (*Cluster, error) {
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	if config.ExecProvider != nil { // the credential plugin may prompt before the first request is sent
+
+	// A credential plugin may prompt the user, so hide the progress line until the first request is sent.
+	if config.ExecProvider != nil {
 		resume := output.PauseProgress(s.Stderr)
 		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return notifyingTransport{next, resume} })
 	}
-	c := &Cluster{Config: config, settings: s.Settings}
-	if c.Namespace, _, err = loader.Namespace(); err != nil {
+
+	namespace, _, err := loader.Namespace()
+	if err != nil {
 		return nil, err
 	}
-	if c.Kinds, err = s.ToRESTMapper(); err != nil {
+	kinds, err := s.ToRESTMapper()
+	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
 	reader, err := client.New(config, client.Options{Scheme: state.Scheme()})
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: s.Cache.Mirror}
-	return c, nil
+
+	return &Cluster{
+		Cluster:   feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: s.Cache.Mirror},
+		Config:    config,
+		Kinds:     kinds,
+		Namespace: namespace,
+		settings:  s.Settings,
+	}, nil
+}
+
+// connectSeparately is like Connect, but leaves s unchanged. Connect caches the namespace in the
+// ConfigFlags, and a command may still select another one.
+func (s *Source) connectSeparately() (*Cluster, error) {
+	fork := s.Fork()
+	fork.Stderr = s.Stderr
+	return fork.Connect()
 }
 
 // notifyingTransport calls notify before each request.
@@ -93,18 +113,21 @@ func (t notifyingTransport) WrappedRoundTripper() http.RoundTripper { return t.n
 
 // checkKubeconfigNames fails if there is no kubeconfig, or if a flag names an entry that it lacks.
 func (s *Source) checkKubeconfigNames(config *clientcmdapi.Config) error {
-	if len(config.Contexts)+len(config.Clusters) == 0 && *s.APIServer == "" && os.Getenv("KUBERNETES_SERVICE_HOST") == "" {
+	isEmpty := len(config.Contexts) == 0 && len(config.Clusters) == 0
+	isInCluster := os.Getenv("KUBERNETES_SERVICE_HOST") != ""
+	if isEmpty && *s.APIServer == "" && !isInCluster {
 		return exit.Unavailable(errors.New("no kubeconfig: use --kubeconfig, or set KUBECONFIG"))
 	}
-	_, context := config.Contexts[*s.Context]
-	_, cluster := config.Clusters[*s.ClusterName]
-	_, user := config.AuthInfos[*s.AuthInfoName]
+
+	_, hasContext := config.Contexts[*s.Context]
+	_, hasCluster := config.Clusters[*s.ClusterName]
+	_, hasUser := config.AuthInfos[*s.AuthInfoName]
 	switch {
-	case *s.Context != "" && !context:
+	case *s.Context != "" && !hasContext:
 		return fmt.Errorf("the kubeconfig has no such context: %s", *s.Context)
-	case *s.ClusterName != "" && !cluster:
+	case *s.ClusterName != "" && !hasCluster:
 		return fmt.Errorf("the kubeconfig has no such cluster: %s", *s.ClusterName)
-	case *s.AuthInfoName != "" && !user:
+	case *s.AuthInfoName != "" && !hasUser:
 		return fmt.Errorf("the kubeconfig has no such user: %s", *s.AuthInfoName)
 	}
 	return nil
@@ -138,6 +161,7 @@ func (c *Cluster) CheckNamespace(ctx context.Context) error {
 func (c *Cluster) ResolveKind(name string) (kinds []schema.GroupVersionKind, err error) {
 	resource, group, _ := strings.Cut(strings.ToLower(name), ".")
 	ref := schema.GroupVersionResource{Group: group, Resource: resource}
+
 	first, err := c.Kinds.KindFor(ref)
 	if meta.IsNoMatchError(err) {
 		return nil, exit.Error{Code: exit.CodeUsage, Err: fmt.Errorf("the cluster serves no such kind: %s", name)}
@@ -149,6 +173,8 @@ func (c *Cluster) ResolveKind(name string) (kinds []schema.GroupVersionKind, err
 	if err != nil {
 		return nil, exit.Unavailable(fmt.Errorf("discover the cluster's API resources: %w", err))
 	}
+
+	// Keep one version of each kind.
 	for _, kind := range append([]schema.GroupVersionKind{first}, others...) {
 		if !slices.ContainsFunc(kinds, func(k schema.GroupVersionKind) bool { return k.GroupKind() == kind.GroupKind() }) {
 			kinds = append(kinds, kind)
@@ -174,6 +200,7 @@ func (c *Cluster) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Docum
 		if err != nil {
 			return nil, exit.Unavailable(fmt.Errorf("could not read %s %s: %w", kind.Kind, ref.Name, err))
 		}
+
 		text, err := object.MarshalJSON()
 		if err != nil {
 			return nil, exit.Unavailable(err)

@@ -34,6 +34,7 @@ func (s *Source) configureClient(config *rest.Config) *rest.Config {
 	if *s.Timeout == "" {
 		config.Timeout = DefaultRequestTimeout
 	}
+
 	config.Wrap(feed.DepthLimitTransport)
 	progress := output.NewProgress(s.Stderr)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return progressTransport{next, progress} })
@@ -60,19 +61,18 @@ func (t progressTransport) WrappedRoundTripper() http.RoundTripper { return t.ne
 // It fails only if the API server does not answer in time, so that the command does not wait again
 // for each of its requests. Those requests report any other error.
 func (s *Source) LacksCRDs(ctx context.Context) (bool, error) {
-	fork := s.Fork() // s would cache its namespace, which the command may still change
-	fork.Stderr = s.Stderr
-	cluster, err := fork.Connect()
-	if err == nil {
-		err = logIn(ctx, cluster.Config)
-	}
+	cluster, err := s.connectSeparately()
 	if err != nil {
+		return false, nil
+	}
+	if err := logIn(ctx, cluster.Config); err != nil {
 		return false, nil
 	}
 	client, err := discovery.NewDiscoveryClientForConfig(cluster.Config)
 	if err != nil {
 		return false, nil
 	}
+
 	kind := state.Lookup(state.AffinityClass).GroupVersionKind
 	var served metav1.APIResourceList
 	err = client.RESTClient().Get().AbsPath("/apis", kind.Group, kind.Version).Do(ctx).Into(&served)
@@ -91,6 +91,8 @@ func logIn(ctx context.Context, config *rest.Config) error {
 	if config.ExecProvider == nil && config.AuthProvider == nil {
 		return nil
 	}
+
+	// Pass a request through the authentication wrappers, but not to the server.
 	authenticating, err := rest.HTTPWrappersForConfig(config, discardingTransport{})
 	if err != nil {
 		return err

@@ -13,11 +13,13 @@ import (
 // DryRunClient returns a client whose writes pass admission and are never stored.
 func (c *Cluster) DryRunClient(warnings rest.WarningHandlerWithContext) (client.Client, error) {
 	config := rest.CopyConfig(c.Config)
-	config.WarningHandler, config.WarningHandlerWithContext = nil, warnings
+	config.WarningHandler = nil
+	config.WarningHandlerWithContext = warnings
 	return client.New(config, client.Options{Scheme: state.Scheme(), Mapper: c.Mapper, DryRun: new(true)})
 }
 
-// podDryRun returns the function for audit.Scanner.DryRun.
+// podDryRun returns the function for audit.Scanner.DryRun, which returns a Pod as the API server would store
+// it. If the client cannot be built, each call returns that error.
 func (c *Cluster) podDryRun() func(context.Context, *corev1.Pod) (*corev1.Pod, error) {
 	writer, err := c.DryRunClient(rest.NoWarnings{})
 	return func(ctx context.Context, pod *corev1.Pod) (*corev1.Pod, error) {

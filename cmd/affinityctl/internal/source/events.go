@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/json"
@@ -84,10 +85,24 @@ func DenialsTo(scanner *audit.Scanner) func(*corev1.Event) {
 		if !isDenial && e.Reason != FailedCreate {
 			return
 		}
-		short := &corev1.Event{Reason: e.Reason, Message: bounded.Shorten(e.Message, 1<<10), LastTimestamp: e.LastTimestamp}
-		short.Namespace, short.InvolvedObject.Kind = e.Namespace, bounded.Shorten(e.InvolvedObject.Kind, 253)
-		short.InvolvedObject.APIVersion, short.InvolvedObject.Name = bounded.Shorten(e.InvolvedObject.APIVersion, 253), bounded.Shorten(e.InvolvedObject.Name, 253)
-		scanner.AddDenial(short)
+		scanner.AddDenial(shortenEvent(e))
+	}
+}
+
+// shortenEvent returns the fields of an Event that a scan keeps. It limits their length, because an Event is
+// untrusted input.
+func shortenEvent(e *corev1.Event) *corev1.Event {
+	const maxMessage, maxName = 1 << 10, 253
+	return &corev1.Event{
+		ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace},
+		InvolvedObject: corev1.ObjectReference{
+			APIVersion: bounded.Shorten(e.InvolvedObject.APIVersion, maxName),
+			Kind:       bounded.Shorten(e.InvolvedObject.Kind, maxName),
+			Name:       bounded.Shorten(e.InvolvedObject.Name, maxName),
+		},
+		Reason:        e.Reason,
+		Message:       bounded.Shorten(e.Message, maxMessage),
+		LastTimestamp: e.LastTimestamp,
 	}
 }
 
@@ -109,10 +124,12 @@ func IsVerdictReason(reason string) bool {
 // of the server. It cannot be an annotation, because client-go drops those when it combines Events.
 const admittedToken = "admitted "
 
-// EventVerdict classifies an Event.
+// EventVerdict returns Denied if an Event of the server is about a request that was denied, and otherwise Warned.
 func EventVerdict(e *corev1.Event) review.Kind {
 	message := strings.TrimPrefix(e.Message, "(combined from similar events): ")
-	if IsVerdictReason(e.Reason) && e.InvolvedObject.Kind != state.AffinityClass.Kind && !strings.HasPrefix(message, admittedToken) {
+	wasAdmitted := strings.HasPrefix(message, admittedToken)
+	isAboutClass := e.InvolvedObject.Kind == state.AffinityClass.Kind
+	if IsVerdictReason(e.Reason) && !isAboutClass && !wasAdmitted {
 		return review.Denied
 	}
 	return review.Warned

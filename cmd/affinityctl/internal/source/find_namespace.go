@@ -32,10 +32,13 @@ func (s *Source) FindNamespace(ctx context.Context, ref ObjectRef) (string, erro
 	default:
 		found, err = s.namespacesWith(ctx, ref)
 	}
-	slices.Sort(found)
-	switch found = slices.Compact(found); {
-	case err != nil:
+	if err != nil {
 		return "", err
+	}
+
+	slices.Sort(found)
+	found = slices.Compact(found)
+	switch {
 	case len(found) == 0:
 		return "", exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in any namespace", ref)}
 	case len(found) > 1:
@@ -46,9 +49,7 @@ func (s *Source) FindNamespace(ctx context.Context, ref ObjectRef) (string, erro
 
 // namespacesWith returns the namespace of each matching object in the cluster.
 func (s *Source) namespacesWith(ctx context.Context, ref ObjectRef) (found []string, err error) {
-	fork := s.Fork() // s would cache its namespace, which is about to change
-	fork.Stderr = s.Stderr
-	cluster, err := fork.Connect()
+	cluster, err := s.connectSeparately()
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +57,7 @@ func (s *Source) namespacesWith(ctx context.Context, ref ObjectRef) (found []str
 	if err != nil {
 		return nil, err
 	}
+
 	for _, kind := range kinds {
 		err := cluster.Each(ctx, feed.Metadata(kind), func(object client.Object) error {
 			if object.GetName() == ref.Name {

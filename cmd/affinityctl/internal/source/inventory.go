@@ -61,18 +61,22 @@ type InventoryOptions struct {
 // not list is recorded as unread.
 func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Inventory, error) {
 	in, err := s.OpenInventory(ctx, o, audit.Options{Running: true})
-	if err != nil || in.Snapshot != nil {
-		return in, err
+	if err != nil {
+		return nil, err
 	}
+	if in.Snapshot != nil {
+		return in, nil // opening a snapshot reads all of it
+	}
+
 	namespace := in.Selected()
 	if namespace != "" {
 		in.Cluster.Namespace = namespace
-		err = in.Cluster.CheckNamespace(ctx)
+		if err := in.Cluster.CheckNamespace(ctx); err != nil {
+			return nil, err
+		}
 	}
-	if err == nil {
-		err = in.policies.loadStrictly(ctx, namespace, o.Needed)
-	}
-	if err != nil {
+
+	if err := in.policies.loadStrictly(ctx, namespace, o.Needed); err != nil {
 		return nil, err
 	}
 	if err := in.LoadWorkloads(ctx, namespace); err != nil {
@@ -84,22 +88,26 @@ func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Invent
 // OpenInventory reads a snapshot, or the classes and nodes of a cluster. It is for a caller that learns
 // later which namespaces it needs, and calls LoadPolicy and LoadWorkloads for each. options says who
 // creates the Pods.
-func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options audit.Options) (in *Inventory, err error) {
+func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options audit.Options) (*Inventory, error) {
 	s = new(*s) // the rules apply only to this Inventory
 	s.Rules.Whole = slices.Concat(s.Rules.Whole, o.Whole, []schema.GroupKind{state.NodePool})
 	if o.FromTenants {
 		s.Rules.Tenants = state.FromTenants
 	}
 	o.Namespace = cmp.Or(o.Namespace, s.Namespace)
-	in, options.Mode = &Inventory{source: s, options: o}, o.Mode
+	options.Mode = o.Mode
+
+	in := &Inventory{source: s, options: o}
+	var err error
 	if len(s.Files) > 0 {
-		if in.Snapshot, err = s.loadSnapshot(o, true); err != nil {
-			return nil, err
-		}
-		in.Scanner, in.Evaluator, in.Reads = in.Snapshot.scanner, in.Snapshot.NewEvaluator(options), review.Files(in.Snapshot)
-	} else if err = in.openCluster(ctx, options); err != nil {
+		err = in.openSnapshot(options)
+	} else {
+		err = in.openCluster(ctx, options)
+	}
+	if err != nil {
 		return nil, err
 	}
+
 	if o.Kueue {
 		in.KueueFlavors = kueueFlavors(in.Cluster)
 	}
@@ -108,30 +116,54 @@ func (s *Source) OpenInventory(ctx context.Context, o InventoryOptions, options 
 	return in, nil
 }
 
-func (in *Inventory) openCluster(ctx context.Context, options audit.Options) (err error) {
-	if in.Cluster, err = in.source.Connect(); err != nil {
+// openSnapshot reads the files, and sets up the Scanner and the Evaluator for them.
+func (in *Inventory) openSnapshot(options audit.Options) error {
+	snapshot, err := in.source.loadSnapshot(in.options, forScan)
+	if err != nil {
 		return err
 	}
-	if in.policies, err = in.source.newPolicyLoader(ctx, in.Cluster, state.Everything); err != nil {
+
+	in.Snapshot = snapshot
+	in.Scanner = snapshot.scanner
+	in.Evaluator = snapshot.NewEvaluator(options)
+	in.Reads = review.Files(snapshot)
+	return nil
+}
+
+// openCluster reads the cluster-scoped objects, and sets up the Scanner and the Evaluator for the cluster.
+func (in *Inventory) openCluster(ctx context.Context, options audit.Options) error {
+	cluster, err := in.source.Connect()
+	if err != nil {
+		return err
+	}
+	in.Cluster = cluster
+
+	in.policies, err = in.source.newPolicyLoader(ctx, cluster, state.Everything)
+	if err != nil {
 		return err
 	}
 	in.policies.valuesFrom.AssumeGoverned = slices.Clip(in.options.AssumeGoverned)
 	st := in.policies.state
+
 	// Pools that cannot be read count as absent, which only makes a finding more severe.
-	if err := in.Cluster.List(ctx, st, "", state.NodePool); err != nil {
+	if err := cluster.List(ctx, st, "", state.NodePool); err != nil {
 		return exit.Unavailable(err)
 	}
-	in.Scanner, options.Options = audit.NewScanner(st, audit.KnownKinds()), in.Cluster.ServerOptions()
-	options.State, in.LoadPlacement = state.Neighbours{Fixed: state.Fixed{State: st}}, in.loadPlacement
+
+	in.Scanner = audit.NewScanner(st, audit.KnownKinds())
+	in.LoadPlacement = in.loadPlacement
 	if in.options.DryRun {
-		in.DryRun = in.Cluster.podDryRun()
+		in.DryRun = cluster.podDryRun()
 	}
-	in.Evaluator, in.Reads, err = in.Cluster.newEvaluator(ctx, st, in.Owners(), options)
+
+	options.Options = cluster.ServerOptions()
+	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
+	in.Evaluator, in.Reads, err = cluster.newEvaluator(ctx, st, in.Owners(), options)
 	return err
 }
 
-// loadPlacement reads the rest of what a preview reads from a cluster. The Pods and Namespaces go only into
-// the placement snapshot, because the State's own may include a change.
+// loadPlacement reads what is needed to simulate scheduling: storage, quotas, priorities, and the Pods of all
+// namespaces.
 func (in *Inventory) loadPlacement(ctx context.Context) error {
 	st := in.State()
 	kinds := append(state.Storage(st.Options()), state.ResourceQuota, state.LimitRange, state.PriorityClass)
@@ -142,7 +174,10 @@ func (in *Inventory) loadPlacement(ctx context.Context) error {
 	if in.allPods {
 		return nil
 	}
-	neighbours := state.New(state.Options{Extent: state.TagsOnly, Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
+
+	// List the Pods and Namespaces into a scratch State, and copy them only to the placement snapshot. The
+	// objects in st may include a proposed change, which a list would overwrite.
+	addToPlacement := func(kind schema.GroupKind, object client.Object) {
 		switch object := object.(type) {
 		case *corev1.Pod:
 			st.Placement().SetPod(object)
@@ -151,7 +186,8 @@ func (in *Inventory) loadPlacement(ctx context.Context) error {
 				st.Placement().SetNamespace(object)
 			}
 		}
-	}}})
+	}
+	neighbours := state.New(state.Options{Extent: state.TagsOnly, Observe: state.Observer{Object: addToPlacement}})
 	if err := in.Cluster.List(ctx, neighbours, "", state.Pod, state.Namespace); err != nil {
 		return err
 	}
@@ -173,17 +209,24 @@ func (in *Inventory) LoadPolicy(ctx context.Context, namespace string) error {
 
 // LoadWorkloads includes the Pods, workloads and denials of a namespace in the scan.
 func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error {
-	if in.ListedIn(namespace); in.Snapshot != nil {
+	in.ListedIn(namespace)
+	if in.Snapshot != nil {
 		return nil
 	}
+
 	err := in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
-	in.allPods = in.allPods || namespace == ""
+	if namespace == "" {
+		in.allPods = true
+	}
 	if err != nil || in.options.Hypothetical {
 		return err
 	}
-	add := DenialsTo(in.Scanner)
-	if err = in.Cluster.VisitEvents(ctx, namespace, add); err == nil && in.LacksPods() {
-		err = in.Cluster.visitFailedCreates(ctx, namespace, add)
+
+	// Events only explain missing Pods, so the scan goes on without them.
+	addDenial := DenialsTo(in.Scanner)
+	err = in.Cluster.VisitEvents(ctx, namespace, addDenial)
+	if err == nil && in.LacksPods() {
+		err = in.Cluster.visitFailedCreates(ctx, namespace, addDenial)
 	}
 	if err != nil && !apierrors.IsForbidden(err) {
 		in.Note("cannot determine whether Pods were denied: " + err.Error())
@@ -217,7 +260,7 @@ func (in *Inventory) Namespace() string {
 	return cmp.Or(in.Selected(), metav1.NamespaceDefault)
 }
 
-// GetObject returns an object of that namespace.
+// GetObject returns an object of the namespace that Namespace returns.
 func (in *Inventory) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Document, error) {
 	if in.Snapshot == nil {
 		return in.Cluster.GetObject(ctx, ref)
@@ -231,12 +274,14 @@ func (in *Inventory) NoteGaps(namespace string) {
 	if in.Snapshot == nil {
 		in.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap, audit.NamespaceAffinity)
 		for _, release := range in.State().Releases().Releases([]string{namespace}) {
-			if into := release.Release.TargetNamespace; into != "" && into != namespace && !release.Release.Remote {
-				in.Note(fmt.Sprintf("%s deploys into namespace %s, which was not read", release, into))
+			target := release.Release.TargetNamespace
+			if target != "" && target != namespace && !release.Release.Remote {
+				in.Note(fmt.Sprintf("%s deploys into namespace %s, which was not read", release, target))
 			}
 		}
 		return
 	}
+
 	in.Only(namespace)
 	for _, assumed := range in.options.AssumeGoverned {
 		in.NoteTaken(assumed)
@@ -253,6 +298,7 @@ func (s *Source) Scan(ctx context.Context, o InventoryOptions) (*Inventory, *aud
 	if err != nil {
 		return nil, nil, err
 	}
+
 	in.NoteGaps(in.Selected())
 	found, err := in.Scan(ctx, in.Evaluator)
 	if err != nil {

@@ -26,8 +26,8 @@ type kueueWorkload struct {
 	} `json:"status"`
 }
 
-// kueueFlavors returns the Scanner's KueueFlavors. The cluster is nil for a snapshot. If Kueue's Workloads cannot be
-// read, the finding names no flavor.
+// kueueFlavors returns the function for audit.Scanner.KueueFlavors, which lists Kueue's Workloads once for each
+// namespace. The cluster is nil for a snapshot. If the Workloads cannot be read, the finding names no flavor.
 func kueueFlavors(cluster *Cluster) func(context.Context, []audit.Object) ([]string, bool) {
 	byNamespace := map[string][]kueueWorkload{}
 	return func(ctx context.Context, members []audit.Object) ([]string, bool) {
@@ -37,8 +37,10 @@ func kueueFlavors(cluster *Cluster) func(context.Context, []audit.Object) ([]str
 			workloads = cluster.kueueWorkloads(ctx, namespace)
 			byNamespace[namespace] = workloads
 		}
+
 		flavors := flavorsOf(members, workloads)
-		return flavors, len(flavors) > 0 || len(workloads) == 0
+		mayHaveChosen := len(flavors) > 0 || len(workloads) == 0 // without Workloads, Kueue's choice is unknown
+		return flavors, mayHaveChosen
 	}
 }
 
@@ -50,10 +52,14 @@ func (c *Cluster) kueueWorkloads(ctx context.Context, namespace string) []kueueW
 	}
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(mapping.GroupVersionKind.GroupVersion().WithKind("WorkloadList"))
+	if err := c.Reader.List(ctx, list, client.InNamespace(namespace)); err != nil {
+		return nil
+	}
+
 	var decoded struct {
 		Items []kueueWorkload `json:"items"`
 	}
-	if c.Reader.List(ctx, list, client.InNamespace(namespace)) != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(list.UnstructuredContent(), &decoded) != nil {
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(list.UnstructuredContent(), &decoded); err != nil {
 		return nil
 	}
 	return decoded.Items
@@ -71,6 +77,7 @@ func flavorsOf(members []audit.Object, workloads []kueueWorkload) (flavors []str
 			}
 		}
 	}
+
 	slices.Sort(flavors)
 	return slices.Compact(flavors)
 }

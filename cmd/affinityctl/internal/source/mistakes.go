@@ -24,6 +24,7 @@ func PolicyMistakes(st *state.State) (found []audit.Problem) {
 			})
 		}
 	}
+
 	for _, n := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		add("v1", review.KeyMistakes(&lineage.Object{GroupKind: state.Namespace, Name: n.Name, Labels: n.Labels, Annotations: n.Annotations}))
 	}

@@ -38,35 +38,55 @@ func MatchingNodePools(s *state.State, pod *corev1.Pod) (names []string) {
 	for _, pool := range state.Objects[*unstructured.Unstructured](s, state.NodePool) {
 		var template nodeTemplate
 		content, _, _ := unstructured.NestedMap(pool.Object, "spec", "template")
-		if runtime.DefaultUnstructuredConverter.FromUnstructured(content, &template) == nil && template.suits(pool.GetName(), pod) {
+		err := runtime.DefaultUnstructuredConverter.FromUnstructured(content, &template)
+		if err == nil && template.suits(pool.GetName(), pod) {
 			names = append(names, pool.GetName())
 		}
 	}
 	return names
 }
 
+// suits reports whether the pool could create a node that the Pod tolerates and selects.
 func (t *nodeTemplate) suits(pool string, pod *corev1.Pod) bool {
 	blocks := func(taint *corev1.Taint) bool { return taint.Effect != corev1.TaintEffectPreferNoSchedule }
 	if _, untolerated := schedulinghelpers.FindMatchingUntoleratedTaint(logr.Discard(), t.Spec.Taints, pod.Spec.Tolerations, blocks, false); untolerated {
 		return false
 	}
+
+	// Every node of the pool meets these requirements.
 	offered := slices.Concat(t.Spec.Requirements, requirementsOf(t.Metadata.Labels), requirementsOf(map[string]string{surge.PoolLabel: pool}))
 	if t.isAutoMode() {
 		offered = append(offered, requirementsOf(map[string]string{autoModeGroup + "/compute-type": "auto"})...)
 	}
-	terms := []corev1.NodeSelectorTerm{{}}
+
+	terms := []corev1.NodeSelectorTerm{{}} // without node affinity, only the nodeSelector counts
 	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil && a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {
 		terms = a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms
 	}
-	undefined := func(wanted corev1.NodeSelectorRequirement) bool {
-		needsLabel := wanted.Operator != corev1.NodeSelectorOpNotIn && wanted.Operator != corev1.NodeSelectorOpDoesNotExist
-		return needsLabel && !t.isWellKnownLabel(wanted.Key) && !slices.ContainsFunc(offered, func(r corev1.NodeSelectorRequirement) bool { return r.Key == wanted.Key })
-	}
 	return slices.ContainsFunc(terms, func(term corev1.NodeSelectorTerm) bool {
+		if len(term.MatchFields) > 0 {
+			return false // the name of a new node is not known
+		}
 		wanted := slices.Concat(term.MatchExpressions, requirementsOf(pod.Spec.NodeSelector))
-		both := nodeset.Of(nil, &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: slices.Concat(wanted, offered)}}})
-		return len(term.MatchFields) == 0 && !slices.ContainsFunc(wanted, undefined) && nodeset.Subset(both, nodeset.Union()) != nodeset.Inside{}
+		return t.canMeet(wanted, offered)
 	})
+}
+
+// canMeet reports whether one node could meet both the requirements of a Pod and those of the pool.
+func (t *nodeTemplate) canMeet(wanted, offered []corev1.NodeSelectorRequirement) bool {
+	for _, requirement := range wanted {
+		needsLabel := requirement.Operator != corev1.NodeSelectorOpNotIn && requirement.Operator != corev1.NodeSelectorOpDoesNotExist
+		isOffered := slices.ContainsFunc(offered, func(r corev1.NodeSelectorRequirement) bool { return r.Key == requirement.Key })
+		if needsLabel && !isOffered && !t.isWellKnownLabel(requirement.Key) {
+			return false
+		}
+	}
+
+	// The requirements contradict each other if the nodes that meet them all are a subset of the empty set.
+	term := corev1.NodeSelectorTerm{MatchExpressions: slices.Concat(wanted, offered)}
+	nodes := nodeset.Of(nil, &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term}})
+	isEmpty := nodeset.Subset(nodes, nodeset.Union()) == nodeset.Inside{}
+	return !isEmpty
 }
 
 func requirementsOf(labels map[string]string) (all []corev1.NodeSelectorRequirement) {
@@ -79,9 +99,14 @@ func requirementsOf(labels map[string]string) (all []corev1.NodeSelectorRequirem
 // isWellKnownLabel reports whether Karpenter can choose the label's value although the pool does not
 // mention it. EKS Auto Mode has its own names for Karpenter's labels.
 func (t *nodeTemplate) isWellKnownLabel(key string) bool {
-	return strings.HasPrefix(key, "karpenter.") || t.isAutoMode() && strings.HasPrefix(key, autoModeGroup+"/instance-") || slices.Contains([]string{
-		corev1.LabelOSStable, corev1.LabelArchStable, corev1.LabelInstanceTypeStable, corev1.LabelTopologyZone, corev1.LabelTopologyRegion,
-	}, key)
+	switch key {
+	case corev1.LabelOSStable, corev1.LabelArchStable, corev1.LabelInstanceTypeStable, corev1.LabelTopologyZone, corev1.LabelTopologyRegion:
+		return true
+	}
+	if t.isAutoMode() && strings.HasPrefix(key, autoModeGroup+"/instance-") {
+		return true
+	}
+	return strings.HasPrefix(key, "karpenter.")
 }
 
 // autoModeGroup is the API group of the NodeClasses of EKS Auto Mode, and the prefix of its node labels.

@@ -29,10 +29,24 @@ var shortNames = map[string]string{
 // Matches reports whether n refers to an object from a file. It accepts singular and plural kinds,
 // and the short names of common kinds.
 func (n ObjectRef) Matches(object *lineage.Object) bool {
-	kind, group, grouped := strings.Cut(strings.ToLower(n.Kind), ".")
-	own := strings.ToLower(object.Kind)
-	plural := kind == own+"s" || kind == own+"es" || strings.HasSuffix(own, "y") && kind == strings.TrimSuffix(own, "y")+"ies"
-	return object.Name == n.Name && (kind == own || plural || shortNames[kind] == own) && (!grouped || group == object.Group)
+	if object.Name != n.Name {
+		return false
+	}
+	wanted, group, hasGroup := strings.Cut(strings.ToLower(n.Kind), ".")
+	if hasGroup && group != object.Group {
+		return false
+	}
+
+	kind := strings.ToLower(object.Kind)
+	return wanted == kind || isPluralOf(wanted, kind) || shortNames[wanted] == kind
+}
+
+// isPluralOf reports whether word is a regular English plural of singular.
+func isPluralOf(word, singular string) bool {
+	if stem, endsInY := strings.CutSuffix(singular, "y"); endsInY && word == stem+"ies" {
+		return true
+	}
+	return word == singular+"s" || word == singular+"es"
 }
 
 func (n ObjectRef) String() string { return n.Kind + "/" + n.Name }

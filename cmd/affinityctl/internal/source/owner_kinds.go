@@ -29,10 +29,13 @@ func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) e
 	rules := sync.OnceValues(func() ([]rbacv1.PolicyRule, error) { return c.listOwnerRules(ctx) })
 	alwaysReadable := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, audit.ConfigMap} // the server reads these anyway
 	var cache sync.Map
+
 	return func(kind schema.GroupKind) error {
-		if kind.Group == "apps" || kind.Group == "batch" || slices.Contains(alwaysReadable, kind) { // the common case needs no ClusterRoles
+		// The common kinds need no request for the ClusterRoles.
+		if kind.Group == "apps" || kind.Group == "batch" || slices.Contains(alwaysReadable, kind) {
 			return nil
 		}
+
 		found, ok := cache.Load(kind)
 		if !ok {
 			found = c.checkOwnerKind(kind, rules)
@@ -43,7 +46,7 @@ func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) e
 	}
 }
 
-// listOwnerRules returns the rules of those ClusterRoles, or nil if the user may not list them.
+// listOwnerRules returns the rules of the ClusterRoles that ownerKindsSelector selects, or nil if the user may not list them.
 func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule, err error) {
 	reader, err := rbac.NewForConfig(c.Config)
 	if err != nil {
@@ -56,6 +59,7 @@ func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule
 	if err != nil {
 		return nil, fmt.Errorf("list the ClusterRoles of the affinity webhook: %w", err)
 	}
+
 	for i := range roles.Items {
 		rules = append(rules, roles.Items[i].Rules...)
 	}
@@ -72,17 +76,23 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	if err != nil {
 		return nil //nolint:nilerr // reading the owner reports this error
 	}
+
 	wanted := rbacv1.PolicyRule{APIGroups: []string{kind.Group}, Resources: []string{served.Resource.Resource}, Verbs: []string{"get"}}
-	covered, _ := validation.Covers(granted, []rbacv1.PolicyRule{wanted})
-	known := len(granted) > 0
-	if !covered && c.settings != nil { // the settings also reflect other bindings, but lag behind the roles
-		can, published := c.settings.CanGet(served.Resource.GroupResource())
-		covered, known = can, known || published
-	}
-	switch {
-	case covered:
+	if covered, _ := validation.Covers(granted, []rbacv1.PolicyRule{wanted}); covered {
 		return nil
-	case !known:
+	}
+
+	// The published settings also reflect other bindings. They come second, because they lag behind the roles.
+	known := len(granted) > 0
+	if c.settings != nil {
+		canGet, published := c.settings.CanGet(served.Resource.GroupResource())
+		if canGet {
+			return nil
+		}
+		known = known || published
+	}
+
+	if !known {
 		return rulesErr
 	}
 	return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)
@@ -97,6 +107,7 @@ func (c *Cluster) OwnerKinds() (kinds []schema.GroupKind) {
 	if err != nil {
 		return nil
 	}
+
 	lists, _ := client.ServerPreferredNamespacedResources() // it returns the groups that responded
 	for _, list := range lists {
 		for _, resource := range list.APIResources {

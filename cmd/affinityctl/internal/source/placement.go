@@ -30,6 +30,7 @@ func PlacementRequest(object client.Object) (*placement.Request, error) {
 	if pod, ok := object.(*corev1.Pod); ok {
 		return placement.FromPod(pod)
 	}
+
 	text, err := json.Marshal(object)
 	if err != nil {
 		return nil, err

@@ -45,15 +45,25 @@ type PodModel struct {
 // NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
 // state.Admission kinds to the State now, and the policy when a governed namespace first needs it.
 func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
-	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, source: s, state: st, loaded: map[string]error{}, denials: map[*corev1.Pod]*audit.Advice{}}
+	m := &PodModel{
+		Owners:  &SnapshotOwners{source: s},
+		ctx:     ctx,
+		source:  s,
+		state:   st,
+		loaded:  map[string]error{},
+		denials: map[*corev1.Pod]*audit.Advice{},
+	}
+
 	if len(s.Files) > 0 {
 		for _, kind := range append(state.Admission(), state.HelmRelease) {
 			st.SetUnread(kind, "", notInSnapshot(st, kind))
 		}
 		return m
 	}
+
 	var err error
-	if m.cluster, err = s.Connect(); err == nil {
+	m.cluster, err = s.Connect()
+	if err == nil {
 		err = m.cluster.List(ctx, st, "", state.Admission()...)
 	}
 	if err != nil {
@@ -94,8 +104,10 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 	if path := workload.Path(d.Object.GroupKind); path != "" {
 		template = &review.Template{Owner: d.Object, Path: path}
 	}
-	var denial *audit.Advice
-	if template != nil || d.Object.UID == "" {
+
+	var denial *audit.Advice // the first one among the copies
+	isExistingPod := template == nil && d.Object.UID != ""
+	if !isExistingPod {
 		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
 			running := nextpod.Sample{Pod: nextpod.WithoutInjection(sample.Pod), SameTemplate: sample.SameTemplate}
 			nextpod.Build(pod, nextpod.Spec{Sample: running}, m.state) // FromObject sets the controller's fields
@@ -104,6 +116,7 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 			return result
 		}
 	}
+
 	requests, ok, err := placement.FromObject(d.JSON, copies)
 	for _, request := range requests {
 		m.recordDenial(request, denial)
@@ -151,44 +164,66 @@ func (m *PodModel) note(text string) {
 
 // admit modifies a new Pod as admission would. denial is nil unless the webhook denies the Pod.
 func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result podmodel.Result, denial *audit.Advice) {
+	namespace, _ := m.state.Policy().Namespace(pod.Namespace)
+
+	// The webhook function stands in for the server. It stays nil if the server would not be called.
 	var verdict review.Verdict
-	var evaluate func(*review.Request) review.Verdict
-	if namespace, _ := m.state.Policy().Namespace(pod.Namespace); namespace.Mode != "" {
-		evaluate = func(request *review.Request) review.Verdict {
+	var webhook func(*review.Request) review.Verdict
+	switch {
+	case namespace.Mode != "":
+		webhook = func(request *review.Request) review.Verdict {
 			verdict = m.evaluate(request)
 			return verdict
 		}
-	} else if m.state.Options().Scope.ReservedNodes != "" && !m.lacksNamespace(pod.Namespace) {
-		evaluate = func(request *review.Request) review.Verdict {
-			if v := m.evaluate(request); v.Facts.ReservedNodesOnly || m.loaded[pod.Namespace] != nil {
-				verdict = v // any other verdict only says what governing the namespace would do
+	case m.lacksNamespace(pod.Namespace):
+		if namesClass(pod, template) {
+			webhook = func(*review.Request) review.Verdict {
+				return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
+			}
+		}
+	case m.state.Options().Scope.ReservedNodes != "":
+		// The namespace is not governed, so only the rule for reserved nodes or a failed read counts. Any
+		// other verdict says what governing the namespace would do.
+		webhook = func(request *review.Request) review.Verdict {
+			evaluated := m.evaluate(request)
+			if evaluated.Facts.ReservedNodesOnly || m.loaded[pod.Namespace] != nil {
+				verdict = evaluated
 			}
 			return verdict
 		}
-	} else if m.lacksNamespace(pod.Namespace) && namesClass(pod, template) {
-		evaluate = func(*review.Request) review.Verdict {
-			return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
+	}
+
+	result = review.Predict(pod, template, m.state, webhook)
+	if verdict.Kind == review.Denied {
+		denial = &audit.Advice{
+			Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem),
+			Fixes:   audit.AdviceOf(&verdict).Fixes,
 		}
 	}
-	result = review.Predict(pod, template, m.state, evaluate)
-	if verdict.Kind == review.Denied {
-		denial = &audit.Advice{Problem: fmt.Sprintf("the affinity webhook denies it (%s): %s", verdict.Reason, verdict.Problem), Fixes: audit.AdviceOf(&verdict).Fixes}
-	}
-	if m.cluster == nil && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
+
+	m.noteMissingInput(pod, &result)
+	return result, denial
+}
+
+// noteMissingInput adds a note for each kind that the admission plugins needed for a Pod, but did not have.
+func (m *PodModel) noteMissingInput(pod *corev1.Pod, result *podmodel.Result) {
+	isSnapshot := m.cluster == nil
+	if isSnapshot && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
 		m.note("the snapshot has no LimitRanges: containers get no default requests")
 	}
+
 	for _, kind := range state.Admission() {
 		unread := m.state.Unread(pod.Namespace, kind)
 		_, needed := result.UnreadKinds[kind.Kind]
-		switch {
-		case unread == nil || !needed:
-		case m.cluster == nil:
+		if unread == nil || !needed {
+			continue
+		}
+		if isSnapshot {
 			m.note(fmt.Sprintf("the snapshot has no %ses: add %s to it", kind.Kind, state.Resource(kind)))
-		default:
+		} else {
 			m.note(unread.Error())
 		}
 	}
-	return result, denial
 }
 
 // lacksNamespace reports whether a snapshot is known to lack a Namespace.
@@ -201,7 +236,10 @@ func lacksRequests(c corev1.Container) bool { return len(c.Resources.Requests) =
 
 // namesClass reports whether a Pod or its workload has the class annotation.
 func namesClass(pod *corev1.Pod, template *review.Template) bool {
-	return pod.Annotations[policy.ClassAnnotation] != "" || template != nil && template.Owner.Annotations[policy.ClassAnnotation] != ""
+	if pod.Annotations[policy.ClassAnnotation] != "" {
+		return true
+	}
+	return template != nil && template.Owner.Annotations[policy.ClassAnnotation] != ""
 }
 
 func unknownVerdict(err error) review.Verdict {
@@ -221,14 +259,18 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	if err != nil {
 		return unknownVerdict(err)
 	}
-	v := m.evaluator.Verdict(m.ctx, request)
-	if err := notInSnapshot(m.state, state.AffinityClass); m.cluster == nil && err != nil {
-		if len(v.Facts.Classes) > 0 || v.Wrong() {
-			return unknownVerdict(err)
+
+	verdict := m.evaluator.Verdict(m.ctx, request)
+
+	// A snapshot without classes can only show that a Pod needs none.
+	noClasses := notInSnapshot(m.state, state.AffinityClass)
+	if m.cluster == nil && noClasses != nil {
+		if len(verdict.Facts.Classes) > 0 || verdict.Wrong() {
+			return unknownVerdict(noClasses)
 		}
 		m.note("the snapshot has no AffinityClasses: none is assumed to be exclusive")
 	}
-	return v
+	return verdict
 }
 
 // loadPolicy reads the Tenants of a namespace and, on first use, everything else that verdicts need.
@@ -238,20 +280,25 @@ func (m *PodModel) loadPolicy(namespace string) error {
 			return err
 		}
 	}
-	if m.cluster != nil {
-		err := m.cluster.LoadNamespace(m.ctx, m.state, namespace)
-		if own, _ := m.state.Policy().Namespace(namespace); apierrors.IsNotFound(err) && !own.Tenant {
-			err = nil // only Apply has added the namespace
+
+	if m.cluster == nil {
+		if settings, _ := m.state.Policy().Namespace(namespace); settings.Tenant {
+			return notInSnapshot(m.state, m.state.Options().Tenants.Kind().GroupKind())
 		}
-		for _, a := range m.applied {
-			err = cmp.Or(err, m.state.Set(a.kind, a.object))
-		}
-		return err
+		return nil
 	}
-	if own, _ := m.state.Policy().Namespace(namespace); own.Tenant {
-		return notInSnapshot(m.state, m.state.Options().Tenants.Kind().GroupKind())
+
+	err := m.cluster.LoadNamespace(m.ctx, m.state, namespace)
+	settings, _ := m.state.Policy().Namespace(namespace)
+	if apierrors.IsNotFound(err) && !settings.Tenant {
+		err = nil // only Apply has added the namespace
 	}
-	return nil
+
+	// The read may have replaced objects that were applied.
+	for _, applied := range m.applied {
+		err = cmp.Or(err, m.state.Set(applied.kind, applied.object))
+	}
+	return err
 }
 
 // boundVolumes implements review.Options.BoundVolumes.
@@ -262,19 +309,26 @@ func (m *PodModel) boundVolumes(_ context.Context, namespace string, claims []st
 	return m.state.Placement().BoundVolumes(namespace, claims), nil
 }
 
+// setUpEvaluator creates the evaluator. From a cluster, it first reads the classes and exemptions.
 func (m *PodModel) setUpEvaluator() error {
 	options := audit.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
-	options.State, options.Admission = review.NotAsked{}, m.state // placement evaluates binary affinity itself
-	options.Nodes, options.BoundVolumes = m.state.Placement().NodeObjects, m.boundVolumes
+	options.State = review.NotAsked{} // placement evaluates binary affinity itself
+	options.Admission = m.state
+	options.Nodes = m.state.Placement().NodeObjects
+	options.BoundVolumes = m.boundVolumes
+
 	if m.cluster == nil {
 		options.Deployers = state.Fixed{State: m.state}
 		m.evaluator = audit.NewEvaluator(m.state, review.Files(m.Owners), audit.KnownKinds(), options)
 		return nil
 	}
+
 	err := m.cluster.List(m.ctx, m.state, "", state.AffinityClass, state.AffinityExemption)
-	if err == nil {
-		IgnoreUnserved(m.state, state.AffinityClass, state.AffinityExemption)
-		m.evaluator, _, err = m.cluster.newEvaluator(m.ctx, m.state, &audit.Owners{}, options)
+	if err != nil {
+		return err
 	}
+	IgnoreUnserved(m.state, state.AffinityClass, state.AffinityExemption)
+
+	m.evaluator, _, err = m.cluster.newEvaluator(m.ctx, m.state, &audit.Owners{}, options)
 	return err
 }

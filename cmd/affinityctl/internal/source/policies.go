@@ -40,10 +40,14 @@ type policyLoader struct {
 // newPolicyLoader reads the kinds that apply to all namespaces.
 func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster, extent state.Extent) (*policyLoader, error) {
 	l := &policyLoader{cluster: cluster, valuesFrom: &ValuesFromResolver{Cluster: cluster}}
+
 	rules := s.Rules
-	rules.Extent, rules.Tentative, rules.Observe.Object = extent, true, l.valuesFrom.Observe
+	rules.Extent = extent
+	rules.Tentative = true
+	rules.Observe.Object = l.valuesFrom.Observe
 	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
 	l.state = state.New(rules)
+
 	if err := cluster.List(ctx, l.state, "", state.AffinityClass, state.AffinityExemption, state.Node, state.RuntimeClass); err != nil {
 		return nil, exit.Unavailable(err)
 	}
@@ -52,23 +56,26 @@ func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster, extent s
 }
 
 // load reads a Namespace with its Tenants and releases, or all of them if namespace is "".
-func (l *policyLoader) load(ctx context.Context, namespace string) (err error) {
+func (l *policyLoader) load(ctx context.Context, namespace string) error {
 	if namespace == "" {
-		err = l.cluster.List(ctx, l.state, "", state.Namespace)
+		if err := l.cluster.List(ctx, l.state, "", state.Namespace); err != nil {
+			return exit.Unavailable(err)
+		}
 	}
-	if err == nil {
-		err = l.cluster.LoadTenancy(ctx, l.state, namespace)
-	}
-	if err != nil {
+	if err := l.cluster.LoadTenancy(ctx, l.state, namespace); err != nil {
 		return exit.Unavailable(err)
 	}
-	tenants := l.state.Unread(namespace, l.state.Options().Tenants.Kind().GroupKind())
-	if tenants != nil && (namespace == "" || !isForbidden(tenants)) {
-		return exit.Unavailable(tenants) // if forbidden in one namespace, each Pod's verdict reports it
+
+	// A user of one namespace often may not read Tenants. Each Pod's verdict then reports that.
+	unreadTenants := l.state.Unread(namespace, l.state.Options().Tenants.Kind().GroupKind())
+	isTolerated := namespace != "" && isForbidden(unreadTenants)
+	if unreadTenants != nil && !isTolerated {
+		return exit.Unavailable(unreadTenants)
 	}
 	if err := RequireKinds(l.state, namespace, state.AffinityClass, state.Namespace); err != nil {
 		return err
 	}
+
 	l.valuesFrom.AssumeGoverned = append(l.valuesFrom.AssumeGoverned, namespace)
 	return l.valuesFrom.Resolve(ctx, l.state, namespace)
 }
@@ -92,8 +99,13 @@ func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *aud
 	if err != nil {
 		return nil, nil, err
 	}
-	options.Now, options.Objects, options.Refusal = time.Now(), c.Objects(), c.OwnerKindChecker(ctx)
-	options.Values, options.Deployers = &ValuesFromResolver{Cluster: c}, audit.ListDeployers(c.Cluster)
+
+	options.Now = time.Now()
+	options.Objects = c.Objects()
+	options.Refusal = c.OwnerKindChecker(ctx)
+	options.Values = &ValuesFromResolver{Cluster: c}
+	options.Deployers = audit.ListDeployers(c.Cluster)
+
 	begin := audit.Once(reader, owners)
 	return audit.NewEvaluator(st, begin, audit.KnownKinds(), options), begin, nil
 }

@@ -7,18 +7,26 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// ReservedForOthers returns the names of the nodes that an exclusive class closes to a namespace.
+// ReservedForOthers returns the names of the nodes that exclusive classes reserve, and that the Pods of a
+// namespace may not use.
 func ReservedForOthers(st *state.State, namespace string, nodes []*corev1.Node) map[string]bool {
-	policies, scope := st.Policy(), st.Options().Scope
+	policies := st.Policy()
 	settings, _ := policies.Namespace(namespace)
+	governed := settings.Mode != ""
+
+	// The server's reservedNodes setting extends the rule to the other namespaces, unless they are excluded.
+	scope := st.Options().Scope
 	object, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: namespace})
-	governed, keptOff := settings.Mode != "", scope.ReservedNodes != "" && known && !scope.Excludes(namespace, object.Labels)
-	if !governed && !keptOff {
+	coveredBySetting := scope.ReservedNodes != "" && known && !scope.Excludes(namespace, object.Labels)
+	if !governed && !coveredBySetting {
 		return nil
 	}
-	reserved, tenancy := map[string]bool{}, policies.Tenancy(namespace)
+
+	tenancy := policies.Tenancy(namespace)
+	reserved := map[string]bool{}
 	for _, class := range policies.Exclusive() {
-		if class.Grants(namespace) || governed && tenancy.Entitles(class.Name()) {
+		isInAllowList := governed && tenancy.Entitles(class.Name())
+		if class.Grants(namespace) || isInAllowList {
 			continue
 		}
 		for _, node := range nodes {

@@ -108,11 +108,14 @@ func (c *Cluster) compareServerRules(ctx context.Context, st *state.State) error
 	if c.settings != nil {
 		return nil
 	}
+
 	var rules ServerRules
 	defer func() { rules.Compare(st) }()
+
 	if all, watched := c.Mirror.List(audit.NamespaceAffinity, ""); watched {
 		return VisitAll(all, rules.AddCached)
 	}
+
 	kinds, err := feed.Served(c.Kinds, audit.NamespaceAffinity)
 	if len(kinds) > 0 {
 		err = feed.Documents(ctx, c.Config, kinds[0], "", rules.Add)

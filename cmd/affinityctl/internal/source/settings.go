@@ -33,6 +33,7 @@ func (s *Source) LoadSettings(ctx context.Context) error {
 	case utilnet.IsTimeout(err):
 		return exit.Unavailable(err)
 	case errors.Is(err, settings.ErrNotPublished), errors.Is(err, errNoConnection), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
+		// These are common, and the flags apply without a warning.
 	default:
 		s.SettingsErr = err
 		output.Message(s.Stderr, "warning: using the flags instead of the server's settings: %v", err)
@@ -55,18 +56,18 @@ func (s *Source) AssumesSettings() bool {
 var errNoConnection = errors.New("no connection to the cluster")
 
 func (s *Source) readSettings(ctx context.Context) (*settings.Settings, error) {
-	fork := s.Fork() // s would cache its namespace, which the command may still change
-	fork.Stderr = s.Stderr
-	cluster, err := fork.Connect()
+	cluster, err := s.connectSeparately()
 	if err != nil {
 		return nil, errNoConnection
 	}
+
 	configMaps := meta.NewDefaultRESTMapper(nil) // saves the discovery requests
 	configMaps.Add(corev1.SchemeGroupVersion.WithKind("ConfigMap"), meta.RESTScopeNamespace)
 	reader, err := client.New(cluster.Config, client.Options{Scheme: state.Scheme(), Mapper: configMaps})
 	if err != nil {
 		return nil, err
 	}
+
 	published, err := settings.Read(ctx, reader)
 	if failed, ok := errors.AsType[*url.Error](err); ok && !failed.Timeout() {
 		return nil, errNoConnection

@@ -42,6 +42,7 @@ func (c *Coverage) Observe(_ schema.GroupKind, object client.Object) {
 		return
 	}
 	c.namespaces[pod.Namespace] = true
+
 	// Only the required anti-affinity of a scheduled Pod can keep other Pods off a node.
 	if a := pod.Spec.Affinity; a != nil && a.PodAntiAffinity != nil {
 		c.hasNamespaceSelector = c.hasNamespaceSelector || slices.ContainsFunc(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution, selectsNamespaces)
@@ -53,6 +54,7 @@ func (c *Coverage) AddPod(pod *corev1.Pod) {
 	if c == nil {
 		return
 	}
+
 	c.placesPods = true
 	c.namespaces[pod.Namespace] = true
 	if pod.Spec.PriorityClassName != "" && pod.Spec.Priority == nil {
@@ -74,12 +76,14 @@ func (c *Coverage) AddWorkload(kind schema.GroupKind, namespace string, object [
 		c.namespaces[namespace] = true
 		return
 	}
+
 	if template, ok, err := workload.Find(kind, object); ok && err == nil {
 		object = template.JSON
 	}
 	var pod corev1.Pod
-	_, _ = state.Decode(object, &pod)                         // the placement code reports decoding errors
-	pod.Namespace, pod.Spec.PriorityClassName = namespace, "" // PodModel reports a missing PriorityClass
+	_, _ = state.Decode(object, &pod) // the placement code reports decoding errors
+	pod.Namespace = namespace
+	pod.Spec.PriorityClassName = "" // PodModel reports a missing PriorityClass
 	c.AddPod(&pod)
 }
 
@@ -88,6 +92,7 @@ func (c *Coverage) Notes(snapshot *state.State) []string {
 	if c == nil {
 		return nil
 	}
+
 	var notes []string
 	if snapshot.Held(state.Pod) == 0 {
 		notes = append(notes, "the snapshot has no Pods: every node is assumed to be empty")
@@ -113,7 +118,8 @@ func (c *Coverage) NamespaceNotes(snapshot *state.State) []string {
 	if c == nil {
 		return nil
 	}
-	if missing := missingNames(snapshot, state.Namespace, c.namespaces); c.hasNamespaceSelector && len(missing) > 0 {
+	missing := missingNames(snapshot, state.Namespace, c.namespaces)
+	if c.hasNamespaceSelector && len(missing) > 0 {
 		return []string{fmt.Sprintf("the snapshot lacks %s: affinity terms with a non-empty namespaceSelector are assumed not to match there", describeNames("Namespace", missing))}
 	}
 	return nil
@@ -134,6 +140,7 @@ func affinityTerms(a *corev1.Affinity) []corev1.PodAffinityTerm {
 	if a == nil {
 		return nil
 	}
+
 	var terms []corev1.PodAffinityTerm
 	var preferred []corev1.WeightedPodAffinityTerm
 	if p := a.PodAffinity; p != nil {
@@ -144,6 +151,7 @@ func affinityTerms(a *corev1.Affinity) []corev1.PodAffinityTerm {
 		terms = append(terms, p.RequiredDuringSchedulingIgnoredDuringExecution...)
 		preferred = append(preferred, p.PreferredDuringSchedulingIgnoredDuringExecution...)
 	}
+
 	for _, weighted := range preferred {
 		terms = append(terms, weighted.PodAffinityTerm)
 	}

@@ -30,12 +30,15 @@ func (s *Source) CollectOwners() (*Source, *SnapshotOwners) {
 	return s.WithObserver(owners.add), owners
 }
 
+// add keeps a document if it can own Pods. Of the kinds in a State, only HelmReleases and Tenants can.
 func (o *SnapshotOwners) add(d *manifest.Document) {
 	o.collected = true
+
 	kind := d.Object.GroupKind
 	if state.Lookup(kind) != nil && kind != state.HelmRelease && kind != state.Tenant {
 		return
 	}
+
 	kept := *d
 	if !KeepsJSON(kind) {
 		kept.JSON = nil
@@ -60,6 +63,7 @@ func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
 	if o.collected {
 		return o.documents, nil
 	}
+
 	if cache := o.source.Cache.Mirror; cache != nil {
 		o.collected = true
 		for _, cached := range cache.Files() {
@@ -71,10 +75,14 @@ func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
 		}
 		return o.documents, nil
 	}
+
 	if slices.Contains(o.source.Files, "-") {
 		return nil, errors.New("standard input cannot be read again; save the snapshot to a file")
 	}
-	err := o.source.FileReader(metav1.NamespaceDefault).Each(o.source.Files, func(d *manifest.Document) error { o.add(d); return nil })
+	err := o.source.FileReader(metav1.NamespaceDefault).Each(o.source.Files, func(d *manifest.Document) error {
+		o.add(d)
+		return nil
+	})
 	return o.documents, err
 }
 
@@ -83,6 +91,7 @@ func (o *SnapshotOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Obj
 	if cached := o.source.Cache.Owners; cached != nil {
 		return cached.Get(ctx, ref)
 	}
+
 	if o.index == nil {
 		documents, err := o.Documents()
 		if err != nil {

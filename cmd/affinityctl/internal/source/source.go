@@ -52,7 +52,8 @@ type Source struct {
 // discards warnings.
 func New() *Source {
 	s := &Source{ConfigFlags: genericclioptions.NewConfigFlags(true), Stdin: strings.NewReader(""), Stderr: io.Discard}
-	s.Timeout, s.WrapConfigFn = new(""), s.configureClient
+	s.Timeout = new("")
+	s.WrapConfigFn = s.configureClient
 	return s
 }
 
@@ -75,8 +76,11 @@ func (s *Source) WithObserver(observe func(*manifest.Document)) *Source {
 // it keeps their objects in memory.
 func (s *Source) Rereadable() (*Source, error) {
 	isStream := func(name string) bool {
+		if name == "-" {
+			return true
+		}
 		info, err := os.Stat(name)
-		return name == "-" || err == nil && !info.Mode().IsRegular() && !info.IsDir()
+		return err == nil && !info.Mode().IsRegular() && !info.IsDir()
 	}
 	if s.Cache.Mirror != nil || !slices.ContainsFunc(s.Files, isStream) {
 		return s, nil
@@ -106,27 +110,52 @@ func (s *Source) eachDocument(visit func(*manifest.Document) error) error {
 // same credentials and rules, but selects no namespace and has no input, output or cache.
 func (s *Source) Fork() *Source {
 	fork := s.forkWithoutCredentials()
-	fork.KubeConfig, fork.Context, fork.ClusterName, fork.AuthInfoName = s.KubeConfig, s.Context, s.ClusterName, s.AuthInfoName
-	fork.CertFile, fork.KeyFile, fork.BearerToken, fork.ProxyURL = s.CertFile, s.KeyFile, s.BearerToken, s.ProxyURL
-	fork.Impersonate, fork.ImpersonateUID = s.Impersonate, s.ImpersonateUID
-	fork.ImpersonateGroup, fork.ImpersonateUserExtra = s.ImpersonateGroup, s.ImpersonateUserExtra
+
+	fork.KubeConfig = s.KubeConfig
+	fork.Context = s.Context
+	fork.ClusterName = s.ClusterName
+	fork.AuthInfoName = s.AuthInfoName
+
+	fork.CertFile = s.CertFile
+	fork.KeyFile = s.KeyFile
+	fork.BearerToken = s.BearerToken
+	fork.ProxyURL = s.ProxyURL
+
+	fork.Impersonate = s.Impersonate
+	fork.ImpersonateUID = s.ImpersonateUID
+	fork.ImpersonateGroup = s.ImpersonateGroup
+	fork.ImpersonateUserExtra = s.ImpersonateUserExtra
 	return fork
 }
 
 // ForkWithToken is like Fork, but token is the only credential and no kubeconfig is read.
 func (s *Source) ForkWithToken(token string) *Source {
 	fork := s.forkWithoutCredentials()
-	fork.KubeConfig, fork.BearerToken = new(os.DevNull), &token
+	fork.KubeConfig = new(os.DevNull)
+	fork.BearerToken = &token
 	return fork
 }
 
 // forkWithoutCredentials copies only the connection flags that cannot identify a user.
 func (s *Source) forkWithoutCredentials() *Source {
 	fork := New()
-	fork.Files, fork.Recursive, fork.Exclude, fork.Rules = s.Files, s.Recursive, s.Exclude, s.Rules
-	fork.Settings, fork.SettingsErr, fork.Overrides = s.Settings, s.SettingsErr, s.Overrides
-	fork.APIServer, fork.CAFile, fork.TLSServerName, fork.Insecure = s.APIServer, s.CAFile, s.TLSServerName, s.Insecure
-	fork.Timeout, fork.CacheDir, fork.DisableCompression = s.Timeout, s.CacheDir, s.DisableCompression
+
+	fork.Files = s.Files
+	fork.Recursive = s.Recursive
+	fork.Exclude = s.Exclude
+
+	fork.Rules = s.Rules
+	fork.Settings = s.Settings
+	fork.SettingsErr = s.SettingsErr
+	fork.Overrides = s.Overrides
+
+	fork.APIServer = s.APIServer
+	fork.CAFile = s.CAFile
+	fork.TLSServerName = s.TLSServerName
+	fork.Insecure = s.Insecure
+	fork.Timeout = s.Timeout
+	fork.CacheDir = s.CacheDir
+	fork.DisableCompression = s.DisableCompression
 	return fork
 }
 
@@ -156,43 +185,55 @@ func (s *Source) Load(ctx context.Context, options state.Options, kinds ...schem
 
 // LoadPartial is like Load, but a kind that cannot be read is only recorded as unread in the State.
 func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
-	options.Scope, options.Tenants = s.Rules.Scope, s.Rules.Tenants
+	options.Scope = s.Rules.Scope
+	options.Tenants = s.Rules.Tenants
 	cache := s.Cache.takePlacement(&options)
 	st := state.New(options)
 	if len(s.Files) > 0 {
-		loader := files.NewLoader(st)
-		loader.Existing = true
-		add := func(d *manifest.Document) error {
-			for _, observe := range s.observers {
-				observe(d)
-			}
-			return loader.Add(d)
-		}
-		err := s.VisitFiles(add, func(cached []*feed.CachedObject) error {
-			if !slices.Contains(kinds, state.HelmRelease) {
-				return feed.Set(st, cached, state.HelmRelease) // skip HelmReleases, which are many and expensive to decode
-			}
-			return feed.Set(st, cached)
-		})
-		if err != nil {
-			return nil, err
-		}
-		loader.Lacking(append(kinds, state.Storage(st.Options())...)...)
-		return st, PrintWarnings(s.Stderr, loader.Findings)
+		return s.loadFiles(st, kinds)
 	}
+
 	cluster, err := s.Connect()
-	if err == nil {
-		cluster.Mirror = cache
-		err = cluster.List(ctx, st, "", append(kinds, state.Storage(st.Options())...)...)
-	}
-	if err == nil && slices.Contains(kinds, st.Options().Tenants.Kind().GroupKind()) {
-		err = cluster.compareServerRules(ctx, st)
-	}
 	if err != nil {
 		return nil, err
 	}
+	cluster.Mirror = cache
+	if err := cluster.List(ctx, st, "", append(kinds, state.Storage(st.Options())...)...); err != nil {
+		return nil, err
+	}
+
+	if slices.Contains(kinds, st.Options().Tenants.Kind().GroupKind()) {
+		if err := cluster.compareServerRules(ctx, st); err != nil {
+			return nil, err
+		}
+	}
 	IgnoreUnserved(st, state.AffinityClass, state.AffinityExemption)
 	return st, nil
+}
+
+// loadFiles implements LoadPartial for files.
+func (s *Source) loadFiles(st *state.State, kinds []schema.GroupKind) (*state.State, error) {
+	loader := files.NewLoader(st)
+	loader.Existing = true
+
+	addDocument := func(d *manifest.Document) error {
+		for _, observe := range s.observers {
+			observe(d)
+		}
+		return loader.Add(d)
+	}
+	addCached := func(cached []*feed.CachedObject) error {
+		if !slices.Contains(kinds, state.HelmRelease) {
+			return feed.Set(st, cached, state.HelmRelease) // skip HelmReleases, which are many and expensive to decode
+		}
+		return feed.Set(st, cached)
+	}
+	if err := s.VisitFiles(addDocument, addCached); err != nil {
+		return nil, err
+	}
+
+	loader.Lacking(append(kinds, state.Storage(st.Options())...)...)
+	return st, PrintWarnings(s.Stderr, loader.Findings)
 }
 
 // VisitFiles calls visitDocument for each object in the files. If the files are already cached, as
@@ -201,6 +242,7 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 	if cache := s.Cache.Mirror; cache != nil {
 		return visitCached(cache.Files())
 	}
+
 	var dump dumpDetector
 	err := s.eachDocument(func(d *manifest.Document) error {
 		dump.observe(d.Object)
@@ -215,7 +257,10 @@ func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitC
 }
 
 // dumpDetector recognizes the output of kubectl cluster-info dump without --all-namespaces.
-type dumpDetector struct{ hasSystemPods, hasMore bool }
+type dumpDetector struct {
+	hasSystemPods bool
+	hasMore       bool // there is a Namespace, or a Pod outside kube-system and default
+}
 
 func (d *dumpDetector) observe(object *lineage.Object) {
 	switch {

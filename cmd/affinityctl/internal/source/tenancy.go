@@ -26,13 +26,19 @@ import (
 // the namespace's releases, because a successful list would clear the recorded failure.
 func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace string) error {
 	if namespace == "" {
-		if err := c.List(ctx, into, "", slices.Compact([]schema.GroupKind{into.Options().Tenants.Kind().GroupKind(), state.HelmRelease})...); err != nil {
+		tenants := into.Options().Tenants.Kind().GroupKind()
+		kinds := slices.Compact([]schema.GroupKind{tenants, state.HelmRelease}) // they may be the same
+		if err := c.List(ctx, into, "", kinds...); err != nil {
 			return err
 		}
 		return c.compareServerRules(ctx, into)
 	}
-	if err := c.LoadNamespace(ctx, into, namespace); err != nil || into.Unread(namespace, state.HelmRelease) != nil {
+
+	if err := c.LoadNamespace(ctx, into, namespace); err != nil {
 		return err
+	}
+	if into.Unread(namespace, state.HelmRelease) != nil {
+		return nil
 	}
 	return c.List(ctx, into, namespace, state.HelmRelease)
 }
@@ -45,41 +51,45 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	if err := c.Path(ctx, into, namespace); err != nil {
 		return err
 	}
-	tenants, exemptions := into.UnreadTenants(namespace), into.Unread("", state.AffinityExemption)
+
+	namespaceForbidden := isForbidden(into.Unread(namespace, state.Namespace))
+	tenantsForbidden := isForbidden(into.UnreadTenants(namespace))
+	exemptionsForbidden := isForbidden(into.Unread("", state.AffinityExemption))
+	anyForbidden := namespaceForbidden || tenantsForbidden || exemptionsForbidden
+
+	// If the server's settings are unknown, it may restrict a namespace that the command's flags do not.
 	ungoverned, unfenced := unrestricted(into, namespace)
-	mayBeStricter := c.settings == nil && (ungoverned || unfenced)
-	ownForbidden := isForbidden(into.Unread(namespace, state.Namespace))
-	if !isForbidden(tenants) && !isForbidden(exemptions) && !ownForbidden && !mayBeStricter {
+	serverMayBeStricter := c.settings == nil && (ungoverned || unfenced)
+	if !anyForbidden && !serverMayBeStricter {
 		return nil
 	}
+
 	published, err := c.getNamespaceAffinity(ctx, namespace)
 	if err != nil {
 		return nil //nolint:nilerr // the State already records why each kind is unread
 	}
-	if mayBeStricter && !isForbidden(tenants) && (ungoverned || published.Status.Restricted) {
+	// Only a governed namespace has a NamespaceAffinity.
+	serverIsStricter := serverMayBeStricter && (ungoverned || published.Status.Restricted)
+	if serverIsStricter && !tenantsForbidden {
 		return stricterServerError{namespace}
 	}
-	if ownForbidden {
+
+	// Reconstruct what the user may not read.
+	if namespaceForbidden {
 		if err := synthesizeNamespace(into, published); err != nil {
 			return err
 		}
 		into.SetUnread(state.Namespace, namespace, nil)
 	}
-	if isForbidden(tenants) {
+	if tenantsForbidden {
 		if err := synthesizeTenants(into, published); err != nil {
 			return err
 		}
 		into.SetTenantsKnown(namespace)
 	}
-	if isForbidden(exemptions) {
-		for i := range published.Status.Exemptions {
-			exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: published.Status.Exemptions[i].Name}}
-			if err := json.Unmarshal(published.Status.Exemptions[i].Spec.Raw, &exemption.Spec); err != nil {
-				return fmt.Errorf("read AffinityExemption %s from the NamespaceAffinity of namespace %s: %w", exemption.Name, namespace, err)
-			}
-			if err := into.Set(state.AffinityExemption, exemption); err != nil {
-				return err
-			}
+	if exemptionsForbidden {
+		if err := synthesizeExemptions(into, namespace, published); err != nil {
+			return err
 		}
 		into.SetUnread(state.AffinityExemption, "", nil)
 	}
@@ -89,9 +99,12 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 // unrestricted reports whether the State shows a namespace as not governed, and as a tenant
 // namespace without a fence. A server with other flags may disagree.
 func unrestricted(st *state.State, namespace string) (ungoverned, unfenced bool) {
-	own, _ := st.Policy().Namespace(namespace)
-	fenceRead := tenantv1.Path(namespace) != nil && st.UnreadTenants(namespace) == nil
-	return own.Mode == "" && st.Unread(namespace, state.Namespace) == nil, fenceRead && !st.Policy().Tenancy(namespace).Restricted
+	settings, _ := st.Policy().Namespace(namespace)
+	ungoverned = settings.Mode == "" && st.Unread(namespace, state.Namespace) == nil
+
+	tenantsWereRead := tenantv1.Path(namespace) != nil && st.UnreadTenants(namespace) == nil
+	unfenced = tenantsWereRead && !st.Policy().Tenancy(namespace).Restricted
+	return ungoverned, unfenced
 }
 
 func isForbidden(missing *state.Unread) bool { return missing != nil && apierrors.IsForbidden(missing) }
@@ -107,23 +120,43 @@ func (c *Cluster) getNamespaceAffinity(ctx context.Context, namespace string) (*
 // user cannot read. The namespace's own Tenant carries all restrictions. Parent Tenants that are
 // already known are kept, because they apply to their own namespaces.
 func synthesizeTenants(into *state.State, published *v1alpha1.NamespaceAffinity) error {
+	status := &published.Status
+
 	// The server may govern the namespace through a platform label, or recognize it as a tenant's by
 	// name although its Tenant is missing. Add the labels that have the same effect.
-	if ungoverned, _ := unrestricted(into, published.Namespace); ungoverned || published.Status.Closed {
-		if err := synthesizeNamespace(into, published); err != nil || published.Status.Closed {
+	ungoverned, _ := unrestricted(into, published.Namespace)
+	if ungoverned || status.Closed {
+		if err := synthesizeNamespace(into, published); err != nil {
 			return err
 		}
 	}
-	path := tenantv1.Path(published.Namespace)
+	if status.Closed || !status.Tenant {
+		return nil
+	}
+
+	path := tenantv1.Path(published.Namespace) // the namespace of each Tenant, in the order of TenantsOf
 	for i, key := range feed.TenantsOf(published.Namespace) {
 		tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
-		if _, known := into.Policy().TenantOf(path[i]); !published.Status.Tenant || known && path[i] != published.Namespace {
+		if path[i] == published.Namespace {
+			tenant.Spec = tenantSpecFromStatus(status)
+		} else if _, known := into.Policy().TenantOf(path[i]); known {
 			continue
 		}
-		if path[i] == published.Namespace {
-			tenant.Spec = tenantSpecFromStatus(&published.Status)
-		}
 		if err := into.SetTenant(tenant); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// synthesizeExemptions adds the AffinityExemptions that the server publishes for a namespace to the State.
+func synthesizeExemptions(into *state.State, namespace string, published *v1alpha1.NamespaceAffinity) error {
+	for _, entry := range published.Status.Exemptions {
+		exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: entry.Name}}
+		if err := json.Unmarshal(entry.Spec.Raw, &exemption.Spec); err != nil {
+			return fmt.Errorf("read AffinityExemption %s from the NamespaceAffinity of namespace %s: %w", exemption.Name, namespace, err)
+		}
+		if err := into.Set(state.AffinityExemption, exemption); err != nil {
 			return err
 		}
 	}
@@ -160,6 +193,7 @@ func (c *Cluster) PlacementRecords(ctx context.Context, namespace string) ([]pla
 	if err != nil {
 		return nil, err
 	}
+
 	var found []placement.Record
 	for _, p := range published.Status.Placements {
 		found = append(found, placement.Record{Namespace: namespace, Pod: p.Pod, UID: p.UID, At: p.At, Release: p.Release, Node: p.Node,

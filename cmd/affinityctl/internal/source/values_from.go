@@ -33,7 +33,9 @@ func (r *ValuesFromResolver) Observe(kind schema.GroupKind, object client.Object
 	if !ok || kind != state.HelmRelease {
 		return
 	}
-	if from, _, _ := unstructured.NestedFieldNoCopy(release.Object, "spec", "valuesFrom"); from != nil && release.GetLabels()[policy.ClassLabel] == "" {
+
+	from, _, _ := unstructured.NestedFieldNoCopy(release.Object, "spec", "valuesFrom")
+	if from != nil && release.GetLabels()[policy.ClassLabel] == "" {
 		r.releases = append(r.releases, release)
 	}
 }
@@ -45,10 +47,13 @@ func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, names
 	options := r.Cluster.ServerOptions()
 	options.Values = r
 	reviewer := review.New(nil, nil, options)
+
 	for _, release := range r.releases {
-		if namespace != "" && release.GetNamespace() != namespace || !r.needsClass(st, release) {
+		isSelected := namespace == "" || release.GetNamespace() == namespace
+		if !isSelected || !r.needsClass(st, release) {
 			continue
 		}
+
 		text, err := release.MarshalJSON()
 		if err != nil {
 			return err
@@ -57,14 +62,19 @@ func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, names
 		if err := json.Unmarshal(text, request.Object); err != nil {
 			continue // Flux would reject this release
 		}
+
 		class, err := reviewer.Taken(ctx, request)
 		if err != nil {
 			st.SetUnread(audit.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
 			continue
 		}
-		updated := release.DeepCopy()
-		if class == "" || unstructured.SetNestedField(updated.Object, class, "spec", "values", "affinityClass") != nil {
+		if class == "" {
 			continue
+		}
+
+		updated := release.DeepCopy()
+		if err := unstructured.SetNestedField(updated.Object, class, "spec", "values", "affinityClass"); err != nil {
+			continue // spec.values is not an object
 		}
 		if err := st.Set(state.HelmRelease, updated); err != nil {
 			return err
@@ -80,12 +90,16 @@ func (r *ValuesFromResolver) needsClass(st *state.State, release *unstructured.U
 	if !ok || known.Release.Remote || known.Release.Terminating || policy.OfRelease(known).Class != "" {
 		return false
 	}
-	if governed, _ := st.Policy().Namespace(known.Namespace); governed.Mode == "" && !slices.Contains(r.AssumeGoverned, known.Namespace) {
+
+	settings, _ := st.Policy().Namespace(known.Namespace)
+	if settings.Mode == "" && !slices.Contains(r.AssumeGoverned, known.Namespace) {
 		return false
 	}
+
 	name, isChild := lineage.FluxRelease(known)
 	parent, found := st.Releases().Release(name.Namespace, name.Name)
-	return !isChild || lineage.IsApplication(known) || !found || policy.OfRelease(parent).Class == ""
+	inheritsClass := isChild && !lineage.IsApplication(known) && found && policy.OfRelease(parent).Class != ""
+	return !inheritsClass
 }
 
 // Values returns the values that a reference points to. It caches each successful read.
@@ -94,6 +108,7 @@ func (r *ValuesFromResolver) Values(ctx context.Context, namespace string, from 
 	if text, ok := r.cache[key]; ok {
 		return text, nil
 	}
+
 	text, found, err := feed.ReadValuesKey(ctx, r.Cluster.Reader, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
 	if err != nil {
 		return nil, err
@@ -101,6 +116,7 @@ func (r *ValuesFromResolver) Values(ctx context.Context, namespace string, from 
 	if !found {
 		return nil, review.ErrNoValues
 	}
+
 	if r.cache == nil {
 		r.cache = map[string][]byte{}
 	}

@@ -34,8 +34,10 @@ func (c *Cluster) ListKinds(wanted []schema.GroupKind, list func(feed.Resource) 
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
+
 	for _, kind := range kinds {
-		switch err := list(kind); {
+		err := list(kind)
+		switch {
 		case exit.HasCode(err):
 			return nil, err
 		case apierrors.IsForbidden(err):
@@ -44,6 +46,7 @@ func (c *Cluster) ListKinds(wanted []schema.GroupKind, list func(feed.Resource) 
 			return nil, exit.Unavailable(err)
 		}
 	}
+
 	if len(unlisted) == len(kinds) {
 		err = exit.Unavailable(errors.Join(unlisted...))
 	}

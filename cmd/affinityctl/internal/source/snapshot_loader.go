@@ -1,0 +1,225 @@
+package source
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file reads the files of a source into a Snapshot.
+
+// snapshotUse says what a snapshot is loaded for.
+type snapshotUse int
+
+const (
+	forVerdicts snapshotUse = iota // single objects are evaluated
+	forScan                        // each object is also passed to a Scanner as it is read
+)
+
+// LoadSnapshot reads the source's files. It fails if they have Namespaces, but not the selected one.
+func (s *Source) LoadSnapshot() (*Snapshot, error) {
+	keepAll := func(*lineage.Object) bool { return true }
+	return s.loadSnapshot(InventoryOptions{Namespace: s.Namespace, Keep: keepAll}, forVerdicts)
+}
+
+func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, error) {
+	rules := s.Rules
+	rules.Tentative = true
+	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
+	rules.Extent = state.TagsOnly
+	if use == forScan {
+		rules.Extent = state.Everything
+	}
+	st := state.New(rules)
+	snapshot := &Snapshot{State: st, Objects: audit.FileObjects{}, scanner: audit.NewScanner(st, audit.KnownKinds())}
+
+	// Read the objects.
+	l := &snapshotLoader{snapshot: snapshot, options: o, use: use, files: files.NewLoader(st)}
+	l.files.Existing = true
+	if err := s.VisitFiles(l.addDocument, l.addCached); err != nil {
+		return nil, err
+	}
+	if err := snapshot.CheckNamespace(*o.Namespace); err != nil {
+		return nil, err
+	}
+
+	// Mark the kinds that the files lack as unread. RuntimeClass is not among the Kinds, because few templates
+	// need one, and their verdicts report it.
+	snapshot.Kinds = snapshot.neededKinds(o)
+	l.files.Lacking(slices.Concat(state.Storage(st.Options()), state.Admission(), []schema.GroupKind{state.ResourceQuota})...)
+	l.files.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...)
+	l.serverRules.Compare(st)
+
+	// Index the owners. A hypothetical scan keeps all Pods, because a change could add an object that a Pod owns.
+	if use == forScan && !o.Hypothetical {
+		l.metadata = dropChildlessPods(l.metadata)
+	}
+	snapshot.owners = cmp.Or(s.Cache.Owners, manifest.NewIndex(l.metadata...))
+
+	return snapshot, PrintWarnings(s.Stderr, l.files.Findings)
+}
+
+// snapshotLoader holds what is collected while the files are read.
+type snapshotLoader struct {
+	snapshot *Snapshot
+	options  InventoryOptions
+	use      snapshotUse
+
+	files       *files.Loader
+	metadata    []manifest.Document // every object without its JSON, for the index of owners
+	serverRules ServerRules
+}
+
+// addDocument adds one object of the files.
+func (l *snapshotLoader) addDocument(d *manifest.Document) error {
+	object, err := l.files.Load(d)
+	if err != nil {
+		return err
+	}
+
+	if l.keepsDocument(d.Object) {
+		l.snapshot.Objects.Add(d)
+	} else if len(l.metadata) > 0 {
+		shareMetadata(d.Object, l.metadata[len(l.metadata)-1].Object)
+	}
+	l.metadata = append(l.metadata, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
+	if !l.snapshot.refersToRelease {
+		l.snapshot.refersToRelease = refersToRelease(d.Object)
+	}
+
+	if l.use != forScan {
+		return l.serverRules.Add(d)
+	}
+	// Unless a Pod is very large, the Scanner takes the decoded object and need not decode it again.
+	if pod, ok := object.(*corev1.Pod); ok && bounded.Values(d.JSON) <= bounded.Elements {
+		return l.snapshot.scanner.AddHeld(&feed.CachedObject{Kind: state.Pod, Object: pod})
+	}
+	return cmp.Or(l.serverRules.Add(d), l.snapshot.scanner.Add(d), l.addEvent(d))
+}
+
+// keepsDocument reports whether the JSON of an object stays in memory. Pods and built-in workloads are most of
+// a snapshot, so they stay only if the caller asks for them.
+func (l *snapshotLoader) keepsDocument(object *lineage.Object) bool {
+	if object.GroupKind != state.Pod && workload.Path(object.GroupKind) == "" {
+		return true
+	}
+	return l.options.Keep != nil && l.options.Keep(object)
+}
+
+// addCached adds all objects of files that the web UI has already read.
+func (l *snapshotLoader) addCached(cached []*feed.CachedObject) error {
+	l.snapshot.Cached = cached
+	err := errors.Join(
+		feed.Set(l.snapshot.State, cached),
+		VisitAll(cached, l.serverRules.AddCached),
+		VisitAll(cached, l.snapshot.addCachedDocument),
+	)
+	if err != nil || l.use != forScan {
+		return err
+	}
+
+	return VisitAll(cached, func(each *feed.CachedObject) error {
+		document, _ := each.Reduced.(*manifest.Document)
+		return cmp.Or(l.snapshot.scanner.AddHeld(each), l.addEvent(document))
+	})
+}
+
+// addEvent passes a document to the Scanner if it is an Event that explains missing Pods. d may be nil.
+func (l *snapshotLoader) addEvent(d *manifest.Document) error {
+	if l.options.Hypothetical {
+		return nil
+	}
+	return visitAnyEvent(d, DenialsTo(l.snapshot.scanner))
+}
+
+// neededKinds returns the value for Kinds.
+func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
+	kinds := []schema.GroupKind{state.AffinityClass, state.Namespace}
+	if s.mayUseFlux() {
+		kinds = append(kinds, state.HelmRelease)
+	}
+	kinds = append(kinds, state.Node, state.Pod)
+
+	if slices.ContainsFunc(state.Objects[*corev1.Namespace](s.State, state.Namespace), audit.OfTenant) {
+		kinds = append(kinds, s.State.Options().Tenants.Kind().GroupKind())
+	}
+	// When an exemption changes, its missing old version may cover more Pods than the new one.
+	if slices.Contains(o.Needed, state.AffinityExemption) {
+		kinds = append(kinds, state.AffinityExemption)
+	}
+	return kinds
+}
+
+// addCachedDocument adds a cached claim, volume or PodDisruptionBudget to Objects, and ignores other kinds.
+func (s *Snapshot) addCachedDocument(cached *feed.CachedObject) error {
+	if cached.Kind != state.PersistentVolumeClaim && cached.Kind != state.PersistentVolume && cached.Kind != state.DisruptionBudget {
+		return nil
+	}
+	text, err := json.Marshal(cached.Object)
+	s.Objects.Add(&manifest.Document{JSON: text, Object: lineage.FromMeta(cached.Kind, cached.Object)})
+	return err
+}
+
+// mayUseFlux reports whether the absence of HelmReleases could be an omission: some object refers to
+// a release, or there are no Pods to tell from. A cluster without Flux has none to include.
+func (s *Snapshot) mayUseFlux() bool {
+	if s.State.Held(state.HelmRelease) > 0 || s.refersToRelease {
+		return true
+	}
+
+	for _, cached := range s.Cached {
+		if templates, ok := cached.Reduced.(*audit.Templates); ok && refersToRelease(templates.Owner.Object) {
+			return true
+		}
+		if cached.Object != nil && refersToRelease(lineage.FromMeta(cached.Kind, cached.Object)) {
+			return true
+		}
+	}
+	return s.State.Held(state.Pod) == 0
+}
+
+func refersToRelease(object *lineage.Object) bool {
+	_, labelled := lineage.FluxRelease(object)
+	return labelled || lineage.IsApplication(object) ||
+		slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool { return owner.Kind == state.HelmRelease.Kind })
+}
+
+// dropChildlessPods removes the Pods that no object names as its owner, which are most of a snapshot.
+// It keeps the first Pod, so that an Index can tell a missing Pod from files without Pods.
+func dropChildlessPods(documents []manifest.Document) []manifest.Document {
+	keep := map[string]bool{}
+	if first := slices.IndexFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod }); first >= 0 {
+		keep[documents[first].Object.Name] = true
+	}
+	for i := range documents {
+		for _, owner := range documents[i].Object.Owners {
+			keep[owner.Name] = true
+		}
+	}
+
+	return slices.DeleteFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod && !keep[d.Object.Name] })
+}
+
+// shareMetadata saves memory by giving an object the equal fields of another, as the Pods of one
+// template have.
+func shareMetadata(object, with *lineage.Object) {
+	if maps.Equal(object.Labels, with.Labels) && maps.Equal(object.Annotations, with.Annotations) && reflect.DeepEqual(object.Owners, with.Owners) {
+		object.Labels, object.Annotations, object.Owners = with.Labels, with.Annotations, with.Owners
+	}
+}
