@@ -63,8 +63,9 @@ func (s *source) UnmarshalJSON(text []byte) error {
 			delete(fields, tool)
 		}
 	}
+
 	text, _ = json.Marshal(fields) // it was decoded from JSON
-	type plain source
+	type plain source              // without this method, which would recurse
 	*s = source{fields: fields}
 	return kjson.UnmarshalCaseSensitivePreserveInts(text, (*plain)(s))
 }
@@ -72,6 +73,7 @@ func (s *source) UnmarshalJSON(text []byte) error {
 // modifiers are the options that Argo CD ignores when it decides whether a tool has any.
 var modifiers = []string{"commonAnnotationsEnvsubst", "forceCommonAnnotations", "forceCommonLabels", "labelIncludeTemplates", "labelWithoutSelector"}
 
+// selectsTool reports whether the options of a tool set anything other than modifiers.
 func selectsTool(options map[string]any) bool {
 	for name, value := range options {
 		if jsonnet, ok := value.(map[string]any); ok && name == "jsonnet" && !selectsTool(jsonnet) {
@@ -105,9 +107,11 @@ func readApplication(d *manifest.Document) (*application, error) {
 	return a, nil
 }
 
+// sources returns spec.sources or, if that is empty, the single source.
 func (a *application) sources() []source {
-	if one := cmp.Or(a.Spec.Hydrator.DrySource, a.Spec.Source); len(a.Spec.Sources) == 0 && one != nil {
-		return []source{*one}
+	single := cmp.Or(a.Spec.Hydrator.DrySource, a.Spec.Source)
+	if len(a.Spec.Sources) == 0 && single != nil {
+		return []source{*single}
 	}
 	return a.Spec.Sources
 }
@@ -127,13 +131,22 @@ const anyCommit = "abcdef0123456789abcdef0123456789abcdef01"
 // expand substitutes the variables of Argo CD's build environment.
 func (a *application) expand(s *source, text string) string {
 	commit := anyCommit
-	if s.Chart != "" && s.Revision != "" || checkout.IsCommit(s.Revision) {
+	isChartVersion := s.Chart != "" && s.Revision != ""
+	if isChartVersion || checkout.IsCommit(s.Revision) {
 		commit = s.Revision
 	}
+
 	variables := map[string]string{
-		"$": "$", "ARGOCD_APP_NAME": a.name, "ARGOCD_APP_NAMESPACE": a.Spec.Destination.Namespace, "ARGOCD_APP_PROJECT_NAME": a.Spec.Project,
-		"ARGOCD_APP_SOURCE_REPO_URL": s.RepoURL, "ARGOCD_APP_SOURCE_PATH": s.Path, "ARGOCD_APP_SOURCE_TARGET_REVISION": s.Revision,
-		"ARGOCD_APP_REVISION": commit, "ARGOCD_APP_REVISION_SHORT": commit[:min(len(commit), 7)], "ARGOCD_APP_REVISION_SHORT_8": commit[:min(len(commit), 8)],
+		"$":                                 "$", // $$ is an escaped $
+		"ARGOCD_APP_NAME":                   a.name,
+		"ARGOCD_APP_NAMESPACE":              a.Spec.Destination.Namespace,
+		"ARGOCD_APP_PROJECT_NAME":           a.Spec.Project,
+		"ARGOCD_APP_SOURCE_REPO_URL":        s.RepoURL,
+		"ARGOCD_APP_SOURCE_PATH":            s.Path,
+		"ARGOCD_APP_SOURCE_TARGET_REVISION": s.Revision,
+		"ARGOCD_APP_REVISION":               commit,
+		"ARGOCD_APP_REVISION_SHORT":         commit[:min(len(commit), 7)],
+		"ARGOCD_APP_REVISION_SHORT_8":       commit[:min(len(commit), 8)],
 	}
 	return os.Expand(text, func(name string) string { return variables[name] })
 }

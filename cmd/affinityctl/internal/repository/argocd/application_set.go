@@ -2,7 +2,6 @@ package argocd
 
 import (
 	"bytes"
-	"cmp"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -25,11 +24,16 @@ import (
 // NotGenerated returns the Omission for an ApplicationSet whose Applications are not in the input.
 func (r *Renderer) NotGenerated(set *manifest.Document) error {
 	saved := filepath.Join(r.Downloads(), savedName(set))
-	input, prepare := set.File, ""
+
+	// argocd needs a file with only the set. If there is none, the command writes one first.
+	input := set.File
+	prepare := ""
 	if !isWholeFile(set) {
 		input = saved + ".input"
-		prepare = check.Command("printf", "%s", urlPassword.ReplaceAllString(string(set.JSON), "://")) + " > " + check.Command(input) + " && "
+		withoutPasswords := urlPassword.ReplaceAllString(string(set.JSON), "://")
+		prepare = check.Command("printf", "%s", withoutPasswords) + " > " + check.Command(input) + " && "
 	}
+
 	generate := check.Command("argocd", "appset", "generate", "-o", "yaml", "--", input) + " > " + check.Command(saved)
 	return r.NeedsDownload(check.ToolNotRun, "generators are not run, and argocd needs a login to run them", prepare+generate)
 }
@@ -56,6 +60,7 @@ func (r *Renderer) ReadGenerated(set *manifest.Document) (applications []manifes
 	if file == "" {
 		return nil, false, nil
 	}
+
 	text, err := r.ReadFile(file)
 	if err != nil {
 		return nil, true, err
@@ -63,6 +68,7 @@ func (r *Renderer) ReadGenerated(set *manifest.Document) (applications []manifes
 	if len(text) == 0 { // the command failed
 		return nil, false, nil
 	}
+
 	r.SavedOutput.Insert(file)
 	if string(bytes.TrimSpace(text)) == "[]" { // the set generates nothing
 		return nil, true, nil
@@ -75,64 +81,86 @@ func (r *Renderer) ReadGenerated(set *manifest.Document) (applications []manifes
 // the files that the user named. Each belongs to the sets that it matches best. If several sets match
 // equally well, each needs a file of its own.
 func FindGenerated(sets, applications []*manifest.Document) []string {
-	found := make([]string, len(sets))
+	fileOfSet := make([]string, len(sets))
 	for _, d := range applications {
-		scores := make([]int, len(sets))
-		for i, set := range sets {
-			scores[i] = matchScore(set, d)
+		best := bestMatches(sets, d)
+		if slices.ContainsFunc(best, func(set int) bool { return fileOfSet[set] == d.File }) {
+			continue // another Application of this file has already chosen the set
 		}
-		best, chosen := slices.Max(append(scores, 0)), -1
-		for i := range sets {
-			if best == 0 || scores[i] != best {
-				continue
-			}
-			if found[i] == d.File {
-				chosen = i
+
+		for _, set := range best {
+			if fileOfSet[set] == "" {
+				fileOfSet[set] = d.File
 				break
 			}
-			if found[i] == "" && chosen < 0 {
-				chosen = i
-			}
-		}
-		if chosen >= 0 {
-			found[chosen] = d.File
 		}
 	}
-	return found
+	return fileOfSet
+}
+
+// bestMatches returns the indexes of the sets that are most likely to have generated an Application.
+func bestMatches(sets []*manifest.Document, application *manifest.Document) (best []int) {
+	bestScore := 0
+	for i, set := range sets {
+		score := matchScore(set, application)
+		switch {
+		case score > bestScore:
+			bestScore = score
+			best = []int{i}
+		case score == bestScore && score > 0:
+			best = append(best, i)
+		}
+	}
+	return best
 }
 
 // ownedScore is higher than the score of any template.
 const ownedScore = 1 << 30
 
+// templateAction matches from the first action of a template to its last.
 var templateAction = regexp.MustCompile(`(?s)\{\{.*\}\}`)
 
+// comparedFields are the fields of an Application that are compared with the template of a set.
+var comparedFields = []string{
+	"metadata.name", "spec.destination.namespace", "spec.source.repoURL", "spec.source.path", "spec.source.chart",
+	"spec.sources.repoURL", "spec.sources.path", "spec.sources.chart",
+}
+
 // matchScore returns 0 if a set cannot have generated an Application. Otherwise the score grows with the
-// length of the literal text in the template.
-func matchScore(set, d *manifest.Document) int {
-	if slices.ContainsFunc(d.Object.Owners, func(o metav1.OwnerReference) bool { return o.Kind == set.Object.Kind && o.Name == set.Object.Name }) {
-		return ownedScore
+// length of the literal text in the template. For example, the name prod-web matches both {{cluster}}-web
+// and {{name}}, and the former scores higher.
+func matchScore(set, application *manifest.Document) int {
+	if owners := application.Object.Owners; len(owners) > 0 {
+		if slices.ContainsFunc(owners, func(o metav1.OwnerReference) bool { return o.Kind == set.Object.Kind && o.Name == set.Object.Name }) {
+			return ownedScore
+		}
+		return 0
 	}
+
 	var object struct {
 		Spec struct {
 			Template map[string]any `json:"template"`
 		} `json:"spec"`
 	}
-	generated, err := d.Content()
-	if cmp.Or(err, kjson.UnmarshalCaseSensitivePreserveInts(set.JSON, &object)) != nil || len(d.Object.Owners) > 0 {
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(set.JSON, &object); err != nil {
 		return 0
 	}
+	generated, err := application.Content()
+	if err != nil {
+		return 0
+	}
+
 	score := 1
-	for _, path := range []string{
-		"metadata.name", "spec.destination.namespace", "spec.source.repoURL", "spec.source.path", "spec.source.chart",
-		"spec.sources.repoURL", "spec.sources.path", "spec.sources.chart",
-	} {
-		pattern, value := textAt(object.Spec.Template, path), textAt(generated, path)
-		literal := templateAction.Split(pattern, 2)
-		matches := value == pattern || len(literal) == 2 && strings.HasPrefix(value, literal[0]) && strings.HasSuffix(value, literal[1])
-		if pattern != "" && !matches {
+	for _, path := range comparedFields {
+		pattern := textAt(object.Spec.Template, path)
+		value := textAt(generated, path)
+
+		literals := templateAction.Split(pattern, 2) // the text before and after the actions, if there are any
+		fitsLiterals := len(literals) == 2 && strings.HasPrefix(value, literals[0]) && strings.HasSuffix(value, literals[1])
+		if pattern != "" && value != pattern && !fitsLiterals {
 			return 0
 		}
-		score += len(strings.Join(literal, ""))
+		score += len(strings.Join(literals, ""))
 	}
 	return score
 }

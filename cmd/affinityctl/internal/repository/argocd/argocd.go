@@ -49,24 +49,29 @@ func (r *Renderer) Identify(d *manifest.Document) {
 }
 
 // Render returns the objects of an Application. The error says which sources were not rendered.
-func (r *Renderer) Render(d *manifest.Document) (rendered Rendered, failed error) {
+func (r *Renderer) Render(d *manifest.Document) (Rendered, error) {
 	a, err := readApplication(d)
 	if err != nil {
-		return rendered, check.Omit(check.InvalidInput, "%v", err)
+		return Rendered{}, check.Omit(check.InvalidInput, "%v", err)
 	}
 	if len(a.sources()) == 0 {
-		return rendered, check.Omit(check.InvalidInput, "it has no source")
+		return Rendered{}, check.Omit(check.InvalidInput, "it has no source")
 	}
 	r.Identify(d)
-	rendered = Rendered{Cluster: a.cluster(), CreatesNamespace: slices.Contains(a.Spec.SyncPolicy.Options, "CreateNamespace=true")}
+
+	rendered := Rendered{Cluster: a.cluster(), CreatesNamespace: slices.Contains(a.Spec.SyncPolicy.Options, "CreateNamespace=true")}
+	var failed error
 	for _, s := range a.sources() {
 		documents, err := r.renderSource(a, &s)
 		failed = errors.Join(failed, err)
-		rendered.Documents = slices.DeleteFunc(rendered.Documents, func(earlier manifest.Document) bool { // a later source wins
+
+		// If two sources have the same object, the later one wins.
+		isReplaced := func(earlier manifest.Document) bool {
 			return slices.ContainsFunc(documents, func(d manifest.Document) bool {
 				return d.Object.Name != "" && check.KeyOf(d.Object) == check.KeyOf(earlier.Object)
 			})
-		})
+		}
+		rendered.Documents = slices.DeleteFunc(rendered.Documents, isReplaced)
 		rendered.Documents = append(rendered.Documents, slices.DeleteFunc(documents, isNeverApplied)...)
 	}
 	return rendered, failed
@@ -84,11 +89,13 @@ func isNeverApplied(d manifest.Document) bool {
 	if hook := d.Object.Annotations["argocd.argoproj.io/hook"]; hook != "" {
 		return hook == "Skip"
 	}
+
 	hooks := d.Object.Annotations["helm.sh/hook"]
-	return hooks != "" && !slices.ContainsFunc(strings.Split(hooks, ","), func(hook string) bool { return slices.Contains(helmHooks, strings.TrimSpace(hook)) })
+	isRun := func(hook string) bool { return slices.Contains(helmHooks, strings.TrimSpace(hook)) }
+	return hooks != "" && !slices.ContainsFunc(strings.Split(hooks, ","), isRun)
 }
 
-// MergeNamespace returns a Namespace, which may be nil, with the managed labels and annotations added.
+// MergeNamespace returns the existing Namespace, which may be nil, with the managed labels and annotations added.
 // The result has the position of the Application.
 func MergeNamespace(existing, managed *lineage.Object, application *manifest.Document) (*manifest.Document, error) {
 	labels, annotations := map[string]string{}, map[string]string{}
@@ -96,6 +103,7 @@ func MergeNamespace(existing, managed *lineage.Object, application *manifest.Doc
 		maps.Copy(labels, from.Labels)
 		maps.Copy(annotations, from.Annotations)
 	}
+
 	text, _ := json.Marshal(map[string]any{ // plain data
 		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": managed.Name, "labels": labels, "annotations": annotations},
 	})

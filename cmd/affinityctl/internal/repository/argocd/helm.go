@@ -36,6 +36,7 @@ type helmOptions struct {
 	} `json:"fileParameters"`
 }
 
+// renderRemoteChart renders a chart of a chart repository or a registry, from its local copy.
 func (r *Renderer) renderRemoteChart(a *application, s *source) ([]manifest.Document, error) {
 	wanted := chart.Reference{Name: s.Chart, Version: s.Revision, Repository: s.RepoURL}
 	switch {
@@ -44,6 +45,7 @@ func (r *Renderer) renderRemoteChart(a *application, s *source) ([]manifest.Docu
 	case s.RepoURL != "" && !strings.Contains(s.RepoURL, "://"): // Argo CD's form for a registry
 		wanted.Repository = "oci://" + s.RepoURL
 	}
+
 	if err := s.checkOneTool(); err != nil {
 		return nil, err
 	}
@@ -59,28 +61,37 @@ func (r *Renderer) renderChart(a *application, s *source, root, dir string) ([]m
 	if err := r.UseChart(dir); err != nil {
 		return nil, err
 	}
-	h := cmp.Or(s.Helm, &helmOptions{})
-	options := chart.Options{
-		Dir: dir, Release: cmp.Or(h.ReleaseName, a.name), Namespace: cmp.Or(h.Namespace, r.namespaceOf(a)),
-		KubeVersion: cmp.Or(h.KubeVersion, r.KubeVersion), APIVersions: slices.Concat(h.APIVersions, r.APIVersions),
-	}
-	options.FindDependency, options.CustomAPIs = chart.DependenciesIn(r.Checkout), r.CustomAPIs
-	var err error
-	if options.Values, err = r.findValueFiles(a, s, root, dir); err != nil {
+	valueFiles, err := r.findValueFiles(a, s, root, dir)
+	if err != nil {
 		return nil, err
 	}
-	overrides := chart.Overrides{Values: []byte(h.Values), SetLiteral: map[string]string{}}
-	if h.ValuesObject != nil {
-		overrides.Values, _ = json.Marshal(h.ValuesObject) // it was decoded from JSON
+
+	helm := cmp.Or(s.Helm, &helmOptions{})
+	options := chart.Options{
+		Dir:            dir,
+		Values:         valueFiles,
+		Release:        cmp.Or(helm.ReleaseName, a.name),
+		Namespace:      cmp.Or(helm.Namespace, r.namespaceOf(a)),
+		KubeVersion:    cmp.Or(helm.KubeVersion, r.KubeVersion),
+		APIVersions:    slices.Concat(helm.APIVersions, r.APIVersions),
+		CustomAPIs:     r.CustomAPIs,
+		FindDependency: chart.DependenciesIn(r.Checkout),
 	}
-	for _, p := range h.Parameters {
-		list := &overrides.Set
+
+	// The values in the Application take precedence over the files.
+	overrides := chart.Overrides{Values: []byte(helm.Values), SetLiteral: map[string]string{}}
+	if helm.ValuesObject != nil {
+		overrides.Values, _ = json.Marshal(helm.ValuesObject) // it was decoded from JSON
+	}
+	for _, p := range helm.Parameters {
+		assignment := p.Name + "=" + escapeCommas(a.expand(s, p.Value))
 		if p.ForceString {
-			list = &overrides.SetString
+			overrides.SetString = append(overrides.SetString, assignment)
+		} else {
+			overrides.Set = append(overrides.Set, assignment)
 		}
-		*list = append(*list, p.Name+"="+escapeCommas(a.expand(s, p.Value)))
 	}
-	for _, p := range h.FileParameters {
+	for _, p := range helm.FileParameters {
 		file, err := r.resolveFile(a, s, root, dir, p.Path)
 		if err != nil {
 			return nil, err
@@ -91,6 +102,7 @@ func (r *Renderer) renderChart(a *application, s *source, root, dir string) ([]m
 		}
 		overrides.SetLiteral[p.Name] = string(text)
 	}
+
 	return chart.Objects(options, overrides, r.namespaceOf(a))
 }
 
@@ -100,12 +112,17 @@ func (r *Renderer) findValueFiles(a *application, s *source, root, dir string) (
 	if s.Helm == nil {
 		return nil, nil
 	}
-	paths := make([]string, len(s.Helm.ValueFiles))
-	for i, name := range s.Helm.ValueFiles {
-		if paths[i], err = r.resolveFile(a, s, root, dir, name); err != nil {
+
+	var paths []string
+	for _, name := range s.Helm.ValueFiles {
+		path, err := r.resolveFile(a, s, root, dir, name)
+		if err != nil {
 			return nil, err
 		}
+		paths = append(paths, path)
 	}
+
+	// A path that does not exist may be a pattern.
 	for i, path := range paths {
 		matches := []string{path}
 		if !checkout.Exists(path) {
@@ -114,6 +131,7 @@ func (r *Renderer) findValueFiles(a *application, s *source, root, dir string) (
 		if len(matches) == 0 && !s.Helm.IgnoreMissingFiles {
 			return nil, fmt.Errorf("values file %s of chart %s does not exist", s.Helm.ValueFiles[i], dir)
 		}
+
 		for _, file := range matches {
 			listedByName := file != path && slices.Contains(paths, file)
 			if listedByName || slices.Contains(found, file) {
@@ -132,27 +150,42 @@ func (r *Renderer) findValueFiles(a *application, s *source, root, dir string) (
 // resolveFile returns the path of an entry of valueFiles or fileParameters. The entry is relative to the
 // chart, to the repository if it starts with a slash, or to another source if it starts with $REF.
 func (r *Renderer) resolveFile(a *application, s *source, root, dir, name string) (string, error) {
-	first, rest, _ := strings.Cut(name, "/")
-	path := filepath.Join(dir, a.expand(s, name))
-	switch ref := slices.IndexFunc(a.Spec.Sources, func(other source) bool { return other.Ref != "" && "$"+other.Ref == first }); {
-	case strings.Contains(name, "://"), strings.Contains(name, "**"):
+	if strings.Contains(name, "://") || strings.Contains(name, "**") {
 		return "", &check.Omission{Cause: check.ToolNotRun, Detail: "a values file is a URL or a recursive pattern, which is not read", Fix: renderedElsewhereFix}
+	}
+
+	first, rest, _ := strings.Cut(name, "/")
+	ref := slices.IndexFunc(a.Spec.Sources, func(other source) bool { return other.Ref != "" && "$"+other.Ref == first })
+	var path string
+	switch {
 	case ref >= 0:
-		rest = a.expand(s, rest)
-		repository := a.Spec.Sources[ref].repository()
-		top, _, _ := strings.Cut(rest, "/") // the file itself may be missing
-		other, err := r.FindRoot(repository, top)
-		if known, identified := r.KnownRoot(repository); err != nil && identified { // so may its directory
-			other, err = known, nil
-		}
+		relative := a.expand(s, rest)
+		otherRoot, err := r.findRootForFile(a.Spec.Sources[ref].repository(), relative)
 		if err != nil {
 			return "", err
 		}
-		path = filepath.Join(other, rest)
+		path = filepath.Join(otherRoot, relative)
 	case first == "":
 		path = filepath.Join(root, a.expand(s, rest))
+	default:
+		path = filepath.Join(dir, a.expand(s, name))
 	}
 	return path, r.Confine(path)
+}
+
+// findRootForFile is like FindRoot for a file that may be missing. It looks only for the first element of the
+// path. That too may be missing if the repository is known to be the checked one.
+func (r *Renderer) findRootForFile(repository checkout.Repository, path string) (string, error) {
+	top, _, _ := strings.Cut(path, "/")
+	root, err := r.FindRoot(repository, top)
+	if err == nil {
+		return root, nil
+	}
+
+	if root, isChecked := r.KnownRoot(repository); isChecked {
+		return root, nil
+	}
+	return "", err
 }
 
 // escapeCommas keeps Helm from splitting a parameter's value, unless it is a list in braces.

@@ -28,6 +28,7 @@ func (r *Renderer) renderSource(a *application, s *source) ([]manifest.Document,
 	case s.Path == "" && s.Ref != "": // it only provides values files
 		return nil, nil
 	}
+
 	root, err := r.FindRoot(s.repository(), s.Path)
 	if err != nil {
 		return nil, err
@@ -37,23 +38,56 @@ func (r *Renderer) renderSource(a *application, s *source) ([]manifest.Document,
 		return nil, err
 	}
 	r.UseSource(dir)
+
+	// An override file may add the options of a tool, so the tool is chosen afterwards.
 	if err := r.applyOverrideFiles(a, s, dir); err != nil {
 		return nil, err
 	}
-	switch err := s.checkOneTool(); {
-	case err != nil:
+	if err := s.checkOneTool(); err != nil {
 		return nil, err
-	case s.Plugin != nil:
-		return nil, &check.Omission{Cause: check.ToolNotRun, Detail: "plugins are not run", Fix: renderedElsewhereFix}
-	case s.Kustomize != nil, s.Helm == nil && s.Directory == nil && kustomize.FindFile(dir) != "":
-		edit := func(k map[string]any) {
-			s.Kustomize.edit(k, dir, func(text string) string { return a.expand(s, text) })
-		}
-		return r.Build(dir, r.namespaceOf(a), kustomize.Options{Edit: edit})
-	case s.Helm != nil, s.Directory == nil && checkout.IsChart(dir):
-		return r.renderChart(a, s, root, dir)
 	}
-	return r.readDirectory(cmp.Or(s.Directory, &directoryOptions{}), dir, r.namespaceOf(a))
+
+	switch s.tool(dir) {
+	case pluginTool:
+		return nil, &check.Omission{Cause: check.ToolNotRun, Detail: "plugins are not run", Fix: renderedElsewhereFix}
+	case kustomizeTool:
+		expand := func(text string) string { return a.expand(s, text) }
+		edit := func(kustomization map[string]any) { s.Kustomize.edit(kustomization, dir, expand) }
+		return r.Build(dir, r.namespaceOf(a), kustomize.Options{Edit: edit})
+	case helmTool:
+		return r.renderChart(a, s, root, dir)
+	default:
+		return r.readDirectory(cmp.Or(s.Directory, &directoryOptions{}), dir, r.namespaceOf(a))
+	}
+}
+
+// tool is what Argo CD renders a directory with.
+type tool int
+
+const (
+	directoryTool tool = iota // plain manifests
+	helmTool
+	kustomizeTool
+	pluginTool
+)
+
+// tool returns the tool for which the source has options. Without options, the files in dir decide.
+func (s *source) tool(dir string) tool {
+	switch {
+	case s.Plugin != nil:
+		return pluginTool
+	case s.Kustomize != nil:
+		return kustomizeTool
+	case s.Helm != nil:
+		return helmTool
+	case s.Directory != nil:
+		return directoryTool
+	case kustomize.FindFile(dir) != "":
+		return kustomizeTool
+	case checkout.IsChart(dir):
+		return helmTool
+	}
+	return directoryTool
 }
 
 const renderedElsewhereFix = "pass the output of argocd app manifests NAME with -f, and leave the Application's file out with --exclude"
@@ -64,41 +98,64 @@ type directoryOptions struct {
 	Exclude string `json:"exclude"`
 }
 
+// manifestExtensions are those of the files that Argo CD reads from a directory.
+var manifestExtensions = []string{".yaml", ".yml", ".json", ".jsonnet"}
+
 // readDirectory returns the objects in a directory of plain manifests. If a file cannot be read, it
 // returns the objects of the others with the errors.
-func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) (all []manifest.Document, failed error) {
+func (r *Renderer) readDirectory(o *directoryOptions, dir, namespace string) ([]manifest.Document, error) {
 	include, includeErr := glob.Compile(cmp.Or(o.Include, "*"))
 	exclude, excludeErr := glob.Compile(o.Exclude)
 	if err := cmp.Or(includeErr, excludeErr); err != nil {
 		return nil, fmt.Errorf("directory.include or directory.exclude: %w", err)
 	}
-	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
-		extension := filepath.Ext(name)
-		switch {
-		case err != nil:
+
+	var all []manifest.Document
+	var fileErrors error
+	walkErr := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
 			return fmt.Errorf("%s: %w", dir, err)
-		case entry.IsDir() && name != "." && (!o.Recurse || entry.Name() == ".git"):
-			return fs.SkipDir
-		case r.IsDownload(filepath.Join(dir, name)) && !r.IsDownload(dir): // it is not in Git
-		case entry.IsDir() || !slices.Contains([]string{".yaml", ".yml", ".json", ".jsonnet"}, extension):
-		case !include.Match(name) || exclude.Match(name):
-			r.LeaveOut(filepath.Join(dir, name))
-		case extension == ".jsonnet":
-			failed = errors.Join(failed, &check.Omission{Cause: check.ToolNotRun, Detail: "Jsonnet is not evaluated", Fix: renderedElsewhereFix})
-		default:
-			documents, err := r.readManifest(filepath.Join(dir, name), namespace)
-			all, failed = append(all, documents...), errors.Join(failed, err)
 		}
+		if entry.IsDir() {
+			isEntered := o.Recurse && entry.Name() != ".git"
+			if name == "." || isEntered {
+				return nil
+			}
+			return fs.SkipDir
+		}
+
+		file := filepath.Join(dir, name)
+		isOutsideGit := r.IsDownload(file) && !r.IsDownload(dir)
+		if isOutsideGit || !slices.Contains(manifestExtensions, filepath.Ext(name)) {
+			return nil
+		}
+		if !include.Match(name) || exclude.Match(name) {
+			r.LeaveOut(file)
+			return nil
+		}
+
+		documents, err := r.readManifest(file, namespace)
+		all = append(all, documents...)
+		fileErrors = errors.Join(fileErrors, err)
 		return nil
 	})
-	return all, cmp.Or(err, failed)
+	return all, cmp.Or(walkErr, fileErrors)
 }
 
+// readManifest returns the objects of one file. A file that is not a manifest, or that tells Argo CD to skip
+// it, has none.
 func (r *Renderer) readManifest(file, namespace string) ([]manifest.Document, error) {
+	if filepath.Ext(file) == ".jsonnet" {
+		return nil, &check.Omission{Cause: check.ToolNotRun, Detail: "Jsonnet is not evaluated", Fix: renderedElsewhereFix}
+	}
 	content, err := r.ReadFile(file)
-	text := string(content)
-	if err != nil || strings.Contains(text, "+argocd:skip-file-rendering") {
+	if err != nil {
 		return nil, err
+	}
+
+	text := string(content)
+	if strings.Contains(text, "+argocd:skip-file-rendering") {
+		return nil, nil
 	}
 	if foreign, err := manifest.IsForeign(strings.NewReader(text)); foreign && err == nil {
 		return nil, nil
@@ -126,11 +183,15 @@ func (o *kustomizeOptions) edit(kustomization map[string]any, dir string, expand
 	if o == nil {
 		return
 	}
+
+	// These fields are replaced.
 	for field, value := range map[string]string{"namePrefix": o.NamePrefix, "nameSuffix": o.NameSuffix, "namespace": o.Namespace} {
 		if value != "" {
 			kustomization[field] = value
 		}
 	}
+
+	// Lists are extended.
 	add := func(field string, values ...any) {
 		list, _ := kustomization[field].([]any)
 		kustomization[field] = append(list, values...)
@@ -144,6 +205,8 @@ func (o *kustomizeOptions) edit(kustomization map[string]any, dir string, expand
 			add("components", component)
 		}
 	}
+
+	// Annotations are merged.
 	annotations, ok := kustomization["commonAnnotations"].(map[string]any)
 	if !ok {
 		annotations = map[string]any{}

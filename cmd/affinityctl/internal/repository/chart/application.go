@@ -39,6 +39,7 @@ func (p *Platform) findDefinition(kind string) (*applicationDefinition, error) {
 		if document.Object.GroupKind != check.ApplicationDefinition {
 			continue
 		}
+
 		found := &applicationDefinition{}
 		if err := json.Unmarshal(document.JSON, found); err != nil {
 			return nil, &manifest.Error{File: document.File, Index: document.Index, Line: document.Line, Err: err}
@@ -50,34 +51,41 @@ func (p *Platform) findDefinition(kind string) (*applicationDefinition, error) {
 	return nil, nil
 }
 
-// releaseForApplication returns the HelmRelease that Cozystack creates for an application, or nil
-// if the definition of its kind is missing. The chart is looked up by its chartRef name, then by the name of the
-// definition.
+// releaseForApplication returns the HelmRelease that Cozystack creates for an application, or nil if the
+// definition of its kind is missing. parent is the chart or file that contains the application.
 func (p *Platform) releaseForApplication(application *manifest.Document, parent string) (*manifest.Document, error) {
 	object := application.Object
-	d, err := p.findDefinition(object.Kind)
-	if err != nil || d == nil {
+	definition, err := p.findDefinition(object.Kind)
+	if err != nil || definition == nil {
 		return nil, err
 	}
-	chart := d.Spec.Release.ChartRef.Name
+	template := definition.Spec.Release
+
+	// Look for the chart by its chartRef name, then by the name of the definition.
+	chart := template.ChartRef.Name
 	if _, err := Find(p.Checkout, Reference{Name: chart}, siblings(parent)...); err != nil {
-		chart = d.Metadata.Name
+		chart = definition.Metadata.Name
 	}
+
+	// The spec of the application becomes the values of the release.
 	var content struct {
 		Spec json.RawMessage `json:"spec"`
 	}
 	if err := json.Unmarshal(application.JSON, &content); err != nil {
 		return nil, fmt.Errorf("%s: %w", object, err)
 	}
-	labels := maps.Clone(d.Spec.Release.Labels)
-	if labels == nil {
-		labels = map[string]string{}
-	}
-	labels[lineage.LabelApplicationGroup], labels[lineage.LabelApplicationKind], labels[lineage.LabelApplicationName] = object.Group, object.Kind, object.Name
+
+	labels := map[string]string{}
+	maps.Copy(labels, template.Labels)
+	labels[lineage.LabelApplicationGroup] = object.Group
+	labels[lineage.LabelApplicationKind] = object.Kind
+	labels[lineage.LabelApplicationName] = object.Name
+
 	text, err := json.Marshal(map[string]any{
-		"apiVersion": lineage.HelmRelease.Group + "/v2", "kind": lineage.HelmRelease.Kind,
-		"metadata": map[string]any{"name": d.Spec.Release.Prefix + object.Name, "namespace": object.Namespace, "labels": labels},
-		"spec":     map[string]any{"chartRef": map[string]any{"name": chart}, "values": content.Spec},
+		"apiVersion": lineage.HelmRelease.Group + "/v2",
+		"kind":       lineage.HelmRelease.Kind,
+		"metadata":   map[string]any{"name": template.Prefix + object.Name, "namespace": object.Namespace, "labels": labels},
+		"spec":       map[string]any{"chartRef": map[string]any{"name": chart}, "values": content.Spec},
 	})
 	if err != nil {
 		return nil, err
@@ -86,6 +94,9 @@ func (p *Platform) releaseForApplication(application *manifest.Document, parent 
 	if err != nil {
 		return nil, err
 	}
-	documents[0].Index, documents[0].Line = application.Index, application.Line
-	return &documents[0], nil
+
+	// Results point at the application, because the release is in no file.
+	release := &documents[0]
+	release.Index, release.Line = application.Index, application.Line
+	return release, nil
 }

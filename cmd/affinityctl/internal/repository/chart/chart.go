@@ -15,7 +15,6 @@ import (
 	"strings"
 
 	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/common/util"
 	helmchart "helm.sh/helm/v4/pkg/chart/v2"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 
@@ -72,6 +71,7 @@ func Load(o Options) (*Chart, error) {
 	if loaded.Metadata.Type == "library" {
 		return nil, fmt.Errorf("load chart %s: it is a library chart; check a chart that uses it", o.Dir)
 	}
+
 	if o.Release == "" {
 		o.Release = loaded.Name()
 	}
@@ -79,11 +79,14 @@ func Load(o Options) (*Chart, error) {
 	if err := chartutil.ValidateReleaseName(o.Release); err != nil {
 		return nil, fmt.Errorf("--release-name %q: %w", o.Release, err)
 	}
+
 	c := &Chart{options: o, chart: loaded}
-	if c.values, err = readValues(o.Values, o.Set); err != nil {
+	c.values, err = readValues(o.Values, o.Set)
+	if err != nil {
 		return nil, err
 	}
-	if c.capabilities, err = capabilities(o); err != nil {
+	c.capabilities, err = capabilities(o)
+	if err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -126,29 +129,32 @@ type Template struct {
 // Render returns the files of crds/, followed by the rendered templates sorted by name. An error
 // names the file and line.
 func (c *Chart) Render() ([]Template, error) {
-	if wanted := c.chart.Metadata.KubeVersion; wanted != "" && !chartutil.IsCompatibleRange(wanted, c.capabilities.KubeVersion.String()) {
+	wanted := c.chart.Metadata.KubeVersion
+	if wanted != "" && !chartutil.IsCompatibleRange(wanted, c.capabilities.KubeVersion.String()) {
 		return nil, fmt.Errorf("chart %s requires Kubernetes %s but would be rendered for %s; set --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
 	}
-	if custom := c.options.CustomAPIs; custom != nil && c.mentions("APIVersions") {
-		c.capabilities.APIVersions = slices.Concat(c.capabilities.APIVersions, custom.List())
+	// After a call of List, a new API makes all charts render again, so call it only if the chart needs it.
+	if c.options.CustomAPIs != nil && c.mentions("APIVersions") {
+		c.capabilities.APIVersions = slices.Concat(c.capabilities.APIVersions, c.options.CustomAPIs.List())
 	}
+
 	rendered, err := c.render(nil)
 	if err != nil {
 		c.addOwnAPIs()
-	}
-	if err != nil && !c.options.skipSchema && c.schemaRejectsClass() {
-		return nil, &closedSchemaError{c, err}
-	}
-	if err != nil {
+		if !c.options.skipSchema && c.schemaRejectsClass() {
+			return nil, &closedSchemaError{c, err}
+		}
 		return nil, err
 	}
+
 	var templates []Template
 	for _, crd := range c.chart.CRDObjects() {
-		templates = append(templates, Template{File: c.filePath(path.Join(c.chart.Name(), crd.Name)), Text: string(crd.File.Data), name: crd.Filename, isCRD: true})
+		file := c.filePath(path.Join(c.chart.Name(), crd.Name))
+		templates = append(templates, Template{File: file, Text: string(crd.File.Data), name: crd.Filename, isCRD: true})
 	}
 	for _, name := range sortedNames(rendered) {
-		sub := strings.Contains(strings.TrimPrefix(name, c.chart.Name()+"/"), "charts/")
-		templates = append(templates, Template{File: c.filePath(name), Text: normalizeSeparators(rendered[name]), Sub: sub, name: name})
+		inSubchart := strings.Contains(strings.TrimPrefix(name, c.chart.Name()+"/"), "charts/")
+		templates = append(templates, Template{File: c.filePath(name), Text: normalizeSeparators(rendered[name]), Sub: inSubchart, name: name})
 	}
 	return templates, nil
 }
@@ -177,12 +183,18 @@ func (c *Chart) mentions(words ...string) bool {
 // could render.
 func (c *Chart) templateTexts() [][]byte {
 	texts := [][]byte{fmt.Append(nil, c.values)}
-	for queue := []*helmchart.Chart{c.chart}; len(queue) > 0; queue = append(queue[1:], queue[0].Dependencies()...) {
-		texts = append(texts, fmt.Append(nil, queue[0].Values))
-		for _, file := range slices.Concat(queue[0].Templates, queue[0].Files) {
+
+	queue := []*helmchart.Chart{c.chart}
+	for len(queue) > 0 {
+		current := queue[0]
+		queue = append(queue[1:], current.Dependencies()...)
+
+		texts = append(texts, fmt.Append(nil, current.Values))
+		for _, file := range slices.Concat(current.Templates, current.Files) {
 			texts = append(texts, file.Data)
 		}
 	}
+
 	return slices.DeleteFunc(texts, func(text []byte) bool { return !bytes.Contains(text, []byte("{{")) })
 }
 
@@ -214,28 +226,4 @@ const installNumberSeparator = "\x00"
 func stripInstallNumber(file string) string {
 	file, _, _ = strings.Cut(file, installNumberSeparator)
 	return file
-}
-
-// renderValues returns the top-level object that templates see.
-func (c *Chart) renderValues(of *helmchart.Chart) (common.Values, error) {
-	values := cloneValues(c.values)
-	if err := chartutil.ProcessDependencies(of, values); err != nil {
-		return nil, fmt.Errorf("chart %s: dependencies: %w", c.options.Dir, err)
-	}
-	release := common.ReleaseOptions{Name: c.options.Release, Namespace: c.options.Namespace, Revision: 1, IsInstall: true}
-	if c.options.isUpgrade {
-		release.Revision, release.IsInstall, release.IsUpgrade = 2, false, true
-	}
-	if !c.options.skipSchema {
-		skipped, err := dropExternalSchemas(of)
-		if err != nil {
-			return nil, fmt.Errorf("chart %s: %w", c.options.Dir, err)
-		}
-		c.skippedSchema = c.skippedSchema || skipped
-	}
-	all, err := util.ToRenderValuesWithSchemaValidation(of, values, release, c.capabilities, c.options.skipSchema)
-	if err != nil {
-		return nil, fmt.Errorf("chart %s: %w", c.options.Dir, err)
-	}
-	return all, nil
 }

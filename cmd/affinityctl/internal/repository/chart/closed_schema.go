@@ -28,31 +28,41 @@ func (c *closedSchemaError) Error() string { return c.err.Error() }
 // schemaRejectsClass reports whether the user's values pass the schema but the values with the class
 // do not.
 func (c *Chart) schemaRejectsClass() bool {
-	fresh, err := c.options.loadChart()
+	// Each attempt works on copies, because renderValues changes both the Chart and the loaded chart.
+	loaded, err := c.options.loadChart()
 	if err != nil || c.userValues == nil {
 		return false
 	}
-	without, again := *c, *c
-	without.values = c.userValues
-	if _, err = without.renderValues(fresh); err != nil {
+	withoutClass := *c
+	withoutClass.values = c.userValues
+	if _, err := withoutClass.renderValues(loaded); err != nil {
 		return false
 	}
-	if fresh, err = c.options.loadChart(); err == nil {
-		_, err = again.renderValues(fresh)
+
+	loaded, err = c.options.loadChart()
+	if err != nil {
+		return true
 	}
+	withClass := *c
+	_, err = withClass.renderValues(loaded)
 	return err != nil
 }
 
+// schemaViolation matches a line of Helm's error that names one violation.
 var schemaViolation = regexp.MustCompile(`(?m)^\s*- at .*$`)
 
+// result returns the denial of the release, which points at the schema.
 func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	file, line := c.chart.schemaLine()
-	said := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
-	object := audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
+	violation := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
+
 	result := check.Result{
-		Object: object, Verdict: review.Denied, Reason: audit.SchemaClosed, Violations: []affinityclass.Violation{},
-		Source:  check.Source{File: file, Document: 1, Line: line, End: line},
-		Problem: fmt.Sprintf("the chart's values schema %s rejects the class (%s), so the release cannot be installed", file, said),
+		Object:     audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name},
+		Verdict:    review.Denied,
+		Reason:     audit.SchemaClosed,
+		Violations: []affinityclass.Violation{},
+		Source:     check.Source{File: file, Document: 1, Line: line, End: line},
+		Problem:    fmt.Sprintf("the chart's values schema %s rejects the class (%s), so the release cannot be installed", file, violation),
 	}
 	result.PreferFix(fmt.Sprintf("set the annotation %s to the form that affinityctl deliver --chart %s suggests", delivery.FormAnnotation, c.chart.options.Dir))
 	return result

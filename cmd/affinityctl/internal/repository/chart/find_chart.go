@@ -14,10 +14,8 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
 )
 
 // This file finds the local copy of a chart, or the command that downloads one.
@@ -50,8 +48,10 @@ func (r Reference) pinnedDir() string {
 	return url.PathEscape(r.Name + "@" + r.Version)
 }
 
+// accepts reports whether a chart's version fits the reference. A digest or a tag such as latest accepts any.
 func (r Reference) accepts(version string) bool {
-	return r.Version == "" || r.Version == "*" || r.pinnedDir() != "" || chartutil.IsCompatibleRange(r.versionRange(), version)
+	acceptsAny := r.Version == "" || r.Version == "*" || r.pinnedDir() != ""
+	return acceptsAny || chartutil.IsCompatibleRange(r.versionRange(), version)
 }
 
 // siblings returns the directories in which a chart keeps the charts of its nested releases.
@@ -74,11 +74,16 @@ func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, 
 	if wanted.Name == "" {
 		return "", check.Omit(check.InvalidInput, "it names no chart; if it is a patch, list it in a kustomization or leave it out with --exclude")
 	}
+
 	found, problem := pickNewest(wanted, findCandidates(c, wanted, fallbacks))
-	if _, named := c.NamedChart[wanted.Name]; !named && wanted.Repository != "" {
+	_, isNamed := c.NamedChart[wanted.Name]
+	if !isNamed && wanted.Repository != "" {
+		// A copy does not show its repository, so two repositories cannot share it.
 		if found != "" && !c.ClaimChart(found, wanted.address()) {
-			found, problem = "", found+" may be the chart of that name from another repository"
+			problem = found + " may be the chart of that name from another repository"
+			found = ""
 		}
+		// The download for exactly this reference takes precedence.
 		if dir := c.FindDownload(wanted.downloadName()); dir != "" {
 			found, _ = pickNewest(Reference{}, [][]string{c.ListByPrefix(dir, "")})
 		}
@@ -86,6 +91,7 @@ func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, 
 	if found != "" {
 		return found, nil
 	}
+
 	detail := "the chart " + wanted.String() + " was not found"
 	if problem != "" {
 		detail += " (" + problem + ")"
@@ -107,7 +113,8 @@ func pickNewest(wanted Reference, groups [][]string) (found, problem string) {
 			case !wanted.accepts(version.Original()):
 				problem = cmp.Or(problem, fmt.Sprintf("%s has version %s", candidate, version.Original()))
 			case newest == nil || version.GreaterThan(newest):
-				best, newest = candidate, version
+				best = candidate
+				newest = version
 			}
 		}
 		if best != "" {
@@ -125,10 +132,14 @@ func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) 
 	if wanted.Repository != "" && !slices.ContainsFunc(fallbacks, checkout.IsChart) {
 		fallbacks = nil // a directory beside a release's file is not the chart of a remote repository
 	}
+
+	// For the name stable/redis, try both stable/redis and redis. The leading slash keeps ".." from leaving the folder.
 	base := chartBaseName(wanted.Name)
+	names := slices.Compact([]string{path.Clean("/" + wanted.Name), "/" + base})
+
 	for _, folder := range slices.Concat(c.ChartDirs, fallbacks) {
 		folder = filepath.Join(folder, wanted.pinnedDir())
-		for _, name := range slices.Compact([]string{path.Clean("/" + wanted.Name), "/" + base}) {
+		for _, name := range names {
 			prefix := filepath.Join(folder, filepath.FromSlash(name))
 			if checkout.IsChart(prefix) {
 				groups = append(groups, []string{prefix})
@@ -142,10 +153,17 @@ func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) 
 
 // isArchiveOf reports whether a file is named NAME.tgz or NAME-VERSION.tgz.
 func isArchiveOf(file, name string) bool {
+	if !strings.HasSuffix(file, ".tgz") {
+		return false
+	}
 	rest := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), name), ".tgz")
-	version, versioned := strings.CutPrefix(rest, "-")
+	if rest == "" {
+		return true
+	}
+
+	version, hasVersion := strings.CutPrefix(rest, "-")
 	_, err := semver.NewVersion(strings.ReplaceAll(version, "_", "+"))
-	return strings.HasSuffix(file, ".tgz") && (rest == "" || versioned && err == nil)
+	return hasVersion && err == nil
 }
 
 // readVersion returns the version of a chart, or nil if it cannot be read.
@@ -166,132 +184,67 @@ func readVersion(chart string) *semver.Version {
 
 var repositoryURL = regexp.MustCompile(`^[a-z][a-z0-9+]*://`)
 
+// missingChart returns the Omission for a chart that was not found. If Helm can pull the chart, the Omission
+// has the command.
 func missingChart(c *checkout.Checkout, wanted Reference, detail string) error {
 	repository := wanted.address()
 	dir := filepath.Join(c.Downloads(), wanted.downloadName())
-	isOCI := strings.HasPrefix(repository, "oci://")
+
+	looksLikeFlag := strings.HasPrefix(wanted.Name, "-") || strings.HasPrefix(wanted.Version, "-")
+	isTagOrDigest := wanted.pinnedDir() != ""
 	switch {
 	case strings.Contains(wanted.String()+repository, "${"):
 		return &check.Omission{Cause: check.MissingVariable, Detail: "the chart " + wanted.String() + " or its repository has a variable without a value", Fix: check.VariableFix}
 	case !repositoryURL.MatchString(repository):
 		return check.Omit(check.MissingChart, "%s, and its repository is not in the input; pass a copy with --charts %s=DIR", detail, wanted.Name)
-	case strings.HasPrefix(wanted.Name, "-"), strings.HasPrefix(wanted.Version, "-"), !isOCI && wanted.pinnedDir() != "":
+	case looksLikeFlag, isTagOrDigest && !wanted.isOCI():
 		return check.Omit(check.MissingChart, "%s, and Helm cannot pull a chart with this name or version; correct it", detail)
-	case wanted.pinnedDir() != "" && !strings.Contains(wanted.Version, ":"):
+	case isTagOrDigest && !wanted.isDigest():
 		return check.Omit(check.MissingChart, "%s, and Helm cannot pull a tag that is not a version; name a version or a digest, or save the chart in %s", detail, dir)
 	}
-	words, version := []string{"helm", "pull", wanted.Name, "--repo", repository}, wanted.versionRange()
-	if isOCI {
-		words = []string{"helm", "pull", repository + "/" + wanted.Name}
+
+	return c.NeedsDownload(check.MissingChart, detail, check.Command("mkdir", "-p", dir)+" && "+wanted.pullCommand(dir))
+}
+
+func (r Reference) isOCI() bool { return strings.HasPrefix(r.address(), "oci://") }
+
+func (r Reference) isDigest() bool { return strings.Contains(r.Version, ":") }
+
+// pullCommand returns the helm command that saves the chart in a directory.
+func (r Reference) pullCommand(dir string) string {
+	chart := r.Name
+	var flags []string
+	if r.isOCI() {
+		chart = r.address() + "/" + r.Name
+	} else {
+		flags = append(flags, "--repo", r.address())
 	}
+
 	switch {
-	case strings.Contains(version, ":"):
-		words[2] += "@" + version
-	case version != "":
-		words = append(words, "--version", version)
+	case r.isDigest():
+		chart += "@" + r.versionRange()
+	case r.Version != "":
+		flags = append(flags, "--version", r.versionRange())
 	}
-	if isOCI && wanted.Insecure {
-		words = append(words, "--plain-http")
+	if r.isOCI() && r.Insecure {
+		flags = append(flags, "--plain-http")
 	}
-	return c.NeedsDownload(check.MissingChart, detail, check.Command("mkdir", "-p", dir)+" && "+check.Command(append(words, "-d", dir)...))
+
+	return check.Command(slices.Concat([]string{"helm", "pull", chart}, flags, []string{"-d", dir})...)
 }
 
 // DependenciesIn returns an Options.FindDependency that looks in a checkout.
 func DependenciesIn(c *checkout.Checkout) func(string, Reference) (string, error) {
-	return func(parent string, wanted Reference) (found string, err error) {
-		if relative, local := strings.CutPrefix(wanted.Repository, "file://"); local {
-			found = filepath.Join(parent, relative)
-		} else if found, err = Find(c, wanted); err != nil {
+	return func(parent string, wanted Reference) (string, error) {
+		if relative, isLocal := strings.CutPrefix(wanted.Repository, "file://"); isLocal {
+			dir := filepath.Join(parent, relative)
+			return dir, c.UseChart(dir)
+		}
+
+		found, err := Find(c, wanted)
+		if err != nil {
 			return "", err
 		}
 		return found, c.UseChart(found)
 	}
-}
-
-// Locate returns the options that load the chart of a HelmRelease.
-func Locate(c *checkout.Checkout, lookup flux.Lookup, release *manifest.Document, fallbacks ...string) (Options, error) {
-	spec, err := readSpec(release)
-	if err != nil {
-		return Options{}, check.Omit(check.InvalidInput, "%v", err)
-	}
-	l := locator{c, lookup, release.File, fallbacks}
-	var o Options
-	if spec.ChartRef.Name != "" {
-		o, err = l.byReference(spec.ChartRef, release.Object.Namespace)
-	} else {
-		o, err = l.bySpec(&spec.Chart.Spec, release.Object.Namespace)
-	}
-	if err != nil {
-		return o, err
-	}
-	o.FindDependency = DependenciesIn(c)
-	c.Use(o.Dir)
-	if c.Contains(o.Dir) { // any other chart is one that the user named, or is next to one
-		err = c.ConfineTree(o.Dir)
-	}
-	return o, err
-}
-
-// locator finds the chart of one HelmRelease.
-type locator struct {
-	*checkout.Checkout
-	lookup    flux.Lookup
-	file      string // of the release
-	fallbacks []string
-}
-
-// byReference follows a chartRef. The name of the source says nothing about its chart, so it is used
-// only for NAME=DIR, and for the releases of Cozystack applications, whose reference has no kind.
-func (l locator) byReference(ref flux.Reference, namespace string) (o Options, err error) {
-	source, err := flux.ReadSource(l.lookup, ref, namespace)
-	switch _, named := l.NamedChart[ref.Name]; {
-	case err != nil:
-	case source.Unsupported != nil:
-		err = source.Unsupported
-	case source.Found && ref.Kind == "HelmChart":
-		return l.bySpec(&source.Spec.ChartSpec, source.Namespace)
-	case source.Found && ref.Kind == "OCIRepository":
-		wanted := OCIReference(source.Spec.URL, cmp.Or(source.Revision(), "latest"))
-		wanted.Insecure = source.Spec.Insecure
-		o.Dir, err = Find(l.Checkout, wanted, l.fallbacks...)
-	case named || ref.Kind == "":
-		o.Dir, err = Find(l.Checkout, Reference{Name: ref.Name}, l.fallbacks...)
-	case source.Generator(l.lookup) != nil:
-		artifact, err := source.Open(l.Checkout, l.lookup, ".", l.file)
-		if err != nil {
-			return o, err
-		}
-		return Options{Dir: artifact.Dir, isIgnored: artifact.Lacks}, artifact.Unsupported
-	default:
-		err = check.Omit(check.MissingChart, "the URL of %s %s/%s in spec.chartRef is not in the input; add its manifest, or pass the chart with --charts %[3]s=DIR",
-			ref.Kind, source.Namespace, ref.Name)
-	}
-	return o, err
-}
-
-func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (o Options, err error) {
-	source, err := flux.ReadSource(l.lookup, spec.SourceRef, namespace)
-	if err != nil {
-		return o, err
-	}
-	if source.Unsupported != nil {
-		return o, source.Unsupported
-	}
-	o.defaults = defaultValues{files: spec.ValuesFiles, ignoreMissing: spec.IgnoreMissingFiles}
-	if isPath := source.Kind == "GitRepository" || source.Kind == "Bucket"; !isPath || spec.Chart == "" {
-		o.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart, Version: spec.Version, Repository: source.Spec.URL, Insecure: source.Spec.Insecure}, l.fallbacks...)
-		return o, err
-	}
-	// The chart and its values files are paths in the source, and Flux ignores the version.
-	artifact, notLocal := source.Open(l.Checkout, l.lookup, spec.Chart, l.file)
-	if _, named := l.NamedChart[spec.Chart]; notLocal == nil && !named {
-		o.Dir, o.isIgnored = artifact.Dir, artifact.Lacks
-		o.defaults.read = func(name string) ([]byte, error) { return l.ReadFile(filepath.Join(artifact.Root, name)) }
-		return o, nil
-	}
-	o.defaults.chartPath = spec.Chart
-	if o.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart}, l.fallbacks...); err != nil && source.Found {
-		err = notLocal
-	}
-	return o, err
 }

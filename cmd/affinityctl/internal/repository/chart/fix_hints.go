@@ -23,42 +23,69 @@ func (c *Chart) Trace(templates []Template, results []*check.Result) {
 	if len(results) == 0 {
 		return
 	}
+
 	lines := c.Lines(templates)
 	for _, r := range results {
 		at := slices.IndexFunc(templates, func(t Template) bool { return t.File == r.Source.File })
 		if at < 0 {
 			continue
 		}
-		t := &templates[at]
+		template := &templates[at]
+
+		// A violation points at the Pod spec, and any other result at the whole object.
 		found := region{from: r.Source.Line, to: max(r.Source.Line, r.Source.End)}
 		if len(r.Violations) > 0 {
-			found = t.locate(found.from, found.to, includePath(r))
+			found = template.locate(found.from, found.to, includePath(r))
 		}
-		r.Source.Line, r.Source.End = lines[t.File].Region(found.from, found.to)
+		r.Source.Line, r.Source.End = lines[template.File].Region(found.from, found.to)
+
 		if len(r.Violations) > 0 {
-			found.values = c.sourceSchedulingFields(t, r.Source.Line, found)
-			found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
-			var needsLibrary bool
-			r.FixHint, needsLibrary = c.fixHint(t, r, found)
-			edit := slices.IndexFunc(r.Fixes, func(f review.Fix) bool { return f.Kind == fix.AddConstraints })
-			switch {
-			case r.FixHint == "" || !c.prefersHint(t, r):
-			case !needsLibrary:
-				r.PreferFix(r.FixHint)
-			case !r.Pinned && edit >= 0: // otherwise the verdict's fix stays first
-				r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[edit].Text)
-			}
+			c.addHint(template, r, found)
 		}
-		r.Source.File = stripInstallNumber(t.File)
+		r.Source.File = stripInstallNumber(template.File)
+	}
+}
+
+// addHint sets the FixHint of a result with violations, and makes it the first fix if it is the better one.
+// found is the region of the Pod spec in the rendered template.
+func (c *Chart) addHint(t *Template, r *check.Result, found region) {
+	found.values = c.sourceSchedulingFields(t, r.Source.Line, found)
+	found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
+
+	hint, needsLibrary := c.fixHint(t, r, found)
+	r.FixHint = hint
+	if hint == "" || !c.prefersHint(t, r) {
+		return
+	}
+	if !needsLibrary {
+		r.PreferFix(hint)
+		return
+	}
+
+	// A new dependency is a large change, so offer injection first, if it can reach the Pod.
+	edit := slices.IndexFunc(r.Fixes, func(f review.Fix) bool { return f.Kind == fix.AddConstraints })
+	if !r.Pinned && edit >= 0 {
+		r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[edit].Text)
 	}
 }
 
 // prefersHint reports whether the hint is a better fix than the verdict's. It is not if the chart's
 // constraints are not the cause, or if the hint needs a HelmRelease that may not exist.
 func (c *Chart) prefersHint(t *Template, r *check.Result) bool {
-	needsPostRenderer := r.Pinned && (c.values[delivery.SchedulingKey] == nil || t.Sub)
-	return len(r.Fixes) > 0 && r.Fixes[0].Kind != fix.NameClass && r.Reason != review.BinaryMalformed && r.Reason != review.ClassesConflict &&
-		(!c.plainHelm || !needsPostRenderer)
+	if len(r.Fixes) == 0 {
+		return false
+	}
+	hasOtherCause := r.Fixes[0].Kind == fix.NameClass || r.Reason == review.BinaryMalformed || r.Reason == review.ClassesConflict
+	needsMissingRelease := c.plainHelm && c.needsPostRenderer(t, r)
+	return !hasOtherCause && !needsMissingRelease
+}
+
+// receivesScheduling reports whether the class is delivered as the _scheduling value, which cozy-lib reads.
+func (c *Chart) receivesScheduling() bool { return c.values[delivery.SchedulingKey] != nil }
+
+// needsPostRenderer reports whether neither injection nor a cozy-lib helper can give the Pod its class.
+func (c *Chart) needsPostRenderer(t *Template, r *check.Result) bool {
+	return r.Pinned && (!c.receivesScheduling() || t.Sub)
 }
 
 // includePath returns the path of the object in which the chart should include a helper.
@@ -73,6 +100,8 @@ func includePath(r *check.Result) string {
 	}
 }
 
+// enclosingPath returns the parent of a nodeSelector, or the affinity field that has a required node affinity.
+// It returns any other path unchanged.
 func enclosingPath(path string) string {
 	path = strings.TrimSuffix(path, ".nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution")
 	if at := strings.LastIndex(path, "."); at >= 0 && strings.HasSuffix(path, ".nodeSelector") {
@@ -81,40 +110,64 @@ func enclosingPath(path string) string {
 	return path
 }
 
-// fixHint tells the user how to fix a violation. It never suggests the delivery that is already in use,
-// or one that cannot reach the Pod. Suggested includes use $ as the root context, which also works
-// inside range and with. An include helps only if the class is delivered as _scheduling. needsLibrary is true
-// if the chart would first have to depend on cozy-lib.
-func (c *Chart) fixHint(t *Template, r *check.Result, found region) (_ string, needsLibrary bool) {
-	where, first := includePath(r), &r.Violations[0]
-	inject := c.injectHint(r)
-	postRender := "set " + delivery.FormAnnotation + ": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
-	switch usesScheduling := c.values[delivery.SchedulingKey] != nil; {
-	case r.Reason == review.ClassReserved || r.Class == "":
+// fixHint tells the user how to fix a violation. It never suggests the delivery that is already in use, or one
+// that cannot reach the Pod. needsLibrary is true if the chart would first have to depend on cozy-lib.
+func (c *Chart) fixHint(t *Template, r *check.Result, found region) (hint string, needsLibrary bool) {
+	if r.Reason == review.ClassReserved || r.Class == "" {
 		return "", false // the chart does not lack a class, and the message has the fix
-	case first.Key != "" && first.Got != "" && first.Got != affinityclass.NotImplied:
-		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", where, first.Key, first.Got), false
+	}
+	if hint := c.contradictionHint(r); hint != "" {
+		return hint, false
+	}
+	if hint := c.deliveryHint(t, r); hint != "" {
+		return hint, false
+	}
+
+	// The template receives the class as _scheduling, and only has to render it.
+	if c.dependsOnLibrary() {
+		return c.includeHint(r, found), false
+	}
+	hint = "make cozy-lib a dependency of the chart; then, " + c.includeHint(r, found)
+	if found.hasSchedulingFields() && !r.Pinned {
+		hint += "; or keep the templates and " + c.injectHint(r)
+	}
+	return hint, true
+}
+
+// contradictionHint returns the hint for a Pod whose own constraints contradict its class, or "".
+func (c *Chart) contradictionHint(r *check.Result) string {
+	first := &r.Violations[0]
+	hasOtherValue := first.Key != "" && first.Got != "" && first.Got != affinityclass.NotImplied
+	switch {
+	case hasOtherValue:
+		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", includePath(r), first.Key, first.Got)
 	case c.injected && !r.Pinned:
-		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", where), false
+		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", includePath(r))
+	}
+	return ""
+}
+
+// deliveryHint returns the hint for a Pod that the present delivery does not reach. It returns "" if the
+// Pod's template receives the class as _scheduling.
+func (c *Chart) deliveryHint(t *Template, r *check.Result) string {
+	where := includePath(r)
+	inject := c.injectHint(r)
+	switch {
 	case r.Pinned && c.delivery == delivery.PostRenderer:
-		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where), false
-	case r.Pinned && (!usesScheduling || t.Sub):
-		return "DaemonSet Pods and Pods with nodeName are not injected: " + postRender, false
+		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where)
+	case c.needsPostRenderer(t, r):
+		return "DaemonSet Pods and Pods with nodeName are not injected: set " + delivery.FormAnnotation +
+			": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
 	case c.delivery == delivery.PostRenderer:
-		return "the post renderer cannot reach " + where + ": " + inject, false
+		return "the post renderer cannot reach " + where + ": " + inject
 	case c.delivery == delivery.Values:
-		return fmt.Sprintf("%s does not render a value that receives the class: render one there, or %s; postRenderer is another choice", where, inject), false
-	case !usesScheduling:
-		return fmt.Sprintf("the chart does not receive the class: %s, or run affinityctl deliver --chart %s for another way", inject, c.options.Dir), false
+		return fmt.Sprintf("%s does not render a value that receives the class: render one there, or %s; postRenderer is another choice", where, inject)
+	case !c.receivesScheduling():
+		return fmt.Sprintf("the chart does not receive the class: %s, or run affinityctl deliver --chart %s for another way", inject, c.options.Dir)
 	case t.Sub:
-		return "a subchart does not receive the class: " + inject + ", or pass the class in the subchart's values", false
+		return "a subchart does not receive the class: " + inject + ", or pass the class in the subchart's values"
 	}
-	dependency := c.dependencyHint()
-	text := dependency + c.includeHint(r, found)
-	if dependency != "" && found.hasSchedulingFields() && !r.Pinned {
-		text += "; or keep the templates and " + inject
-	}
-	return text, dependency != ""
+	return ""
 }
 
 // injectHint says how to have the class injected, which needs no change to the chart.
@@ -125,25 +178,31 @@ func (c *Chart) injectHint(r *check.Result) string {
 	return "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
 }
 
+// includeHint says which cozy-lib helper to include, and where. The include uses $ as the root context, which
+// also works inside range and with.
 func (c *Chart) includeHint(r *check.Result, found region) string {
 	where := includePath(r)
 	indent := found.indent + 2*found.missing
 	if r.Place == nil || !r.Place.Custom {
 		return podSpecHint(where, indent, found)
 	}
-	selector, affinity := r.Place.NodeSelector, enclosingPath(r.Place.NodeAffinity)
+
+	// The helper for a custom resource depends on how its scheduling fields are arranged.
+	selector := r.Place.NodeSelector
+	affinity := enclosingPath(r.Place.NodeAffinity)
 	switch {
 	case selector == affinity: // the resource has no scheduling fields
 		return fmt.Sprintf("no cozy-lib helper covers these Pods: set %s, see docs/guides/charts.md", selector)
-	case enclosingPath(selector)+".affinity" == affinity:
+	case enclosingPath(selector)+".affinity" == affinity: // as in a Pod spec
 		return podSpecHint(enclosingPath(selector), indent, found)
-	case enclosingPath(selector) == affinity && strings.HasSuffix(selector, ".nodeSelector"):
+	case enclosingPath(selector) == affinity && strings.HasSuffix(selector, ".nodeSelector"): // nodeSelector and nodeAffinity are siblings
 		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with nodeSelectorTerms also needs "cozy-lib.scheduling.nodeAffinity" there`, affinity, indent)
 	default:
 		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeAffinity" $ | nindent %d }}`, affinity, indent)
 	}
 }
 
+// podSpecHint is includeHint for a Pod spec. If the template has its own scheduling fields, they must be merged.
 func podSpecHint(where string, indent int, found region) string {
 	if own, replaced := found.ownValues(); own != "" {
 		return fmt.Sprintf(`in %s, in place of %s, {{- include "cozy-lib.scheduling.merge" (list $ %s) | nindent %d }}`, where, replaced, own, indent)
@@ -154,12 +213,12 @@ func podSpecHint(where string, indent int, found region) string {
 	return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`, where, indent)
 }
 
-// dependencyHint returns the advice to add cozy-lib, or "" if the chart already depends on it.
-func (c *Chart) dependencyHint() string {
+// dependsOnLibrary reports whether cozy-lib is a dependency of the chart.
+func (c *Chart) dependsOnLibrary() bool {
 	for _, d := range c.chart.Dependencies() {
 		if d.Name() == "cozy-lib" {
-			return ""
+			return true
 		}
 	}
-	return "make cozy-lib a dependency of the chart; then, "
+	return false
 }

@@ -31,6 +31,7 @@ type helmTests struct {
 	} `json:"filters"`
 }
 
+// runs reports whether the named test hook is run. If a filter includes some tests, only those are.
 func (t *helmTests) runs(name string) bool {
 	var included []string
 	for _, filter := range t.Filters {
@@ -52,11 +53,18 @@ func (s *releaseSpec) creates(d *manifest.Document, skipped string, runsAllHooks
 		return true
 	}
 	return slices.ContainsFunc(strings.Split(d.Object.Annotations[hookAnnotation], ","), func(event string) bool {
-		action := strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(event)), "pre-"), "post-")
+		action := actionOf(event)
 		return action != skipped && (runsAllHooks || s.runsHook(action, d.Object.Name))
 	})
 }
 
+// actionOf returns the action of a hook's event: "install" for "pre-install" and "post-install".
+func actionOf(event string) string {
+	event = strings.ToLower(strings.TrimSpace(event))
+	return strings.TrimPrefix(strings.TrimPrefix(event, "pre-"), "post-")
+}
+
+// runsHook reports whether helm-controller can run the named hook of an action.
 func (s *releaseSpec) runsHook(action, name string) bool {
 	switch action {
 	case "install":

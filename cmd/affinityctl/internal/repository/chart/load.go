@@ -27,8 +27,10 @@ func (o *Options) loadChart() (*helmchart.Chart, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if o.isIgnored != nil {
-		c.Templates = slices.DeleteFunc(c.Templates, func(file *common.File) bool { return o.isIgnored(filepath.Join(kustomize.Resolve(o.Dir), file.Name)) })
+		dir := kustomize.Resolve(o.Dir)
+		c.Templates = slices.DeleteFunc(c.Templates, func(file *common.File) bool { return o.isIgnored(filepath.Join(dir, file.Name)) })
 	}
 	return c, o.defaults.applyTo(c)
 }
@@ -38,11 +40,14 @@ func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart
 	if slices.Contains(parents, dir) {
 		return nil, fmt.Errorf("%s depends on itself", dir)
 	}
-	for _, file := range []string{dir, filepath.Join(dir, ".helmignore"), filepath.Join(dir, "Chart.yaml")} { // Helm checks the others itself
+
+	// Reading a special file such as a FIFO could block. Helm checks the other files itself.
+	for _, file := range []string{dir, filepath.Join(dir, ".helmignore"), filepath.Join(dir, "Chart.yaml")} {
 		if info, err := os.Stat(file); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			return nil, check.Omit(check.InvalidInput, "%s is not a regular file, and was not read", file)
 		}
 	}
+
 	c, err := loader.Load(dir)
 	if err != nil {
 		return nil, err
@@ -57,20 +62,26 @@ func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart
 // addDependency adds a dependency to the last chart of parents, unless charts/ has it.
 func (o *Options) addDependency(c *helmchart.Chart, wanted Reference, parents []string) error {
 	dir := parents[len(parents)-1]
-	// A package and the chart that the user names are installed as they are, with any version.
-	asItIs := o.FindDependency == nil || !checkout.IsChart(dir)
-	var others []*helmchart.Chart
-	for _, d := range c.Dependencies() {
-		if d.Name() == wanted.Name && (asItIs || wanted.accepts(d.Metadata.Version)) {
+
+	// Look in charts/. A package and the chart that the user names are installed as they are, with any version.
+	acceptsAnyVersion := o.FindDependency == nil || !checkout.IsChart(dir)
+	var stale []*helmchart.Chart
+	for _, subchart := range c.Dependencies() {
+		if subchart.Name() != wanted.Name {
+			continue
+		}
+		if acceptsAnyVersion || wanted.accepts(subchart.Metadata.Version) {
 			return nil
 		}
-		if d.Name() == wanted.Name && !isDeclared(c, d) {
-			others = append(others, d)
+		if !isDeclared(c, subchart) { // a chart may depend on two versions of another
+			stale = append(stale, subchart)
 		}
 	}
-	if len(others) > 0 {
-		return wrongVersion(dir, wanted, others[0])
+	if len(stale) > 0 {
+		return wrongVersion(dir, wanted, stale[0])
 	}
+
+	// Load a copy from elsewhere.
 	if o.FindDependency == nil || wanted.Repository == "" {
 		return fmt.Errorf("dependency %s is not in charts/: run helm dependency build", wanted.Name)
 	}
@@ -85,6 +96,7 @@ func (o *Options) addDependency(c *helmchart.Chart, wanted Reference, parents []
 	if !wanted.accepts(dependency.Metadata.Version) {
 		return wrongVersion(dir, wanted, dependency)
 	}
+
 	c.AddDependency(dependency)
 	return nil
 }
@@ -111,6 +123,7 @@ type defaultValues struct {
 	chartPath string
 }
 
+// applyTo replaces the chart's default values by the merged files, unless those are empty.
 func (d *defaultValues) applyTo(c *helmchart.Chart) error {
 	var merged map[string]any
 	for _, name := range d.files {
@@ -118,15 +131,17 @@ func (d *defaultValues) applyTo(c *helmchart.Chart) error {
 		if errors.Is(err, fs.ErrNotExist) && d.ignoreMissing {
 			continue
 		}
-		var values map[string]any
-		if err == nil {
-			values, err = loader.LoadValues(bytes.NewReader(text))
+		if err != nil {
+			return fmt.Errorf("valuesFiles: %s: %w", name, err)
 		}
+
+		values, err := loader.LoadValues(bytes.NewReader(text))
 		if err != nil {
 			return fmt.Errorf("valuesFiles: %s: %w", name, err)
 		}
 		merged = loader.MergeMaps(merged, values)
 	}
+
 	if len(merged) > 0 {
 		c.Values = merged
 	}
@@ -137,10 +152,12 @@ func (d *defaultValues) readFile(c *helmchart.Chart, name string) ([]byte, error
 	if d.read != nil {
 		return d.read(name)
 	}
+
 	relative, err := filepath.Rel(filepath.Join("/", d.chartPath), filepath.Join("/", name))
 	if err != nil || !filepath.IsLocal(relative) {
 		return nil, errors.New("the file is outside the chart, and the chart's repository is not in the input")
 	}
+
 	at := slices.IndexFunc(c.Raw, func(file *common.File) bool { return file.Name == filepath.ToSlash(relative) })
 	if at < 0 {
 		return nil, fs.ErrNotExist
@@ -161,6 +178,8 @@ func dropExternalSchemas(c *helmchart.Chart) (dropped bool, err error) {
 	if c.Schema == nil {
 		return dropped, nil
 	}
+
+	// Compile the schema with a loader that records any attempt to load another document.
 	const location = "file:///values.schema.json" // as in Helm
 	var external refusingLoader
 	compiler := jsonschema.NewCompiler()
@@ -172,6 +191,7 @@ func dropExternalSchemas(c *helmchart.Chart) (dropped bool, err error) {
 	if err == nil {
 		_, err = compiler.Compile(location)
 	}
+
 	if external.called {
 		c.Schema = nil
 		return true, nil

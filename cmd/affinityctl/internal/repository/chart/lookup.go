@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -28,8 +29,8 @@ type Lookup struct {
 	Failed error
 
 	objects map[check.Key][]manifest.Document // by kind and name, and by kind alone
-	unknown []audit.Object
-	absent  []string // the objects that templates did not find among the complete given ones
+	unknown []audit.Object                    // the lookups that had no data source
+	absent  []string                          // the objects that templates did not find among the complete given ones
 }
 
 // Give adds objects for lookups to find.
@@ -62,17 +63,25 @@ func (l *Lookup) addValuesSources(documents []manifest.Document) []manifest.Docu
 func (l *Lookup) templateFunc() Finder {
 	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
 		found, err := l.find(apiVersion, kind, namespace, name)
-		if err == nil && len(found) == 0 && l.Known {
-			l.absent = append(l.absent, describeLookup(kind, namespace, name))
-		}
-		if asked := (audit.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name}); err == nil &&
-			len(found) == 0 && !l.Known && l.Cluster == nil && !slices.Contains(l.unknown, asked) {
-			l.unknown = append(l.unknown, asked)
+		if err == nil && len(found) == 0 {
+			l.recordMiss(audit.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name})
 		}
 		return found, err
 	}
 }
 
+// recordMiss records a lookup that found nothing. The object is absent if the given objects are complete, and
+// unknown if there was no cluster to query either.
+func (l *Lookup) recordMiss(object audit.Object) {
+	switch {
+	case l.Known:
+		l.absent = append(l.absent, describeLookup(object.Kind, object.Namespace, object.Name))
+	case l.Cluster == nil && !slices.Contains(l.unknown, object):
+		l.unknown = append(l.unknown, object)
+	}
+}
+
+// find is a Finder that queries the cluster, and then the given objects.
 func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any, error) {
 	if l.Cluster != nil {
 		found, err := l.Cluster(apiVersion, kind, namespace, name)
@@ -81,6 +90,7 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 			return found, err
 		}
 	}
+
 	wanted := schema.FromAPIVersionAndKind(apiVersion, kind).GroupKind()
 	var items []any
 	for _, d := range l.objects[check.Key{GroupKind: wanted, Name: name}] {
@@ -93,6 +103,7 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 		}
 		items = append(items, content)
 	}
+
 	if len(items) == 0 {
 		return map[string]any{}, nil
 	}
@@ -105,16 +116,19 @@ func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text
 	if err != nil {
 		return "", false, fmt.Errorf("read %s %s/%s: %w", from.Kind, namespace, from.Name, err)
 	}
-	key := from.ValuesKey
-	if key == "" {
-		key = "values.yaml"
-	}
+
+	key := cmp.Or(from.ValuesKey, "values.yaml")
 	for _, field := range []string{"stringData", "data", "binaryData"} {
 		data, _ := object[field].(map[string]any)
-		if text, found = data[key].(string); !found {
+		text, found := data[key].(string)
+		if !found {
 			continue
 		}
-		if isEncoded := from.Kind == "Secret" && field == "data" || field == "binaryData"; isEncoded && !check.IsEncrypted(text) {
+
+		// SOPS may have encrypted the text before or after it was encoded.
+		isSecretData := from.Kind == "Secret" && field == "data"
+		isEncoded := isSecretData || field == "binaryData"
+		if isEncoded && !check.IsEncrypted(text) {
 			decoded, err := base64.StdEncoding.DecodeString(text)
 			if err != nil {
 				return "", false, err

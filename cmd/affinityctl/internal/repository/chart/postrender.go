@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/api/resource"
 	"sigs.k8s.io/kustomize/api/types"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file applies the Kustomize post renderers of a HelmRelease to the rendered chart.
@@ -45,37 +48,50 @@ func applyPostRenderers(documents []manifest.Document, renderers []kustomization
 	return documents, nil
 }
 
-// withPositions converts the output of kustomize, which has the order of its input but may lack some objects.
-func withPositions(made []*resource.Resource, input []manifest.Document, namespace string) (documents []manifest.Document, _ error) {
-	for i, object := range made {
-		if len(made) != len(input) {
-			i = max(0, slices.IndexFunc(input, func(d manifest.Document) bool {
-				return d.Object.Kind == object.GetKind() && d.Object.Name == object.GetName()
-			}))
+// withPositions converts the output of kustomize to documents with the positions of its input. The output has
+// the order of the input, but lacks the objects that a patch deleted.
+func withPositions(output []*resource.Resource, input []manifest.Document, namespace string) ([]manifest.Document, error) {
+	var documents []manifest.Document
+	for i, object := range output {
+		original := input[0]
+		if len(output) == len(input) {
+			original = input[i]
+		} else if at := slices.IndexFunc(input, func(d manifest.Document) bool { return isSameObject(&d, object) }); at >= 0 {
+			original = input[at]
 		}
+
+		// Read the object again, because a patch may change its kind or namespace.
 		text, err := object.MarshalJSON()
 		if err != nil {
 			return nil, err
 		}
-		read, err := manifest.Read(input[i].File, bytes.NewReader(text), manifest.DefaultNamespace(namespace)) // a patch may change the kind or namespace
+		patched, err := manifest.Read(original.File, bytes.NewReader(text), manifest.DefaultNamespace(namespace))
 		if err != nil {
 			return nil, err
 		}
-		for _, d := range read {
-			changed := input[i]
-			changed.JSON, changed.APIVersion, changed.Object, changed.Defaulted = d.JSON, d.APIVersion, d.Object, d.Defaulted
+
+		for _, d := range patched {
+			changed := original
+			changed.JSON = d.JSON
+			changed.APIVersion = d.APIVersion
+			changed.Object = d.Object
+			changed.Defaulted = d.Defaulted
 			documents = append(documents, changed)
 		}
 	}
 	return documents, nil
 }
 
+func isSameObject(d *manifest.Document, object *resource.Resource) bool {
+	return d.Object.Kind == object.GetKind() && d.Object.Name == object.GetName()
+}
+
+// apply builds the documents with kustomize, in a file system in memory.
 func (k *kustomization) apply(documents []manifest.Document) ([]*resource.Resource, error) {
 	var objects []byte
 	for i := range documents {
 		objects = fmt.Appendf(objects, "---\n%s\n", documents[i].JSON)
 	}
-	files := filesys.MakeFsInMemory()
 	settings, err := json.Marshal(map[string]any{
 		"apiVersion": types.KustomizationVersion, "kind": types.KustomizationKind,
 		"resources": []string{"objects.yaml"}, "patches": k.Kustomize.Patches, "images": k.Kustomize.Images,
@@ -83,14 +99,67 @@ func (k *kustomization) apply(documents []manifest.Document) ([]*resource.Resour
 	if err != nil {
 		return nil, err
 	}
+
+	files := filesys.MakeFsInMemory()
 	for name, text := range map[string][]byte{"kustomization.yaml": settings, "objects.yaml": objects} {
 		if err := files.WriteFile(name, text); err != nil {
 			return nil, err
 		}
 	}
+
 	made, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(files, ".")
 	if err != nil {
 		return nil, err
 	}
 	return made.Resources(), nil
+}
+
+// postRender applies the post renderers to a chart's objects, and adds the metadata that helm-controller adds.
+// A post renderer adds that metadata too, so the hooks that skip post rendering do not belong to the release.
+func (s *releaseSpec) postRender(documents []manifest.Document, release *lineage.Object, namespace string) ([]manifest.Document, error) {
+	metadata := s.CommonMetadata
+	metadata.Labels = labels.Merge(metadata.Labels, labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace})
+
+	together, separate, untouched := s.groupForPostRendering(documents)
+	var finished []manifest.Document
+	for _, batch := range [][]manifest.Document{together, separate} {
+		patched, err := applyPostRenderers(batch, s.PostRenderers, namespace)
+		if err != nil {
+			return nil, err
+		}
+		for i := range patched {
+			labelled, err := metadata.AddTo(&patched[i])
+			if err != nil {
+				return nil, patched[i].WrapError(err)
+			}
+			finished = append(finished, *labelled)
+		}
+	}
+	return append(finished, untouched...), nil
+}
+
+// groupForPostRendering splits a chart's objects by spec.postRenderStrategy: those for the main run of the
+// post renderers, the hooks for a second run, and the hooks that are not post rendered.
+func (s *releaseSpec) groupForPostRendering(documents []manifest.Document) (together, separate, untouched []manifest.Document) {
+	counts := map[check.Key]int{}
+	for i := range documents {
+		counts[check.KeyOf(documents[i].Object)]++
+	}
+
+	for _, d := range documents {
+		key := check.KeyOf(d.Object)
+		sharesName := counts[key] > 1 // kustomize rejects that within one run
+		switch {
+		case !isHook(&d):
+			together = append(together, d)
+		case s.PostRenderStrategy == "nohooks":
+			untouched = append(untouched, d)
+		case s.PostRenderStrategy == "separate" || sharesName:
+			separate = append(separate, d)
+			counts[key]--
+		default:
+			together = append(together, d)
+		}
+	}
+	return together, separate, untouched
 }

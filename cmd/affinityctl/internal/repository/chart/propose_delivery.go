@@ -20,9 +20,11 @@ import (
 // it. Next it uses every value, including those of subcharts, that is named like a Pod scheduling
 // field. The last resort is a post renderer. The notes list what the user should review.
 func (c *Chart) Propose() (proposal delivery.Delivery, notes []string, err error) {
-	if c.dependencyHint() == "" {
+	if c.dependsOnLibrary() {
 		return delivery.Delivery{Form: delivery.Scheduling}, nil, nil
 	}
+
+	// Compute all values, including the defaults of the subcharts.
 	fresh, err := loader.Load(c.options.Dir)
 	if err != nil {
 		return proposal, nil, err
@@ -35,6 +37,7 @@ func (c *Chart) Propose() (proposal delivery.Delivery, notes []string, err error
 	if err != nil {
 		return proposal, nil, fmt.Errorf("chart %s: values: %w", c.options.Dir, err)
 	}
+
 	found := pathCollector{paths: map[string]delivery.Part{}}
 	found.collect(all, nil)
 	if len(found.paths) == 0 {
@@ -52,20 +55,25 @@ type pathCollector struct {
 	notes []string
 }
 
+// collect searches the values at a path, and those below them.
 func (p *pathCollector) collect(values map[string]any, path []string) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		here := append(slices.Clone(path), strings.ReplaceAll(key, ".", `\.`))
-		part, value := delivery.Part(key), values[key]
-		switch below, isMap := value.(map[string]any); {
-		case len(path) > 0 && key == "global" || strings.ContainsAny(key, "[]") || key == "":
-			// Helm copies the global values to every subchart.
-		case acceptsPart(part, value):
-			p.paths[strings.Join(here, ".")] = part
+		isCopyOfGlobal := len(path) > 0 && key == "global" // Helm copies the global values to every subchart
+		fitsInPath := key != "" && !strings.ContainsAny(key, "[]")
+		if isCopyOfGlobal || !fitsInPath {
+			continue
+		}
+
+		value := values[key]
+		keyPath := append(slices.Clone(path), strings.ReplaceAll(key, ".", `\.`))
+		if part := delivery.Part(key); acceptsPart(part, value) {
+			name := strings.Join(keyPath, ".")
+			p.paths[name] = part
 			if list, ok := value.([]any); ok && len(list) > 0 {
-				p.notes = append(p.notes, fmt.Sprintf("%s: a class with tolerations replaces the chart's default ones; copy them to the values of the release", strings.Join(here, ".")))
+				p.notes = append(p.notes, fmt.Sprintf("%s: a class with tolerations replaces the chart's default ones; copy them to the values of the release", name))
 			}
-		case isMap:
-			p.collect(below, here)
+		} else if below, isMap := value.(map[string]any); isMap {
+			p.collect(below, keyPath)
 		}
 	}
 }

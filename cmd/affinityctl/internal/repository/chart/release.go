@@ -6,32 +6,33 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 
 	"github.com/go-json-experiment/json/jsontext"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Release returns a HelmRelease that installs the chart with the given class and extra annotations.
+// Release returns a HelmRelease that installs the chart with the given class and extra annotations. It also
+// records in the Chart that the user wrote no HelmRelease.
 func (c *Chart) Release(class string, annotations map[string]string) (*manifest.Document, error) {
-	c.plainHelm, c.runsAllHooks = len(annotations) == 0, true
-	noted := map[string]string{}
+	c.plainHelm = len(annotations) == 0
+	c.runsAllHooks = true
+
+	allAnnotations := map[string]string{}
 	if class != "" {
-		noted[policy.ClassAnnotation] = class
+		allAnnotations[policy.ClassAnnotation] = class
 	}
-	for key, value := range annotations {
-		noted[key] = value
-	}
+	maps.Copy(allAnnotations, annotations)
+
 	text, err := json.Marshal(map[string]any{
 		"apiVersion": lineage.HelmRelease.Group + "/v2", "kind": lineage.HelmRelease.Kind,
-		"metadata": map[string]any{"name": c.options.Release, "namespace": c.options.Namespace, "annotations": noted},
+		"metadata": map[string]any{"name": c.options.Release, "namespace": c.options.Namespace, "annotations": allAnnotations},
 		"spec":     map[string]any{"chart": map[string]any{"spec": map[string]any{"chart": c.chart.Name()}}, "values": c.values},
 	})
 	if err != nil {
@@ -76,6 +77,7 @@ func readSpec(release *manifest.Document) (*releaseSpec, error) {
 			Values json.RawMessage `json:"values"`
 		} `json:"spec"`
 	}
+
 	err := errors.Join(json.Unmarshal(release.JSON, &object), json.Unmarshal(release.JSON, &raw))
 	if err == nil {
 		object.Spec.userValues, err = withoutClass(raw.Spec.Values, release.Object.Annotations)
@@ -88,8 +90,10 @@ func readSpec(release *manifest.Document) (*releaseSpec, error) {
 
 // withoutClass returns the release's values as the user wrote them, before the class was delivered.
 func withoutClass(given json.RawMessage, annotations map[string]string) (map[string]any, error) {
+	// Delivering no class removes what an earlier delivery added.
 	form := delivery.Delivery{Form: delivery.Scheduling}
 	before, _ := form.Deliver(delivery.Release{Values: jsontext.Value(given), Record: annotations[delivery.RecordAnnotation]}, nil)
+
 	values := map[string]any{}
 	if len(before.Values) == 0 {
 		return values, nil
@@ -130,44 +134,6 @@ func (s *releaseSpec) namespace(release *manifest.Document) string {
 		return s.TargetNamespace
 	}
 	return release.Object.Namespace
-}
-
-// finish applies the post renderers to a chart's objects, and adds the metadata that helm-controller adds.
-// A post renderer adds that metadata too, so the hooks that skip post rendering do not belong to the release.
-func (s *releaseSpec) finish(documents []manifest.Document, release *lineage.Object, namespace string) ([]manifest.Document, error) {
-	counts := map[check.Key]int{}
-	for i := range documents {
-		counts[check.KeyOf(documents[i].Object)]++
-	}
-	var together, separate, untouched, finished []manifest.Document
-	for _, d := range documents {
-		sharesName := counts[check.KeyOf(d.Object)] > 1 // kustomize rejects that within one run
-		switch {
-		case isHook(&d) && s.PostRenderStrategy == "nohooks":
-			untouched = append(untouched, d)
-		case isHook(&d) && (s.PostRenderStrategy == "separate" || sharesName):
-			separate = append(separate, d)
-			counts[check.KeyOf(d.Object)]--
-		default:
-			together = append(together, d)
-		}
-	}
-	metadata := s.CommonMetadata
-	metadata.Labels = labels.Merge(metadata.Labels, labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace})
-	for _, batch := range [][]manifest.Document{together, separate} {
-		batch, err := applyPostRenderers(batch, s.PostRenderers, namespace)
-		if err != nil {
-			return nil, err
-		}
-		for i := range batch {
-			labelled, err := metadata.AddTo(&batch[i])
-			if err != nil {
-				return nil, batch[i].WrapError(err)
-			}
-			finished = append(finished, *labelled)
-		}
-	}
-	return append(finished, untouched...), nil
 }
 
 // chartBaseName returns the last element of a chart name, which may be a path.

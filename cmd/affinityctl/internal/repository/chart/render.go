@@ -2,13 +2,16 @@ package chart
 
 import (
 	"errors"
+	"fmt"
 	"path"
 	"regexp"
 	"strings"
 	"text/template"
 
 	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/common/util"
 	helmchart "helm.sh/helm/v4/pkg/chart/v2"
+	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 	"helm.sh/helm/v4/pkg/engine"
 )
 
@@ -30,6 +33,7 @@ func (c *Chart) render(mark func(name, source string) string) (map[string]string
 	if mark != nil {
 		markAll(fresh, mark)
 	}
+
 	rendering := engine.Engine{}
 	if c.lookup != nil {
 		rendering.CustomTemplateFuncs = template.FuncMap{"lookup": c.lookup}
@@ -41,6 +45,7 @@ func (c *Chart) render(mark func(name, source string) string) (map[string]string
 	return rendered, nil
 }
 
+// markAll applies mark to the source of each template of a chart and its subcharts.
 func markAll(c *helmchart.Chart, mark func(name, source string) string) {
 	for i, file := range c.Templates {
 		if strings.HasPrefix(path.Base(file.Name), "_") {
@@ -70,4 +75,40 @@ func (c *Chart) formatRenderError(err error) error {
 	text := lineBreaks.ReplaceAllString(strings.TrimSpace(err.Error()), ": ")
 	prefix := regexp.MustCompile(`\b` + regexp.QuoteMeta(c.chart.Name()) + `/((?:charts/[^/\s]+/)*templates/)`)
 	return errors.New(prefix.ReplaceAllStringFunc(text, func(found string) string { return stripInstallNumber(c.filePath(found)) + "/" }))
+}
+
+// renderValues returns the top-level object that templates see. loaded is a copy of the chart, which Helm
+// modifies. The steps are those of action.Install in Helm 4.2.
+func (c *Chart) renderValues(loaded *helmchart.Chart) (common.Values, error) {
+	values := cloneValues(c.values)
+	if err := chartutil.ProcessDependencies(loaded, values); err != nil {
+		return nil, fmt.Errorf("chart %s: dependencies: %w", c.options.Dir, err)
+	}
+
+	release := common.ReleaseOptions{
+		Name:      c.options.Release,
+		Namespace: c.options.Namespace,
+		Revision:  1,
+		IsInstall: !c.options.isUpgrade,
+		IsUpgrade: c.options.isUpgrade,
+	}
+	if release.IsUpgrade {
+		release.Revision = 2
+	}
+
+	if !c.options.skipSchema {
+		dropped, err := dropExternalSchemas(loaded)
+		if err != nil {
+			return nil, fmt.Errorf("chart %s: %w", c.options.Dir, err)
+		}
+		if dropped {
+			c.skippedSchema = true
+		}
+	}
+
+	all, err := util.ToRenderValuesWithSchemaValidation(loaded, values, release, c.capabilities, c.options.skipSchema)
+	if err != nil {
+		return nil, fmt.Errorf("chart %s: %w", c.options.Dir, err)
+	}
+	return all, nil
 }

@@ -8,25 +8,37 @@ import (
 	"text/template/parse"
 )
 
+// This file finds the template line that produced each rendered line. It renders the chart again with a
+// marker, shown here as <N>, before each line of text and each action:
+//
+//	marked template                          output
+//	<1>spec:                                 <1>spec:
+//	<2>  selector: <2>{{ include "labels" }} <2>  selector: <2>
+//	                                             app: web
+//
+// The last line of the output has no marker, so it belongs to the previous one, line 2.
+
 // Lines maps the rendered lines of a template to its source lines. The zero value maps every line to
 // the whole file.
 type Lines struct {
-	of    []int // source line for each rendered line, indexed from 0
-	total int   // number of source lines
+	sourceLines []int // for each rendered line, indexed from 0
+	total       int   // number of source lines
 }
 
 // Region returns the first and last source line that produced a range of rendered lines. All lines
 // count from 1.
 func (l *Lines) Region(from, to int) (first, last int) {
-	first, last = 0, 0
-	for line := from; line <= to && line <= len(l.of); line++ {
-		if source := l.of[line-1]; source > 0 {
-			if first == 0 || source < first {
-				first = source
-			}
-			last = max(last, source)
+	for line := from; line <= min(to, len(l.sourceLines)); line++ {
+		source := l.sourceLines[line-1]
+		if source == 0 {
+			continue // the line comes before the first marker
 		}
+		if first == 0 || source < first {
+			first = source
+		}
+		last = max(last, source)
 	}
+
 	if first == 0 {
 		return 1, max(1, l.total)
 	}
@@ -42,11 +54,12 @@ func (c *Chart) Lines(templates []Template) map[string]*Lines {
 		totals[name] = strings.Count(strings.TrimRight(source, "\n"), "\n") + 1
 		return withMarks(source)
 	})
+
 	found := map[string]*Lines{}
 	for _, t := range templates {
 		lines := &Lines{total: totals[t.name]}
 		if err == nil {
-			lines.of = readMarks(normalizeSeparators(marked[t.name]), strings.Count(t.Text, "\n"))
+			lines.sourceLines = readMarks(normalizeSeparators(marked[t.name]), strings.Count(t.Text, "\n"))
 		}
 		found[t.File] = lines
 	}
@@ -70,24 +83,24 @@ func readMarks(text string, newlines int) []int {
 	if strings.Count(text, "\n") != newlines {
 		return nil
 	}
-	var of []int
-	current := 0
+
+	var sourceLines []int
+	lastMark := 0
 	for line := range strings.SplitSeq(text, "\n") {
-		marks := mark.FindAllStringSubmatch(line, -1)
-		source := current
-		for i, m := range marks {
-			current, _ = strconv.Atoi(m[1]) // the pattern matches only digits
+		source := lastMark
+		for i, match := range mark.FindAllStringSubmatch(line, -1) {
+			lastMark, _ = strconv.Atoi(match[1]) // the pattern matches only digits
 			if i == 0 || source == 0 {
-				source = current
+				source = lastMark // the first marker of a line counts
 			}
 		}
-		of = append(of, source)
+		sourceLines = append(sourceLines, source)
 	}
-	return of
+	return sourceLines
 }
 
-// withMarks inserts a marker before each line of text and each action. It returns a source that does
-// not parse unchanged.
+// withMarks inserts a marker before each line of text and each action. If the source does not parse, it is
+// returned unchanged.
 func withMarks(source string) string {
 	tree := parse.New("template")
 	tree.Mode = parse.SkipFuncCheck
@@ -95,8 +108,11 @@ func withMarks(source string) string {
 	if _, err := tree.Parse(source, "", "", trees); err != nil {
 		return source
 	}
+
 	m := &marker{source: source}
 	m.markList(tree.Root)
+
+	// The parser has moved each define block to a tree of its own. Write those back without markers.
 	var b strings.Builder
 	for name, other := range trees {
 		if other != tree {

@@ -32,10 +32,12 @@ func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Docum
 	if err := c.override(overrides); err != nil {
 		return nil, fmt.Errorf("values of chart %s: %w", o.Dir, err)
 	}
+
 	templates, err := c.Render()
 	if err != nil {
 		return nil, err
 	}
+
 	lines := c.Lines(templates)
 	var all []manifest.Document
 	for _, t := range templates {
@@ -46,6 +48,7 @@ func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Docum
 		if err != nil {
 			return nil, err
 		}
+
 		for _, d := range documents {
 			line, end := lines[t.File].Region(d.Line, max(d.Line, d.End))
 			all = append(all, manifest.Document{
@@ -56,12 +59,14 @@ func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Docum
 	return all, c.findUnknownValue(nil, all)
 }
 
+// override merges the overrides into the chart's values.
 func (c *Chart) override(o Overrides) error {
 	inline, err := parseValues(string(o.Values))
 	if err != nil {
 		return err
 	}
 	c.values = loader.MergeMaps(c.values, inline)
+
 	for _, one := range o.Set {
 		err = errors.Join(err, strvals.ParseInto(one, c.values))
 	}

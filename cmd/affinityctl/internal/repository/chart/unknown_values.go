@@ -19,25 +19,45 @@ var (
 	comparison     = regexp.MustCompile(`\b(eq|ne|lt|le|gt|ge|has|hasPrefix|hasSuffix|contains|regexMatch|semverCompare)\s`)
 )
 
-// findUnknownValue returns an Omission for an encrypted value, unless it is a string that the chart prints
-// and does not compare. It also returns one if the chart compares a value that has one of the variables.
-func (c *Chart) findUnknownValue(variables []string, rendered []manifest.Document) (found error) {
+// findUnknownValue returns an Omission for the first value that may change what the chart renders, or nil.
+// variables are the names of the Flux variables that had no value.
+func (c *Chart) findUnknownValue(variables []string, rendered []manifest.Document) error {
 	values := maps.Clone(c.values)
 	delete(values, "sops") // the metadata of an encrypted values file
+
+	var found error
 	visitStrings(values, "", func(key, text string) {
-		hasVariable := slices.ContainsFunc(variables, func(name string) bool { return strings.Contains(text, "${"+name+"}") })
-		switch {
-		case found != nil:
-		case hasVariable && c.compares(key):
-			found = &check.Omission{Cause: check.MissingVariable, Detail: "the chart compares the value " + key + ", which has a variable without a value", Fix: check.VariableFix}
-		case check.IsEncrypted(text) && (!strings.HasSuffix(text, "type:str]") || !isPrinted(text, rendered) || c.compares(key)):
-			found = &check.Omission{
-				Cause: check.MissingVariable, Detail: "the value " + key + " is encrypted, and may change what is rendered",
-				Fix: "run sops decrypt --in-place on the file before the check",
-			}
+		if found == nil {
+			found = c.checkValue(key, text, variables, rendered)
 		}
 	})
 	return found
+}
+
+// checkValue returns an Omission if one string value is unknown and may change what the chart renders.
+func (c *Chart) checkValue(key, text string, variables []string, rendered []manifest.Document) error {
+	hasVariable := slices.ContainsFunc(variables, func(name string) bool { return strings.Contains(text, "${"+name+"}") })
+	if hasVariable && c.compares(key) {
+		return &check.Omission{
+			Cause:  check.MissingVariable,
+			Detail: "the chart compares the value " + key + ", which has a variable without a value",
+			Fix:    check.VariableFix,
+		}
+	}
+	if !check.IsEncrypted(text) {
+		return nil
+	}
+
+	// An encrypted string that the chart only prints, such as a password, does not change the objects' structure.
+	isString := strings.HasSuffix(text, "type:str]") // SOPS records the type of the plain value
+	if isString && isPrinted(text, rendered) && !c.compares(key) {
+		return nil
+	}
+	return &check.Omission{
+		Cause:  check.MissingVariable,
+		Detail: "the value " + key + " is encrypted, and may change what is rendered",
+		Fix:    "run sops decrypt --in-place on the file before the check",
+	}
 }
 
 // visitStrings calls visit for each string in a value, with the nearest key above it.
@@ -56,6 +76,7 @@ func visitStrings(value any, key string, visit func(key, text string)) {
 	}
 }
 
+// isPrinted reports whether a rendered object contains the text, plain or in base64.
 func isPrinted(text string, rendered []manifest.Document) bool {
 	encoded := base64.StdEncoding.AppendEncode(nil, []byte(text))
 	return slices.ContainsFunc(rendered, func(d manifest.Document) bool {

@@ -18,21 +18,28 @@ import (
 func (c *Chart) mayChangeOnUpgrade() bool { return c.mentions("IsUpgrade", "IsInstall", ".Revision") }
 
 // renderUpgrade returns the objects that an upgrade adds to the installed ones, or places differently.
-func (p *Platform) renderUpgrade(c *Chart, release *manifest.Document, spec *releaseSpec, installed []manifest.Document) (_ []manifest.Document, err error) {
-	upgrade := *c
-	upgrade.options.isUpgrade, upgrade.capabilities, upgrade.lookup = true, c.capabilities.Copy(), findInstalled(installed, c.lookup)
-	if upgrade.chart, err = c.options.loadChart(); err != nil { // rendering has changed the loaded chart
+func (p *Platform) renderUpgrade(c *Chart, release *manifest.Document, spec *releaseSpec, installed []manifest.Document) ([]manifest.Document, error) {
+	loaded, err := c.options.loadChart() // rendering the installation has changed c.chart
+	if err != nil {
 		return nil, err
 	}
+	upgrade := *c
+	upgrade.chart = loaded
+	upgrade.options.isUpgrade = true
+	upgrade.capabilities = c.capabilities.Copy()
+	upgrade.lookup = findInstalled(installed, c.lookup)
+
 	documents, err := p.render(&upgrade, release, spec, "install")
 	if err != nil {
 		return nil, fmt.Errorf("as an upgrade: %w", err)
 	}
-	return slices.DeleteFunc(documents, func(d manifest.Document) bool {
+
+	isUnchanged := func(d manifest.Document) bool {
 		return slices.ContainsFunc(installed, func(before manifest.Document) bool {
 			return check.KeyOf(before.Object) == check.KeyOf(d.Object) && p.Input.Kinds.SamePlacement(&before, &d)
 		})
-	}), nil
+	}
+	return slices.DeleteFunc(documents, isUnchanged), nil
 }
 
 // findInstalled returns a Finder that tries the release's own objects first. Many charts fail an upgrade
@@ -45,9 +52,12 @@ func findInstalled(installed []manifest.Document, others Finder) Finder {
 		if err != nil || len(found) == 0 || name == "" {
 			return others(apiVersion, kind, namespace, name)
 		}
+
+		// The API server stores the stringData of a Secret in data.
 		plain, _ := found["stringData"].(map[string]any)
-		for key, value := range plain { // as the API server stores a Secret
-			err = cmp.Or(err, unstructured.SetNestedField(found, base64.StdEncoding.EncodeToString(fmt.Append(nil, value)), "data", key))
+		for key, value := range plain {
+			encoded := base64.StdEncoding.EncodeToString(fmt.Append(nil, value))
+			err = cmp.Or(err, unstructured.SetNestedField(found, encoded, "data", key))
 		}
 		return found, err
 	}

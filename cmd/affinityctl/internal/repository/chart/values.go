@@ -30,6 +30,7 @@ func readValues(paths, set []string) (map[string]any, error) {
 		}
 		values = loader.MergeMaps(values, more)
 	}
+
 	for _, one := range set {
 		if err := strvals.ParseInto(one, values); err != nil {
 			return nil, fmt.Errorf("--set %s: %w", one, err)
@@ -69,10 +70,12 @@ func (l *Lookup) PlatformValues(paths []string, namespace string) (map[string]an
 	if len(paths) > 0 {
 		return readValues(paths, nil)
 	}
+
 	text, found, err := l.readValuesSource(&valuesReference{Kind: "Secret", Name: platformSecret}, namespace)
 	if err != nil || !found {
 		return nil, err
 	}
+
 	values, err := parseValues(text)
 	if err != nil { // do not wrap err, which may quote the Secret
 		return nil, fmt.Errorf("values from Secret %s/%s: the content is not valid Helm values", namespace, platformSecret)
@@ -91,6 +94,7 @@ func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (e
 		case found:
 			sources = append(sources, valuesSource{from, text})
 		case from.Name == platformSecret && p.Values != nil:
+			// The platform's values stand in for the Secret.
 		case from.Optional:
 			p.remarks.NoteAbsentValues(from.Kind + " " + namespace + "/" + from.Name)
 		default:
@@ -100,7 +104,9 @@ func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (e
 			}
 		}
 	}
-	if c.userValues, err = composeValues(p.Values, sources, spec.userValues, namespace); err != nil {
+
+	c.userValues, err = composeValues(p.Values, sources, spec.userValues, namespace)
+	if err != nil {
 		return err
 	}
 	c.values, err = composeValues(p.Values, sources, spec.Values, namespace)
@@ -123,6 +129,7 @@ type valuesSource struct {
 func composeValues(platform map[string]any, sources []valuesSource, inline map[string]any, namespace string) (map[string]any, error) {
 	values := map[string]any{}
 	inline = cloneValues(inline)
+
 	for i := range sources {
 		var err error
 		from := &sources[i]
@@ -134,10 +141,11 @@ func composeValues(platform map[string]any, sources []valuesSource, inline map[s
 			more, err = parseValues(from.text)
 			values = loader.MergeMaps(values, more)
 		}
-		if err = redactSecretError(&from.valuesReference, err); err != nil {
-			return nil, fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, err)
+		if err != nil {
+			return nil, fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, redactSecretError(&from.valuesReference, err))
 		}
 	}
+
 	return loader.MergeMaps(cloneValues(platform), loader.MergeMaps(values, inline)), nil
 }
 
@@ -150,10 +158,19 @@ func (s *valuesSource) setTargetPath(values map[string]any) error {
 	if s.Literal {
 		return strvals.ParseIntoString(assignment+setSyntax.ReplaceAllString(s.text, `\$0`), values)
 	}
-	if text := s.text; text != "" && (text[0] == '"' || text[0] == '\'') && text[len(text)-1] == text[0] {
-		return strvals.ParseIntoString(assignment+strings.Trim(text, `"'`), values)
+	if isQuoted(s.text) {
+		return strvals.ParseIntoString(assignment+strings.Trim(s.text, `"'`), values)
 	}
 	return strvals.ParseInto(assignment+s.text, values)
+}
+
+// isQuoted reports whether the text starts and ends with the same quotation mark.
+func isQuoted(text string) bool {
+	if text == "" {
+		return false
+	}
+	first, last := text[0], text[len(text)-1]
+	return first == last && (first == '"' || first == '\'')
 }
 
 // parseValues parses untrusted YAML values.
@@ -168,7 +185,7 @@ func parseValues(text string) (values map[string]any, err error) {
 
 // redactSecretError replaces a parse error for a Secret, because the error may quote its content.
 func redactSecretError(from *valuesReference, err error) error {
-	if err != nil && from.Kind == "Secret" {
+	if from.Kind == "Secret" {
 		return errors.New("the content is not valid Helm values")
 	}
 	return err

@@ -28,14 +28,21 @@ func (t *Template) locate(from, to int, path string) region {
 	lines := strings.SplitAfter(t.Text, "\n")
 	to = min(to, len(lines))
 	whole := region{from: from, to: to}
-	var root yaml.Node
-	if from < 1 || from > to || yaml.Unmarshal([]byte(strings.Join(lines[from-1:to], "")), &root) != nil || len(root.Content) == 0 {
+	if from < 1 || from > to {
 		return whole
 	}
+
+	var root yaml.Node
+	document := strings.Join(lines[from-1:to], "")
+	if err := yaml.Unmarshal([]byte(document), &root); err != nil || len(root.Content) == 0 {
+		return whole
+	}
+
 	node, missing := manifest.Find(root.Content[0], path)
 	return nodeRegion(node, from, missing)
 }
 
+// nodeRegion returns the region of a node in a document that starts at the line from.
 func nodeRegion(node *yaml.Node, from, missing int) region {
 	r := region{from: from - 1 + node.Line, to: from - 1 + lastLine(node), indent: node.Column - 1, missing: missing}
 	if node.Kind == yaml.MappingNode {
@@ -46,6 +53,7 @@ func nodeRegion(node *yaml.Node, from, missing int) region {
 	return r
 }
 
+// lastLine returns the line on which a node ends.
 func lastLine(node *yaml.Node) int {
 	last := node.Line
 	if node.Kind == yaml.ScalarNode && node.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 {
@@ -77,7 +85,8 @@ func (r *region) ownValues() (expression, fields string) {
 		if r.values[name] == "" {
 			return "", ""
 		}
-		names, pairs = append(names, name), append(pairs, fmt.Sprintf("%q $%s", name, r.values[name]))
+		names = append(names, name)
+		pairs = append(pairs, fmt.Sprintf("%q $%s", name, r.values[name]))
 	}
 	if len(names) == 0 {
 		return "", ""
@@ -87,53 +96,80 @@ func (r *region) ownValues() (expression, fields string) {
 
 // sourceSchedulingFields returns the scheduling fields in the template source around a line, whether or
 // not they were rendered. Charts often render them only if a value is set. Each field maps to the value
-// that it renders, such as .Values.nodeSelector, or to "" if it renders anything else.
+// that it renders, or to "" if it renders anything else. For example, this source gives
+// {nodeSelector: ".Values.nodeSelector", tolerations: ""}:
+//
+//	{{- with .Values.nodeSelector }}
+//	nodeSelector: {{- toYaml . | nindent 8 }}
+//	{{- end }}
+//	tolerations: [{operator: Exists}]
 func (c *Chart) sourceSchedulingFields(t *Template, line int, found region) map[string]string {
 	source := strings.Split(c.templateSource(t), "\n")
 	if found.missing > 0 || line < 1 || line > len(source) {
 		return nil
 	}
+
+	// Find the lines of the mapping, which extends in both directions until a line is indented less.
+	start := line - 1
+	for start > 0 && continuesMapping(source[start-1], found.indent) {
+		start--
+	}
+	end := line - 1
+	for end < len(source) && continuesMapping(source[end], found.indent) {
+		end++
+	}
+
 	fields := map[string]string{}
-	look := func(at int) bool {
-		bare := strings.TrimLeft(source[at], " ")
-		indent := len(source[at]) - len(bare)
-		if name, _, isField := strings.Cut(bare, ":"); isField && indent == found.indent && slices.Contains(schedulingFields, name) {
-			_, repeated := fields[name]
-			if fields[name] = renderedValue(source, at, indent); repeated {
-				fields[name] = ""
-			}
+	for at := start; at < end; at++ {
+		text, indent := cutIndent(source[at])
+		name, _, isField := strings.Cut(text, ":")
+		if !isField || indent != found.indent || !slices.Contains(schedulingFields, name) {
+			continue
 		}
-		return indent >= found.indent || bare == "" || strings.HasPrefix(bare, "{{") || strings.HasPrefix(bare, "#")
-	}
-	for at := line - 1; at < len(source); at++ {
-		if !look(at) {
-			break
-		}
-	}
-	for at := line - 2; at >= 0; at-- {
-		if !look(at) {
-			break
+
+		if _, repeated := fields[name]; repeated {
+			fields[name] = ""
+		} else {
+			fields[name] = renderedValue(source, at, indent)
 		}
 	}
 	return fields
 }
 
+// continuesMapping reports whether a line of a template can be part of a mapping with the given indentation.
+// Blank lines, actions and comments can, whatever their own indentation is.
+func continuesMapping(line string, mappingIndent int) bool {
+	text, indent := cutIndent(line)
+	return indent >= mappingIndent || text == "" || strings.HasPrefix(text, "{{") || strings.HasPrefix(text, "#")
+}
+
+// cutIndent returns a line without its leading spaces, and their number.
+func cutIndent(line string) (text string, indent int) {
+	text = strings.TrimLeft(line, " ")
+	return text, len(line) - len(text)
+}
+
 var (
+	// wholeValue matches {{ toYaml .Values.x | nindent 8 }} and captures .Values.x, or nothing if the argument is the dot.
 	wholeValue = regexp.MustCompile(`^\{\{-? *to(?:Yaml|Json) +(?:\.|\$?(\.Values(?:\.\w+)+)) *(?:\| *n?indent +\d+ *)?-?\}\}$`)
-	withValue  = regexp.MustCompile(`^ *\{\{-? *with +\$?(\.Values(?:\.\w+)+) *-?\}\}\s*$`)
+	// withValue matches {{ with .Values.x }} and captures .Values.x.
+	withValue = regexp.MustCompile(`^ *\{\{-? *with +\$?(\.Values(?:\.\w+)+) *-?\}\}\s*$`)
 )
 
 // renderedValue returns the chart value that is the whole content of the field at a line, or "".
 func renderedValue(source []string, at, indent int) string {
 	_, content, _ := strings.Cut(source[at], ":")
-	for _, text := range source[at+1:] {
-		if bare := strings.TrimLeft(text, " "); len(text)-len(bare) <= indent && !strings.Contains(bare, "indent") {
+	for _, line := range source[at+1:] {
+		text, lineIndent := cutIndent(line)
+		indentsItself := strings.Contains(text, "indent") // through the function indent or nindent
+		if lineIndent <= indent && !indentsItself {
 			break
 		}
-		content += text
+		content += line
 	}
+
 	match := wholeValue.FindStringSubmatch(strings.TrimSpace(content))
-	if match != nil && match[1] == "" && at > 0 { // the content is the dot
+	if match != nil && match[1] == "" && at > 0 { // the content is the dot, which the previous line sets
 		match = withValue.FindStringSubmatch(source[at-1])
 	}
 	if match == nil || strings.HasPrefix(match[1], ".Values."+delivery.SchedulingKey) {

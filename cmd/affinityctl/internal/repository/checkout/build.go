@@ -35,31 +35,45 @@ func (c *Checkout) BuildAndList(dir, namespace string, o kustomize.Options) ([]m
 	if o.Allow == nil {
 		o.Allow = c.Confine
 	}
+
+	// A build with an Edit function is not cached, because functions cannot be compared.
 	key := buildKey{dir, namespace, string(o.Generated)}
 	b := c.builds[key]
 	if b == nil || o.Edit != nil {
-		b = &build{}
-		c.builder.OnRead = func(file string) { b.read = append(b.read, kustomize.Resolve(file)) }
-		c.builder.Saved = func(dir string) string { return c.findSavedBuild(b, dir, o.Allow) }
-		b.documents, b.err = c.builder.BuildWith(dir, namespace, o)
-		b.err = c.explainRemote(b, b.err, o.Allow)
+		b = c.runBuild(dir, namespace, o)
 	}
 	if o.Edit == nil {
 		c.builds[key] = b
 	}
+
 	c.Usage.Used.Insert(b.read...)
 	c.SavedOutput.Insert(b.saved...)
 	return slices.Clone(b.documents), b.read, b.err
 }
 
-// explainRemote replaces each RemoteError in a joined error by an Omission.
-func (c *Checkout) explainRemote(b *build, err error, allow func(string) error) (explained error) {
+// runBuild runs kustomize, and records which files it reads.
+func (c *Checkout) runBuild(dir, namespace string, o kustomize.Options) *build {
+	b := &build{}
+	c.builder.OnRead = func(file string) { b.read = append(b.read, kustomize.Resolve(file)) }
+	c.builder.Saved = func(dir string) string { return c.findSavedBuild(b, dir, o.Allow) }
+
+	documents, err := c.builder.BuildWith(dir, namespace, o)
+	b.documents = documents
+	b.err = c.explainRemote(b, err, o.Allow)
+	return b
+}
+
+// explainRemote replaces each RemoteError in a joined error by an Omission, which has the command that saves
+// the output of kustomize. It adds the input of that command to b.
+func (c *Checkout) explainRemote(b *build, err error, allow func(string) error) error {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		var explained error
 		for _, part := range joined.Unwrap() {
 			explained = errors.Join(explained, c.explainRemote(b, part, allow))
 		}
 		return explained
 	}
+
 	remote, ok := errors.AsType[*kustomize.RemoteError](err)
 	if !ok {
 		return err
@@ -67,16 +81,19 @@ func (c *Checkout) explainRemote(b *build, err error, allow func(string) error) 
 	if remote.Dir == "" {
 		return check.Omit(check.ToolNotRun, "%v; pass the output of kustomize build with -f instead", remote)
 	}
+
 	inputs, err := kustomize.ReadInputs(remote.Dir, allow)
 	b.read = append(b.read, inputs.Paths...)
 	if err != nil {
 		return err
 	}
+
 	words := []string{"kustomize", "build", "--load-restrictor=LoadRestrictionsNone"}
 	if inputs.UsesHelm {
 		words = append(words, "--enable-helm")
 	}
 	words = append(words, "-o", filepath.Join(c.Downloads(), savedBuildName(remote.Dir, inputs)), "--", kustomize.AsLocal(remote.Dir))
+
 	detail := remote.Error()
 	if c.hasSavedBuild(remote.Dir) {
 		detail += "; its saved build is stale, because it was not made from the current files"
@@ -84,7 +101,8 @@ func (c *Checkout) explainRemote(b *build, err error, allow func(string) error) 
 	return c.NeedsDownload(check.ToolNotRun, detail, check.Command(words...))
 }
 
-// findSavedBuild returns the output that kustomize made from the current files of a directory, or "".
+// findSavedBuild returns the output that kustomize made from the current files of a directory, or "". It
+// records in b that the output and those files were used.
 func (c *Checkout) findSavedBuild(b *build, dir string, allow func(string) error) string {
 	if !c.hasSavedBuild(dir) {
 		return ""
@@ -94,7 +112,9 @@ func (c *Checkout) findSavedBuild(b *build, dir string, allow func(string) error
 	if err != nil || file == "" {
 		return ""
 	}
-	b.read, b.saved = append(b.read, inputs.Paths...), append(b.saved, file)
+
+	b.read = append(b.read, inputs.Paths...)
+	b.saved = append(b.saved, file)
 	return file
 }
 
@@ -106,6 +126,7 @@ func (c *Checkout) hasSavedBuild(dir string) bool {
 	})
 }
 
+// savedBuildName has a digest of the input, so that a saved build is not found after the input changes.
 func savedBuildName(dir string, inputs kustomize.Inputs) string {
 	return savedBuildPrefix(dir) + "@" + inputs.Digest + ".yaml"
 }

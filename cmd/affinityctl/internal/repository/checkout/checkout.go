@@ -50,20 +50,33 @@ func NewUsage() *Usage { return &Usage{Used: sets.New[string](), LeftOut: sets.N
 
 // New returns a Checkout of the directories. charts holds the values of --charts.
 func New(dirs, charts []string) *Checkout {
-	c := &Checkout{Dirs: dirs, NamedChart: map[string]string{}, Usage: NewUsage(), builds: map[buildKey]*build{}, references: map[string][]string{}}
+	c := &Checkout{
+		Dirs:        dirs,
+		NamedChart:  map[string]string{},
+		Usage:       NewUsage(),
+		SavedOutput: sets.New[string](),
+		builds:      map[buildKey]*build{},
+		references:  map[string][]string{},
+		listings:    map[string][]string{},
+		chartClaims: chartClaims{chartRepositories: map[string]sets.Set[string]{}},
+		identity:    identity{remotes: sets.New[string](), ownNames: sets.New[string](), roots: map[string]string{}},
+	}
 	for _, dir := range dirs {
 		c.allowed = append(c.allowed, kustomize.Resolve(dir))
 	}
-	for _, given := range charts {
-		name, dir, named := strings.Cut(given, "=")
-		if named {
+
+	// A value of --charts is DIR or NAME=DIR.
+	for _, value := range charts {
+		name, dir, isNamed := strings.Cut(value, "=")
+		if isNamed {
 			c.NamedChart[name] = dir
 		} else {
-			dir, c.ChartDirs = given, append(c.ChartDirs, given)
+			dir = value
+			c.ChartDirs = append(c.ChartDirs, dir)
 		}
 		c.allowed = append(c.allowed, kustomize.Resolve(dir))
 	}
-	c.SavedOutput, c.listings, c.chartRepositories = sets.New[string](), map[string][]string{}, map[string]sets.Set[string]{}
+
 	c.readRemotes()
 	return c
 }
@@ -151,16 +164,24 @@ func outside(path string) error {
 func (c *Checkout) ConfineTree(dir string) error { return c.confineTree(dir, sets.New[string]()) }
 
 func (c *Checkout) confineTree(dir string, seen sets.Set[string]) error {
-	if err := c.Confine(dir); err != nil || seen.Has(kustomize.Resolve(dir)) {
+	if err := c.Confine(dir); err != nil {
 		return err
 	}
 	dir = kustomize.Resolve(dir)
+	if seen.Has(dir) {
+		return nil // links may form a cycle
+	}
 	seen.Insert(dir)
+
 	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || entry.Type().IsRegular() || path == dir {
+		if err != nil {
 			return err
 		}
-		return c.confineTree(path, seen)
+		isLinkOrSpecial := !entry.IsDir() && !entry.Type().IsRegular()
+		if isLinkOrSpecial && path != dir {
+			return c.confineTree(path, seen)
+		}
+		return nil
 	})
 }
 

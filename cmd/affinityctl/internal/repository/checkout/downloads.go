@@ -59,9 +59,10 @@ func plainName(text string) string {
 // FindDownload returns the path of an entry of a directory of --charts, or "". It ignores a directory
 // without files, which a failed download leaves behind.
 func (c *Checkout) FindDownload(name string) string {
+	isContent := func(entry string) bool { return filepath.Base(entry) != ".git" }
 	for _, dir := range c.ChartDirs {
 		path := filepath.Join(dir, name)
-		if IsRegular(path) || slices.ContainsFunc(c.ListByPrefix(path, ""), func(entry string) bool { return filepath.Base(entry) != ".git" }) {
+		if IsRegular(path) || slices.ContainsFunc(c.ListByPrefix(path, ""), isContent) {
 			return path
 		}
 	}
@@ -79,6 +80,7 @@ func (c *Checkout) ListByPrefix(dir, prefix string) (paths []string) {
 		}
 		c.listings[dir] = names
 	}
+
 	first, _ := slices.BinarySearch(names, prefix)
 	for _, name := range names[first:] {
 		if !strings.HasPrefix(name, prefix) {
@@ -100,16 +102,21 @@ func (c *Checkout) IsDownload(path string) bool {
 		if err != nil || !filepath.IsLocal(relative) {
 			return false
 		}
+
+		// The suggested commands save their output under names with an @.
 		entry, _, _ := strings.Cut(filepath.ToSlash(relative), "/")
 		savedByCommand := strings.Contains(entry, "@") || filepath.Base(dir) == defaultDownloads
-		return savedByCommand || len(c.Dirs) > 0 && !c.Contains(path)
+		if savedByCommand {
+			return true
+		}
+		return len(c.Dirs) > 0 && !c.Contains(path)
 	})
 }
 
 // chartClaims records for which repositories each copy of a chart would be used.
 type chartClaims struct {
-	chartRepositories map[string]sets.Set[string]
-	claimRevoked      bool
+	chartRepositories map[string]sets.Set[string] // by the path of the copy
+	claimRevoked      bool                        // a copy that had one repository got a second one in this pass
 }
 
 // ClaimChart records that a copy of unknown origin matches a chart of a repository. It returns false if
@@ -126,6 +133,7 @@ func (c *chartClaims) ClaimChart(path, repository string) bool {
 // EndPass reports whether a successful ClaimChart has become ambiguous since the previous call of EndPass.
 // The charts must then be rendered again.
 func (c *chartClaims) EndPass() (outdated bool) {
-	outdated, c.claimRevoked = c.claimRevoked, false
+	outdated = c.claimRevoked
+	c.claimRevoked = false
 	return outdated
 }

@@ -3,7 +3,6 @@ package checkout
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +15,8 @@ import (
 )
 
 // This file decides whether the repository of a source is the one that is checked, and finds its root.
+// Repositories are compared by name, which is the last element of their URL. If the name of the checked
+// repository is not known, a source counts as local when its path exists in the checkout.
 
 // Repository is a Git repository or an OCI artifact.
 type Repository struct {
@@ -39,14 +40,14 @@ func (r Repository) IsSame(other Repository) bool { return r.URL != "" && r.name
 // identity is what is known about the names of the checked repository.
 type identity struct {
 	remotes  sets.Set[string]  // the names of the checkout's Git remotes
-	ownNames sets.Set[string]  // empty if unknown
+	ownNames sets.Set[string]  // the names that are known to mean the checked repository; empty if none is
 	roots    map[string]string // the root of each repository in which a path was found, by name
 }
 
 var gitRemote = regexp.MustCompile(`(?m)^\s*url\s*=\s*(\S+)`)
 
+// readRemotes reads the names of the Git remotes from .git/config.
 func (c *Checkout) readRemotes() {
-	c.identity = identity{remotes: sets.New[string](), ownNames: sets.New[string](), roots: map[string]string{}}
 	for _, dir := range c.Dirs {
 		file := filepath.Join(dir, ".git", "config")
 		if c.Confine(file) != nil {
@@ -87,6 +88,7 @@ func (c *Checkout) KnownRoot(r Repository) (string, bool) {
 	return root, found && !c.isForeign(r)
 }
 
+// isForeign reports whether a repository is known not to be the checked one.
 func (c *Checkout) isForeign(r Repository) bool {
 	return r.URL != "" && len(c.ownNames) > 0 && !c.ownNames.Has(r.name())
 }
@@ -107,15 +109,21 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 	if !filepath.IsLocal(filepath.Join(".", path)) {
 		return "", outside("path " + path)
 	}
-	if clone := c.FindDownload(r.cloneName()); clone != "" && r.URL != "" {
+	hasURL := r.URL != ""
+
+	// 1. A clone of the revision takes precedence over the checkout.
+	clone := c.FindDownload(r.cloneName())
+	if hasURL && clone != "" {
 		if !Exists(filepath.Join(clone, path)) {
 			return "", check.Omit(check.InvalidInput, "path %s does not exist in %s", path, clone)
 		}
 		return clone, nil
 	}
-	_, known := c.KnownRoot(r)
-	// Every directory has the root path, so that path does not show which repository is checked.
-	mayBeOtherRoot := isRoot(path) && len(c.roots) > 0 && !known && r.URL != ""
+
+	// 2. Rule out the checkout if it stands for something else. Every directory has the root path, so that
+	// path does not show which repository is checked.
+	_, isChecked := c.KnownRoot(r)
+	mayBeOtherRoot := hasURL && !isChecked && isRoot(path) && len(c.roots) > 0
 	switch {
 	case len(c.Dirs) == 0:
 		return "", check.Omit(check.RemoteSource, "no directory was given; pass the root of the repository with -f DIR")
@@ -124,21 +132,36 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 	case c.isForeign(r) || mayBeOtherRoot:
 		return "", c.needsClone(r, fmt.Sprintf("path %s is in the remote repository %s, which is not fetched", cmp.Or(path, "."), r.name()))
 	}
+
+	// 3. Look for the path in the checkout, and record where the repository's root is.
+	if root, found := c.findLocalRoot(path, moreRoots); found {
+		c.roots[r.name()] = root
+		return root, nil
+	}
+
+	// 4. Explain why the path is missing.
+	isDefaultBranch := slices.Contains([]string{"", "HEAD", "main", "master"}, r.Revision)
+	switch {
+	case hasURL && !isChecked:
+		return "", c.needsClone(r, fmt.Sprintf("path %s of repository %s is not in the checked directory, and remote sources are not fetched", path, r.name()))
+	case hasURL && !isDefaultBranch:
+		return "", c.needsRevision(r, path)
+	}
+	return "", check.Omit(check.RemoteSource, "path %s is not in the checked directory; correct it, or check the whole repository", path)
+}
+
+// findLocalRoot returns a directory from which a path leads to an existing file in a checked directory. For
+// example, if /repo/apps is checked, the root for the path apps/web is /repo.
+func (c *Checkout) findLocalRoot(path string, moreRoots []string) (root string, found bool) {
 	for _, dir := range c.Dirs {
 		for _, root := range append(withParents(dir), moreRoots...) {
-			if candidate := filepath.Join(root, path); IsWithin(absolute(dir), absolute(candidate)) && Exists(candidate) {
-				c.roots[r.name()] = root
-				return root, nil
+			candidate := filepath.Join(root, path)
+			if IsWithin(absolute(dir), absolute(candidate)) && Exists(candidate) {
+				return root, true
 			}
 		}
 	}
-	if known && r.URL != "" && !slices.Contains([]string{"", "HEAD", "main", "master"}, r.Revision) {
-		return "", c.needsRevision(r, path)
-	}
-	if known || r.URL == "" {
-		return "", check.Omit(check.RemoteSource, "path %s is not in the checked directory; correct it, or check the whole repository", path)
-	}
-	return "", c.needsClone(r, fmt.Sprintf("path %s of repository %s is not in the checked directory, and remote sources are not fetched", path, r.name()))
+	return "", false
 }
 
 // withParents returns a directory and all those above it.
@@ -159,74 +182,3 @@ func absolute(path string) string {
 }
 
 func isRoot(path string) bool { return filepath.Join(".", path) == "." }
-
-var commitPattern = regexp.MustCompile(`^[0-9a-f]{40}$`)
-
-// IsCommit reports whether a revision is the hash of a Git commit.
-func IsCommit(revision string) bool { return commitPattern.MatchString(revision) }
-
-// cloneName returns the name of the repository's directory in --charts.
-func (r Repository) cloneName() string {
-	parts := strings.FieldsFunc(WithoutCredentials(r.URL), func(c rune) bool { return c == '/' || c == ':' })
-	owner := ""
-	if len(parts) > 1 { // many owners have a repository named charts
-		owner = url.PathEscape(strings.ToLower(parts[len(parts)-2])) + "+"
-	}
-	return owner + url.PathEscape(r.name()) + "@" + url.PathEscape(cmp.Or(r.Revision, "HEAD"))
-}
-
-func (c *Checkout) needsRevision(r Repository, path string) error {
-	return c.needsClone(r, fmt.Sprintf("path %s is in revision %s of repository %s, which is not fetched", cmp.Or(path, "."), r.Revision, r.name()))
-}
-
-var (
-	// remoteAddress leaves out local paths and Git's remote helpers, which can run commands.
-	remoteAddress = regexp.MustCompile(`^((https?|ssh|git|oci)://[\w\[]|\w[\w.-]*@\w[\w.-]*:)`)
-	// notOneRevision matches version ranges, and other text that cannot be the name of a branch or tag.
-	notOneRevision = regexp.MustCompile(`^[-=]|[\s*^~<>|?\[\\]|\.\.|^v?\d+(\.\d+)?(\.[xX])+$`)
-	shortCommit    = regexp.MustCompile(`^[0-9a-f]{7,40}$`)
-)
-
-func (c *Checkout) needsClone(r Repository, detail string) error {
-	dir, address := filepath.Join(c.Downloads(), r.cloneName()), WithoutCredentials(r.URL)
-	var steps [][]string
-	switch {
-	case !remoteAddress.MatchString(address):
-		return check.Omit(check.RemoteSource, "%s; its URL is not that of a remote repository, so correct it", detail)
-	case r.IsRange || notOneRevision.MatchString(r.Revision):
-		return check.Omit(check.RemoteSource, "%s; %q does not name one revision, so save the deployed one in %s, and check with --charts %s", detail, r.Revision, dir, c.Downloads())
-	case strings.HasPrefix(r.URL, "oci://"):
-		separator := ":"
-		if strings.Contains(r.Revision, ":") { // a digest
-			separator = "@"
-		}
-		pull := []string{"flux", "pull", "artifact", address + separator + cmp.Or(r.Revision, "latest"), "--output", dir}
-		if r.Insecure {
-			pull = append(pull, "--insecure-registry")
-		}
-		steps = [][]string{{"mkdir", "-p", dir}, pull}
-	case shortCommit.MatchString(r.Revision):
-		steps = [][]string{{"git", "clone", "--no-checkout", "--", address, dir}, {"git", "-C", dir, "checkout", r.Revision}}
-	case strings.HasPrefix(r.Revision, "refs/"):
-		steps = [][]string{{"git", "init", dir}, {"git", "-C", dir, "fetch", "--depth=1", "--", address, r.Revision}, {"git", "-C", dir, "checkout", "FETCH_HEAD"}}
-	case r.Revision == "" || r.Revision == "HEAD":
-		steps = [][]string{{"git", "clone", "--depth=1", "--", address, dir}}
-	default:
-		steps = [][]string{{"git", "clone", "--depth=1", "--branch=" + r.Revision, "--", address, dir}}
-	}
-	var commands []string
-	for _, words := range steps {
-		commands = append(commands, check.Command(words...))
-	}
-	return c.NeedsDownload(check.RemoteSource, detail, strings.Join(commands, " && "))
-}
-
-// WithoutCredentials returns a URL that may be printed.
-func WithoutCredentials(address string) string {
-	parsed, err := url.Parse(address)
-	if err != nil || parsed.User == nil || parsed.Scheme == "ssh" {
-		return address
-	}
-	parsed.User = nil
-	return parsed.String()
-}

@@ -36,9 +36,10 @@ type Artifact struct {
 }
 
 // Open finds a path in the source's artifact. file is the file of the object that refers to the source.
-func (s *Source) Open(c *checkout.Checkout, lookup Lookup, wanted, file string) (a *Artifact, err error) {
-	a = &Artifact{checkout: c, source: s, patterns: map[string][]gitignore.Pattern{}}
+func (s *Source) Open(c *checkout.Checkout, lookup Lookup, wanted, file string) (*Artifact, error) {
+	a := &Artifact{checkout: c, source: s, patterns: map[string][]gitignore.Pattern{}}
 	if s.Kind == externalArtifact {
+		var err error
 		wanted, err = a.followGenerator(lookup, wanted)
 		if err != nil {
 			return nil, err
@@ -49,10 +50,14 @@ func (s *Source) Open(c *checkout.Checkout, lookup Lookup, wanted, file string) 
 	if layer := a.source.Spec.LayerSelector.MediaType; layer != "" && layer != fluxLayer {
 		a.Unsupported = errors.Join(a.Unsupported, check.Omit(check.UnsupportedField, "%s %s: spec.layerSelector is supported only for charts", a.source.Kind, a.source.Name))
 	}
-	if a.Root, err = a.source.findRoot(c, lookup, wanted, file); err != nil {
+
+	root, err := a.source.findRoot(c, lookup, wanted, file)
+	if err != nil {
 		return nil, cmp.Or(a.Unsupported, err) // the path may be in an included repository
 	}
-	a.Dir, a.resolvedRoot = filepath.Join(a.Root, wanted), kustomize.Resolve(a.Root)
+	a.Root = root
+	a.resolvedRoot = kustomize.Resolve(root)
+	a.Dir = filepath.Join(root, wanted)
 	return a, nil
 }
 
@@ -65,6 +70,7 @@ func (a *Artifact) Lacks(file string) bool {
 	return inRepository && (!a.selects(name) || a.ignores(name))
 }
 
+// nameOf returns the path of a file relative to the root of the repository.
 func (a *Artifact) nameOf(file string) (name string, inRepository bool) {
 	name, err := filepath.Rel(a.resolvedRoot, kustomize.Resolve(file))
 	return filepath.ToSlash(name), err == nil && filepath.IsLocal(name) && !a.isOtherDownload(file)
@@ -85,9 +91,12 @@ func (a *Artifact) selects(name string) bool {
 
 // ignores reports whether a pattern rules out a selected file.
 func (a *Artifact) ignores(name string) bool {
-	if a.copies != nil && !slices.ContainsFunc(a.copies, func(o copyOperation) bool { return o.covers(name) && !o.excludes(name) }) {
+	copiesFile := func(o copyOperation) bool { return o.covers(name) && !o.excludes(name) }
+	if a.copies != nil && !slices.ContainsFunc(a.copies, copiesFile) {
 		return true
 	}
+
+	// A later pattern wins, so spec.ignore overrides the .sourceignore files.
 	patterns := slices.Concat(a.patternsIn(path.Dir(name)), sourceignore.ReadPatterns(strings.NewReader(a.source.Spec.Ignore), nil))
 	return sourceignore.NewMatcher(patterns).Match(strings.Split(name, "/"), false)
 }
@@ -98,55 +107,72 @@ func (a *Artifact) patternsIn(dir string) []gitignore.Pattern {
 	if known {
 		return patterns
 	}
-	var domain []string
+
+	var domain []string // the directory to which the patterns of its own file are relative
 	if dir != "." {
-		patterns, domain = a.patternsIn(path.Dir(dir)), strings.Split(dir, "/")
+		patterns = a.patternsIn(path.Dir(dir))
+		domain = strings.Split(dir, "/")
 	}
-	if text, err := a.checkout.ReadFile(filepath.Join(a.Root, dir, sourceignore.IgnoreFile)); err == nil { // otherwise more files are checked
+
+	// A file that cannot be read only causes more files to be checked.
+	text, err := a.checkout.ReadFile(filepath.Join(a.Root, dir, sourceignore.IgnoreFile))
+	if err == nil {
 		patterns = slices.Concat(patterns, sourceignore.ReadPatterns(bytes.NewReader(text), domain))
 	}
 	a.patterns[dir] = patterns
 	return patterns
 }
 
+// patternSyntax matches the characters of a file name that must be escaped in a pattern.
 var patternSyntax = regexp.MustCompile(`[\\*?\[]`)
 
-// leaveOutIgnored records the ignored files below Dir as not deployed. It returns the patterns that hide
-// from Flux's generator what the artifact lacks.
+// leaveOutIgnored records the ignored files below Dir as not deployed. Flux's generator would list them,
+// because it reads the working tree and not the artifact, so it also returns the patterns that hide them.
 func (a *Artifact) leaveOutIgnored() string {
-	// A second source of the whole repository ignores what other sources deploy.
+	// A second source of the whole repository ignores the files that other sources deploy, so do not record those.
 	isPartialView := kustomize.Resolve(a.Dir) == a.resolvedRoot && a.source.Name != bootstrapName
 	patterns, _ := a.hideMissing(".", !isPartialView)
 	return strings.Join(append(patterns, ".git/"), "\n") // any pattern turns on the default exclusions
 }
 
-// hideMissing returns the patterns for a directory below Dir, and reports whether the artifact has any of its files.
+// hideMissing returns the patterns that hide the files that the artifact lacks in a directory below Dir, and
+// reports whether the artifact has any of its files. A directory without any gets one pattern. If record is set,
+// it also records the hidden entries as not deployed.
 func (a *Artifact) hideMissing(dir string, record bool) (patterns []string, hasFiles bool) {
 	entries, err := os.ReadDir(filepath.Join(a.Dir, dir))
 	if err != nil {
 		return nil, true // the build reports the error
 	}
+
 	for _, entry := range entries {
 		relative := path.Join(dir, entry.Name())
-		file, pattern := filepath.Join(a.Dir, relative), "/"+patternSyntax.ReplaceAllString(relative, `\$0`)
-		var present bool
-		var below []string
+		file := filepath.Join(a.Dir, relative)
+		pattern := "/" + patternSyntax.ReplaceAllString(relative, `\$0`)
+
+		inArtifact := false
 		switch {
 		case entry.Name() == ".git" || a.isOtherDownload(file):
+			// Neither is a part of the repository.
 		case entry.IsDir():
-			below, present = a.hideMissing(relative, record)
-		default:
-			present = !a.Lacks(file)
-		}
-		if present {
-			if !entry.IsDir() && a.isIncludedAgain(file) {
-				below = []string{"!" + pattern}
+			var below []string
+			below, inArtifact = a.hideMissing(relative, record)
+			if inArtifact {
+				patterns = append(patterns, below...)
 			}
-			patterns, hasFiles = append(patterns, below...), true
+		default:
+			inArtifact = !a.Lacks(file)
+			if inArtifact && a.isIncludedAgain(file) {
+				patterns = append(patterns, "!"+pattern)
+			}
+		}
+		if inArtifact {
+			hasFiles = true
 			continue
 		}
+
 		patterns = append(patterns, pattern)
-		if name, inRepository := a.nameOf(file); record && inRepository && a.selects(name) {
+		name, inRepository := a.nameOf(file)
+		if record && inRepository && a.selects(name) {
 			a.checkout.LeaveOut(file)
 		}
 	}

@@ -23,6 +23,7 @@ const externalArtifact = "ExternalArtifact"
 
 var generatorKind = schema.GroupKind{Group: check.FluxGeneratorGroup, Kind: "ArtifactGenerator"}
 
+// generator holds the fields of an ArtifactGenerator.
 type generator struct {
 	Spec struct {
 		Sources []struct {
@@ -36,9 +37,10 @@ type generator struct {
 	} `json:"spec"`
 }
 
+// copyOperation copies files from a source into an artifact.
 type copyOperation struct {
-	From     string   `json:"from"`
-	To       string   `json:"to"`
+	From     string   `json:"from"` // such as @repo/apps/web/**
+	To       string   `json:"to"`   // such as @artifact/web/
 	Exclude  []string `json:"exclude"`
 	Strategy string   `json:"strategy"`
 }
@@ -78,7 +80,7 @@ func (s *Source) Generator(lookup Lookup) *manifest.Document {
 
 // followGenerator replaces the artifact's source by the one from which a generator copies it, and returns
 // the path that wanted has there.
-func (a *Artifact) followGenerator(lookup Lookup, wanted string) (_ string, err error) {
+func (a *Artifact) followGenerator(lookup Lookup, wanted string) (string, error) {
 	d := a.source.Generator(lookup)
 	if d == nil {
 		return "", check.Omit(check.MissingObject, "no ArtifactGenerator in the input makes ExternalArtifact %s/%s; "+
@@ -88,26 +90,43 @@ func (a *Artifact) followGenerator(lookup Lookup, wanted string) (_ string, err 
 		return "", err
 	}
 
-	g, moves := readGenerator(d), sets.New[move]()
-	for _, artifact := range g.Spec.Artifacts {
+	spec := readGenerator(d).Spec
+	for _, artifact := range spec.Artifacts {
 		if artifact.Name == a.source.Name {
 			a.copies = artifact.Copy
 		}
 	}
-	for _, operation := range a.copies {
-		moves.Insert(operation.move())
-	}
-	m, _ := moves.PopAny()
-	relative, err := filepath.Rel(m.to, path.Join(".", wanted))
-	isMapped := len(moves) == 0 && err == nil && filepath.IsLocal(relative)
-	for _, origin := range g.Spec.Sources {
-		if isMapped && m.alias == "@"+origin.Alias && origin.Kind != a.source.Kind {
+
+	alias, original, isMapped := findOriginal(a.copies, wanted)
+	for _, origin := range spec.Sources {
+		isGeneratedToo := origin.Kind == externalArtifact
+		if isMapped && alias == "@"+origin.Alias && !isGeneratedToo {
+			var err error
 			a.source, err = ReadSource(lookup, origin.Reference, a.source.Namespace)
-			return filepath.Join(m.from, relative), err
+			return original, err
 		}
 	}
 	return "", check.Omit(check.UnsupportedField, "ArtifactGenerator %s rearranges, merges or combines the files of path %s, which is not supported; "+
 		"pass the rendered objects with -f, and leave this file out with --exclude", d.Object.Name, wanted)
+}
+
+// findOriginal returns the alias of the source and the path from which a path of the artifact is copied. It
+// returns false unless all operations are parts of one move, and that move includes the path.
+func findOriginal(copies []copyOperation, wanted string) (alias, original string, found bool) {
+	moves := sets.New[move]()
+	for _, operation := range copies {
+		moves.Insert(operation.move())
+	}
+	if len(moves) != 1 {
+		return "", "", false
+	}
+	only, _ := moves.PopAny()
+
+	relative, err := filepath.Rel(only.to, path.Join(".", wanted))
+	if err != nil || !filepath.IsLocal(relative) {
+		return "", "", false
+	}
+	return only.alias, filepath.Join(only.from, relative), true
 }
 
 // move says that a directory of a source becomes a directory of the artifact.
@@ -121,16 +140,23 @@ func (o *copyOperation) origin() (alias, from string) {
 
 // move returns the outermost move that the operation is a part of. It is zero if the operation selects
 // files by a pattern or changes their content.
+//
+// For example, copying @repo/apps/web/** to @artifact/web/ is a part of moving apps to the root of the
+// artifact, and so is copying @repo/apps/db/** to @artifact/db/.
 func (o *copyOperation) move() move {
 	alias, from := o.origin()
-	if strings.ContainsAny(from, "*?[{") || o.Strategy != "" && o.Strategy != "Overwrite" {
+	changesContent := o.Strategy != "" && o.Strategy != "Overwrite"
+	if strings.ContainsAny(from, "*?[{") || changesContent {
 		return move{}
 	}
+
 	_, to, _ := strings.Cut(o.To, "/")
 	to = path.Join(".", to)
 	if strings.HasSuffix(o.To, "/") && !strings.HasSuffix(o.From, "/**") { // as with cp -r
 		to = path.Join(to, path.Base(from))
 	}
+
+	// Remove the trailing elements that both paths share.
 	for from != "." && path.Base(from) == path.Base(to) {
 		from, to = path.Dir(from), path.Dir(to)
 	}

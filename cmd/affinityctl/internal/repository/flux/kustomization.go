@@ -72,15 +72,20 @@ func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace str
 		return nil, nil, err
 	}
 	c.UseSource(artifact.Dir)
+
 	generated, err := k.generate(c, artifact.Dir, artifact.leaveOutIgnored())
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// The build reads the working tree, so it can succeed with a file that Flux would not have.
 	documents, read, failed := c.BuildAndList(artifact.Dir, namespace, kustomize.Options{Generated: generated})
 	if at := slices.IndexFunc(read, artifact.Lacks); at >= 0 {
 		name, _ := artifact.nameOf(read[at])
 		failed = errors.Join(failed, fmt.Errorf("the build needs %s, which %s %s leaves out of its artifact", name, k.Spec.SourceRef.Kind, k.Spec.SourceRef.Name))
 	}
+
+	// Apply spec.postBuild and spec.commonMetadata.
 	variables := k.Spec.PostBuild.load(lookup, k.document.Object.Namespace)
 	for i := range documents {
 		object := variables.substitute(&documents[i], namespace)
@@ -102,13 +107,15 @@ func isNeverApplied(object *lineage.Object) bool {
 	if kind := object.GroupKind; check.IsPolicy(kind) || check.IsFluxSource(kind) || kind == check.FluxKustomization {
 		return false
 	}
+
 	has := func(key, value string) bool {
 		return strings.EqualFold(object.Annotations[key], value) || strings.EqualFold(object.Labels[key], value)
 	}
 	return has("kustomize.toolkit.fluxcd.io/ssa", "Ignore") || has("kustomize.toolkit.fluxcd.io/reconcile", "disabled")
 }
 
-// generate returns the kustomization that Flux would write to the directory.
+// generate returns the kustomization that Flux would write to the directory. It uses Generator.GenerateManifest
+// of github.com/fluxcd/pkg/kustomize v1.39. ignore holds the patterns of the files that it must not list.
 func (k *Kustomization) generate(c *checkout.Checkout, dir, ignore string) ([]byte, error) {
 	content, err := k.document.Content()
 	if err != nil {
@@ -117,17 +124,21 @@ func (k *Kustomization) generate(c *checkout.Checkout, dir, ignore string) ([]by
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return nil, errors.Join(err, fmt.Errorf("spec.path: %s is not a directory", dir))
 	}
+
+	// The generator extends the directory's kustomization. Without one, it lists all manifests below the directory.
 	object := unstructured.Unstructured{Object: content}
-	generator := fluxkustomize.NewGenerator("", object)
+	var generator *fluxkustomize.Generator
 	if file := kustomize.FindFile(dir); file != "" {
+		generator = fluxkustomize.NewGenerator("", object)
 		err = c.Confine(file)
 	} else {
-		// The generator lists all manifests below the directory.
-		generator, err = fluxkustomize.NewGeneratorWithIgnore("", ignore, object), c.ConfineTree(dir)
+		generator = fluxkustomize.NewGeneratorWithIgnore("", ignore, object)
+		err = c.ConfineTree(dir)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	generated, _, _, err := generator.GenerateManifest(kustomize.Resolve(dir))
 	if err != nil {
 		return nil, fmt.Errorf("build %s: %w", dir, err)
@@ -146,6 +157,8 @@ func (m Metadata) AddTo(document *manifest.Document) (*manifest.Document, error)
 	if len(m.Labels)+len(m.Annotations) == 0 {
 		return document, nil
 	}
+
+	// Decode only as far as the metadata, so that the other fields keep their text.
 	var fields, metadata map[string]json.RawMessage
 	if err := json.Unmarshal(document.JSON, &fields); err != nil {
 		return nil, err
@@ -158,6 +171,8 @@ func (m Metadata) AddTo(document *manifest.Document) (*manifest.Document, error)
 	if metadata == nil {
 		metadata = map[string]json.RawMessage{}
 	}
+
+	// merge writes one field of the metadata, and returns its new value.
 	merge := func(field string, own, added map[string]string) map[string]string {
 		if len(added) == 0 {
 			return own
@@ -168,10 +183,14 @@ func (m Metadata) AddTo(document *manifest.Document) (*manifest.Document, error)
 		metadata[field], _ = json.Marshal(all) // a map of strings cannot fail
 		return all
 	}
-	changed, object := *document, *document.Object
-	object.Labels, object.Annotations = merge("labels", object.Labels, m.Labels), merge("annotations", object.Annotations, m.Annotations)
+	object := *document.Object
+	object.Labels = merge("labels", object.Labels, m.Labels)
+	object.Annotations = merge("annotations", object.Annotations, m.Annotations)
+
 	fields["metadata"], _ = json.Marshal(metadata) // it was decoded from JSON
 	text, err := json.Marshal(fields)
-	changed.JSON, changed.Object = text, &object
+	changed := *document
+	changed.JSON = text
+	changed.Object = &object
 	return &changed, err
 }

@@ -46,14 +46,19 @@ func LookupIn(documents []manifest.Document) Lookup {
 // KeysOf returns the keys under which a Lookup finds an object. It is empty for the kinds that are never
 // looked up.
 func KeysOf(d *manifest.Document) (keys []check.Key) {
-	switch key := check.KeyOf(d.Object); {
-	case d.JSON == nil:
+	if d.JSON == nil {
+		return nil
+	}
+
+	key := check.KeyOf(d.Object)
+	holdsValues := key.Group == "" && (key.Kind == "ConfigMap" || key.Kind == "Secret")
+	switch {
 	case key.GroupKind == generatorKind:
 		for _, name := range artifactNames(d) {
 			key.Name = name
 			keys = append(keys, key)
 		}
-	case check.IsFluxSource(key.GroupKind), key.Group == "" && (key.Kind == "ConfigMap" || key.Kind == "Secret"):
+	case check.IsFluxSource(key.GroupKind), holdsValues:
 		keys = append(keys, key)
 	}
 	return keys
@@ -109,7 +114,9 @@ func ReadSource(lookup Lookup, ref Reference, namespace string) (*Source, error)
 	if d == nil {
 		return s, nil
 	}
-	s.Found, s.Unsupported = true, check.ValidateSource(d)
+
+	s.Found = true
+	s.Unsupported = check.ValidateSource(d)
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, s); err != nil {
 		return nil, check.Omit(check.InvalidInput, "%v", d.WrapError(err))
 	}
@@ -133,27 +140,39 @@ func (s *Source) findRoot(c *checkout.Checkout, lookup Lookup, path, file string
 	if strings.Contains(path+s.Spec.URL+s.Revision(), "${") {
 		return "", &check.Omission{Cause: check.MissingVariable, Detail: "the path " + path + " or its source has a variable without a value", Fix: check.VariableFix}
 	}
+
+	// The bootstrap source is the checked repository, which identifies the checkout for the other sources.
 	repository := s.repository()
 	isBootstrap := s.Name == bootstrapName
 	if isBootstrap {
 		c.Claim(repository)
 	}
 	c.Mention(repository, ".")
+
 	if s.Kind == "GitRepository" {
-		bootstrap, err := ReadSource(lookup, Reference{Kind: s.Kind, Name: bootstrapName}, bootstrapName)
-		if err == nil && !isBootstrap && repository.IsSame(bootstrap.repository()) {
-			repository.OtherRevision = s.Revision() != "" && bootstrap.Revision() != "" && s.Revision() != bootstrap.Revision()
-		}
+		repository.OtherRevision = s.isOtherRevisionOfBootstrap(lookup)
 		return c.FindRoot(repository, path)
 	}
 	if s.Found && !isBootstrap && repository.URL == "" {
 		return "", check.Omit(check.RemoteSource, "%s %s is not fetched; pass its rendered objects with -f, and leave this file out with --exclude", s.Kind, s.Name)
 	}
-	var roots []string // an artifact is often made from a subdirectory
+
+	// An artifact is often made from a subdirectory, so try each directory above the file, the outermost first.
+	var roots []string
 	for dir := filepath.Dir(file); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		roots = slices.Insert(roots, 0, dir)
 	}
 	return c.FindRoot(repository, path, roots...)
+}
+
+// isOtherRevisionOfBootstrap reports whether the source has the repository of the bootstrap source, but another
+// revision. The working tree stands for the revision of the bootstrap source.
+func (s *Source) isOtherRevisionOfBootstrap(lookup Lookup) bool {
+	bootstrap, err := ReadSource(lookup, Reference{Kind: s.Kind, Name: bootstrapName}, bootstrapName)
+	if err != nil || s.Name == bootstrapName || !s.repository().IsSame(bootstrap.repository()) {
+		return false
+	}
+	return s.Revision() != "" && bootstrap.Revision() != "" && s.Revision() != bootstrap.Revision()
 }
 
 func (s *Source) repository() checkout.Repository {

@@ -37,7 +37,7 @@ type variables struct {
 	values  map[string]string // an encrypted value is its placeholder
 	missing []string          // the required sources that are not in the input
 	absent  []string          // the optional ones
-	enabled bool
+	enabled bool              // Flux would substitute, which by default it does only if there is a variable
 }
 
 // load reads the sources in order, and then the inline values.
@@ -46,15 +46,17 @@ func (p *postBuild) load(lookup Lookup, namespace string) *variables {
 	if p == nil {
 		return v
 	}
+
 	for _, from := range p.From {
-		var object struct {
-			Data       map[string]string `json:"data"`
-			StringData map[string]string `json:"stringData"`
-		}
 		d := lookup(check.Key{GroupKind: schema.GroupKind{Kind: from.Kind}, Namespace: namespace, Name: from.Name})
 		if d == nil && from.Optional {
 			v.absent = append(v.absent, "optional "+from.Kind+" "+namespace+"/"+from.Name)
 			continue
+		}
+
+		var object struct {
+			Data       map[string]string `json:"data"`
+			StringData map[string]string `json:"stringData"`
 		}
 		if d == nil || json.Unmarshal(d.JSON, &object) != nil {
 			v.missing = append(v.missing, from.Kind+" "+namespace+"/"+from.Name)
@@ -63,17 +65,21 @@ func (p *postBuild) load(lookup Lookup, namespace string) *variables {
 		v.add(object.Data, from.Kind == "Secret")
 		v.add(object.StringData, false)
 	}
+
 	v.add(p.Substitute, false)
 	v.enabled = len(v.values)+len(v.missing) > 0 || p.Strategy == "Always"
 	return v
 }
 
+// add sets variables, whose values are in base64 if encoded is set. A value that cannot be read becomes its
+// placeholder.
 func (v *variables) add(values map[string]string, encoded bool) {
 	for name, value := range values {
 		known := !check.IsEncrypted(value)
 		if known && encoded {
 			decoded, err := base64.StdEncoding.DecodeString(value)
-			value, known = string(decoded), err == nil && !check.IsEncrypted(string(decoded))
+			value = string(decoded)
+			known = err == nil && !check.IsEncrypted(value)
 		}
 		if !known {
 			value = placeholderOf(name)
@@ -88,41 +94,55 @@ const substituteKey = "kustomize.toolkit.fluxcd.io/substitute"
 
 var placeholderName = regexp.MustCompile(`\$\{(\w+)\}`)
 
-// substitute returns the object with its variables replaced. Like Flux, it works on the object as YAML.
+// substitute returns the object with its variables replaced. It follows SubstituteVariables of
+// github.com/fluxcd/pkg/kustomize v1.39, which works on the object as YAML.
 func (v *variables) substitute(d *manifest.Document, namespace string) Object {
 	disabled := d.Object.Labels[substituteKey] == "disabled" || d.Object.Annotations[substituteKey] == "disabled"
 	hasExpression := bytes.Contains(d.JSON, []byte("${")) || bytes.Contains(d.JSON, []byte("$$"))
 	if !v.enabled || disabled || !hasExpression {
 		return Object{Document: *d}
 	}
-	var unknown []string
+
 	text, err := yaml.JSONToYAML(d.JSON)
 	if err != nil {
 		return Object{Document: *d, Err: err}
 	}
-	substituted, err := envsubst.Eval(string(text), func(name string) (string, bool) {
-		value, found := v.values[name]
-		if !found && (len(v.missing) > 0 || !alwaysHasDefault(name, text)) {
-			value = placeholderOf(name)
-		}
-		for _, match := range placeholderName.FindAllStringSubmatch(value, -1) { // a parent may have passed one on
-			unknown = append(unknown, match[1])
-		}
-		return value, true
-	})
+	substituted, unknown, err := v.expand(text)
 	var changed *manifest.Document
 	if err == nil {
 		changed, err = reread(d, substituted, namespace)
 	}
-	slices.Sort(unknown)
-	unknown = slices.Compact(unknown)
+
 	switch {
-	case err != nil && len(unknown) > 0:
+	case err != nil && len(unknown) > 0: // a placeholder is the likely cause
 		return Object{Document: *d, Err: noValue(unknown, "")}
 	case err != nil:
 		return Object{Document: *d, Err: fmt.Errorf("%s: substitute variables: %w", d.File, err)}
 	}
 	return Object{Document: *changed, Variables: unknown, Err: FindConsumed(unknown, []manifest.Document{*changed})}
+}
+
+// expand replaces the variables in a text. It also returns the sorted names of those that have no value.
+func (v *variables) expand(text []byte) (substituted string, unknown []string, err error) {
+	substituted, err = envsubst.Eval(string(text), func(name string) (string, bool) {
+		value, found := v.values[name]
+		if !found {
+			// A default applies only if no missing source could define the variable.
+			usesDefault := len(v.missing) == 0 && alwaysHasDefault(name, text)
+			if !usesDefault {
+				value = placeholderOf(name)
+			}
+		}
+
+		// A value that was found may have placeholders too, which a parent Kustomization passed on.
+		for _, match := range placeholderName.FindAllStringSubmatch(value, -1) {
+			unknown = append(unknown, match[1])
+		}
+		return value, true
+	})
+
+	slices.Sort(unknown)
+	return substituted, slices.Compact(unknown), err
 }
 
 // alwaysHasDefault reports whether every use of a variable has the form ${NAME:=default} or a similar one.
@@ -143,8 +163,12 @@ func reread(d *manifest.Document, text, namespace string) (*manifest.Document, e
 	if len(read) != 1 {
 		return nil, errors.New("the result is not one object")
 	}
+
 	changed := *d
-	changed.JSON, changed.APIVersion, changed.Object, changed.Defaulted = read[0].JSON, read[0].APIVersion, read[0].Object, read[0].Defaulted
+	changed.JSON = read[0].JSON
+	changed.APIVersion = read[0].APIVersion
+	changed.Object = read[0].Object
+	changed.Defaulted = read[0].Defaulted
 	return &changed, nil
 }
 

@@ -7,11 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/argocd"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
 	"github.com/cozystack/affinityclass/lineage"
@@ -31,6 +28,7 @@ type cluster struct {
 	definitions map[check.Key]string             // see definitionOf
 }
 
+// application is an Argo CD Application with the objects that it deploys.
 type application struct {
 	*object
 	documents []manifest.Document
@@ -50,10 +48,11 @@ func (c *cluster) add(o *object) {
 	}
 }
 
-// definitionOf returns what tells an object from one of the same name in another cluster.
+// definitionOf returns the text by which two objects of the same name are compared. If the texts differ, the
+// objects must be in different clusters. It returns false for an object that is not compared.
 func definitionOf(o *object) (string, bool) {
 	switch kind := o.Object.GroupKind; {
-	case o.origin.Application != "":
+	case o.origin.Application != "": // the Application names its cluster
 		return "", false
 	case kind == state.Namespace:
 		return fmt.Sprint(check.OwnMetadata(o.Object.Labels), check.OwnMetadata(o.Object.Annotations)), true
@@ -63,6 +62,7 @@ func definitionOf(o *object) (string, bool) {
 	return "", false
 }
 
+// accepts reports whether another cluster could be a part of this one.
 func (c *cluster) accepts(other *cluster) bool {
 	for key, definition := range other.definitions {
 		if own, defined := c.definitions[key]; defined && own != definition {
@@ -73,7 +73,8 @@ func (c *cluster) accepts(other *cluster) bool {
 }
 
 func (c *cluster) merge(other *cluster) {
-	c.entries, c.objects = append(c.entries, other.entries...), append(c.objects, other.objects...)
+	c.entries = append(c.entries, other.entries...)
+	c.objects = append(c.objects, other.objects...)
 	c.applications = append(c.applications, other.applications...)
 	maps.Copy(c.index, other.index)
 	maps.Copy(c.definitions, other.definitions)
@@ -89,21 +90,27 @@ func mergeTrees(trees []*tree) []*cluster {
 	for _, t := range trees {
 		parts = append(parts, t.parts...)
 	}
-	inSameDirectory := func(a, b *cluster) bool { return a.dir() == b.dir() }
-	clusters := mergeNearest(mergeNearest(parts, inSameDirectory), func(_, _ *cluster) bool { return true })
+
+	groups := mergeNearest(parts, func(a, b *cluster) bool { return a.dir() == b.dir() })
+	clusters := mergeNearest(groups, func(_, _ *cluster) bool { return true })
+
 	slices.SortStableFunc(clusters, func(a, b *cluster) int { return strings.Compare(a.destination, b.destination) })
 	return clusters
 }
 
-func mergeNearest(parts []*cluster, may func(a, b *cluster) bool) (merged []*cluster) {
+// mergeNearest adds each part to the earlier cluster that accepts it and is nearest in the directory tree, or
+// starts a new cluster. For example, if prod/apps and staging/apps define one HelmRelease differently, they
+// become two clusters, and prod/infra joins the first.
+func mergeNearest(parts []*cluster, mayMerge func(a, b *cluster) bool) (merged []*cluster) {
 	for _, part := range parts {
 		var nearest *cluster
 		for _, c := range merged {
 			isNearer := nearest == nil || sharedDepth(c.dir(), part.dir()) > sharedDepth(nearest.dir(), part.dir())
-			if isNearer && may(c, part) && c.accepts(part) {
+			if isNearer && mayMerge(c, part) && c.accepts(part) {
 				nearest = c
 			}
 		}
+
 		if nearest == nil {
 			nearest = newCluster(part.destination)
 			merged = append(merged, nearest)
@@ -115,106 +122,10 @@ func mergeNearest(parts []*cluster, may func(a, b *cluster) bool) (merged []*clu
 
 // sharedDepth returns the number of leading elements that two paths have in common.
 func sharedDepth(a, b string) (depth int) {
-	first, second := strings.Split(a, string(filepath.Separator)), strings.Split(b, string(filepath.Separator))
+	first := strings.Split(a, string(filepath.Separator))
+	second := strings.Split(b, string(filepath.Separator))
 	for depth < min(len(first), len(second)) && first[depth] == second[depth] {
 		depth++
 	}
 	return depth
-}
-
-// defineKinds adds the kinds of the deployed CustomResourceDefinitions.
-func defineKinds(kinds *check.Kinds, clusters []*cluster) {
-	seen := sets.New[string]()
-	for _, c := range clusters {
-		for _, o := range c.objects {
-			if o.Object.Kind == "CustomResourceDefinition" && !seen.Has(o.Object.Name) {
-				seen.Insert(o.Object.Name)
-				_ = kinds.Define([]manifest.Document{o.Document}) // the kind of an invalid definition stays unknown
-			}
-		}
-	}
-}
-
-// itemsOf returns the objects of a cluster, followed by the Namespaces that Applications manage in it.
-// context holds the objects that all clusters share.
-func (e *expander) itemsOf(x *Expansion, c *cluster, context []manifest.Document, generated sets.Set[string]) (items []check.Item, err error) {
-	namespaces := map[string]*lineage.Object{}
-	for i := range context {
-		if d := &context[i]; d.Object.GroupKind == state.Namespace {
-			namespaces[d.Object.Name] = d.Object
-		}
-	}
-	type identity struct{ file, application, kustomization, text string }
-	seen := sets.New[identity]()
-	for _, o := range c.objects {
-		id := identity{o.File, o.origin.Application, o.origin.Kustomization, o.Object.Namespace + string(o.JSON)}
-		if seen.Has(id) {
-			continue
-		}
-		seen.Insert(id)
-		d := o.Document
-		d.Object = new(*d.Object) // admission changes it, and other clusters may share the build
-		item, err := e.in.Kinds.ItemFrom(&d, o.origin)
-		if err != nil {
-			return nil, err
-		}
-		item.Omit(o.err)
-		if o.followed {
-			item.MarkRendered()
-		} else {
-			e.markApplicationSet(&item, generated)
-		}
-		if d.Object.GroupKind == state.Namespace {
-			namespaces[d.Object.Name] = d.Object
-		}
-		items = append(items, item)
-	}
-	for _, a := range c.applications {
-		managed := check.ManagedNamespace(&a.Document)
-		if managed == nil || managed.Name == "" {
-			continue
-		}
-		if slices.ContainsFunc(a.documents, func(d manifest.Document) bool { return check.KeyOf(d.Object) == check.KeyOf(managed) }) {
-			continue // the Application's own Namespace manifest takes precedence
-		}
-		if !a.createsNamespace {
-			x.Warnings = append(x.Warnings, "Application "+a.Object.Name+": Argo CD applies managedNamespaceMetadata only with the sync option CreateNamespace=true; add it")
-			continue
-		}
-		d, err := argocd.MergeNamespace(namespaces[managed.Name], managed, &a.Document)
-		if err != nil {
-			return nil, err
-		}
-		item, err := e.in.Kinds.ItemFrom(d, check.Origin{Discovered: true})
-		if err != nil {
-			return nil, err
-		}
-		item.MarkDerived()
-		namespaces[managed.Name], items = d.Object, append(items, item)
-	}
-	return items, nil
-}
-
-// shareClasses gives each cluster the AffinityClasses that only other clusters define, because a
-// repository may deploy its classes to just one of them.
-func shareClasses(inputs []check.Input) {
-	var classes []manifest.Document
-	defined := make([]sets.Set[string], len(inputs))
-	for i := range inputs {
-		defined[i] = sets.New[string]()
-		for _, d := range inputs[i].AsContext().Context {
-			if d.Object.GroupKind == state.AffinityClass {
-				defined[i].Insert(d.Object.Name)
-				classes = append(classes, d)
-			}
-		}
-	}
-	for i := range inputs {
-		for _, d := range classes {
-			if !defined[i].Has(d.Object.Name) {
-				defined[i].Insert(d.Object.Name)
-				inputs[i].Context = append(slices.Clone(inputs[i].Context), d)
-			}
-		}
-	}
 }

@@ -22,23 +22,27 @@ import (
 type entryKind int
 
 const (
-	deployerFile entryKind = iota
-	namedKustomization
-	foundKustomization
+	deployerFile       entryKind = iota // a file with Applications, ApplicationSets or Flux Kustomizations
+	namedKustomization                  // one that the user named
+	foundKustomization                  // one that a directory walk found
 	foundChart
 )
 
+// entry is a place at which a deployment may start.
 type entry struct {
 	kind      entryKind
-	path      string // the file or the directory, as it was given
-	key       string // the resolved path of the file, the kustomization file or the chart
-	deployers []*check.Item
+	path      string        // the file or the directory, as it was given
+	key       string        // the resolved path of the file, the kustomization file or the chart
+	deployers []*check.Item // the objects of a deployerFile
 }
 
 // IsDeployer reports whether an object is a valid Application, ApplicationSet or Flux Kustomization.
 func IsDeployer(d *manifest.Document) bool {
-	kind := d.Object.GroupKind
-	return d.JSON != nil && (kind == check.ArgoApplication || kind == check.ArgoApplicationSet || kind == check.FluxKustomization)
+	switch d.Object.GroupKind {
+	case check.ArgoApplication, check.ArgoApplicationSet, check.FluxKustomization:
+		return d.JSON != nil // an invalid object has none
+	}
+	return false
 }
 
 // findEntries returns all entries, those first that are least likely to be used by another one. The
@@ -57,18 +61,24 @@ func (e *expander) findEntries() (entries []*entry) {
 		}
 		byFile[key].deployers = append(byFile[key].deployers, new(e.in.Items[i]))
 	}
+
 	for _, dir := range e.NamedKustomizations {
 		entries = append(entries, &entry{kind: namedKustomization, path: dir, key: kustomize.Resolve(cmp.Or(kustomize.FindFile(dir), dir))})
 	}
+
 	listed := sets.New[string]()
 	for _, file := range e.Kustomizations {
 		found := &entry{kind: foundKustomization, path: filepath.Dir(file), key: kustomize.Resolve(file)}
 		entries = append(entries, found)
 		listed.Insert(e.References(found.key)...)
 	}
+
 	for _, dir := range e.Charts {
 		entries = append(entries, &entry{kind: foundChart, path: dir, key: kustomize.Resolve(dir)})
 	}
+
+	// Sort by kind and then by depth. An entry that a kustomization lists comes right after the other found
+	// kustomizations, which is why the ranks of the kinds are even.
 	rank := func(n *entry) int {
 		if listed.Has(n.key) && n.kind != namedKustomization {
 			return int(foundKustomization)*2 + 1
@@ -89,7 +99,12 @@ func (e *expander) identify(entries []*entry) {
 			d := item.Document()
 			if d.Object.GroupKind == check.ArgoApplication {
 				e.Identify(d)
-			} else if k, err := flux.Read(d); err == nil && filepath.Join(".", k.Spec.Path) != "." {
+				continue
+			}
+
+			// Every repository has the root path, so only another path identifies one.
+			k, err := flux.Read(d)
+			if err == nil && filepath.Join(".", k.Spec.Path) != "." {
 				_, _ = k.Open(e.Checkout, e.lookups.near(n.key)) // rendering reports the error
 			}
 		}

@@ -7,9 +7,7 @@
 package gitops
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -77,29 +75,38 @@ func Expand(in *check.Input, o Options) (*Expansion, error) {
 	entries := e.findEntries()
 	e.lookups = newLookups(o.Given, in.Items, e.resolve)
 	e.identify(entries)
+
+	x := &Expansion{}
 	var trees []*tree
 	var clusters []*cluster
-	x := &Expansion{}
 	for range maxPasses {
 		x.usage = e.useChartsOfItems()
 		var err error
-		if trees, err = e.renderEntries(entries, x.usage); err != nil {
+		trees, err = e.renderEntries(entries, x.usage)
+		if err != nil {
 			return nil, err
 		}
+
 		for _, t := range trees {
 			x.usage.Used.Insert(slices.Concat(t.own.UnsortedList(), t.deployed.Used.UnsortedList())...)
 			x.usage.LeftOut.Insert(t.deployed.LeftOut.UnsortedList()...)
 		}
 		clusters = mergeTrees(trees)
-		newObjects, newAPIs, ambiguousChart := e.lookups.update(trees, clusters, x.usage.Used), e.CustomAPIs.EndPass(), e.EndPass()
+
+		// Each call also prepares the next pass, so none may be skipped.
+		newObjects := e.lookups.update(trees, clusters, x.usage.Used)
+		newAPIs := e.CustomAPIs.EndPass()
+		ambiguousChart := e.EndPass()
 		if !newObjects && !newAPIs && !ambiguousChart {
 			break
 		}
 	}
+
 	e.describe(x, trees)
 	return x, e.distribute(x, clusters)
 }
 
+// resolve is kustomize.Resolve with a cache.
 func (e *expander) resolve(file string) string {
 	if _, known := e.paths[file]; !known {
 		e.paths[file] = kustomize.Resolve(file)
@@ -108,22 +115,33 @@ func (e *expander) resolve(file string) string {
 }
 
 // renderEntries returns the trees of the entries that no other tree uses. base holds what is used in any case.
-func (e *expander) renderEntries(entries []*entry, base *checkout.Usage) (trees []*tree, err error) {
+//
+// For example, the kustomization base is rendered, and then overlay, which lists base. The tree of overlay
+// covers base, so the tree of base is dropped.
+func (e *expander) renderEntries(entries []*entry, base *checkout.Usage) ([]*tree, error) {
+	var trees []*tree
 	tried := sets.New[*entry]()
+	needsTree := func(n *entry) bool {
+		if tried.Has(n) || base.Used.Has(n.key) {
+			return false
+		}
+		return !slices.ContainsFunc(trees, func(t *tree) bool { return t.covers(n) })
+	}
+
 	for i := 0; i < len(entries); i++ {
-		next := entries[i]
-		if tried.Has(next) || base.Used.Has(next.key) || slices.ContainsFunc(trees, func(t *tree) bool { return t.covers(next) }) {
+		if !needsTree(entries[i]) {
 			continue
 		}
-		tried.Insert(next)
-		rendered, err := e.render(next)
+		tried.Insert(entries[i])
+		rendered, err := e.render(entries[i])
 		if err != nil {
 			return nil, err
 		}
+
 		before := len(trees)
 		trees = slices.DeleteFunc(trees, func(t *tree) bool { return rendered.covers(t.entry) })
 		if len(trees) < before {
-			i = -1 // an entry that only a dropped tree used needs a tree of its own
+			i = -1 // start again, because an entry that only a dropped tree used needs a tree of its own
 		}
 		trees = append(trees, rendered)
 	}
@@ -134,7 +152,8 @@ func (e *expander) renderEntries(entries []*entry, base *checkout.Usage) (trees 
 func (e *expander) useChartsOfItems() *checkout.Usage {
 	e.Usage = checkout.NewUsage()
 	for i := range e.in.Items {
-		if d := e.in.Items[i].Document(); d.Object.GroupKind == lineage.HelmRelease && d.JSON != nil {
+		d := e.in.Items[i].Document()
+		if d.Object.GroupKind == lineage.HelmRelease && d.JSON != nil {
 			e.useChart(d, e.lookups.near(e.resolve(d.File)))
 		}
 	}
@@ -146,7 +165,8 @@ const maxNames = 5
 
 // describe adds the results and the notes for the entries.
 func (e *expander) describe(x *Expansion, trees []*tree) {
-	undeployed, missing := map[entryKind][]string{}, sets.New[string]()
+	undeployed := map[entryKind][]string{} // the entries that have objects, but no deployer
+	missing := sets.New[string]()
 	for _, t := range trees {
 		missing.Insert(t.missing...)
 		if t.entry.kind != deployerFile && !t.notDeployable {
@@ -156,6 +176,7 @@ func (e *expander) describe(x *Expansion, trees []*tree) {
 			undeployed[t.entry.kind] = append(undeployed[t.entry.kind], t.entry.path)
 		}
 	}
+
 	note := func(text string, names []string) {
 		if len(names) > 0 {
 			x.Notes = append(x.Notes, text+": "+output.Some(names, maxNames))
@@ -165,96 +186,8 @@ func (e *expander) describe(x *Expansion, trees []*tree) {
 	note("nothing in the input deploys these charts, so they were rendered with their default values", undeployed[foundChart])
 	note("these sources of Flux variables are not in the input, and are assumed not to override other sources", sets.List(missing))
 	note("these saved builds and Applications were used instead of running kustomize or argocd", sets.List(e.SavedOutput))
+
 	if warning := e.Ambiguity(); warning != "" {
 		x.Warnings = append(x.Warnings, warning)
-	}
-}
-
-// distribute removes the items that the trees replace, and makes an input of each cluster.
-func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
-	in := e.in
-	generated := e.findGenerated(x, clusters)
-	in.Items = slices.DeleteFunc(in.Items, func(item check.Item) bool {
-		d := item.Document()
-		if IsDeployer(d) || x.usage.Used.Has(e.resolve(d.File)) {
-			return true
-		}
-		undeployed := x.usage.LeftOut.Has(e.resolve(d.File)) && !check.IsPolicy(d.Object.GroupKind) // policy objects still apply
-		if undeployed && !slices.Contains(x.Undeployed, d.File) {
-			x.Undeployed = append(x.Undeployed, d.File)
-		}
-		return undeployed
-	})
-	if err := in.RejectInvalid(); err != nil {
-		return err
-	}
-	defineKinds(in.Kinds, clusters)
-	shared := in.AsContext()
-	inputs := make([]check.Input, len(clusters))
-	for i, c := range clusters {
-		items, err := e.itemsOf(x, c, shared.Context, generated)
-		if err != nil {
-			return err
-		}
-		if inputs[i] = shared; i == 0 {
-			inputs[i] = *in
-		}
-		inputs[i].Items = slices.Concat(inputs[i].Items, items)
-		if err := inputs[i].RejectInvalid(); err != nil {
-			return err
-		}
-	}
-	shareClasses(inputs)
-	if len(inputs) > 0 {
-		*in, x.OtherClusters = inputs[0], inputs[1:]
-	}
-	return nil
-}
-
-// setKey is the same for the copies of an ApplicationSet in several clusters.
-func setKey(d *manifest.Document) string {
-	return strings.Join([]string{d.File, d.Object.Name}, "\x00")
-}
-
-// findGenerated returns the keys of the ApplicationSets whose Applications are in the input.
-func (e *expander) findGenerated(x *Expansion, clusters []*cluster) sets.Set[string] {
-	var all, applications []*manifest.Document
-	seen, generated := sets.New[string](), sets.New[string]()
-	addSet := func(d *manifest.Document) {
-		if d.Object.GroupKind == check.ArgoApplicationSet && d.JSON != nil && !seen.Has(setKey(d)) {
-			seen.Insert(setKey(d))
-			all = append(all, d)
-		}
-	}
-	for i := range e.in.Items {
-		d := e.in.Items[i].Document()
-		if d.Object.GroupKind == check.ArgoApplication && !e.in.Items[i].Discovered {
-			applications = append(applications, d)
-		}
-	}
-	for _, c := range clusters {
-		for _, o := range c.objects {
-			if !o.followed {
-				addSet(&o.Document)
-			}
-		}
-	}
-	for i, file := range argocd.FindGenerated(all, applications) {
-		if set := all[i].Object; file != "" {
-			generated.Insert(setKey(all[i]))
-			x.Notes = append(x.Notes, "the Applications in "+file+" are taken for those of ApplicationSet "+cmp.Or(set.Namespace, "-")+"/"+set.Name)
-		}
-	}
-	return generated
-}
-
-func (e *expander) markApplicationSet(item *check.Item, generated sets.Set[string]) {
-	d := item.Document()
-	if d.Object.GroupKind != check.ArgoApplicationSet || d.JSON == nil {
-		return
-	}
-	item.MarkRendered()
-	if !generated.Has(setKey(d)) {
-		item.Omit(e.NotGenerated(d))
 	}
 }

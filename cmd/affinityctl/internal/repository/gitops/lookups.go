@@ -48,7 +48,7 @@ func (l *lookups) near(path string) flux.Lookup {
 	}
 }
 
-// in returns a Lookup for an object of a tree, which records its results.
+// in returns a Lookup for an object of a tree. It records the first result for each key in the tree, for update.
 func (l *lookups) in(t *tree, destination string) flux.Lookup {
 	return func(key check.Key) *manifest.Document {
 		d := l.find(t, destination, key)
@@ -68,8 +68,10 @@ func (l *lookups) find(t *tree, destination string, key check.Key) *manifest.Doc
 	if d := l.given(key); d != nil {
 		return d
 	}
+
 	for _, c := range slices.Concat(t.parts, l.clusters) {
-		if d := c.index[key]; d != nil && c.destination == destination && slices.Contains(c.entries, t.entry) {
+		d := c.index[key]
+		if d != nil && c.destination == destination && slices.Contains(c.entries, t.entry) {
 			return d
 		}
 	}
@@ -78,18 +80,27 @@ func (l *lookups) find(t *tree, destination string, key check.Key) *manifest.Doc
 
 // nearestFile returns the object in the file that is nearest to a path. It returns nil if different
 // objects are equally near.
-func (l *lookups) nearestFile(key check.Key, path string) (nearest *manifest.Document) {
-	best, ambiguous := -1, false
+func (l *lookups) nearestFile(key check.Key, path string) *manifest.Document {
+	var nearest *manifest.Document
+	bestDepth := -1
+	ambiguous := false
 	for i := range l.files[key] {
 		candidate := &l.files[key][i]
-		switch depth := sharedDepth(candidate.path, path); {
-		case l.used.Has(candidate.path): // it belongs to the clusters that deploy it
-		case depth > best:
-			nearest, best, ambiguous = &candidate.Document, depth, false
-		case depth == best && !bytes.Equal(nearest.JSON, candidate.JSON):
+		if l.used.Has(candidate.path) {
+			continue // it belongs to the clusters that deploy it
+		}
+
+		depth := sharedDepth(candidate.path, path)
+		switch {
+		case depth > bestDepth:
+			nearest = &candidate.Document
+			bestDepth = depth
+			ambiguous = false
+		case depth == bestDepth && !bytes.Equal(nearest.JSON, candidate.JSON):
 			ambiguous = true
 		}
 	}
+
 	if ambiguous {
 		return nil
 	}
@@ -98,14 +109,22 @@ func (l *lookups) nearestFile(key check.Key, path string) (nearest *manifest.Doc
 
 // update records the outcome of a pass, and reports whether one of its lookups now has another result.
 func (l *lookups) update(trees []*tree, clusters []*cluster, used sets.Set[string]) (changed bool) {
-	l.clusters, l.used = clusters, used
+	l.clusters = clusters
+	l.used = used
+
 	for _, t := range trees {
 		for key, before := range t.asked {
-			now := l.find(t, key.destination, key.Key)
-			if (now == nil) != (before == nil) || now != nil && !bytes.Equal(now.JSON, before.JSON) {
+			if !isSameResult(before, l.find(t, key.destination, key.Key)) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+func isSameResult(a, b *manifest.Document) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return bytes.Equal(a.JSON, b.JSON)
 }

@@ -44,17 +44,23 @@ func ReadInputs(dir string, allow func(file string) error) (Inputs, error) {
 func (r *inputReader) add(dir, listed string) error {
 	file := listed
 	if kustomization := FindFile(listed); kustomization != "" {
-		dir, file = Resolve(listed), kustomization
+		dir = Resolve(listed)
+		file = kustomization
 	}
 	text, err := r.readOnce(file)
 	if text == nil {
 		return err
 	}
-	paths := pathsInPlugins(text)
+
+	var paths []string
 	if files.IsKustomizationFile(file) {
 		settings, _ := decodeSettings(text) // building it reports the error
-		paths, err = pathsIn(settings, ""), r.addCharts(dir, text)
+		paths = pathsIn(settings, "")
+		err = r.addCharts(dir, text)
+	} else {
+		paths = pathsInPlugins(text)
 	}
+
 	for _, path := range paths {
 		err = cmp.Or(err, r.add(dir, joinUnlessAbsolute(dir, path)))
 	}
@@ -68,7 +74,8 @@ func joinUnlessAbsolute(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// readOnce returns nil for a file that was read before, and for anything else than a file, such as a URL.
+// readOnce adds a file to the inputs and returns its text. It returns nil for a file that was read before, and
+// for anything other than a file, such as a URL.
 func (r *inputReader) readOnce(file string) ([]byte, error) {
 	file = Resolve(file)
 	name, _ := filepath.Rel(r.root, file) // both are absolute
@@ -77,31 +84,39 @@ func (r *inputReader) readOnce(file string) ([]byte, error) {
 	if seen || err != nil || info.IsDir() {
 		return nil, nil
 	}
+
 	if err := r.allow(file); err != nil {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > manifest.MaxObjectBytes {
 		return nil, fmt.Errorf("%s is not a regular file of at most %d MiB", file, manifest.MaxObjectBytes>>20)
 	}
+
 	text, err := os.ReadFile(file)
-	r.hashes[filepath.ToSlash(name)], r.Paths = sha256.Sum256(text), append(r.Paths, file)
+	r.hashes[filepath.ToSlash(name)] = sha256.Sum256(text)
+	r.Paths = append(r.Paths, file)
 	return text, err
 }
 
 // addCharts adds the helmCharts of a kustomization. The files of a chart from a repository are not in
 // the digest, because the build itself unpacks them.
-func (r *inputReader) addCharts(dir string, text []byte) (err error) {
-	var k types.Kustomization
-	if err := k.Unmarshal(text); err != nil {
+func (r *inputReader) addCharts(dir string, text []byte) error {
+	var kustomization types.Kustomization
+	if err := kustomization.Unmarshal(text); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
-	k.FixKustomization()
-	home := joinUnlessAbsolute(dir, cmp.Or(cmp.Or(k.HelmGlobals, &types.HelmGlobals{}).ChartHome, types.HelmDefaultHome))
-	for _, chart := range k.HelmCharts {
+	kustomization.FixKustomization()
+	globals := cmp.Or(kustomization.HelmGlobals, &types.HelmGlobals{})
+	home := joinUnlessAbsolute(dir, cmp.Or(globals.ChartHome, types.HelmDefaultHome))
+
+	var firstReadErr error
+	for _, chart := range kustomization.HelmCharts {
 		r.UsesHelm = true
 		if strings.HasPrefix(chart.Name, "-") || strings.HasPrefix(chart.ReleaseName, "-") {
 			return fmt.Errorf("%s: a name in helmCharts starts with a dash, so Helm would take it for a flag", dir)
 		}
+
+		// Kustomize unpacks a chart to HOME/NAME or, with a version, to HOME/NAME-VERSION/NAME.
 		unpacked := Resolve(filepath.Join(home, chart.Name))
 		if chart.Repo != "" && chart.Version != "" {
 			unpacked = Resolve(filepath.Join(home, chart.Name+"-"+chart.Version, chart.Name))
@@ -112,19 +127,30 @@ func (r *inputReader) addCharts(dir string, text []byte) (err error) {
 			return err
 		}
 		r.Paths = append(r.Paths, unpacked)
-		for _, file := range append(chart.AdditionalValuesFiles, chart.ValuesFile) {
-			file = joinUnlessAbsolute(dir, file)
-			if !strings.HasPrefix(file, unpacked+string(filepath.Separator)) {
-				_, readErr := r.readOnce(file)
-				err = cmp.Or(err, readErr)
-			}
-		}
-		if chart.Repo == "" {
-			err = cmp.Or(err, filepath.WalkDir(unpacked, func(file string, _ fs.DirEntry, _ error) error {
-				_, err := r.readOnce(file)
-				return err
-			}))
+
+		firstReadErr = cmp.Or(firstReadErr, r.readChartFiles(&chart, dir, unpacked))
+	}
+	return firstReadErr
+}
+
+// readChartFiles reads the values files outside a chart and, if the chart is local, its own files. It returns
+// the first error.
+func (r *inputReader) readChartFiles(chart *types.HelmChart, dir, unpacked string) error {
+	var firstErr error
+	for _, file := range append(chart.AdditionalValuesFiles, chart.ValuesFile) {
+		file = joinUnlessAbsolute(dir, file)
+		if !strings.HasPrefix(file, unpacked+string(filepath.Separator)) {
+			_, err := r.readOnce(file)
+			firstErr = cmp.Or(firstErr, err)
 		}
 	}
-	return err
+	if chart.Repo != "" {
+		return firstErr
+	}
+
+	walkErr := filepath.WalkDir(unpacked, func(file string, _ fs.DirEntry, _ error) error {
+		_, err := r.readOnce(file)
+		return err
+	})
+	return cmp.Or(firstErr, walkErr)
 }

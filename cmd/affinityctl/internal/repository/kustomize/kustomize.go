@@ -69,7 +69,8 @@ type Options struct {
 // BuildWith is like Build, with options.
 func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Document, error) {
 	if b.sources == nil {
-		b.sources, b.annotated = map[string][]manifest.Document{}, map[string][]byte{}
+		b.sources = map[string][]manifest.Document{}
+		b.annotated = map[string][]byte{}
 	}
 	if _, err := os.Stat(dir); err != nil {
 		if remoteReference.MatchString(dir) {
@@ -77,9 +78,17 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 		}
 		return nil, err
 	}
+
 	rootFile := cmp.Or(FindFile(dir), filepath.Join(dir, konfig.DefaultKustomizationFileName()))
-	disk := &localFiles{FileSystem: filesys.MakeFsOnDisk(), Options: o, builder: b, dir: dir, root: Resolve(dir), rootName: filepath.Base(rootFile)}
-	disk.resources = sets.New[string]()
+	disk := &localFiles{
+		FileSystem: filesys.MakeFsOnDisk(),
+		Options:    o,
+		builder:    b,
+		dir:        dir,
+		root:       Resolve(dir),
+		rootName:   filepath.Base(rootFile),
+		resources:  sets.New[string](),
+	}
 	built, err := run(disk)
 	if disk.refused != nil { // kustomize drops or rewords the errors of its file system
 		return nil, errors.Join(disk.refused, disk.remoteErrors())
@@ -87,6 +96,7 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 	if err != nil { // it may be due to the objects that were left out
 		return nil, cmp.Or(disk.remoteErrors(), fmt.Errorf("build %s: %w", dir, err))
 	}
+
 	var documents []manifest.Document
 	for _, object := range built.Resources() {
 		made, err := b.convert(object, disk, rootFile, namespace)
@@ -105,6 +115,7 @@ func run(disk *localFiles) (built resmap.ResMap, err error) {
 			err = fmt.Errorf("kustomize failed: %v", cause)
 		}
 	}()
+
 	options := krusty.MakeDefaultOptions()
 	options.LoadRestrictions = types.LoadRestrictionsNone // as in Flux
 	return krusty.MakeKustomizer(options).Run(disk, disk.root)
@@ -120,6 +131,8 @@ func FindFile(dir string) string {
 	return ""
 }
 
+// convert returns a built object as documents with the position of its resource. It removes the
+// originAnnotation. For an object without one, such as a generated ConfigMap, the position is in file.
 func (b *Builder) convert(object *resource.Resource, disk *localFiles, file, namespace string) ([]manifest.Document, error) {
 	annotations := object.GetAnnotations()
 	if origin := annotations[originAnnotation]; origin != "" {
@@ -129,6 +142,7 @@ func (b *Builder) convert(object *resource.Resource, disk *localFiles, file, nam
 			return nil, err
 		}
 	}
+
 	text, err := object.MarshalJSON()
 	if err != nil {
 		return nil, err
@@ -150,14 +164,22 @@ func (b *Builder) locate(built *manifest.Document) (index, line, end int) {
 		sources, _ = files.Source{}.Read([]string{built.File}) // on failure, the position is the start of the file
 		b.sources[built.File] = sources
 	}
-	index, line = 1, 1
-	longest := -1
+
+	var best *manifest.Document
 	for i := range sources {
-		if source := sources[i].Object; source.Kind == built.Object.Kind && strings.Contains(built.Object.Name, source.Name) && len(source.Name) > longest {
-			index, line, end, longest = sources[i].Index, sources[i].Line, sources[i].End, len(source.Name)
+		source := sources[i].Object
+		if source.Kind != built.Object.Kind || !strings.Contains(built.Object.Name, source.Name) {
+			continue
+		}
+		if best == nil || len(source.Name) > len(best.Object.Name) {
+			best = &sources[i]
 		}
 	}
-	return index, line, end
+
+	if best == nil {
+		return 1, 1, 0
+	}
+	return best.Index, best.Line, best.End
 }
 
 // Resolve returns the absolute path without symbolic links, as kustomize computes it.

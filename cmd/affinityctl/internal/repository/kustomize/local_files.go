@@ -33,38 +33,47 @@ type localFiles struct {
 	root      string           // the same, resolved
 	rootName  string           // the name of its kustomization file
 	resources sets.Set[string] // the paths that the kustomizations list as resources
-	remote    []*RemoteError
-	refused   error
+	remote    []*RemoteError   // the references that were removed
+	refused   error            // why the last withheld file was withheld
 	warnings  warningFilter
 }
 
+// ReadFile implements filesys.FileSystem.
 func (f *localFiles) ReadFile(path string) ([]byte, error) {
-	isRoot := path == filepath.Join(f.root, f.rootName)
 	info, err := os.Stat(path)
-	if err != nil && (!isRoot || f.Generated == nil) {
-		return nil, err
-	}
-	if err == nil && info.IsDir() { // kustomize tries each resource as a file first
-		return f.FileSystem.ReadFile(path)
-	}
-	text := []byte("{}")
-	if err == nil {
-		text, err = f.readRegular(path, info)
-	} else {
-		err = nil
-	}
+	isGenerated := f.isRoot(path) && f.Generated != nil
+
+	var text []byte
 	switch {
+	case err != nil && isGenerated: // Options.Generated stands in for the missing file
+		text, err = f.prepare(path, []byte("{}"))
 	case err != nil:
-	case files.IsKustomizationFile(path):
-		text, err = f.rewrite(path, text, isRoot)
+		return nil, err
+	case info.IsDir(): // kustomize tries each resource as a file first
+		return f.FileSystem.ReadFile(path)
 	default:
-		text, err = f.prepareResource(path, text)
+		text, err = f.readRegular(path, info)
+		if err == nil {
+			text, err = f.prepare(path, text)
+		}
 	}
+
 	if err != nil {
 		f.refused = err
 		return nil, err
 	}
 	return text, nil
+}
+
+// isRoot reports whether a path is the kustomization file of the directory being built.
+func (f *localFiles) isRoot(path string) bool { return path == filepath.Join(f.root, f.rootName) }
+
+// prepare returns the text of a file as kustomize should see it.
+func (f *localFiles) prepare(path string, text []byte) ([]byte, error) {
+	if files.IsKustomizationFile(path) {
+		return f.rewrite(path, text)
+	}
+	return f.prepareResource(path, text)
 }
 
 func (f *localFiles) readRegular(path string, info os.FileInfo) ([]byte, error) {
@@ -79,6 +88,7 @@ func (f *localFiles) readRegular(path string, info os.FileInfo) ([]byte, error) 
 	if info.Size() > manifest.MaxObjectBytes {
 		return nil, fmt.Errorf("%s: the file is larger than %d MiB", f.display(path), manifest.MaxObjectBytes>>20)
 	}
+
 	if f.builder.OnRead != nil {
 		f.builder.OnRead(path)
 	}
@@ -109,6 +119,7 @@ func (f *localFiles) prepareResource(path string, text []byte) ([]byte, error) {
 	if annotated, known := f.builder.annotated[path]; known {
 		return annotated, nil
 	}
+
 	objects, err := resource.NewFactory(nil).RNodesFromBytes(text)
 	if err != nil {
 		return text, nil // kustomize reports the error
@@ -117,12 +128,16 @@ func (f *localFiles) prepareResource(path string, text []byte) ([]byte, error) {
 	if documents, err := manifest.Read(path, bytes.NewReader(text)); err == nil && len(documents) > max(1, len(objects)) {
 		return nil, fmt.Errorf("%s: kustomize would ignore some objects of this file; save it as UTF-8 with LF or CRLF line ends, and separate its documents with ---", f.display(path))
 	}
+
+	// If annotating fails, the objects get the position of the kustomization.
 	var annotated []byte
 	for _, object := range objects {
-		err := object.PipeE(yaml.SetAnnotation(originAnnotation, path))
-		encoded, encodeErr := object.String()
-		if err != nil || encodeErr != nil {
-			return text, nil // the objects get the position of the kustomization
+		if err := object.PipeE(yaml.SetAnnotation(originAnnotation, path)); err != nil {
+			return text, nil
+		}
+		encoded, err := object.String()
+		if err != nil {
+			return text, nil
 		}
 		annotated = append(annotated, "---\n"+encoded...)
 	}
@@ -139,29 +154,35 @@ func (f *localFiles) savable() string {
 }
 
 // rewrite returns a kustomization file with the options applied and without remote resources.
-func (f *localFiles) rewrite(path string, text []byte, isRoot bool) ([]byte, error) {
+func (f *localFiles) rewrite(path string, text []byte) ([]byte, error) {
 	original, err := decodeSettings(text)
 	settings := original
-	if err == nil && isRoot {
+	if err == nil && f.isRoot(path) {
 		settings, err = f.applyOptions(text)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.display(path), err)
 	}
-	remote := RemoteError{File: f.display(path), Dir: f.savable()}
-	if original["kind"] != types.ComponentKind && FindFile(filepath.Dir(path)) != "" { // a component cannot be built alone
-		remote.Dir = filepath.Dir(remote.File)
+
+	// If the user can build this directory alone, its saved output replaces it. Otherwise, as for a
+	// component, the user must save the output of the directory being built.
+	file := f.display(path)
+	dirToSave := f.savable()
+	if original["kind"] != types.ComponentKind && FindFile(filepath.Dir(path)) != "" {
+		dirToSave = filepath.Dir(file)
 		if f.builder.Saved != nil {
-			settings = useSaved(f.builder.Saved(remote.Dir), filepath.Dir(path), original, settings)
+			settings = useSaved(f.builder.Saved(dirToSave), filepath.Dir(path), original, settings)
 		}
 	}
+
+	// The build goes on without remote resources. Any other remote reference, such as a patch, ends it.
 	for _, reference := range removeRemote(settings) {
-		remote.Reference = reference
-		f.remote = append(f.remote, new(remote))
+		f.remote = append(f.remote, &RemoteError{File: file, Reference: reference, Dir: dirToSave})
 	}
-	if remote.Reference = firstRemote(pathsIn(settings, "")); remote.Reference != "" {
-		return nil, &remote
+	if reference := firstRemote(pathsIn(settings, "")); reference != "" {
+		return nil, &RemoteError{File: file, Reference: reference, Dir: dirToSave}
 	}
+
 	f.noteResources(filepath.Dir(path), settings)
 	f.warnings.startIfDeprecated(settings)
 	return json.Marshal(settings)
@@ -181,11 +202,13 @@ func (f *localFiles) noteResources(dir string, settings map[string]any) {
 			f.resources.Insert(filepath.Join(dir, path))
 		}
 	}
+
 	if !listed {
 		settings["resources"] = []any{}
 	}
 }
 
+// applyOptions decodes the root kustomization, with Options.Generated and Options.Edit applied.
 func (f *localFiles) applyOptions(text []byte) (map[string]any, error) {
 	if f.Generated != nil {
 		text = f.Generated
@@ -204,11 +227,12 @@ func useSaved(saved, dir string, original, edited map[string]any) map[string]any
 	if saved == "" || err != nil {
 		return edited
 	}
+
 	added := map[string]any{}
 	for field, value := range edited {
 		before, _ := original[field].([]any)
 		if list, isList := value.([]any); isList {
-			added[field] = list[min(len(before), len(list)):]
+			added[field] = list[min(len(before), len(list)):] // an edit only appends to a list
 		} else if !reflect.DeepEqual(value, original[field]) {
 			added[field] = value
 		}
@@ -221,12 +245,15 @@ func useSaved(saved, dir string, original, edited map[string]any) map[string]any
 func removeRemote(settings map[string]any) (removed []string) {
 	for _, field := range slices.Sorted(maps.Keys(settings)) {
 		list, _ := settings[field].([]any)
-		switch name := strings.ToLower(field); {
-		case len(list) == 0:
-		case name == "helmcharts" || name == "helmchartinflationgenerator":
+		if len(list) == 0 {
+			continue
+		}
+
+		switch strings.ToLower(field) {
+		case "helmcharts", "helmchartinflationgenerator":
 			delete(settings, field)
 			removed = append(removed, helmChartsField)
-		case name == "resources" || name == "bases":
+		case "resources", "bases":
 			settings[field] = slices.DeleteFunc(list, func(element any) bool {
 				path, _ := element.(string)
 				if remoteReference.MatchString(path) {
@@ -252,6 +279,7 @@ func decodeSettings(text []byte) (map[string]any, error) {
 	if err != nil {
 		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
 	}
+
 	var settings map[string]any
 	if err := json.Unmarshal(converted, &settings); err != nil {
 		return nil, err

@@ -24,6 +24,7 @@ func References(file string) (listed []string, isComponent bool) {
 	if err != nil {
 		return nil, false
 	}
+
 	settings, _ := decodeSettings(text) // building it reports the error
 	for _, path := range pathsIn(settings, "") {
 		path = filepath.Join(filepath.Dir(file), path)
@@ -87,6 +88,7 @@ func pathsInPlugins(text []byte) (found []string) {
 	if !bytes.Contains(text, []byte("builtin")) {
 		return nil
 	}
+
 	objects, _ := resource.NewFactory(nil).RNodesFromBytes(text) // kustomize rejects what this cannot parse
 	for _, object := range objects {
 		if settings, err := object.Map(); err == nil && object.GetApiVersion() == "builtin" {

@@ -29,10 +29,13 @@ func (w *warningFilter) startIfDeprecated(settings map[string]any) {
 	if err != nil {
 		return // the warnings do no harm
 	}
+
 	stderrMu.Lock()
-	stderr, logged := os.Stderr, log.Writer()
+	stderr := os.Stderr
+	logged := log.Writer()
 	os.Stderr = discard
 	log.SetOutput(discard)
+
 	w.restore = func() {
 		os.Stderr = stderr
 		log.SetOutput(logged)

@@ -1,0 +1,121 @@
+package chart
+
+import (
+	"cmp"
+	"path/filepath"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
+)
+
+// This file follows the source references of a HelmRelease to its chart.
+
+// locator finds the chart of one HelmRelease.
+type locator struct {
+	*checkout.Checkout
+	lookup    flux.Lookup
+	file      string // of the release
+	fallbacks []string
+}
+
+// Locate returns the options that load the chart of a HelmRelease.
+func Locate(c *checkout.Checkout, lookup flux.Lookup, release *manifest.Document, fallbacks ...string) (Options, error) {
+	spec, err := readSpec(release)
+	if err != nil {
+		return Options{}, check.Omit(check.InvalidInput, "%v", err)
+	}
+
+	l := locator{c, lookup, release.File, fallbacks}
+	var o Options
+	if spec.ChartRef.Name != "" {
+		o, err = l.byReference(spec.ChartRef, release.Object.Namespace)
+	} else {
+		o, err = l.bySpec(&spec.Chart.Spec, release.Object.Namespace)
+	}
+	if err != nil {
+		return o, err
+	}
+
+	o.FindDependency = DependenciesIn(c)
+	c.Use(o.Dir)
+	if c.Contains(o.Dir) { // any other chart is one that the user named, or is next to one
+		err = c.ConfineTree(o.Dir)
+	}
+	return o, err
+}
+
+// byReference follows a chartRef. The name of the source says nothing about its chart, so it is used
+// only for NAME=DIR, and for the releases of Cozystack applications, whose reference has no kind.
+func (l locator) byReference(ref flux.Reference, namespace string) (Options, error) {
+	source, err := flux.ReadSource(l.lookup, ref, namespace)
+	if err != nil {
+		return Options{}, err
+	}
+	if source.Unsupported != nil {
+		return Options{}, source.Unsupported
+	}
+
+	_, isNamed := l.NamedChart[ref.Name]
+	switch {
+	case source.Found && ref.Kind == "HelmChart":
+		return l.bySpec(&source.Spec.ChartSpec, source.Namespace)
+
+	case source.Found && ref.Kind == "OCIRepository":
+		wanted := OCIReference(source.Spec.URL, cmp.Or(source.Revision(), "latest"))
+		wanted.Insecure = source.Spec.Insecure
+		dir, err := Find(l.Checkout, wanted, l.fallbacks...)
+		return Options{Dir: dir}, err
+
+	case isNamed || ref.Kind == "":
+		dir, err := Find(l.Checkout, Reference{Name: ref.Name}, l.fallbacks...)
+		return Options{Dir: dir}, err
+
+	case source.Generator(l.lookup) != nil:
+		artifact, err := source.Open(l.Checkout, l.lookup, ".", l.file)
+		if err != nil {
+			return Options{}, err
+		}
+		return Options{Dir: artifact.Dir, isIgnored: artifact.Lacks}, artifact.Unsupported
+	}
+	return Options{}, check.Omit(check.MissingChart, "the URL of %s %s/%s in spec.chartRef is not in the input; add its manifest, or pass the chart with --charts %[3]s=DIR",
+		ref.Kind, source.Namespace, ref.Name)
+}
+
+// bySpec follows the spec of a HelmChart, or the same fields in spec.chart of a HelmRelease.
+func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (Options, error) {
+	source, err := flux.ReadSource(l.lookup, spec.SourceRef, namespace)
+	if err != nil {
+		return Options{}, err
+	}
+	if source.Unsupported != nil {
+		return Options{}, source.Unsupported
+	}
+	options := Options{defaults: defaultValues{files: spec.ValuesFiles, ignoreMissing: spec.IgnoreMissingFiles}}
+
+	hasPaths := source.Kind == "GitRepository" || source.Kind == "Bucket"
+	if !hasPaths || spec.Chart == "" {
+		wanted := Reference{Name: spec.Chart, Version: spec.Version, Repository: source.Spec.URL, Insecure: source.Spec.Insecure}
+		options.Dir, err = Find(l.Checkout, wanted, l.fallbacks...)
+		return options, err
+	}
+
+	// The chart and its values files are paths in the source, and Flux ignores the version.
+	artifact, openErr := source.Open(l.Checkout, l.lookup, spec.Chart, l.file)
+	_, isNamed := l.NamedChart[spec.Chart]
+	if openErr == nil && !isNamed {
+		options.Dir = artifact.Dir
+		options.isIgnored = artifact.Lacks
+		options.defaults.read = func(name string) ([]byte, error) { return l.ReadFile(filepath.Join(artifact.Root, name)) }
+		return options, nil
+	}
+
+	// The source is not local, or the user named another copy of the chart.
+	options.defaults.chartPath = spec.Chart
+	options.Dir, err = Find(l.Checkout, Reference{Name: spec.Chart}, l.fallbacks...)
+	if err != nil && source.Found {
+		return options, openErr // it says how to download the source
+	}
+	return options, err
+}
