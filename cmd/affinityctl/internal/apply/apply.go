@@ -86,22 +86,30 @@ func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
 	if file.GetUID() != "" { // kubectl has printed the whole object, as for label --dry-run
 		return []*object{file}, nil
 	}
+
+	// Compute the result of a client-side apply. Without a previous manifest, it removes nothing.
 	lastApplied := stored.GetAnnotations()[corev1.LastAppliedConfigAnnotation]
 	if m.Patch {
 		lastApplied = ""
 	}
 	byClient, err := applyClientSide(stored, file, lastApplied)
-	if err != nil || m.Patch {
-		return []*object{byClient}, err
+	if err != nil {
+		return nil, err
+	}
+	if m.Patch {
+		return []*object{byClient}, nil
 	}
 	if lastApplied == "" && len(stored.GetManagedFields()) == 0 {
 		return resultsWithoutOwners(byClient, file), nil
 	}
 
+	// Add the result of a server-side apply by each manager that may have written the manifest.
 	managers, unrelated := findManagers(stored, file)
 	var results []*object
-	if len(managers) == 0 && lastApplied == "" { // the manifest is new, or has lost all its earlier fields
-		results, managers = []*object{byClient}, unrelated
+	if len(managers) == 0 && lastApplied == "" {
+		// The manifest is new, which is more likely, or has lost all the fields that its manager owns.
+		results = []*object{byClient}
+		managers = unrelated
 	}
 	for _, manager := range managers {
 		byServer, err := applyServerSide(stored, file, manager)
@@ -120,19 +128,28 @@ func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
 func restoreServerFields(result, stored *object) {
 	result.SetUID(stored.GetUID())
 	kind := result.GroupVersionKind().GroupKind()
+
+	// An update does not change the status. A Node manifest with a status is taken to describe new capacity.
 	describesCapacity := kind == state.Node && result.Object["status"] != nil
 	if stored.Object["status"] != nil && !describesCapacity {
 		result.Object["status"] = stored.Object["status"]
 	}
+
+	// The API server labels each Namespace with its name.
 	if kind == state.Namespace && stored.GetLabels()[corev1.LabelMetadataName] != "" {
 		_ = unstructured.SetNestedField(result.Object, result.GetName(), "metadata", "labels", corev1.LabelMetadataName) // decoding reports invalid labels
 	}
-	if claim, isBound, _ := unstructured.NestedMap(stored.Object, "spec", "claimRef"); kind == state.PersistentVolume && isBound {
+
+	// The volume controller maintains the claimRef, unless the manifest names another claim.
+	claim, isBound, _ := unstructured.NestedMap(stored.Object, "spec", "claimRef")
+	if kind == state.PersistentVolume && isBound {
 		written, _, _ := unstructured.NestedString(result.Object, "spec", "claimRef", "name")
-		if written == "" || written == claim["name"] { // the volume controller maintains the reference
+		if written == "" || written == claim["name"] {
 			_ = unstructured.SetNestedMap(result.Object, claim, "spec", "claimRef") // decoding reports an invalid spec
 		}
 	}
+
+	// Keep the stored Pod template if the new one differs only by its defaults.
 	path := strings.Split(workload.Path(kind), ".")
 	before, hasTemplate, _ := unstructured.NestedFieldNoCopy(stored.Object, path...)
 	after, _, _ := unstructured.NestedFieldNoCopy(result.Object, path...)

@@ -12,8 +12,10 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
-// applyClientSide does what kubectl apply does. lastApplied is the previous manifest, or empty.
+// applyClientSide does what kubectl apply does, in Patcher.Patch of k8s.io/kubectl v0.37. lastApplied is the
+// previous manifest, or empty.
 func applyClientSide(stored, file *object, lastApplied string) (*object, error) {
+	// Record the manifest in its own annotation. kubectl encodes it with an empty map of annotations if it has none.
 	modified := file.DeepCopy()
 	if annotations, _, _ := unstructured.NestedFieldNoCopy(modified.Object, "metadata", "annotations"); annotations == nil {
 		modified.SetAnnotations(map[string]string{})
@@ -22,6 +24,7 @@ func applyClientSide(stored, file *object, lastApplied string) (*object, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	merged, err := mergeThreeWay(file.GroupVersionKind(), []byte(lastApplied), encode(modified.Object), encode(stored.Object))
 	if err != nil {
 		return nil, fmt.Errorf("merge %s %s with the stored object: %w", file.GetKind(), file.GetName(), err)
@@ -37,14 +40,16 @@ func mergeThreeWay(kind schema.GroupVersionKind, original, modified, current []b
 			err = fmt.Errorf("the manifest or the last applied one has a field of the wrong type: %v", failure)
 		}
 	}()
+
 	typed, err := scheme.Scheme.New(kind)
-	if err != nil {
+	if err != nil { // a custom resource
 		patch, err := jsonmergepatch.CreateThreeWayJSONMergePatch(original, modified, current)
 		if err != nil {
 			return nil, err
 		}
 		return jsonpatch.MergePatch(current, patch)
 	}
+
 	strategies, err := strategicpatch.NewPatchMetaFromStruct(typed)
 	if err != nil {
 		return nil, err

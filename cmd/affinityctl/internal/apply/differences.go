@@ -16,13 +16,19 @@ func differences(a, b any, path string) (paths []string) {
 	if bookkeeping.Has(path) || reflect.DeepEqual(a, b) {
 		return nil
 	}
-	aFields, aIsMap := a.(map[string]any)
-	bFields, bIsMap := b.(map[string]any)
-	if a != nil && !aIsMap || b != nil && !bIsMap {
+	if isScalarOrList(a) || isScalarOrList(b) {
 		return []string{path}
 	}
+
+	aFields, _ := a.(map[string]any)
+	bFields, _ := b.(map[string]any)
 	for key := range sets.KeySet(aFields).Union(sets.KeySet(bFields)) {
 		paths = append(paths, differences(aFields[key], bFields[key], strings.TrimPrefix(path+"."+key, "."))...)
 	}
 	return paths
+}
+
+func isScalarOrList(value any) bool {
+	_, isMap := value.(map[string]any)
+	return value != nil && !isMap
 }

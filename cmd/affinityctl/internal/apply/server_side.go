@@ -31,6 +31,7 @@ func findManagers(stored, file *object) (related, unrelated []string) {
 			owned[entry.Manager] += countOwned(fieldsOf(&entry), file.Object)
 		}
 	}
+
 	for _, manager := range slices.Sorted(maps.Keys(owned)) {
 		if owned[manager] > 0 {
 			related = append(related, manager)
@@ -61,13 +62,17 @@ func countOwned(fields map[string]any, value any) (count int) {
 	return count
 }
 
-// applyServerSide does what the API server does for kubectl apply --server-side --force-conflicts.
+// applyServerSide does what the API server does for kubectl apply --server-side --force-conflicts. It uses
+// FieldManager.Apply of k8s.io/apimachinery v0.37.
 func applyServerSide(stored, file *object, manager string) (*object, error) {
 	kind := file.GroupVersionKind()
-	types, isBuiltIn := managedfields.NewDeducedTypeConverter(), scheme.Scheme.Recognizes(kind)
+	isBuiltIn := scheme.Scheme.Recognizes(kind)
+	types := managedfields.NewDeducedTypeConverter()
 	if isBuiltIn {
 		types = applyconfigurations.NewTypeConverter(scheme.Scheme)
 	}
+
+	// Only an Apply entry loses the fields that a manifest omits, so mark Helm's updates as such.
 	entries := stored.GetManagedFields()
 	for i := range entries {
 		entry := &entries[i]
@@ -75,16 +80,20 @@ func applyServerSide(stored, file *object, manager string) (*object, error) {
 			entry.Operation = metav1.ManagedFieldsOperationApply
 		}
 		if !isBuiltIn {
-			if err := json.Unmarshal(encode(forDeducedSchema(fieldsOf(entry), stored.Object)), &entry.FieldsV1); err != nil {
+			rewritten := forDeducedSchema(fieldsOf(entry), stored.Object)
+			if err := json.Unmarshal(encode(rewritten), &entry.FieldsV1); err != nil {
 				return nil, err
 			}
 		}
 	}
-	live, applied := stored.DeepCopy(), file.DeepCopy()
+	live := stored.DeepCopy()
 	live.SetManagedFields(entries)
+
+	applied := file.DeepCopy()
 	for _, section := range []string{"labels", "annotations"} {
 		removeNullKeys(live, applied, section)
 	}
+
 	fieldManager, err := managedfields.NewDefaultCRDFieldManager(types, sameVersion{}, unstructuredscheme.NewUnstructuredDefaulter(),
 		unstructuredscheme.NewUnstructuredCreator(), kind, kind.GroupVersion(), "", nil)
 	if err != nil {
@@ -98,7 +107,7 @@ func applyServerSide(stored, file *object, manager string) (*object, error) {
 	return result, result.UnmarshalJSON(encode(merged))
 }
 
-// removeNullKeys lets a null remove a label or annotation whoever owns it, as it does in a client-side apply.
+// removeNullKeys lets a null remove a label or annotation of any manager, as it does in a client-side apply.
 func removeNullKeys(live, applied *object, section string) {
 	field, _, _ := unstructured.NestedFieldNoCopy(applied.Object, "metadata", section)
 	values, _ := field.(map[string]any)
@@ -111,7 +120,8 @@ func removeNullKeys(live, applied *object, section string) {
 }
 
 // forDeducedSchema rewrites the managed fields of a custom resource, whose own schema we do not read. In a deduced
-// schema, a list is owned as a whole and a map is owned key by key.
+// schema, a list is owned as a whole and a map is owned key by key. In managed fields, "f:NAME" stands for a
+// field, and "." for the map itself.
 func forDeducedSchema(fields map[string]any, value any) map[string]any {
 	content, _ := value.(map[string]any)
 	rewritten := map[string]any{}
@@ -120,6 +130,7 @@ func forDeducedSchema(fields map[string]any, value any) map[string]any {
 			rewritten["f:"+name] = forDeducedSchema(nil, child)
 		}
 	}
+
 	for key, child := range fields {
 		if name, isField := strings.CutPrefix(key, "f:"); isField {
 			below, _ := child.(map[string]any)

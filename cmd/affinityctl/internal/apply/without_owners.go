@@ -21,6 +21,8 @@ func resultsWithoutOwners(kept, file *object) []*object {
 	if kind == state.Node { // a manifest never describes a whole Node
 		return []*object{kept}
 	}
+
+	// The other possibility is that the file replaces the whole spec.
 	replaced := kept.DeepCopy()
 	if file.Object["spec"] != nil && kind != state.Namespace {
 		replaced.Object["spec"] = file.DeepCopy().Object["spec"]
@@ -28,11 +30,14 @@ func resultsWithoutOwners(kept, file *object) []*object {
 	if kind.Group == state.AffinityClass.Group || kind == state.Tenant { // a policy usually has one author
 		return []*object{replaced, kept}
 	}
+
 	// Without its labels a Namespace is not governed, which would hide the effect of a removed annotation.
 	withLabels := withoutOmittedSettings(replaced, file, "annotations")
 	return []*object{kept, withLabels, withoutOmittedSettings(withLabels, file, "labels")}
 }
 
+// withoutOmittedSettings returns a copy of merged without the settings that the file omits. section is "labels"
+// or "annotations".
 func withoutOmittedSettings(merged, file *object, section string) *object {
 	result := merged.DeepCopy()
 	for _, key := range settings[section] {

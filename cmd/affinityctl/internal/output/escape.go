@@ -29,7 +29,13 @@ func Visible(text string) string {
 }
 
 func isUnprintable(r rune) bool {
-	return r != '\n' && r != '\t' && !unicode.IsGraphic(r) || r == unicode.ReplacementChar // stands for invalid UTF-8
+	switch r {
+	case '\n', '\t':
+		return false
+	case unicode.ReplacementChar: // stands for invalid UTF-8
+		return true
+	}
+	return !unicode.IsGraphic(r)
 }
 
 // escapingWriter escapes characters that are valid in JSON but unsafe for terminals and YAML
@@ -39,11 +45,12 @@ type escapingWriter struct{ io.Writer }
 func (e escapingWriter) Write(text []byte) (int, error) {
 	rest := text
 	for {
-		at := bytes.IndexFunc(rest, func(r rune) bool { return r > '~' && r <= 0xFFFF && isUnprintable(r) })
+		at := bytes.IndexFunc(rest, needsJSONEscape)
 		if at < 0 {
 			_, err := e.Writer.Write(rest)
 			return len(text), err
 		}
+
 		r, size := utf8.DecodeRune(rest[at:])
 		if _, err := fmt.Fprintf(e.Writer, `%s\u%04x`, rest[:at], r); err != nil {
 			return 0, err
@@ -51,6 +58,10 @@ func (e escapingWriter) Write(text []byte) (int, error) {
 		rest = rest[at+size:]
 	}
 }
+
+// needsJSONEscape leaves out the control characters that the JSON encoder has already escaped, and the code
+// points that do not fit in \uXXXX.
+func needsJSONEscape(r rune) bool { return r > '~' && r <= 0xFFFF && isUnprintable(r) }
 
 // Line collapses the whitespace in text into single spaces, and applies Visible.
 func Line(text string) string { return Visible(strings.Join(strings.Fields(text), " ")) }

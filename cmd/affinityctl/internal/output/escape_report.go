@@ -19,7 +19,7 @@ func (visited visitedPointers) removeNewlines(v reflect.Value) {
 			v.SetString(strings.ReplaceAll(v.String(), "\n", " "))
 		}
 	case reflect.Pointer:
-		key := [2]any{v.Type(), v.UnsafePointer()}
+		key := [2]any{v.Type(), v.UnsafePointer()} // a struct and its first field share an address
 		if !visited[key] {
 			visited[key] = true
 			visited.removeNewlines(v.Elem())
@@ -42,10 +42,12 @@ func (visited visitedPointers) removeNewlines(v reflect.Value) {
 	}
 }
 
+// removeNewlinesInMap stores each changed string again, because the values of a map cannot be set in place.
 func (visited visitedPointers) removeNewlinesInMap(m reflect.Value) {
 	for key, value := range m.Seq2() {
-		if text := value.String(); value.Kind() == reflect.String && strings.Contains(text, "\n") {
-			m.SetMapIndex(key, reflect.ValueOf(strings.ReplaceAll(text, "\n", " ")).Convert(value.Type()))
+		if value.Kind() == reflect.String && strings.Contains(value.String(), "\n") {
+			oneLine := strings.ReplaceAll(value.String(), "\n", " ")
+			m.SetMapIndex(key, reflect.ValueOf(oneLine).Convert(value.Type()))
 		}
 		visited.removeNewlines(value)
 	}

@@ -51,7 +51,9 @@ func (l Listing) wideText(width int) string {
 // narrow returns the listing without its wide columns.
 func (l Listing) narrow() Listing {
 	columns := len(l.Header) - l.Wide
-	l.Header, l.Wide, l.Rows = l.Header[:columns], 0, slices.Clone(l.Rows)
+	l.Header = l.Header[:columns]
+	l.Wide = 0
+	l.Rows = slices.Clone(l.Rows)
 	for i := range l.Rows {
 		l.Rows[i].Cells = l.Rows[i].Cells[:columns]
 	}
@@ -63,7 +65,7 @@ func (l Listing) bareRows() string {
 	if len(l.Rows) == 0 {
 		return ""
 	}
-	lines, _ := alignColumns(l.Rows[0].Cells, l.Rows[1:])
+	lines, _ := alignColumns(l.Rows[0].Cells, l.Rows[1:]) // the first row takes the place of the header
 	return strings.Join(lines, "\n") + "\n"
 }
 

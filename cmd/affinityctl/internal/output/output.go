@@ -83,21 +83,29 @@ func (c *Choice) Write(w io.Writer, report Report) error {
 		return Object(w, c.Format, report)
 	}
 	removeNewlines(report)
+
 	list, isList := report.(List)
 	switch {
-	case c.Format == Name && !isList:
+	case !isList && c.Format == Name:
 		return errors.New("-o name is not supported for this report")
-	case !isList || c.Format == Text && !c.NoHeaders:
+	case !isList:
 		return writeText(w, report.Text(Width(w)))
-	case c.Format == Wide && !c.NoHeaders:
+	case c.Format == Name || c.NoHeaders:
+		return c.writeForScript(w, list.Listing())
+	case c.Format == Wide:
 		return writeText(w, list.Listing().wideText(Width(w)))
 	}
-	listing := list.Listing()
+	return writeText(w, report.Text(Width(w)))
+}
+
+// writeForScript prints only the rows or the names of a listing. The notes go to standard error.
+func (c *Choice) writeForScript(w io.Writer, listing Listing) error {
 	if c.Stderr != nil && len(listing.Notes) > 0 {
 		if err := writeText(c.Stderr, Notes(listing.Notes, Width(c.Stderr))); err != nil {
 			return err
 		}
 	}
+
 	switch c.Format {
 	case Name:
 		return writeText(w, listing.names())
@@ -125,6 +133,7 @@ func Object(w io.Writer, format Format, value any) error {
 		}
 		return err
 	}
+
 	encoder := json.NewEncoder(escapingWriter{w})
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")

@@ -50,7 +50,9 @@ func ShowProgress(stdout, stderr io.Writer, since time.Time) (out, errs io.Write
 	if !supportsEscapes(stderr) {
 		return stdout, stderr, func() {}
 	}
-	p, done := ProgressSince(stderr, since), make(chan struct{})
+
+	p := ProgressSince(stderr, since)
+	done := make(chan struct{})
 	go func() {
 		ticker := time.NewTicker(progressInterval)
 		defer ticker.Stop()
@@ -67,7 +69,11 @@ func ShowProgress(stdout, stderr io.Writer, since time.Time) (out, errs io.Write
 		close(done)
 		p.update(p.disable)
 	})
-	return &stream{stdout, p, p.disable}, &stream{stderr, p, p.erase}, stop
+
+	// The first result ends the progress line. A warning only erases it until it is drawn again.
+	out = &stream{Writer: stdout, progress: p, beforeWrite: p.disable}
+	errs = &stream{Writer: stderr, progress: p, beforeWrite: p.erase}
+	return out, errs, stop
 }
 
 // stream is standard output or standard error of a command that shares a terminal with a Progress.
@@ -134,12 +140,15 @@ func (p *Progress) draw() {
 	if p.w == nil || p.paused > 0 || now.Before(p.due) {
 		return
 	}
-	p.due, p.shown = now.Add(progressInterval), true
+	p.due = now.Add(progressInterval)
+	p.shown = true
+
 	seconds := int(now.Sub(p.start).Seconds())
 	activity := fmt.Sprintf("working (%ds)", seconds)
 	if len(p.awaited) > 0 {
 		activity = fmt.Sprintf("waiting (%ds) for %s", seconds, *p.awaited[0])
 	}
+
 	line := []rune(Line(cmp.Or(p.message, activity)))
 	if width := Width(p.w); width > 0 && len(line) >= width {
 		line = line[:width-1] // a line that wraps cannot be erased

@@ -61,24 +61,28 @@ func alignColumns(header []string, rows []Row) (lines []string, widest int) {
 		fmt.Fprintln(columns)
 	}
 	_ = columns.Flush() // writing to a strings.Builder cannot fail
+
 	for line := range strings.Lines(b.String()) {
 		line = strings.TrimRight(line, " \n")
-		lines, widest = append(lines, line), max(widest, utf8.RuneCountInString(line))
+		lines = append(lines, line)
+		widest = max(widest, utf8.RuneCountInString(line))
 	}
 	return lines, widest
 }
 
+// formatBlocks formats each row as a block. It leaves out the cells that have only a dash.
 func formatBlocks(width int, header []string, rows []Row) string {
-	label := 0
+	labelWidth := 0
 	for _, name := range header[1:] {
-		label = max(label, utf8.RuneCountInString(name))
+		labelWidth = max(labelWidth, utf8.RuneCountInString(name))
 	}
+
 	var b strings.Builder
 	for _, row := range rows {
 		fmt.Fprintln(&b, escapeLine(row.Cells[0]))
 		for i, cell := range row.Cells[1:] {
 			if cell != "-" {
-				lead := fmt.Sprintf("    %-*s  ", label, strings.TrimSpace(header[i+1]))
+				lead := fmt.Sprintf("    %-*s  ", labelWidth, strings.TrimSpace(header[i+1]))
 				b.WriteString(Wrap(lead+cell, width, len(lead)))
 			}
 		}
@@ -94,7 +98,8 @@ func formatNote(note string, width int) string {
 	}
 	var b strings.Builder
 	for line := range strings.SplitSeq("  "+note, "\n") {
-		b.WriteString(Wrap(line, width, len(line)-len(strings.TrimLeft(line, " "))+2))
+		indent := len(line) - len(strings.TrimLeft(line, " "))
+		b.WriteString(Wrap(line, width, indent+2))
 	}
 	return b.String()
 }
@@ -118,10 +123,12 @@ func Wrap(line string, width, indent int) string {
 	if width == 0 {
 		return strings.TrimRight(line, " ") + "\n"
 	}
+
 	var text strings.Builder
 	column := 0
 	for _, word := range wordPattern.FindAllString(line, -1) {
-		if column += utf8.RuneCountInString(word); column > width && text.Len() > 0 {
+		column += utf8.RuneCountInString(word)
+		if column > width && text.Len() > 0 {
 			word = strings.Repeat(" ", min(indent, width/2)) + strings.TrimLeft(word, " ")
 			column = utf8.RuneCountInString(word)
 			text.WriteByte('\n')

@@ -5,15 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"helm.sh/helm/v4/pkg/engine"
-	"sigs.k8s.io/yaml"
 
-	"github.com/cozystack/affinityclass/affinityclass/delivery"
-	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/chart"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
@@ -27,6 +21,8 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 	if err != nil {
 		return nil, err
 	}
+
+	// Find the class of the release, which must be in the input.
 	namespaceDefault, err := in.Default(r.Chart.Namespace)
 	if err != nil {
 		return nil, err
@@ -40,6 +36,8 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 			return nil, fmt.Errorf("%w; pass its file with --classes", err)
 		}
 	}
+
+	// Install the chart with a HelmRelease that is made from the flags.
 	annotations, err := deliveryAnnotations(loaded, r.Delivery)
 	if err != nil {
 		return nil, err
@@ -49,14 +47,19 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 		return nil, err
 	}
 	report, err := r.onPlatform(in.AsContext(), func(p *chart.Platform) (*check.Report, error) { return p.Check(ctx, loaded, release) })
+	if class != "" {
+		return report, err
+	}
+
+	// Without a class, the check is useful only if something else governs the Pods.
 	const noClass = "specify the class of the release with --class, or set affinityClass in its values"
-	switch {
-	case class == "" && err != nil: // the chart may fail only for lack of a class
+	if err != nil { // the chart may fail only for lack of a class
 		return nil, fmt.Errorf("%w; %s", err, noClass)
-	case class == "" && !report.HasGovernedObject():
+	}
+	if !report.HasGovernedObject() {
 		return nil, errors.New(noClass)
 	}
-	return report, err
+	return report, nil
 }
 
 // checkReleases renders and evaluates the charts of the HelmReleases and applications among the items.
@@ -65,10 +68,15 @@ func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, er
 func (r *run) checkReleases(ctx context.Context, in *check.Input) (*check.Report, error) {
 	lookup := flux.LookupIn(in.AsContext().Context)
 	releases, err := in.TakeReleases(func(item *check.Item) bool {
-		d := item.Document()
-		if len(r.ChartDirs) > 0 || d.Object.GroupKind != lineage.HelmRelease || d.Object.Release.Remote {
-			return len(r.ChartDirs) > 0
+		if len(r.ChartDirs) > 0 {
+			return true
 		}
+		d := item.Document()
+		if d.Object.GroupKind != lineage.HelmRelease || d.Object.Release.Remote {
+			return false
+		}
+
+		// A release without a local chart stays an item, and records why.
 		_, err := chart.Locate(r.inputs.checkout, lookup, d)
 		item.SetMissingChart(err)
 		return err == nil
@@ -93,11 +101,15 @@ func chooseClass(c *chart.Chart, requested, namespaceDefault string) (string, er
 // values of the options.
 func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.Report, error)) (report *check.Report, err error) {
 	p := &chart.Platform{
-		Checkout: r.inputs.checkout, Input: in, Lookup: &chart.Lookup{Known: len(r.LookupFiles) > 0},
-		KubeVersion: r.Chart.KubeVersion, APIVersions: r.Chart.APIVersions,
+		Input:       in,
+		Checkout:    r.inputs.checkout,
+		Lookup:      &chart.Lookup{Known: len(r.LookupFiles) > 0},
+		KubeVersion: r.Chart.KubeVersion,
+		APIVersions: r.Chart.APIVersions,
 	}
 	p.Lookup.Give(r.inputs.lookups)
 	p.Input.Context = append(p.Input.Context, r.inputs.lookups...)
+
 	if r.Live {
 		cluster, err := r.source.Connect()
 		if err != nil {
@@ -105,6 +117,7 @@ func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.R
 		}
 		p.Lookup.Cluster = engine.NewLookupFunction(cluster.Config)
 	}
+
 	if len(r.PlatformValues) > 0 || r.Live {
 		p.Values, err = p.Lookup.PlatformValues(r.PlatformValues, r.Chart.Namespace)
 	}
@@ -114,55 +127,7 @@ func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.R
 	if err != nil && p.Lookup.Failed != nil {
 		return nil, exit.Unavailable(err)
 	}
+
 	r.renderedCharts = append(r.renderedCharts, p.RenderedCharts()...)
 	return report, err
-}
-
-var deliveryForms = []delivery.Form{delivery.Pod, delivery.Scheduling, delivery.Values, delivery.PostRenderer, delivery.None}
-
-// deliveryAnnotations converts the value of --delivery to HelmRelease annotations. The value is a
-// delivery form, or a file written by the deliver command.
-func deliveryAnnotations(c *chart.Chart, requested string) (map[string]string, error) {
-	for _, form := range deliveryForms {
-		if strings.EqualFold(requested, string(form)) {
-			requested = string(form)
-		}
-	}
-	switch delivery.Form(requested) {
-	case "":
-		return nil, nil
-	case delivery.Pod, delivery.Scheduling, delivery.PostRenderer, delivery.None:
-		return map[string]string{delivery.FormAnnotation: requested}, nil
-	case delivery.Values:
-		proposal, _, err := c.Propose()
-		if err == nil && proposal.Form != delivery.Values {
-			err = fmt.Errorf("--delivery values: the chart has no scheduling values to set; use --delivery %s", proposal.Form)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return deliver.Annotations(proposal)
-	}
-	text, err := files.ReadText(requested)
-	if err != nil {
-		return nil, fmt.Errorf("--delivery must be pod, scheduling, values, postRenderer, none or a readable file: %w", err)
-	}
-	var release deliver.ReleaseMetadata
-	if err := yaml.Unmarshal(text, &release); err != nil {
-		return nil, fmt.Errorf("--delivery %s: %w", requested, err)
-	}
-	if !hasDeliveryAnnotation(release.Metadata.Annotations) {
-		return nil, fmt.Errorf("--delivery %s: the file has none of the annotations that affinityctl deliver writes; to pass a values file, use --values", requested)
-	}
-	if _, err := (delivery.Config{}).For("", release.Metadata.Annotations); err != nil {
-		return nil, fmt.Errorf("--delivery %s: %w", requested, err)
-	}
-	return release.Metadata.Annotations, nil
-}
-
-// hasDeliveryAnnotation reports whether one of the annotations configures delivery.
-func hasDeliveryAnnotation(annotations map[string]string) bool {
-	return slices.ContainsFunc([]string{delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.InjectAnnotation}, func(name string) bool {
-		return annotations[name] != ""
-	})
 }

@@ -48,6 +48,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	if o.Live && len(o.LookupFiles) > 0 {
 		return nil, errors.New("--lookup and --live cannot be used together")
 	}
+
 	o.Chart.Namespace = *src.Namespace
 	in, err := o.readInputs(ctx, src)
 	if err != nil {
@@ -56,11 +57,14 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	if in.isEmpty() && o.Chart.Dir == "" { // as after a failed render in a pipeline
 		return nil, errors.New("nothing to check: the files contain no objects")
 	}
-	r, report := &run{Options: o, source: src, inputs: in}, check.NewReport()
+
+	// Check the input once for each --class, or once against the classes that the objects name.
 	classes := o.Classes
 	if len(classes) == 0 {
 		classes = []string{""}
 	}
+	r := &run{Options: o, source: src, inputs: in}
+	report := check.NewReport()
 	for _, class := range classes {
 		part, err := r.checkUntilStable(ctx, class)
 		if err != nil {
@@ -68,9 +72,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 		}
 		report.Merge(part)
 	}
+
 	in.reportSources(report, r.renderedCharts)
 	paths := append(slices.Concat(src.Files, o.Kustomizations), o.Chart.Dir)
-	report.Finish(paths[0], len(o.Classes) > 0 || o.Chart.Dir != "", o.Strict)
+	wantsPods := len(o.Classes) > 0 || o.Chart.Dir != ""
+	report.Finish(paths[0], wantsPods, o.Strict)
 	return report, nil
 }
 
@@ -83,9 +89,11 @@ func (r *run) checkUntilStable(ctx context.Context, class string) (report *check
 	kinds := r.inputs.Kinds
 	table := kinds.Custom
 	for range maxPasses {
-		kinds.Custom = table
+		kinds.Custom = table // drop the kinds that the charts of the previous pass defined
 		report, err = r.checkClass(ctx, class)
-		newAPIs, ambiguousChart := kinds.APIs.EndPass(), r.inputs.checkout.EndPass()
+
+		newAPIs := kinds.APIs.EndPass()
+		ambiguousChart := r.inputs.checkout.EndPass()
 		if !newAPIs && !ambiguousChart {
 			break
 		}
@@ -97,24 +105,29 @@ func (r *run) checkUntilStable(ctx context.Context, class string) (report *check
 // objects name.
 func (r *run) checkClass(ctx context.Context, class string) (*check.Report, error) {
 	in := r.inputs.Input
-	in.Class, in.Items = class, slices.Clone(in.Items)
+	in.Class = class
+	in.Items = slices.Clone(in.Items) // a check changes the items
 	if class != "" {
 		if _, err := in.Compiled(class); errors.Is(err, policy.ErrClassNotFound) {
 			return nil, fmt.Errorf("%w; pass its file with --classes", err)
 		}
 	}
+
 	report := check.NewReport()
 	if err := r.checkItems(ctx, &in, report); err != nil {
 		return nil, err
 	}
+
 	for _, other := range r.inputs.OtherClusters {
-		other.Class, other.Items = class, slices.Clone(other.Items)
+		other.Class = class
+		other.Items = slices.Clone(other.Items)
 		part := check.NewReport()
 		if err := r.checkItems(ctx, &other, part); err != nil {
 			return nil, err
 		}
 		report.Merge(part)
 	}
+
 	if r.Chart.Dir != "" {
 		rendered, err := r.checkChart(ctx, in)
 		if err != nil {
@@ -135,6 +148,7 @@ func (r *run) checkItems(ctx context.Context, in *check.Input, report *check.Rep
 	if err != nil {
 		return err
 	}
+
 	report.Append(manifests)
 	report.Append(releases)
 	report.PointAtDeployers(func(file string) bool {

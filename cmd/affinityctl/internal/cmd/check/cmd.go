@@ -145,6 +145,8 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 func (o *command) validateFlags(cmd *cobra.Command) (err error) {
 	chartFlags := []string{"values", "set", "release-name", "delivery"}
 	renderFlags := []string{"kube-version", "api-versions", "platform-values", "lookup", "live"}
+	mayRender := o.Chart.Dir != "" || len(o.ChartDirs) > 0 || o.Recursive
+
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if _, connects := flag.Annotations[cmdutil.ConnectionAnnotation]; connects && !o.Live {
 			err = fmt.Errorf("--%s requires --live", flag.Name)
@@ -152,7 +154,7 @@ func (o *command) validateFlags(cmd *cobra.Command) (err error) {
 		if slices.Contains(chartFlags, flag.Name) && o.Chart.Dir == "" {
 			err = fmt.Errorf("--%s requires --chart", flag.Name)
 		}
-		if slices.Contains(renderFlags, flag.Name) && o.Chart.Dir == "" && len(o.ChartDirs) == 0 && !o.Recursive {
+		if slices.Contains(renderFlags, flag.Name) && !mayRender {
 			err = fmt.Errorf("--%s requires --chart or --charts, or -R for the charts in a directory", flag.Name)
 		}
 	})
@@ -169,6 +171,7 @@ func (o *command) run(cmd *cobra.Command) error {
 	if err := o.validateFlags(cmd); err != nil {
 		return err
 	}
+
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
@@ -183,9 +186,11 @@ func (o *command) run(cmd *cobra.Command) error {
 }
 
 func (o *command) print(w, stderr io.Writer, report *check.Report) error {
-	if o.Format.Format == junitFormat || o.Format.Format == sarifFormat { // these formats have no place for them
+	// These formats have no place for warnings and notes.
+	if o.Format.Format == junitFormat || o.Format.Format == sarifFormat {
 		fmt.Fprint(stderr, report.Remarks(output.Width(stderr)))
 	}
+
 	switch o.Format.Format {
 	case junitFormat:
 		return check.JUnit(w, report, time.Now())

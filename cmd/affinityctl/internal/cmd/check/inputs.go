@@ -32,45 +32,31 @@ type inputs struct {
 	badFiles       []badFile
 }
 
+// readInputs reads all files that the flags name, and renders what they deploy.
 func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, error) {
 	table, err := loadCustomKinds(o.PathFiles)
 	if err != nil {
 		return nil, err
 	}
-	in := &inputs{Input: check.Input{Kinds: check.NewKinds(table, o.Strict), Rules: src.Rules, Creator: o.Creator, Strict: o.Strict, Inject: o.Inject, Now: time.Now()}}
-	dirs := slices.DeleteFunc(slices.Concat(src.Files, o.Kustomizations), func(path string) bool {
-		info, err := os.Stat(path)
-		return err != nil || !info.IsDir()
-	})
-	in.checkout, in.kustomizations = checkout.New(dirs, o.ChartDirs), slices.Clone(o.Kustomizations)
-	in.Kinds.KeepValues = len(o.ChartDirs)+len(dirs) > 0
+	dirs := slices.DeleteFunc(slices.Concat(src.Files, o.Kustomizations), func(path string) bool { return !isDir(path) })
+
+	in := &inputs{
+		Input: check.Input{
+			Kinds:   check.NewKinds(table, o.Strict),
+			Rules:   src.Rules,
+			Creator: o.Creator,
+			Strict:  o.Strict,
+			Inject:  o.Inject,
+			Now:     time.Now(),
+		},
+		checkout:       checkout.New(dirs, o.ChartDirs),
+		kustomizations: slices.Clone(o.Kustomizations),
+	}
+	in.Kinds.KeepValues = len(o.ChartDirs)+len(dirs) > 0 // only then can anything be rendered
+
 	reader := src.FileReader(*src.Namespace)
-	definitions, err := reader.Read(o.CRDFiles)
-	if err != nil {
+	if err := in.readContext(reader, o); err != nil {
 		return nil, err
-	}
-	if err := in.Kinds.Define(definitions); err != nil {
-		return nil, err
-	}
-	if in.Deliveries, err = files.ReadDeliveryConfig(o.ServerConfig); err != nil {
-		return nil, err
-	}
-	for _, path := range o.ClassFiles {
-		documents, err := reader.Read([]string{path})
-		if err != nil {
-			return nil, err
-		}
-		if len(documents) == 0 { // as after a failed kubectl get
-			return nil, fmt.Errorf("--classes %s is empty; it must contain AffinityClasses, Namespaces or other Kubernetes objects", path)
-		}
-		in.Context = append(in.Context, documents...)
-	}
-	if in.lookups, err = reader.Read(o.LookupFiles); err != nil {
-		return nil, err
-	}
-	in.Given = slices.Clone(in.Context)
-	for _, d := range slices.Concat(definitions, in.Given, in.lookups) {
-		in.Kinds.APIs.Add(&d)
 	}
 	if err := in.readManifests(ctx, reader, src.Files); err != nil {
 		return nil, o.explainReadError(err)
@@ -78,18 +64,68 @@ func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, 
 	return in, in.expand(o, src)
 }
 
+// readContext reads the files that inform the verdicts but are not evaluated: those of --crds, --server-config,
+// --classes and --lookup.
+func (in *inputs) readContext(reader files.Source, o *Options) error {
+	definitions, err := reader.Read(o.CRDFiles)
+	if err != nil {
+		return err
+	}
+	if err := in.Kinds.Define(definitions); err != nil {
+		return err
+	}
+
+	in.Deliveries, err = files.ReadDeliveryConfig(o.ServerConfig)
+	if err != nil {
+		return err
+	}
+
+	for _, path := range o.ClassFiles {
+		documents, err := reader.Read([]string{path})
+		if err != nil {
+			return err
+		}
+		if len(documents) == 0 { // as after a failed kubectl get
+			return fmt.Errorf("--classes %s is empty; it must contain AffinityClasses, Namespaces or other Kubernetes objects", path)
+		}
+		in.Context = append(in.Context, documents...)
+	}
+	in.Given = slices.Clone(in.Context)
+
+	in.lookups, err = reader.Read(o.LookupFiles)
+	if err != nil {
+		return err
+	}
+
+	// A CustomResourceDefinition in any of these files adds an API for the charts.
+	for _, d := range slices.Concat(definitions, in.Given, in.lookups) {
+		in.Kinds.APIs.Add(&d)
+	}
+	return nil
+}
+
 // expand renders the kustomizations, charts, Applications and Flux Kustomizations of the input.
 func (in *inputs) expand(o *Options, src *source.Source) (err error) {
 	options := gitops.Options{
-		Renderer: argocd.Renderer{Checkout: in.checkout, Namespace: *src.Namespace, KubeVersion: o.Chart.KubeVersion, APIVersions: o.Chart.APIVersions, CustomAPIs: &in.Kinds.APIs},
-		Given:    slices.Concat(in.Context, in.lookups), Directories: files.DirectoryOptions{Exclude: src.Exclude},
+		Renderer: argocd.Renderer{
+			Checkout:    in.checkout,
+			Namespace:   *src.Namespace,
+			KubeVersion: o.Chart.KubeVersion,
+			APIVersions: o.Chart.APIVersions,
+			CustomAPIs:  &in.Kinds.APIs,
+		},
+		Given:       slices.Concat(in.Context, in.lookups),
+		Directories: files.DirectoryOptions{Exclude: src.Exclude},
 	}
+
 	for _, dir := range in.kustomizations {
 		if files.IsKustomizationFile(dir) {
 			dir = filepath.Dir(dir)
 		}
 		options.NamedKustomizations = append(options.NamedKustomizations, dir)
 	}
+
+	// The directory walk skipped the kustomizations and charts, so that they are rendered here.
 	for _, entry := range in.skipped {
 		if entry.Reason == files.SkippedKustomization {
 			options.Kustomizations = append(options.Kustomizations, entry.Path)
@@ -98,6 +134,7 @@ func (in *inputs) expand(o *Options, src *source.Source) (err error) {
 			options.Charts = append(options.Charts, entry.Path)
 		}
 	}
+
 	in.Expansion, err = gitops.Expand(&in.Input, options)
 	return err
 }
@@ -111,37 +148,56 @@ func (in *inputs) isEmpty() bool {
 // reportSources adds the results for the kustomizations, charts and files that were not evaluated in
 // full, and notes for the other skipped entries.
 func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
+	// A chart that nothing seemed to deploy may since have been rendered for a nested release.
 	for _, s := range in.Sources {
-		isRendered := s.Object.Kind == check.ChartKind && slices.ContainsFunc(renderedCharts, func(chart string) bool { return sameFile(chart, s.Object.Name) })
-		if !isRendered { // as the chart of a nested release
+		isSameChart := func(chart string) bool { return sameFile(chart, s.Object.Name) }
+		isRendered := s.Object.Kind == check.ChartKind && slices.ContainsFunc(renderedCharts, isSameChart)
+		if !isRendered {
 			report.AddSource(s.Object, s.File, s.Err)
 		}
 	}
-	bad := slices.Clone(in.badFiles)
-	var others []files.Skipped
-	for _, entry := range in.skipped {
-		switch {
-		case entry.Reason == files.SkippedKustomization || entry.Reason == files.SkippedChart || in.HasUsed(entry.Path):
-		case entry.Reason == files.SkippedIrregular:
-			bad = append(bad, badFile{entry.Path, errors.New("it is not a regular file inside the checked directory, and was not read")})
-		case entry.Reason == files.SkippedKustomized:
-			others = append(others, files.Skipped{Path: entry.Path, Reason: "files that the kustomization of their directory does not list"})
-		default:
-			others = append(others, entry)
-		}
-	}
-	for _, file := range bad {
+
+	// A file that a source uses or leaves out is reported through that source.
+	irregular, unread := in.splitSkipped()
+	for _, file := range slices.Concat(in.badFiles, irregular) {
 		if !in.HasUsed(file.path) && !in.HasLeftOut(file.path) {
 			report.AddBadFile(file.path, file.err)
 		}
 	}
-	for _, file := range in.Undeployed {
-		others = append(others, files.Skipped{Path: file, Reason: "files that a source's include, exclude or ignore leaves out"})
-	}
+
 	for _, text := range in.Warnings {
 		report.Warn(text)
 	}
-	report.Notes = slices.Concat(report.Notes, files.DescribeSkipped(others), in.Notes)
+	for _, file := range in.Undeployed {
+		unread = append(unread, files.Skipped{Path: file, Reason: "files that a source's include, exclude or ignore leaves out"})
+	}
+	report.Notes = slices.Concat(report.Notes, files.DescribeSkipped(unread), in.Notes)
+}
+
+// splitSkipped returns the skipped entries that nothing has rendered since: the irregular files, which get a
+// result, and the others, which get a note.
+func (in *inputs) splitSkipped() (irregular []badFile, unread []files.Skipped) {
+	for _, entry := range in.skipped {
+		isSource := entry.Reason == files.SkippedKustomization || entry.Reason == files.SkippedChart
+		if isSource || in.HasUsed(entry.Path) {
+			continue
+		}
+
+		switch entry.Reason {
+		case files.SkippedIrregular:
+			irregular = append(irregular, badFile{entry.Path, errors.New("it is not a regular file inside the checked directory, and was not read")})
+		case files.SkippedKustomized:
+			unread = append(unread, files.Skipped{Path: entry.Path, Reason: "files that the kustomization of their directory does not list"})
+		default:
+			unread = append(unread, entry)
+		}
+	}
+	return irregular, unread
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }
 
 func sameFile(a, b string) bool {

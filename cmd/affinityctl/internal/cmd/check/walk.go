@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -35,15 +34,15 @@ type badFile struct {
 func (in *inputs) readManifests(ctx context.Context, reader files.Source, paths []string) error {
 	reader.Directories.SkipKustomized = true
 	reader.Directories.OnSkip = func(entries []files.Skipped) { in.skipped = append(in.skipped, entries...) }
+
 	for _, path := range paths {
-		info, missing := os.Stat(path)
 		var err error
 		switch {
 		case checkout.IsChart(path) && !reader.Recursive:
 			err = fmt.Errorf("%s is a chart: use --chart %s", path, path)
-		case missing == nil && info.IsDir() && path != "-":
+		case path != "-" && isDir(path):
 			err = in.readDirectory(ctx, reader, path)
-		case missing == nil && files.IsKustomizationFile(path):
+		case checkout.Exists(path) && files.IsKustomizationFile(path):
 			in.kustomizations = append(in.kustomizations, path)
 		default:
 			err = in.readFile(reader, path, check.Origin{}, &in.Items)
@@ -52,6 +51,7 @@ func (in *inputs) readManifests(ctx context.Context, reader files.Source, paths 
 			return err
 		}
 	}
+
 	in.readBootstrapFiles(reader)
 	return nil
 }
@@ -65,24 +65,30 @@ func (in *inputs) readBootstrapFiles(reader files.Source) {
 			listed.Insert(in.checkout.References(kustomize.Resolve(entry.Path))...)
 		}
 	}
+
+	// A file that is read here no longer counts as skipped.
 	in.skipped = slices.DeleteFunc(in.skipped, func(entry files.Skipped) bool {
-		if entry.Reason != files.SkippedKustomized || listed.Has(kustomize.Resolve(entry.Path)) || in.checkout.Confine(entry.Path) != nil {
+		isUnlisted := entry.Reason == files.SkippedKustomized && !listed.Has(kustomize.Resolve(entry.Path))
+		if !isUnlisted || in.checkout.Confine(entry.Path) != nil {
 			return false
 		}
+
 		var items []check.Item
 		err := in.readFile(reader, entry.Path, check.Origin{Discovered: true}, &items)
-		isBootstrap := slices.ContainsFunc(items, func(item check.Item) bool {
-			return gitops.IsDeployer(item.Document()) || check.IsFluxSource(item.Document().Object.GroupKind)
-		})
-		if !isBootstrap {
+		if !slices.ContainsFunc(items, startsDeployment) {
 			return false
 		}
+
 		in.Items = append(in.Items, items...)
 		if err != nil {
 			in.badFiles = append(in.badFiles, badFile{entry.Path, err})
 		}
 		return true
 	})
+}
+
+func startsDeployment(item check.Item) bool {
+	return gitops.IsDeployer(item.Document()) || check.IsFluxSource(item.Document().Object.GroupKind)
 }
 
 // readFile appends the objects of a file to items, up to an error.
@@ -94,15 +100,19 @@ func (in *inputs) readFile(reader files.Source, path string, origin check.Origin
 	})
 }
 
+// readDirectory reads the files of a directory on all CPUs, and adds their objects in the order of the files.
 func (in *inputs) readDirectory(ctx context.Context, reader files.Source, dir string) error {
 	paths, err := reader.List(dir)
 	if err != nil {
 		return err
 	}
-	items, errs := make([][]check.Item, len(paths)), make([]error, len(paths))
+
+	items := make([][]check.Item, len(paths))
+	errs := make([]error, len(paths))
 	workqueue.ParallelizeUntil(ctx, runtime.GOMAXPROCS(0), len(paths), func(i int) {
 		errs[i] = in.readFile(reader, paths[i], check.Origin{Discovered: true}, &items[i])
 	})
+
 	for i, path := range paths {
 		if errs[i] != nil {
 			in.badFiles = append(in.badFiles, badFile{path, errs[i]})
@@ -118,6 +128,7 @@ func (o *Options) explainReadError(err error) error {
 	if !located || where.File == "standard input" {
 		return err
 	}
+
 	noObject := where.Index == 1 && (errors.Is(err, manifest.ErrNoAPIVersion) || errors.Is(err, manifest.ErrNoKind))
 	switch {
 	case noObject && o.Chart.Dir != "":

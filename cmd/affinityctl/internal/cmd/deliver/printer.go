@@ -13,15 +13,17 @@ import (
 
 // print prints the notes as YAML comments, and then the annotations.
 func (r *Report) print(w io.Writer) error {
-	var release ReleaseMetadata
-	var err error
-	if release.Metadata.Annotations, err = Annotations(r.Delivery); err != nil {
+	annotations, err := Annotations(r.Delivery)
+	if err != nil {
 		return err
 	}
+	var release ReleaseMetadata
+	release.Metadata.Annotations = annotations
 	text, err := yaml.Marshal(release)
 	if err != nil {
 		return err
 	}
+
 	for _, note := range r.Notes {
 		fmt.Fprint(w, output.Comments(note))
 	}

@@ -26,10 +26,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	only, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
+	selected, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
 	if err != nil {
 		return nil, err
 	}
+
+	// Read all namespaces, because a release may deploy into another one.
 	st, err := src.LoadPolicies(ctx, cluster, []string{""}, state.HelmRelease)
 	if err != nil {
 		return nil, err
@@ -38,23 +40,34 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	mode := func(namespace string) policy.Mode {
-		governed, _ := st.Policy().Namespace(namespace)
-		return governed.Mode
-	}
+
 	var governed []string
-	for name, labels := range st.Policy().Governed() {
-		if labels.Mode != "" && (only == "" || name == only) {
+	for name, settings := range st.Policy().Governed() {
+		isSelected := selected == "" || name == selected
+		if isSelected && settings.Mode != "" {
 			governed = append(governed, name)
 		}
 	}
+
+	// Find the nodeSelector that satisfies all classes of each namespace.
 	reviewer := review.New(func(namespace string) review.Reads { return reader.Begin(namespace) }, state.Fixed{State: st}, cluster.ServerOptions())
-	report := &Report{paramNamespace: o.ServerNamespace, static: reviewer.Static(ctx, governed, st.Releases().All()), mode: mode}
-	toParameters(report.static, st.Policy())
-	if missing := st.Unread("", audit.ConfigMap); missing != nil { // one unreadable reference must not block the whole export
+	static := reviewer.Static(ctx, governed, st.Releases().All())
+	toParameters(static, st.Policy())
+
+	report := &Report{
+		paramNamespace: o.ServerNamespace,
+		static:         static,
+		mode: func(namespace string) policy.Mode {
+			settings, _ := st.Policy().Namespace(namespace)
+			return settings.Mode
+		},
+	}
+
+	// One unreadable reference must not block the whole export.
+	if missing := st.Unread("", audit.ConfigMap); missing != nil {
 		report.Incomplete = fmt.Errorf("the policy may be missing a class, because a release's values could not be read: %w", missing)
 	} else {
-		report.Incomplete = source.RulesMismatch(st, only)
+		report.Incomplete = source.RulesMismatch(st, selected)
 	}
 	return report, nil
 }
@@ -67,6 +80,7 @@ func toParameters(static review.Static, policies *policy.Snapshot) {
 			static.Fences[namespace] = ""
 		}
 	}
+
 	for _, entries := range []map[string]string{static.Selectors, static.Fences} {
 		for namespace, selectors := range entries {
 			entries[namespace] = review.StaticParameter(policies, namespace, selectors)

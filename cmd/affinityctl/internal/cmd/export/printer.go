@@ -46,10 +46,12 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode fun
 	for _, namespace := range slices.Sorted(maps.Keys(static.Selectors)) {
 		bound[mode(namespace)] = append(bound[mode(namespace)], namespace)
 	}
+
 	text := vapHeader
 	for _, namespace := range slices.Sorted(maps.Keys(static.Without)) {
 		text += fmt.Sprintf("# %s: %s: %s\n", describeFallback(static.Fences[namespace]), namespace, output.Line(static.Without[namespace]))
 	}
+
 	policySpec := object{}
 	if err := yaml.Unmarshal(staticPolicy, &policySpec); err != nil {
 		return err
@@ -63,6 +65,7 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode fun
 			objects = append(objects, newBinding(mode, paramNamespace, bound[mode]))
 		}
 	}
+
 	for _, each := range objects {
 		written, err := yaml.Marshal(each)
 		if err != nil {
@@ -74,9 +77,11 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode fun
 	return err
 }
 
-// describeFallback describes how the policy treats a namespace without a common selector.
+// describeFallback describes how the policy treats a namespace without a common selector. entry is the
+// namespace's value in the parameter ConfigMap, in which the selectors come before the first semicolon.
 func describeFallback(entry string) string {
-	switch selectors, _, _ := strings.Cut(entry, ";"); {
+	selectors, _, _ := strings.Cut(entry, ";")
+	switch {
 	case entry == "":
 		return "Not bound"
 	case selectors == "":
@@ -88,13 +93,16 @@ func describeFallback(entry string) string {
 	}
 }
 
+// newBinding returns the binding that applies the policy to the namespaces of one mode.
 func newBinding(mode policy.Mode, paramNamespace string, namespaces []string) object {
 	action := strings.ToUpper(string(mode[:1])) + string(mode[1:])
+
 	// If the ConfigMap is missing, "Deny" rejects the Pod whatever the validation actions are.
 	withoutParams := "Allow"
 	if mode == policy.Deny {
 		withoutParams = "Deny"
 	}
+
 	return newAdmissionObject("ValidatingAdmissionPolicyBinding", staticName+"-"+string(mode), object{
 		"policyName": staticName, "validationActions": []string{action},
 		"paramRef": object{"name": staticName, "namespace": paramNamespace, "parameterNotFoundAction": withoutParams},

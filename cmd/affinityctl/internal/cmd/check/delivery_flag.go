@@ -1,0 +1,74 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/chart"
+)
+
+// This file interprets the value of --delivery.
+
+// deliveryAnnotations converts the value of --delivery to HelmRelease annotations. The value is a
+// delivery form, or a file written by the deliver command.
+func deliveryAnnotations(c *chart.Chart, requested string) (map[string]string, error) {
+	if requested == "" {
+		return nil, nil
+	}
+	if strings.EqualFold(requested, string(delivery.Values)) {
+		return proposeValuesDelivery(c)
+	}
+	for _, form := range []delivery.Form{delivery.Pod, delivery.Scheduling, delivery.PostRenderer, delivery.None} {
+		if strings.EqualFold(requested, string(form)) {
+			return map[string]string{delivery.FormAnnotation: string(form)}, nil
+		}
+	}
+	return readDeliveryFile(requested)
+}
+
+// proposeValuesDelivery returns the annotations for the form values, with the paths that the deliver command
+// would suggest.
+func proposeValuesDelivery(c *chart.Chart) (map[string]string, error) {
+	proposal, _, err := c.Propose()
+	if err != nil {
+		return nil, err
+	}
+	if proposal.Form != delivery.Values {
+		return nil, fmt.Errorf("--delivery values: the chart has no scheduling values to set; use --delivery %s", proposal.Form)
+	}
+	return deliver.Annotations(proposal)
+}
+
+// readDeliveryFile returns the annotations in a file written by the deliver command.
+func readDeliveryFile(file string) (map[string]string, error) {
+	text, err := files.ReadText(file)
+	if err != nil {
+		return nil, fmt.Errorf("--delivery must be pod, scheduling, values, postRenderer, none or a readable file: %w", err)
+	}
+	var release deliver.ReleaseMetadata
+	if err := yaml.Unmarshal(text, &release); err != nil {
+		return nil, fmt.Errorf("--delivery %s: %w", file, err)
+	}
+
+	annotations := release.Metadata.Annotations
+	if !hasDeliveryAnnotation(annotations) {
+		return nil, fmt.Errorf("--delivery %s: the file has none of the annotations that affinityctl deliver writes; to pass a values file, use --values", file)
+	}
+	if _, err := (delivery.Config{}).For("", annotations); err != nil {
+		return nil, fmt.Errorf("--delivery %s: %w", file, err)
+	}
+	return annotations, nil
+}
+
+// hasDeliveryAnnotation reports whether one of the annotations configures delivery.
+func hasDeliveryAnnotation(annotations map[string]string) bool {
+	return slices.ContainsFunc([]string{delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.InjectAnnotation}, func(name string) bool {
+		return annotations[name] != ""
+	})
+}
