@@ -23,8 +23,8 @@ type Violation struct {
 	Message string `json:"message"`
 }
 
-// Asked checks one Pod against several classes and a fence under a shared work limit. The Pod is
-// untrusted input, and each subset check can cost up to nodeset.Budget.
+// Asked is a Pod that is being checked against several classes and a fence. The checks share one work
+// limit, because the Pod is untrusted input and each subset check can cost up to nodeset.Budget.
 type Asked struct {
 	pod       Constraints
 	allowance nodeset.Allowance
@@ -35,7 +35,9 @@ type Asked struct {
 const maxBudgetsPerPod = 4
 
 // Ask starts a series of checks on one Pod.
-func Ask(pod Constraints) Asked { return Asked{pod, nodeset.NewAllowance(maxBudgetsPerPod)} }
+func Ask(pod Constraints) Asked {
+	return Asked{pod: pod, allowance: nodeset.NewAllowance(maxBudgetsPerPod)}
+}
 
 // Check returns the Pod's violations of the class. Use Ask and Breaks to check several classes.
 func (c *Class) Check(pod Constraints) []Violation {
@@ -49,21 +51,23 @@ func (c *Class) Check(pod Constraints) []Violation {
 //
 // Breaks does not allocate if the class has no terms and the Pod's nodeSelector has all its labels.
 func (a *Asked) Breaks(c *Class) []Violation {
-	q := classCheck{asked: a}
-	var broken []Violation
+	check := classCheck{asked: a}
+
+	var violations []Violation
 	for i := range c.pairs {
-		if violation, ok := q.checkLabel(&c.pairs[i]); !ok {
+		if violation, ok := check.checkLabel(&c.pairs[i]); !ok {
 			violation.Class = c.name
-			broken = append(broken, violation)
+			violations = append(violations, violation)
 		}
 	}
+
 	if c.terms == nil {
-		return broken
+		return violations
 	}
-	if message := q.checkTerms(c); message != "" {
-		broken = append(broken, Violation{Class: c.name, Field: NodeAffinityField, Message: message})
+	if message := check.checkTerms(c); message != "" {
+		violations = append(violations, Violation{Class: c.name, Field: NodeAffinityField, Message: message})
 	}
-	return broken
+	return violations
 }
 
 // classCheck checks a Pod against one class. After one unproven result it skips the remaining
@@ -73,11 +77,13 @@ type classCheck struct {
 	unproven bool
 }
 
-func (q *classCheck) subset(of nodeset.Set) nodeset.Answer {
+// subset checks whether every node that the Pod allows is in outer.
+func (q *classCheck) subset(outer nodeset.Set) nodeset.Answer {
 	if q.unproven {
 		return nodeset.Unproven{}
 	}
-	answer := q.asked.allowance.Subset(q.asked.pod.allowedNodes(), of)
+
+	answer := q.asked.allowance.Subset(q.asked.pod.allowedNodes(), outer)
 	_, q.unproven = answer.(nodeset.Unproven)
 	return answer
 }
@@ -89,21 +95,29 @@ func (q *classCheck) checkLabel(p *pair) (Violation, bool) {
 	if found && got == p.value {
 		return Violation{}, true
 	}
+
+	// The nodeSelector lacks the label, but the node affinity may still imply it.
+	answer := q.subset(p.nodes)
+	if answer == (nodeset.Inside{}) {
+		return Violation{}, true
+	}
+
 	v := Violation{Field: NodeSelectorField, Key: p.key, Want: p.value, Got: got, Seen: "found none"}
-	switch answer := q.subset(p.nodes); {
-	case answer == nodeset.Inside{}:
-		return v, true
+	switch {
 	case answer == nodeset.Unproven{}:
-		v.Got, v.Seen = NotImplied, unproven
+		v.Got = NotImplied
+		v.Seen = unproven
 	case found:
 		v.Seen = fmt.Sprintf("found %q", got)
 	case q.asked.pod.mentionsKey(p.key):
-		v.Got, v.Seen = NotImplied, NotImplied
+		v.Got = NotImplied
+		v.Seen = NotImplied
 	}
 	v.Message = fmt.Sprintf("nodeSelector %s=%s is required, %s", p.key, p.value, v.Seen)
 	return v, false
 }
 
+// unproven ends the message of a violation when the proof reached its work limit.
 const unproven = "but the node affinity is too complex to verify"
 
 // checkTerms returns a message if the Pod may run on a node outside the class's terms, and ""

@@ -48,22 +48,30 @@ func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 	if len(spec.NodeSelector) == 0 && len(spec.NodeSelectorTerms) == 0 {
 		return nil, ErrNoSelector
 	}
+
 	c := &Class{
-		name: class.Name, action: spec.EnforcementAction, selector: spec.NodeSelectorCore(),
-		terminating: class.DeletionTimestamp != nil, scalesFromZero: spec.ScalesFromZero,
+		name:           class.Name,
+		action:         spec.EnforcementAction,
+		selector:       spec.NodeSelectorCore(),
+		terminating:    class.DeletionTimestamp != nil,
+		scalesFromZero: spec.ScalesFromZero,
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(spec.NodeSelector)) {
 		value := spec.NodeSelector[key]
 		nodes := nodeset.Of(map[string]string{key: value}, nil).Compile()
 		c.pairs = append(c.pairs, pair{key, value, nodes})
 	}
+
 	if c.selector != nil {
 		c.matcher = nodeaffinity.NewLazyErrorNodeSelector(c.selector)
 		terms := nodeset.Of(nil, c.selector).Compile()
 		c.terms = &terms
 	}
+
 	c.nodes = nodeset.Of(spec.NodeSelector, c.selector).Compile()
 	c.scheduling = c.compileScheduling(&spec)
+
 	if spec.Exclusive != nil {
 		c.exclusive = spec.Exclusive.Taints
 		c.granted = slices.Sorted(slices.Values(spec.Exclusive.Namespaces))
@@ -106,11 +114,13 @@ func (c *Class) Contradicts(other *Class) bool {
 		}
 		labels[p.key] = p.value
 	}
+
 	both := nodeset.Of(labels, intersectSelectors(c.selector, other.selector))
-	_, none := nodeset.Subset(both, nodeset.Union()).(nodeset.Inside)
-	return none
+	_, disjoint := nodeset.Subset(both, nodeset.Union()).(nodeset.Inside) // only an empty set is inside the empty union
+	return disjoint
 }
 
+// labels returns the class's nodeSelector as a new map.
 func (c *Class) labels() map[string]string {
 	labels := make(map[string]string, len(c.pairs))
 	for _, p := range c.pairs {
@@ -129,6 +139,7 @@ func intersectSelectors(a, b *corev1.NodeSelector) *corev1.NodeSelector {
 	if b == nil {
 		return a
 	}
+
 	both := &corev1.NodeSelector{}
 	for _, mine := range a.NodeSelectorTerms {
 		for _, theirs := range b.NodeSelectorTerms {
@@ -156,6 +167,7 @@ func (c *Class) Has(node *corev1.Node) bool {
 			return false
 		}
 	}
+
 	if c.selector == nil {
 		return true
 	}

@@ -62,33 +62,38 @@ func (c Constraints) required() *corev1.NodeSelector {
 // Nevers describes the node affinity terms that match no node, each with its field path. The API
 // server accepts such terms. Preferred terms that can leave the Pod pending come first.
 func (c Constraints) Nevers() []string {
-	fatal, texts := c.preferredNevers()
+	fatal, harmless := c.preferredNevers()
+
+	texts := fatal
 	for _, never := range nodeset.Nevers(c.NodeSelector, c.required()) {
-		fatal = append(fatal, fmt.Sprintf("%s.nodeSelectorTerms[%d]: %s", NodeAffinityField, never.Term, never))
+		texts = append(texts, fmt.Sprintf("%s.nodeSelectorTerms[%d]: %s", NodeAffinityField, never.Term, never))
 	}
-	return append(fatal, texts...)
+	return append(texts, harmless...)
 }
 
 // preferredNevers describes the preferred terms that match no node. A term is fatal if
 // kube-scheduler cannot parse it: scheduling then fails whenever there is more than one node to
 // score. The other terms have no effect.
-func (c Constraints) preferredNevers() (fatal, idle []string) {
+func (c Constraints) preferredNevers() (fatal, harmless []string) {
 	if c.Affinity == nil || c.Affinity.NodeAffinity == nil || len(c.Affinity.NodeAffinity.Preferred) == 0 {
 		return nil, nil
 	}
-	terms, all := c.Affinity.NodeAffinity.Preferred, &corev1.NodeSelector{}
+
+	terms := c.Affinity.NodeAffinity.Preferred
+	all := &corev1.NodeSelector{}
 	for i := range terms {
 		all.NodeSelectorTerms = append(all.NodeSelectorTerms, terms[i].Preference)
 	}
+
 	for _, never := range nodeset.Nevers(nil, all) {
 		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
 		if isUnparsable(terms[never.Term]) {
 			fatal = append(fatal, at+"kube-scheduler cannot parse this term and leaves the Pod pending unless only one node is feasible: "+never.String())
 		} else {
-			idle = append(idle, at+never.String())
+			harmless = append(harmless, at+never.String())
 		}
 	}
-	return fatal, idle
+	return fatal, harmless
 }
 
 // isUnparsable reports whether kube-scheduler rejects the term. It parses one requirement at a
@@ -98,6 +103,7 @@ func isUnparsable(term corev1.PreferredSchedulingTerm) bool {
 		_, err := nodeaffinity.NewPreferredSchedulingTerms([]corev1.PreferredSchedulingTerm{{Weight: term.Weight, Preference: part}})
 		return err != nil
 	}
+
 	for one := range slices.Chunk(term.Preference.MatchExpressions, 1) {
 		if fails(corev1.NodeSelectorTerm{MatchExpressions: one}) {
 			return true
@@ -112,7 +118,44 @@ func (c Constraints) allowedNodes() nodeset.Set { return nodeset.Of(c.NodeSelect
 // mentionsKey reports whether the required node affinity has a requirement on the label key.
 func (c Constraints) mentionsKey(key string) bool {
 	selector := c.required()
-	return selector != nil && slices.ContainsFunc(selector.NodeSelectorTerms, func(term corev1.NodeSelectorTerm) bool {
-		return slices.ContainsFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return r.Key == key })
-	})
+	if selector == nil {
+		return false
+	}
+
+	for _, term := range selector.NodeSelectorTerms {
+		if slices.ContainsFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return r.Key == key }) {
+			return true
+		}
+	}
+	return false
+}
+
+// ConstraintsOf returns the node constraints of a PodSpec. They share memory with it.
+func ConstraintsOf(spec *corev1.PodSpec) Constraints {
+	c := Constraints{NodeSelector: spec.NodeSelector}
+	if spec.Affinity == nil {
+		return c
+	}
+
+	c.Affinity = &Affinity{PodAffinity: spec.Affinity.PodAffinity, PodAntiAffinity: spec.Affinity.PodAntiAffinity}
+	if node := spec.Affinity.NodeAffinity; node != nil {
+		c.Affinity.NodeAffinity = &NodeAffinity{
+			Required:  node.RequiredDuringSchedulingIgnoredDuringExecution,
+			Preferred: node.PreferredDuringSchedulingIgnoredDuringExecution,
+		}
+	}
+	return c
+}
+
+// PodSpec returns a PodSpec that has only these constraints. It shares memory with them.
+func (c Constraints) PodSpec() corev1.PodSpec {
+	spec := corev1.PodSpec{NodeSelector: c.NodeSelector, Affinity: c.Affinity.ToPods()}
+	if c.Affinity != nil && c.Affinity.NodeAffinity != nil {
+		node := c.Affinity.NodeAffinity
+		spec.Affinity.NodeAffinity = &corev1.NodeAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution:  node.Required,
+			PreferredDuringSchedulingIgnoredDuringExecution: node.Preferred,
+		}
+	}
+	return spec
 }

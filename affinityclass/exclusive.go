@@ -26,18 +26,21 @@ func (c *Class) Grants(namespace string) bool {
 	return found
 }
 
-// Intrudes returns a violation and true if one of the tolerations tolerates a taint of the exclusive
-// class, unless the Pod provably avoids the class's nodes. One taint is enough, because a node may
-// lack the others.
+// Intrudes returns a violation and true if the Pod can be scheduled on the reserved nodes of an exclusive
+// class: it tolerates one of the class's taints, and does not provably avoid the class's nodes. One
+// taint is enough, because a node may lack the others.
 func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, bool) {
 	for _, taint := range c.exclusive {
-		if !slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return mayTolerate(t, taint) }) {
+		tolerated := slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return mayTolerate(t, taint) })
+		if !tolerated {
 			continue
 		}
 		if a.Avoids(c) {
-			break
+			return Violation{}, false
 		}
-		return Violation{Class: c.name, Field: TolerationsField, Message: fmt.Sprintf("its nodes are reserved, and the Pod tolerates their taint %s", taint)}, true
+
+		message := fmt.Sprintf("its nodes are reserved, and the Pod tolerates their taint %s", taint)
+		return Violation{Class: c.name, Field: TolerationsField, Message: message}, true
 	}
 	return Violation{}, false
 }
@@ -45,12 +48,13 @@ func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, 
 // mayTolerate reports whether a toleration tolerates some taint that matches the given one. The
 // numeric operators Lt and Gt count as tolerating any value.
 func mayTolerate(t corev1.Toleration, taint v1alpha1.ExclusiveTaint) bool {
-	if t.Effect != "" && t.Effect != taint.Effect || t.Key != "" && t.Key != taint.Key {
-		return false
-	}
-	return !comparesValue(t.Operator) || taint.Value == "" || t.Value == taint.Value
+	matchesEffect := t.Effect == "" || t.Effect == taint.Effect
+	matchesKey := t.Key == "" || t.Key == taint.Key
+	matchesValue := !comparesValue(t.Operator) || taint.Value == "" || t.Value == taint.Value
+	return matchesEffect && matchesKey && matchesValue
 }
 
+// comparesValue reports whether the operator is Equal, which is also the default.
 func comparesValue(operator corev1.TolerationOperator) bool {
 	return operator == "" || operator == corev1.TolerationOpEqual
 }
@@ -62,13 +66,17 @@ func (a *Asked) Avoids(c *Class) bool {
 			return true
 		}
 	}
-	class, none := c.scheduling.NodeAffinity.Required, nodeset.Union()
+
+	classTerms := c.scheduling.NodeAffinity.Required
+	noNodes := nodeset.Union()
 	isDisjoint := func(own *corev1.NodeSelector) bool {
-		return a.allowance.Subset(nodeset.Of(a.pod.NodeSelector, intersectSelectors(own, class)), none) == nodeset.Inside{}
+		both := nodeset.Of(a.pod.NodeSelector, intersectSelectors(own, classTerms))
+		return a.allowance.Subset(both, noNodes) == nodeset.Inside{}
 	}
 	if a.pod.required() == nil {
 		return isDisjoint(nil)
 	}
+
 	// One term at a time, so that the work limit ends the check before a large product is built.
 	for _, term := range a.pod.required().NodeSelectorTerms {
 		if !isEmptyTerm(term) && !isDisjoint(selectorOf(term)) {

@@ -35,6 +35,7 @@ func CompileExemption(exemption *v1alpha1.AffinityExemption) (*Exemption, error)
 	if kind := e.spec.OwnerKind; kind != nil {
 		e.controller = &schema.GroupKind{Group: kind.Group, Kind: kind.Kind}
 	}
+
 	if e.spec.PodSelector != nil {
 		selector, err := metav1.LabelSelectorAsSelector(e.spec.PodSelector.LabelSelector())
 		if err != nil {
@@ -61,20 +62,28 @@ func (e *Exemption) Usernames() []string { return e.spec.Usernames }
 // Covers reports whether the exemption applies to the request at time now. The username must always
 // match, because a tenant can choose a Pod's owner kind and labels but cannot act as another user.
 func (e *Exemption) Covers(c Creation, now time.Time) bool {
-	switch {
-	case e.spec.Expires != nil && !now.Before(e.spec.Expires.Time):
-		return false
-	case len(e.spec.Namespaces) > 0 && !slices.Contains(e.spec.Namespaces, c.Namespace):
-		return false
-	case e.controller != nil && (c.Controller == nil || *c.Controller != *e.controller):
+	expired := e.spec.Expires != nil && !now.Before(e.spec.Expires.Time)
+	if expired {
 		return false
 	}
-	return e.createdBy(c.Username) && e.selector.Matches(labels.Set(c.Labels))
+
+	matchesNamespace := len(e.spec.Namespaces) == 0 || slices.Contains(e.spec.Namespaces, c.Namespace)
+	return matchesNamespace &&
+		e.matchesController(c.Controller) &&
+		e.matchesUser(c.Username) &&
+		e.selector.Matches(labels.Set(c.Labels))
+}
+
+func (e *Exemption) matchesController(kind *schema.GroupKind) bool {
+	if e.controller == nil {
+		return true
+	}
+	return kind != nil && *kind == *e.controller
 }
 
 const allAccountsSuffix = ":*"
 
-func (e *Exemption) createdBy(username string) bool {
+func (e *Exemption) matchesUser(username string) bool {
 	return slices.ContainsFunc(e.spec.Usernames, func(name string) bool {
 		if prefix, all := strings.CutSuffix(name, allAccountsSuffix); all {
 			namespace, _, ok := ServiceAccount(username)
@@ -93,6 +102,8 @@ func ServiceAccount(username string) (namespace, name string, ok bool) {
 	if !ok {
 		return "", "", false
 	}
-	namespace, name, ok = strings.Cut(rest, ":")
-	return namespace, name, ok && namespace != "" && name != "" && !strings.Contains(name, ":")
+
+	namespace, name, found := strings.Cut(rest, ":")
+	wellFormed := found && namespace != "" && name != "" && !strings.Contains(name, ":")
+	return namespace, name, wellFormed
 }

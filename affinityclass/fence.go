@@ -14,14 +14,18 @@ import (
 // zero Fence contains no node.
 type Fence struct {
 	classes []*Class
-	names   string
+	names   string             // the allowed classes, quoted and joined for messages
 	nodes   func() nodeset.Set // union of the classes, compiled on first use
 }
 
 // NewFence returns the fence formed by classes. The names appear in messages and may include
 // classes that do not exist.
 func NewFence(names []string, classes []*Class) Fence {
-	return Fence{classes: classes, names: quoteNames(names), nodes: sync.OnceValue(func() nodeset.Set { return unionOfClasses(classes) })}
+	return Fence{
+		classes: classes,
+		names:   quoteNames(names),
+		nodes:   sync.OnceValue(func() nodeset.Set { return unionOfClasses(classes) }),
+	}
 }
 
 // Check returns a violation and true if the Pod can run outside the fence. Use Ask and Leaves to
@@ -39,11 +43,13 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 			return Violation{}, false
 		}
 	}
+
 	v := Violation{Field: f.fieldToSet(), Fence: true}
 	if f.names == "" {
 		v.Message = "this namespace allows no AffinityClass, so no node is allowed"
 		return v, true
 	}
+
 	switch answer := a.allowance.Subset(a.pod.allowedNodes(), f.nodes()).(type) {
 	case nodeset.Inside:
 		return Violation{}, false
@@ -87,9 +93,9 @@ func (c *Class) satisfiedByNodeSelector(pod Constraints) bool {
 }
 
 func quoteNames(names []string) string {
-	marked := make([]string, len(names))
+	quoted := make([]string, len(names))
 	for i, name := range names {
-		marked[i] = fmt.Sprintf("%q", name)
+		quoted[i] = fmt.Sprintf("%q", name)
 	}
-	return strings.Join(marked, ", ")
+	return strings.Join(quoted, ", ")
 }

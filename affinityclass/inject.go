@@ -38,9 +38,13 @@ func (e *InjectionError) Error() string { return e.message }
 func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
 	required := nodeAffinityOf(&pod.Spec).RequiredDuringSchedulingIgnoredDuringExecution
 	in := injector{
-		pod: pod, selector: pod.Spec.NodeSelector, terms: required, tolerations: slices.Clip(pod.Spec.Tolerations),
-		allowance: nodeset.NewAllowance(maxInjectionAnswers),
+		pod:         pod,
+		selector:    pod.Spec.NodeSelector,
+		terms:       required,
+		tolerations: slices.Clip(pod.Spec.Tolerations),
+		allowance:   nodeset.NewAllowance(maxInjectionAnswers),
 	}
+
 	for _, class := range classes {
 		if err := in.narrow(class); err != nil {
 			return nil, err
@@ -50,11 +54,13 @@ func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
 		in.added.Classes = append(in.added.Classes, class.name)
 	}
 	in.spread(classes)
-	if in.terms != required {
+
+	if in.terms != required { // narrowTerms replaces the pointer when it changes a term
 		in.added.NodeAffinity = &AffinityChange{Before: required, After: in.terms, Digest: digestOf(in.terms)}
 		in.added.Requirements = in.added.NodeAffinity.addedRequirements(in.origins)
 	}
-	if a := &in.added; a.NodeAffinity == nil && len(a.NodeSelector)+len(a.Tolerations)+len(a.Preferred)+len(a.TopologySpread) == 0 {
+
+	if in.added.changesNothing() {
 		return nil, nil
 	}
 	return new(in.added), nil // a pointer into the injector would keep the whole Pod in memory
@@ -64,15 +70,18 @@ func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
 // constraints are added without checking whether the Pod already implies them, which is safe.
 const maxInjectionAnswers = 4
 
-// injector holds a Pod's constraints while classes are added to them.
+// injector holds a Pod's constraints while classes are added to them. It never modifies the Pod.
 type injector struct {
-	pod         *corev1.Pod
+	pod *corev1.Pod
+
+	// The Pod's constraints, with the classes so far.
 	selector    map[string]string
 	terms       *corev1.NodeSelector
-	origins     []int // for each term, the index of the Pod's own term that it extends; nil until one changes
 	tolerations []corev1.Toleration
-	added       Injection
-	allowance   nodeset.Allowance
+
+	origins   []int // for each term, the index of the Pod's own term that it extends; nil until one changes
+	added     Injection
+	allowance nodeset.Allowance
 }
 
 // implies reports whether every node that matches the selector and these terms is provably in the set.
@@ -84,25 +93,33 @@ func (in *injector) matchesNothing(terms *corev1.NodeSelector) bool {
 	return in.implies(terms, nodeset.Union())
 }
 
-// narrow adds the class's node selector pairs and terms.
+// narrow adds the class's node selector pairs and terms. It fails if the result would match no node, or
+// would have too many terms.
 func (in *injector) narrow(class *Class) error {
-	selector, terms := in.selector, in.terms
+	selectorBefore := in.selector
+	termsBefore := in.terms
 	contradiction := func() error {
-		return &InjectionError{Class: class.name, Contradiction: true, message: fmt.Sprintf(
-			"the Pod requires %s, which contradicts AffinityClass %q (%s)",
-			describeConstraints(selector, terms), class.name, class)}
+		return &InjectionError{
+			Class:         class.name,
+			Contradiction: true,
+			message: fmt.Sprintf("the Pod requires %s, which contradicts AffinityClass %q (%s)",
+				describeConstraints(selectorBefore, termsBefore), class.name, class),
+		}
 	}
+
 	for _, p := range class.pairs {
 		value, found := in.selector[p.key]
-		switch {
-		case found && value == p.value, in.implies(in.terms, p.nodes):
+		hasPair := found && value == p.value
+		if hasPair || in.implies(in.terms, p.nodes) {
 			continue
-		case found:
+		}
+		if found {
 			return contradiction()
 		}
 		in.selector = withPair(in.selector, p.key, p.value)
 		in.added.NodeSelector = withPair(in.added.NodeSelector, p.key, p.value)
 	}
+
 	if class.terms != nil && !in.implies(in.terms, *class.terms) {
 		possible, err := in.narrowTerms(class)
 		if err != nil {
@@ -112,7 +129,10 @@ func (in *injector) narrow(class *Class) error {
 			return contradiction()
 		}
 	}
-	if changed := len(in.selector) != len(selector) || in.terms != terms; changed && in.terms != nil && in.matchesNothing(in.terms) {
+
+	// A new pair can contradict the Pod's terms, which nothing above has checked.
+	changed := len(in.selector) != len(selectorBefore) || in.terms != termsBefore
+	if changed && in.terms != nil && in.matchesNothing(in.terms) {
 		return contradiction()
 	}
 	return nil
@@ -120,36 +140,57 @@ func (in *injector) narrow(class *Class) error {
 
 // narrowTerms combines each of the Pod's terms with each of the class's, and reports whether some result can
 // match a node. A Pod term that is already inside the class is kept as it is.
-func (in *injector) narrowTerms(class *Class) (possible bool, _ error) {
+//
+// For example, a Pod with the terms "disk=ssd" or "zone=a", in a class with the terms "zone=a" or "zone=b",
+// gets the terms "disk=ssd and zone=a", "disk=ssd and zone=b" and "zone=a".
+func (in *injector) narrowTerms(class *Class) (bool, error) {
 	own := []corev1.NodeSelectorTerm{{}} // no required affinity: start from a term without requirements
 	if in.terms != nil {
 		own = in.terms.NodeSelectorTerms
 	}
-	var narrowed []corev1.NodeSelectorTerm
-	var origins []int
-	changed := false
-	for i, mine := range own {
-		results, matches := []corev1.NodeSelectorTerm{mine}, true
-		if in.terms == nil || !isEmptyTerm(mine) && !in.termIsInside(mine, class) {
-			results, matches = in.combine(mine, class)
+
+	var (
+		narrowed []corev1.NodeSelectorTerm
+		origins  []int
+		changed  bool
+		possible bool
+	)
+	for i, term := range own {
+		results := []corev1.NodeSelectorTerm{term}
+		matches := true
+		if in.needsNarrowing(term, class) {
+			results, matches = in.combine(term, class)
 			changed = true
 		}
+		narrowed = append(narrowed, results...)
+		possible = possible || matches
+
 		origin := i
-		if in.origins != nil {
+		if in.origins != nil { // an earlier class has already multiplied the terms
 			origin = in.origins[i]
 		}
-		narrowed, origins = append(narrowed, results...), append(origins, slices.Repeat([]int{origin}, len(results))...)
-		possible = possible || matches
+		origins = append(origins, slices.Repeat([]int{origin}, len(results))...)
+
 		if changed && len(narrowed) > MaxInjectedTerms {
 			return false, &InjectionError{Class: class.name, message: fmt.Sprintf(
 				"combining the Pod's %d required node affinity terms with the %d of AffinityClass %q gives more than the limit of %d",
 				len(own), len(class.selector.NodeSelectorTerms), class.name, MaxInjectedTerms)}
 		}
 	}
+
 	if changed {
-		in.terms, in.origins = &corev1.NodeSelector{NodeSelectorTerms: narrowed}, origins
+		in.terms = &corev1.NodeSelector{NodeSelectorTerms: narrowed}
+		in.origins = origins
 	}
 	return possible, nil
+}
+
+// needsNarrowing reports whether a Pod term may match a node outside the class.
+func (in *injector) needsNarrowing(term corev1.NodeSelectorTerm, class *Class) bool {
+	if in.terms == nil {
+		return true // the term is the starting point of narrowTerms, and stands for every node
+	}
+	return !isEmptyTerm(term) && !in.termIsInside(term, class)
 }
 
 // combine returns the combinations of a Pod term with the class's terms that can match a node. If there is
@@ -158,18 +199,21 @@ func (in *injector) narrowTerms(class *Class) (possible bool, _ error) {
 func (in *injector) combine(mine corev1.NodeSelectorTerm, class *Class) ([]corev1.NodeSelectorTerm, bool) {
 	var possible, impossible []corev1.NodeSelectorTerm
 	for _, theirs := range class.selector.NodeSelectorTerms {
+		if isEmptyTerm(theirs) {
+			continue
+		}
+
 		both := corev1.NodeSelectorTerm{
 			MatchExpressions: appendMissing(mine.MatchExpressions, theirs.MatchExpressions),
 			MatchFields:      appendMissing(mine.MatchFields, theirs.MatchFields),
 		}
-		switch {
-		case isEmptyTerm(theirs):
-		case in.matchesNothing(selectorOf(both)):
+		if in.matchesNothing(selectorOf(both)) {
 			impossible = append(impossible, both)
-		default:
+		} else {
 			possible = append(possible, both)
 		}
 	}
+
 	if len(possible) == 0 {
 		return impossible[:min(1, len(impossible))], false
 	}
@@ -191,10 +235,12 @@ func (in *injector) termIsInside(term corev1.NodeSelectorTerm, class *Class) boo
 // prefer adds the class's preferred terms. If the Pod has the same preference, its weight wins.
 func (in *injector) prefer(class *Class) {
 	own := nodeAffinityOf(&in.pod.Spec).PreferredDuringSchedulingIgnoredDuringExecution
-	missing := without(without(class.scheduling.NodeAffinity.Preferred, own, samePreference), in.added.Preferred, samePreference)
+	missing := without(class.scheduling.NodeAffinity.Preferred, own, samePreference)
+	missing = without(missing, in.added.Preferred, samePreference)
 	in.added.Preferred = append(in.added.Preferred, missing...)
 }
 
+// withPair returns a copy of pairs in which key has the value.
 func withPair(pairs map[string]string, key, value string) map[string]string {
 	result := make(map[string]string, len(pairs)+1)
 	maps.Copy(result, pairs)
@@ -221,27 +267,35 @@ func appendMissing(own, more []corev1.NodeSelectorRequirement) []corev1.NodeSele
 // text is truncated.
 func describeConstraints(selector map[string]string, terms *corev1.NodeSelector) string {
 	const maxLength = 300
-	var parts, alternatives []string
+
+	var parts []string
 	for _, key := range slices.Sorted(maps.Keys(selector)) {
 		parts = append(parts, key+"="+selector[key])
 	}
 	if terms != nil {
+		var alternatives []string
 		for _, term := range terms.NodeSelectorTerms {
-			var requirements []string
-			for _, r := range slices.Concat(term.MatchExpressions, term.MatchFields) {
-				text := r.Key + " " + string(r.Operator)
-				if len(r.Values) > 0 {
-					text += " [" + cmp.Or(strings.Join(r.Values, ","), `""`) + "]"
-				}
-				requirements = append(requirements, text)
-			}
-			alternatives = append(alternatives, strings.Join(requirements, " and "))
+			alternatives = append(alternatives, describeTerm(term))
 		}
 		parts = append(parts, strings.Join(alternatives, " or "))
 	}
+
 	text := strings.Join(parts, ", ")
 	if len(text) > maxLength {
 		return strings.ToValidUTF8(text[:maxLength], "") + "..."
 	}
 	return text
+}
+
+// describeTerm formats a term, as in "zone In [a,b] and gpu Exists".
+func describeTerm(term corev1.NodeSelectorTerm) string {
+	var requirements []string
+	for _, r := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+		text := r.Key + " " + string(r.Operator)
+		if len(r.Values) > 0 {
+			text += " [" + cmp.Or(strings.Join(r.Values, ","), `""`) + "]"
+		}
+		requirements = append(requirements, text)
+	}
+	return strings.Join(requirements, " and ")
 }

@@ -39,26 +39,32 @@ const defaultHostSkew = 3
 // spread adds a constraint for each of the classes' topology keys that the Pod has none for. It must
 // run after all classes have narrowed the Pod.
 func (in *injector) spread(classes []*Class) {
-	if !slices.ContainsFunc(classes, func(class *Class) bool { return len(class.scheduling.TopologySpread) > 0 }) || in.isPinned() {
+	hasSpread := slices.ContainsFunc(classes, func(class *Class) bool { return len(class.scheduling.TopologySpread) > 0 })
+	if !hasSpread || in.isPinned() {
 		return
 	}
 	peers := peerLabels(in.pod)
 	if peers == nil {
 		return
 	}
+
 	own := in.pod.Spec.TopologySpreadConstraints
 	add := func(constraint corev1.TopologySpreadConstraint) {
 		sameKey := func(c corev1.TopologySpreadConstraint) bool { return c.TopologyKey == constraint.TopologyKey }
-		if !slices.ContainsFunc(own, sameKey) && !slices.ContainsFunc(in.added.TopologySpread, sameKey) {
-			// Not matchLabelKeys: the API server merges those into the selector, and then rejects a copy of the Pod.
-			constraint.LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
-			in.added.TopologySpread = append(in.added.TopologySpread, constraint)
+		if slices.ContainsFunc(own, sameKey) || slices.ContainsFunc(in.added.TopologySpread, sameKey) {
+			return
 		}
+		// matchLabelKeys is not used: the API server merges it into the selector, and then rejects a copy of the Pod.
+		constraint.LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
+		in.added.TopologySpread = append(in.added.TopologySpread, constraint)
 	}
+
 	for _, class := range classes {
 		for _, wanted := range class.scheduling.TopologySpread {
 			constraint := corev1.TopologySpreadConstraint{
-				TopologyKey: wanted.TopologyKey, MaxSkew: wanted.MaxSkew, WhenUnsatisfiable: wanted.WhenUnsatisfiable,
+				TopologyKey:       wanted.TopologyKey,
+				MaxSkew:           wanted.MaxSkew,
+				WhenUnsatisfiable: wanted.WhenUnsatisfiable,
 				// A domain whose nodes the Pod does not tolerate must not count as empty.
 				NodeTaintsPolicy: new(corev1.NodeInclusionPolicyHonor),
 			}
@@ -68,10 +74,14 @@ func (in *injector) spread(classes []*Class) {
 			add(constraint)
 		}
 	}
-	if len(own) == 0 { // any constraint turns off the scheduler's defaults
+
+	// Any constraint turns off the scheduler's default ones, so restore its default spread over hosts.
+	if len(own) == 0 {
 		add(corev1.TopologySpreadConstraint{TopologyKey: corev1.LabelHostname, MaxSkew: defaultHostSkew, WhenUnsatisfiable: corev1.ScheduleAnyway})
 	}
-	if _, labelled := in.pod.Labels[WorkloadLabel]; !labelled && len(in.added.TopologySpread) > 0 {
+
+	_, labelled := in.pod.Labels[WorkloadLabel]
+	if !labelled && len(in.added.TopologySpread) > 0 {
 		in.added.Workload = peers[WorkloadLabel]
 	}
 }
@@ -80,7 +90,8 @@ func (in *injector) spread(classes []*Class) {
 // from running there.
 func (in *injector) isPinned() bool {
 	controller := metav1.GetControllerOfNoCopy(in.pod)
-	return controller != nil && controller.Kind == "DaemonSet" || PinnedNodes(&in.pod.Spec) != nil
+	ownedByDaemonSet := controller != nil && controller.Kind == "DaemonSet"
+	return ownedByDaemonSet || PinnedNodes(&in.pod.Spec) != nil
 }
 
 // allowsWholeClass reports whether the Pod and its other classes provably allow every node of the class.
@@ -107,12 +118,16 @@ func isRecordedSpread(current, recorded corev1.TopologySpreadConstraint) bool {
 // rollout. A WorkloadLabel that the author chose joins several workloads, whose revisions differ.
 func peerLabels(pod *corev1.Pod) map[string]string {
 	workload, revisionLabel := workloadOf(pod)
-	if own, labelled := pod.Labels[WorkloadLabel]; labelled && (own != workload || workload == "") {
+
+	own, labelled := pod.Labels[WorkloadLabel]
+	isDerived := workload != "" && own == workload
+	if labelled && !isDerived {
 		return map[string]string{WorkloadLabel: own}
 	}
 	if workload == "" {
 		return nil
 	}
+
 	peers := map[string]string{WorkloadLabel: workload}
 	if hash, hashed := pod.Labels[revisionLabel]; hashed && revisionLabel != "" {
 		peers[revisionLabel] = hash
@@ -125,24 +140,38 @@ func peerLabels(pod *corev1.Pod) map[string]string {
 // give the same value as the Deployment, so a Pod and the template that it came from agree.
 func workloadOf(pod *corev1.Pod) (workload, revisionLabel string) {
 	controller := metav1.GetControllerOfNoCopy(pod)
-	if controller == nil || slices.Contains(unreplicatedKinds, controller.Kind) || controller.APIVersion == "v1" && controller.Kind != "ReplicationController" {
+	if controller == nil || !ownsReplicas(controller) {
 		return "", ""
 	}
-	kind, name := controller.Kind, controller.Name
+
+	kind := controller.Kind
+	name := controller.Name
 	for _, revision := range revisionLabels {
 		hash, hashed := pod.Labels[revision.label]
-		if kind == revision.kind || kind == "ReplicaSet" && hashed {
-			if kind == "ReplicaSet" {
-				name = strings.TrimSuffix(name, "-"+hash)
-			}
-			kind, revisionLabel = revision.kind, revision.label
+		if kind == "ReplicaSet" && hashed {
+			// The ReplicaSet's name is that of its owner, followed by the hash.
+			kind = revision.kind
+			name = strings.TrimSuffix(name, "-"+hash)
+		}
+		if kind == revision.kind {
+			revisionLabel = revision.label
 			break
 		}
 	}
+
 	workload = strings.ToLower(kind) + "-" + name
-	if len(workload) > content.LabelValueMaxLength || len(content.IsLabelValue(workload)) > 0 {
+	isValidLabel := len(workload) <= content.LabelValueMaxLength && len(content.IsLabelValue(workload)) == 0
+	if !isValidLabel {
 		digest := sha256.Sum256([]byte(workload))
 		workload = hex.EncodeToString(digest[:10])
 	}
 	return workload, revisionLabel
+}
+
+// ownsReplicas reports whether the Pods of a controller are replicas of one workload.
+func ownsReplicas(controller *metav1.OwnerReference) bool {
+	if controller.APIVersion == "v1" {
+		return controller.Kind == "ReplicationController"
+	}
+	return !slices.Contains(unreplicatedKinds, controller.Kind)
 }

@@ -14,10 +14,19 @@ const defaultTolerationSeconds = 300
 // tolerate adds the class's tolerations that the Pod's own do not cover.
 func (in *injector) tolerate(class *Class) {
 	for _, t := range class.scheduling.Tolerations {
-		wanted := corev1.Toleration{Key: t.Key, Operator: t.Operator, Value: string(t.Value), Effect: t.Effect, TolerationSeconds: t.TolerationSeconds}
+		wanted := corev1.Toleration{
+			Key:               t.Key,
+			Operator:          t.Operator,
+			Value:             string(t.Value),
+			Effect:            t.Effect,
+			TolerationSeconds: t.TolerationSeconds,
+		}
 		in.replaceDefaults(wanted)
-		if !slices.ContainsFunc(in.tolerations, func(own corev1.Toleration) bool { return coversToleration(own, wanted) }) {
-			in.tolerations, in.added.Tolerations = append(in.tolerations, wanted), append(in.added.Tolerations, wanted)
+
+		covered := slices.ContainsFunc(in.tolerations, func(own corev1.Toleration) bool { return coversToleration(own, wanted) })
+		if !covered {
+			in.tolerations = append(in.tolerations, wanted)
+			in.added.Tolerations = append(in.added.Tolerations, wanted)
 		}
 	}
 }
@@ -27,39 +36,62 @@ func (in *injector) tolerate(class *Class) {
 // a Pod is evicted. A wildcard without tolerationSeconds replaces nothing, so that its Pods still leave
 // a failed node.
 func (in *injector) replaceDefaults(wanted corev1.Toleration) {
-	if wanted.Key == "" && wanted.TolerationSeconds == nil || hasDefaultSeconds(wanted) {
+	isUnlimitedWildcard := wanted.Key == "" && wanted.TolerationSeconds == nil
+	if isUnlimitedWildcard || hasDefaultSeconds(wanted) {
 		return
 	}
+
 	for i, old := range in.pod.Spec.Tolerations {
 		taint := corev1.Toleration{Key: old.Key, Effect: old.Effect}
-		if isDefaultToleration(in.pod.Spec.Tolerations, i) && coversToleration(wanted, taint) && indexOfToleration(in.added.ReplacedTolerations, old) < 0 {
-			replacement := old
-			replacement.TolerationSeconds = wanted.TolerationSeconds
-			in.added.Tolerations, in.added.ReplacedTolerations = append(in.added.Tolerations, replacement), append(in.added.ReplacedTolerations, old)
+		if !isDefaultToleration(in.pod.Spec.Tolerations, i) || !coversToleration(wanted, taint) {
+			continue
 		}
+		if indexOfToleration(in.added.ReplacedTolerations, old) >= 0 {
+			continue // an earlier toleration of a class has replaced it
+		}
+
+		replacement := old
+		replacement.TolerationSeconds = wanted.TolerationSeconds
+		in.added.Tolerations = append(in.added.Tolerations, replacement)
+		in.added.ReplacedTolerations = append(in.added.ReplacedTolerations, old)
 	}
 }
 
 // isDefaultToleration reports whether the DefaultTolerationSeconds admission plugin may have added the
-// i-th toleration. The plugin appends one for not-ready and then one for unreachable, each unless the
-// Pod has its own. A Pod's own toleration with the same value and position looks like the default.
+// i-th toleration. In Kubernetes 1.37, the plugin's Admit appends one for not-ready and then one for
+// unreachable, each unless the Pod has its own. A Pod's own toleration with the same value and position
+// looks like the default.
 func isDefaultToleration(all []corev1.Toleration, i int) bool {
-	hasDefaultForm := func(t corev1.Toleration, key string) bool {
-		return t.Key == key && t.Operator == corev1.TolerationOpExists && t.Effect == corev1.TaintEffectNoExecute && hasDefaultSeconds(t)
-	}
-	follows := func(key string) bool {
+	const (
+		notReady    = corev1.TaintNodeNotReady
+		unreachable = corev1.TaintNodeUnreachable
+	)
+	toleratedEarlier := func(key string) bool {
 		return slices.ContainsFunc(all[:i], func(t corev1.Toleration) bool {
-			return (t.Key == key || t.Key == "") && (t.Effect == corev1.TaintEffectNoExecute || t.Effect == "")
+			matchesKey := t.Key == key || t.Key == ""
+			matchesEffect := t.Effect == corev1.TaintEffectNoExecute || t.Effect == ""
+			return matchesKey && matchesEffect
 		})
 	}
-	const notReady, unreachable = corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable
+
 	switch {
 	case hasDefaultForm(all[i], unreachable):
-		return follows(notReady) && !follows(unreachable)
+		return toleratedEarlier(notReady) && !toleratedEarlier(unreachable)
 	case hasDefaultForm(all[i], notReady):
-		return !follows(notReady) && (follows(unreachable) || i+1 == len(all) || hasDefaultForm(all[i+1], unreachable))
+		if toleratedEarlier(notReady) {
+			return false
+		}
+		// The plugin's toleration for unreachable comes next, unless the Pod has its own.
+		isLast := i+1 == len(all)
+		return toleratedEarlier(unreachable) || isLast || hasDefaultForm(all[i+1], unreachable)
+	default:
+		return false
 	}
-	return false
+}
+
+// hasDefaultForm reports whether t equals the toleration that DefaultTolerationSeconds adds for the taint key.
+func hasDefaultForm(t corev1.Toleration, key string) bool {
+	return t.Key == key && t.Operator == corev1.TolerationOpExists && t.Effect == corev1.TaintEffectNoExecute && hasDefaultSeconds(t)
 }
 
 func hasDefaultSeconds(t corev1.Toleration) bool {
@@ -75,7 +107,10 @@ func coversToleration(own, wanted corev1.Toleration) bool {
 	if own.Operator == corev1.TolerationOpExists {
 		return own.Key == "" || own.Key == wanted.Key
 	}
-	return own.Key == wanted.Key && own.Value == wanted.Value && (own.Operator == wanted.Operator || comparesValue(own.Operator) && comparesValue(wanted.Operator))
+
+	bothEqual := comparesValue(own.Operator) && comparesValue(wanted.Operator)
+	sameOperator := own.Operator == wanted.Operator || bothEqual
+	return sameOperator && own.Key == wanted.Key && own.Value == wanted.Value
 }
 
 // indexOfToleration returns the index of the first toleration that differs from wanted at most in
@@ -88,7 +123,9 @@ func indexOfToleration(all []corev1.Toleration, wanted corev1.Toleration) int {
 func (i *Injection) applyTolerations(own []corev1.Toleration) []corev1.Toleration {
 	all := slices.Clone(own)
 	for _, added := range i.Tolerations {
-		if at := indexOfToleration(all, added); at >= 0 && indexOfToleration(i.ReplacedTolerations, added) >= 0 {
+		at := indexOfToleration(all, added)
+		replacesDefault := at >= 0 && indexOfToleration(i.ReplacedTolerations, added) >= 0
+		if replacesDefault {
 			all[at] = added
 		} else {
 			all = append(all, added)
@@ -105,11 +142,13 @@ func (i *Injection) revertTolerations(all []corev1.Toleration) []corev1.Tolerati
 		injected := slices.ContainsFunc(i.Tolerations, func(added corev1.Toleration) bool {
 			return added.MatchToleration(&t) && reflect.DeepEqual(added.TolerationSeconds, t.TolerationSeconds)
 		})
-		replaced := indexOfToleration(i.ReplacedTolerations, t)
-		switch {
-		case !injected:
+		if !injected {
 			own = append(own, t)
-		case replaced >= 0:
+			continue
+		}
+
+		// An injected toleration is dropped, unless it replaced a default.
+		if replaced := indexOfToleration(i.ReplacedTolerations, t); replaced >= 0 {
 			t.TolerationSeconds = i.ReplacedTolerations[replaced].TolerationSeconds
 			own = append(own, t)
 		}

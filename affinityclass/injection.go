@@ -48,6 +48,11 @@ type Injection struct {
 	ExcludedClasses []string `json:"-"`
 }
 
+// changesNothing reports whether Apply would leave a Pod's spec as it is.
+func (i *Injection) changesNothing() bool {
+	return i.NodeAffinity == nil && len(i.NodeSelector)+len(i.Tolerations)+len(i.Preferred)+len(i.TopologySpread) == 0
+}
+
 // Limits on a record, which is untrusted input. A class adds at most 16 items to a list.
 const (
 	maxRecordBytes = 32 << 10
@@ -61,9 +66,15 @@ func RecordedInjection(annotations map[string]string) *Injection {
 	if !ok || len(text) > maxRecordBytes {
 		return nil
 	}
+
 	var recorded Injection
-	if json.Unmarshal([]byte(text), &recorded) != nil ||
-		len(recorded.Classes)+len(recorded.Tolerations)+len(recorded.ReplacedTolerations)+len(recorded.Preferred)+len(recorded.TopologySpread) > maxRecordItems {
+	if err := json.Unmarshal([]byte(text), &recorded); err != nil {
+		return nil
+	}
+
+	items := len(recorded.Classes) + len(recorded.Tolerations) + len(recorded.ReplacedTolerations) +
+		len(recorded.Preferred) + len(recorded.TopologySpread)
+	if items > maxRecordItems {
 		return nil
 	}
 	return &recorded
@@ -73,10 +84,15 @@ func RecordedInjection(annotations map[string]string) *Injection {
 // record that is too long first loses the added requirements, then the Pod's original node affinity, and
 // then all but the classes.
 func (i *Injection) Record(room int) string {
-	shorter, short := *i, *i
-	shorter.Requirements, short.Requirements, short.NodeAffinity = nil, nil, nil
-	for _, version := range []*Injection{i, &shorter, &short, {Classes: i.Classes, Sources: i.Sources, Node: i.Node}} {
-		if text, _ := json.Marshal(version, json.Deterministic(true)); len(text) <= min(room, maxRecordBytes) { // plain data
+	withoutRequirements := *i
+	withoutRequirements.Requirements = nil
+	withoutAffinity := withoutRequirements
+	withoutAffinity.NodeAffinity = nil
+	classesOnly := Injection{Classes: i.Classes, Sources: i.Sources, Node: i.Node}
+
+	for _, version := range []*Injection{i, &withoutRequirements, &withoutAffinity, &classesOnly} {
+		text, _ := json.Marshal(version, json.Deterministic(true)) // plain data cannot fail
+		if len(text) <= min(room, maxRecordBytes) {
 			return string(text)
 		}
 	}
@@ -90,14 +106,17 @@ func (i *Injection) Apply(pod *corev1.Pod) {
 		return
 	}
 	spec := &pod.Spec
+
 	for key, value := range i.NodeSelector {
 		spec.NodeSelector = withPair(spec.NodeSelector, key, value)
 	}
 	spec.Tolerations = i.applyTolerations(spec.Tolerations)
+
 	spec.TopologySpreadConstraints = slices.Concat(spec.TopologySpreadConstraints, i.TopologySpread)
 	if i.Workload != "" {
 		pod.Labels = withPair(pod.Labels, WorkloadLabel, i.Workload)
 	}
+
 	if i.NodeAffinity != nil {
 		copyNodeAffinity(spec).RequiredDuringSchedulingIgnoredDuringExecution = i.NodeAffinity.After
 	}
@@ -115,17 +134,21 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 		return
 	}
 	spec := &pod.Spec
+
 	spec.NodeSelector = maps.Clone(spec.NodeSelector)
 	maps.DeleteFunc(spec.NodeSelector, func(key, value string) bool {
 		added, ok := i.NodeSelector[key]
 		return ok && added == value
 	})
+
 	spec.Tolerations = i.revertTolerations(spec.Tolerations)
+
 	spec.TopologySpreadConstraints = without(spec.TopologySpreadConstraints, i.TopologySpread, isRecordedSpread)
 	if i.Workload != "" && pod.Labels[WorkloadLabel] == i.Workload {
 		pod.Labels = maps.Clone(pod.Labels)
 		delete(pod.Labels, WorkloadLabel)
 	}
+
 	if i.NodeAffinity != nil {
 		required := &copyNodeAffinity(spec).RequiredDuringSchedulingIgnoredDuringExecution
 		*required = recordedTerms{i.NodeAffinity, i.Requirements}.revert(*required)
@@ -142,7 +165,8 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 
 // pruneAffinity removes the empty structs that a revert leaves in the spec's own copy of its affinity.
 func pruneAffinity(spec *corev1.PodSpec) {
-	if node := spec.Affinity.NodeAffinity; node.RequiredDuringSchedulingIgnoredDuringExecution == nil && len(node.PreferredDuringSchedulingIgnoredDuringExecution) == 0 {
+	node := spec.Affinity.NodeAffinity
+	if node.RequiredDuringSchedulingIgnoredDuringExecution == nil && len(node.PreferredDuringSchedulingIgnoredDuringExecution) == 0 {
 		spec.Affinity.NodeAffinity = nil
 	}
 	if *spec.Affinity == (corev1.Affinity{}) {
@@ -168,11 +192,14 @@ func without[T any](all, removed []T, equal func(a, b T) bool) []T {
 
 // copyNodeAffinity gives the spec its own shallow copy of its node affinity, and returns it.
 func copyNodeAffinity(spec *corev1.PodSpec) *corev1.NodeAffinity {
-	affinity, node := corev1.Affinity{}, nodeAffinityOf(spec)
+	var affinity corev1.Affinity
 	if spec.Affinity != nil {
 		affinity = *spec.Affinity
 	}
-	affinity.NodeAffinity, spec.Affinity = &node, &affinity
+
+	node := nodeAffinityOf(spec)
+	affinity.NodeAffinity = &node
+	spec.Affinity = &affinity
 	return &node
 }
 
@@ -181,30 +208,4 @@ func nodeAffinityOf(spec *corev1.PodSpec) corev1.NodeAffinity {
 		return corev1.NodeAffinity{}
 	}
 	return *spec.Affinity.NodeAffinity
-}
-
-// ConstraintsOf returns the node constraints of a PodSpec. They share memory with it.
-func ConstraintsOf(spec *corev1.PodSpec) Constraints {
-	c := Constraints{NodeSelector: spec.NodeSelector}
-	if a := spec.Affinity; a != nil {
-		c.Affinity = &Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
-		if node := a.NodeAffinity; node != nil {
-			c.Affinity.NodeAffinity = &NodeAffinity{
-				Required: node.RequiredDuringSchedulingIgnoredDuringExecution, Preferred: node.PreferredDuringSchedulingIgnoredDuringExecution,
-			}
-		}
-	}
-	return c
-}
-
-// PodSpec returns a PodSpec that has only these constraints. It shares memory with them.
-func (c Constraints) PodSpec() corev1.PodSpec {
-	spec := corev1.PodSpec{NodeSelector: c.NodeSelector, Affinity: c.Affinity.ToPods()}
-	if c.Affinity != nil && c.Affinity.NodeAffinity != nil {
-		node := c.Affinity.NodeAffinity
-		spec.Affinity.NodeAffinity = &corev1.NodeAffinity{
-			RequiredDuringSchedulingIgnoredDuringExecution: node.Required, PreferredDuringSchedulingIgnoredDuringExecution: node.Preferred,
-		}
-	}
-	return spec
 }

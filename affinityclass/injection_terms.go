@@ -32,7 +32,8 @@ type AddedRequirements struct {
 
 // addedRequirements returns an entry for each term of After. origins holds for each of them the index of the
 // term of Before that it extends.
-func (c *AffinityChange) addedRequirements(origins []int) (added []AddedRequirements) {
+func (c *AffinityChange) addedRequirements(origins []int) []AddedRequirements {
+	var added []AddedRequirements
 	for i, term := range c.After.NodeSelectorTerms {
 		own := c.ownTerm(origins[i])
 		added = append(added, AddedRequirements{
@@ -45,7 +46,7 @@ func (c *AffinityChange) addedRequirements(origins []int) (added []AddedRequirem
 }
 
 func digestOf(selector *corev1.NodeSelector) string {
-	text, _ := json.Marshal(selector) // plain data
+	text, _ := json.Marshal(selector) // plain data cannot fail
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
 }
@@ -67,7 +68,7 @@ const (
 // recordedTerms is the part of a record that is about the required node affinity.
 type recordedTerms struct {
 	*AffinityChange
-	added []AddedRequirements
+	added []AddedRequirements // one entry for each injected term
 }
 
 // revert returns the required node affinity without the added requirements. It keeps the requirements and
@@ -76,7 +77,16 @@ type recordedTerms struct {
 // One of the Pod's own terms becomes one injected term for each alternative of the class. They are merged
 // again only if they all still exist, and differ only in what was added. Otherwise someone has chosen among
 // the alternatives, and removing the class would widen that choice.
+//
+// For example, a Pod with the term "disk=ssd" got a class with the terms "zone=a" or "zone=b":
+//
+//	current terms                                           result
+//	"disk=ssd, zone=a" or "disk=ssd, zone=b"                "disk=ssd"
+//	"disk=ssd, zone=a, gpu" or "disk=ssd, zone=b, gpu"      "disk=ssd, gpu"
+//	"disk=ssd, zone=a, gpu" or "disk=ssd, zone=b"           unchanged: the terms differ in "gpu"
+//	"disk=ssd, zone=a"                                      unchanged: someone has chosen zone a
 func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector {
+	// A record without a digest cannot show an edit, so it counts as unedited.
 	if c.Digest == "" || c.Digest == digestOf(current) {
 		return c.Before
 	}
@@ -86,19 +96,25 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 	if current == nil || len(current.NodeSelectorTerms) > maxEditedTerms || !c.isSmall() {
 		return current
 	}
+
+	// The terms were edited. Find the current term that each injected term has become.
 	terms := current.NodeSelectorTerms
 	positions := c.locate(terms)
+
 	alternatives := map[int][]int{} // the entries of c.added, by the own term that they extend
 	for entry, added := range c.added {
 		alternatives[added.Term] = append(alternatives[added.Term], entry)
 	}
 
-	reverted, merged := slices.Clone(terms), make([]bool, len(terms))
+	// Replace each group of alternatives with the one term that they share, in the position of the first.
+	reverted := slices.Clone(terms)
+	merged := make([]bool, len(terms))
 	for _, entries := range alternatives {
 		own, ok := c.commonTerm(terms, positions, entries)
 		if !ok {
 			continue
 		}
+
 		first := positions[entries[0]]
 		if isEmptyTerm(own) && !isEmptyTerm(terms[first]) {
 			return nil // without the class, this term allows every node
@@ -108,6 +124,7 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 			merged[positions[entry]] = true
 		}
 	}
+
 	result := &corev1.NodeSelector{}
 	for i, term := range reverted {
 		if !merged[i] {
@@ -117,6 +134,7 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 	return result
 }
 
+// isSmall reports whether the record is within maxRecordedRequirements.
 func (c recordedTerms) isSmall() bool {
 	size := 0
 	for _, added := range c.added {
@@ -126,27 +144,47 @@ func (c recordedTerms) isSmall() bool {
 	return size <= maxRecordedRequirements
 }
 
-// locate returns for each entry of c.added the index of the term that it became, or -1. It prefers a term that
-// still has the Pod's own requirements too, and then one in the original position.
+// notFound is the position of an injected term that no longer exists.
+const notFound = -1
+
+// locatePasses lists the conditions under which locate takes a term for an injected one, strictest first.
+// In every pass, the term must have the added requirements.
+var locatePasses = []struct {
+	ownRequirements bool // the term also still has the Pod's own requirements
+	samePosition    bool // the term is where the injection put it
+}{
+	{ownRequirements: true, samePosition: true},
+	{ownRequirements: true},
+	{samePosition: true},
+	{},
+}
+
+// locate returns for each entry of c.added the index of the term that it became, or notFound. No two
+// entries get the same term.
 func (c recordedTerms) locate(terms []corev1.NodeSelectorTerm) []int {
 	present := make([]requirementSet, len(terms))
 	for i, term := range terms {
 		present[i] = requirementsOf(term)
 	}
-	positions, taken := slices.Repeat([]int{-1}, len(c.added)), make([]bool, len(terms))
-	for _, need := range []struct{ own, position bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
+
+	positions := slices.Repeat([]int{notFound}, len(c.added))
+	taken := make([]bool, len(terms))
+	for _, pass := range locatePasses {
 		for entry, added := range c.added {
-			if positions[entry] >= 0 {
+			if positions[entry] != notFound {
 				continue
 			}
+
 			wanted := added.requirements()
-			if need.own {
+			if pass.ownRequirements {
 				maps.Copy(wanted, requirementsOf(c.ownTerm(added.Term)))
 			}
+
 			for i := range terms {
-				inPlace := i == entry || !need.position
-				if !taken[i] && inPlace && present[i].containsAll(wanted) {
-					positions[entry], taken[i] = i, true
+				positionFits := i == entry || !pass.samePosition
+				if !taken[i] && positionFits && present[i].containsAll(wanted) {
+					positions[entry] = i
+					taken[i] = true
 					break
 				}
 			}
@@ -160,10 +198,12 @@ func (c recordedTerms) locate(terms []corev1.NodeSelectorTerm) []int {
 func (c recordedTerms) commonTerm(terms []corev1.NodeSelectorTerm, positions, entries []int) (corev1.NodeSelectorTerm, bool) {
 	var common corev1.NodeSelectorTerm
 	for n, entry := range entries {
-		if positions[entry] < 0 {
+		if positions[entry] == notFound {
 			return common, false
 		}
-		term, added := terms[positions[entry]], c.added[entry]
+
+		term := terms[positions[entry]]
+		added := c.added[entry]
 		rest := corev1.NodeSelectorTerm{
 			MatchExpressions: withoutFirst(term.MatchExpressions, added.MatchExpressions),
 			MatchFields:      withoutFirst(term.MatchFields, added.MatchFields),
@@ -179,11 +219,13 @@ func (c recordedTerms) commonTerm(terms []corev1.NodeSelectorTerm, positions, en
 
 // withoutFirst returns a copy of all without one occurrence of each removed requirement. A second one was
 // added by someone else.
-func withoutFirst(all, removed []corev1.NodeSelectorRequirement) (rest []corev1.NodeSelectorRequirement) {
+func withoutFirst(all, removed []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
 	pending := map[string]int{}
 	for _, r := range removed {
 		pending[requirementKey(r)]++
 	}
+
+	var rest []corev1.NodeSelectorRequirement
 	for _, r := range all {
 		if key := requirementKey(r); pending[key] > 0 {
 			pending[key]--

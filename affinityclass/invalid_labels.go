@@ -24,11 +24,12 @@ func (c Constraints) InvalidLabel() *Violation {
 			return invalid
 		}
 	}
-	var terms []corev1.NodeSelectorTerm
-	if required := c.required(); required != nil {
-		terms = required.NodeSelectorTerms
+
+	required := c.required()
+	if required == nil {
+		return nil
 	}
-	for _, term := range terms {
+	for _, term := range required.NodeSelectorTerms {
 		for _, r := range term.MatchExpressions {
 			if invalid := invalidRequirement(NodeAffinityField, r.Key, r.Values...); invalid != nil {
 				return invalid
@@ -72,7 +73,9 @@ func invalidRequirement(field, key string, values ...string) *Violation {
 
 func invalidText(field, key, text, what string) *Violation {
 	const maxQuoted = 100
-	key, text = bounded.Shorten(key, maxQuoted), bounded.Shorten(text, maxQuoted)
+	key = bounded.Shorten(key, maxQuoted)
+	text = bounded.Shorten(text, maxQuoted)
+
 	message := fmt.Sprintf("%q is not a valid %s", text, what)
 	if strings.ContainsAny(text, "${") {
 		message += "; substitute variables first, for example with flux envsubst"

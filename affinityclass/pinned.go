@@ -23,15 +23,19 @@ func PinnedNodes(spec *corev1.PodSpec) []string {
 	if required == nil {
 		return nil
 	}
+
 	var names []string
 	for _, term := range required.NodeSelectorTerms {
-		switch i := slices.IndexFunc(term.MatchFields, namesOneNode); {
-		case i >= 0:
-			names = append(names, term.MatchFields[i].Values[0])
-		case !isEmptyTerm(term): // an empty term matches no node
+		if isEmptyTerm(term) {
+			continue // it matches no node
+		}
+		i := slices.IndexFunc(term.MatchFields, namesOneNode)
+		if i < 0 {
 			return nil
 		}
+		names = append(names, term.MatchFields[i].Values[0])
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -64,10 +68,15 @@ func (c *Class) AsNodeAffinity() *Class {
 	return classOfTerms(c.name, c.scheduling.NodeAffinity.Required)
 }
 
+// classOfTerms returns a class that consists only of the selector's terms.
 func classOfTerms(name string, selector *corev1.NodeSelector) *Class {
 	nodes := nodeset.Of(nil, selector).Compile()
 	return &Class{
-		name: name, selector: selector, matcher: nodeaffinity.NewLazyErrorNodeSelector(selector), terms: &nodes, nodes: nodes,
+		name:       name,
+		selector:   selector,
+		matcher:    nodeaffinity.NewLazyErrorNodeSelector(selector),
+		terms:      &nodes,
+		nodes:      nodes,
 		scheduling: Scheduling{NodeAffinity: NodeAffinity{Required: selector}},
 	}
 }
@@ -79,6 +88,7 @@ func negateUnmet(term corev1.NodeSelectorTerm, node *corev1.Node) (corev1.NodeSe
 		matches, _ := nodeaffinity.NewLazyErrorNodeSelector(selectorOf(part)).Match(node) // an invalid requirement matches nothing
 		return matches
 	}
+
 	for one := range slices.Chunk(term.MatchExpressions, 1) {
 		if !meets(corev1.NodeSelectorTerm{MatchExpressions: one}) {
 			return corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{negate(one[0], node)}}, true
@@ -105,10 +115,10 @@ func negate(r corev1.NodeSelectorRequirement, node *corev1.Node) corev1.NodeSele
 	case corev1.NodeSelectorOpDoesNotExist:
 		r.Operator = corev1.NodeSelectorOpExists
 	default:
-		r.Operator, r.Values = corev1.NodeSelectorOpDoesNotExist, nil
 		if value, ok := node.Labels[r.Key]; ok {
-			r.Operator, r.Values = corev1.NodeSelectorOpIn, []string{value}
+			return corev1.NodeSelectorRequirement{Key: r.Key, Operator: corev1.NodeSelectorOpIn, Values: []string{value}}
 		}
+		return corev1.NodeSelectorRequirement{Key: r.Key, Operator: corev1.NodeSelectorOpDoesNotExist}
 	}
 	return r
 }

@@ -29,15 +29,19 @@ func (c *Class) Scheduling() Scheduling { return c.scheduling }
 
 func (c *Class) compileScheduling(spec *v1alpha1.AffinityClassSpec) Scheduling {
 	s := Scheduling{
-		AffinityClass: c.name, NodeSelector: c.labels(),
-		NodeAffinity: NodeAffinity{Required: c.combinedSelector(), Preferred: spec.PreferredCore()},
-		Tolerations:  slices.Clone(spec.Tolerations),
+		AffinityClass: c.name,
+		NodeSelector:  c.labels(),
+		NodeAffinity:  NodeAffinity{Required: c.combinedSelector(), Preferred: spec.PreferredCore()},
+		Tolerations:   slices.Clone(spec.Tolerations),
 	}
 	if s.Tolerations == nil {
-		s.Tolerations = []v1alpha1.Toleration{}
+		s.Tolerations = []v1alpha1.Toleration{} // encoded as [], not null
 	}
-	for _, spread := range spec.TopologySpread { // a class from a file lacks the API server's defaults
-		spread.MaxSkew, spread.WhenUnsatisfiable = cmp.Or(spread.MaxSkew, 1), cmp.Or(spread.WhenUnsatisfiable, corev1.DoNotSchedule)
+
+	// A class from a file lacks the API server's defaults.
+	for _, spread := range spec.TopologySpread {
+		spread.MaxSkew = cmp.Or(spread.MaxSkew, 1)
+		spread.WhenUnsatisfiable = cmp.Or(spread.WhenUnsatisfiable, corev1.DoNotSchedule)
 		s.TopologySpread = append(s.TopologySpread, spread)
 	}
 	return s
@@ -49,6 +53,7 @@ func (c *Class) combinedSelector() *corev1.NodeSelector {
 	if len(c.pairs) == 0 {
 		return c.selector
 	}
+
 	var pairs corev1.NodeSelectorTerm
 	for _, p := range c.pairs {
 		pairs.MatchExpressions = append(pairs.MatchExpressions,

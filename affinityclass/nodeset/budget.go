@@ -11,8 +11,8 @@ import "math"
 // constraints contain more than about 5,000 keys and values is unproven.
 const Budget = 40_000
 
-// Step costs of the basic operations. Comparing a key's state with one side of a box costs one or a
-// few steps.
+// Step costs of the basic operations. In the search, comparing one key of the inner term with one key
+// of an outer term costs one or a few steps. The package comment explains boxes and sides.
 const (
 	costParse       = 8 // validate and store one key or value
 	costLookup      = 6 // test whether a formula mentions a string

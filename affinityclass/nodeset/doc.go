@@ -11,11 +11,22 @@
 // # Algorithm
 //
 // A term restricts each label key to a set of strings, which may also include "absent" (type
-// values). A term is therefore a box: the Cartesian product of those sets. For each key of the
-// outer set, strings that no outer term distinguishes form one atom (type universe), so a box
-// becomes one bit set per key. The inner set is a subset if no inner box has a point outside all
-// outer boxes. A backtracking search (type search) looks for such a point and keeps the one with
-// the fewest labels.
+// values). A term is therefore a box: the Cartesian product of those sets, with one side for each
+// key. A node is a point. For each key of the outer set, strings that no outer term distinguishes
+// form one atom (type universe), so a side becomes a bit set. The inner set is a subset if no inner
+// box has a point outside all outer boxes. A backtracking search (type search) looks for such a
+// point and keeps the one with the fewest labels, which is the witness.
+//
+// For example, take this class (outer) and Pod (inner):
+//
+//	class:  zone In [a]  OR  zone In [b] AND disk In [ssd]
+//	Pod:    zone In [a, b]
+//
+// The atoms of zone are absent, a, b and the other values. Those of disk are absent, ssd and the other
+// values. The search starts from the Pod's box, zone={a, b} with any disk. The only way out of the class's
+// first box is zone=b, so it narrows to that. A node with zone=b and no disk label is also outside the
+// second box, so that node is the witness. If the Pod also required disk=ssd, there would be no way
+// out of the second box, which proves that the Pod is inside the class.
 //
 // The problem is coNP-hard and the inner formula is untrusted, so all work is counted in steps and
 // stops at Budget. Counting steps instead of time makes results repeatable. The package uses no

@@ -15,13 +15,20 @@ func findFreeInteger(low, high int64, free func(string) bool, m *meter) (string,
 	if low > high {
 		return "", false
 	}
-	start, end, step := low, high, int64(1)
+
+	// Count away from the bound that a requirement set: up for Gt, and down if there is only Lt.
+	start, end := low, high
+	step := int64(1)
 	if low == 0 && high != math.MaxInt64 {
-		start, end, step = high, low, -1
+		start, end = high, low
+		step = -1
 	}
+
 	if s, ok := findFreeCanonicalInteger(start, end, step, free, m); ok {
 		return s, true
 	}
+
+	// Every canonical form is taken, so try leading zeros.
 	for n := start; !m.exhausted(); n += step {
 		for s := "0" + strconv.FormatInt(n, 10); len(s) <= maxValue && m.spend(costLookup); s = "0" + s {
 			if free(s) {
@@ -35,6 +42,7 @@ func findFreeInteger(low, high int64, free func(string) bool, m *meter) (string,
 	return "", false
 }
 
+// findFreeCanonicalInteger tries the integers from start to end, without leading zeros.
 func findFreeCanonicalInteger(start, end, step int64, free func(string) bool, m *meter) (string, bool) {
 	for n := start; m.spend(costLookup); n += step {
 		if s := strconv.FormatInt(n, 10); free(s) {

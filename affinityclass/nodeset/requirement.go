@@ -8,71 +8,78 @@ import (
 
 // This file parses the requirements of a node selector term.
 
-// parseRequirements parses a term's requirements by the rules of labels.NewRequirement and package
-// nodeaffinity. It returns false if Kubernetes would reject one, or if m is exhausted.
+// parseRequirements parses a term's requirements by the rules of nodeSelectorRequirementsAsSelector
+// and nodeSelectorRequirementsAsFieldSelector in package nodeaffinity of k8s.io/component-helpers v0.37.
+// It returns false if Kubernetes would reject one, or if m is exhausted.
 func parseRequirements(from *corev1.NodeSelectorTerm, m *meter) ([]keyRequirement, bool) {
 	n := len(from.MatchExpressions) + len(from.MatchFields)
 	if !m.spend(costParse * n) {
 		return nil, false
 	}
-	demands := make([]keyRequirement, 0, n)
+
+	parsed := make([]keyRequirement, 0, n)
 	for i := range from.MatchExpressions {
-		d, ok := parseExpression(&from.MatchExpressions[i], m)
+		requirement, ok := parseExpression(&from.MatchExpressions[i], m)
 		if !ok {
 			return nil, false
 		}
-		demands = append(demands, d)
+		parsed = append(parsed, requirement)
 	}
 	for i := range from.MatchFields {
-		d, ok := parseField(&from.MatchFields[i])
+		requirement, ok := parseField(&from.MatchFields[i])
 		if !ok {
 			return nil, false
 		}
-		if d.apply != nil {
-			demands = append(demands, d)
+		if requirement.apply != nil {
+			parsed = append(parsed, requirement)
 		}
 	}
-	return demands, true
+	return parsed, true
 }
 
 // parseExpression parses one entry of matchExpressions.
 func parseExpression(r *corev1.NodeSelectorRequirement, m *meter) (keyRequirement, bool) {
-	d := keyRequirement{key: r.Key}
+	parsed := keyRequirement{key: r.Key}
 	if !m.spend(costParse*len(r.Values)) || !isLabelKey(r.Key) || !allValuesValid(r.Values) {
-		return d, false
+		return parsed, false
 	}
-	count := len(r.Values)
+
+	hasValues := len(r.Values) > 0
 	switch r.Operator {
 	case corev1.NodeSelectorOpIn:
-		d.apply = func(v *values) { v.applyIn(r.Values) }
-		return d, count > 0
+		parsed.apply = func(v *values) { v.applyIn(r.Values) }
+		return parsed, hasValues
 	case corev1.NodeSelectorOpNotIn:
-		d.apply = func(v *values) { v.applyNotIn(r.Values) }
-		return d, count > 0
+		parsed.apply = func(v *values) { v.applyNotIn(r.Values) }
+		return parsed, hasValues
 	case corev1.NodeSelectorOpExists:
-		d.apply = (*values).applyExists
-		return d, count == 0
+		parsed.apply = (*values).applyExists
+		return parsed, !hasValues
 	case corev1.NodeSelectorOpDoesNotExist:
-		d.apply = (*values).applyDoesNotExist
-		return d, count == 0
+		parsed.apply = (*values).applyDoesNotExist
+		return parsed, !hasValues
+	default:
+		return parseComparison(r)
 	}
-	return parseComparison(d, r)
 }
 
-func parseComparison(d keyRequirement, r *corev1.NodeSelectorRequirement) (keyRequirement, bool) {
+// parseComparison parses a Gt or Lt requirement, which must have exactly one integer value.
+func parseComparison(r *corev1.NodeSelectorRequirement) (keyRequirement, bool) {
+	parsed := keyRequirement{key: r.Key}
 	if len(r.Values) != 1 {
-		return d, false
+		return parsed, false
 	}
-	n, ok := parseInteger(r.Values[0])
+
+	bound, isInteger := parseInteger(r.Values[0])
 	switch r.Operator {
 	case corev1.NodeSelectorOpGt:
-		d.apply = func(v *values) { v.applyGt(n) }
+		parsed.apply = func(v *values) { v.applyGt(bound) }
 	case corev1.NodeSelectorOpLt:
-		d.apply = func(v *values) { v.applyLt(n) }
+		parsed.apply = func(v *values) { v.applyLt(bound) }
 	default:
-		return d, false
+		return parsed, false
 	}
-	return d, ok
+	return parsed, isInteger
 }
 
 func allValuesValid(list []string) bool {
@@ -83,20 +90,24 @@ func allValuesValid(list []string) bool {
 // Fields other than metadata.name are empty, as in fields.Set.Get. A requirement that is always
 // true has a nil apply function. For one that is never true, parseField returns false.
 func parseField(r *corev1.NodeSelectorRequirement) (keyRequirement, bool) {
-	d := keyRequirement{key: nodeName}
-	if len(r.Values) != 1 || r.Operator != corev1.NodeSelectorOpIn && r.Operator != corev1.NodeSelectorOpNotIn {
-		return d, false
+	parsed := keyRequirement{key: nodeName}
+	isIn := r.Operator == corev1.NodeSelectorOpIn
+	isNotIn := r.Operator == corev1.NodeSelectorOpNotIn
+	hasValidOperator := isIn || isNotIn
+	if len(r.Values) != 1 || !hasValidOperator {
+		return parsed, false
 	}
-	value, in := r.Values[0], r.Operator == corev1.NodeSelectorOpIn
+
+	value := r.Values[0]
 	switch {
-	case r.Key != nodeNameField:
-		return d, in == (value == "")
-	case !isNodeName(value): // no node can have this name
-		return d, !in
-	case in:
-		d.apply = func(v *values) { v.applyIn(r.Values) }
+	case r.Key != nodeNameField && value == "": // the field has this value on every node
+		return parsed, isIn
+	case r.Key != nodeNameField || !isNodeName(value): // the field has this value on no node
+		return parsed, isNotIn
+	case isIn:
+		parsed.apply = func(v *values) { v.applyIn(r.Values) }
 	default:
-		d.apply = func(v *values) { v.applyNotIn(r.Values) }
+		parsed.apply = func(v *values) { v.applyNotIn(r.Values) }
 	}
-	return d, true
+	return parsed, true
 }

@@ -6,23 +6,29 @@ import (
 )
 
 // This file searches for a counterexample to a subset check: a node that is in the inner set of
-// nodes but not in the outer set. A box is one selector term, stored as the groups of label values
-// (atoms) that it allows for each key.
+// nodes but not in the outer set. The package comment has a worked example. The terms are:
+//
+//	box            one selector term, as the groups of label values (atoms) that it allows for each key
+//	side           the part of a box that is about one key
+//	state          the nodes of the inner term that are still candidates, also as atoms for each key
+//	exit           a side of an outer box through which the state extends beyond that box
+//	refuted        an outer box that has no node in common with the state
+//	minimal point  the node of the state that omits every label that it can omit
 
-// search looks for the point with the fewest labels that is inside an inner term and outside all
-// boxes of the outer set. Its state is the inner term as a box of atoms. The state narrows as the
-// search descends and is restored on backtracking. An outer box that does not intersect the state
-// is called refuted.
+// search looks for the node with the fewest labels that is inside an inner term and outside all
+// boxes of the outer set. It works like a DPLL solver: it takes every exit that is forced (propagate),
+// and then tries each exit of one remaining box (branch). The state narrows as the search descends,
+// and is restored on backtracking.
 type search struct {
 	outer *union
 	m     *meter
 	inner term // the term being searched
 
 	state  []atomSet // one set per key of outer
-	owner  []int32   // per key, the depth that may modify the set in place; others copy it
-	trail  []change
-	depth  int32
-	labels int // number of labels that every point of the state has
+	owner  []int32   // per key, the depth that may modify the set in place; other depths copy it first
+	trail  []change  // the sets that were replaced by copies, for undo
+	depth  int32     // number of nested branches
+	labels int       // number of labels that every point of the state has
 
 	best        int // number of labels of the best witness so far, or math.MaxInt
 	witness     *Witness
@@ -36,18 +42,24 @@ func newSearch(outer *union, m *meter) *search {
 
 // searchTerm searches one inner term for a witness with fewer labels than the best so far.
 func (s *search) searchTerm(inner term) {
-	s.inner, s.labels, s.trail = inner, countRequiredLabels(inner), s.trail[:0]
+	s.inner = inner
+	s.labels = countRequiredLabels(inner)
+	s.trail = s.trail[:0]
 	if !s.m.spend(costStartSearch+len(inner)+len(s.state)/keysPerStep) || s.shouldPrune() {
 		return
 	}
+
+	// The initial state is the inner term. A key that it does not mention can have any value.
 	for key, u := range s.outer.keys {
-		s.state[key], s.owner[key] = u.full, shared
+		s.state[key] = u.full
+		s.owner[key] = shared
 	}
 	for i := range inner {
 		if key, ok := s.outer.index[inner[i].key]; ok {
 			s.state[key] = s.outer.keys[key].project(&inner[i].values, s.m)
 		}
 	}
+
 	s.solve(s.outer.all)
 }
 
@@ -65,10 +77,10 @@ func countRequiredLabels(t term) int {
 // solve searches the current state. All boxes except those in open are already refuted.
 func (s *search) solve(open []int32) {
 	open, next, alive := s.propagate(open)
-	switch {
-	case !alive || s.shouldPrune():
+	if !alive || s.shouldPrune() {
 		return
-	case next == none:
+	}
+	if next == none {
 		s.recordWitness()
 		return
 	}
@@ -78,54 +90,65 @@ func (s *search) solve(open []int32) {
 // shouldPrune reports whether the budget is exhausted or the state cannot yield a better witness.
 func (s *search) shouldPrune() bool { return s.m.exhausted() || s.labels >= s.best }
 
-// propagate drops refuted boxes, and narrows the state wherever a box has only one exit. It returns
-// the remaining boxes and the one with the fewest exits. Next is none if the minimal point is
-// outside every box. Alive is false if some box has no exit.
+// propagate drops refuted boxes, and narrows the state wherever a box has only one exit. It returns:
+//   - open: the boxes that are not refuted
+//   - next: the open box with the fewest exits, or none if the minimal point is outside every box
+//   - alive: false if the state is inside some box, or the search should be pruned
 func (s *search) propagate(boxes []int32) (open []int32, next int32, alive bool) {
-	for again := true; again; boxes = open {
-		again, next = false, none
-		fewest := math.MaxInt
+	for {
 		open = make([]int32, 0, min(len(boxes), 16))
+		next = none
+		fewest := math.MaxInt
+		narrowed := false
+
 		for _, b := range boxes {
 			exits, exit := s.countExits(s.outer.boxes[b])
 			if exits == 0 || s.shouldPrune() {
 				return nil, none, false
 			}
 			switch exits {
-			case refuted:
+			case refuted: // drop the box
 			case 1:
 				s.narrow(exit.key, exit.in)
-				again = true
+				narrowed = true
 			default:
 				open = append(open, b)
 				if exits < fewest {
-					fewest, next = exits, b
+					fewest = exits
+					next = b
 				}
 			}
 		}
+
+		// Narrowing can take exits from the boxes that this pass has already kept.
+		if !narrowed {
+			return open, next, true
+		}
+		boxes = open
 	}
-	return open, next, true
 }
 
+// Special results of countExits.
 const (
 	refuted        = -1          // the state does not intersect the box
 	minimalOutside = math.MaxInt // the minimal point is already outside the box
 )
 
-// countExits returns the number of sides through which the state extends beyond the box, and the
-// last such side. It may instead return refuted or minimalOutside. The minimal point is the point
-// of the state that has no optional label.
+// countExits returns the number of exits of the box, and the last of them. It may instead return
+// refuted or minimalOutside.
 func (s *search) countExits(b box) (exits int, exit *side) {
 	if s.minimalPointEscapes(b) {
 		return minimalOutside, nil
 	}
+
 	for i := range b {
-		d := &b[i]
-		if !s.m.spend(1+len(d.in)/wordsPerStep) || !s.state[d.key].intersects(d.in) {
+		side := &b[i]
+		if !s.m.spend(1+len(side.in)/wordsPerStep) || !s.state[side.key].intersects(side.in) {
 			return refuted, nil
 		}
-		if s.state[d.key].intersects(d.out) {
-			exits, exit = exits+1, d
+		if s.state[side.key].intersects(side.out) {
+			exits++
+			exit = side
 		}
 	}
 	return exits, exit
@@ -134,46 +157,57 @@ func (s *search) countExits(b box) (exits int, exit *side) {
 // minimalPointEscapes reports whether the minimal point is outside the box. It returns true if m is
 // exhausted.
 func (s *search) minimalPointEscapes(b box) bool {
+	// The minimal point escapes through a side that requires a label which the state can omit.
 	i := slices.IndexFunc(b, func(d side) bool { return d.out.has(absent) && s.state[d.key].has(absent) })
-	looked := i
-	if i == none {
-		looked = len(b)
+	escapes := i >= 0
+
+	sidesChecked := len(b)
+	if escapes {
+		sidesChecked = i
 	}
-	return !s.m.spend(1+looked/sidesPerStep) || i != none
+	return !s.m.spend(1+sidesChecked/sidesPerStep) || escapes
 }
 
 // branch tries each exit from a box. After an exit has been searched, the state is narrowed to
 // exclude it, so no point is visited twice.
 func (s *search) branch(b box, open []int32) {
-	for _, d := range s.orderExits(b) {
-		mark, labels := len(s.trail), s.labels
+	for _, exit := range s.orderExits(b) {
+		trailLength := len(s.trail)
+		labels := s.labels
+
+		// Search the nodes that leave the box through this exit.
 		s.depth++
-		s.narrow(d.key, d.in)
+		s.narrow(exit.key, exit.in)
 		s.solve(open)
 		s.depth--
-		s.undo(mark, labels)
+		s.undo(trailLength, labels)
 		if s.shouldPrune() {
 			return
 		}
-		s.narrow(d.key, d.out)
+
+		// The later exits need only the nodes that do not.
+		s.narrow(exit.key, exit.out)
 	}
 }
 
 // orderExits returns the exits of a box that contains the minimal point. Exits that need no
 // additional label come first, because they lead to smaller witnesses.
 func (s *search) orderExits(b box) []*side {
-	var free, paid []*side
+	var sameLabels, moreLabels []*side
 	for i := range b {
-		d := &b[i]
-		switch state := s.state[d.key]; {
-		case !state.intersects(d.out):
-		case state.has(absent):
-			paid = append(paid, d)
-		default:
-			free = append(free, d)
+		side := &b[i]
+		state := s.state[side.key]
+		if !state.intersects(side.out) {
+			continue // not an exit
+		}
+
+		if state.has(absent) {
+			moreLabels = append(moreLabels, side)
+		} else {
+			sameLabels = append(sameLabels, side)
 		}
 	}
-	return slices.Concat(free, paid)
+	return slices.Concat(sameLabels, moreLabels)
 }
 
 // change records a key's previous state so that undo can restore it.
@@ -182,27 +216,35 @@ type change struct {
 	state      atomSet
 }
 
+// shared is the owner of a set that no depth may modify in place.
 const shared = -1
 
 // narrow removes atoms from the state of a key.
-func (s *search) narrow(key int32, out atomSet) {
+func (s *search) narrow(key int32, removed atomSet) {
 	state := s.state[key]
 	s.m.spend(1 + len(state)/wordsPerStep)
+
+	// Copy the set the first time that this depth changes it.
 	if s.owner[key] != s.depth {
 		s.trail = append(s.trail, change{key, s.owner[key], state})
 		state = slices.Clone(state)
-		s.state[key], s.owner[key] = state, s.depth
+		s.state[key] = state
+		s.owner[key] = s.depth
 	}
-	had := state.has(absent)
-	state.remove(out)
-	if had && !state.has(absent) {
+
+	wasOptional := state.has(absent)
+	state.remove(removed)
+	if wasOptional && !state.has(absent) {
 		s.labels++
 	}
 }
 
-func (s *search) undo(mark, labels int) {
-	for _, c := range slices.Backward(s.trail[mark:]) {
-		s.state[c.key], s.owner[c.key] = c.state, c.owner
+// undo restores the state to what it was when the trail had the given length.
+func (s *search) undo(trailLength, labels int) {
+	for _, c := range slices.Backward(s.trail[trailLength:]) {
+		s.state[c.key] = c.state
+		s.owner[c.key] = c.owner
 	}
-	s.trail, s.labels = s.trail[:mark], labels
+	s.trail = s.trail[:trailLength]
+	s.labels = labels
 }

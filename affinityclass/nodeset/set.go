@@ -51,6 +51,7 @@ func (s Set) terms(m *meter) iter.Seq[term] {
 			s.union.yield(yield)
 			return
 		}
+
 		pairs, ok := parseNodeSelector(s.labels, m)
 		if !ok {
 			return
@@ -59,11 +60,13 @@ func (s Set) terms(m *meter) iter.Seq[term] {
 			yield(pairs)
 			return
 		}
+
 		for i := range s.selector.NodeSelectorTerms {
 			if !m.spend(1) {
 				return
 			}
-			if t, ok := parseTerm(&s.selector.NodeSelectorTerms[i], pairs, m); ok && !yield(t) {
+			t, satisfiable := parseTerm(&s.selector.NodeSelectorTerms[i], pairs, m)
+			if satisfiable && !yield(t) {
 				return
 			}
 		}

@@ -29,34 +29,39 @@ func NewAllowance(answers int) Allowance { return Allowance{answers * Budget} }
 // Subset is like the function Subset, but charges the work to the allowance. It also returns
 // Unproven if the allowance is used up.
 func (a *Allowance) Subset(inner, outer Set) Answer {
-	within := outer.Compile().union
-	if inner.union == nil && within.literals.contain(inner.labels) {
+	compiled := outer.Compile().union
+	if inner.union == nil && compiled.literals.contain(inner.labels) {
 		return Inside{}
 	}
 	if a.left <= 0 {
 		return Unproven{}
 	}
-	had := min(a.left, Budget)
-	m := &meter{left: had}
-	answer := decideSubset(inner, within, m)
-	a.left -= had - max(m.left, 0)
+
+	granted := min(a.left, Budget)
+	m := &meter{left: granted}
+	answer := decideSubset(inner, compiled, m)
+
+	spent := granted - max(m.left, 0)
+	a.left -= spent
 	return answer
 }
 
+// decideSubset searches each term of inner for a witness.
 func decideSubset(inner Set, outer *union, m *meter) Answer {
 	s := newSearch(outer, m)
 	for t := range inner.terms(m) {
 		s.searchTerm(t)
-		if m.exhausted() || s.best == 0 {
+		if m.exhausted() || s.best == 0 { // no witness has fewer than 0 labels
 			break
 		}
 	}
+
 	switch {
 	case s.witness == nil && m.exhausted():
 		return Unproven{}
 	case s.witness == nil:
 		return Inside{}
-	case m.exhausted():
+	case m.exhausted(): // the witness is valid, but may not be the smallest
 		s.shrink(&meter{left: Budget / 4})
 	}
 	return Outside{Witness: *s.witness}
@@ -104,6 +109,7 @@ func (w Witness) String() string {
 		}
 		parts = append(parts, key+"="+w.Labels[key])
 	}
+
 	if len(parts) == 0 {
 		return "no labels"
 	}

@@ -34,7 +34,7 @@ func (t term) valuesFor(key string) *values {
 }
 
 func (t term) find(key string) (i int, found bool) {
-	return slices.BinarySearchFunc(t, key, func(l constraint, key string) int { return cmp.Compare(l.key, key) })
+	return slices.BinarySearchFunc(t, key, func(c constraint, key string) int { return cmp.Compare(c.key, key) })
 }
 
 // keyRequirement is one parsed requirement: its key, and a function that narrows that key's values.
@@ -49,41 +49,50 @@ func parseTerm(from *corev1.NodeSelectorTerm, pairs term, m *meter) (term, bool)
 	if len(from.MatchExpressions)+len(from.MatchFields) == 0 {
 		return nil, false
 	}
-	demands, ok := parseRequirements(from, m)
+
+	requirements, ok := parseRequirements(from, m)
 	if !ok {
 		return nil, false
 	}
-	slices.SortStableFunc(demands, func(a, b keyRequirement) int { return cmp.Compare(a.key, b.key) })
-	return mergeRequirements(pairs, demands, m)
+	slices.SortStableFunc(requirements, func(a, b keyRequirement) int { return cmp.Compare(a.key, b.key) })
+	return mergeRequirements(pairs, requirements, m)
 }
 
 // mergeRequirements merges two lists that are sorted by key into one term. It returns false if the
 // result is contradictory or m is exhausted.
-func mergeRequirements(pairs term, demands []keyRequirement, m *meter) (term, bool) {
+func mergeRequirements(pairs term, requirements []keyRequirement, m *meter) (term, bool) {
 	if !m.spend(len(pairs)) {
 		return nil, false
 	}
-	t := make(term, 0, len(pairs)+len(demands))
-	for len(pairs) > 0 || len(demands) > 0 {
-		if len(demands) == 0 || len(pairs) > 0 && pairs[0].key < demands[0].key {
-			t, pairs = append(t, pairs[0]), pairs[1:]
-			continue
-		}
-		l := unconstrained(demands[0].key)
-		if len(pairs) > 0 && pairs[0].key == l.key {
-			l.applyIn(pairs[0].only)
+
+	merged := make(term, 0, len(pairs)+len(requirements))
+	for len(requirements) > 0 {
+		key := requirements[0].key
+
+		// Copy the pairs with smaller keys, which no requirement mentions.
+		for len(pairs) > 0 && pairs[0].key < key {
+			merged = append(merged, pairs[0])
 			pairs = pairs[1:]
 		}
-		for ; len(demands) > 0 && demands[0].key == l.key; demands = demands[1:] {
-			demands[0].apply(&l.values)
+
+		// Intersect the pair and all requirements that have this key.
+		allowed := unconstrained(key)
+		if len(pairs) > 0 && pairs[0].key == key {
+			allowed.applyIn(pairs[0].only)
+			pairs = pairs[1:]
 		}
-		l.normalize()
-		if l.isEmpty(m) {
+		for len(requirements) > 0 && requirements[0].key == key {
+			requirements[0].apply(&allowed.values)
+			requirements = requirements[1:]
+		}
+		allowed.normalize()
+
+		if allowed.isEmpty(m) {
 			return nil, false
 		}
-		t = append(t, *l)
+		merged = append(merged, *allowed)
 	}
-	return t, !m.exhausted()
+	return append(merged, pairs...), !m.exhausted()
 }
 
 // unconstrained returns the constraint for a key that a term does not mention.
@@ -101,8 +110,9 @@ func parseNodeSelector(labels map[string]string, m *meter) (term, bool) {
 	if !m.spend(costParse * len(labels)) {
 		return nil, false
 	}
+
 	t := make(term, 0, len(labels))
-	list := make([]string, 0, len(labels))
+	list := make([]string, 0, len(labels)) // one backing array for the single value of every key
 	for key, value := range labels {
 		if !isLabelKey(key) || !isLabelValue(value) {
 			return nil, false

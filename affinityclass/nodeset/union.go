@@ -6,7 +6,7 @@ import (
 )
 
 // This file compiles a list of alternative node selector terms, so that other sets of nodes can be
-// checked against it.
+// checked against it. The package comment explains boxes, sides and atoms.
 
 // union is a compiled OR of terms, ready for use as an outer set.
 type union struct {
@@ -15,7 +15,7 @@ type union struct {
 	index    map[string]int32 // maps a key to its index in keys
 	boxes    []box            // one per term
 	all      []int32          // every index into boxes
-	literals literals
+	literals literals         // the fast path for a Pod that has only to match labels
 }
 
 // box is a term expressed in atoms, with one side per constraint.
@@ -23,22 +23,27 @@ type box []side
 
 // side splits the atoms of one key into those inside the box and those outside it.
 type side struct {
-	key     int32
+	key     int32 // index into union.keys
 	in, out atomSet
 }
 
+// compile divides the values of each key into atoms, and expresses each term in those atoms.
 func compile(terms []term) *union {
 	c := &union{terms: terms, index: map[string]int32{}, literals: newLiterals(terms)}
-	limits := map[string][]*values{}
+
+	valuesByKey := map[string][]*values{}
 	for _, t := range terms {
 		for i := range t {
-			limits[t[i].key] = append(limits[t[i].key], &t[i].values)
+			key := t[i].key
+			valuesByKey[key] = append(valuesByKey[key], &t[i].values)
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(limits)) {
+
+	for _, key := range slices.Sorted(maps.Keys(valuesByKey)) {
 		c.index[key] = int32(len(c.keys))
-		c.keys = append(c.keys, newUniverse(key, limits[key]))
+		c.keys = append(c.keys, newUniverse(key, valuesByKey[key]))
 	}
+
 	for i, t := range terms {
 		c.all = append(c.all, int32(i))
 		c.boxes = append(c.boxes, c.box(t))
@@ -46,18 +51,21 @@ func compile(terms []term) *union {
 	return c
 }
 
+// box expresses a term in atoms.
 func (c *union) box(t term) box {
 	b := make(box, 0, len(t))
 	for i := range t {
 		key := c.index[t[i].key]
 		u := c.keys[key]
-		in, out := u.project(&t[i].values, unmetered()), slices.Clone(u.full)
+		in := u.project(&t[i].values, unmetered())
+		out := slices.Clone(u.full)
 		out.remove(in)
 		b = append(b, side{key, in, out})
 	}
 	return b
 }
 
+// yield passes each term to an iterator's yield function, until that returns false.
 func (c *union) yield(yield func(term) bool) {
 	for _, t := range c.terms {
 		if !yield(t) {
@@ -81,15 +89,17 @@ func newLiterals(terms []term) literals {
 	l := literals{first: map[pair][][]pair{}}
 	for _, t := range terms {
 		pairs, ok := literalPairs(t)
-		switch {
-		case !ok:
-		case len(pairs) == 0:
-			l.all = true
-		default:
-			l.first[pairs[0]] = append(l.first[pairs[0]], pairs[1:])
-			l.keys = append(l.keys, pairs[0].key)
+		if !ok {
+			continue
 		}
+		if len(pairs) == 0 {
+			l.all = true
+			continue
+		}
+		l.first[pairs[0]] = append(l.first[pairs[0]], pairs[1:])
+		l.keys = append(l.keys, pairs[0].key)
 	}
+
 	slices.Sort(l.keys)
 	l.keys = slices.Compact(l.keys)
 	return l
@@ -99,24 +109,40 @@ func newLiterals(terms []term) literals {
 // term. A node name requirement becomes a pair with the empty key, which no valid nodeSelector has.
 func literalPairs(t term) (pairs []pair, ok bool) {
 	for i := range t {
-		l := &t[i]
-		if !l.listed || len(l.only) != 1 {
+		c := &t[i]
+		if !c.listed || len(c.only) != 1 {
 			return nil, false
 		}
-		pairs = append(pairs, pair{l.key, l.only[0]})
+		pairs = append(pairs, pair{c.key, c.only[0]})
 	}
 	return pairs, true
 }
 
 // contain reports whether every node with these labels matches one of the indexed terms.
 func (l *literals) contain(labels map[string]string) bool {
-	return l.all || slices.ContainsFunc(l.keys, func(key string) bool {
+	if l.all {
+		return true
+	}
+
+	for _, key := range l.keys {
 		value, ok := labels[key]
-		return ok && slices.ContainsFunc(l.first[pair{key, value}], func(rest []pair) bool {
-			return !slices.ContainsFunc(rest, func(p pair) bool {
-				value, ok := labels[p.key]
-				return !ok || value != p.value
-			})
-		})
-	})
+		if !ok {
+			continue
+		}
+		for _, rest := range l.first[pair{key, value}] {
+			if hasAllPairs(labels, rest) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func hasAllPairs(labels map[string]string, pairs []pair) bool {
+	for _, p := range pairs {
+		if value, ok := labels[p.key]; !ok || value != p.value {
+			return false
+		}
+	}
+	return true
 }

@@ -14,7 +14,7 @@ import (
 type Never struct {
 	Term int    // index in nodeSelectorTerms
 	At   string // the requirement at fault, if it is a single one
-	Why  string
+	Why  string // the reason, as a phrase for a message
 }
 
 func (n Never) String() string {
@@ -31,17 +31,20 @@ func Nevers(labels map[string]string, selector *corev1.NodeSelector) []Never {
 	if selector == nil {
 		return nil
 	}
+
 	m := &meter{left: Budget}
 	pairs, ok := parseNodeSelector(labels, m)
 	if !ok {
 		return nil // the nodeSelector is invalid, which the API server rejects
 	}
+
 	var found []Never
 	for i := range selector.NodeSelectorTerms {
 		term := &selector.NodeSelectorTerms[i]
-		if _, some := parseTerm(term, pairs, m); some {
+		if _, satisfiable := parseTerm(term, pairs, m); satisfiable {
 			continue
 		}
+
 		at, why := explainNever(term, pairs, m)
 		if m.exhausted() {
 			return found
@@ -53,59 +56,65 @@ func Nevers(labels map[string]string, selector *corev1.NodeSelector) []Never {
 
 // explainNever returns the requirement at fault, if any, and the reason why a term matches no node.
 func explainNever(from *corev1.NodeSelectorTerm, pairs term, m *meter) (at, why string) {
-	var demands []keyRequirement
+	// First look for a requirement that matches no node by itself.
+	var requirements []keyRequirement
 	for i := range from.MatchExpressions {
 		r := &from.MatchExpressions[i]
-		d, ok := parseExpression(r, m)
-		if !ok || isContradictory(nil, []keyRequirement{d}, m) {
+		parsed, ok := parseExpression(r, m)
+		if !ok || isContradictory(nil, []keyRequirement{parsed}, m) {
 			return fmt.Sprintf("matchExpressions[%d] (%s)", i, formatRequirement(r)), explainInvalidExpression(r)
 		}
-		demands = append(demands, d)
+		requirements = append(requirements, parsed)
 	}
 	for i := range from.MatchFields {
 		r := &from.MatchFields[i]
-		d, ok := parseField(r)
+		parsed, ok := parseField(r)
 		if !ok {
 			return fmt.Sprintf("matchFields[%d] (%s)", i, formatRequirement(r)), explainInvalidField(r)
 		}
-		if d.apply != nil {
-			demands = append(demands, d)
+		if parsed.apply != nil {
+			requirements = append(requirements, parsed)
 		}
 	}
-	if len(demands) == 0 {
+
+	if len(requirements) == 0 {
 		return "", "the term is empty, so it matches no node"
 	}
-	return "", explainConflict(demands, pairs, m)
+	return "", explainConflict(requirements, pairs, m)
 }
 
 // explainConflict names the key whose requirements contradict each other or the nodeSelector.
-func explainConflict(demands []keyRequirement, pairs term, m *meter) string {
-	for _, of := range demands {
-		if !m.spend(len(demands) / wordsPerStep) {
+func explainConflict(requirements []keyRequirement, pairs term, m *meter) string {
+	for _, requirement := range requirements {
+		if !m.spend(len(requirements) / wordsPerStep) {
 			break
 		}
-		var same []keyRequirement
-		for _, d := range demands {
-			if d.key == of.key {
-				same = append(same, d)
+
+		key := requirement.key
+		var sameKey []keyRequirement
+		for _, other := range requirements {
+			if other.key == key {
+				sameKey = append(sameKey, other)
 			}
 		}
-		if isContradictory(nil, same, m) {
-			return "its requirements on " + keyText(of.key) + " contradict each other"
+
+		if isContradictory(nil, sameKey, m) {
+			return "its requirements on " + keyText(key) + " contradict each other"
 		}
-		if i, found := pairs.find(of.key); found && isContradictory(pairs[i:i+1], same, m) {
-			return "its requirements on " + keyText(of.key) + " contradict the nodeSelector"
+		if i, found := pairs.find(key); found && isContradictory(pairs[i:i+1], sameKey, m) {
+			return "its requirements on " + keyText(key) + " contradict the nodeSelector"
 		}
 	}
 	return "its requirements contradict each other"
 }
 
-func isContradictory(pairs term, demands []keyRequirement, m *meter) bool {
-	if !m.spend(costParse * len(demands)) {
+// isContradictory reports whether the pairs and requirements provably match no node together.
+func isContradictory(pairs term, requirements []keyRequirement, m *meter) bool {
+	if !m.spend(costParse * len(requirements)) {
 		return false
 	}
-	_, some := mergeRequirements(pairs, demands, m)
-	return !some && !m.exhausted()
+	_, satisfiable := mergeRequirements(pairs, requirements, m)
+	return !satisfiable && !m.exhausted()
 }
 
 func explainInvalidExpression(r *corev1.NodeSelectorRequirement) string {

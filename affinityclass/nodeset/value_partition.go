@@ -18,79 +18,98 @@ import (
 //	            that no constraint mentions, if any, and one per mentioned value
 //	words       one atom per mentioned value that is not an integer
 //	other       all remaining strings; always the last atom
+//
+// For example, if the outer set has "cores Gt 3" and "cores In [8, many]", the atoms are: absent, the
+// integers 0 to 3, the integers from 4 up except "8", "8", "many", and all other words.
 type universe struct {
-	key   string
-	atoms []atom
-	at    map[string]int32 // atom of each mentioned value
-	cuts  []int64          // start of each integer range, ascending from 0
-	first []int32          // first atom of each range, followed by the first word atom
-	gap   []int32          // per range, the atom of its unmentioned integers, or none
-	full  atomSet          // all atoms: the state of a key that the inner term does not mention
+	key         string
+	atoms       []atom
+	atomByValue map[string]int32 // atom of each mentioned value
+	full        atomSet          // all atoms: the state of a key that the inner term does not mention
+
+	// These have one entry for each integer range.
+	starts      []int64 // its smallest integer, ascending from 0
+	firstAtom   []int32 // its first atom; one more entry holds the first word atom
+	unmentioned []int32 // the atom of its unmentioned integers, or none
 }
 
-// atom is either one mentioned value or, if fresh is set, a group of unmentioned strings. The field
-// in is the index of its integer range, or none for words.
+// atom is either one mentioned value or a group of unmentioned strings.
 type atom struct {
-	value string
-	fresh bool
-	in    int
+	value      string
+	isGroup    bool // the atom is a group, and value is unused
+	rangeIndex int  // the atom's integer range, or none for words
 }
 
 const (
-	absent = int32(0)
-	none   = -1
+	absent = int32(0) // the atom for a node that lacks the key
+	none   = -1       // an index that refers to nothing
 )
 
-func newUniverse(key string, limits []*values) *universe {
-	u := &universe{key: key, at: map[string]int32{}, cuts: rangeStarts(limits), atoms: make([]atom, 1)}
-	integers, words := u.mentionedValues(limits)
-	for i := range u.cuts {
+// newUniverse partitions the values of a key. constraints holds what each outer term allows for it.
+func newUniverse(key string, constraints []*values) *universe {
+	u := &universe{
+		key:         key,
+		atoms:       make([]atom, 1), // absent
+		atomByValue: map[string]int32{},
+		starts:      rangeStarts(constraints),
+	}
+	integers, words := u.registerMentionedValues(constraints)
+
+	for i := range u.starts {
 		integers = u.addRange(i, integers)
 	}
-	u.first = append(u.first, int32(len(u.atoms)))
+
+	u.firstAtom = append(u.firstAtom, u.size())
 	for _, value := range words {
-		u.add(atom{value: value, in: none})
+		u.add(atom{value: value, rangeIndex: none})
 	}
-	u.add(atom{fresh: true, in: none})
+	u.add(atom{isGroup: true, rangeIndex: none})
+
 	u.full = newAtomSet(u.size())
 	for id := range u.size() {
-		if id != absent || key != nodeName {
-			u.full.add(id)
+		if id == absent && key == nodeName {
+			continue // every node has a name
 		}
+		u.full.add(id)
 	}
 	return u
 }
 
 // rangeStarts returns 0 and the integers at which some Gt or Lt requirement changes its result.
-func rangeStarts(limits []*values) []int64 {
-	list := []int64{0}
-	for _, v := range limits {
-		if v.integer && v.low > 0 {
-			list = append(list, v.low)
+func rangeStarts(constraints []*values) []int64 {
+	starts := []int64{0}
+	for _, v := range constraints {
+		if !v.integer {
+			continue
 		}
-		if v.integer && 0 <= v.high && v.high < math.MaxInt64 {
-			list = append(list, v.high+1)
+		if v.low > 0 {
+			starts = append(starts, v.low)
+		}
+		if 0 <= v.high && v.high < math.MaxInt64 {
+			starts = append(starts, v.high+1)
 		}
 	}
-	slices.Sort(list)
-	return slices.Compact(list)
+	slices.Sort(starts)
+	return slices.Compact(starts)
 }
 
+// integer is a label value and the number that it spells. "8" and "08" spell the same number.
 type integer struct {
 	n     int64
 	value string
 }
 
-// mentionedValues returns the values that the constraints mention, sorted and split into integers
-// and words.
-func (u *universe) mentionedValues(limits []*values) (integers []integer, words []string) {
-	for _, v := range limits {
+// registerMentionedValues marks the values that the constraints mention in atomByValue, without atoms
+// yet. It returns them sorted, and split into integers and words.
+func (u *universe) registerMentionedValues(constraints []*values) (integers []integer, words []string) {
+	for _, v := range constraints {
 		for _, list := range [][]string{v.only, v.except} {
 			for _, value := range list {
-				if _, seen := u.at[value]; seen {
+				if _, seen := u.atomByValue[value]; seen {
 					continue
 				}
-				u.at[value] = none
+				u.atomByValue[value] = none
+
 				if n, ok := parseInteger(value); ok {
 					integers = append(integers, integer{n, value})
 				} else {
@@ -99,6 +118,7 @@ func (u *universe) mentionedValues(limits []*values) (integers []integer, words 
 			}
 		}
 	}
+
 	slices.Sort(words)
 	slices.SortFunc(integers, func(a, b integer) int {
 		return cmp.Or(cmp.Compare(a.n, b.n), cmp.Compare(a.value, b.value))
@@ -109,21 +129,27 @@ func (u *universe) mentionedValues(limits []*values) (integers []integer, words 
 // addRange adds the atoms of range i and returns the integers that belong to later ranges.
 func (u *universe) addRange(i int, integers []integer) []integer {
 	low, high := u.bounds(i)
-	u.first, u.gap = append(u.first, int32(len(u.atoms))), append(u.gap, none)
+	u.firstAtom = append(u.firstAtom, u.size())
+
+	group := int32(none)
 	if _, ok := findFreeInteger(low, high, u.isUnmentioned, unmetered()); ok {
-		u.gap[i] = u.add(atom{fresh: true, in: i})
+		group = u.add(atom{isGroup: true, rangeIndex: i})
 	}
-	for ; len(integers) > 0 && integers[0].n <= high; integers = integers[1:] {
-		u.add(atom{value: integers[0].value, in: i})
+	u.unmentioned = append(u.unmentioned, group)
+
+	for len(integers) > 0 && integers[0].n <= high {
+		u.add(atom{value: integers[0].value, rangeIndex: i})
+		integers = integers[1:]
 	}
 	return integers
 }
 
+// add appends an atom and returns its number.
 func (u *universe) add(a atom) int32 {
 	id := u.size()
 	u.atoms = append(u.atoms, a)
-	if !a.fresh {
-		u.at[a.value] = id
+	if !a.isGroup {
+		u.atomByValue[a.value] = id
 	}
 	return id
 }
@@ -132,21 +158,21 @@ func (u *universe) size() int32 { return int32(len(u.atoms)) }
 
 // isUnmentioned reports whether no constraint of the outer set mentions s.
 func (u *universe) isUnmentioned(s string) bool {
-	_, held := u.at[s]
-	return !held
+	_, mentioned := u.atomByValue[s]
+	return !mentioned
 }
 
 // bounds returns the smallest and largest integer of range i.
 func (u *universe) bounds(i int) (low, high int64) {
-	if i+1 < len(u.cuts) {
-		return u.cuts[i], u.cuts[i+1] - 1
+	if i+1 < len(u.starts) {
+		return u.starts[i], u.starts[i+1] - 1
 	}
-	return u.cuts[i], math.MaxInt64
+	return u.starts[i], math.MaxInt64
 }
 
 // rangeOf returns the index of the range that contains n.
 func (u *universe) rangeOf(n int64) int {
-	i, found := slices.BinarySearch(u.cuts, n)
+	i, found := slices.BinarySearch(u.starts, n)
 	if found {
 		return i
 	}
@@ -155,11 +181,11 @@ func (u *universe) rangeOf(n int64) int {
 
 // atomOf returns the atom that contains s.
 func (u *universe) atomOf(s string) int32 {
-	if id, held := u.at[s]; held {
+	if id, mentioned := u.atomByValue[s]; mentioned {
 		return id
 	}
 	if n, ok := parseInteger(s); ok {
-		return u.gap[u.rangeOf(n)]
+		return u.unmentioned[u.rangeOf(n)]
 	}
 	return u.size() - 1
 }
@@ -169,7 +195,7 @@ func (u *universe) span(low, high int64) (from, to int32) {
 	if low > high {
 		return 0, 0
 	}
-	return u.first[u.rangeOf(low)], u.first[u.rangeOf(high)+1]
+	return u.firstAtom[u.rangeOf(low)], u.firstAtom[u.rangeOf(high)+1]
 }
 
 // project converts v to a set of atoms: those that contain at least one of its strings, and absent
@@ -179,6 +205,7 @@ func (u *universe) project(v *values, m *meter) atomSet {
 	if !m.spend(1 + len(u.full)/wordsPerStep) {
 		return u.full
 	}
+
 	set := newAtomSet(u.size())
 	if v.absent {
 		set.add(absent)
@@ -195,7 +222,7 @@ func (u *universe) project(v *values, m *meter) atomSet {
 
 // projectUnlisted does the work of project when v is not an explicit list.
 func (u *universe) projectUnlisted(set atomSet, v *values, m *meter) {
-	from, to := int32(1), u.size()
+	from, to := absent+1, u.size()
 	if v.integer {
 		from, to = u.span(v.low, v.high)
 	}
@@ -211,12 +238,13 @@ func (u *universe) projectUnlisted(set atomSet, v *values, m *meter) {
 func (u *universe) overlaps(id int32, v *values, m *meter) bool {
 	a := u.atoms[id]
 	switch {
-	case !a.fresh:
+	case !a.isGroup:
 		return v.allowsUnlisted(a.value)
-	case a.in == none:
+	case a.rangeIndex == none:
 		return true // a finite formula cannot exclude every word
 	}
-	low, high := u.bounds(a.in)
+
+	low, high := u.bounds(a.rangeIndex)
 	_, ok := findFreeInteger(max(low, v.low), min(high, v.high), u.freeFor(v), m)
 	return ok
 }

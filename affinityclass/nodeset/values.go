@@ -11,11 +11,13 @@ import (
 type values struct {
 	absent bool // the key may be missing
 
-	listed bool     // the set is exactly only; the fields after only are unused
+	// If listed is true, the set consists of the values in only.
+	listed bool
 	only   []string // sorted
 
+	// Otherwise it consists of all strings that are not in except.
 	except    []string // sorted
-	integer   bool     // only integers from low to high
+	integer   bool     // the strings must also be integers from low to high
 	low, high int64
 }
 
@@ -35,7 +37,10 @@ func (v *values) applyIn(list []string) {
 	if v.listed {
 		list = slices.DeleteFunc(list, func(s string) bool { return !contains(v.only, s) })
 	}
-	v.absent, v.listed, v.only = false, true, slices.Compact(list)
+
+	v.absent = false
+	v.listed = true
+	v.only = slices.Compact(list)
 }
 
 // applyNotIn removes list from the set. An absent key satisfies NotIn.
@@ -45,11 +50,15 @@ func (v *values) applyNotIn(list []string) { v.except = append(v.except, list...
 func (v *values) applyExists() { v.absent = false }
 
 // applyDoesNotExist removes every string from the set.
-func (v *values) applyDoesNotExist() { v.listed, v.only = true, nil }
+func (v *values) applyDoesNotExist() {
+	v.listed = true
+	v.only = nil
+}
 
 // applyGt keeps only integers greater than n. An absent key satisfies neither Gt nor Lt.
 func (v *values) applyGt(n int64) {
-	v.absent, v.integer = false, true
+	v.absent = false
+	v.integer = true
 	if n == math.MaxInt64 {
 		v.applyDoesNotExist()
 		return
@@ -57,8 +66,10 @@ func (v *values) applyGt(n int64) {
 	v.low = max(v.low, n+1)
 }
 
+// applyLt keeps only integers less than n.
 func (v *values) applyLt(n int64) {
-	v.absent, v.integer = false, true
+	v.absent = false
+	v.integer = true
 	v.high = min(v.high, n-1)
 }
 
@@ -66,16 +77,19 @@ func (v *values) applyLt(n int64) {
 func (v *values) normalize() {
 	slices.Sort(v.except)
 	v.except = slices.Compact(v.except)
+
+	// Fold the exclusions and the integer range into an explicit list.
 	if v.listed {
 		v.only = slices.DeleteFunc(v.only, func(s string) bool { return !v.allowsUnlisted(s) })
-		v.except, v.integer, v.low, v.high = nil, false, 0, math.MaxInt64
+		*v = values{absent: v.absent, listed: true, only: v.only, high: math.MaxInt64}
 	}
 }
 
 // allowsUnlisted reports whether a set that is not an explicit list contains s.
 func (v *values) allowsUnlisted(s string) bool {
 	if v.integer {
-		if n, ok := parseInteger(s); !ok || n < v.low || n > v.high {
+		n, isInteger := parseInteger(s)
+		if !isInteger || n < v.low || n > v.high {
 			return false
 		}
 	}

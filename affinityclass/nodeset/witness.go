@@ -2,34 +2,43 @@ package nodeset
 
 import (
 	"maps"
+	"math"
 	"slices"
 )
 
 // This file builds the example node (the witness) that shows that one set of nodes is not a subset
 // of another.
 
-// recordWitness saves a witness from the current state, whose minimal point is outside the outer
-// set. Keys are absent wherever the state allows.
+// recordWitness saves a witness from the current state. The caller has established that the state's
+// node with the fewest labels is outside the outer set, so keys are absent wherever the state allows.
 func (s *search) recordWitness() {
 	if !s.m.spend(1 + len(s.state)/keysPerStep + len(s.inner)) {
 		return
 	}
 	w := &Witness{Labels: map[string]string{}}
+
+	// Keys that only the inner term mentions can have any value that it allows.
 	for i := range s.inner {
-		l := &s.inner[i]
-		if _, ok := s.outer.index[l.key]; !ok && !l.absent {
-			w.set(l.key, s.pickFreeValue(&l.values))
+		c := &s.inner[i]
+		_, inOuter := s.outer.index[c.key]
+		if !inOuter && !c.absent {
+			w.set(c.key, s.pickFreeValue(&c.values))
 		}
 	}
+
+	// Keys of the outer set must have a value from the state.
 	for key, u := range s.outer.keys {
 		if s.needsKey(u, s.state[key]) {
 			w.set(u.key, s.pickValue(u, s.state[key]))
 		}
 	}
+
 	if s.m.exhausted() {
 		return // the budget ran out while choosing a value, which may be wrong
 	}
-	s.witness, s.witnessTerm, s.best = w, s.inner, s.labels
+	s.witness = w
+	s.witnessTerm = s.inner
+	s.best = s.labels
 }
 
 // needsKey reports whether the witness must set a key of the outer set: a label that cannot be
@@ -59,41 +68,52 @@ func (s *search) pickValue(u *universe, state atomSet) string {
 			return value
 		}
 	}
-	chosen, least := int32(none), worstRank+1
+
+	chosen := int32(none)
+	bestRank := math.MaxInt
 	for id := range u.size() {
-		if r := u.rank(id); state.has(id) && r < least {
-			chosen, least = id, r
+		rank := u.rank(id)
+		if state.has(id) && rank < bestRank {
+			chosen = id
+			bestRank = rank
 		}
 	}
 	return s.exampleValue(u, chosen, v)
 }
 
-const worstRank = 3
+// The ranks of atoms, by how helpful their values are in a message. The lowest is the best.
+const (
+	rankMentioned   = iota // a value from the outer formula
+	rankNextToBound        // an integer next to a bound of Gt or Lt
+	rankAnyWord
+	rankAnyInteger
+)
 
-// rank orders atoms by how helpful they are in a message, lowest first: a value from the outer
-// formula, an integer next to a bound, any word, any integer.
 func (u *universe) rank(id int32) int {
-	switch a := u.atoms[id]; {
-	case !a.fresh:
-		return 0
-	case a.in == none:
-		return 2
-	case len(u.cuts) > 1:
-		return 1
+	a := u.atoms[id]
+	switch {
+	case !a.isGroup:
+		return rankMentioned
+	case a.rangeIndex == none:
+		return rankAnyWord
+	case len(u.starts) > 1:
+		return rankNextToBound
+	default:
+		return rankAnyInteger
 	}
-	return worstRank
 }
 
 // exampleValue returns a string that is in both the atom and v, which must not be an explicit list.
 func (s *search) exampleValue(u *universe, id int32, v *values) string {
 	a := u.atoms[id]
 	switch {
-	case !a.fresh:
+	case !a.isGroup:
 		return a.value
-	case a.in == none:
+	case a.rangeIndex == none:
 		return findFreeWord(u.freeFor(v), s.m)
 	}
-	low, high := u.bounds(a.in)
+
+	low, high := u.bounds(a.rangeIndex)
 	value, _ := findFreeInteger(max(low, v.low), min(high, v.high), u.freeFor(v), s.m)
 	return value
 }
@@ -121,6 +141,7 @@ func (s *search) shrink(m *meter) {
 			if !s.witnessTerm.valuesFor(key).absent {
 				continue
 			}
+
 			value := w.Labels[key]
 			delete(w.Labels, key)
 			if s.outer.mayContain(w, m) {
@@ -143,20 +164,26 @@ func (c *union) mayContain(w *Witness, m *meter) bool {
 	return m.exhausted()
 }
 
+// mayContain is like union.mayContain for one term.
 func (t term) mayContain(w *Witness, m *meter) bool {
 	for i := range t {
-		l := &t[i]
+		c := &t[i]
 		if !m.spend(1) {
 			return true
 		}
-		if l.key == nodeName {
-			if w.Name != "" && !l.has(w.Name) {
+
+		if c.key == nodeName {
+			if w.Name != "" && !c.has(w.Name) {
 				return false
 			}
 			continue
 		}
-		value, ok := w.Labels[l.key]
-		if ok && !l.has(value) || !ok && !l.absent {
+
+		allowed := c.absent
+		if value, present := w.Labels[c.key]; present {
+			allowed = c.has(value)
+		}
+		if !allowed {
 			return false
 		}
 	}
