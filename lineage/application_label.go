@@ -8,8 +8,12 @@ type Application struct{ Group, Kind, Name string }
 // ApplicationOf returns the application that an object's labels name. It returns false unless all
 // three labels are set.
 func ApplicationOf(object *Object) (Application, bool) {
-	labels := object.Labels
-	return Application{labels[LabelApplicationGroup], labels[LabelApplicationKind], labels[LabelApplicationName]}, IsApplication(object)
+	application := Application{
+		Group: object.Labels[LabelApplicationGroup],
+		Kind:  object.Labels[LabelApplicationKind],
+		Name:  object.Labels[LabelApplicationName],
+	}
+	return application, IsApplication(object)
 }
 
 // Labels returns the labels that name the application.
@@ -19,9 +23,14 @@ func (a Application) Labels() map[string]string {
 
 // Release returns the application's release among the candidates, or nil. If several have its
 // labels, the first by name wins, so that every Getter agrees.
-func (a Application) Release(candidates []*Object) (found *Object) {
+func (a Application) Release(candidates []*Object) *Object {
+	var found *Object
 	for _, release := range candidates {
-		if of, _ := ApplicationOf(release); of == a && release.isLocalRelease() && (found == nil || release.Name < found.Name) {
+		application, _ := ApplicationOf(release)
+		if application != a || !release.isLocalRelease() {
+			continue
+		}
+		if found == nil || release.Name < found.Name {
 			found = release
 		}
 	}
@@ -37,20 +46,24 @@ func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unma
 	if !labelled || object.GroupKind == HelmRelease || object.Namespace == "" {
 		return unmanaged
 	}
+
 	hop := &Hop{Ref: Ref{GroupKind: HelmRelease, Namespace: object.Namespace, Name: application.Name}, Via: ViaApplicationLabels}
 	ref := hop.Ref
 	ref.Application = application
-	read, over := w.readOnce(ctx, &ref)
+	read, overLimit := w.readOnce(ctx, &ref)
 	switch {
-	case over:
+	case overLimit:
 		return w.broken(hop, BrokenBound)
 	case isAbsent(read.err):
 		return unmanaged
 	case read.err != nil:
 		return w.unknown(hop, read.err)
-	case application.Release([]*Object{read.object}) == nil:
+	case application.Release([]*Object{read.object}) == nil: // the Getter returned some other release
 		return unmanaged
 	}
-	hop.Object, hop.Ref.Name, hop.Bypassed = read.object, read.object.Name, topOwnerOf(object, unmanaged)
+
+	hop.Object = read.object
+	hop.Ref.Name = read.object.Name
+	hop.Bypassed = topOwnerOf(object, unmanaged)
 	return w.visitUnlessCycle(ctx, hop)
 }

@@ -49,6 +49,7 @@ func ChainString(chain []Hop) string {
 		if hop.Object != nil {
 			ref = hop.Object.ref()
 		}
+
 		if i > 0 {
 			text.WriteString(" < ")
 		}

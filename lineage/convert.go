@@ -27,7 +27,8 @@ func FromMeta(kind schema.GroupKind, meta metav1.Object) *Object {
 func FromRelease(meta metav1.Object, content map[string]any) *Object {
 	object := FromMeta(HelmRelease, meta)
 	object.Release = ReadRelease(content)
-	object.Labels, object.Annotations = filterKeys(object.Labels, releaseLabels...), filterKeys(object.Annotations, releaseAnnotations...)
+	object.Labels = filterKeys(object.Labels, releaseLabels...)
+	object.Annotations = filterKeys(object.Annotations, releaseAnnotations...)
 	return object
 }
 
@@ -38,7 +39,11 @@ func ReleaseKeys() []string { return slices.Concat(releaseLabels, releaseAnnotat
 // is treated as absent, except for spec.kubeConfig: any non-null value there marks a release
 // that deploys to another cluster.
 func ReadRelease(content map[string]any) *Release {
-	meta, spec, status := nestedMap(content, "metadata"), nestedMap(content, "spec"), nestedMap(content, "status")
+	meta := nestedMap(content, "metadata")
+	spec := nestedMap(content, "spec")
+	status := nestedMap(content, "status")
+	values := nestedMap(spec, "values")
+
 	release := &Release{
 		Remote:             spec["kubeConfig"] != nil,
 		Terminating:        meta["deletionTimestamp"] != nil,
@@ -46,19 +51,30 @@ func ReadRelease(content map[string]any) *Release {
 		ObservedGeneration: toInt64(status["observedGeneration"]),
 		Ready:              isReady(status["conditions"]),
 		TakesFrom:          valuesFromKinds(spec["valuesFrom"]),
-	}
-	release.Chart, release.Given = chartName(spec), nestedMap(spec, "values")["_scheduling"] != nil
-	if history, _ := status["history"].([]any); len(history) > 0 {
-		latest, _ := history[0].(map[string]any)
-		release.InstalledChart, _ = latest["chartName"].(string)
+		Chart:              chartName(spec),
+		InstalledChart:     installedChartName(status),
+		Class:              classFromValue(values["affinityClass"]),
+		Given:              values["_scheduling"] != nil,
 	}
 	release.TargetNamespace, _ = spec["targetNamespace"].(string)
-	release.Class = classFromValue(nestedMap(spec, "values")["affinityClass"])
+
 	if !release.Ready {
 		message := readyCondition(status["conditions"])["message"]
-		release.Closed, release.RejectedValues = IsClosedSchemaMessage(message), findRejectedValues(message)
+		release.Closed = IsClosedSchemaMessage(message)
+		release.RejectedValues = findRejectedValues(message)
 	}
 	return release
+}
+
+// installedChartName returns the chart name of the first entry of status.history, which is the latest.
+func installedChartName(status map[string]any) string {
+	history, _ := status["history"].([]any)
+	if len(history) == 0 {
+		return ""
+	}
+	latest, _ := history[0].(map[string]any)
+	name, _ := latest["chartName"].(string)
+	return name
 }
 
 // classFromValue converts spec.values.affinityClass to a class name. It returns "" for an
@@ -74,8 +90,8 @@ func classFromValue(value any) string {
 // ClassName returns text, or NoClassName if text is too long to be an object name. This bounds
 // what is copied into responses and logs.
 func ClassName(text string) string {
-	const longest = 253 // of the name of any object
-	if len(text) > longest {
+	const maxNameLength = 253
+	if len(text) > maxNameLength {
 		return NoClassName
 	}
 	return text
@@ -98,7 +114,9 @@ func valuesFromKinds(list any) []string {
 	for _, each := range references {
 		reference, _ := each.(map[string]any)
 		kind, _ := reference["kind"].(string)
-		if target := reference["targetPath"]; kind != "" && (target == nil || target == "" || target == "affinityClass") && !slices.Contains(kinds, kind) {
+		target := reference["targetPath"]
+		canSetClass := target == nil || target == "" || target == "affinityClass"
+		if kind != "" && canSetClass && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -140,5 +158,6 @@ func readyCondition(conditions any) map[string]any {
 // that forbids the _scheduling key.
 func IsClosedSchemaMessage(message any) bool {
 	text, _ := message.(string)
+	// Depending on its version, Helm writes "Additional property" or "additional properties".
 	return strings.Contains(text, "_scheduling") && strings.Contains(text, "dditional propert")
 }

@@ -45,9 +45,11 @@ func DeployerOf(labels, annotations map[string]string) *Deployer {
 	if application != "" {
 		return &Deployer{Kind: DeployerArgoCD, Name: capLength(application)}
 	}
+
 	if kustomization := labels[kustomizationLabel]; kustomization != "" {
 		return &Deployer{Kind: DeployerFlux, Name: capLength(kustomization)}
 	}
+
 	release := cmp.Or(annotations[helmReleaseAnnotation], labels[LabelFluxName])
 	if release == "" && labels[managedByLabel] == "Helm" {
 		release = labels[instanceLabel]

@@ -10,7 +10,8 @@ import (
 // This file follows the labels that Flux puts on an object to the HelmRelease that deployed the
 // object.
 
-// followFluxLabel continues the walk at the HelmRelease named by the object's Flux labels.
+// followFluxLabel continues the walk at the HelmRelease named by the object's Flux labels. owners is the
+// outcome of following the object's owner references, which led to no release.
 //
 // Labels are untrusted. If the release does not exist, does not deploy into the object's
 // namespace, or the cluster has no HelmRelease CRD, the outcome is the same Unmanaged with
@@ -20,12 +21,13 @@ func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outco
 	if !labelled {
 		return w.unmanaged(object, owners, WhyNoOwner)
 	}
+
 	ref := Ref{GroupKind: HelmRelease, Namespace: name.Namespace, Name: name.Name}
 	hop := &Hop{Ref: ref, Via: ViaFluxLabel}
 	ref.Into = object.Namespace
-	read, over := w.readOnce(ctx, &ref)
+	read, overLimit := w.readOnce(ctx, &ref)
 	switch {
-	case over:
+	case overLimit:
 		return w.broken(hop, BrokenBound)
 	case isAbsent(read.err):
 		return w.unmanaged(object, owners, WhyFluxLabel)
@@ -34,7 +36,9 @@ func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outco
 	case !read.object.DeploysInto(object.Namespace):
 		return w.unmanaged(object, owners, WhyFluxLabel)
 	}
-	hop.Object, hop.Bypassed = read.object, topOwnerOf(object, owners)
+
+	hop.Object = read.object
+	hop.Bypassed = topOwnerOf(object, owners)
 	return w.visitUnlessCycle(ctx, hop)
 }
 
@@ -53,7 +57,9 @@ func isAbsent(err error) bool { return errors.Is(err, ErrNotFound) || errors.Is(
 // unmanaged returns the Unmanaged outcome for object. It prefers the outcome of the owner chain,
 // unless that is only WhyNoOwner and this object has a more specific reason.
 func (w *walk) unmanaged(object *Object, owners Outcome, why Why) Outcome {
-	if above, ok := owners.(Unmanaged); ok && (why == WhyNoOwner || above.Why != WhyNoOwner) {
+	above, hasOwners := owners.(Unmanaged)
+	moreSpecific := why != WhyNoOwner && above.Why == WhyNoOwner
+	if hasOwners && !moreSpecific {
 		return above
 	}
 	return Unmanaged{Top: object, Chain: w.chain(), Why: why}
@@ -76,6 +82,8 @@ func FluxRelease(object *Object) (types.NamespacedName, bool) {
 // DeploysInto reports whether o is a HelmRelease that may deploy into the namespace. It is
 // false for the empty namespace, so Flux labels on cluster-scoped objects are ignored.
 func (o *Object) DeploysInto(namespace string) bool {
-	return o.isLocalRelease() && namespace != "" &&
-		(o.Namespace == namespace || o.Release.TargetNamespace == namespace)
+	if !o.isLocalRelease() || namespace == "" {
+		return false
+	}
+	return o.Namespace == namespace || o.Release.TargetNamespace == namespace
 }

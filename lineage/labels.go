@@ -25,7 +25,8 @@ func IsApplication(release *Object) bool {
 }
 
 // OwnerLabels returns the labels that are read on an owner other than a HelmRelease, or nil if it
-// has none of them. A few keys under affinity.cozystack.io/ are kept to report that they have no effect.
+// has none of them. It also keeps a few keys under affinity.cozystack.io/, so that a message can say
+// that they have no effect as labels.
 func OwnerLabels(labels map[string]string) map[string]string {
 	return filterKeys(labels, append(ownKeys(labels),
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, classKey,

@@ -119,12 +119,14 @@ func isUnmanaged(outcome Outcome) bool { return precedence(outcome) <= 1 }
 // mergeOutcomes returns the outcome with the higher precedence, or a on a tie. If both reached
 // a release, it combines them; different releases make the result Ambiguous.
 func mergeOutcomes(a, b Outcome) Outcome {
-	switch {
-	case precedence(a) < precedence(b):
+	if precedence(a) < precedence(b) {
 		return b
-	case precedence(a) > precedence(b) || precedence(a) != precedence(Resolved{}):
+	}
+	bothReachedRelease := precedence(a) == precedence(Resolved{}) && precedence(b) == precedence(Resolved{})
+	if !bothReachedRelease {
 		return a
 	}
+
 	joined := resolvedBranches(a)
 	for _, branch := range resolvedBranches(b) {
 		if !slices.ContainsFunc(joined, func(known Resolved) bool { return sameRelease(known, branch) }) {
@@ -134,6 +136,7 @@ func mergeOutcomes(a, b Outcome) Outcome {
 	if len(joined) == 1 {
 		return joined[0]
 	}
+
 	slices.SortFunc(joined, func(x, y Resolved) int {
 		return cmp.Or(cmp.Compare(x.Release.Namespace, y.Release.Namespace), cmp.Compare(x.Release.Name, y.Release.Name))
 	})

@@ -17,13 +17,17 @@ var unknownValues = regexp.MustCompile(`at '': additional properties (.+?) not a
 // findRejectedValues returns the classValues that a schema forbids, according to a condition message.
 func findRejectedValues(message any) []string {
 	text, _ := message.(string)
-	var named, rejected []string
+
+	var named []string
 	for _, match := range unknownValues.FindAllStringSubmatch(text, -1) {
-		named = append(named, strings.Split(strings.ReplaceAll(match[1]+match[2], "'", ""), ", ")...)
+		keys := match[1] + match[2] // one group for each wording; the other is empty
+		named = append(named, strings.Split(strings.ReplaceAll(keys, "'", ""), ", ")...)
 	}
 	if IsClosedSchemaMessage(text) { // this includes a forbidden key below _scheduling
 		named = append(named, "_scheduling")
 	}
+
+	var rejected []string
 	for _, key := range classValues {
 		if slices.Contains(named, key) {
 			rejected = append(rejected, key)

@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// This file removes unused metadata from a HelmRelease before it is cached.
+// This file removes unused metadata from a HelmRelease or another owner before it is cached.
 
 // The only labels and annotations of a HelmRelease that this project reads. All others are
 // dropped, because every server replica caches every release, and a tenant can fit 120,000
@@ -39,15 +39,22 @@ func filterKeys(all map[string]string, keys ...string) (kept map[string]string) 
 
 // reachableOwners returns the references that a walk can reach: the controller, and up to
 // maxOtherOwners+1 distinct others. The extra one lets the walk detect that the limit is exceeded.
-func reachableOwners(owners []metav1.OwnerReference) (kept []metav1.OwnerReference) {
-	var others []int
-	controlled := false
+func reachableOwners(owners []metav1.OwnerReference) []metav1.OwnerReference {
+	var kept []metav1.OwnerReference
+	var others []int // indexes into kept of the references that are not the controller
+	hasController := false
 	for _, owner := range owners {
-		owner.APIVersion, owner.Kind, owner.Name, owner.UID = capLength(owner.APIVersion), capLength(owner.Kind), capLength(owner.Name), capLength(owner.UID)
+		owner.APIVersion = capLength(owner.APIVersion)
+		owner.Kind = capLength(owner.Kind)
+		owner.Name = capLength(owner.Name)
+		owner.UID = capLength(owner.UID)
+
+		// Append first, because isDuplicateOwner compares entries of one slice.
 		kept = append(kept, owner)
-		switch last := len(kept) - 1; {
-		case !controlled && owner.Controller != nil && *owner.Controller:
-			controlled = true
+		last := len(kept) - 1
+		switch {
+		case !hasController && isController(owner):
+			hasController = true
 		case len(others) > maxOtherOwners || isDuplicateOwner(kept, others, last):
 			kept = kept[:last]
 		default:

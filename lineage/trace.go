@@ -25,9 +25,14 @@ const (
 // visits each object at most once. See the Outcome types for the possible results.
 func Trace(ctx context.Context, object *Object, get Getter) Outcome {
 	w := walkPool.Get().(*walk)
-	w.get, w.path, w.reads, w.done = get, w.buffers.path[:0], w.buffers.reads[:0], w.buffers.done[:0]
+
+	w.get = get
+	w.path = w.buffers.path[:0]
+	w.reads = w.buffers.reads[:0]
+	w.done = w.buffers.done[:0]
 	outcome := w.visit(ctx, &Hop{Ref: object.ref(), Object: object})
-	*w = walk{}
+
+	*w = walk{} // do not keep the objects alive from the pool
 	walkPool.Put(w)
 	return outcome
 }
@@ -35,16 +40,17 @@ func Trace(ctx context.Context, object *Object, get Getter) Outcome {
 // walkPool reuses walk buffers, which would otherwise be half of a review's allocations.
 var walkPool = sync.Pool{New: func() any { return new(walk) }}
 
-const typicalHops = 8 // hops
+// typicalHops is the length up to which a walk needs no allocation for its own state.
+const typicalHops = 8
 
 // walk is the state of one Trace. It uses slices rather than maps because walks are short.
 // Hops are passed by pointer to keep stack frames small.
 type walk struct {
 	get     Getter
-	path    []Hop // from the object to where the walk is now
-	reads   []readResult
-	done    []visited
-	buffers struct { // initial storage of the slices above; no outcome may refer to it
+	path    []Hop        // from the object to where the walk is now
+	reads   []readResult // the Getter's responses so far
+	done    []visited    // the objects whose outcome is known
+	buffers struct {     // initial storage of the slices above; no outcome may refer to it
 		path  [typicalHops]Hop
 		reads [typicalHops]readResult
 		done  [typicalHops]visited
@@ -71,10 +77,12 @@ func (w *walk) visit(ctx context.Context, hop *Hop) Outcome {
 			return w.reuseOutcome(&w.done[i], hop)
 		}
 	}
+
 	depth := len(w.path)
 	w.path = append(w.path, *hop)
 	outcome := w.resolve(ctx, hop.Object)
 	w.path = w.path[:depth]
+
 	w.done = append(w.done, visited{object: hop.Object, depth: depth, outcome: outcome})
 	return outcome
 }
@@ -86,6 +94,7 @@ func (w *walk) resolve(ctx context.Context, object *Object) Outcome {
 	if object.isLocalRelease() && IsApplication(object) {
 		return Resolved{Release: object, Chain: w.chain()}
 	}
+
 	outcome := w.followOwners(ctx, object)
 	if isUnmanaged(outcome) {
 		outcome = w.followFluxLabel(ctx, object, outcome)
@@ -93,29 +102,34 @@ func (w *walk) resolve(ctx context.Context, object *Object) Outcome {
 	if isUnmanaged(outcome) {
 		outcome = w.followApplicationLabels(ctx, object, outcome)
 	}
-	if end, ok := outcome.(Unmanaged); ok && end.Top == object && object.isLocalRelease() {
+	if !isUnmanaged(outcome) || !object.isLocalRelease() {
+		return outcome
+	}
+
+	// The object is a release with no other release above it.
+	if end, ok := outcome.(Unmanaged); ok && end.Top == object {
 		return Resolved{Release: object, Chain: end.Chain} // the common case; reuse the chain
 	}
-	if isUnmanaged(outcome) && object.isLocalRelease() {
-		return Resolved{Release: object, Chain: w.chain()}
-	}
-	return outcome
+	return Resolved{Release: object, Chain: w.chain()}
 }
 
 // followOwners follows the controller reference. It follows the other references only if there
 // is no controller or the controller is unmanaged. It returns nil if there are no references.
 func (w *walk) followOwners(ctx context.Context, object *Object) Outcome {
-	controller := slices.IndexFunc(object.Owners, func(owner metav1.OwnerReference) bool {
-		return owner.Controller != nil && *owner.Controller
-	})
 	var outcome Outcome
+	controller := slices.IndexFunc(object.Owners, isController)
 	if controller >= 0 {
 		outcome = w.followOwner(ctx, object, controller, ViaController)
 	}
-	if outcome == nil || isUnmanaged(outcome) {
+
+	if isUnmanaged(outcome) {
 		return w.followOtherOwners(ctx, object, controller, outcome)
 	}
 	return outcome
+}
+
+func isController(owner metav1.OwnerReference) bool {
+	return owner.Controller != nil && *owner.Controller
 }
 
 // followOtherOwners follows up to maxOtherOwners non-controller references, in order. If all of
@@ -133,10 +147,11 @@ func (w *walk) followOtherOwners(ctx context.Context, object *Object, controller
 			}
 			break
 		}
+
 		followed = append(followed, i)
 		outcome = mergeOutcomes(outcome, w.followOwner(ctx, object, i, ViaOwner))
 		if _, unknown := outcome.(Unknown); unknown {
-			break
+			break // no other outcome takes precedence over it
 		}
 	}
 	return outcome
@@ -164,9 +179,10 @@ func (w *walk) followOwner(ctx context.Context, object *Object, i int, via Via) 
 	if hop.Ref.Name == "" || hop.Ref.Kind == "" {
 		return w.broken(hop, BrokenDangling)
 	}
-	read, over := w.readOnce(ctx, &hop.Ref)
+
+	read, overLimit := w.readOnce(ctx, &hop.Ref)
 	switch {
-	case over:
+	case overLimit:
 		return w.broken(hop, BrokenBound)
 	case errors.Is(read.err, ErrNotFound):
 		return w.broken(hop, BrokenDangling)
@@ -177,6 +193,7 @@ func (w *walk) followOwner(ctx context.Context, object *Object, i int, via Via) 
 	case hop.Ref.UID == "" && read.object.UID != "" && read.object.Namespace != object.Namespace:
 		return w.broken(hop, BrokenDangling) // otherwise a name alone would reveal objects outside the namespace
 	}
+
 	hop.Object = read.object
 	return w.visitUnlessCycle(ctx, hop)
 }
@@ -195,9 +212,9 @@ func (w *walk) visitUnlessCycle(ctx context.Context, hop *Hop) Outcome {
 // must not be mistaken for one that deploys to this cluster.
 var errIncompleteObject = errors.New("the getter returned neither a complete object nor an error")
 
-// readOnce calls the Getter once for each distinct reference. It returns over, without reading,
+// readOnce calls the Getter once for each distinct reference. It returns overLimit, without reading,
 // if the read would exceed maxHops or maxReads.
-func (w *walk) readOnce(ctx context.Context, ref *Ref) (read *readResult, over bool) {
+func (w *walk) readOnce(ctx context.Context, ref *Ref) (read *readResult, overLimit bool) {
 	if len(w.path) > maxHops {
 		return nil, true
 	}
@@ -209,12 +226,20 @@ func (w *walk) readOnce(ctx context.Context, ref *Ref) (read *readResult, over b
 	if len(w.reads) == maxReads {
 		return nil, true
 	}
+
 	object, err := w.get.Get(ctx, *ref)
-	if err == nil && (object == nil || object.GroupKind == HelmRelease && object.Release == nil) {
+	if err == nil && isIncomplete(object) {
 		err = errIncompleteObject
 	}
 	w.reads = append(w.reads, readResult{ref: *ref, object: object, err: err})
 	return &w.reads[len(w.reads)-1], false
+}
+
+func isIncomplete(object *Object) bool {
+	if object == nil {
+		return true
+	}
+	return object.GroupKind == HelmRelease && object.Release == nil
 }
 
 // chain returns a copy of the current path, because an outcome outlives the pooled walk.
@@ -236,15 +261,18 @@ func (w *walk) reuseOutcome(seen *visited, hop *Hop) Outcome {
 		moved := append(w.chain(), *hop)
 		return append(moved, chain[seen.depth+1:]...)
 	}
-	var longest []Hop
+
+	var longest []Hop // the longest new chain that maxHops applies to
 	outcome := seen.outcome
 	switch o := outcome.(type) {
 	case Resolved:
 		o.Chain = move(o.Chain)
-		outcome, longest = o, o.Chain
+		outcome = o
+		longest = o.Chain
 	case Unmanaged:
 		o.Chain = move(o.Chain)
-		outcome, longest = o, o.Chain
+		outcome = o
+		longest = o.Chain
 	case Broken:
 		o.Chain = move(o.Chain)
 		outcome = o
@@ -261,6 +289,7 @@ func (w *walk) reuseOutcome(seen *visited, hop *Hop) Outcome {
 		}
 		outcome = o
 	}
+
 	if len(longest) > maxHops+1 {
 		return w.broken(hop, BrokenBound)
 	}

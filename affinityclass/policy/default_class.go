@@ -36,13 +36,14 @@ func (s *Snapshot) indexDefault(name string) {
 	s.defaults = &names
 }
 
-// newerFirst orders classes as Kubernetes orders default StorageClasses: by creation time, and then by
-// name. A class without a creation time comes from a file, and will be the newest once it is applied.
+// newerFirst orders classes by creation time, and then by name. GetDefaultClass in pkg/volume/util of
+// Kubernetes 1.37 orders default StorageClasses in the same way. A class without a creation time comes
+// from a file, and will be the newest once it is applied.
 func (s *Snapshot) newerFirst(a, b string) int {
 	first, _ := s.classes.get(a)
 	second, _ := s.classes.get(b)
 	byAge := second.created.Compare(first.created.Time)
-	if first.created.IsZero() || second.created.IsZero() {
+	if first.created.IsZero() || second.created.IsZero() { // the zero time compares as the oldest
 		byAge = -byAge
 	}
 	return cmp.Or(byAge, strings.Compare(a, b))

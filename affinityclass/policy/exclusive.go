@@ -16,7 +16,7 @@ func (s *Snapshot) Exclusive() []*affinityclass.Class {
 	return *s.exclusive
 }
 
-// Entitles reports whether the reservation of an exclusive class lets the namespace in. Either the
+// Entitles reports whether the namespace may use the reserved nodes of an exclusive class. Either the
 // class lists the namespace, or an allow-list that does not come from the tenant alone names the class.
 //
 // Entitles does not imply Allows. A listed namespace whose allow-list lacks the class cannot name the
@@ -52,6 +52,7 @@ func (s *Snapshot) indexExclusive(name string) {
 	if listed {
 		list = slices.Concat(list[:i], list[i+1:])
 	}
+
 	if class, err := s.Class(name); err == nil && len(class.ExclusiveTaints()) > 0 {
 		list = slices.Concat(list[:i], []*affinityclass.Class{class}, list[i:])
 	}

@@ -46,10 +46,12 @@ func (s *Snapshot) Exemptions() []*affinityclass.Exemption {
 // so it does not prove that a platform controller made the request.
 func (s *Snapshot) Exempt(c affinityclass.Creation, now time.Time) (*affinityclass.Exemption, bool) {
 	if namespace, _, ok := affinityclass.ServiceAccount(c.Username); ok {
-		if settings, governed := s.Namespace(namespace); governed && !settings.Unlabelled {
+		settings, governed := s.Namespace(namespace)
+		if governed && !settings.Unlabelled {
 			return nil, false
 		}
 	}
+
 	for _, exemption := range s.exemptions.withPrefix("") {
 		if exemption.Covers(c, now) {
 			return exemption, true

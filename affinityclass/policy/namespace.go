@@ -48,10 +48,12 @@ const systemLabel = "cozystack.io/system"
 // Milder returns the action for a violation: the milder of the namespace's mode and the class's
 // action.
 func (m Mode) Milder(action v1alpha1.EnforcementAction) v1alpha1.EnforcementAction {
+	// The actions are in the same order as Modes. An unknown action or mode has the index -1, and counts as Deny.
 	order := []v1alpha1.EnforcementAction{v1alpha1.Deny, v1alpha1.Warn, v1alpha1.Audit}
 	return order[max(slices.Index(order, action), m.rank(), 0)]
 }
 
+// rank returns the index of the mode in Modes, or -1 if it is not a valid mode.
 func (m Mode) rank() int { return slices.Index(Modes(), m) }
 
 // Scope selects the governed namespaces in the same way as the webhook configurations: by
@@ -81,21 +83,26 @@ func (s Scope) ModeOf(name string, labels map[string]string) (Mode, bool) {
 	if s.Excludes(name, labels) {
 		return "", false
 	}
-	if word, opted := labels[EnforceLabel]; opted {
-		if mode := Mode(word); mode.rank() >= 0 {
+
+	if value, labelled := labels[EnforceLabel]; labelled {
+		if mode := Mode(value); mode.rank() >= 0 {
 			return mode, true
 		}
 		return Deny, true
 	}
-	if !s.isPlatformNamespace(labels) {
-		return s.AllMode, s.AllMode != ""
+
+	if s.isPlatformNamespace(labels) {
+		return s.PlatformMode, true
 	}
-	return s.PlatformMode, true
+	return s.AllMode, s.AllMode != ""
 }
 
 func (s Scope) isPlatformNamespace(labels map[string]string) bool {
 	value, has := labels[s.PlatformKey]
-	return s.PlatformKey != "" && has && (len(s.PlatformValues) == 0 || slices.Contains(s.PlatformValues, value))
+	if s.PlatformKey == "" || !has {
+		return false
+	}
+	return len(s.PlatformValues) == 0 || slices.Contains(s.PlatformValues, value)
 }
 
 // Namespace holds the settings that a governed namespace's labels and annotations define.
@@ -122,10 +129,13 @@ type Namespace struct {
 // ReadMetadata also reads the annotations.
 func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
 	mode, governed := s.ModeOf(name, labels)
-	word, opted := labels[EnforceLabel]
+	value, labelled := labels[EnforceLabel]
 	return Namespace{
-		Mode: mode, Tenant: labels[TenantLabel] == "true", Unknown: governed && opted && Mode(word) != mode,
-		Inject: s.injects(name, labels), Unlabelled: governed && !opted && !s.isPlatformNamespace(labels),
+		Mode:       mode,
+		Tenant:     labels[TenantLabel] == "true",
+		Unknown:    governed && labelled && Mode(value) != mode,
+		Inject:     s.injects(name, labels),
+		Unlabelled: governed && !labelled && !s.isPlatformNamespace(labels),
 	}, governed
 }
 
@@ -154,7 +164,9 @@ func (s *Snapshot) WithNamespace(name string, namespace Namespace) *Snapshot {
 // copyForNamespace returns a copy of the snapshot in which to change a namespace. It has a new version if
 // the cached tenancies of the namespace's descendants may become stale.
 func (s *Snapshot) copyForNamespace(name string, after Namespace) *Snapshot {
-	if before, _ := s.Namespace(name); (before.Restricted || after.Restricted) && tenantv1.Path(name) != nil {
+	before, _ := s.Namespace(name)
+	hasAllowList := before.Restricted || after.Restricted
+	if hasAllowList && tenantv1.Path(name) != nil {
 		return s.withNewVersion()
 	}
 	return new(*s)

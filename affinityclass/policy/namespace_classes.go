@@ -24,8 +24,10 @@ const (
 // namespace is governed.
 func (s Scope) ReadMetadata(name string, labels, annotations map[string]string) (Namespace, bool) {
 	namespace, governed := s.Read(name, labels)
+
 	class, annotated := annotations[DefaultClassAnnotation]
-	namespace.DefaultClass, namespace.NoClusterDefault = class, annotated && class == ""
+	namespace.DefaultClass = class
+	namespace.NoClusterDefault = annotated && class == ""
 	namespace.AllowedClasses, namespace.Restricted = annotations[AllowedClassesAnnotation]
 	return namespace, governed
 }
@@ -35,8 +37,10 @@ func (s Scope) injects(name string, labels map[string]string) bool {
 	if value, ok := labels[InjectLabel]; ok {
 		return value == "true"
 	}
+
 	selectedByAll := s.AllMode != "" && !s.Excludes(name, labels)
-	return s.PlatformInject && (selectedByAll || s.isPlatformNamespace(labels))
+	selected := selectedByAll || s.isPlatformNamespace(labels)
+	return s.PlatformInject && selected
 }
 
 // Allowed returns the classes in AllowedClassesAnnotation. It returns nil if the annotation is
@@ -45,9 +49,11 @@ func (n Namespace) Allowed() []string {
 	if !n.Restricted {
 		return nil
 	}
+
 	names := []string{}
 	for name := range strings.SplitSeq(n.AllowedClasses, ",") {
-		if name = strings.TrimSpace(name); name != "" {
+		name = strings.TrimSpace(name)
+		if name != "" {
 			names = append(names, name)
 		}
 	}
@@ -84,28 +90,42 @@ type namespaceTenancy struct {
 // Tenants, its own annotations, its ancestors' allow-lists, the exclusive classes that list it and the
 // default class of the cluster. The result is shared and must not be modified.
 func (s *Snapshot) Tenancy(namespace string) *Tenancy {
-	own, ok := s.governed.get(namespace)
-	if !ok || !own.Restricted && own.DefaultClass == "" && !s.takesClusterDefault(&own.Namespace) {
+	own, governed := s.governed.get(namespace)
+	if !governed || !s.changesTenancy(&own.Namespace) {
 		return s.withGrants(s.tenantsTenancy(namespace), namespace)
 	}
-	if known := own.cached.Load(); known != nil && known.validAt == s.version {
-		return known.tenancy
+
+	if cached := own.cached.Load(); cached != nil && cached.validAt == s.version {
+		return cached.tenancy
 	}
+
+	// Start from what the Tenants allow, and narrow it to the namespace's own allow-list.
 	t := *s.withGrants(s.tenantsTenancy(namespace), namespace)
 	if own.Restricted {
-		t.Allowed, t.RestrictedByNamespace, t.SelfRestricted = slices.Clone(t.Allowed), true, false
+		t.Allowed = slices.Clone(t.Allowed) // restrictTo modifies it
+		t.RestrictedByNamespace = true
+		t.SelfRestricted = false
 		t.restrictTo(own.Allowed())
 		t.Fence = s.buildFence(t.Allowed)
 	}
+
+	// The default is the first of these that is allowed: the namespace's, the Tenant's, the cluster's.
 	switch {
 	case own.DefaultClass != "" && t.Allows(own.DefaultClass):
-		t.Default, t.DefaultByNamespace = own.DefaultClass, true
+		t.Default = own.DefaultClass
+		t.DefaultByNamespace = true
 	case !t.Allows(t.Default):
 		t.Default = ""
 	}
 	if t.Default == "" && s.takesClusterDefault(&own.Namespace) {
 		s.applyClusterDefault(&t)
 	}
+
 	own.cached.Store(&namespaceTenancy{&t, s.version})
 	return &t
+}
+
+// changesTenancy reports whether the namespace has an allow-list or a default besides those of its Tenants.
+func (s *Snapshot) changesTenancy(namespace *Namespace) bool {
+	return namespace.Restricted || namespace.DefaultClass != "" || s.takesClusterDefault(namespace)
 }

@@ -38,7 +38,7 @@ const (
 	Taken Source = "valuesFrom"
 )
 
-// Choice is the input to Derive.
+// Choice holds everything that decides the class of a release. It is the input to Derive.
 type Choice struct {
 	Named  string   // the class that the release names, if any
 	Taken  bool     // Named comes from valuesFrom
@@ -69,27 +69,43 @@ func (d *Derived) Awaited() bool { return d.Class == "" && d.Source == Taken }
 // the release names, then the tenant's default. The default is applied on creation or when an
 // update asks for it, and then sticks, so an unrelated edit never changes the class.
 func Derive(c Choice) Derived {
-	var d Derived
-	switch {
-	case c.Remote:
-	case c.Child && c.Parent != "":
-		d.Class, d.Source = c.Parent, Parent
-	case c.Unread:
-		d = c.whileUnresolved()
-	case c.Named != "" && c.Taken:
-		d.Class, d.Source = c.Named, Taken
-	case c.Named != "":
-		d.Class, d.Source = c.Named, Explicit
-	case c.Before != nil && c.Before.Source == Default:
-		d.Class, d.Source = c.Before.Class, Default
-	case (c.Before == nil || c.Anew || c.Before.Source == Taken) && !c.Child:
-		d.Class, d.Source = c.Default, Default
-	}
+	d := c.selectClass()
 	if d.Class == "" && !d.Awaited() {
 		d.Source = ""
 	}
 	d.Previous = previousClasses(c, d.Class)
 	return d
+}
+
+// selectClass returns the class and its source. The first case that applies decides.
+func (c *Choice) selectClass() Derived {
+	switch {
+	case c.Remote:
+		return Derived{}
+	case c.Child && c.Parent != "":
+		return Derived{Class: c.Parent, Source: Parent}
+	case c.Unread:
+		return c.whileUnresolved()
+	case c.Named != "" && c.Taken:
+		return Derived{Class: c.Named, Source: Taken}
+	case c.Named != "":
+		return Derived{Class: c.Named, Source: Explicit}
+	case c.Before != nil && c.Before.Source == Default:
+		return Derived{Class: c.Before.Class, Source: Default}
+	case c.takesCurrentDefault():
+		return Derived{Class: c.Default, Source: Default}
+	default:
+		return Derived{}
+	}
+}
+
+// takesCurrentDefault reports whether a release that names no class gets the tenant's present default:
+// on creation, on request, or when its class used to depend on valuesFrom. A child release never does.
+func (c *Choice) takesCurrentDefault() bool {
+	if c.Child {
+		return false
+	}
+	return c.Before == nil || c.Anew || c.Before.Source == Taken
 }
 
 // whileUnresolved returns the class to use while an object in valuesFrom is missing. An existing
@@ -98,6 +114,7 @@ func (c *Choice) whileUnresolved() Derived {
 	if c.Before == nil {
 		return Derived{Source: Taken}
 	}
+
 	d := Derived{Class: c.Before.Class, Source: c.Before.Source}
 	if d.Class != "" && d.Source != Default {
 		d.Source = Taken
@@ -115,20 +132,34 @@ func previousClasses(c Choice, class string) []string {
 	if c.Before == nil || c.Remote {
 		return nil
 	}
+
 	var list []string
 	if !c.Settled {
 		list = slices.Clone(c.Before.Previous)
 	}
-	if before := c.Before.previousEntry(); c.Before.Class != class && !c.Before.Awaited() && !slices.Contains(list, before) {
-		list = append(list, before)
+
+	// If the class changes, add the one that the release is leaving.
+	leaving := c.Before.previousEntry()
+	changed := c.Before.Class != class && !c.Before.Awaited()
+	if changed && !slices.Contains(list, leaving) {
+		list = append(list, leaving)
 	}
-	list = slices.DeleteFunc(list, func(name string) bool { return name == class || name == NoneBefore && class == "" })
+
+	// The current class is not a previous one, even if the release has returned to it.
+	list = slices.DeleteFunc(list, func(name string) bool {
+		if name == NoneBefore && class == "" {
+			return true
+		}
+		return name == class
+	})
+
 	if extra := len(list) - maxPrevious; extra > 0 {
 		list = slices.Delete(list, 1, 1+extra)
 	}
 	return list
 }
 
+// previousEntry returns the entry for d in PreviousAnnotation.
 func (d *Derived) previousEntry() string {
 	if d.Class == "" {
 		return NoneBefore
@@ -139,7 +170,8 @@ func (d *Derived) previousEntry() string {
 // ReadDerived reads the derived class from the labels and annotations of a release.
 func ReadDerived(labels, annotations map[string]string) Derived {
 	return Derived{
-		Class: labels[ClassLabel], Source: Source(annotations[SourceAnnotation]),
+		Class:    labels[ClassLabel],
+		Source:   Source(annotations[SourceAnnotation]),
 		Previous: readPrevious(annotations),
 	}
 }
@@ -152,9 +184,11 @@ func readPrevious(annotations map[string]string) []string {
 	if text == "" || strings.Count(text, ",") >= maxPrevious {
 		return nil
 	}
+
 	var list []string
 	for _, name := range strings.Split(text, ",") {
-		if (name == NoneBefore || MalformedName(name) == "") && !slices.Contains(list, name) {
+		valid := name == NoneBefore || MalformedName(name) == ""
+		if valid && !slices.Contains(list, name) {
 			list = append(list, name)
 		}
 	}

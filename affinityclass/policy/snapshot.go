@@ -39,7 +39,8 @@ type Snapshot struct {
 	governed   immutableMap[*namespaceEntry] // governed namespaces only
 	tenants    immutableMap[*tenantEntry]    // by the namespace that they govern
 
-	exclusive *[]*affinityclass.Class // see Exclusive; a pointer keeps Snapshot comparable
+	// These are pointers to slices, which keeps Snapshot comparable.
+	exclusive *[]*affinityclass.Class // see Exclusive
 	defaults  *[]string               // see DefaultClasses
 
 	version *version // replaced whenever classes, tenants or their Namespaces' allow-lists change
@@ -64,8 +65,15 @@ type classEntry struct {
 // compares specs because the generation is unreliable: a recreated class, or one edited in a file,
 // can have the same generation as before.
 func (e *classEntry) matches(class *v1alpha1.AffinityClass) bool {
-	sameDefault := e.isDefault == isMarkedDefault(class) && (!e.isDefault || e.created.Equal(&class.CreationTimestamp))
-	return sameDefault && reflect.DeepEqual(&e.spec, &class.Spec) && e.terminating == (class.DeletionTimestamp != nil)
+	if e.isDefault != isMarkedDefault(class) {
+		return false
+	}
+	if e.isDefault && !e.created.Equal(&class.CreationTimestamp) {
+		return false // the creation time decides between several default classes
+	}
+
+	terminating := class.DeletionTimestamp != nil
+	return e.terminating == terminating && reflect.DeepEqual(&e.spec, &class.Spec)
 }
 
 // New returns a snapshot of the given classes. If two have the same name, the later one wins.
@@ -84,6 +92,7 @@ func (s *Snapshot) With(class *v1alpha1.AffinityClass) *Snapshot {
 	if before, ok := s.classes.get(class.Name); ok && before.matches(class) {
 		return s
 	}
+
 	next := s.withNewVersion()
 	next.classes = s.classes.with(class.Name, compileClass(class))
 	next.indexExclusive(class.Name)
@@ -97,6 +106,7 @@ func (s *Snapshot) Without(name string) *Snapshot {
 	if !found {
 		return s
 	}
+
 	next := s.withNewVersion()
 	next.classes = classes
 	next.indexExclusive(name)
@@ -141,7 +151,11 @@ func (s *Snapshot) Names() []string { return s.classes.names("") }
 func compileClass(class *v1alpha1.AffinityClass) *classEntry {
 	compiled, err := affinityclass.Compile(class)
 	return &classEntry{
-		class: compiled, err: err, spec: *class.Spec.DeepCopy(),
-		terminating: class.DeletionTimestamp != nil, isDefault: isMarkedDefault(class), created: class.CreationTimestamp,
+		class:       compiled,
+		err:         err,
+		spec:        *class.Spec.DeepCopy(),
+		terminating: class.DeletionTimestamp != nil,
+		isDefault:   isMarkedDefault(class),
+		created:     class.CreationTimestamp,
 	}
 }

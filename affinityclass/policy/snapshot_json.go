@@ -35,7 +35,8 @@ func (s *Snapshot) Basis() *Basis {
 	for name, entry := range s.classes.withPrefix("") {
 		class := v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: entry.spec}
 		if entry.isDefault {
-			class.Annotations, class.CreationTimestamp = map[string]string{IsDefaultClassAnnotation: "true"}, entry.created
+			class.Annotations = map[string]string{IsDefaultClassAnnotation: "true"}
+			class.CreationTimestamp = entry.created
 		}
 		b.Classes = append(b.Classes, class)
 	}

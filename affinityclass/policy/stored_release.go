@@ -15,14 +15,22 @@ import (
 func OfRelease(release *lineage.Object) Derived {
 	d := ReadDerived(release.Labels, release.Annotations)
 	named := requestedClass(release)
-	if named == "" || named == d.Class || d.Class != "" && d.Source == Parent {
+	if named == "" || named == d.Class || d.inherited() {
 		return d
 	}
+
+	// The Pods of the derived class may still be running.
 	if d.Class != "" && d.Source != "" && !slices.Contains(d.Previous, d.Class) {
 		d.Previous = append(d.Previous, d.Class)
 	}
-	d.Class, d.Source = named, Explicit
+	d.Class = named
+	d.Source = Explicit
 	return d
+}
+
+// inherited reports whether the class comes from the parent release, which overrides any that the release names.
+func (d *Derived) inherited() bool {
+	return d.Class != "" && d.Source == Parent
 }
 
 // requestedClass returns the class that a release names in its values or else in ClassAnnotation.
@@ -36,14 +44,21 @@ func requestedClass(release *lineage.Object) string {
 // Underived reports whether a stored release names a class that admission has not derived. That
 // happens if it was stored before its namespace was governed, or while the webhook was not called.
 func Underived(release *lineage.Object) bool {
-	d, named := ReadDerived(release.Labels, release.Annotations), requestedClass(release)
-	switch {
-	case release.Release == nil, release.Release.Remote, release.Release.Terminating, d.Class != "" && d.Source == Parent:
+	if !isLocalAndActive(release) {
 		return false
-	case named == "": // a class in valuesFrom is not visible here
+	}
+
+	d := ReadDerived(release.Labels, release.Annotations)
+	named := requestedClass(release) // a class in valuesFrom is not visible here
+	if named == "" || d.inherited() {
 		return false
 	}
 	return named != d.Class || d.Source == ""
+}
+
+// isLocalAndActive reports whether the object is a release that deploys to this cluster and is not being deleted.
+func isLocalAndActive(release *lineage.Object) bool {
+	return release.Release != nil && !release.Release.Remote && !release.Release.Terminating
 }
 
 // Refers returns the classes that a stored release depends on: the one in its label, and the one
@@ -63,22 +78,30 @@ func Refers(release *lineage.Object) (classes []string) {
 // caller must send the release through admission to find out.
 func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 	_, governed := s.Namespace(release.Namespace)
-	r := release.Release
-	if !governed || r == nil || r.Remote || r.Terminating {
+	if !governed || !isLocalAndActive(release) {
 		return false
 	}
+
 	d := OfRelease(release)
-	_, noted := release.Annotations[ClassAnnotation] // an empty annotation opts out of any class
-	reads := func(kind string) bool { return slices.Contains(kinds, kind) }
-	return d.Source == Taken || d.Class == "" && !noted && slices.ContainsFunc(r.TakesFrom, reads)
+	if d.Source == Taken {
+		return true
+	}
+
+	_, annotated := release.Annotations[ClassAnnotation] // an empty annotation opts out of any class
+	if d.Class != "" || annotated {
+		return false
+	}
+	return slices.ContainsFunc(release.Release.TakesFrom, func(kind string) bool { return slices.Contains(kinds, kind) })
 }
 
 // Awaits reports whether admission would now succeed in deriving the class of an underived release:
 // its namespace is governed, and the class is valid, not terminating and allowed there.
 func (s *Snapshot) Awaits(release *lineage.Object) bool {
-	if _, governed := s.Namespace(release.Namespace); !governed || !Underived(release) {
+	_, governed := s.Namespace(release.Namespace)
+	if !governed || !Underived(release) {
 		return false
 	}
+
 	name := requestedClass(release)
 	class, err := s.Class(name)
 	return err == nil && !class.Terminating() && s.Tenancy(release.Namespace).Allows(name)

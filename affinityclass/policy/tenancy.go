@@ -23,9 +23,9 @@ type Tenancy struct {
 	Missing bool
 	// Fence is the union of the allowed classes.
 	Fence affinityclass.Fence
-	// SelfRestricted is true if no allow-list grants exclusive classes. The list of a child Tenant does not,
-	// because a tenant can write it. The root Namespace's annotation does not grant them to other
-	// namespaces, because it must name the classes of every tenant.
+	// SelfRestricted is true if Allowed does not entitle the namespace to exclusive classes, because it comes
+	// only from lists that cannot grant them. One is the list of a child Tenant, which a tenant can write. The
+	// other is the root Namespace's annotation, which must name the classes of every tenant.
 	SelfRestricted bool
 	// RestrictedByNamespace is true if the namespace's own annotation limits Allowed.
 	RestrictedByNamespace bool
@@ -71,45 +71,52 @@ func (s *Snapshot) tenantsTenancy(namespace string) *Tenancy {
 	if !ok {
 		return s.computeTenancy(namespace) // without its own Tenant there is no fence to build, so this is cheap
 	}
-	known := own.cached.Load()
-	if known != nil && known.validAt == s.version {
-		return known.tenancy
+
+	cached := own.cached.Load()
+	if cached != nil && cached.validAt == s.version {
+		return cached.tenancy
 	}
-	var now cachedTenancy
-	if known != nil && known.validIn(s) {
-		now = *known
+
+	// Something in the snapshot has changed, but usually not an input of this tenancy.
+	var current cachedTenancy
+	if cached != nil && cached.validIn(s) {
+		current = *cached
 	} else {
-		now = s.computeCachedTenancy(namespace)
+		current = s.computeCachedTenancy(namespace)
 	}
-	now.validAt = s.version
-	own.cached.Store(&now)
-	return now.tenancy
+	current.validAt = s.version
+	own.cached.Store(&current)
+	return current.tenancy
 }
 
+// computeCachedTenancy computes the tenancy of a namespace, and records its inputs.
 func (s *Snapshot) computeCachedTenancy(namespace string) cachedTenancy {
-	f := cachedTenancy{tenancy: s.computeTenancy(namespace)}
-	for _, above := range tenantv1.Path(namespace) {
-		governor, _ := s.tenants.get(above)
-		settings, _ := s.governed.get(above)
-		f.path = append(f.path, pathEntry{above, governor, settings})
+	cached := cachedTenancy{tenancy: s.computeTenancy(namespace)}
+	for _, name := range tenantv1.Path(namespace) {
+		cached.path = append(cached.path, s.pathEntry(name))
 	}
-	for _, name := range f.tenancy.Allowed {
+	for _, name := range cached.tenancy.Allowed {
 		class, _ := s.classes.get(name)
-		f.classes = append(f.classes, class)
+		cached.classes = append(cached.classes, class)
 	}
-	return f
+	return cached
+}
+
+func (s *Snapshot) pathEntry(namespace string) pathEntry {
+	tenant, _ := s.tenants.get(namespace)
+	settings, _ := s.governed.get(namespace)
+	return pathEntry{namespace: namespace, tenant: tenant, settings: settings}
 }
 
 // validIn reports whether all inputs are unchanged in s.
-func (f *cachedTenancy) validIn(s *Snapshot) bool {
-	for _, at := range f.path {
-		governor, _ := s.tenants.get(at.namespace)
-		if settings, _ := s.governed.get(at.namespace); governor != at.tenant || settings != at.settings {
+func (c *cachedTenancy) validIn(s *Snapshot) bool {
+	for _, entry := range c.path {
+		if s.pathEntry(entry.namespace) != entry {
 			return false
 		}
 	}
-	for i, name := range f.tenancy.Allowed {
-		if class, _ := s.classes.get(name); class != f.classes[i] {
+	for i, name := range c.tenancy.Allowed {
+		if class, _ := s.classes.get(name); class != c.classes[i] {
 			return false
 		}
 	}
@@ -123,36 +130,46 @@ var noTenancy Tenancy
 // time, so no race between updates to a parent and a child can widen the result.
 func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	path := tenantv1.Path(namespace)
-	if governed, _ := s.Namespace(namespace); !governed.Tenant && !s.isTenantPath(path) {
+	settings, _ := s.Namespace(namespace)
+	if !settings.Tenant && !s.isTenantPath(path) {
 		return &noTenancy
 	}
+
+	// Intersect the Tenants' lists, from the root down. Only the root Tenant is optional.
 	t := &Tenancy{Tenant: true}
-	t.Missing = len(path) == 0
+	missing := len(path) == 0
 	var defaults []string
 	for depth, above := range path {
 		tenant, ok := s.tenants.get(above)
 		if !ok {
-			t.Missing = t.Missing || above != rootNamespace
+			missing = missing || above != rootNamespace
 			continue
 		}
-		if !t.Restricted && tenant.Allowed != nil {
-			t.SelfRestricted = depth > 1 // the root and top-level Tenants are stored in the root namespace
+
+		isFirstList := !t.Restricted && tenant.Allowed != nil
+		if isFirstList {
+			// The root and top-level Tenants are stored in the root namespace. A tenant can write the deeper ones.
+			t.SelfRestricted = depth > 1
 		}
 		t.restrictTo(tenant.Allowed)
 		if tenant.Default != "" {
 			defaults = append(defaults, tenant.Default)
 		}
 	}
-	if t.Missing {
+	if missing {
 		return &Tenancy{Tenant: true, Restricted: true, Missing: true}
 	}
+
 	s.restrictByAncestors(t, path[:len(path)-1])
+
+	// The default is that of the nearest Tenant whose default is still allowed.
 	for _, nearest := range slices.Backward(defaults) {
 		if t.Allows(nearest) {
 			t.Default = nearest
 			break
 		}
 	}
+
 	t.Fence = s.buildFence(t.Allowed)
 	return t
 }
@@ -165,7 +182,10 @@ func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
 		if !settings.restrictsDescendants() {
 			continue
 		}
-		t.SelfRestricted = above == rootNamespace && (t.SelfRestricted || !t.Restricted)
+
+		// The annotation of any ancestor but the root grants exclusive classes. The root's changes nothing about that.
+		alreadyGranted := t.Restricted && !t.SelfRestricted
+		t.SelfRestricted = above == rootNamespace && !alreadyGranted
 		t.RestrictedByAncestor = above
 		t.restrictTo(settings.Allowed())
 	}
@@ -177,16 +197,21 @@ func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
 func (s *Snapshot) isTenantPath(path []string) bool {
 	return slices.ContainsFunc(path, func(namespace string) bool {
 		_, ok := s.tenants.get(namespace)
-		return ok && (namespace != rootNamespace || len(path) == 1)
+		if namespace == rootNamespace && len(path) > 1 {
+			return false
+		}
+		return ok
 	})
 }
 
+// restrictTo intersects Allowed with list, in place. A nil list adds no restriction.
 func (t *Tenancy) restrictTo(list []string) {
 	if list == nil {
 		return
 	}
 	if !t.Restricted {
-		t.Restricted, t.Allowed = true, slices.Compact(slices.Sorted(slices.Values(list)))
+		t.Restricted = true
+		t.Allowed = slices.Compact(slices.Sorted(slices.Values(list)))
 		return
 	}
 	t.Allowed = slices.DeleteFunc(t.Allowed, func(class string) bool { return !slices.Contains(list, class) })

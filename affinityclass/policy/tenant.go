@@ -48,7 +48,13 @@ func (s *Snapshot) WithTenant(t Tenant) *Snapshot {
 // hasTenant reports whether the snapshot already has these settings for the namespace.
 func (s *Snapshot) hasTenant(governs string, t *Tenant) bool {
 	before, ok := s.tenants.get(governs)
-	return ok && before.Default == t.Default && (before.Allowed == nil) == (t.Allowed == nil) && slices.Equal(before.Allowed, t.Allowed)
+	if !ok {
+		return false
+	}
+
+	// A nil list allows every class, and an empty one allows none.
+	sameAllowed := (before.Allowed == nil) == (t.Allowed == nil) && slices.Equal(before.Allowed, t.Allowed)
+	return sameAllowed && before.Default == t.Default
 }
 
 // WithoutTenant returns a snapshot without the named tenant.
@@ -61,6 +67,7 @@ func (s *Snapshot) WithoutTenant(namespace, name string) *Snapshot {
 	if !found {
 		return s
 	}
+
 	next := s.withNewVersion()
 	next.tenants = tenants
 	return next

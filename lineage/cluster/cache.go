@@ -10,12 +10,12 @@ import (
 
 // This file caches the owner objects that were read from the API server.
 
-// readResult is the result of one live read and the time at which it began.
+// readResult is the result of one live read.
 type readResult struct {
 	object *lineage.Object
 	err    error
-	begun  Ticket
-	at     time.Time
+	begun  Ticket    // when the read began, for comparing with the start of a review
+	at     time.Time // when the request was sent, for expiry; zero if none was sent
 	// checked is when a cached entry was last read, or a refresh of it last failed.
 	checked time.Time
 }
@@ -31,12 +31,12 @@ type ownerCache struct {
 // create many large owners. It fits about ten owner references; a walk follows at most nine.
 const maxCachedOwnerSize = 4 << 10
 
-func newOwnerCache(size int, age time.Duration) *ownerCache {
-	kept, err := lru.New[lineage.Ref, readResult](max(1, size))
+func newOwnerCache(size int, ttl time.Duration) *ownerCache {
+	entries, err := lru.New[lineage.Ref, readResult](max(1, size))
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	return &ownerCache{ttl: age, entries: kept}
+	return &ownerCache{ttl: ttl, entries: entries}
 }
 
 func (m *ownerCache) get(ref lineage.Ref) (readResult, bool) {
@@ -56,7 +56,9 @@ func (m *ownerCache) add(ref lineage.Ref, read readResult) {
 	if read.object == nil {
 		return
 	}
-	ref.UID, ref.Into = read.object.UID, ""
+
+	ref.UID = read.object.UID
+	ref.Into = ""
 	if ref.UID != "" && read.object.Size() <= maxCachedOwnerSize {
 		read.checked = read.at
 		m.entries.Add(ref, read)

@@ -42,14 +42,17 @@ type discoveryResult struct {
 // kindResolver maps kinds to API resources. An unknown kind triggers one discovery, which is
 // shared by all callers that are waiting for any unknown kind.
 type kindResolver struct {
-	client            discovery.DiscoveryInterfaceWithContext
-	reader            *Reader
-	known             atomic.Pointer[discoveryResult]
-	misses            *lru.Cache[schema.GroupKind, time.Time]
-	missAge           time.Duration
-	kindCalls         *Group[kindRequest, resource]
-	discoveryCalls    *Group[struct{}, *discoveryResult]
-	releaseGroupCalls *Group[struct{}, bool]
+	client discovery.DiscoveryInterfaceWithContext
+	reader *Reader
+	known  atomic.Pointer[discoveryResult] // the latest discovery
+
+	misses  *lru.Cache[schema.GroupKind, time.Time] // when each unserved kind was last looked for
+	missAge time.Duration                           // how long an entry of misses is valid
+
+	// Concurrent callers share these calls.
+	kindCalls         *Group[kindRequest, resource]      // rediscover
+	discoveryCalls    *Group[struct{}, *discoveryResult] // discover
+	releaseGroupCalls *Group[struct{}, bool]             // isReleaseGroupAbsent
 }
 
 // kindRequest is a kind and the namespace whose rate limit is charged for discovering it.
@@ -63,11 +66,16 @@ func newKindResolver(client *discovery.DiscoveryClient, reader *Reader, options 
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
+
 	k := &kindResolver{
-		client: client, reader: reader, misses: misses, missAge: cmp.Or(options.MissAge, 30*time.Second),
+		client:    client,
+		reader:    reader,
+		misses:    misses,
+		missAge:   cmp.Or(options.MissAge, 30*time.Second),
 		kindCalls: NewGroup[kindRequest, resource](Sharing{Timeout: options.Timeout}),
 		discoveryCalls: NewGroup[struct{}, *discoveryResult](Sharing{
-			Timeout: options.Timeout, Pace: cmp.Or(options.RefreshPace, time.Second),
+			Timeout: options.Timeout,
+			Pace:    cmp.Or(options.RefreshPace, time.Second),
 		}),
 		releaseGroupCalls: NewGroup[struct{}, bool](Sharing{Timeout: options.Timeout, Pace: readyInterval}),
 	}
@@ -81,7 +89,8 @@ func (k *kindResolver) find(ctx context.Context, requester string, kind schema.G
 	if found, ok := k.known.Load().resources[kind]; ok {
 		return found, nil
 	}
-	if at, ok := k.misses.Get(kind); ok && time.Since(at) < k.missAge {
+
+	if missedAt, ok := k.misses.Get(kind); ok && time.Since(missedAt) < k.missAge {
 		if err := k.confirmMissing(ctx, kind); err != nil {
 			return resource{}, err
 		}
@@ -94,11 +103,14 @@ func (k *kindResolver) rediscover(ctx context.Context, requester string, kind sc
 	key := kindRequest{requester: requester, GroupKind: kind}
 	return k.kindCalls.Do(ctx, key, Ticket{}, func(ctx context.Context) (resource, error) {
 		// The very first discovery is not charged to the namespace.
-		if len(k.known.Load().resources) > 0 && !k.reader.shares.limiterFor(requester).discoveries.Allow() {
+		isFirst := len(k.known.Load().resources) == 0
+		if !isFirst && !k.reader.shares.limiterFor(requester).discoveries.Allow() {
 			return resource{}, errTooManyKinds
 		}
+
 		known, err := k.refresh(ctx)
 		if err == nil && known.resources[kind] == (resource{}) && !known.complete {
+			// The API server may not have been ready. The second discovery waits until it is.
 			known, err = k.refresh(ctx)
 		}
 		if err != nil {
@@ -108,10 +120,12 @@ func (k *kindResolver) rediscover(ctx context.Context, requester string, kind sc
 	})
 }
 
+// refresh returns the result of a discovery that began after this call.
 func (k *kindResolver) refresh(ctx context.Context) (*discoveryResult, error) {
 	return k.discoveryCalls.Do(ctx, struct{}{}, Now(), k.discover)
 }
 
+// lookUp finds a kind in a discovery result. If the kind is not served, it caches that fact.
 func (k *kindResolver) lookUp(known *discoveryResult, kind schema.GroupKind) (resource, error) {
 	if found, ok := known.resources[kind]; ok {
 		return found, nil
@@ -126,20 +140,22 @@ func (k *kindResolver) lookUp(known *discoveryResult, kind schema.GroupKind) (re
 // discover fetches all served kinds once, without client-side retries. The first discovery does
 // not wait for the API server to be ready, because even a partial list covers most owners.
 func (k *kindResolver) discover(ctx context.Context) (*discoveryResult, error) {
-	again := len(k.known.Load().resources) > 0
-	if again {
+	isFirst := len(k.known.Load().resources) == 0
+	if !isFirst {
 		if err := k.reader.Ready(ctx); err != nil {
 			return nil, err
 		}
 	}
+
 	lists, err := discovery.ServerPreferredResourcesWithContext(ctx, k.client)
 	failed, partial := discovery.GroupDiscoveryFailedErrorGroups(err)
 	k.reader.observer.LiveRead(Discovery, resultOf(err))
 	if err != nil && !partial {
 		return nil, err
 	}
+
 	fresh := newDiscoveryResult(lists)
-	fresh.complete = again
+	fresh.complete = !isFirst
 	fresh.keepFailedGroups(k.known.Load(), failed)
 	k.known.Store(fresh)
 	return fresh, nil
@@ -148,27 +164,28 @@ func (k *kindResolver) discover(ctx context.Context) (*discoveryResult, error) {
 // newDiscoveryResult indexes each kind that supports get, using the group's preferred version or,
 // failing that, the first version listed.
 func newDiscoveryResult(lists []*metav1.APIResourceList) *discoveryResult {
-	t := &discoveryResult{resources: map[schema.GroupKind]resource{}}
+	result := &discoveryResult{resources: map[schema.GroupKind]resource{}}
 	for _, list := range discovery.FilteredBy(discovery.SupportsAllVerbs{Verbs: []string{"get"}}, lists) {
 		version := schema.FromAPIVersionAndKind(list.GroupVersion, "").GroupVersion()
 		for _, each := range list.APIResources {
 			kind := version.WithKind(each.Kind).GroupKind()
-			t.resources[kind] = resource{version.WithResource(each.Name), each.Namespaced}
+			result.resources[kind] = resource{version.WithResource(each.Name), each.Namespaced}
 		}
 	}
-	return t
+	return result
 }
 
 // keepFailedGroups records the groups whose discovery failed and keeps their previously known kinds.
-func (t *discoveryResult) keepFailedGroups(before *discoveryResult, failed map[schema.GroupVersion]error) {
-	t.failed = map[string]error{}
+func (d *discoveryResult) keepFailedGroups(before *discoveryResult, failed map[schema.GroupVersion]error) {
+	d.failed = map[string]error{}
 	for version, err := range failed {
-		t.failed[version.Group] = err
+		d.failed[version.Group] = err
 	}
+
 	for kind, found := range before.resources {
-		_, listed := t.resources[kind]
-		if !listed && t.failed[kind.Group] != nil {
-			t.resources[kind] = found
+		_, listed := d.resources[kind]
+		if !listed && d.failed[kind.Group] != nil {
+			d.resources[kind] = found
 		}
 	}
 }
@@ -182,6 +199,7 @@ func (k *kindResolver) confirmMissing(ctx context.Context, kind schema.GroupKind
 	if kind != lineage.HelmRelease {
 		return lineage.ErrNoKind
 	}
+
 	absent, err := k.releaseGroupCalls.Do(ctx, struct{}{}, Now(), k.isReleaseGroupAbsent)
 	switch {
 	case err != nil:
@@ -197,6 +215,7 @@ func (k *kindResolver) isReleaseGroupAbsent(ctx context.Context) (bool, error) {
 	if err := k.reader.Ready(ctx); err != nil {
 		return false, err
 	}
+
 	err := k.client.RESTClient().Get().AbsPath("/apis/" + lineage.HelmRelease.Group).Do(ctx).Error()
 	k.reader.observer.LiveRead(Discovery, resultOf(err))
 	if apierrors.IsNotFound(err) {

@@ -25,6 +25,8 @@ const maxNameLength = 253
 
 var errSecret = fmt.Errorf("%w: Secrets are never read", lineage.ErrForbidden)
 
+var errListedButUnserved = errors.New("the API server lists the kind but does not serve it")
+
 // validateRef rejects, without an API request, references that cannot exist or must not be read.
 func validateRef(ref lineage.Ref) error {
 	switch {
@@ -41,20 +43,23 @@ func validateRef(ref lineage.Ref) error {
 // readLive reads one object from the API server, subject to the limits of the requesting namespace.
 func (r *Reader) readLive(ctx context.Context, requester string, ref lineage.Ref) readResult {
 	ref.Group = strings.Clone(ref.Group) // the cache must not retain an arbitrarily long apiVersion string
-	share := r.shares.limiterFor(requester)
+	limiter := r.shares.limiterFor(requester)
+
 	found, err := r.kinds.find(ctx, requester, ref.GroupKind)
 	if err != nil {
 		return readResult{err: wrapReadError(ref, err), begun: Now()}
 	}
-	if found.namespaced && ref.Namespace == "" {
+	if found.namespaced && ref.Namespace == "" { // a cluster-scoped object cannot have a namespaced owner
 		return readResult{err: wrapReadError(ref, lineage.ErrNotFound), begun: Now()}
 	}
-	leave, err := share.enter(ctx)
+
+	leave, err := limiter.enter(ctx)
 	if err != nil {
 		return readResult{err: wrapReadError(ref, err), begun: Now()}
 	}
 	defer leave()
-	read := r.retryForbidden(ctx, found, ref, r.fetch(ctx, found, ref))
+
+	read := r.fetchConfirmingForbidden(ctx, found, ref)
 	if isUnserved(read.err) {
 		read = r.refetch(ctx, requester, found, ref)
 	}
@@ -71,11 +76,12 @@ func (r *Reader) refetch(ctx context.Context, requester string, stale resource, 
 	case err != nil:
 		return readResult{err: err, begun: Now()}
 	case found == stale:
-		return readResult{err: errors.New("the API server lists the kind but does not serve it"), begun: Now()}
+		return readResult{err: errListedButUnserved, begun: Now()}
 	}
-	read := r.retryForbidden(ctx, found, ref, r.fetch(ctx, found, ref))
+
+	read := r.fetchConfirmingForbidden(ctx, found, ref)
 	if isUnserved(read.err) {
-		read.err = errors.New("the API server lists the kind but does not serve it")
+		read.err = errListedButUnserved
 	}
 	return read
 }
@@ -83,28 +89,46 @@ func (r *Reader) refetch(ctx context.Context, requester string, stale resource, 
 // fetch makes one request. It requests only metadata, except for a HelmRelease, whose spec and
 // status are needed too.
 func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) readResult {
-	namespace := ""
-	if found.namespaced {
-		namespace = ref.Namespace
-	}
 	read := readResult{begun: Now(), at: time.Now()}
 	switch {
 	case ref.Application != lineage.Application{}:
 		read.object, read.err = r.findApplicationRelease(ctx, found, ref)
 	case ref.GroupKind == lineage.HelmRelease:
-		whole, err := r.dynamic.Resource(found.GroupVersionResource).Namespace(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
-		if read.err = err; err == nil {
-			read.object = lineage.FromRelease(whole, whole.Object)
-		}
+		read.object, read.err = r.fetchRelease(ctx, found, ref)
 	default:
-		meta, err := r.metadata.Resource(found.GroupVersionResource).Namespace(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
-		if read.err = err; err == nil {
-			read.object = lineage.FromMeta(ref.GroupKind, meta)
-			read.object.Labels, read.object.Annotations = lineage.OwnerLabels(meta.Labels), lineage.OwnerAnnotations(meta.Annotations)
-		}
+		read.object, read.err = r.fetchMetadata(ctx, found, ref)
 	}
+
 	r.observer.LiveRead(ref.GroupKind, observedResult(ref, read))
 	return read
+}
+
+func (r *Reader) fetchRelease(ctx context.Context, found resource, ref lineage.Ref) (*lineage.Object, error) {
+	release, err := r.dynamic.Resource(found.GroupVersionResource).Namespace(found.namespaceOf(ref)).Get(ctx, ref.Name, metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+	return lineage.FromRelease(release, release.Object), nil
+}
+
+func (r *Reader) fetchMetadata(ctx context.Context, found resource, ref lineage.Ref) (*lineage.Object, error) {
+	meta, err := r.metadata.Resource(found.GroupVersionResource).Namespace(found.namespaceOf(ref)).Get(ctx, ref.Name, metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+
+	object := lineage.FromMeta(ref.GroupKind, meta)
+	object.Labels = lineage.OwnerLabels(meta.Labels)
+	object.Annotations = lineage.OwnerAnnotations(meta.Annotations)
+	return object, nil
+}
+
+// namespaceOf returns the namespace in which to read ref, which is empty for a cluster-scoped resource.
+func (r resource) namespaceOf(ref lineage.Ref) string {
+	if !r.namespaced {
+		return ""
+	}
+	return ref.Namespace
 }
 
 // maxApplicationReleases limits the list of releases that have one application's labels. There is
@@ -118,11 +142,13 @@ func (r *Reader) findApplicationRelease(ctx context.Context, found resource, ref
 	if err != nil {
 		return nil, notFound // no stored release has an invalid label
 	}
+
 	list, err := r.dynamic.Resource(found.GroupVersionResource).Namespace(ref.Namespace).
 		List(ctx, metav1.ListOptions{LabelSelector: selector.String(), Limit: maxApplicationReleases})
 	if err != nil {
 		return nil, err
 	}
+
 	var candidates []*lineage.Object
 	for i := range list.Items {
 		candidates = append(candidates, lineage.FromRelease(&list.Items[i], list.Items[i].Object))

@@ -27,43 +27,46 @@ type Shares struct {
 // namespaceLimiter holds the limiters of one namespace.
 type namespaceLimiter struct {
 	reads       *rate.Limiter
-	slots       chan struct{}
+	slots       chan struct{} // a semaphore for the reads in flight
 	discoveries *rate.Limiter
 }
 
 // NewShares returns Shares that apply the given limits to each namespace.
 func NewShares(each Share) *Shares {
 	each = Share{
-		QPS:         cmp.Or(each.QPS, 50),
-		Burst:       cmp.Or(each.Burst, 100),
-		Concurrency: cmp.Or(each.Concurrency, 8),
-
+		QPS:          cmp.Or(each.QPS, 50),
+		Burst:        cmp.Or(each.Burst, 100),
+		Concurrency:  cmp.Or(each.Concurrency, 8),
 		RefreshBurst: cmp.Or(each.RefreshBurst, 3),
 		Holder:       each.Holder,
 	}
-	kept, err := lru.New[string, *namespaceLimiter](maxLimiters)
+
+	limiters, err := lru.New[string, *namespaceLimiter](maxLimiters)
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	return &Shares{limits: each, limiters: kept}
+	return &Shares{limits: each, limiters: limiters}
 }
 
+// limiterFor returns the limiter of a namespace, and creates it on first use.
 func (s *Shares) limiterFor(namespace string) *namespaceLimiter {
 	if s.limits.Holder != nil {
 		namespace = s.limits.Holder(namespace)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if kept, ok := s.limiters.Get(namespace); ok {
-		return kept
+	if limiter, ok := s.limiters.Get(namespace); ok {
+		return limiter
 	}
-	made := &namespaceLimiter{
+
+	limiter := &namespaceLimiter{
 		reads:       rate.NewLimiter(rate.Limit(s.limits.QPS), s.limits.Burst),
 		slots:       make(chan struct{}, max(1, s.limits.Concurrency)),
 		discoveries: rate.NewLimiter(rate.Every(discoveryRefillInterval), s.limits.RefreshBurst),
 	}
-	s.limiters.Add(namespace, made)
-	return made
+	s.limiters.Add(namespace, limiter)
+	return limiter
 }
 
 // Enter waits until the namespace's limits allow one more live read, or ctx ends. It is for
@@ -80,9 +83,10 @@ func (s *Shares) Enter(ctx context.Context, namespace string) (leave func(), err
 
 // Within wraps read so that it runs under the namespace's limits.
 func Within[V any](shares *Shares, namespace string, read func(context.Context) (V, error)) func(context.Context) (V, error) {
-	return func(ctx context.Context) (none V, _ error) {
+	return func(ctx context.Context) (V, error) {
 		leave, err := shares.Enter(ctx, namespace)
 		if err != nil {
+			var none V
 			return none, err
 		}
 		defer leave()

@@ -92,8 +92,8 @@ type Reader struct {
 	cache    *ownerCache
 	releases Releases
 	observer Observer
-	flights  *Group[flightKey, readResult]
-	ready    *Group[struct{}, struct{}]
+	flights  *Group[flightKey, readResult] // deduplicates concurrent reads of one object
+	ready    *Group[struct{}, struct{}]    // deduplicates readiness checks
 }
 
 // New returns a Reader. It makes no API request.
@@ -101,11 +101,13 @@ func New(options Options) (*Reader, error) {
 	if options.Config == nil {
 		return nil, errors.New("create a lineage reader: no client configuration")
 	}
+
 	config := withSharedRateLimiter(options.Config)
 	client, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("make an HTTP client: %w", err)
 	}
+
 	r := &Reader{releases: options.Releases, observer: options.Observer, ready: newReadiness()}
 	if r.releases == nil {
 		r.releases = noop{}
@@ -113,22 +115,27 @@ func New(options Options) (*Reader, error) {
 	if r.observer == nil {
 		r.observer = noop{}
 	}
-	if r.metadata, err = metadata.NewForConfigAndClient(config, client); err != nil {
+
+	r.metadata, err = metadata.NewForConfigAndClient(config, client)
+	if err != nil {
 		return nil, fmt.Errorf("make a metadata client: %w", err)
 	}
-	if r.dynamic, err = dynamic.NewForConfigAndClient(config, client); err != nil {
+	r.dynamic, err = dynamic.NewForConfigAndClient(config, client)
+	if err != nil {
 		return nil, fmt.Errorf("create a HelmRelease client: %w", err)
 	}
-	served, err := discovery.NewDiscoveryClientForConfigAndClient(config, client)
+	discoveryClient, err := discovery.NewDiscoveryClientForConfigAndClient(config, client)
 	if err != nil {
 		return nil, fmt.Errorf("make a discovery client: %w", err)
 	}
+
 	options.Timeout = cmp.Or(options.Timeout, 5*time.Second)
 	r.shares = NewShares(options.Share)
-	r.kinds = newKindResolver(served, r, options)
+	r.kinds = newKindResolver(discoveryClient, r, options)
 	r.cache = newOwnerCache(maxCachedOwners, cmp.Or(options.MemoAge, 10*time.Minute))
 	r.flights = NewGroup[flightKey, readResult](Sharing{
-		Timeout: options.Timeout, Pace: cmp.Or(options.Pace, 50*time.Millisecond),
+		Timeout: options.Timeout,
+		Pace:    cmp.Or(options.Pace, 50*time.Millisecond),
 	})
 	return r, nil
 }
@@ -140,7 +147,8 @@ func (r *Reader) ClearCache() { r.cache.entries.Purge() }
 func withSharedRateLimiter(config *rest.Config) *rest.Config {
 	config = rest.CopyConfig(config)
 	if config.RateLimiter == nil && config.QPS >= 0 {
-		qps, burst := cmp.Or(config.QPS, 200), cmp.Or(config.Burst, 400)
+		qps := cmp.Or(config.QPS, 200)
+		burst := cmp.Or(config.Burst, 400)
 		config.RateLimiter = flowcontrol.NewTokenBucketRateLimiter(qps, burst)
 	}
 	return config

@@ -35,11 +35,13 @@ func (r *Reader) Ready(ctx context.Context) error {
 	return nil
 }
 
-// retryForbidden repeats a forbidden read once the API server is known to be ready.
-func (r *Reader) retryForbidden(ctx context.Context, found resource, ref lineage.Ref, read readResult) readResult {
+// fetchConfirmingForbidden is like fetch, but repeats a forbidden read once the API server is known to be ready.
+func (r *Reader) fetchConfirmingForbidden(ctx context.Context, found resource, ref lineage.Ref) readResult {
+	read := r.fetch(ctx, found, ref)
 	if !apierrors.IsForbidden(read.err) {
 		return read
 	}
+
 	if err := r.Ready(ctx); err != nil {
 		read.err = fmt.Errorf("forbidden, but %w", err)
 		return read

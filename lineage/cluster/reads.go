@@ -36,12 +36,12 @@ type flightKey struct {
 type Reads struct {
 	reader    *Reader
 	namespace string
-	began     Ticket
+	began     Ticket // when the review began
 	asOf      Ticket // set by BeginAsOf
 
 	mu    sync.Mutex
-	fresh map[objectKey]readResult // read since the review began
-	// newest is when the most recently read of the owners returned so far was read.
+	fresh map[objectKey]readResult // the results of reads that began after the review did
+	// newest is the latest read time among the owners that this review has used so far.
 	newest time.Time
 }
 
@@ -67,18 +67,21 @@ func (r *Reads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, erro
 	if err := validateRef(ref); err != nil {
 		return nil, err
 	}
-	if own, ok := r.getFresh(ref); ok {
-		return own.object, own.err
+	if fresh, ok := r.getFresh(ref); ok {
+		return fresh.object, fresh.err
 	}
+
 	key := flightKey{requester: r.namespace, objectKey: objectKeyOf(ref)}
 	if cached, ok := r.reader.cache.get(ref); ok && ref.GroupKind != lineage.HelmRelease {
 		return r.revalidate(ctx, ref, key, cached)
 	}
+
 	object, hit := r.reader.getCached(ref)
 	r.reader.observer.Memo(hit)
 	if hit {
 		return object, nil
 	}
+
 	return r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
 		// Another read may have filled the cache since the lookup above.
 		if object, hit := r.reader.getCached(ref); hit {
@@ -100,38 +103,53 @@ const (
 // the cached owner is used, and the next attempt is topLevelOwnerTTL later.
 func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, cached readResult) (*lineage.Object, error) {
 	r.mu.Lock()
-	below := r.newest
+	newestBelow := r.newest
 	r.mu.Unlock()
-	controlled := slices.ContainsFunc(cached.object.Owners, func(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller })
-	current := func(entry readResult) bool {
+
+	isCurrent := func(entry readResult) bool {
 		if r.asOf != (Ticket{}) && entry.begun.After(r.asOf) {
 			return true
 		}
-		return time.Since(entry.checked) < topLevelOwnerTTL && !entry.checked.Before(below)
+		return time.Since(entry.checked) < topLevelOwnerTTL && !entry.checked.Before(newestBelow)
 	}
-	hit := controlled || current(cached)
+
+	hit := hasController(cached.object) || isCurrent(cached)
 	r.reader.observer.Memo(hit)
 	if hit {
 		r.noteRead(cached)
 		return cached.object, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
 	object, err := r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
-		if entry, ok := r.reader.cache.get(ref); ok && current(entry) {
+		// Another review may have refreshed the entry in the meantime.
+		if entry, ok := r.reader.cache.get(ref); ok && isCurrent(entry) {
 			return readResult{object: entry.object}, nil
 		}
+
 		read := r.reader.readLive(ctx, r.namespace, ref)
-		if read.err != nil && !errors.Is(read.err, lineage.ErrNotFound) {
+		if isReadFailure(read.err) {
 			return readResult{}, read.err // a failed refresh is not a result of this review
 		}
 		return read, nil
 	})
-	if err != nil && !errors.Is(err, lineage.ErrNotFound) {
+	if isReadFailure(err) {
 		r.reader.cache.postpone(ref)
 		return cached.object, nil
 	}
 	return object, err
+}
+
+func hasController(object *lineage.Object) bool {
+	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
+		return owner.Controller != nil && *owner.Controller
+	})
+}
+
+// isReadFailure reports whether err leaves it unknown whether the object exists.
+func isReadFailure(err error) bool {
+	return err != nil && !errors.Is(err, lineage.ErrNotFound)
 }
 
 // noteRead records when an owner that this review uses was read.
@@ -154,10 +172,16 @@ func (r *Reader) getCached(ref lineage.Ref) (*lineage.Object, bool) {
 		}
 		return release, release != nil
 	}
+
 	if ref.GroupKind == lineage.HelmRelease {
 		release, ok := r.releases.Release(ref.Namespace, ref.Name)
-		return release, ok && (ref.UID == "" || ref.UID == release.UID) && !isForeign(ref, release)
+		if !ok {
+			return nil, false
+		}
+		sameUID := ref.UID == "" || ref.UID == release.UID
+		return release, sameUID && !isForeign(ref, release)
 	}
+
 	found, ok := r.cache.get(ref)
 	return found.object, ok
 }
@@ -172,26 +196,30 @@ func (l liveGetter) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, 
 	if err := validateRef(ref); err != nil {
 		return nil, err
 	}
+
 	r := l.reads
-	if own, ok := r.getFresh(ref); ok {
-		return own.object, own.err
+	if fresh, ok := r.getFresh(ref); ok {
+		return fresh.object, fresh.err
 	}
+
 	// Another review may have read it since this one began.
 	if fresh, ok := r.reader.cache.get(ref); ok && fresh.begun.After(r.began) {
 		r.storeFresh(ref, fresh)
 		return fresh.object, nil
 	}
+
 	key := flightKey{requester: r.namespace, live: true, objectKey: objectKeyOf(ref)}
 	return r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
 		return r.reader.readLive(ctx, r.namespace, ref), nil
 	})
 }
 
+// getFresh returns the result that storeFresh saved for the object, if any.
 func (r *Reads) getFresh(ref lineage.Ref) (readResult, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	own, ok := r.fresh[objectKeyOf(ref)]
-	return own, ok
+	read, ok := r.fresh[objectKeyOf(ref)]
+	return read, ok
 }
 
 // storeFresh saves the result for this review if the read began after the review did.
@@ -217,9 +245,13 @@ func (r *Reads) readShared(ctx context.Context, ref lineage.Ref, key flightKey, 
 	if err != nil {
 		return nil, wrapReadError(ref, err)
 	}
+
 	r.storeFresh(ref, read)
 	r.noteRead(read)
-	if errors.Is(read.err, lineage.ErrNotFound) || read.object != nil && read.object.UID != ref.UID {
+
+	// Evict a cached owner that has been deleted, or replaced by another with the same name.
+	replaced := read.object != nil && read.object.UID != ref.UID
+	if replaced || errors.Is(read.err, lineage.ErrNotFound) {
 		r.reader.cache.remove(ref)
 	}
 	return read.object, read.err

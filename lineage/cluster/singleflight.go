@@ -44,16 +44,21 @@ type Group[K comparable, V any] struct {
 	queues map[K]*callQueue[V]
 }
 
-// callQueue is the state of one key. last is running, or began less than one interval ago. next
-// is the queued call, or nil if no caller is waiting for one.
-type callQueue[V any] struct{ last, next *call[V] }
+// callQueue is the state of one key. Group.mu guards it.
+type callQueue[V any] struct {
+	last *call[V] // is running, or began less than one interval ago
+	next *call[V] // is queued; nil if no caller has asked for a newer call
+}
 
+// call is one run of a function, whose result several callers share.
 type call[V any] struct {
-	ctx     context.Context
-	run     func(context.Context) (V, error)
+	ctx  context.Context
+	run  func(context.Context) (V, error)
+	done chan struct{} // closed when value and err are set
+
+	// Group.mu guards changes to these fields.
 	begun   Ticket
-	waiting int
-	done    chan struct{} // closed when value and err are set
+	waiting int // number of callers that have not given up
 	ended   bool
 	value   V
 	err     error
@@ -76,7 +81,8 @@ func (g *Group[K, V]) Do(ctx context.Context, key K, since Ticket, fn func(conte
 	select {
 	case <-c.done:
 	case <-ctx.Done():
-		if !g.leave(c) {
+		finished := g.leave(c)
+		if !finished {
 			var none V
 			return none, context.Cause(ctx)
 		}
@@ -84,25 +90,28 @@ func (g *Group[K, V]) Do(ctx context.Context, key K, since Ticket, fn func(conte
 	return c.value, c.err
 }
 
+// join returns the call that the caller must wait for. It starts or queues one if necessary.
 func (g *Group[K, V]) join(ctx context.Context, key K, since Ticket, fn func(context.Context) (V, error)) *call[V] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	l := g.queues[key]
+
+	queue := g.queues[key]
 	switch {
-	case l == nil:
-		l = &callQueue[V]{last: newCall(ctx, fn)}
-		g.queues[key] = l
-		g.start(key, l.last)
-		return l.last
-	case l.last.satisfies(since):
-		l.last.waiting++
-		return l.last
-	case l.next == nil:
-		l.next = newCall(ctx, fn)
-		return l.next
+	case queue == nil:
+		queue = &callQueue[V]{last: newCall(ctx, fn)}
+		g.queues[key] = queue
+		g.start(key, queue.last)
+		return queue.last
+	case queue.last.satisfies(since):
+		queue.last.waiting++
+		return queue.last
+	case queue.next == nil:
+		queue.next = newCall(ctx, fn)
+		return queue.next
+	default:
+		queue.next.waiting++
+		return queue.next
 	}
-	l.next.waiting++
-	return l.next
 }
 
 func newCall[V any](ctx context.Context, fn func(context.Context) (V, error)) *call[V] {
@@ -119,7 +128,7 @@ func (c *call[V]) satisfies(since Ticket) bool {
 }
 
 // leave removes a waiting caller. It reports whether the call has already finished.
-func (g *Group[K, V]) leave(c *call[V]) (answered bool) {
+func (g *Group[K, V]) leave(c *call[V]) (finished bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	c.waiting--
@@ -133,19 +142,22 @@ func (g *Group[K, V]) start(key K, c *call[V]) {
 	go g.execute(key, c)
 }
 
+// execute runs a call and publishes its result. It then starts the next call, once the interval has passed.
 func (g *Group[K, V]) execute(key K, c *call[V]) {
 	ctx, cancel := context.WithTimeout(c.ctx, g.Timeout)
 	value, err := runWithRecover(ctx, c.run)
 	cancel()
 
 	g.mu.Lock()
-	c.value, c.err, c.ended = value, err, true
+	c.value, c.err = value, err
+	c.ended = true
 	close(c.done)
 	g.mu.Unlock()
 
 	took := time.Since(c.begun.at)
-	if rest := max(g.Pace, time.Duration(g.PaceFactor)*took) - took; rest > 0 {
-		time.AfterFunc(rest, func() { g.startNext(key) })
+	interval := max(g.Pace, time.Duration(g.PaceFactor)*took)
+	if interval > took {
+		time.AfterFunc(interval-took, func() { g.startNext(key) })
 		return
 	}
 	g.startNext(key)
@@ -155,13 +167,16 @@ func (g *Group[K, V]) execute(key K, c *call[V]) {
 func (g *Group[K, V]) startNext(key K) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	l := g.queues[key]
-	if l.next == nil || l.next.waiting == 0 {
+
+	queue := g.queues[key]
+	if queue.next == nil || queue.next.waiting == 0 {
 		delete(g.queues, key)
 		return
 	}
-	l.last, l.next = l.next, nil
-	g.start(key, l.last)
+
+	queue.last = queue.next
+	queue.next = nil
+	g.start(key, queue.last)
 }
 
 // runWithRecover converts a panic to an error. The call runs in its own goroutine, where the HTTP
