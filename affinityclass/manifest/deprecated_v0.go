@@ -18,6 +18,7 @@ func (r *Reader) Next() (Document, error) {
 		r.next = &nextState{}
 	}
 	state := r.next
+
 	for len(state.queue) == 0 && state.err == nil {
 		text, err := r.NextText()
 		if err == nil {
@@ -28,6 +29,7 @@ func (r *Reader) Next() (Document, error) {
 	if len(state.queue) == 0 {
 		return Document{}, state.err
 	}
+
 	document := state.queue[0]
 	state.queue = state.queue[1:]
 	state.count++

@@ -26,30 +26,36 @@ func IsForeign(in io.Reader) (bool, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return false, err
 	}
+
+	// Most manifests are recognized from their start, without parsing.
 	if countObjectFields(topLevelField, start) >= minObjectFields && !toolVersionLine.Match(start) {
 		return false, nil
 	}
-	split, foreign := newSplitter(text), false
+
+	split := newSplitter(text)
+	hasDocument := false
 	for {
 		piece, err := split.next()
 		switch {
 		case errors.Is(err, io.EOF):
-			return foreign, nil
+			return hasDocument, nil
 		case errors.Is(err, ErrTooLarge):
 			return countObjectFields(anyField, start) < minObjectFields, nil
-		case piece.list != nil || err != nil && split.list != nil:
+		case piece.list != nil: // a large List
+			return false, nil
+		case err != nil && split.list != nil: // a mistake in a large List, which reading it reports
 			return false, nil
 		case err != nil:
 			return false, err
 		case looksLikeObject(piece.text):
 			return false, nil
 		}
-		foreign = true
+		hasDocument = true
 	}
 }
 
 const (
-	sniffBytes      = 4 << 10 // most manifests are recognized from this much text, without parsing
+	sniffBytes      = 4 << 10 // how much text is searched for field names before parsing
 	minObjectFields = 2
 	objectFields    = `(?i:(apiVersion|kind|metadata|spec|items))`
 	// toolVersion matches a version other than v1 without an API group, and Skaffold's versions.
@@ -73,16 +79,21 @@ func countObjectFields(pattern *regexp.Regexp, text []byte) int {
 	return len(names)
 }
 
+// looksLikeObject reports whether a document has minObjectFields of the top-level fields of an object.
 func looksLikeObject(text []byte) bool {
 	values, _, err := parseValues(text, 1)
 	if err != nil {
 		return countObjectFields(anyField, text) >= minObjectFields
 	}
+
 	for _, value := range values {
 		fields, _ := bounded.Fields(value.json)
-		if fields["spec"] == nil && fields["items"] == nil && toolVersionValue.Match(fields["apiVersion"]) {
+		isToolConfig := fields["spec"] == nil && fields["items"] == nil && toolVersionValue.Match(fields["apiVersion"])
+		if isToolConfig {
 			continue
 		}
+
+		// Write the names as YAML keys, so that the same pattern applies as to unparsed text.
 		var names bytes.Buffer
 		for name := range fields {
 			names.WriteString(name + ":\n")

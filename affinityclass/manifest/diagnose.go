@@ -35,28 +35,38 @@ func diagnoseYAML(text []byte, parseErr error) (int, error) {
 	if line, cause := findToolOutput(text); cause != nil {
 		return line, cause
 	}
+
 	lines := slices.Collect(bytes.Lines(text))
 	at = firstFailingLine(lines, at, err.Error())
 	if at >= len(lines) {
 		return at, err
 	}
-	line := lines[at]
-	switch indent := line[:len(line)-len(bytes.TrimLeft(line, " \t"))]; {
-	case bytes.ContainsRune(indent, '\t') && !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")):
-		err = errors.New("the line is indented with a tab; YAML allows only spaces")
-	case bytes.HasPrefix(line, []byte("<<<<<<< ")):
-		err = errors.New("the file has an unresolved merge conflict")
-	case bytes.Contains(line, []byte("{{")):
-		err = errors.New("the line contains a template expression ({{); render the template first")
-	case bytes.HasPrefix(line, []byte("```")):
-		err = errors.New("the line is a Markdown code fence; remove it")
-	}
-	for i := max(0, at-1); i <= at; i++ { // a key followed by one fails only at the next key
+
+	// A key that a no-break space follows fails only at the next key, so check the previous line too.
+	for i := max(0, at-1); i <= at; i++ {
 		if bytes.ContainsRune(lines[i], '\u00a0') {
 			return i, errors.New("the line contains a no-break space (U+00A0); use ordinary spaces")
 		}
 	}
-	return at, err
+	return at, cmp.Or(explainLine(lines[at], text), err)
+}
+
+// explainLine returns the cause of a syntax error in a line of text, or nil if it is not a common mistake.
+func explainLine(line, text []byte) error {
+	indent := line[:len(line)-len(bytes.TrimLeft(line, " \t"))]
+	isJSON := bytes.HasPrefix(bytes.TrimSpace(text), []byte("{"))
+	switch {
+	case bytes.ContainsRune(indent, '\t') && !isJSON:
+		return errors.New("the line is indented with a tab; YAML allows only spaces")
+	case bytes.HasPrefix(line, []byte("<<<<<<< ")):
+		return errors.New("the file has an unresolved merge conflict")
+	case bytes.Contains(line, []byte("{{")):
+		return errors.New("the line contains a template expression ({{); render the template first")
+	case bytes.HasPrefix(line, []byte("```")):
+		return errors.New("the line is a Markdown code fence; remove it")
+	default:
+		return nil
+	}
 }
 
 // firstFailingLine returns the first line at which the text so far fails with the message. The parser
@@ -66,12 +76,15 @@ func firstFailingLine(lines [][]byte, reported int, message string) int {
 	if strings.Contains(message, "expected ','") || strings.Contains(message, "expected node content") {
 		from = reported // any text that ends inside brackets fails in this way
 	}
+
+	// Binary search for the shortest prefix of the text that fails in the same way.
 	found := from + sort.Search(len(lines)-from, func(n int) bool {
 		_, _, err := convertYAML(bytes.Join(lines[:from+n+1], nil))
-		if err != nil {
-			_, err = splitYAMLError(err)
+		if err == nil {
+			return false
 		}
-		return err != nil && err.Error() == message
+		_, cause := splitYAMLError(err)
+		return cause.Error() == message
 	})
 	if found == len(lines) {
 		return reported
@@ -118,26 +131,24 @@ type origin struct {
 // WrapError returns err as an *Error at the position of the object, unless it already is one. If err
 // reports a value of the wrong type, the result has the line of that value.
 func (d *Document) WrapError(err error) error {
-	if where := (*Error)(nil); errors.As(err, &where) {
+	if _, ok := errors.AsType[*Error](err); ok {
 		return err
 	}
+
 	located := &Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
 	bad, found := findMistypedValue(d.JSON, err)
 	if !found {
 		return located
 	}
-	path, written := formatPath(bad.path), bad.text
+
+	// Prefer the value as the author wrote it: YAML's "yes" has become true in the JSON.
+	written := bad.text
 	if node := d.findNode(bad.path); node != nil {
-		located.Line, written = d.origin.line+node.Line-1, cmp.Or(node.Value, written)
+		located.Line = d.origin.line + node.Line - 1
+		written = cmp.Or(node.Value, written)
 	}
-	written = bounded.Shorten(written, 64)
-	switch {
-	case bad.wantString && (bad.kind == 't' || bad.kind == 'f'):
-		located.Err = explainedError{fmt.Sprintf("%s must be a string, but %s without quotes is a boolean; write %q", path, written, written), err}
-	case bad.wantString && bad.kind == '0':
-		located.Err = explainedError{fmt.Sprintf("%s must be a string, but %s without quotes is a number; write %q", path, written, written), err}
-	case bad.kind == '"' && strings.Contains(written, "${"):
-		located.Err = explainedError{fmt.Sprintf("%s is %q, but it must not be a string; substitute variables first", path, written), err}
+	if message := bad.explain(bounded.Shorten(written, 64)); message != "" {
+		located.Err = explainedError{message, err}
 	}
 	return located
 }
@@ -159,40 +170,80 @@ type mistypedValue struct {
 	wantString bool
 }
 
+// explain returns a message for a common mistake with quotes or variables, or "" for any other.
+func (v mistypedValue) explain(written string) string {
+	// A jsontext.Kind is the first character of a token, with '0' for every number.
+	isBoolean := v.kind == 't' || v.kind == 'f'
+	isNumber := v.kind == '0'
+	isString := v.kind == '"'
+
+	path := formatPath(v.path)
+	switch {
+	case v.wantString && isBoolean:
+		return fmt.Sprintf("%s must be a string, but %s without quotes is a boolean; write %q", path, written, written)
+	case v.wantString && isNumber:
+		return fmt.Sprintf("%s must be a string, but %s without quotes is a number; write %q", path, written, written)
+	case isString && strings.Contains(written, "${"):
+		return fmt.Sprintf("%s is %q, but it must not be a string; substitute variables first", path, written)
+	default:
+		return ""
+	}
+}
+
 // findMistypedValue finds the value in object that a decoding error is about. The decoder may have
 // been given only a part of the object, so positions in the error are matched, not trusted.
-func findMistypedValue(object []byte, err error) (bad mistypedValue, found bool) {
-	var matches func(at jsontext.Pointer, kind jsontext.Kind, end int64) bool
-	var want reflect.Type
-	if e, ok := errors.AsType[*json.SemanticError](err); ok && e.JSONPointer != "" {
-		want = e.GoType
-		matches = func(at jsontext.Pointer, kind jsontext.Kind, _ int64) bool {
-			return kind == e.JSONKind && strings.HasSuffix(string(at), string(e.JSONPointer))
-		}
-	} else if e, ok := errors.AsType[*stdjson.UnmarshalTypeError](err); ok {
-		want = e.Type
-		field := "/" + e.Field[strings.LastIndexByte(e.Field, '.')+1:]
-		matches = func(at jsontext.Pointer, _ jsontext.Kind, end int64) bool {
-			return end == e.Offset && strings.Contains(string(at), field)
-		}
-	}
+func findMistypedValue(object []byte, err error) (mistypedValue, bool) {
+	want, matches := parseTypeError(err)
 	if want == nil || len(object) > maxDiagnosedBytes {
-		return bad, false
+		return mistypedValue{}, false
 	}
+
 	decoder := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true))
 	for decoder.StackDepth() < maxDiagnosedDepth {
 		token, err := decoder.ReadToken()
 		if err != nil {
 			break
 		}
-		if parent, length := decoder.StackIndex(decoder.StackDepth()); parent == '{' && length%2 == 1 {
-			continue // a field name
+
+		// In an object, names and values alternate.
+		parent, tokensRead := decoder.StackIndex(decoder.StackDepth())
+		isFieldName := parent == '{' && tokensRead%2 == 1
+		if isFieldName {
+			continue
 		}
-		if at := decoder.StackPointer(); matches(at, token.Kind(), decoder.InputOffset()) {
-			return mistypedValue{slices.Collect(at.Tokens()), token.Kind(), token.String(), want.Kind() == reflect.String}, true
+
+		at := decoder.StackPointer()
+		if matches(at, token.Kind(), decoder.InputOffset()) {
+			return mistypedValue{
+				path:       slices.Collect(at.Tokens()),
+				kind:       token.Kind(),
+				text:       token.String(),
+				wantString: want.Kind() == reflect.String,
+			}, true
 		}
 	}
-	return bad, false
+	return mistypedValue{}, false
+}
+
+// tokenMatcher reports whether a token, given by its path, kind and end offset, is the one that an error is about.
+type tokenMatcher func(at jsontext.Pointer, kind jsontext.Kind, end int64) bool
+
+// parseTypeError returns the Go type that a JSON decoder wanted, and a matcher for the token that it found
+// instead. The type is nil if err is not a type error of one of the two decoders in use.
+func parseTypeError(err error) (reflect.Type, tokenMatcher) {
+	if e, ok := errors.AsType[*json.SemanticError](err); ok && e.JSONPointer != "" {
+		return e.GoType, func(at jsontext.Pointer, kind jsontext.Kind, _ int64) bool {
+			return kind == e.JSONKind && strings.HasSuffix(string(at), string(e.JSONPointer))
+		}
+	}
+
+	if e, ok := errors.AsType[*stdjson.UnmarshalTypeError](err); ok {
+		field := "/" + e.Field[strings.LastIndexByte(e.Field, '.')+1:]
+		return e.Type, func(at jsontext.Pointer, _ jsontext.Kind, end int64) bool {
+			return end == e.Offset && strings.Contains(string(at), field)
+		}
+	}
+	return nil, nil
 }
 
 // maxDiagnosedDepth ends the search in deeply nested input, where each step is expensive.
@@ -213,18 +264,25 @@ func formatPath(steps []string) string {
 
 // findNode returns the YAML node at a path in the object, or nil if it is not in the original text.
 func (d *Document) findNode(path []string) *yaml.Node {
-	var root yaml.Node
-	if len(d.origin.text) > maxDiagnosedBytes || yaml.Unmarshal(d.origin.text, &root) != nil || len(root.Content) == 0 {
+	if len(d.origin.text) > maxDiagnosedBytes {
 		return nil
 	}
-	node := root.Content[0]
+	node := parseYAMLNode(d.origin.text)
+	if node == nil {
+		return nil
+	}
+
+	// If the text is a List, continue in the item that starts at the object's line.
 	if items := childNode(node, "items"); items != nil {
-		if at := slices.IndexFunc(items.Content, func(item *yaml.Node) bool { return d.origin.line+item.Line-1 == d.Line }); at >= 0 {
+		at := slices.IndexFunc(items.Content, func(item *yaml.Node) bool { return d.origin.line+item.Line-1 == d.Line })
+		if at >= 0 {
 			node = items.Content[at]
 		}
 	}
+
 	for _, step := range path {
-		if node = childNode(node, step); node == nil {
+		node = childNode(node, step)
+		if node == nil {
 			return nil
 		}
 	}

@@ -97,6 +97,7 @@ type header struct {
 	} `json:"metadata"`
 	Items stdjson.RawMessage `json:"items"` // of a list
 
+	// The largest fields are declared with a type that skips their values.
 	Spec   bounded.Unread `json:"spec"`
 	Status bounded.Unread `json:"status"`
 	Data   bounded.Unread `json:"data"`
@@ -124,18 +125,27 @@ func (d *Document) applyHeader(h *header, namespace string) error {
 	case h.Kind == "":
 		return d.WrapError(ErrNoKind)
 	}
-	d.APIVersion, d.GenerateName = h.APIVersion, h.Metadata.GenerateName
+
+	d.APIVersion = h.APIVersion
+	d.GenerateName = h.Metadata.GenerateName
 	d.Object = &lineage.Object{
-		GroupKind: schema.GroupKind{Group: gv.Group, Kind: h.Kind},
-		Namespace: h.Metadata.Namespace, Name: h.Metadata.Name, UID: h.Metadata.UID,
-		Labels: h.Metadata.Labels, Annotations: h.Metadata.Annotations, Owners: h.Metadata.OwnerReferences,
+		GroupKind:   schema.GroupKind{Group: gv.Group, Kind: h.Kind},
+		Namespace:   h.Metadata.Namespace,
+		Name:        h.Metadata.Name,
+		UID:         h.Metadata.UID,
+		Labels:      h.Metadata.Labels,
+		Annotations: h.Metadata.Annotations,
+		Owners:      h.Metadata.OwnerReferences,
 	}
+
 	if d.Object.Namespace == "" && namespace != "" && !isKnownClusterScoped(d.Object.GroupKind) {
-		d.Object.Namespace, d.Defaulted = namespace, true
+		d.Object.Namespace = namespace
+		d.Defaulted = true
 	}
 	return d.readRelease()
 }
 
+// readRelease sets Object.Release if the object is a HelmRelease.
 func (d *Document) readRelease() error {
 	if d.Object.GroupKind != lineage.HelmRelease {
 		return nil
@@ -160,8 +170,10 @@ func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, 
 	if err != nil {
 		return nil, d.WrapError(err)
 	}
+
 	if h.APIVersion == "" && h.Kind == "" && h.Metadata.Name != "" {
 		h.APIVersion, h.Kind = kind.ToAPIVersionAndKind()
+		// Insert the two fields after the opening brace.
 		d.JSON = fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, h.APIVersion, h.Kind, text[1:])
 	}
 	return d, d.applyHeader(h, "")

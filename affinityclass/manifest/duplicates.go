@@ -23,12 +23,18 @@ const maxYAMLValues = 3 << 20
 // occurrence wins. A key that overrides one merged with "<<" is not a duplicate.
 func convertYAML(text []byte) (unique []byte, duplicates []string, err error) {
 	if len(text) > maxYAMLValues && bounded.YAMLValues(text) > maxYAMLValues {
-		return nil, nil, explainedError{fmt.Sprintf("the object has more than %d values; the API server accepts at most 3 MiB", maxYAMLValues), ErrTooLarge}
+		message := fmt.Sprintf("the object has more than %d values; the API server accepts at most 3 MiB", maxYAMLValues)
+		return nil, nil, explainedError{message, ErrTooLarge}
 	}
-	if unique, err = bounded.YAMLToJSONStrict(text); err == nil {
+
+	unique, err = bounded.YAMLToJSONStrict(text)
+	if err == nil {
 		return unique, nil, nil
 	}
-	if unique, err = bounded.YAMLToJSON(text); err != nil {
+
+	// The strict conversion also fails on duplicate keys. If the lenient one succeeds, find them.
+	unique, err = bounded.YAMLToJSON(text)
+	if err != nil {
 		return nil, nil, err
 	}
 	var root yaml.Node
@@ -47,7 +53,7 @@ func duplicateKeys(node *yaml.Node, path string) (duplicates []string) {
 			duplicates = duplicateKeys(child, "")
 		case node.Kind == yaml.SequenceNode:
 			duplicates = append(duplicates, duplicateKeys(child, fmt.Sprintf("%s[%d]", path, i))...)
-		case i%2 == 1:
+		case i%2 == 1: // a value; in a mapping, keys and values alternate
 			name := node.Content[i-1].Value
 			at := strings.TrimPrefix(path+"."+name, ".")
 			if seen[name] {
@@ -62,14 +68,16 @@ func duplicateKeys(node *yaml.Node, path string) (duplicates []string) {
 
 // dedupeJSON removes duplicate fields from a JSON value, keeping the last, and returns their paths.
 func dedupeJSON(text []byte) (unique []byte, duplicates []string, err error) {
-	if jsontext.Value(text).IsValid() {
+	if jsontext.Value(text).IsValid() { // this includes a check for duplicate names
 		return text, nil, nil
 	}
+
 	var content any
 	strict, err := kjson.UnmarshalStrict(text, &content, kjson.DisallowDuplicateFields)
 	if len(strict) == 0 || err != nil {
 		return text, nil, err
 	}
+
 	for _, each := range strict {
 		var field kjson.FieldError
 		if errors.As(each, &field) {

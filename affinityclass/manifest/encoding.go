@@ -25,23 +25,39 @@ var errUTF32 = errors.New("the file is encoded as UTF-32; save it as UTF-8 or UT
 
 func (r *textReader) Read(p []byte) (int, error) {
 	if r.decoded == nil {
-		buffered := bufio.NewReaderSize(r.in, 64<<10)
-		start, err := buffered.Peek(4)
-		if err != nil && !errors.Is(err, io.EOF) {
+		decoded, err := newDecodingReader(r.in)
+		if err != nil {
 			return 0, err
 		}
-		encoding := unicode.UTF8
-		switch {
-		case bytes.HasPrefix(start, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(start, []byte("\x00\x00\xfe\xff")):
-			return 0, errUTF32
-		case len(start) == 4 && start[0] != 0 && start[1] == 0 && start[3] == 0:
-			encoding = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-		case len(start) == 4 && start[0] == 0 && start[1] != 0 && start[2] == 0:
-			encoding = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-		}
-		r.decoded = lineEndReader{bufio.NewReader(transform.NewReader(buffered, unicode.BOMOverride(encoding.NewDecoder())))}
+		r.decoded = decoded
 	}
 	return r.decoded.Read(p)
+}
+
+// newDecodingReader detects the encoding from the first four bytes of in, and returns a reader that converts it.
+func newDecodingReader(in io.Reader) (io.Reader, error) {
+	buffered := bufio.NewReaderSize(in, 64<<10)
+	start, err := buffered.Peek(4)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+
+	isUTF32 := bytes.HasPrefix(start, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(start, []byte("\x00\x00\xfe\xff"))
+	if isUTF32 {
+		return nil, errUTF32
+	}
+
+	// A manifest starts with ASCII characters, so in UTF-16 every second byte is zero.
+	encoding := unicode.UTF8
+	switch {
+	case len(start) == 4 && start[0] != 0 && start[1] == 0 && start[3] == 0:
+		encoding = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	case len(start) == 4 && start[0] == 0 && start[1] != 0 && start[2] == 0:
+		encoding = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	}
+
+	decoder := unicode.BOMOverride(encoding.NewDecoder()) // a byte order mark takes precedence
+	return lineEndReader{bufio.NewReader(transform.NewReader(buffered, decoder))}, nil
 }
 
 // lineEndReader replaces each CR that no LF follows with LF.
@@ -49,14 +65,17 @@ type lineEndReader struct{ in *bufio.Reader }
 
 func (r lineEndReader) Read(p []byte) (int, error) {
 	n, err := r.in.Read(p)
-	for rest := p[:n]; ; {
+
+	rest := p[:n]
+	for {
 		at := bytes.IndexByte(rest, '\r')
 		if at < 0 {
 			return n, err
 		}
+
 		next := rest[at+1:]
 		if len(next) == 0 && err == nil {
-			next, err = r.in.Peek(1)
+			next, err = r.in.Peek(1) // the CR is the last byte read, and an LF may follow
 		}
 		if len(next) == 0 || next[0] != '\n' {
 			rest[at] = '\n'

@@ -40,14 +40,20 @@ var _ lineage.Getter = (*Index)(nil)
 
 // NewIndex indexes the documents of any number of files.
 func NewIndex(documents ...Document) *Index {
-	x := &Index{objects: map[objectKey][]*lineage.Object{}, kinds: map[schema.GroupKind]bool{}, releases: map[string][]*lineage.Object{}}
+	x := &Index{
+		objects:  map[objectKey][]*lineage.Object{},
+		kinds:    map[schema.GroupKind]bool{},
+		releases: map[string][]*lineage.Object{},
+	}
 	for i := range documents {
 		object := documents[i].Object
 		x.add(object)
+
+		// An object that got the default namespace may in fact be cluster-scoped, so index it both ways.
 		if documents[i].Defaulted && !isKnownNamespaced(object.GroupKind) {
-			perhaps := *object
-			perhaps.Namespace = ""
-			x.add(&perhaps)
+			clusterScoped := *object
+			clusterScoped.Namespace = ""
+			x.add(&clusterScoped)
 		}
 	}
 	return x
@@ -65,22 +71,23 @@ func (x *Index) add(object *lineage.Object) {
 // Get returns the referenced object. If several have the same name, it returns the one with the
 // requested UID, or else the last, as if the files had been applied in order.
 func (x *Index) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	found := x.objects[objectKey{ref.GroupKind, ref.Namespace, ref.Name}]
-	if ref.Application != (lineage.Application{}) {
-		found = nil
-		if release := ref.Application.Release(x.releases[ref.Namespace]); release != nil {
-			return release, nil
-		}
+	var found []*lineage.Object
+	if ref.Application == (lineage.Application{}) {
+		found = x.objects[objectKey{ref.GroupKind, ref.Namespace, ref.Name}]
+	} else if release := ref.Application.Release(x.releases[ref.Namespace]); release != nil {
+		return release, nil
 	}
 	if len(found) == 0 && !isKnownNamespaced(ref.GroupKind) {
 		found = x.objects[objectKey{ref.GroupKind, "", ref.Name}]
 	}
+
 	switch {
 	case len(found) == 0 && !x.kinds[ref.GroupKind]:
 		return nil, fmt.Errorf("read owner %s: %w", ref, ErrNoneOfKind)
 	case len(found) == 0:
 		return nil, fmt.Errorf("read owner %s from files: %w", ref, lineage.ErrNotFound)
 	}
+
 	for _, object := range found {
 		if ref.UID != "" && object.UID == ref.UID {
 			return object, nil

@@ -45,10 +45,19 @@ func childNode(node *yaml.Node, step string) *yaml.Node {
 // LineOf returns the line in the file of the value at a path, or of its deepest existing parent.
 // The text must hold a single object.
 func (t Text) LineOf(path string) int {
-	var root yaml.Node
-	if yaml.Unmarshal(t.text, &root) != nil || len(root.Content) == 0 {
+	root := parseYAMLNode(t.text)
+	if root == nil {
 		return t.line
 	}
-	node, _ := Find(root.Content[0], path)
+	node, _ := Find(root, path)
 	return t.line + node.Line - 1
+}
+
+// parseYAMLNode returns the top-level node of a YAML document, or nil if the text is empty or invalid.
+func parseYAMLNode(text []byte) *yaml.Node {
+	var document yaml.Node
+	if err := yaml.Unmarshal(text, &document); err != nil || len(document.Content) == 0 {
+		return nil
+	}
+	return document.Content[0]
 }

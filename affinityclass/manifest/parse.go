@@ -19,7 +19,7 @@ import (
 type rawValue struct {
 	json   []byte
 	origin origin
-	line   int
+	line   int                // its first line
 	end    int                // its last line; 0 within a List
 	lines  func() map[int]int // returns the first line of each List item; nil within a List
 	// The type that an item inherits from a typed List.
@@ -29,22 +29,32 @@ type rawValue struct {
 }
 
 // parseValues parses text as a sequence of JSON values or, failing that, as one YAML document. A YAML
-// flow mapping also starts with a brace. line is the first line of text, and at is the line of the error.
-func parseValues(text []byte, line int) (found []rawValue, at int, err error) {
-	if trimmed := bytes.TrimSpace(text); len(trimmed) > 0 && trimmed[0] == '{' {
-		found, at, err := parseJSONValues(text, line)
-		if err == nil {
-			return found, 0, nil
-		}
-		if len(found) > 0 {
-			return nil, at, err
-		}
-		if jsonStart.Match(trimmed) && at > 0 {
-			if _, _, yamlErr := convertYAML(text); yamlErr != nil {
-				return nil, at, err // the JSON parser gives the more precise line
-			}
+// flow mapping also starts with a brace. line is the first line of text.
+func parseValues(text []byte, line int) (values []rawValue, errLine int, err error) {
+	trimmed := bytes.TrimSpace(text)
+	if !bytes.HasPrefix(trimmed, []byte("{")) {
+		return parseYAMLValue(text, line)
+	}
+
+	values, errLine, err = parseJSONValues(text, line)
+	if err == nil {
+		return values, 0, nil
+	}
+	if len(values) > 0 {
+		return nil, errLine, err // the text began as JSON, so the rest must be JSON too
+	}
+
+	// If the text looks like JSON and is not valid YAML either, the JSON parser gives the more precise line.
+	if jsonStart.Match(trimmed) && errLine > 0 {
+		if _, _, yamlErr := convertYAML(text); yamlErr != nil {
+			return nil, errLine, err
 		}
 	}
+	return parseYAMLValue(text, line)
+}
+
+// parseYAMLValue is parseValues for one YAML document.
+func parseYAMLValue(text []byte, line int) (values []rawValue, errLine int, err error) {
 	converted, duplicates, err := convertYAML(text)
 	if errors.Is(err, ErrTooLarge) {
 		return nil, line, err
@@ -53,11 +63,18 @@ func parseValues(text []byte, line int) (found []rawValue, at int, err error) {
 		err = checkTrailingContent(text)
 	}
 	if err != nil {
-		at, err = diagnoseYAML(text, err)
-		return nil, line + at, err
+		offset, cause := diagnoseYAML(text, err)
+		return nil, line + offset, cause
 	}
-	lines := func() map[int]int { return yamlItemLines(text, line) }
-	return []rawValue{{json: converted, origin: origin{text, line}, line: line + firstLine(text), end: line + lastLine(text), lines: lines, duplicates: duplicates}}, 0, nil
+
+	return []rawValue{{
+		json:       converted,
+		origin:     origin{text, line},
+		line:       line + firstLine(text),
+		end:        line + lastLine(text),
+		lines:      func() map[int]int { return yamlItemLines(text, line) },
+		duplicates: duplicates,
+	}}, 0, nil
 }
 
 // jsonStart matches text that is more likely JSON than a YAML flow mapping.
@@ -72,23 +89,34 @@ func mayHaveTrailingContent(text, converted []byte) bool {
 	if converted[0] != '{' || hasUnusualLineBreak(text) {
 		return true
 	}
-	rootIndent := -1
+
+	rootIndent := -1 // the indentation of the first key, once it is found
 	for line := range bytes.Lines(text) {
+		if line[0] == '%' || isMarker(line, "...") {
+			return true
+		}
 		content := bytes.TrimLeft(line, " ")
 		indent := len(line) - len(content)
-		switch {
-		case line[0] == '%' || isMarker(line, "..."):
-			return true
-		case rootIndent >= 0 && (isMarker(line, "---") || indent < rootIndent && len(bytes.TrimRight(content, "\r\n")) > 0):
-			return true
-		case rootIndent < 0 && hasContent(line):
-			if first := content[0]; (first < 'a' || first > 'z') && (first < 'A' || first > 'Z') {
+
+		if rootIndent >= 0 {
+			outdented := indent < rootIndent && len(bytes.TrimRight(content, "\r\n")) > 0
+			if outdented || isMarker(line, "---") {
+				return true
+			}
+		} else if hasContent(line) {
+			if !isASCIILetter(content[0]) {
 				return true // not a plain key, so possibly not a block mapping
 			}
 			rootIndent = indent
 		}
 	}
 	return rootIndent < 0
+}
+
+func isASCIILetter(b byte) bool {
+	isLower := 'a' <= b && b <= 'z'
+	isUpper := 'A' <= b && b <= 'Z'
+	return isLower || isUpper
 }
 
 // hasUnusualLineBreak reports whether text has a YAML line break other than \n or \r\n.
@@ -103,6 +131,7 @@ func checkTrailingContent(text []byte) error {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	err := decoder.Decode(&yaml.Node{})
 	if err == nil {
+		// A second value must not exist, so the only good result is io.EOF.
 		err = cmp.Or(decoder.Decode(&yaml.Node{}), errors.New("unexpected second YAML document; put each --- on its own line"))
 	}
 	if errors.Is(err, io.EOF) {
@@ -111,40 +140,62 @@ func checkTrailingContent(text []byte) error {
 	return err
 }
 
-func parseJSONValues(text []byte, line int) (found []rawValue, at int, err error) {
-	if text[0] == '{' && text[len(text)-1] == '}' && jsontext.Value(text).IsValid() { // as an item of a List usually is
-		lines := func() map[int]int { return jsonItemLines(text, line) }
-		return []rawValue{{json: text, origin: origin{text, line}, line: line, end: line + lastLine(text), lines: lines}}, 0, nil
+// parseJSONValues is parseValues for a sequence of JSON values. On an error, it also returns the values before it.
+func parseJSONValues(text []byte, line int) (values []rawValue, errLine int, err error) {
+	// The fast path is for one object without duplicate fields, as an item of a List usually is.
+	if text[0] == '{' && text[len(text)-1] == '}' && jsontext.Value(text).IsValid() {
+		return []rawValue{newJSONValue(text, line)}, 0, nil
 	}
+
 	decoder := json.NewDecoder(bytes.NewReader(text))
-	counted := 0 // line is the line of this offset
+	previousStart := 0
 	for {
 		start := skipSeparators(text, int(decoder.InputOffset()))
 		if start < len(text) && text[start] == '#' {
 			// A comment after a value: the text is YAML.
 			return nil, 0, errors.New("not JSON")
 		}
+
 		var raw json.RawMessage
 		err := decoder.Decode(&raw)
 		if errors.Is(err, io.EOF) {
-			return found, 0, nil
+			return values, 0, nil
 		}
-		line += bytes.Count(text[counted:start], []byte("\n"))
-		counted = start
-		at := line
+		line += bytes.Count(text[previousStart:start], []byte("\n"))
+		previousStart = start
 		if err != nil {
-			if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text[start:], new(json.RawMessage))); ok {
-				at += lastLine(text[start : start+int(syntax.Offset)])
-			}
-			return found, at, err
+			return values, line + syntaxErrorLine(text[start:]), err
 		}
-		end := at + bytes.Count(raw, []byte("\n"))
+
 		unique, duplicates, err := dedupeJSON(raw)
 		if err != nil {
-			return found, at, err
+			return values, line, err
 		}
-		found = append(found, rawValue{json: unique, origin: origin{raw, at}, line: at, end: end, lines: func() map[int]int { return jsonItemLines(raw, at) }, duplicates: duplicates})
+		value := newJSONValue(raw, line)
+		value.json = unique
+		value.duplicates = duplicates
+		values = append(values, value)
 	}
+}
+
+// newJSONValue returns the rawValue for the text of one JSON value that starts at line.
+func newJSONValue(text []byte, line int) rawValue {
+	return rawValue{
+		json:   text,
+		origin: origin{text, line},
+		line:   line,
+		end:    line + lastLine(text),
+		lines:  func() map[int]int { return jsonItemLines(text, line) },
+	}
+}
+
+// syntaxErrorLine returns the line index, from 0, of the first JSON syntax error in text, or 0 if there is none.
+func syntaxErrorLine(text []byte) int {
+	err := json.Unmarshal(text, new(json.RawMessage))
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return lastLine(text[:syntax.Offset])
+	}
+	return 0
 }
 
 // skipSeparators returns the offset of the next value at or after offset.
@@ -181,9 +232,10 @@ func splitYAMLError(err error) (int, error) {
 	if match == nil {
 		return 0, err
 	}
+
 	message := errors.New(err.Error()[len(match[0]):])
-	line, wrong := strconv.Atoi(match[1])
-	if wrong != nil || line < 1 {
+	line, parseErr := strconv.Atoi(match[1])
+	if parseErr != nil || line < 1 {
 		return 0, message
 	}
 	return line - 1, message
@@ -192,12 +244,14 @@ func splitYAMLError(err error) (int, error) {
 // yamlItemLines returns the first line of each item of a YAML List that starts at line. It parses the
 // text again, so it is called only for Lists.
 func yamlItemLines(text []byte, line int) map[int]int {
-	var root yaml.Node
-	if yaml.Unmarshal(text, &root) != nil || len(root.Content) == 0 {
+	root := parseYAMLNode(text)
+	if root == nil {
 		return nil
 	}
+
 	lines := map[int]int{}
-	for i, mapping := 0, root.Content[0].Content; i+1 < len(mapping); i += 2 {
+	mapping := root.Content // keys and values alternate
+	for i := 0; i+1 < len(mapping); i += 2 {
 		if mapping[i].Value != "items" {
 			continue
 		}

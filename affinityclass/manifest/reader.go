@@ -60,21 +60,25 @@ func Read(name string, in io.Reader, options ...Option) ([]Document, error) {
 // All iterates over the objects. It stops after yielding an error.
 func (r *Reader) All() iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
-		for before := 0; ; {
+		before := 0 // the number of objects in the earlier documents
+		for {
 			text, err := r.NextText()
 			if errors.Is(err, io.EOF) {
 				return
 			}
+
 			var found []Document
 			if err == nil {
 				found, err = text.Documents()
 			}
+
 			for _, document := range found {
 				document.Index += before
 				if !yield(document, nil) {
 					return
 				}
 			}
+
 			if err != nil {
 				yield(Document{}, NumberError(err, before))
 				return
@@ -85,47 +89,84 @@ func (r *Reader) All() iter.Seq2[Document, error] {
 }
 
 // add appends the object or, for a List, each of its items.
-func (r *textParser) add(s rawValue) error {
-	if bytes.Equal(bytes.TrimSpace(s.json), []byte("null")) {
-		return nil
+func (p *textParser) add(value rawValue) error {
+	if bytes.Equal(bytes.TrimSpace(value.json), []byte("null")) {
+		return nil // an empty document
 	}
-	document := Document{File: r.file, Index: len(r.found) + 1, Line: s.line, End: s.end, JSON: s.json, Twice: s.duplicates, origin: s.origin}
-	if s.depth == 0 && isApplicationArray(s.json) {
-		return r.addItems(document, rawValue{json: s.json, origin: s.origin, line: s.line, depth: 1})
+
+	document := Document{
+		File:   p.file,
+		Index:  len(p.found) + 1,
+		Line:   value.line,
+		End:    value.end,
+		JSON:   value.json,
+		Twice:  value.duplicates,
+		origin: value.origin,
 	}
-	if s.json[0] != '{' {
+	if value.depth == 0 && isApplicationArray(value.json) {
+		return p.addItems(document, rawValue{json: value.json, origin: value.origin, line: value.line, depth: 1})
+	}
+	if value.json[0] != '{' {
 		return document.WrapError(ErrNotAnObject)
 	}
-	h, err := decodeHeader(s.json)
+
+	h, err := document.readHeader(value)
 	if err != nil {
-		return document.WrapError(err)
+		return err
 	}
-	if h.Kind == "" && s.kind == "" {
-		if at, cause := findToolOutput(s.origin.text); cause != nil {
-			document.Line = s.origin.line + at
-			return document.WrapError(explainedError{cause.Error(), ErrNoAPIVersion})
-		}
-	}
-	if h.APIVersion == "" && h.Kind == "" && s.kind != "" {
-		h.APIVersion, h.Kind = s.apiVersion, s.kind
-		if err := document.inheritType(s); err != nil {
-			return err
-		}
-	}
-	if item, isList := itemKind(h.Kind); isList && (len(h.Items) > 0 || item == "") {
+
+	// A kind such as AllowList may be an ordinary object, so a typed List must have an items field.
+	item, hasListSuffix := itemKind(h.Kind)
+	isTypedList := hasListSuffix && len(h.Items) > 0
+	if h.Kind == "List" || isTypedList {
 		if h.Metadata.Continue != "" {
 			return document.WrapError(ErrPage)
 		}
-		return r.addItems(document, rawValue{json: h.Items, origin: s.origin, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, duplicates: s.duplicates, depth: s.depth + 1})
+		return p.addItems(document, rawValue{
+			json:       h.Items,
+			origin:     value.origin,
+			line:       value.line,
+			lines:      value.lines,
+			apiVersion: h.APIVersion,
+			kind:       item,
+			duplicates: value.duplicates,
+			depth:      value.depth + 1,
+		})
 	}
-	if bytes.IndexByte(h.Items, '{') >= 0 {
+
+	if bytes.IndexByte(h.Items, '{') >= 0 { // items holds an object
 		return document.WrapError(ErrNoList)
 	}
-	if err := document.applyHeader(h, r.namespace); err != nil {
+	if err := document.applyHeader(h, p.namespace); err != nil {
 		return err
 	}
-	r.found = append(r.found, document)
+	p.found = append(p.found, document)
 	return nil
+}
+
+// readHeader decodes the header of a value. An item of a typed List that has no type of its own gets that
+// of the List, in the header and in d.JSON.
+func (d *Document) readHeader(value rawValue) (*header, error) {
+	h, err := decodeHeader(value.json)
+	if err != nil {
+		return nil, d.WrapError(err)
+	}
+
+	// What a tool prints beside the manifests may parse as a mapping without a kind.
+	if h.Kind == "" && value.kind == "" {
+		if offset, cause := findToolOutput(value.origin.text); cause != nil {
+			d.Line = value.origin.line + offset
+			return nil, d.WrapError(explainedError{cause.Error(), ErrNoAPIVersion})
+		}
+	}
+
+	if h.APIVersion == "" && h.Kind == "" && value.kind != "" {
+		h.APIVersion, h.Kind = value.apiVersion, value.kind
+		if err := d.inheritType(value); err != nil {
+			return nil, err
+		}
+	}
+	return h, nil
 }
 
 // isApplicationArray reports whether a value is the output of argocd appset generate, which prints
@@ -134,7 +175,10 @@ func isApplicationArray(text []byte) bool {
 	var items []struct {
 		Kind string `json:"kind"`
 	}
-	return text[0] == '[' && stdjson.Unmarshal(text, &items) == nil && len(items) > 0 && items[0].Kind == "Application"
+	if text[0] != '[' || stdjson.Unmarshal(text, &items) != nil {
+		return false
+	}
+	return len(items) > 0 && items[0].Kind == "Application"
 }
 
 // These limits bound memory use: each nested List copies its contents, and each item gets a copy of
@@ -144,17 +188,18 @@ const (
 	maxTypeLength = 512 // apiVersion and kind together; real ones are shorter
 )
 
-// addItems appends the items of a List.
-func (r *textParser) addItems(document Document, s rawValue) error {
-	if s.depth > maxListDepth {
+// addItems appends the items of a List. list.json is the array of items, and document is the List, for errors.
+func (p *textParser) addItems(document Document, list rawValue) error {
+	if list.depth > maxListDepth {
 		return document.WrapError(fmt.Errorf("lists are nested more than %d levels deep", maxListDepth))
 	}
-	if slices.Contains(s.duplicates, "items") {
+	if slices.Contains(list.duplicates, "items") {
 		return document.WrapError(errDuplicateItems)
 	}
+
 	var items []stdjson.RawMessage
-	if len(s.json) > 0 {
-		err := stdjson.Unmarshal(s.json, &items)
+	if len(list.json) > 0 {
+		err := stdjson.Unmarshal(list.json, &items)
 		if mistyped, ok := errors.AsType[*stdjson.UnmarshalTypeError](err); ok {
 			// The library's message names a Go type, which differs between Go versions.
 			err = fmt.Errorf("items must be a list, got %s", mistyped.Value)
@@ -163,16 +208,28 @@ func (r *textParser) addItems(document Document, s rawValue) error {
 			return document.WrapError(fmt.Errorf("read the items of a list: %w", err))
 		}
 	}
+
 	var lines map[int]int
-	if s.lines != nil {
-		lines = s.lines()
+	if list.lines != nil {
+		lines = list.lines()
 	}
+
 	for i, item := range items {
 		line, known := lines[i]
 		if !known {
-			line = s.line
+			line = list.line
 		}
-		if err := r.add(rawValue{json: bytes.TrimSpace(item), origin: s.origin, line: line, apiVersion: s.apiVersion, kind: s.kind, duplicates: pathsInItem(i, s.duplicates), depth: s.depth}); err != nil {
+
+		value := rawValue{
+			json:       bytes.TrimSpace(item),
+			origin:     list.origin,
+			line:       line,
+			apiVersion: list.apiVersion,
+			kind:       list.kind,
+			duplicates: pathsInItem(i, list.duplicates),
+			depth:      list.depth,
+		}
+		if err := p.add(value); err != nil {
 			return err
 		}
 	}
@@ -180,21 +237,23 @@ func (r *textParser) addItems(document Document, s rawValue) error {
 }
 
 // inheritType writes the List's apiVersion and item kind into the object's JSON.
-func (d *Document) inheritType(s rawValue) error {
-	if len(s.apiVersion)+len(s.kind) > maxTypeLength {
+func (d *Document) inheritType(value rawValue) error {
+	if len(value.apiVersion)+len(value.kind) > maxTypeLength {
 		return d.WrapError(fmt.Errorf("the apiVersion and kind of the enclosing List exceed %d bytes", maxTypeLength))
 	}
+
 	var fields map[string]stdjson.RawMessage
 	if err := stdjson.Unmarshal(d.JSON, &fields); err != nil {
 		return d.WrapError(err)
 	}
-	for key, text := range map[string]string{"apiVersion": s.apiVersion, "kind": s.kind} {
+	for key, text := range map[string]string{"apiVersion": value.apiVersion, "kind": value.kind} {
 		quoted, err := stdjson.Marshal(text)
 		if err != nil {
 			return d.WrapError(err)
 		}
 		fields[key] = quoted
 	}
+
 	named, err := stdjson.Marshal(fields)
 	if err != nil {
 		return d.WrapError(err)

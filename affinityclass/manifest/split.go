@@ -23,15 +23,17 @@ var ErrTooLarge = fmt.Errorf("the object is larger than the limit of %d MiB; the
 
 // splitter splits a YAML stream into documents, and a large List into its items, without parsing them.
 type splitter struct {
-	in            *bufio.Reader // reads from source
-	source        *pushbackReader
-	line          int // the number of the line last read
-	held          []byte
-	listThreshold int           // size above which a List is split
+	in     *bufio.Reader // reads from source
+	source *pushbackReader
+	line   int    // the number of the line last read
+	held   []byte // a line that unreadLine has put back
+
+	listThreshold int  // size above which a List is split
+	concatenated  bool // objects may follow each other without a marker
+
 	list          *streamedList // the List being split, or nil
 	afterJSONList bool          // JSON has been split off and no document marker has followed it yet
 	size          int           // size of the previous document, as a capacity hint
-	concatenated  bool          // objects may follow each other without a marker
 }
 
 func newSplitter(r io.Reader) *splitter {
@@ -70,63 +72,108 @@ func (s *splitter) next() (chunk, error) {
 	if s.list != nil {
 		return s.nextItem()
 	}
-	text := make([]byte, 0, s.size+s.size/8)
-	defer func() { s.size = len(text) }()
-	line, content, begun, small := 0, false, false, true
-	nextAttempt := 0 // the size of text at which to look for complete JSON values again
+
+	doc := partialDocument{text: make([]byte, 0, s.size+s.size/8)}
+	defer func() { s.size = len(doc.text) }()
+
 	for {
 		row, err := s.readLineUpTo(s.listThreshold)
-		if errors.Is(err, bufio.ErrBufferFull) { // an API server writes a whole List on one line
-			if !content && s.startJSONList(row, s.line) {
-				return s.nextItem()
-			}
-			if !content {
+		if errors.Is(err, bufio.ErrBufferFull) {
+			// The line is very long. An API server writes a whole List on one line, so try to split that.
+			if !doc.hasContent {
+				if s.startJSONList(row, s.line) {
+					return s.nextItem()
+				}
 				if values, ok := s.splitJSONValues(row, s.line); ok {
 					return values, nil
 				}
 			}
 			row, err = s.readRestOfLine(row, MaxObjectBytes)
 		}
-		if len(text)+len(row) > MaxObjectBytes {
-			return chunk{line: cmp.Or(line, s.line)}, ErrTooLarge
+
+		if len(doc.text)+len(row) > MaxObjectBytes {
+			return chunk{line: cmp.Or(doc.line, s.line)}, ErrTooLarge
 		}
 		if err != nil && len(row) == 0 {
-			if content && errors.Is(err, io.EOF) {
-				return chunk{text: text, line: line, afterJSONList: s.afterJSONList}, nil
+			if doc.hasContent && errors.Is(err, io.EOF) {
+				return s.finish(&doc), nil
 			}
 			return chunk{line: s.line}, err
 		}
-		if content && (isMarker(row, "---") || isMarker(row, "...") || s.concatenated && startsNextObject(text, row)) {
+		if doc.hasContent && s.endsDocument(doc.text, row) {
 			s.unreadLine(row)
-			return chunk{text: text, line: line, afterJSONList: s.afterJSONList}, nil
+			return s.finish(&doc), nil
 		}
-		s.afterJSONList = s.afterJSONList && !isMarker(row, "---") && !isMarker(row, "...")
-		if isMarker(row, "...") {
+
+		s.appendLine(&doc, row)
+		if len(doc.text) <= s.listThreshold {
 			continue
 		}
-		if isMarker(row, "---") {
-			if begun { // the previous document was empty
-				text, line = text[:0], 0
-			}
-			begun = true
-		}
-		if line == 0 {
-			line = s.line
-		}
-		text = append(text, row...)
-		content = content || hasContent(row) || s.afterJSONList && len(bytes.Trim(row, " \t\r\n")) > 0
-		if small && len(text) > s.listThreshold {
-			small = false
-			if s.startList(text, line) {
+
+		// The document is large. Split it if it is a List or a sequence of JSON values.
+		if !doc.triedList {
+			doc.triedList = true
+			if s.startList(doc.text, doc.line) {
 				return s.nextItem()
 			}
 		}
-		if !small && len(text) > nextAttempt {
-			nextAttempt = 2 * len(text)
-			if values, ok := s.splitJSONValues(text, line); ok {
+		if len(doc.text) > doc.nextJSONAttempt {
+			doc.nextJSONAttempt = 2 * len(doc.text) // doubling keeps the total work linear
+			if values, ok := s.splitJSONValues(doc.text, doc.line); ok {
 				return values, nil
 			}
 		}
+	}
+}
+
+// partialDocument is the document that splitter.next is reading.
+type partialDocument struct {
+	text       []byte
+	line       int  // its first line; 0 until it has one
+	hasContent bool // it has more than comments, directives and markers
+	hasMarker  bool // it has a "---" line
+
+	triedList       bool // startList has been called for it
+	nextJSONAttempt int  // the size of text at which to look for complete JSON values again
+}
+
+// finish returns the document as a chunk.
+func (s *splitter) finish(doc *partialDocument) chunk {
+	return chunk{text: doc.text, line: doc.line, afterJSONList: s.afterJSONList}
+}
+
+// endsDocument reports whether a line no longer belongs to the document in text.
+func (s *splitter) endsDocument(text, row []byte) bool {
+	if isDocumentMarker(row) {
+		return true
+	}
+	return s.concatenated && startsNextObject(text, row)
+}
+
+// appendLine adds a line to the document. The line is a marker only if the document has no content yet.
+func (s *splitter) appendLine(doc *partialDocument, row []byte) {
+	switch {
+	case isMarker(row, "..."):
+		s.afterJSONList = false
+		return
+	case isMarker(row, "---"):
+		s.afterJSONList = false
+		if doc.hasMarker { // the previous document was empty, so start again
+			doc.text = doc.text[:0]
+			doc.line = 0
+		}
+		doc.hasMarker = true
+	}
+
+	if doc.line == 0 {
+		doc.line = s.line
+	}
+	doc.text = append(doc.text, row...)
+
+	if !doc.hasContent {
+		// JSON has no comments, so directly after JSON anything but white space is content.
+		continuesJSON := s.afterJSONList && len(bytes.Trim(row, " \t\r\n")) > 0
+		doc.hasContent = continuesJSON || hasContent(row)
 	}
 }
 
@@ -149,15 +196,23 @@ func startsNextObject(text, row []byte) bool {
 // them, and puts the rest back. A long sequence of objects, as jq prints it, is thus read in parts.
 func (s *splitter) splitJSONValues(text []byte, line int) (chunk, bool) {
 	startsObject := func(at int64) bool { return bytes.HasPrefix(bytes.TrimLeft(text[at:], " \t\r\n"), []byte("{")) }
-	decoder, end := json.NewDecoder(bytes.NewReader(text)), int64(0)
-	for startsObject(end) && decoder.Decode(&bounded.Unread{}) == nil && startsObject(decoder.InputOffset()) {
+
+	// Advance end past each object that is complete and is followed by another.
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	var end int64
+	for startsObject(end) {
+		if err := decoder.Decode(&bounded.Unread{}); err != nil || !startsObject(decoder.InputOffset()) {
+			break
+		}
 		end = decoder.InputOffset()
 	}
 	if end == 0 {
 		return chunk{}, false
 	}
+
 	s.unread(text[end:])
-	s.line, s.afterJSONList = line+bytes.Count(text[:end], []byte("\n"))-1, true // the rest of the last line is read as a new line
+	s.line = line + bytes.Count(text[:end], []byte("\n")) - 1 // the rest of the last line is read as a new line
+	s.afterJSONList = true
 	return chunk{text: text[:end], line: line}, true
 }
 
@@ -165,17 +220,18 @@ func (s *splitter) splitJSONValues(text []byte, line int) (chunk, bool) {
 // valid until the next call. A line longer than MaxObjectBytes is cut somewhere after that length.
 func (s *splitter) readLine() ([]byte, error) { return s.readLineUpTo(MaxObjectBytes) }
 
-// readLineUpTo is like readLine, but may return only the start of a line longer than most bytes,
+// readLineUpTo is like readLine, but may return only the start of a line longer than limit bytes,
 // together with bufio.ErrBufferFull.
-func (s *splitter) readLineUpTo(most int) ([]byte, error) {
+func (s *splitter) readLineUpTo(limit int) ([]byte, error) {
 	if s.held != nil {
 		row := s.held
 		s.held = nil
 		return row, nil
 	}
+
 	row, err := s.in.ReadSlice('\n')
 	if errors.Is(err, bufio.ErrBufferFull) {
-		row, err = s.readRestOfLine(bytes.Clone(row), most)
+		row, err = s.readRestOfLine(bytes.Clone(row), limit)
 	}
 	if len(row) > 0 {
 		s.line++
@@ -183,10 +239,10 @@ func (s *splitter) readLineUpTo(most int) ([]byte, error) {
 	return bytes.TrimPrefix(row, []byte("\ufeff")), err // each of several concatenated files may start with one
 }
 
-// readRestOfLine appends to row until the line ends or row is longer than most bytes.
-func (s *splitter) readRestOfLine(row []byte, most int) ([]byte, error) {
+// readRestOfLine appends to row until the line ends or row is longer than limit bytes.
+func (s *splitter) readRestOfLine(row []byte, limit int) ([]byte, error) {
 	err := bufio.ErrBufferFull
-	for errors.Is(err, bufio.ErrBufferFull) && len(row) <= most {
+	for errors.Is(err, bufio.ErrBufferFull) && len(row) <= limit {
 		var more []byte
 		more, err = s.in.ReadSlice('\n')
 		row = append(row, more...)
@@ -201,12 +257,19 @@ func (s *splitter) unread(text []byte) {
 	s.in.Reset(s.source)
 }
 
+// unreadLine puts back the line that was just read.
 func (s *splitter) unreadLine(row []byte) { s.held = row }
 
 // isMarker reports whether a line starts with the marker, followed by white space or nothing.
 func isMarker(row []byte, marker string) bool {
-	return len(row) >= len(marker) && string(row[:len(marker)]) == marker && (len(row) == len(marker) || isBlank(row[len(marker)]))
+	if len(row) < len(marker) || string(row[:len(marker)]) != marker {
+		return false
+	}
+	return len(row) == len(marker) || isBlank(row[len(marker)])
 }
+
+// isDocumentMarker reports whether a line starts or ends a YAML document.
+func isDocumentMarker(row []byte) bool { return isMarker(row, "---") || isMarker(row, "...") }
 
 func isBlank(b byte) bool { return b == ' ' || b == '\t' || b == '\r' || b == '\n' }
 

@@ -2,13 +2,14 @@ package manifest
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
+
+// This file splits a large JSON List into its items while reading it, to limit memory use.
 
 // jsonItems streams the items of a JSON List.
 type jsonItems struct {
@@ -23,14 +24,15 @@ type lineCounter struct {
 	in      io.Reader
 	offset  int64
 	pending []int64 // offsets of the newlines not yet counted in passed
-	passed  int
-	limit   int64 // reading beyond this offset fails with ErrTooLarge
+	passed  int     // number of newlines before the offset that before was last called with
+	limit   int64   // reading beyond this offset fails with ErrTooLarge
 }
 
 func (n *lineCounter) Read(into []byte) (int, error) {
 	if n.offset > n.limit {
 		return 0, ErrTooLarge
 	}
+
 	read, err := n.in.Read(into)
 	for at, b := range into[:read] {
 		if b == '\n' {
@@ -52,17 +54,19 @@ func (n *lineCounter) before(offset int64) int {
 
 // startJSONList is startList for JSON input.
 func (s *splitter) startJSONList(text []byte, line int) bool {
-	try := newJSONItems(bytes.NewReader(text))
-	if !try.open() { // nothing has been consumed from the stream yet
+	// Look at a copy first, so that nothing is consumed from the stream unless this is a List.
+	probe := newJSONItems(bytes.NewReader(text))
+	if !probe.open() {
 		return false
 	}
-	outer := streamedList{line: line, json: newJSONItems(s.in)}
-	if !outer.setType(try.stringField("apiVersion"), try.stringField("kind")) {
+	list := streamedList{line: line, json: newJSONItems(s.in)}
+	if !list.setType(probe.stringField("apiVersion"), probe.stringField("kind")) {
 		return false
 	}
-	s.list = &outer
+
+	s.list = &list
 	s.unread(text)
-	return outer.json.open()
+	return list.json.open()
 }
 
 func newJSONItems(in io.Reader) *jsonItems {
@@ -79,6 +83,7 @@ func (j *jsonItems) open() bool {
 	if found, err := j.readFields(); err != nil || !found {
 		return false
 	}
+
 	token, err := j.decoder.ReadToken()
 	j.inside = err == nil && token.Kind() == '['
 	return j.inside
@@ -95,6 +100,7 @@ func (j *jsonItems) readFields() (bool, error) {
 		if name == "items" {
 			return true, nil
 		}
+
 		value, err := j.decoder.ReadValue()
 		if err != nil {
 			return false, err
@@ -116,23 +122,26 @@ func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
 	if !j.inside || j.decoder.PeekKind() == ']' {
 		return nil, 0, io.EOF
 	}
+
 	value, err := j.decoder.ReadValue()
 	if err != nil {
 		return nil, 0, err
 	}
-	return bytes.Clone(value), j.lines.before(j.decoder.InputOffset() - int64(len(value))), nil
+	start := j.decoder.InputOffset() - int64(len(value))
+	return bytes.Clone(value), j.lines.before(start), nil
 }
 
 // nextJSON returns the next item or, after the last one, the List's envelope.
 func (s *splitter) nextJSON() (chunk, error) {
-	j := s.list.json
-	switch item, line, err := j.next(); {
-	case err == nil:
+	item, line, err := s.list.json.next()
+	if err == nil {
 		return chunk{text: item, line: s.list.line + line, list: s.list}, nil
-	case !errors.Is(err, io.EOF):
+	}
+	if !errors.Is(err, io.EOF) {
 		return s.failJSON(err)
 	}
-	if err := j.close(); err != nil {
+
+	if err := s.list.json.close(); err != nil {
 		return s.failJSON(err)
 	}
 	return s.closeJSON()
@@ -142,40 +151,55 @@ var errDuplicateItems = errors.New("the List has a duplicate items field")
 
 // close reads from the end of the items to the end of the List.
 func (j *jsonItems) close() error {
-	if _, err := j.decoder.ReadToken(); err != nil {
+	if _, err := j.decoder.ReadToken(); err != nil { // the closing bracket
 		return err
 	}
-	if again, err := j.readFields(); err != nil || again {
-		return cmp.Or(err, errDuplicateItems)
+
+	foundItems, err := j.readFields()
+	if err != nil {
+		return err
 	}
-	_, err := j.decoder.ReadToken()
+	if foundItems {
+		return errDuplicateItems
+	}
+
+	_, err = j.decoder.ReadToken() // the closing brace
 	return err
 }
 
 // failJSON returns an error with its line. Inside a List, the end of the stream is unexpected.
 func (s *splitter) failJSON(err error) (chunk, error) {
-	offset := s.list.json.decoder.InputOffset()
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+	items := s.list.json
+	offset := items.decoder.InputOffset()
+
+	syntax, isSyntaxError := errors.AsType[*jsontext.SyntacticError](err)
+	switch {
+	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		err = io.ErrUnexpectedEOF
-	} else if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-		offset, err = syntax.ByteOffset, syntax.Err
-	} else if errors.Is(err, ErrTooLarge) {
-		offset, err = offset+int64(skipSeparators(s.list.json.decoder.UnreadBuffer(), 0)), ErrTooLarge
+	case isSyntaxError:
+		offset = syntax.ByteOffset
+		err = syntax.Err
+	case errors.Is(err, ErrTooLarge):
+		offset += int64(skipSeparators(items.decoder.UnreadBuffer(), 0)) // where the large item starts
+		err = ErrTooLarge
 	}
-	return chunk{line: s.list.line + s.list.json.lines.before(offset)}, err
+	return chunk{line: s.list.line + items.lines.before(offset)}, err
 }
 
 // closeJSON returns the List's envelope and resumes normal splitting after the List.
 func (s *splitter) closeJSON() (chunk, error) {
-	l := s.list
-	j := l.json
-	j.rest["items"] = json.RawMessage("[]")
-	text, err := json.Marshal(j.rest)
+	list := s.list
+	items := list.json
+
+	items.rest["items"] = json.RawMessage("[]")
+	text, err := json.Marshal(items.rest)
 	if err != nil {
 		return s.failJSON(err)
 	}
-	s.line = l.line + j.lines.before(j.decoder.InputOffset()) - 1 // the rest of its last line is read as a new line
-	s.unread(j.decoder.UnreadBuffer())
-	s.list, s.afterJSONList = nil, true
-	return chunk{text: text, line: l.line, list: l, envelope: true}, nil
+
+	s.line = list.line + items.lines.before(items.decoder.InputOffset()) - 1 // the rest of its last line is read as a new line
+	s.unread(items.decoder.UnreadBuffer())
+	s.list = nil
+	s.afterJSONList = true
+	return chunk{text: text, line: list.line, list: list, envelope: true}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
@@ -37,31 +38,43 @@ var itemsLine = regexp.MustCompile(`(?m)^items:[ \t\r]*\n`)
 // startList starts splitting a List whose beginning is text, at the given line. It returns false if
 // the text is not the beginning of a List that can be split.
 func (s *splitter) startList(text []byte, line int) bool {
-	if first := firstContent(text); bytes.HasPrefix(bytes.TrimSpace(first), []byte("{")) {
+	isJSON := bytes.HasPrefix(bytes.TrimSpace(firstContent(text)), []byte("{"))
+	if isJSON {
 		for range firstLine(text) { // skip a document marker and comments
 			_, text, _ = bytes.Cut(text, []byte("\n"))
 			line++
 		}
 		return s.startJSONList(text, line)
 	}
+
 	at := itemsLine.FindIndex(text)
 	if at == nil || s.afterJSONList {
 		return false
 	}
-	before, items := text[:at[0]], text[at[1]:]
-	var h struct {
+	head := text[:at[0]]
+	items := text[at[1]:]
+
+	// The text before the items must be valid by itself, and may declare the List's type.
+	var declared struct {
 		APIVersion string `json:"apiVersion"`
 		Kind       string `json:"kind"`
 	}
-	if converted, err := bounded.YAMLToJSON(before); err != nil || json.Unmarshal(converted, &h) != nil {
+	converted, err := bounded.YAMLToJSON(head)
+	if err != nil || json.Unmarshal(converted, &declared) != nil {
 		return false
 	}
-	outer := streamedList{dash: bytes.IndexByte(firstContent(items), '-'), head: before, line: line}
-	if outer.dash < 0 || !outer.startsItem(firstContent(items)) || !outer.setType(h.APIVersion, h.Kind) {
+
+	firstItem := firstContent(items)
+	list := streamedList{dash: bytes.IndexByte(firstItem, '-'), head: head, line: line}
+	if list.dash < 0 || !list.startsItem(firstItem) {
 		return false
 	}
-	s.list = &outer
-	s.line = line + bytes.Count(before, []byte("\n"))
+	if !list.setType(declared.APIVersion, declared.Kind) {
+		return false
+	}
+
+	s.list = &list
+	s.line = line + bytes.Count(head, []byte("\n"))
 	s.unread(items)
 	return true
 }
@@ -69,7 +82,8 @@ func (s *splitter) startList(text []byte, line int) bool {
 // setType records the type declared before the items. It returns false if the kind is not a List.
 func (l *streamedList) setType(apiVersion, kind string) bool {
 	item, isList := itemKind(kind)
-	l.apiVersion, l.itemKind = apiVersion, item
+	l.apiVersion = apiVersion
+	l.itemKind = item
 	return isList || kind == ""
 }
 
@@ -85,15 +99,16 @@ func firstContent(text []byte) []byte {
 
 // startsItem reports whether the line starts an item.
 func (l *streamedList) startsItem(row []byte) bool {
-	if len(row) <= l.dash+1 || row[l.dash] != '-' || len(bytes.TrimLeft(row[:l.dash], " ")) > 0 {
+	if len(row) <= l.dash+1 || row[l.dash] != '-' {
 		return false
 	}
-	return bytes.IndexByte([]byte(" \t\r\n"), row[l.dash+1]) >= 0
+	onlySpacesBefore := len(bytes.TrimLeft(row[:l.dash], " ")) == 0
+	return onlySpacesBefore && isBlank(row[l.dash+1])
 }
 
 // endsItems reports whether the line follows the items, that is, has other content in the first column.
 func (l *streamedList) endsItems(row []byte) bool {
-	return !l.startsItem(row) && bytes.IndexByte([]byte(" \t\r\n#"), row[0]) < 0
+	return !l.startsItem(row) && !isBlank(row[0]) && row[0] != '#'
 }
 
 // item turns the text of an item into a document by blanking its dash.
@@ -104,49 +119,59 @@ func (l *streamedList) item(text []byte, line int) chunk {
 
 // nextItem returns the next item or, after the last one, the List's envelope.
 func (s *splitter) nextItem() (chunk, error) {
-	if s.list.json != nil {
+	list := s.list
+	if list.json != nil {
 		return s.nextJSON()
 	}
-	var text []byte
-	line := 0
-	for !s.list.ended {
+
+	var text []byte // the item so far
+	line := 0       // its first line
+	for !list.ended {
 		row, err := s.readLine()
 		if err != nil && len(row) == 0 {
-			if s.list.ended = true; errors.Is(err, io.EOF) {
+			list.ended = true
+			if errors.Is(err, io.EOF) {
 				break
 			}
 			return chunk{line: s.line}, err
 		}
-		switch {
-		case len(text)+len(s.list.tail) > MaxObjectBytes || len(row) > MaxObjectBytes:
+		if len(text)+len(list.tail) > MaxObjectBytes || len(row) > MaxObjectBytes {
 			return chunk{line: cmp.Or(line, s.line)}, ErrTooLarge
-		case isMarker(row, "---") || isMarker(row, "..."):
+		}
+
+		inItem := len(text) > 0
+		switch {
+		case isDocumentMarker(row):
 			s.unreadLine(row)
-			s.list.ended = true
-		case len(s.list.tail) > 0 || s.list.endsItems(row):
-			s.list.tail = append(s.list.tail, row...)
-			if len(text) > 0 {
-				return s.list.item(text, line), nil
+			list.ended = true
+		case len(list.tail) > 0 || list.endsItems(row): // a field of the List after its items
+			list.tail = append(list.tail, row...)
+			if inItem {
+				return list.item(text, line), nil
 			}
-		case s.list.startsItem(row) && len(text) > 0:
-			s.unreadLine(row)
-			return s.list.item(text, line), nil
-		case s.list.startsItem(row):
-			text, line = append(text, row...), s.line
-		case len(text) > 0:
+		case list.startsItem(row):
+			if inItem {
+				s.unreadLine(row)
+				return list.item(text, line), nil
+			}
+			text = append(text, row...)
+			line = s.line
+		case inItem:
 			text = append(text, row...)
 		}
 	}
+
 	if len(text) > 0 {
-		return s.list.item(text, line), nil
+		return list.item(text, line), nil
 	}
 	return s.envelope(), nil
 }
 
 // envelope ends the splitting and returns the List without its items.
 func (s *splitter) envelope() chunk {
-	l := s.list
+	list := s.list
 	s.list = nil
-	text := append(append(append([]byte{}, l.head...), "items: []\n"...), l.tail...)
-	return chunk{text: text, line: l.line, list: l, envelope: true}
+
+	text := slices.Concat(list.head, []byte("items: []\n"), list.tail)
+	return chunk{text: text, line: list.line, list: list, envelope: true}
 }

@@ -32,18 +32,23 @@ func (t Text) Documents() ([]Document, error) {
 	if t.afterJSONList { // parse it as if the List before it had not been split off
 		t.text = append([]byte(`{"kind":"List"}`), t.text...)
 	}
-	found, at, err := parseValues(t.text, t.line)
+
+	values, errLine, err := parseValues(t.text, t.line)
 	if err != nil {
-		return nil, &Error{File: t.file, Index: 1, Line: at, Err: err}
+		return nil, &Error{File: t.file, Index: 1, Line: errLine, Err: err}
 	}
-	for _, each := range found {
-		if t.list != nil && !t.envelope {
-			each.apiVersion, each.kind = t.list.apiVersion, t.list.itemKind
+
+	isListItem := t.list != nil && !t.envelope
+	for _, value := range values {
+		if isListItem {
+			value.apiVersion, value.kind = t.list.apiVersion, t.list.itemKind
 		}
-		if err := p.add(each); err != nil {
+		if err := p.add(value); err != nil {
 			return p.found, err
 		}
 	}
+
+	// An envelope has no items left. If it yields an object, its kind was not a List after all.
 	if t.envelope && len(p.found) > 0 {
 		return nil, p.found[0].WrapError(ErrNoList)
 	}
@@ -59,9 +64,8 @@ type textParser struct {
 // NumberError makes the Index of an error from Text.Documents relative to the file. before is the
 // number of objects in the file's earlier texts.
 func NumberError(err error, before int) error {
-	var where *Error
-	if errors.As(err, &where) {
-		where.Index += before
+	if located, ok := errors.AsType[*Error](err); ok {
+		located.Index += before
 	}
 	return err
 }

@@ -34,14 +34,32 @@ func Admission() []schema.GroupKind {
 var _ podmodel.Source = (*State)(nil)
 
 func admissionEntries() []*Kind {
-	limits := Kind{GroupVersionKind: LimitRange.WithVersion("v1"), Resource: "limitranges", category: admissionKinds, strip: stripAdmissionObject}
-	priorities := Kind{GroupVersionKind: PriorityClass.WithVersion("v1"), Resource: "priorityclasses", Cluster: true, category: admissionKinds, strip: stripAdmissionObject}
-	runtimes := Kind{GroupVersionKind: RuntimeClass.WithVersion("v1"), Resource: "runtimeclasses", Cluster: true, category: admissionKinds, strip: stripAdmissionObject}
-	noop := func(*State, types.NamespacedName) {}
+	limits := Kind{
+		GroupVersionKind: LimitRange.WithVersion("v1"),
+		Resource:         "limitranges",
+		category:         admissionKinds,
+		strip:            stripAdmissionObject,
+	}
+	priorities := Kind{
+		GroupVersionKind: PriorityClass.WithVersion("v1"),
+		Resource:         "priorityclasses",
+		Cluster:          true,
+		category:         admissionKinds,
+		strip:            stripAdmissionObject,
+	}
+	runtimes := Kind{
+		GroupVersionKind: RuntimeClass.WithVersion("v1"),
+		Resource:         "runtimeclasses",
+		Cluster:          true,
+		category:         admissionKinds,
+		strip:            stripAdmissionObject,
+	}
+
+	// State.Set also passes each of these objects to admissionObjects.set.
 	return []*Kind{
-		newKind(limits, func() *corev1.LimitRange { return &corev1.LimitRange{} }, func(*State, *corev1.LimitRange) error { return nil }, noop),
-		newPlacementKind(priorities, func() *schedulingv1.PriorityClass { return &schedulingv1.PriorityClass{} }),
-		newKind(runtimes, func() *nodev1.RuntimeClass { return &nodev1.RuntimeClass{} }, func(*State, *nodev1.RuntimeClass) error { return nil }, noop),
+		newPassiveKind(limits, empty[corev1.LimitRange]),
+		newPlacementKind(priorities, empty[schedulingv1.PriorityClass]),
+		newPassiveKind(runtimes, empty[nodev1.RuntimeClass]),
 	}
 }
 
@@ -52,7 +70,8 @@ func stripAdmissionObject(_ Options, object client.Object) {
 	case *corev1.LimitRange:
 		stripMeta(&typed.ObjectMeta)
 		if tooLarge(typed) {
-			typed.Spec, typed.Labels = corev1.LimitRangeSpec{}, map[string]string{placement.PartlyRead: ""}
+			typed.Spec = corev1.LimitRangeSpec{}
+			typed.Labels = map[string]string{placement.PartlyRead: ""}
 		}
 	case *schedulingv1.PriorityClass:
 		stripMeta(&typed.ObjectMeta)
@@ -76,9 +95,15 @@ type admissionScope struct {
 }
 
 func newAdmissionObjects() admissionObjects {
-	return admissionObjects{map[admissionScope]map[string]client.Object{}, map[admissionScope]bool{}, map[string]map[string]string{}, podmodel.Plugins{}}
+	return admissionObjects{
+		byScope:     map[admissionScope]map[string]client.Object{},
+		read:        map[admissionScope]bool{},
+		annotations: map[string]map[string]string{},
+	}
 }
 
+// set stores an object of an Admission kind, or a Namespace's annotations for admission plugins. From a Pod
+// or Node, it learns which optional plugins are enabled.
 func (a *admissionObjects) set(entry *Kind, object client.Object) {
 	switch typed := object.(type) {
 	case *corev1.Pod:
@@ -86,6 +111,7 @@ func (a *admissionObjects) set(entry *Kind, object client.Object) {
 	case *corev1.Node:
 		a.plugins.ObserveNode(typed)
 	}
+
 	switch {
 	case entry.category == admissionKinds:
 		scope := admissionScope{kind: entry.GroupKind()}
@@ -113,14 +139,21 @@ func (a *admissionObjects) remove(kind schema.GroupKind, name types.NamespacedNa
 	if kind == Namespace {
 		delete(a.annotations, name.Name)
 	}
+
 	scope := admissionScope{kind, name.Namespace}
-	if delete(a.byScope[scope], name.Name); len(a.byScope[scope]) == 0 {
+	delete(a.byScope[scope], name.Name)
+	if len(a.byScope[scope]) == 0 {
 		delete(a.byScope, scope)
 	}
 }
 
 func (a *admissionObjects) clone() admissionObjects {
-	copied := admissionObjects{maps.Clone(a.byScope), maps.Clone(a.read), maps.Clone(a.annotations), a.plugins}
+	copied := admissionObjects{
+		byScope:     maps.Clone(a.byScope),
+		read:        maps.Clone(a.read),
+		annotations: maps.Clone(a.annotations),
+		plugins:     a.plugins,
+	}
 	for scope, objects := range copied.byScope {
 		copied.byScope[scope] = maps.Clone(objects)
 	}
@@ -131,16 +164,22 @@ var errNotListed = errors.New("not listed")
 
 // listAdmissionObjects returns the known objects of a kind sorted by name, and an error if there may
 // be more.
-func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, namespace string) (objects []T, err error) {
+func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, namespace string) ([]T, error) {
+	var err error
 	if unread := s.Unread(namespace, kind); unread != nil {
 		err = unread
 	}
+
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	scope := admissionScope{kind, namespace}
-	if !s.admission.read[scope] && !s.admission.read[admissionScope{kind: kind}] {
+	listed := s.admission.read[scope] || s.admission.read[admissionScope{kind: kind}]
+	if !listed {
 		err = errNotListed
 	}
+
+	var objects []T
 	byName := s.admission.byScope[scope]
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		if typed, ok := byName[name].(T); ok {
@@ -154,9 +193,12 @@ func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, name
 // because that is what a snapshot of most clusters looks like.
 func (s *State) LimitRanges(namespace string) ([]*corev1.LimitRange, error) {
 	ranges, err := listAdmissionObjects[*corev1.LimitRange](s, LimitRange, namespace)
-	if slices.ContainsFunc(ranges, func(r *corev1.LimitRange) bool { _, partly := r.Labels[placement.PartlyRead]; return partly }) {
-		return ranges, errors.New("a LimitRange is too large to read")
+	for _, limitRange := range ranges {
+		if _, partlyRead := limitRange.Labels[placement.PartlyRead]; partlyRead {
+			return ranges, errors.New("a LimitRange is too large to read")
+		}
 	}
+
 	if errors.Is(err, ErrNotInFiles) {
 		return ranges, nil
 	}

@@ -52,6 +52,7 @@ func Decode(text []byte, into any) ([]Finding, error) {
 		return nil, err
 	}
 	ClampQuantities(into)
+
 	var findings []Finding
 	for _, each := range strict {
 		findings = append(findings, newFinding(each, into))
@@ -75,16 +76,15 @@ func Inspect(kind schema.GroupVersionKind, text []byte) ([]Finding, error) {
 	if kind.Group == kaironGroup {
 		return inspectMachine(kind.GroupKind(), text), nil
 	}
-	var into any
-	if entry := Lookup(kind.GroupKind()); entry != nil && entry.Version == kind.Version && !entry.isUnstructured() {
-		into = entry.newObject()
-	} else if object, err := scheme.Scheme.New(kind); err == nil {
-		into = object
+
+	entry := Lookup(kind.GroupKind())
+	if entry != nil && entry.Version == kind.Version && !entry.isUnstructured() {
+		return Decode(text, entry.newObject())
 	}
-	if into == nil {
-		return nil, nil
+	if builtIn, err := scheme.Scheme.New(kind); err == nil {
+		return Decode(text, builtIn)
 	}
-	return Decode(text, into)
+	return nil, nil
 }
 
 func (k *Kind) isUnstructured() bool {
@@ -101,35 +101,43 @@ func Refusal(kind schema.GroupKind, text []byte) error {
 	if kind != (schema.GroupKind{Kind: "Status"}) {
 		return nil
 	}
-	var said struct {
+
+	var status struct {
 		Message string `json:"message"`
 	}
-	if err := json.Unmarshal(text, &said); err != nil {
+	if err := json.Unmarshal(text, &status); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s", errStatusInInput, said.Message)
+	return fmt.Errorf("%w: %s", errStatusInInput, status.Message)
 }
 
 // Decode unmarshals a JSON object of this kind. A namespaced object that has no namespace gets the
 // given one.
 func (k *Kind) Decode(text []byte, namespace string) (client.Object, []Finding, error) {
 	object := k.newObject()
-	var into any = object
-	content := map[string]any{}
-	untyped, isUntyped := object.(*unstructured.Unstructured)
-	if isUntyped {
-		into = &content
-	}
-	findings, err := Decode(text, into)
+	findings, err := decodeObject(text, object)
 	if err != nil {
 		return nil, nil, err
 	}
-	if isUntyped {
-		untyped.Object = content
-		findings = append(findings, ClampQuantities(untyped)...)
-	}
+
 	if object.GetNamespace() == "" && !k.Cluster {
 		object.SetNamespace(namespace)
 	}
 	return object, findings, nil
+}
+
+// decodeObject is like Decode, but also accepts an Unstructured, which it fills without requiring a kind.
+func decodeObject(text []byte, object client.Object) ([]Finding, error) {
+	untyped, isUntyped := object.(*unstructured.Unstructured)
+	if !isUntyped {
+		return Decode(text, object)
+	}
+
+	content := map[string]any{}
+	findings, err := Decode(text, &content)
+	if err != nil {
+		return nil, err
+	}
+	untyped.Object = content
+	return append(findings, ClampQuantities(untyped)...), nil
 }

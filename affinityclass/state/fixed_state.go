@@ -41,13 +41,13 @@ func (f Fixed) Deploying(_ context.Context, namespace string) ([]*lineage.Object
 // Neighbours adapts a Fixed State to the interface through which a review reads nodes and Pods.
 type Neighbours struct{ Fixed }
 
-// Read calls g with the placement snapshot. It returns false without calling g if nodes or Pods
+// Read calls use with the placement snapshot. It returns false without calling use if nodes or Pods
 // could not be read.
-func (n Neighbours) Read(g func(*placement.Snapshot)) bool {
+func (n Neighbours) Read(use func(*placement.Snapshot)) bool {
 	if n.Unread("", Node, Pod) != nil {
 		return false
 	}
-	n.Placed(g)
+	n.Placed(use)
 	return true
 }
 

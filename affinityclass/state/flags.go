@@ -18,6 +18,7 @@ import (
 // affinityctl share them, so that both can be configured to decide alike.
 func (o *Options) AddRules(f *pflag.FlagSet) {
 	o.AddFlags(f)
+
 	o.Binary.UnsatisfiableRequire = v1alpha1.Deny
 	f.Var((*actionFlag)(&o.Binary.UnsatisfiableRequire), "unsatisfiable-require", "action for a Pod whose require_with_tag or require_without_tag currently matches no node: Deny (409) or Warn")
 	f.BoolVar(&o.Binary.RefuseWeights, "refuse-weights", false, "reject binary affinity values that use the deprecated weighted form")
@@ -31,6 +32,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	if o.Scope.PlatformMode == "" {
 		o.Scope.PlatformMode = policy.Deny
 	}
+
 	f.Var(&o.Tenants, "tenant-source", "where to read Tenants from: tenants, or helmreleases if the platform's Tenants lack allowedAffinityClasses and defaultAffinityClass")
 	f.Var((*platformLabelFlag)(&o.Scope), "platform-label", "also govern namespaces that have this label: key, or key=value1,value2")
 	f.Var(&o.Scope.PlatformMode, "platform-mode", "mode of the namespaces selected by --platform-label: deny, warn or audit")
@@ -85,7 +87,9 @@ func (p *platformLabelFlag) Set(text string) error {
 	if key == "" && text != "" {
 		return fmt.Errorf("%q has no key", text)
 	}
-	p.PlatformKey, p.PlatformValues = key, nil
+
+	p.PlatformKey = key
+	p.PlatformValues = nil
 	if values != "" {
 		p.PlatformValues = strings.Split(values, ",")
 	}

@@ -21,32 +21,37 @@ import (
 // nothing. Only the placement fields of a Machine are known here, so an unknown field outside
 // spec.placement is reported only if it resembles a known one.
 func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
-	at, below := "spec", []string{"spec"}
+	var specPath string
 	switch kind {
 	case Machine:
+		specPath = "spec"
 	case MachineSet:
-		at, below = "spec.template.spec", []string{"spec", "template", "spec"}
+		specPath = "spec.template.spec"
 	default:
 		return nil
 	}
-	for _, field := range below {
-		var of map[string]json.RawMessage
-		if json.Unmarshal(text, &of) != nil {
+
+	for field := range strings.SplitSeq(specPath, ".") {
+		var fields map[string]json.RawMessage
+		if json.Unmarshal(text, &fields) != nil {
 			return nil // the code that decodes the Machine reports this error
 		}
-		text = of[field]
+		text = fields[field]
 	}
+
 	spec := &placement.MachineSpec{}
 	findings, err := Decode(text, spec)
 	if err != nil {
 		return nil
 	}
 	findings = slices.DeleteFunc(findings, func(f Finding) bool {
-		return f.Problem != UnknownField || f.Near == "" && !strings.HasPrefix(f.Path, "placement.")
+		mayBeUnmodelled := f.Near == "" && !strings.HasPrefix(f.Path, "placement.")
+		return f.Problem != UnknownField || mayBeUnmodelled
 	})
 	findings = append(findings, findUnknownValues(spec)...)
+
 	for i := range findings {
-		findings[i].Path = at + "." + findings[i].Path
+		findings[i].Path = specPath + "." + findings[i].Path
 	}
 	return findings
 }
@@ -61,6 +66,7 @@ func findUnknownValues(spec *placement.MachineSpec) []Finding {
 		closest := suggest.Closest(value, known, max(maxEditDistance, len(value)/3))
 		findings = append(findings, Finding{Path: path + ": " + value, Problem: UnknownValue, Near: closest})
 	}
+
 	for i, t := range spec.Placement.Tolerations {
 		at := fmt.Sprintf("placement.tolerations[%d].", i)
 		check(at+"operator", string(t.Operator), string(v1.TolerationOpEqual), string(v1.TolerationOpExists))

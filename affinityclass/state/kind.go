@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
 // Kind describes a Kubernetes kind that a State can hold: how to list it, which of its fields to
@@ -28,11 +30,11 @@ type Kind struct {
 
 	category  category
 	newObject func() client.Object
-	hasType   func(client.Object) bool
-	strip     func(Options, client.Object)
-	relevant  func(Options, client.Object) bool
-	set       func(*State, client.Object) error
-	remove    func(*State, types.NamespacedName)
+	hasType   func(client.Object) bool           // see Is
+	strip     func(Options, client.Object)       // see Cut; may be nil
+	relevant  func(Options, client.Object) bool  // see Counts; may be nil
+	set       func(*State, client.Object) error  // applies an added or changed object
+	remove    func(*State, types.NamespacedName) // applies a deletion
 }
 
 // category groups kinds by what they are used for.
@@ -65,19 +67,28 @@ const (
 
 // ignored reports whether a State with these options does not use the kind.
 func (k *Kind) ignored(options Options) bool {
-	switch {
-	case k.GroupKind() == Tenant && options.Tenants == FromReleases:
+	if k.GroupKind() == Tenant && options.Tenants == FromReleases {
 		return true
-	case k.category == nodeAndPodKinds:
-		return options.Extent == PoliciesOnly && !options.keepsWhole(k.GroupKind())
-	case k.GroupKind() == RuntimeClass: // it changes the verdict on a template
-		return options.Extent == PoliciesOnly && !options.keepsWhole(k.GroupKind())
-	case k.category == storageKinds || k.category == admissionKinds:
-		return options.Extent != Everything && options.Extent != Previews && !options.keepsWhole(k.GroupKind())
-	case k.category == constraintKinds || k.category == deviceKinds:
-		return options.Extent != Everything && !options.keepsWhole(k.GroupKind())
 	}
-	return false
+	return !k.isIn(options.Extent) && !options.keepsWhole(k.GroupKind())
+}
+
+// isIn reports whether an Extent includes the kind.
+func (k *Kind) isIn(extent Extent) bool {
+	if k.GroupKind() == RuntimeClass { // unlike the other Admission kinds, it changes the verdict on a template
+		return extent != PoliciesOnly
+	}
+
+	switch k.category {
+	case nodeAndPodKinds:
+		return extent != PoliciesOnly
+	case storageKinds, admissionKinds:
+		return extent == Previews || extent == Everything
+	case constraintKinds, deviceKinds:
+		return extent == Everything
+	default:
+		return true
+	}
 }
 
 func (o *Options) keepsWhole(kind schema.GroupKind) bool { return slices.Contains(o.Whole, kind) }
@@ -130,9 +141,12 @@ func Resource(kind schema.GroupKind) string {
 }
 
 // newKind completes a registry entry with typed functions that create, set and remove its objects.
-func newKind[T client.Object](entry Kind, empty func() T, set func(*State, T) error, gone func(*State, types.NamespacedName)) *Kind {
-	entry.newObject = func() client.Object { return empty() }
-	entry.hasType = func(object client.Object) bool { _, ok := object.(T); return ok }
+func newKind[T client.Object](entry Kind, newObject func() T, set func(*State, T) error, remove func(*State, types.NamespacedName)) *Kind {
+	entry.newObject = func() client.Object { return newObject() }
+	entry.hasType = func(object client.Object) bool {
+		_, ok := object.(T)
+		return ok
+	}
 	entry.set = func(s *State, object client.Object) error {
 		typed, ok := object.(T)
 		if !ok {
@@ -140,9 +154,29 @@ func newKind[T client.Object](entry Kind, empty func() T, set func(*State, T) er
 		}
 		return set(s, typed)
 	}
-	entry.remove = gone
+	entry.remove = remove
 	return &entry
 }
+
+// newPlacementKind returns a registry entry whose objects go into the placement snapshot unchanged.
+func newPlacementKind[T client.Object](entry Kind, newObject func() T) *Kind {
+	set := func(s *State, object T) error {
+		s.placement.Set(object)
+		return nil
+	}
+	remove := func(s *State, name types.NamespacedName) {
+		s.placement.Remove(placement.ObjectKind(entry.Kind), name)
+	}
+	return newKind(entry, newObject, set, remove)
+}
+
+// newPassiveKind returns a registry entry whose objects update neither the policy nor the placement snapshot.
+func newPassiveKind[T client.Object](entry Kind, newObject func() T) *Kind {
+	return newKind(entry, newObject, func(*State, T) error { return nil }, func(*State, types.NamespacedName) {})
+}
+
+// empty returns a new object of the type T. It is the newObject function of a registry entry.
+func empty[T any]() *T { return new(T) }
 
 // Placing returns the kinds, other than storage and devices, that determine where a Pod or Machine
 // can be scheduled.

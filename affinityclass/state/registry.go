@@ -13,11 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/placement"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
@@ -46,6 +44,7 @@ var (
 
 const kaironGroup = "kairon.zyvor.dev"
 
+// registry returns every Kind. A kind comes before the kinds that refer to it.
 var registry = sync.OnceValue(func() []*Kind {
 	return slices.Concat(policyEntries(), placementEntries(), admissionEntries(), storageEntries(), deviceEntries())
 })
@@ -60,51 +59,103 @@ var registryByKind = sync.OnceValue(func() map[schema.GroupKind]*Kind {
 
 // policyEntries returns the registry entries of the kinds that update the policy snapshot.
 func policyEntries() []*Kind {
-	classes := Kind{GroupVersionKind: AffinityClass.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityclasses", Cluster: true}
-	exemptions := Kind{GroupVersionKind: AffinityExemption.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityexemptions", Cluster: true}
-	tenants := Kind{GroupVersionKind: Tenant.WithVersion(tenantv1.GroupVersion.Version), Resource: "tenants", Optional: true, strip: stripTenant}
-	namespaces := Kind{GroupVersionKind: Namespace.WithVersion("v1"), Resource: "namespaces", Cluster: true, strip: stripNamespace}
-	releases := Kind{GroupVersionKind: HelmRelease.WithVersion("v2"), Resource: "helmreleases", Optional: true, strip: stripRelease}
+	classes := Kind{
+		GroupVersionKind: AffinityClass.WithVersion(v1alpha1.GroupVersion.Version),
+		Resource:         "affinityclasses",
+		Cluster:          true,
+	}
+	exemptions := Kind{
+		GroupVersionKind: AffinityExemption.WithVersion(v1alpha1.GroupVersion.Version),
+		Resource:         "affinityexemptions",
+		Cluster:          true,
+	}
+	tenants := Kind{
+		GroupVersionKind: Tenant.WithVersion(tenantv1.GroupVersion.Version),
+		Resource:         "tenants",
+		Optional:         true,
+		strip:            stripTenant,
+	}
+	namespaces := Kind{
+		GroupVersionKind: Namespace.WithVersion("v1"),
+		Resource:         "namespaces",
+		Cluster:          true,
+		strip:            stripNamespace,
+	}
+	releases := Kind{
+		GroupVersionKind: HelmRelease.WithVersion("v2"),
+		Resource:         "helmreleases",
+		Optional:         true,
+		strip:            stripRelease,
+	}
+
 	return []*Kind{
-		newKind(classes, func() *v1alpha1.AffinityClass { return &v1alpha1.AffinityClass{} },
-			func(s *State, class *v1alpha1.AffinityClass) error { s.swapPolicy(s.Policy().With(class)); return nil },
-			func(s *State, name types.NamespacedName) { s.swapPolicy(s.Policy().Without(name.Name)) }),
-		newKind(exemptions, func() *v1alpha1.AffinityExemption { return &v1alpha1.AffinityExemption{} },
-			func(s *State, e *v1alpha1.AffinityExemption) error {
-				s.swapPolicy(s.Policy().WithExemption(e))
-				return nil
-			},
-			func(s *State, name types.NamespacedName) { s.swapPolicy(s.Policy().WithoutExemption(name.Name)) }),
-		newKind(tenants, func() *tenantv1.Tenant { return &tenantv1.Tenant{} }, (*State).setTenant, (*State).removeTenant),
-		newKind(namespaces, func() *corev1.Namespace { return &corev1.Namespace{} }, (*State).setNamespace, (*State).removeNamespace),
-		newKind(releases, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setRelease, (*State).removeRelease),
+		newKind(classes, empty[v1alpha1.AffinityClass], (*State).setClass, (*State).removeClass),
+		newKind(exemptions, empty[v1alpha1.AffinityExemption], (*State).setExemption, (*State).removeExemption),
+		newKind(tenants, empty[tenantv1.Tenant], (*State).setTenant, (*State).removeTenant),
+		newKind(namespaces, empty[corev1.Namespace], (*State).setNamespace, (*State).removeNamespace),
+		newKind(releases, empty[unstructured.Unstructured], (*State).setRelease, (*State).removeRelease),
 	}
 }
 
 // placementEntries returns the registry entries of nodes, Pods and scheduling constraints.
 func placementEntries() []*Kind {
-	core := corev1.SchemeGroupVersion
-	nodes := Kind{GroupVersionKind: core.WithKind(Node.Kind), Resource: "nodes", Cluster: true, category: nodeAndPodKinds, strip: stripNode}
-	pods := Kind{GroupVersionKind: core.WithKind(Pod.Kind), Resource: "pods", category: nodeAndPodKinds, Fields: unfinishedPodsSelector, Watched: "spec.nodeName!=", strip: stripPod, relevant: isRelevantPod}
-	quotas := Kind{GroupVersionKind: core.WithKind(ResourceQuota.Kind), Resource: "resourcequotas", category: constraintKinds}
-	budgets := Kind{GroupVersionKind: policyv1.SchemeGroupVersion.WithKind(DisruptionBudget.Kind), Resource: "poddisruptionbudgets", category: constraintKinds}
-	machines := Kind{GroupVersionKind: Machine.WithVersion("v1alpha1"), Resource: "machines", Optional: true, Preferred: true, category: constraintKinds}
-	machineQuotas := Kind{GroupVersionKind: MachineQuota.WithVersion("v1alpha1"), Resource: "machinequotas", Optional: true, Preferred: true, category: constraintKinds}
-	pools := Kind{GroupVersionKind: NodePool.WithVersion("v1"), Resource: "nodepools", Cluster: true, Optional: true, Preferred: true, category: constraintKinds}
+	nodes := Kind{
+		GroupVersionKind: Node.WithVersion("v1"),
+		Resource:         "nodes",
+		Cluster:          true,
+		category:         nodeAndPodKinds,
+		strip:            stripNode,
+	}
+	pods := Kind{
+		GroupVersionKind: Pod.WithVersion("v1"),
+		Resource:         "pods",
+		Fields:           unfinishedPodsSelector,
+		Watched:          "spec.nodeName!=",
+		category:         nodeAndPodKinds,
+		strip:            stripPod,
+		relevant:         isRelevantPod,
+	}
+	quotas := Kind{
+		GroupVersionKind: ResourceQuota.WithVersion("v1"),
+		Resource:         "resourcequotas",
+		category:         constraintKinds,
+	}
+	budgets := Kind{
+		GroupVersionKind: DisruptionBudget.WithVersion("v1"),
+		Resource:         "poddisruptionbudgets",
+		category:         constraintKinds,
+	}
+	machines := Kind{
+		GroupVersionKind: Machine.WithVersion("v1alpha1"),
+		Resource:         "machines",
+		Optional:         true,
+		Preferred:        true,
+		category:         constraintKinds,
+	}
+	machineQuotas := Kind{
+		GroupVersionKind: MachineQuota.WithVersion("v1alpha1"),
+		Resource:         "machinequotas",
+		Optional:         true,
+		Preferred:        true,
+		category:         constraintKinds,
+	}
+	pools := Kind{
+		GroupVersionKind: NodePool.WithVersion("v1"),
+		Resource:         "nodepools",
+		Cluster:          true,
+		Optional:         true,
+		Preferred:        true,
+		category:         constraintKinds,
+	}
+
 	return []*Kind{
-		newKind(nodes, func() *corev1.Node { return &corev1.Node{} }, (*State).setNode, (*State).removeNode),
-		newKind(pods, func() *corev1.Pod { return &corev1.Pod{} }, (*State).setPod, (*State).removePod),
-		newPlacementKind(quotas, func() *corev1.ResourceQuota { return &corev1.ResourceQuota{} }),
-		newKind(budgets, func() *policyv1.PodDisruptionBudget { return &policyv1.PodDisruptionBudget{} },
-			func(*State, *policyv1.PodDisruptionBudget) error { return nil }, // only available through Options.Whole
-			func(*State, types.NamespacedName) {}),
-		newKind(machines, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachine,
-			func(s *State, name types.NamespacedName) { s.placement.RemoveMachine(name) }),
-		newKind(machineQuotas, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachineQuota,
-			func(s *State, name types.NamespacedName) { s.placement.Remove(placement.MachineQuotas, name) }),
-		newKind(pools, func() *unstructured.Unstructured { return &unstructured.Unstructured{} },
-			func(*State, *unstructured.Unstructured) error { return nil }, // only available through Options.Whole
-			func(*State, types.NamespacedName) {}),
+		newKind(nodes, empty[corev1.Node], (*State).setNode, (*State).removeNode),
+		newKind(pods, empty[corev1.Pod], (*State).setPod, (*State).removePod),
+		newPlacementKind(quotas, empty[corev1.ResourceQuota]),
+		newPassiveKind(budgets, empty[policyv1.PodDisruptionBudget]), // only available through Options.Whole
+		newKind(machines, empty[unstructured.Unstructured], (*State).setMachine, (*State).removeMachine),
+		newKind(machineQuotas, empty[unstructured.Unstructured], (*State).setMachineQuota, (*State).removeMachineQuota),
+		newPassiveKind(pools, empty[unstructured.Unstructured]), // only available through Options.Whole
 	}
 }
 

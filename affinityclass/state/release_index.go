@@ -15,18 +15,21 @@ import (
 // are shared and must not be modified. It is safe for concurrent use.
 type Releases struct {
 	mu          sync.RWMutex
-	byName      map[types.NamespacedName]*lineage.Object
-	byNamespace map[string]map[types.NamespacedName]*lineage.Object
-	deploying   map[string]map[types.NamespacedName]*lineage.Object // by each namespace that the release deploys into
-	children    map[types.NamespacedName]map[types.NamespacedName]*lineage.Object
+	byName      releaseSet
+	byNamespace map[string]releaseSet
+	deploying   map[string]releaseSet               // by each namespace that the release deploys into
+	children    map[types.NamespacedName]releaseSet // by the release that their Flux labels name
 }
+
+// releaseSet holds releases by namespace and name.
+type releaseSet map[types.NamespacedName]*lineage.Object
 
 func newReleases() *Releases {
 	return &Releases{
-		byName:      map[types.NamespacedName]*lineage.Object{},
-		byNamespace: map[string]map[types.NamespacedName]*lineage.Object{},
-		deploying:   map[string]map[types.NamespacedName]*lineage.Object{},
-		children:    map[types.NamespacedName]map[types.NamespacedName]*lineage.Object{},
+		byName:      releaseSet{},
+		byNamespace: map[string]releaseSet{},
+		deploying:   map[string]releaseSet{},
+		children:    map[types.NamespacedName]releaseSet{},
 	}
 }
 
@@ -86,10 +89,13 @@ func (r *Releases) Parents() []types.NamespacedName {
 func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	name := nameOf(release)
 	before = r.byName[name]
 	r.byName[name] = release
 	addToIndex(r.byNamespace, name.Namespace, name, release)
+
+	// The target namespace and the parent may have changed.
 	r.unindex(before)
 	for _, namespace := range deployNamespaces(release) {
 		addToIndex(r.deploying, namespace, name, release)
@@ -104,9 +110,12 @@ func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 func (r *Releases) remove(name types.NamespacedName) (before *lineage.Object) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if before = r.byName[name]; before == nil {
+
+	before = r.byName[name]
+	if before == nil {
 		return nil
 	}
+
 	delete(r.byName, name)
 	removeFromIndex(r.byNamespace, name.Namespace, name)
 	r.unindex(before)
@@ -132,17 +141,17 @@ func (r *Releases) unindex(release *lineage.Object) {
 	}
 }
 
-func addToIndex[K comparable](of map[K]map[types.NamespacedName]*lineage.Object, key K, name types.NamespacedName, release *lineage.Object) {
-	if of[key] == nil {
-		of[key] = map[types.NamespacedName]*lineage.Object{}
+func addToIndex[K comparable](index map[K]releaseSet, key K, name types.NamespacedName, release *lineage.Object) {
+	if index[key] == nil {
+		index[key] = releaseSet{}
 	}
-	of[key][name] = release
+	index[key][name] = release
 }
 
-func removeFromIndex[K comparable](of map[K]map[types.NamespacedName]*lineage.Object, key K, name types.NamespacedName) {
-	delete(of[key], name)
-	if len(of[key]) == 0 {
-		delete(of, key)
+func removeFromIndex[K comparable](index map[K]releaseSet, key K, name types.NamespacedName) {
+	delete(index[key], name)
+	if len(index[key]) == 0 {
+		delete(index, key)
 	}
 }
 
@@ -157,6 +166,6 @@ func compareNames(a, b types.NamespacedName) int {
 	return strings.Compare(a.Name, b.Name)
 }
 
-func sortedReleases(of map[types.NamespacedName]*lineage.Object) []*lineage.Object {
-	return slices.SortedFunc(maps.Values(of), func(a, b *lineage.Object) int { return compareNames(nameOf(a), nameOf(b)) })
+func sortedReleases(releases releaseSet) []*lineage.Object {
+	return slices.SortedFunc(maps.Values(releases), func(a, b *lineage.Object) int { return compareNames(nameOf(a), nameOf(b)) })
 }

@@ -39,9 +39,11 @@ func ClampQuantities(object any) []Finding {
 		switch object.GroupVersionKind().GroupKind() {
 		case Machine:
 			node, _, _ := unstructured.NestedString(object.Object, "spec", "nodeName")
-			return replaceInvalidSpec(object, findMachineProblem(object), map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}})
+			oversized := map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}}
+			return replaceInvalidSpec(object, findMachineProblem(object), oversized)
 		case MachineQuota:
-			return replaceInvalidSpec(object, findInvalidQuantity(object, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory"), map[string]any{"maxMachines": "0"})
+			fault := findInvalidQuantity(object, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory")
+			return replaceInvalidSpec(object, fault, map[string]any{"maxMachines": "0"})
 		}
 	}
 	return nil
@@ -58,9 +60,11 @@ func replaceInvalidSpec(object *unstructured.Unstructured, fault string, spec ma
 
 // findMachineProblem describes why a Machine cannot be parsed, or returns "" if it can.
 func findMachineProblem(machine *unstructured.Unstructured) string {
-	if path := findInvalidQuantity(machine, 1<<63/1000, "spec.resources", "cpu", "vcpus", "memory"); path != "" { // milli-units must fit in an int64
+	const limit = 1 << 63 / 1000 // milli-units must fit in an int64
+	if path := findInvalidQuantity(machine, limit, "spec.resources", "cpu", "vcpus", "memory"); path != "" {
 		return path
 	}
+
 	text, err := machine.MarshalJSON()
 	if err == nil {
 		_, _, err = placement.FromObject(text, placement.Copies{})
@@ -71,13 +75,14 @@ func findMachineProblem(machine *unstructured.Unstructured) string {
 	return ""
 }
 
-// findInvalidQuantity returns the path of the first named field that is set but is not a quantity
-// below the limit, or "" if there is none.
-func findInvalidQuantity(object *unstructured.Unstructured, below float64, at string, names ...string) string {
+// findInvalidQuantity returns the path of the first named field of parent that is set but is not a
+// quantity below the limit, or "" if there is none.
+func findInvalidQuantity(object *unstructured.Unstructured, limit float64, parent string, names ...string) string {
 	for _, name := range names {
-		value, _, err := unstructured.NestedFieldNoCopy(object.Object, append(strings.Split(at, "."), name)...)
-		if err != nil || value != nil && !isQuantityBelow(fmt.Sprint(value), below) {
-			return at + "." + name
+		value, _, err := unstructured.NestedFieldNoCopy(object.Object, append(strings.Split(parent, "."), name)...)
+		invalid := value != nil && !isQuantityBelow(fmt.Sprint(value), limit)
+		if err != nil || invalid {
+			return parent + "." + name
 		}
 	}
 	return ""
@@ -93,14 +98,16 @@ func isQuantityBelow(text string, below float64) bool {
 }
 
 func clampPod(pod *corev1.Pod) {
-	clampRequirements := func(of *corev1.ResourceRequirements) {
-		if of != nil {
-			clampLists(of.Requests, of.Limits)
+	clampRequirements := func(requirements *corev1.ResourceRequirements) {
+		if requirements != nil {
+			clampLists(requirements.Requests, requirements.Limits)
 		}
 	}
+
 	clampLists(pod.Spec.Overhead, pod.Status.AllocatedResources)
 	clampRequirements(pod.Spec.Resources)
 	clampRequirements(pod.Status.Resources)
+
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {
 			clampRequirements(&containers[i].Resources)

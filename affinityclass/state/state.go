@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -59,7 +58,7 @@ type Observer struct {
 type State struct {
 	options  Options
 	policy   atomic.Pointer[policy.Snapshot]
-	changes  atomic.Int64
+	changes  atomic.Int64 // see Changes
 	releases *Releases
 
 	// placementMu guards placement. Never acquire it while holding mu, or a slow preview would
@@ -71,9 +70,9 @@ type State struct {
 	// that serves no previews rarely needs them there.
 	nodesDeferred atomic.Bool
 
-	mu        sync.RWMutex // guards the fields below and serializes policy updates
-	whole     map[schema.GroupKind]map[types.NamespacedName]client.Object
-	setCounts map[schema.GroupKind]int
+	mu        sync.RWMutex                                                // guards the fields below and serializes policy updates
+	whole     map[schema.GroupKind]map[types.NamespacedName]client.Object // the objects of the kinds in Options.Whole
+	setCounts map[schema.GroupKind]int                                    // see Held
 	unread    unreadReasons
 	// tenantsKnown holds the namespaces that were passed to SetTenantsKnown.
 	tenantsKnown []string
@@ -88,18 +87,28 @@ func New(options Options) *State {
 	if options.Extent == "" {
 		options.Extent = Everything
 	}
+
 	s := &State{
-		options: options, releases: newReleases(), placement: cmp.Or(options.Placed, placement.NewSnapshot()),
+		options:   options,
+		releases:  newReleases(),
+		placement: cmp.Or(options.Placed, placement.NewSnapshot()),
+		prePlaced: options.Placed != nil,
 		whole:     map[schema.GroupKind]map[types.NamespacedName]client.Object{},
-		setCounts: map[schema.GroupKind]int{}, unread: unreadReasons{}, admission: newAdmissionObjects(),
+		setCounts: map[schema.GroupKind]int{},
+		unread:    unreadReasons{},
+		admission: newAdmissionObjects(),
 	}
-	s.prePlaced, s.options.Placed = options.Placed != nil, nil // Options must not leak the snapshot to another State
+	s.options.Placed = nil // Options must not leak the snapshot to another State
+	s.policy.Store(policy.New())
 	for _, kind := range options.Whole {
 		s.whole[kind] = map[types.NamespacedName]client.Object{}
 	}
-	s.nodesDeferred.Store(options.keepsWhole(Node) && (options.Extent == PoliciesOnly || options.Extent == TagsOnly))
-	s.policy.Store(policy.New())
-	for _, kind := range Storage(options) { // unread until SetUnread marks them as read
+
+	servesNoPreviews := options.Extent == PoliciesOnly || options.Extent == TagsOnly
+	s.nodesDeferred.Store(servesNoPreviews && options.keepsWhole(Node))
+
+	// The storage kinds are unread until SetUnread marks them as read.
+	for _, kind := range Storage(options) {
 		s.placement.SetRead(placement.ObjectKind(kind.Kind), false)
 	}
 	return s
@@ -110,14 +119,20 @@ func New(options Options) *State {
 // the objects after it may not have been stored.
 func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
 	entry := s.activeKind(kind)
-	switch {
-	case entry == nil:
+	if entry == nil {
 		return nil
-	case len(objects) > 1 && entry.category != policyKinds && kind != Node: // deferred nodes must be recorded first
+	}
+
+	// The two steps take different locks, so they can process a batch in parallel. Nodes are an
+	// exception, because deferred nodes must be recorded first.
+	if len(objects) > 1 && entry.category != policyKinds && kind != Node {
 		placed := make(chan error)
 		go func() { placed <- s.updatePlacement(entry, objects) }()
-		return cmp.Or(s.record(entry, objects), <-placed)
+		recordErr := s.record(entry, objects)
+		placeErr := <-placed
+		return cmp.Or(recordErr, placeErr)
 	}
+
 	if err := s.record(entry, objects); err != nil {
 		return err
 	}
@@ -129,8 +144,10 @@ func (s *State) record(entry *Kind, objects []client.Object) error {
 	kind := entry.GroupKind()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.setCounts[kind] += len(objects)
-	whole, notify := s.whole[kind], s.options.Observe.Object
+	whole := s.whole[kind]
+	notify := s.options.Observe.Object
 	return entry.forEach(objects, func(object client.Object) error {
 		if whole != nil {
 			whole[client.ObjectKeyFromObject(object)] = object
@@ -147,22 +164,24 @@ func (s *State) record(entry *Kind, objects []client.Object) error {
 }
 
 // updatePlacement adds the objects to the placement snapshot, if their kind belongs there.
-func (s *State) updatePlacement(entry *Kind, objects []client.Object) (err error) {
+func (s *State) updatePlacement(entry *Kind, objects []client.Object) error {
 	set := func(object client.Object) error { return entry.set(s, object) }
-	if entry.GroupKind() == Namespace && (s.options.Extent == Previews || s.options.Extent == Everything) {
-		set = func(object client.Object) error {
-			if namespace, is := object.(*corev1.Namespace); is {
-				s.placement.SetNamespace(namespace)
-			}
-			return nil
-		}
-	} else if entry.category == policyKinds || entry.category == nodeAndPodKinds && s.prePlaced {
+	servesPreviews := s.options.Extent == Previews || s.options.Extent == Everything
+	switch {
+	case entry.GroupKind() == Namespace && servesPreviews: // the only policy kind that placement needs too
+		set = s.placeNamespace
+	case entry.category == policyKinds:
+		return nil
+	case entry.category == nodeAndPodKinds && s.prePlaced:
 		return nil
 	}
-	s.withPlacementLock(func() { err = entry.forEach(objects, set) })
-	return err
+
+	s.placementMu.Lock()
+	defer s.placementMu.Unlock()
+	return entry.forEach(objects, set)
 }
 
+// forEach calls set for each object, and adds the object's name to the first error.
 func (k *Kind) forEach(objects []client.Object, set func(client.Object) error) error {
 	for _, object := range objects {
 		if err := set(object); err != nil {
@@ -178,6 +197,7 @@ func (s *State) Gone(kind schema.GroupKind, name types.NamespacedName) {
 	if entry == nil {
 		return
 	}
+
 	s.mu.Lock()
 	delete(s.whole[kind], name)
 	s.admission.remove(kind, name)
@@ -188,6 +208,7 @@ func (s *State) Gone(kind schema.GroupKind, name types.NamespacedName) {
 		entry.remove(s, name)
 	}
 	s.mu.Unlock()
+
 	if entry.category != policyKinds {
 		s.withPlacementLock(func() { entry.remove(s, name) })
 	}
@@ -206,7 +227,10 @@ func (s *State) withPlacementLock(change func()) {
 // activeKind returns the registry entry of a kind, or nil if this State does not use it.
 func (s *State) activeKind(kind schema.GroupKind) *Kind {
 	entry, ok := registryByKind()[kind]
-	if !ok || entry.category != admissionKinds && entry.ignored(s.options) {
+	if !ok {
+		return nil
+	}
+	if entry.category != admissionKinds && entry.ignored(s.options) { // the Admission kinds are kept in every Extent
 		return nil
 	}
 	return entry
@@ -228,13 +252,13 @@ func (s *State) Changes() int64 { return s.changes.Load() }
 // Releases returns the index of HelmReleases.
 func (s *State) Releases() *Releases { return s.releases }
 
-// Placed calls f with the placement snapshot, and blocks updates to it until f returns. f must not
+// Placed calls use with the placement snapshot, and blocks updates to it until use returns. use must not
 // retain the snapshot or call the State.
-func (s *State) Placed(f func(*placement.Snapshot)) {
+func (s *State) Placed(use func(*placement.Snapshot)) {
 	s.placeDeferredNodes()
 	s.placementMu.RLock()
 	defer s.placementMu.RUnlock()
-	f(s.placement)
+	use(s.placement)
 }
 
 // Placement returns the placement snapshot without locking. Use it only on a State that no longer
@@ -259,17 +283,22 @@ func (s *State) Options() Options { return s.options }
 // observer.
 func (s *State) Fork() *State {
 	options := s.options
-	options.Extent, options.Tentative, options.Observe = TagsOnly, true, Observer{}
+	options.Extent = TagsOnly
+	options.Tentative = true
+	options.Observe = Observer{}
 	fork := New(options)
+
 	s.mu.RLock()
 	fork.policy.Store(s.Policy())
 	fork.tenantsKnown = slices.Clone(s.tenantsKnown)
-	fork.unread, fork.setCounts = maps.Clone(s.unread), maps.Clone(s.setCounts)
+	fork.unread = maps.Clone(s.unread)
+	fork.setCounts = maps.Clone(s.setCounts)
 	fork.admission = s.admission.clone()
 	for kind, objects := range s.whole {
 		fork.whole[kind] = maps.Clone(objects)
 	}
 	s.mu.RUnlock()
+
 	for _, release := range s.releases.All() {
 		fork.releases.set(release)
 	}
@@ -290,9 +319,12 @@ func Object[T client.Object](s *State, kind schema.GroupKind, name types.Namespa
 func Objects[T client.Object](s *State, kind schema.GroupKind) []T {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	whole := s.whole[kind]
-	objects, names := make([]T, 0, len(whole)), slices.AppendSeq(make([]types.NamespacedName, 0, len(whole)), maps.Keys(whole))
+	names := slices.AppendSeq(make([]types.NamespacedName, 0, len(whole)), maps.Keys(whole))
 	slices.SortFunc(names, compareNames)
+
+	objects := make([]T, 0, len(whole))
 	for _, name := range names {
 		if typed, ok := whole[name].(T); ok {
 			objects = append(objects, typed)

@@ -17,42 +17,44 @@ const maxEditDistance = 2
 // suggestField returns the known field that is closest to the unknown field at path, or "" if none
 // is close.
 func suggestField(into any, path string) string {
-	above, name := "", path
+	parent, name := "", path
 	if at := strings.LastIndexByte(path, '.'); at >= 0 {
-		above, name = path[:at], path[at+1:]
+		parent, name = path[:at], path[at+1:]
 	}
-	return suggest.Closest(name, fieldNamesAt(reflect.TypeOf(into), above), maxEditDistance)
+	return suggest.Closest(name, fieldNamesAt(reflect.TypeOf(into), parent), maxEditDistance)
 }
 
 // fieldNamesAt returns the sorted JSON field names of the type at path.
-func fieldNamesAt(of reflect.Type, path string) []string {
+func fieldNamesAt(t reflect.Type, path string) []string {
 	for step := range strings.SplitSeq(path, ".") {
-		name, _, _ := strings.Cut(step, "[")
+		name, _, _ := strings.Cut(step, "[") // drop a list index
 		if name == "" {
 			continue
 		}
-		next, ok := jsonFields(of)[name]
+		next, ok := jsonFields(t)[name]
 		if !ok {
 			return nil
 		}
-		of = next
+		t = next
 	}
-	return slices.Sorted(maps.Keys(jsonFields(of)))
+	return slices.Sorted(maps.Keys(jsonFields(t)))
 }
 
 // jsonFields returns the types of a struct's fields by JSON name, including embedded structs. It
 // looks through pointers and slices.
-func jsonFields(of reflect.Type) map[string]reflect.Type {
-	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice {
-		of = of.Elem()
+func jsonFields(t reflect.Type) map[string]reflect.Type {
+	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
+		t = t.Elem()
 	}
+
 	found := map[string]reflect.Type{}
-	if of.Kind() != reflect.Struct {
+	if t.Kind() != reflect.Struct {
 		return found
 	}
-	for field := range of.Fields() {
+	for field := range t.Fields() {
 		name, options, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if field.Anonymous && (name == "" || options == "inline") {
+		inlined := name == "" || options == "inline"
+		if field.Anonymous && inlined {
 			maps.Copy(found, jsonFields(field.Type))
 			continue
 		}

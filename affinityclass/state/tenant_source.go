@@ -68,8 +68,10 @@ func (t TenantSource) Read(object client.Object) (policy.Tenant, bool) {
 	switch object := object.(type) {
 	case *tenantv1.Tenant:
 		return sanitizeTenant(policy.Tenant{
-			Namespace: object.Namespace, Name: object.Name,
-			Allowed: object.Spec.AllowedAffinityClasses, Default: object.Spec.DefaultAffinityClass,
+			Namespace: object.Namespace,
+			Name:      object.Name,
+			Allowed:   object.Spec.AllowedAffinityClasses,
+			Default:   object.Spec.DefaultAffinityClass,
 		})
 	case *unstructured.Unstructured:
 		if tenant, ok := releaseTenant(object); ok {
@@ -101,8 +103,10 @@ func tenantName(labels map[string]string, namespace, release string) (string, bo
 	if namespace == tenantv1.Root && release == releasePrefix+tenantv1.RootName {
 		return tenantv1.RootName, true
 	}
+
 	name := labels[lineage.LabelApplicationName]
-	return name, labels[lineage.LabelApplicationKind] == tenantKind && name != "" && release == releasePrefix+name
+	labelledAsTenant := labels[lineage.LabelApplicationKind] == tenantKind && name != ""
+	return name, labelledAsTenant && release == releasePrefix+name
 }
 
 // The keys that are read from the values of a Tenant's release.
@@ -119,6 +123,7 @@ func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
 		return policy.Tenant{}, false
 	}
 	t := policy.Tenant{Namespace: release.GetNamespace(), Name: name}
+
 	spec, _ := release.Object["spec"].(map[string]any)
 	if spec["values"] == nil {
 		return t, true
@@ -128,6 +133,7 @@ func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
 		t.Allowed = []string{}
 		return t, true
 	}
+
 	t.Default, _ = values[defaultValue].(string)
 	if values[allowedValue] == nil {
 		return t, true
@@ -153,6 +159,7 @@ func (s *State) SetTenant(tenant *tenantv1.Tenant) error {
 	if s.options.Tenants != FromReleases {
 		return s.Set(Tenant, tenant)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.setTenant(tenant)

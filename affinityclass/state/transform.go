@@ -26,13 +26,18 @@ const (
 
 // tooLarge reports whether a stripped object is still too large to cache.
 func tooLarge(object interface{ Size() int }) bool {
-	return placement.ExceedsLimits(object) || object.Size() > maxObjectBytes // in this order: Size is slow on huge quantities
+	// Check the limits first, because Size is slow on huge quantities.
+	return placement.ExceedsLimits(object) || object.Size() > maxObjectBytes
 }
 
 func stripMeta(m *metav1.ObjectMeta) {
 	*m = metav1.ObjectMeta{
-		Namespace: m.Namespace, Name: m.Name, UID: m.UID, ResourceVersion: m.ResourceVersion,
-		Labels: m.Labels, DeletionTimestamp: m.DeletionTimestamp,
+		Namespace:         m.Namespace,
+		Name:              m.Name,
+		UID:               m.UID,
+		ResourceVersion:   m.ResourceVersion,
+		Labels:            m.Labels,
+		DeletionTimestamp: m.DeletionTimestamp,
 	}
 }
 
@@ -41,15 +46,21 @@ func stripNode(options Options, object client.Object) {
 	if !ok {
 		return
 	}
-	ready := stripNodeConditions(node.Status.Conditions)
+
 	stripMeta(&node.ObjectMeta)
 	node.Spec = corev1.NodeSpec{Taints: node.Spec.Taints, Unschedulable: node.Spec.Unschedulable}
-	status := corev1.NodeStatus{Allocatable: node.Status.Allocatable, DeclaredFeatures: node.Status.DeclaredFeatures}
+
+	status := corev1.NodeStatus{
+		Allocatable:      node.Status.Allocatable,
+		DeclaredFeatures: node.Status.DeclaredFeatures,
+		Conditions:       stripNodeConditions(node.Status.Conditions),
+	}
 	if options.Extent != TagsOnly {
-		status.Images, status.Features, status.RuntimeHandlers = node.Status.Images, node.Status.Features, node.Status.RuntimeHandlers
+		status.Images = node.Status.Images
+		status.Features = node.Status.Features
+		status.RuntimeHandlers = node.Status.RuntimeHandlers
 	}
 	node.Status = status
-	node.Status.Conditions = ready
 }
 
 // stripNodeConditions keeps the status of the Ready condition, without its timestamps.
@@ -66,8 +77,12 @@ func stripNodeConditions(conditions []corev1.NodeCondition) (ready []corev1.Node
 // an owner. A platform's Tenant may have any schema, so a value that is not a list of names is
 // decoded as an empty list, which allows nothing.
 func TenantShape() bounded.Shape {
-	shape, name := ReleaseShape(), bounded.Shape{}.Or(`""`)
-	shape["spec"] = bounded.Shape{allowedValue: bounded.Shape{bounded.First: name}.Or("[]"), defaultValue: name}.Or(`{"` + allowedValue + `":[]}`)
+	// Or gives the JSON that replaces a value of the wrong type.
+	name := bounded.Shape{}.Or(`""`)
+	names := bounded.Shape{bounded.First: name}.Or("[]")
+
+	shape := ReleaseShape()
+	shape["spec"] = bounded.Shape{allowedValue: names, defaultValue: name}.Or(`{"` + allowedValue + `":[]}`)
 	return shape
 }
 
@@ -83,27 +98,33 @@ func stripNamespace(_ Options, object client.Object) {
 	if !ok {
 		return
 	}
+
 	annotations := namespace.Annotations
 	stripMeta(&namespace.ObjectMeta)
 	for key, value := range annotations {
-		if strings.HasPrefix(key, "affinity.cozystack.io/") || isPluginAnnotation(key, value) { // a misspelled key is reported
+		// Keep every key with this project's prefix, so that a misspelled one can be reported.
+		if strings.HasPrefix(key, "affinity.cozystack.io/") || isPluginAnnotation(key, value) {
 			metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, key, value)
 		}
 	}
-	namespace.Spec, namespace.Status = corev1.NamespaceSpec{}, corev1.NamespaceStatus{}
+
+	namespace.Spec = corev1.NamespaceSpec{}
+	namespace.Status = corev1.NamespaceStatus{}
 }
 
 // TagsShape returns the fields of a Pod that binary affinity reads.
 func TagsShape() bounded.Shape {
 	return bounded.Shape{
 		"metadata": bounded.Shape{"labels": {binaryaffinity.TagPrefix: nil}}.With("namespace", "name", "uid", "deletionTimestamp"),
-		"spec":     {"nodeName": nil}, "status": {"phase": nil},
+		"spec":     {"nodeName": nil},
+		"status":   {"phase": nil},
 	}
 }
 
 // stripToTags keeps only a Pod's tags, node and phase, which is all that binary affinity reads.
 func stripToTags(pod *corev1.Pod) {
 	stripMeta(&pod.ObjectMeta)
+
 	var tags map[string]string
 	for key, value := range pod.Labels {
 		if !strings.HasPrefix(key, binaryaffinity.TagPrefix) {
@@ -121,6 +142,7 @@ func stripToTags(pod *corev1.Pod) {
 			pod.Labels[key] = tags[key]
 		}
 	}
+
 	pod.Spec = corev1.PodSpec{NodeName: pod.Spec.NodeName}
 	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase}
 }
@@ -131,30 +153,46 @@ func stripToTags(pod *corev1.Pod) {
 // reduced to its tags and labelled as partly read.
 func stripPod(options Options, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
-	switch {
-	case !ok:
+	if !ok {
 		return
-	case options.Extent == TagsOnly:
+	}
+	if options.Extent == TagsOnly {
 		stripToTags(pod)
 		return
 	}
+
 	owners := stripOwners(pod)
 	tolerations, runtimeClass := podmodel.Evidence(pod)
 	stripMeta(&pod.ObjectMeta)
 	pod.OwnerReferences = owners
-	spec, status := &pod.Spec, &pod.Status
+
+	spec := &pod.Spec
 	pod.Spec = corev1.PodSpec{
-		NodeName: spec.NodeName, HostNetwork: spec.HostNetwork, Overhead: spec.Overhead, Resources: spec.Resources, Priority: spec.Priority,
-		Containers: stripContainers(spec.Containers), InitContainers: stripContainers(spec.InitContainers),
-		Affinity: stripAffinity(spec.Affinity), ResourceClaims: spec.ResourceClaims, Volumes: stripPodVolumes(spec.Volumes),
-		Tolerations: tolerations, RuntimeClassName: runtimeClass,
+		NodeName:         spec.NodeName,
+		HostNetwork:      spec.HostNetwork,
+		Overhead:         spec.Overhead,
+		Resources:        spec.Resources,
+		Priority:         spec.Priority,
+		Containers:       stripContainers(spec.Containers),
+		InitContainers:   stripContainers(spec.InitContainers),
+		Affinity:         stripAffinity(spec.Affinity),
+		ResourceClaims:   spec.ResourceClaims,
+		Volumes:          stripPodVolumes(spec.Volumes),
+		Tolerations:      tolerations,
+		RuntimeClassName: runtimeClass,
 	}
+
+	status := &pod.Status
 	pod.Status = corev1.PodStatus{
-		Phase: status.Phase, Conditions: stripPodConditions(status.Conditions), Resources: status.Resources,
-		AllocatedResources: status.AllocatedResources, ResourceClaimStatuses: status.ResourceClaimStatuses,
+		Phase:                 status.Phase,
+		Conditions:            stripPodConditions(status.Conditions),
+		Resources:             status.Resources,
+		AllocatedResources:    status.AllocatedResources,
+		ResourceClaimStatuses: status.ResourceClaimStatuses,
 		ContainerStatuses:     stripContainerStatuses(status.ContainerStatuses),
 		InitContainerStatuses: stripContainerStatuses(status.InitContainerStatuses),
 	}
+
 	if tooLarge(pod) {
 		stripToTags(pod)
 		metav1.SetMetaDataLabel(&pod.ObjectMeta, placement.PartlyRead, "")
@@ -162,8 +200,9 @@ func stripPod(options Options, object client.Object) {
 }
 
 // stripPodVolumes keeps the volumes that can affect the scheduling of other Pods.
-func stripPodVolumes(all []corev1.Volume) (volumes []corev1.Volume) {
-	volumes = append(volumes, slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.VolumeAffectsPlacement(&v) })...) // copy, to release the original array
+func stripPodVolumes(all []corev1.Volume) []corev1.Volume {
+	relevant := slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.VolumeAffectsPlacement(&v) })
+	volumes := append([]corev1.Volume(nil), relevant...) // a copy, to release the original array
 	for i := range volumes {
 		if volumes[i].Ephemeral != nil {
 			volumes[i].Ephemeral = &corev1.EphemeralVolumeSource{} // the claim already exists, so the template is not needed
@@ -210,7 +249,10 @@ func stripContainerStatuses(statuses []corev1.ContainerStatus) []corev1.Containe
 // stripAffinity keeps inter-Pod affinity and anti-affinity. A scheduled Pod's required
 // anti-affinity filters nodes for later Pods, and its other terms affect their scores.
 func stripAffinity(affinity *corev1.Affinity) *corev1.Affinity {
-	if affinity == nil || affinity.PodAntiAffinity == nil && affinity.PodAffinity == nil {
+	if affinity == nil {
+		return nil
+	}
+	if affinity.PodAntiAffinity == nil && affinity.PodAffinity == nil {
 		return nil
 	}
 	return &corev1.Affinity{PodAffinity: affinity.PodAffinity, PodAntiAffinity: affinity.PodAntiAffinity}

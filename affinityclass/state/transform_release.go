@@ -14,17 +14,33 @@ import (
 // ReleaseShape returns the fields of a HelmRelease that are decoded and cached. Values can be large
 // or secret, so it includes only those that name a class or configure a Tenant's classes.
 func ReleaseShape() bounded.Shape {
-	type of = bounded.Shape
-	list := func(fields ...string) of { return of{bounded.First: of{}.With(fields...)} }
-	keys := of{}.With(lineage.ReleaseKeys()...)
-	return of{
-		"metadata": of{"labels": keys, "annotations": keys, "ownerReferences": list("apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion")}.
-			With("namespace", "name", "uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp"),
+	// listOf keeps the given fields of a list's items.
+	listOf := func(fields ...string) bounded.Shape {
+		return bounded.Shape{bounded.First: bounded.Shape{}.With(fields...)}
+	}
+	keys := bounded.Shape{}.With(lineage.ReleaseKeys()...)
+
+	metadata := bounded.Shape{
+		"labels":          keys,
+		"annotations":     keys,
+		"ownerReferences": listOf("apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion"),
+	}.With("namespace", "name", "uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp")
+
+	return bounded.Shape{
+		"metadata": metadata,
 		"spec": {
-			"targetNamespace": nil, "kubeConfig": nil, "chart": {"spec": {"chart": nil}}, "chartRef": {"name": nil}, "valuesFrom": list("kind", "targetPath"),
-			"values": {classValue: nil, "_scheduling": nil, allowedValue: list(), defaultValue: nil},
+			"targetNamespace": nil,
+			"kubeConfig":      nil,
+			"chart":           {"spec": {"chart": nil}},
+			"chartRef":        {"name": nil},
+			"valuesFrom":      listOf("kind", "targetPath"),
+			"values":          {classValue: nil, "_scheduling": nil, allowedValue: listOf(), defaultValue: nil},
 		},
-		"status": {"observedGeneration": nil, "conditions": list("type", "status", "message"), "history": list("chartName")},
+		"status": {
+			"observedGeneration": nil,
+			"conditions":         listOf("type", "status", "message"),
+			"history":            listOf("chartName"),
+		},
 	}.With("apiVersion", "kind")
 }
 
@@ -40,37 +56,44 @@ func stripRelease(options Options, object client.Object) {
 	if !ok {
 		return
 	}
-	read := lineage.FromRelease(release, release.Object)
+
+	// Extract first, because applyShape truncates the strings and lists that this reads.
+	extracted := lineage.FromRelease(release, release.Object)
 	release.Object, _ = applyShape(releaseShape, release.Object).(map[string]any)
-	release.SetAnnotations(read.Annotations)
-	release.SetOwnerReferences(read.Owners)
+	release.SetAnnotations(extracted.Annotations)
+	release.SetOwnerReferences(extracted.Owners)
+
 	spec, _ := release.Object["spec"].(map[string]any)
-	if values, ok := spec["values"].(map[string]any); ok && !options.Tenants.Is(read) {
+	if values, ok := spec["values"].(map[string]any); ok && !options.Tenants.Is(extracted) {
 		delete(values, allowedValue)
 	}
 	if spec["valuesFrom"] != nil {
 		from := []any{}
-		for _, kind := range read.Release.TakesFrom {
+		for _, kind := range extracted.Release.TakesFrom {
 			from = append(from, map[string]any{"kind": kind})
 		}
 		spec["valuesFrom"] = from
 	}
+
 	status, _ := release.Object["status"].(map[string]any)
 	if status["conditions"] != nil {
-		status["conditions"] = []any{readyCondition(read.Release)}
+		status["conditions"] = []any{readyCondition(extracted.Release)}
 	}
-	if delete(status, "history"); read.Release.InstalledChart != "" {
-		status["history"] = applyShape(releaseShape["status"]["history"], []any{map[string]any{"chartName": read.Release.InstalledChart}})
+	delete(status, "history")
+	if chart := extracted.Release.InstalledChart; chart != "" {
+		history := []any{map[string]any{"chartName": chart}}
+		status["history"] = applyShape(releaseShape["status"]["history"], history)
 	}
 }
 
 // readyCondition returns the smallest condition that lineage.FromRelease reads like the original.
-func readyCondition(of *lineage.Release) map[string]any {
+func readyCondition(release *lineage.Release) map[string]any {
 	switch {
-	case of.Ready:
+	case release.Ready:
 		return map[string]any{"type": "Ready", "status": "True"}
-	case len(of.RejectedValues) > 0:
-		return map[string]any{"type": "Ready", "message": "at '': additional properties '" + strings.Join(of.RejectedValues, "', '") + "' not allowed"}
+	case len(release.RejectedValues) > 0:
+		message := "at '': additional properties '" + strings.Join(release.RejectedValues, "', '") + "' not allowed"
+		return map[string]any{"type": "Ready", "message": message}
 	}
 	return map[string]any{}
 }
@@ -82,16 +105,20 @@ func applyShape(shape bounded.Shape, value any) any {
 	switch value := value.(type) {
 	case map[string]any:
 		kept := map[string]any{}
-		for name, of := range shape {
-			if field, there := value[name]; there {
-				kept[name] = applyShape(of, field)
+		for name, fieldShape := range shape {
+			if field, ok := value[name]; ok {
+				kept[name] = applyShape(fieldShape, field)
 			}
 		}
 		return kept
 	case []any:
 		kept := []any{}
-		for i := 0; shape[bounded.First] != nil && i < min(len(value), tenantv1.MaxAllowedClasses+1); i++ {
-			kept = append(kept, applyShape(shape[bounded.First], value[i]))
+		itemShape := shape[bounded.First]
+		if itemShape == nil {
+			return kept
+		}
+		for _, item := range value[:min(len(value), tenantv1.MaxAllowedClasses+1)] {
+			kept = append(kept, applyShape(itemShape, item))
 		}
 		return kept
 	case string:

@@ -13,28 +13,37 @@ import (
 
 // stripMetaExcept is like stripMeta, but keeps the given annotations.
 func stripMetaExcept(m *metav1.ObjectMeta, keys ...string) {
-	kept := m.Annotations
+	annotations := m.Annotations
 	stripMeta(m)
 	for _, key := range keys {
-		if value, ok := kept[key]; ok {
+		if value, ok := annotations[key]; ok {
 			metav1.SetMetaDataAnnotation(m, key, value)
 		}
 	}
 }
 
+// stripClaim keeps what volume binding reads. A tenant writes claims, so it also limits their size.
 func stripClaim(c *corev1.PersistentVolumeClaim) {
 	owner := metav1.GetControllerOfNoCopy(c)
 	stripMetaExcept(&c.ObjectMeta, volume.AnnBindCompleted, volume.AnnSelectedNode, corev1.BetaStorageClassAnnotation)
 	if owner != nil {
 		c.OwnerReferences = []metav1.OwnerReference{*owner}
 	}
-	c.Labels, c.Status = nil, corev1.PersistentVolumeClaimStatus{Phase: c.Status.Phase}
-	if tooLarge(c) { // a preview then reports the selector as unreadable
+	c.Labels = nil
+	c.Status = corev1.PersistentVolumeClaimStatus{Phase: c.Status.Phase}
+
+	// Give an oversized claim a selector that a preview reports as unreadable.
+	if tooLarge(c) {
 		unreadable := &metav1.LabelSelector{MatchLabels: map[string]string{placement.PartlyRead: ""}}
 		c.Spec = corev1.PersistentVolumeClaimSpec{VolumeName: c.Spec.VolumeName, StorageClassName: c.Spec.StorageClassName, Selector: unreadable}
 	}
-	if c.Size() > maxObjectBytes { // names this long cannot refer to any object
-		c.Annotations, c.OwnerReferences, c.Spec.VolumeName, c.Status.Phase = nil, nil, "", ""
+
+	// If it is still too large, its names are too long to refer to any object.
+	if c.Size() > maxObjectBytes {
+		c.Annotations = nil
+		c.OwnerReferences = nil
+		c.Spec.VolumeName = ""
+		c.Status.Phase = ""
 	}
 }
 
@@ -50,9 +59,11 @@ func stripVolume(v *corev1.PersistentVolume) {
 }
 
 func stripStorageClass(c *storagev1.StorageClass) {
-	created := c.CreationTimestamp
+	created := c.CreationTimestamp // it decides between several default classes
 	stripMetaExcept(&c.ObjectMeta, "storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class")
-	c.CreationTimestamp, c.Parameters, c.MountOptions = created, nil, nil
+	c.CreationTimestamp = created
+	c.Parameters = nil
+	c.MountOptions = nil
 }
 
 func stripCSINode(n *storagev1.CSINode) {
@@ -61,19 +72,27 @@ func stripCSINode(n *storagev1.CSINode) {
 
 func stripCSIDriver(d *storagev1.CSIDriver) {
 	stripMeta(&d.ObjectMeta)
-	d.Spec = storagev1.CSIDriverSpec{AttachRequired: d.Spec.AttachRequired, StorageCapacity: d.Spec.StorageCapacity, PreventPodSchedulingIfMissing: d.Spec.PreventPodSchedulingIfMissing}
+	d.Spec = storagev1.CSIDriverSpec{
+		AttachRequired:                d.Spec.AttachRequired,
+		StorageCapacity:               d.Spec.StorageCapacity,
+		PreventPodSchedulingIfMissing: d.Spec.PreventPodSchedulingIfMissing,
+	}
 }
 
 // stripCapacity treats an oversized CSIStorageCapacity as having no capacity. No driver writes such
 // an object, but the kind is namespaced, so a tenant can.
 func stripCapacity(c *storagev1.CSIStorageCapacity) {
 	stripMeta(&c.ObjectMeta)
-	if c.Labels = nil; tooLarge(c) {
-		c.NodeTopology, c.Capacity, c.MaximumVolumeSize = nil, nil, nil
+	c.Labels = nil
+	if tooLarge(c) {
+		c.NodeTopology = nil
+		c.Capacity = nil
+		c.MaximumVolumeSize = nil
 	}
 }
 
 func stripAttachment(a *storagev1.VolumeAttachment) {
 	stripMeta(&a.ObjectMeta)
-	a.Spec.Source.InlineVolumeSpec, a.Status = nil, storagev1.VolumeAttachmentStatus{}
+	a.Spec.Source.InlineVolumeSpec = nil
+	a.Status = storagev1.VolumeAttachmentStatus{}
 }

@@ -36,11 +36,16 @@ type unreadReasons map[unreadKey]error
 // SetUnread records why the objects of a kind could not be read in a namespace, or in all
 // namespaces if it is "". A nil reason marks them as read.
 func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error) {
-	if entry := s.activeKind(kind); entry != nil && (entry.category == storageKinds || entry.category == deviceKinds) && namespace == "" {
+	// The placement snapshot tracks for itself which storage and device kinds were read.
+	entry := s.activeKind(kind)
+	isStorageOrDevice := entry != nil && (entry.category == storageKinds || entry.category == deviceKinds)
+	if isStorageOrDevice && namespace == "" {
 		s.withPlacementLock(func() { s.placement.SetRead(placement.ObjectKind(kind.Kind), reason == nil) })
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if slices.Contains(Admission(), kind) {
 		s.admission.read[admissionScope{kind, namespace}] = true
 	}
@@ -57,9 +62,9 @@ func (s *State) Unread(namespace string, kinds ...schema.GroupKind) *Unread {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, kind := range kinds {
-		for _, in := range []string{"", namespace} {
-			if reason := s.unread[unreadKey{kind, in}]; reason != nil {
-				return &Unread{Kind: kind, Namespace: in, Reason: reason}
+		for _, scope := range []string{"", namespace} {
+			if reason := s.unread[unreadKey{kind, scope}]; reason != nil {
+				return &Unread{Kind: kind, Namespace: scope, Reason: reason}
 			}
 		}
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// This file applies changes of nodes, Pods and other objects that affect scheduling to the State.
+// This file applies changes of nodes, Pods and other objects that affect scheduling to the State. Its set,
+// place and remove methods for single objects run with placementMu held.
 
 // unfinishedPodsSelector selects the Pods that use node resources. When a Pod finishes, a watch
 // with this selector reports it as deleted.
@@ -24,7 +25,10 @@ const unfinishedPodsSelector = "status.phase!=Succeeded,status.phase!=Failed"
 // selector is not enough, because files are not filtered and a watch can lag.
 func isRelevantPod(options Options, object client.Object) bool {
 	pod, ok := object.(*corev1.Pod)
-	if !ok || pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+	if !ok || pod.Spec.NodeName == "" {
+		return false
+	}
+	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return false
 	}
 	return options.Extent != TagsOnly || len(binaryaffinity.TagsOf(pod.Labels)) > 0
@@ -42,17 +46,27 @@ func (s *State) placeDeferredNodes() {
 	if !s.nodesDeferred.Load() {
 		return
 	}
-	s.withPlacementLock(func() {
-		if s.nodesDeferred.Load() { // another goroutine may have done it
-			for _, node := range Objects[*corev1.Node](s, Node) {
-				s.placement.SetNode(node)
-			}
-			s.nodesDeferred.Store(false)
-		}
-	})
+
+	s.placementMu.Lock()
+	defer s.placementMu.Unlock()
+	if !s.nodesDeferred.Load() {
+		return // another goroutine has done it
+	}
+	for _, node := range Objects[*corev1.Node](s, Node) {
+		s.placement.SetNode(node)
+	}
+	s.nodesDeferred.Store(false)
 }
 
 func (s *State) removeNode(name types.NamespacedName) { s.placement.RemoveNode(name.Name) }
+
+// placeNamespace gives the placement snapshot the labels of a namespace, which Pod affinity can select.
+func (s *State) placeNamespace(object client.Object) error {
+	if namespace, ok := object.(*corev1.Namespace); ok {
+		s.placement.SetNamespace(namespace)
+	}
+	return nil
+}
 
 func (s *State) setPod(pod *corev1.Pod) error {
 	if !isRelevantPod(s.options, pod) {
@@ -73,6 +87,8 @@ func (s *State) setMachine(machine *unstructured.Unstructured) error {
 	return s.placement.SetMachine(text)
 }
 
+func (s *State) removeMachine(name types.NamespacedName) { s.placement.RemoveMachine(name) }
+
 // machineQuota holds the fields of a MachineQuota's spec, which are the same in all versions. An
 // omitted field means no limit.
 type machineQuota struct {
@@ -86,22 +102,31 @@ func (s *State) setMachineQuota(object *unstructured.Unstructured) error {
 	if err != nil {
 		return err
 	}
-	var q machineQuota
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(spec, &q); err != nil {
+	var quota machineQuota
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(spec, &quota); err != nil {
 		return fmt.Errorf("spec: %w", err)
 	}
+
+	limits := map[corev1.ResourceName]*resource.Quantity{
+		"machines":            quota.Machines,
+		corev1.ResourceCPU:    quota.CPU,
+		corev1.ResourceMemory: quota.Memory,
+	}
 	hard := corev1.ResourceList{}
-	for name, limit := range map[corev1.ResourceName]*resource.Quantity{
-		"machines": q.Machines, corev1.ResourceCPU: q.CPU, corev1.ResourceMemory: q.Memory,
-	} {
+	for name, limit := range limits {
 		if limit != nil {
 			hard[name] = *limit
 		}
 	}
+
 	namespace := object.GetNamespace()
 	if namespace == "" {
 		namespace = corev1.NamespaceDefault
 	}
 	s.placement.SetMachineQuota(placement.MachineQuota{Namespace: namespace, Name: object.GetName(), Hard: hard})
 	return nil
+}
+
+func (s *State) removeMachineQuota(name types.NamespacedName) {
+	s.placement.Remove(placement.MachineQuotas, name)
 }

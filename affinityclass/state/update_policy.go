@@ -7,13 +7,32 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file applies changes of policy objects, such as Tenants, to the State.
-
-// setTenant updates the policy from a Tenant object. Like the other setters in this file, it runs
+// This file applies changes of policy objects, such as Tenants, to the State. Its unexported methods run
 // with mu held.
+
+func (s *State) setClass(class *v1alpha1.AffinityClass) error {
+	s.swapPolicy(s.Policy().With(class))
+	return nil
+}
+
+func (s *State) removeClass(name types.NamespacedName) {
+	s.swapPolicy(s.Policy().Without(name.Name))
+}
+
+func (s *State) setExemption(exemption *v1alpha1.AffinityExemption) error {
+	s.swapPolicy(s.Policy().WithExemption(exemption))
+	return nil
+}
+
+func (s *State) removeExemption(name types.NamespacedName) {
+	s.swapPolicy(s.Policy().WithoutExemption(name.Name))
+}
+
+// setTenant updates the policy from a Tenant object.
 func (s *State) setTenant(object *tenantv1.Tenant) error {
 	if tenant, ok := FromTenants.Read(object); ok {
 		s.storeTenant(tenant)
@@ -51,14 +70,20 @@ func (s *State) removeNamespace(name types.NamespacedName) {
 
 // WithNamespace returns p updated from the labels of a namespace. It does not change the State.
 func (s *State) WithNamespace(p *policy.Snapshot, object *corev1.Namespace) *policy.Snapshot {
-	read, governed := s.options.Scope.ReadMetadata(object.Name, object.Labels, object.Annotations)
-	if before, was := p.Namespace(object.Name); was == governed && before == read && !s.options.Tentative {
+	settings, governed := s.options.Scope.ReadMetadata(object.Name, object.Labels, object.Annotations)
+
+	before, wasListed := p.Namespace(object.Name)
+	unchanged := wasListed == governed && before == settings
+	if unchanged && !s.options.Tentative {
 		return p
 	}
-	if !governed && (!s.options.Tentative || read == policy.Namespace{}) {
-		return p.WithoutNamespace(object.Name)
+
+	// A tentative State also keeps an ungoverned namespace, if it has any settings.
+	keepUngoverned := s.options.Tentative && settings != policy.Namespace{}
+	if governed || keepUngoverned {
+		return p.WithNamespace(object.Name, settings)
 	}
-	return p.WithNamespace(object.Name, read)
+	return p.WithoutNamespace(object.Name)
 }
 
 // setRelease indexes a release. If releases are the source of Tenants, it also stores the Tenant
@@ -66,6 +91,7 @@ func (s *State) WithNamespace(p *policy.Snapshot, object *corev1.Namespace) *pol
 func (s *State) setRelease(object *unstructured.Unstructured) error {
 	after := lineage.FromRelease(object, object.Object)
 	before := s.releases.set(after)
+
 	if s.options.Tenants == FromReleases {
 		if tenant, ok := FromReleases.Read(object); ok {
 			s.storeTenant(tenant)
@@ -73,6 +99,7 @@ func (s *State) setRelease(object *unstructured.Unstructured) error {
 			s.dropReleaseTenant(before)
 		}
 	}
+
 	if notify := s.options.Observe.Release; notify != nil {
 		notify(before, after)
 	}
@@ -84,6 +111,7 @@ func (s *State) removeRelease(name types.NamespacedName) {
 	if before == nil {
 		return
 	}
+
 	if s.options.Tenants == FromReleases {
 		s.dropReleaseTenant(before)
 	}
@@ -92,6 +120,7 @@ func (s *State) removeRelease(name types.NamespacedName) {
 	}
 }
 
+// dropReleaseTenant drops the Tenant that a release represented, if any. The release may be nil.
 func (s *State) dropReleaseTenant(before *lineage.Object) {
 	if before == nil {
 		return

@@ -46,7 +46,8 @@ type CachedObject struct {
 	serial uint64 // unique to this version of this object
 }
 
-// Kin identifies a group of near-identical Pods. Compare it by address.
+// Kin identifies a group of near-identical Pods. Compare it by address. It is a byte because zero-size
+// values may share an address.
 type Kin byte
 
 // Add passes an object from a file to the loader and caches it. It returns the loader's error.
@@ -55,6 +56,7 @@ func (c *ObjectCache) Add(loader *files.Loader, d *manifest.Document) error {
 	if err != nil {
 		return err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.files = append(c.files, c.newCachedObject(d, object, c.files))
@@ -75,37 +77,44 @@ func (c *ObjectCache) List(kind schema.GroupKind, namespace string) ([]*CachedOb
 	if c == nil {
 		return nil, false
 	}
+
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	list, followed := c.lists[kind]
+
+	list, watched := c.lists[kind]
 	if namespace != "" {
+		// The keys of the namespace lie between "namespace/" and the next possible prefix.
 		from, _ := searchKey(list, namespace+"/")
 		to, _ := searchKey(list, namespace+string('/'+1))
 		list = list[from:to]
 	}
-	return slices.Clone(list), followed
+	return slices.Clone(list), watched
 }
 
-// Set stores cached objects in a State, except those of the kinds in but. It returns the error of
+// Set stores cached objects in a State, except those of the given kinds. It returns the error of
 // State.Set.
-func Set(into *state.State, all []*CachedObject, but ...schema.GroupKind) error {
-	run := make([]client.Object, 0, len(all))
-	for at, cached := range all {
-		if cached.Object != nil && !slices.Contains(but, cached.Kind) {
-			run = append(run, cached.Object)
+func Set(into *state.State, all []*CachedObject, except ...schema.GroupKind) error {
+	// Adjacent objects of one kind are stored in one call.
+	batch := make([]client.Object, 0, len(all))
+	for i, cached := range all {
+		if cached.Object != nil && !slices.Contains(except, cached.Kind) {
+			batch = append(batch, cached.Object)
 		}
-		if len(run) > 0 && (at+1 == len(all) || all[at+1].Kind != cached.Kind) {
-			if err := into.Set(cached.Kind, run...); err != nil {
+
+		lastOfKind := i+1 == len(all) || all[i+1].Kind != cached.Kind
+		if lastOfKind && len(batch) > 0 {
+			if err := into.Set(cached.Kind, batch...); err != nil {
 				return err
 			}
-			run = run[:0]
+			batch = batch[:0]
 		}
 	}
 	return nil
 }
 
+// searchKey returns the position of a key in a sorted list, and whether the list has it.
 func searchKey(list []*CachedObject, key string) (int, bool) {
-	return slices.BinarySearchFunc(list, key, func(h *CachedObject, key string) int { return strings.Compare(h.key, key) })
+	return slices.BinarySearchFunc(list, key, func(cached *CachedObject, key string) int { return strings.Compare(cached.key, key) })
 }
 
 func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Object.Name }
@@ -114,16 +123,17 @@ func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Ob
 // before where it can.
 func (c *ObjectCache) newCachedObject(d *manifest.Document, object client.Object, before []*CachedObject) *CachedObject {
 	cached := &CachedObject{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: c.serial.Add(1)}
-	if object == nil {
+	switch typed := object.(type) {
+	case nil:
 		cached.Reduced = c.Reduce(d)
-	} else if node, is := object.(*corev1.Node); is { // nodes are displayed in full, so they keep managedFields
-		node.Labels = internLabels(node.Labels)
-	} else {
+	case *corev1.Node: // nodes are displayed in full, so they keep managedFields
+		typed.Labels = internLabels(typed.Labels)
+	case *corev1.Pod:
+		typed.ManagedFields = nil
+		normalizeTokenVolume(&typed.Spec)
+		cached.Kin = dedupPod(typed, before)
+	default:
 		object.SetManagedFields(nil)
-	}
-	if pod, ok := object.(*corev1.Pod); ok {
-		normalizeTokenVolume(&pod.Spec)
-		cached.Kin = dedupPod(pod, before)
 	}
 	return cached
 }

@@ -24,49 +24,66 @@ func dedupPod(pod *corev1.Pod, before []*CachedObject) *Kin {
 	return new(Kin)
 }
 
-// sharePodFields makes pod share the fields that equal those of with. It reports whether the two
+// sharePodFields makes pod share the fields that equal those of sibling. It reports whether the two
 // differ only in identity, node and status.
-func sharePodFields(pod, with *corev1.Pod) bool {
-	node := pod.Spec.NodeName
-	pod.TypeMeta, pod.Spec.NodeName = with.TypeMeta, with.Spec.NodeName
-	alike := []bool{shareIfEqual(&pod.Spec, with.Spec), shareIfEqual(&pod.Namespace, with.Namespace), shareIfEqual(&pod.GenerateName, with.GenerateName),
-		shareIfEqual(&pod.Labels, with.Labels), shareIfEqual(&pod.Annotations, with.Annotations), shareIfEqual(&pod.OwnerReferences, with.OwnerReferences)}
-	if !alike[0] {
-		shareSpecFields(&pod.Spec, &with.Spec)
+func sharePodFields(pod, sibling *corev1.Pod) bool {
+	pod.TypeMeta = sibling.TypeMeta
+
+	// Compare the specs as if both Pods were on the same node.
+	nodeName := pod.Spec.NodeName
+	pod.Spec.NodeName = sibling.Spec.NodeName
+	sameSpec := shareIfEqual(&pod.Spec, sibling.Spec)
+	if !sameSpec {
+		shareSpecFields(&pod.Spec, &sibling.Spec)
 	}
-	pod.Spec.NodeName = node
-	for i := range min(len(pod.Status.ContainerStatuses), len(with.Status.ContainerStatuses)) {
-		shareIfEqual(&pod.Status.ContainerStatuses[i].Resources, with.Status.ContainerStatuses[i].Resources)
-		shareIfEqual(&pod.Status.ContainerStatuses[i].AllocatedResources, with.Status.ContainerStatuses[i].AllocatedResources)
+	pod.Spec.NodeName = nodeName
+
+	// Each of these is shared even if another differs.
+	sameMetadata := []bool{
+		shareIfEqual(&pod.Namespace, sibling.Namespace),
+		shareIfEqual(&pod.GenerateName, sibling.GenerateName),
+		shareIfEqual(&pod.Labels, sibling.Labels),
+		shareIfEqual(&pod.Annotations, sibling.Annotations),
+		shareIfEqual(&pod.OwnerReferences, sibling.OwnerReferences),
 	}
-	return !slices.Contains(alike, false)
+
+	own := pod.Status.ContainerStatuses
+	other := sibling.Status.ContainerStatuses
+	for i := range min(len(own), len(other)) {
+		shareIfEqual(&own[i].Resources, other[i].Resources)
+		shareIfEqual(&own[i].AllocatedResources, other[i].AllocatedResources)
+	}
+	return sameSpec && !slices.Contains(sameMetadata, false)
 }
 
-func shareSpecFields(own, with *corev1.PodSpec) {
-	shareIfEqual(&own.NodeSelector, with.NodeSelector)
-	shareIfEqual(&own.Affinity, with.Affinity)
-	shareIfEqual(&own.Tolerations, with.Tolerations)
-	for i := range min(len(own.Containers), len(with.Containers)) {
-		shareIfEqual(&own.Containers[i].Env, with.Containers[i].Env)
-		shareIfEqual(&own.Containers[i].Resources, with.Containers[i].Resources)
+// shareSpecFields shares the large parts of two specs that differ elsewhere.
+func shareSpecFields(own, other *corev1.PodSpec) {
+	shareIfEqual(&own.NodeSelector, other.NodeSelector)
+	shareIfEqual(&own.Affinity, other.Affinity)
+	shareIfEqual(&own.Tolerations, other.Tolerations)
+	for i := range min(len(own.Containers), len(other.Containers)) {
+		shareIfEqual(&own.Containers[i].Env, other.Containers[i].Env)
+		shareIfEqual(&own.Containers[i].Resources, other.Containers[i].Resources)
 	}
-	for i := range min(len(own.Volumes), len(with.Volumes)) {
-		shareIfEqual(&own.Volumes[i].VolumeSource, with.Volumes[i].VolumeSource)
+	for i := range min(len(own.Volumes), len(other.Volumes)) {
+		shareIfEqual(&own.Volumes[i].VolumeSource, other.Volumes[i].VolumeSource)
 	}
 }
 
+// shareIfEqual replaces *own with other if they are equal, which lets the garbage collector free the
+// old value. It reports whether they are.
 func shareIfEqual[T any](own *T, other T) bool {
-	alike := reflect.DeepEqual(own, &other)
-	if alike {
+	equal := reflect.DeepEqual(own, &other)
+	if equal {
 		*own = other
 	}
-	return alike
+	return equal
 }
 
 // internLabels returns a copy of node labels with interned keys and values. Selectors are matched
 // against every node, and shared strings cause fewer CPU cache misses.
 func internLabels(labels map[string]string) map[string]string {
-	shared := maps.Clone(labels)
+	shared := maps.Clone(labels) // keeps nil as nil, and the map's size
 	clear(shared)
 	for key, value := range labels {
 		shared[unique.Make(key).Value()] = unique.Make(value).Value()
@@ -82,7 +99,8 @@ const tokenVolumePrefix = "kube-api-access-"
 // and it is often the only difference between the specs of sibling Pods.
 func normalizeTokenVolume(spec *corev1.PodSpec) {
 	for i := range spec.Volumes {
-		if volume := &spec.Volumes[i]; volume.Projected != nil && strings.HasPrefix(volume.Name, tokenVolumePrefix) {
+		volume := &spec.Volumes[i]
+		if volume.Projected != nil && strings.HasPrefix(volume.Name, tokenVolumePrefix) {
 			normalizeTokenMounts(spec.InitContainers, volume.Name)
 			normalizeTokenMounts(spec.Containers, volume.Name)
 			volume.Name = tokenVolumePrefix
@@ -90,10 +108,10 @@ func normalizeTokenVolume(spec *corev1.PodSpec) {
 	}
 }
 
-func normalizeTokenMounts(containers []corev1.Container, was string) {
+func normalizeTokenMounts(containers []corev1.Container, volumeName string) {
 	for i := range containers {
 		for j := range containers[i].VolumeMounts {
-			if mount := &containers[i].VolumeMounts[j]; mount.Name == was {
+			if mount := &containers[i].VolumeMounts[j]; mount.Name == volumeName {
 				mount.Name = tokenVolumePrefix
 			}
 		}

@@ -22,8 +22,8 @@ type SnapshotLease struct {
 	// Mirror is an unchanging copy of the cache from when the lease was taken.
 	Mirror *ObjectCache
 
-	from *ObjectCache
-	*leasedSnapshot
+	from     *ObjectCache // nil unless the lease is taken
+	snapshot *leasedSnapshot
 }
 
 // leasedSnapshot is a placement snapshot and the object versions that it contains.
@@ -44,70 +44,89 @@ func (l *SnapshotLease) Take(from *ObjectCache) bool {
 	if from == nil || l.from != nil {
 		return false
 	}
-	now := from.freeze()
-	nodes, hasNodes := now.objectsOfKind(state.Node)
-	pods, hasPods := now.objectsOfKind(state.Pod)
+
+	frozen := from.freeze()
+	nodes, hasNodes := frozen.objectsOfKind(state.Node)
+	pods, hasPods := frozen.objectsOfKind(state.Pod)
 	if !hasNodes || !hasPods {
 		return false
 	}
-	s := from.idleSnapshot.Swap(nil)
-	if s == nil {
-		s = &leasedSnapshot{placed: placement.NewSnapshot()}
+
+	// Take the idle snapshot, or start a new one if another lease holds it.
+	snapshot := from.idleSnapshot.Swap(nil)
+	if snapshot == nil {
+		snapshot = &leasedSnapshot{placed: placement.NewSnapshot()}
 	}
-	s.nodes = applyDiff(s.nodes, nodes, s.placed.SetNode, func(name types.NamespacedName) { s.placed.RemoveNode(name.Name) })
-	s.pods = applyDiff(s.pods, pods, s.placed.SetPod, s.placed.RemovePod)
-	*l = SnapshotLease{s.placed, now, from, s}
+
+	placed := snapshot.placed
+	snapshot.nodes = applyDiff(snapshot.nodes, nodes, placed.SetNode, func(name types.NamespacedName) { placed.RemoveNode(name.Name) })
+	snapshot.pods = applyDiff(snapshot.pods, pods, placed.SetPod, placed.RemovePod)
+
+	*l = SnapshotLease{Placed: placed, Mirror: frozen, from: from, snapshot: snapshot}
 	return true
 }
 
 // Return releases the snapshot for reuse, if the lease was taken. The caller must not use Placed or
 // Mirror afterwards.
 func (l *SnapshotLease) Return() {
-	if l.from != nil {
-		l.placed.Strip()
-		l.from.idleSnapshot.Store(l.leasedSnapshot)
-		*l = SnapshotLease{}
+	if l.from == nil {
+		return
 	}
+	l.snapshot.placed.Strip()
+	l.from.idleSnapshot.Store(l.snapshot)
+	*l = SnapshotLease{}
 }
 
 // freeze returns a copy of the cache that no watch updates.
 func (c *ObjectCache) freeze() *ObjectCache {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	now := &ObjectCache{files: c.files, lists: map[schema.GroupKind][]*CachedObject{}}
+
+	frozen := &ObjectCache{files: c.files, lists: map[schema.GroupKind][]*CachedObject{}}
 	for kind, list := range c.lists {
-		now.lists[kind] = slices.Clone(list)
+		frozen.lists[kind] = slices.Clone(list)
 	}
-	return now
+	return frozen
 }
 
 // objectsOfKind returns the objects of a kind in a frozen cache, from either files or a cluster.
 func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, bool) {
-	if list, followed := c.lists[kind]; len(c.files) == 0 {
-		return list, followed
+	if len(c.files) == 0 {
+		list, watched := c.lists[kind]
+		return list, watched
 	}
 	return slices.DeleteFunc(slices.Clone(c.files), func(cached *CachedObject) bool { return cached.Kind != kind }), true
 }
 
-// applyDiff calls gone for each removed or replaced object and set for each new version, and
-// returns the current versions. Both lists must be sorted by key, unless they are equal or had is
-// empty.
-func applyDiff[T any](had []objectVersion, now []*CachedObject, set func(T), gone func(types.NamespacedName)) []objectVersion {
-	has := make([]objectVersion, 0, len(now))
-	for len(had) > 0 || len(now) > 0 {
-		switch {
-		case len(had) > 0 && len(now) > 0 && had[0].serial == now[0].serial:
-			has, had, now = append(has, had[0]), had[1:], now[1:]
-		case len(now) == 0 || len(had) > 0 && had[0].key <= now[0].key:
-			namespace, name, _ := strings.Cut(had[0].key, "/")
-			gone(types.NamespacedName{Namespace: namespace, Name: name})
-			had = had[1:]
-		default:
-			if object, is := now[0].Object.(T); is {
-				set(object)
-			}
-			has, now = append(has, objectVersion{now[0].key, now[0].serial}), now[1:]
+// applyDiff updates a snapshot that holds the old versions to the current objects, and returns their
+// versions. It calls remove for each deleted or replaced object, and set for each new version. It walks
+// both lists together, so they must be sorted by key, unless they are equal or old is empty.
+func applyDiff[T any](old []objectVersion, current []*CachedObject, set func(T), remove func(types.NamespacedName)) []objectVersion {
+	removeVersion := func(version objectVersion) {
+		namespace, name, _ := strings.Cut(version.key, "/")
+		remove(types.NamespacedName{Namespace: namespace, Name: name})
+	}
+
+	versions := make([]objectVersion, 0, len(current))
+	for _, cached := range current {
+		versions = append(versions, objectVersion{key: cached.key, serial: cached.serial})
+
+		// Remove the deleted objects before this one, and the old version of this one.
+		for len(old) > 0 && old[0].serial != cached.serial && old[0].key <= cached.key {
+			removeVersion(old[0])
+			old = old[1:]
+		}
+
+		unchanged := len(old) > 0 && old[0].serial == cached.serial
+		if unchanged {
+			old = old[1:]
+		} else if object, ok := cached.Object.(T); ok {
+			set(object)
 		}
 	}
-	return has
+
+	for _, version := range old {
+		removeVersion(version)
+	}
+	return versions
 }

@@ -24,56 +24,68 @@ type listener func(schema.GroupKind, error)
 // once the first list of each has succeeded or failed. It gives up on a resource that the user may
 // not watch.
 func (c *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources ...Resource) {
-	var tried sync.WaitGroup
-	for _, of := range resources {
-		tried.Add(1)
-		done := sync.OnceFunc(tried.Done)
+	var firstAttempts sync.WaitGroup
+	for _, resource := range resources {
+		firstAttempts.Add(1)
+		attempted := sync.OnceFunc(firstAttempts.Done)
+		failed := func(err error) {
+			c.notify(resource.GroupKind(), err)
+			attempted()
+		}
+
 		go func() {
-			defer done()
-			retryWatch(ctx, of.Resource, func(err error) { c.notify(of.GroupKind(), err); done() }, func() error { return c.listAndWatch(ctx, config, of, done) })
+			defer attempted()
+			retryWatch(ctx, resource.Resource, failed, func() error { return c.listAndWatch(ctx, config, resource, attempted) })
 		}()
 	}
-	tried.Wait()
+	firstAttempts.Wait()
 }
 
-// listAndWatch lists a kind and applies its watch events. When it returns, events may have been
-// missed, so it removes the kind from the cache.
-func (c *ObjectCache) listAndWatch(ctx context.Context, config *rest.Config, of Resource, listed func()) error {
+// listAndWatch lists a kind, calls listed, and then applies the kind's watch events. When it returns,
+// events may have been missed, so it removes the kind from the cache.
+func (c *ObjectCache) listAndWatch(ctx context.Context, config *rest.Config, resource Resource, listed func()) error {
 	var list []*CachedObject
-	version, err := Items(ctx, config, of, "", of.decodeFor(func(d *manifest.Document) error {
+	version, err := Items(ctx, config, resource, "", resource.decodeFor(func(d *manifest.Document) error {
 		object, err := decodeKnownKind(d)
-		if err == nil {
-			list = c.upsert(list, d, object)
+		if err != nil {
+			return err
 		}
-		return err
+		list = c.upsert(list, d, object)
+		return nil
 	}))
 	if err != nil {
 		return err
 	}
-	kind := of.GroupKind()
+
+	kind := resource.GroupKind()
 	c.update(kind, func() { c.lists[kind] = list })
 	defer c.update(kind, func() { delete(c.lists, kind) })
 	listed()
-	return watchFrom(ctx, config, of, "application/json", version, func(gone bool, object *unstructured.Unstructured) error {
+
+	return watchFrom(ctx, config, resource, "application/json", version, func(deleted bool, object *unstructured.Unstructured) error {
 		text, err := object.MarshalJSON()
 		if err != nil {
 			return err
 		}
-		return of.decodeFor(func(d *manifest.Document) error { return c.applyEvent(d, gone) })(text)
+		apply := resource.decodeFor(func(d *manifest.Document) error { return c.applyEvent(d, deleted) })
+		return apply(text)
 	})
 }
 
-func (c *ObjectCache) applyEvent(d *manifest.Document, gone bool) error {
+func (c *ObjectCache) applyEvent(d *manifest.Document, deleted bool) error {
 	object, err := decodeKnownKind(d)
 	if err != nil {
 		return err
 	}
+
 	kind := d.Object.GroupKind
 	c.update(kind, func() {
-		if !gone {
+		if !deleted {
 			c.lists[kind] = c.upsert(c.lists[kind], d, object)
-		} else if at, there := searchKey(c.lists[kind], keyOf(d)); there {
-			c.lists[kind] = slices.Delete(c.lists[kind], at, at+1)
+			return
+		}
+		if i, found := searchKey(c.lists[kind], keyOf(d)); found {
+			c.lists[kind] = slices.Delete(c.lists[kind], i, i+1)
 		}
 	})
 	return nil
@@ -81,30 +93,35 @@ func (c *ObjectCache) applyEvent(d *manifest.Document, gone bool) error {
 
 // decodeKnownKind decodes an object of a kind that a State uses, and returns nil for other kinds.
 // It ignores findings, because the API server has already accepted the object.
-func decodeKnownKind(d *manifest.Document) (object client.Object, err error) {
-	if entry := state.Lookup(d.Object.GroupKind); entry != nil {
-		object, _, err = entry.Decode(d.JSON, "")
+func decodeKnownKind(d *manifest.Document) (client.Object, error) {
+	entry := state.Lookup(d.Object.GroupKind)
+	if entry == nil {
+		return nil, nil
 	}
+	object, _, err := entry.Decode(d.JSON, "")
 	return object, err
 }
 
+// upsert adds an object to a sorted list, or replaces the one with its key.
 func (c *ObjectCache) upsert(list []*CachedObject, d *manifest.Document, object client.Object) []*CachedObject {
-	at, there := searchKey(list, keyOf(d))
-	if there {
-		list[at] = c.newCachedObject(d, object, list[:at+1])
+	i, found := searchKey(list, keyOf(d))
+	if found {
+		list[i] = c.newCachedObject(d, object, list[:i+1])
 		return list
 	}
-	return slices.Insert(list, at, c.newCachedObject(d, object, list[:at]))
+	return slices.Insert(list, i, c.newCachedObject(d, object, list[:i]))
 }
 
-func (c *ObjectCache) update(kind schema.GroupKind, lists func()) {
+// update calls change, which may modify c.lists, under the lock. It then notifies the listeners.
+func (c *ObjectCache) update(kind schema.GroupKind, change func()) {
 	c.mu.Lock()
 	if c.lists == nil {
 		c.lists = map[schema.GroupKind][]*CachedObject{}
 	}
-	lists()
+	change()
 	c.changed = time.Now()
 	c.mu.Unlock()
+
 	c.notify(kind, nil)
 }
 
@@ -122,6 +139,7 @@ func (c *ObjectCache) notify(kind schema.GroupKind, err error) {
 func (c *ObjectCache) Listen(ctx context.Context, notify listener) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.listeners == nil {
 		c.listeners = map[*listener]struct{}{}
 	}

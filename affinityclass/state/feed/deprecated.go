@@ -120,23 +120,29 @@ func Text(ctx context.Context, reader client.Reader, kind string, at client.Obje
 func Again(in io.Reader, bound int64) (again func() io.Reader, size int64, done func(), err error) {
 	if file, ok := in.(*os.File); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			at, err := file.Seek(0, io.SeekCurrent)
-			return func() io.Reader { return io.NewSectionReader(file, at, info.Size()-at) }, info.Size() - at, func() {}, err
+			start, err := file.Seek(0, io.SeekCurrent)
+			remaining := info.Size() - start
+			return func() io.Reader { return io.NewSectionReader(file, start, remaining) }, remaining, func() {}, err
 		}
 	}
-	var held bytes.Buffer
-	if _, err := io.CopyN(&held, in, bound); err != nil { // io.EOF means that all input fits in memory
-		if !errors.Is(err, io.EOF) {
-			return nil, 0, nil, err
-		}
-		return func() io.Reader { return bytes.NewReader(held.Bytes()) }, int64(held.Len()), func() {}, nil
+
+	var buffer bytes.Buffer
+	_, err = io.CopyN(&buffer, in, bound)
+	if errors.Is(err, io.EOF) { // all input fits in memory
+		return func() io.Reader { return bytes.NewReader(buffer.Bytes()) }, int64(buffer.Len()), func() {}, nil
 	}
+	if err != nil {
+		return nil, 0, nil, err
+	}
+
 	file, err := os.CreateTemp("", "affinityctl-")
 	if err != nil { // no temporary file: the input can be read only once, and its size is reported as 0
-		return func() io.Reader { return io.MultiReader(&held, in) }, 0, func() {}, nil
+		return func() io.Reader { return io.MultiReader(&buffer, in) }, 0, func() {}, nil
 	}
-	if err = os.Remove(file.Name()); err == nil {
-		size, err = io.Copy(file, io.MultiReader(&held, in))
+
+	err = os.Remove(file.Name())
+	if err == nil {
+		size, err = io.Copy(file, io.MultiReader(&buffer, in))
 	}
 	return func() io.Reader { return io.NewSectionReader(file, 0, size) }, size, func() { file.Close() }, err
 }

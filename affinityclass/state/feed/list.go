@@ -39,20 +39,30 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 		if entry == nil {
 			continue
 		}
-		in := namespace
+
+		scope := namespace
 		if entry.Cluster {
-			in = ""
+			scope = ""
 		}
-		if held, followed := c.Mirror.List(kind, in); followed {
-			into.SetUnread(kind, in, wrapListError(entry.Resource, Set(into, held)))
-		} else {
-			into.SetUnread(kind, in, c.list(withReleaseShape(ctx, into, kind), entry, in, func(object client.Object) error { return into.Set(kind, object) }))
-		}
+		err := c.loadKind(ctx, into, entry, scope)
+		into.SetUnread(kind, scope, err)
+
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
 	return nil
+}
+
+// loadKind loads one kind into a State, from the cache if that watches it and otherwise from the cluster.
+func (c Cluster) loadKind(ctx context.Context, into *state.State, entry *state.Kind, namespace string) error {
+	kind := entry.GroupKind()
+	if cached, watched := c.Mirror.List(kind, namespace); watched {
+		return wrapListError(entry.Resource, Set(into, cached))
+	}
+
+	ctx = withReleaseShape(ctx, into, kind)
+	return c.list(ctx, entry, namespace, func(object client.Object) error { return into.Set(kind, object) })
 }
 
 // withReleaseShape limits the decoding of HelmReleases to the fields that a State reads and their
@@ -62,11 +72,12 @@ func withReleaseShape(ctx context.Context, into *state.State, kind schema.GroupK
 		return ctx
 	}
 	shape := state.ReleaseShape()
-	shape["spec"]["valuesFrom"][bounded.First].With("name", "valuesKey", "optional")
+	shape["spec"]["valuesFrom"][bounded.First].With("name", "valuesKey", "optional") // With modifies the shape
 	return withListShape(ctx, shape)
 }
 
-func (c Cluster) list(ctx context.Context, entry *state.Kind, namespace string, each func(client.Object) error) error {
+// list calls visit for each object of a kind. An optional kind that is not served has no objects.
+func (c Cluster) list(ctx context.Context, entry *state.Kind, namespace string, visit func(client.Object) error) error {
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if entry.Fields != "" {
 		selected, err := fields.ParseSelector(entry.Fields)
@@ -75,12 +86,19 @@ func (c Cluster) list(ctx context.Context, entry *state.Kind, namespace string, 
 		}
 		options = append(options, client.MatchingFieldsSelector{Selector: selected})
 	}
+
 	list, err := c.emptyList(entry)
 	if err == nil {
-		err = c.Each(ctx, list, func(object client.Object) error { state.ClampQuantities(object); return each(object) }, options...)
+		err = c.Each(ctx, list, func(object client.Object) error {
+			state.ClampQuantities(object)
+			return visit(object)
+		}, options...)
 	}
+
+	// Confirm that an optional kind is missing, and not just that its discovery failed.
 	if entry.Optional && meta.IsNoMatchError(err) {
-		if err = cmp.Or(checkMapping(c.Mapper, entry), err); meta.IsNoMatchError(err) {
+		err = cmp.Or(checkMapping(c.Mapper, entry), err)
+		if meta.IsNoMatchError(err) {
 			return nil
 		}
 	}
@@ -133,6 +151,7 @@ func (c Cluster) emptyList(entry *state.Kind) (client.ObjectList, error) {
 		}
 		kind = served.GroupVersionKind
 	}
+
 	if _, untyped := entry.New().(*unstructured.Unstructured); !untyped {
 		if list, ok := state.NewList(kind); ok {
 			return list, nil
@@ -143,32 +162,39 @@ func (c Cluster) emptyList(entry *state.Kind) (client.ObjectList, error) {
 	return list, nil
 }
 
-// Each lists objects page by page and calls each for every item. It decodes every page into a new
+// Each lists objects page by page and calls visit for every item. It decodes every page into a new
 // copy of empty, so that no field carries over from the previous page.
-func (c Cluster) Each(ctx context.Context, empty client.ObjectList, each func(client.Object) error, options ...client.ListOption) error {
-	for next, first := "", true; first || next != ""; first = false {
+func (c Cluster) Each(ctx context.Context, empty client.ObjectList, visit func(client.Object) error, options ...client.ListOption) error {
+	continueToken := ""
+	for {
 		list, ok := empty.DeepCopyObject().(client.ObjectList)
 		if !ok {
 			return fmt.Errorf("%T is not a list", empty)
 		}
-		if err := c.Reader.List(ctx, list, append([]client.ListOption{client.Limit(Page), client.Continue(next)}, options...)...); err != nil {
+
+		// The caller's options come last, so that they can override the page size.
+		pageOptions := append([]client.ListOption{client.Limit(Page), client.Continue(continueToken)}, options...)
+		if err := c.Reader.List(ctx, list, pageOptions...); err != nil {
 			return err
 		}
-		if err := visitItems(list, each); err != nil {
+		if err := visitItems(list, visit); err != nil {
 			return err
 		}
-		next = list.GetContinue()
+
+		continueToken = list.GetContinue()
+		if continueToken == "" {
+			return nil
+		}
 	}
-	return nil
 }
 
-func visitItems(list client.ObjectList, each func(client.Object) error) error {
+func visitItems(list client.ObjectList, visit func(client.Object) error) error {
 	return meta.EachListItem(list, func(item runtime.Object) error {
 		object, ok := item.(client.Object)
 		if !ok {
 			return fmt.Errorf("%T is not an object", item)
 		}
-		return each(object)
+		return visit(object)
 	})
 }
 

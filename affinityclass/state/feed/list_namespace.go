@@ -25,23 +25,34 @@ func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) 
 		return err
 	}
 	into.SetUnread(state.Namespace, namespace, err)
+
+	tenantsErr := c.getTenants(ctx, into, namespace)
+	if _, isTenant := into.Policy().TenantOf(namespace); isTenant && tenantsErr == nil {
+		tenantsErr = c.getAncestors(ctx, into, namespace)
+	}
+	into.SetUnread(into.Options().Tenants.Kind().GroupKind(), namespace, tenantsErr)
+	return ctx.Err()
+}
+
+// getTenants loads the Tenants that govern a namespace. It tries all of them, and returns the first error.
+// A Tenant that does not exist is not an error.
+func (c Cluster) getTenants(ctx context.Context, into *state.State, namespace string) error {
 	source := into.Options().Tenants
 	entry := source.Kind()
-	var failed error
+
+	var firstErr error
 	for _, key := range TenantsOf(namespace) {
 		key.Name = source.Name(key.Name)
 		err := c.get(ctx, into, entry, key)
-		switch {
-		case entry.Optional && meta.IsNoMatchError(err), Absent(err):
-		case err != nil && failed == nil:
-			failed = err
+		notServed := entry.Optional && meta.IsNoMatchError(err)
+		if notServed || Absent(err) {
+			continue
+		}
+		if firstErr == nil {
+			firstErr = err
 		}
 	}
-	if _, isTenant := into.Policy().TenantOf(namespace); isTenant && failed == nil {
-		failed = c.getAncestors(ctx, into, namespace)
-	}
-	into.SetUnread(entry.GroupKind(), namespace, failed)
-	return ctx.Err()
+	return firstErr
 }
 
 // getAncestors loads the Namespaces above a tenant namespace, unless the State has them. Their
@@ -52,7 +63,8 @@ func (c Cluster) getAncestors(ctx context.Context, into *state.State, namespace 
 		if _, loaded := state.Object[*corev1.Namespace](into, state.Namespace, key); loaded {
 			continue
 		}
-		if err := c.get(ctx, into, state.Lookup(state.Namespace), key); err != nil && !Absent(err) {
+		err := c.get(ctx, into, state.Lookup(state.Namespace), key)
+		if err != nil && !Absent(err) {
 			return err
 		}
 	}
@@ -65,6 +77,7 @@ func ancestorsOf(namespace string) []string {
 	return path[:max(0, len(path)-1)]
 }
 
+// get reads one object and stores it in the State.
 func (c Cluster) get(ctx context.Context, into *state.State, entry *state.Kind, key client.ObjectKey) error {
 	object := entry.New()
 	if err := c.Reader.Get(ctx, key, object); err != nil {
@@ -73,7 +86,8 @@ func (c Cluster) get(ctx context.Context, into *state.State, entry *state.Kind, 
 	return into.Set(entry.GroupKind(), object)
 }
 
-// TenantsOf returns the keys of the Tenants that govern a namespace, from the root down.
+// TenantsOf returns the keys of the Tenants that govern a namespace, from the root down. A Tenant is
+// stored in its parent's namespace, and its name is the last part of the namespace that it governs.
 func TenantsOf(namespace string) []client.ObjectKey {
 	var keys []client.ObjectKey
 	parent := tenantv1.Root

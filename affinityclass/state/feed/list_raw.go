@@ -31,20 +31,20 @@ func Served(mapper meta.RESTMapper, kinds ...schema.GroupKind) ([]Resource, erro
 	var found []Resource
 	for _, kind := range kinds {
 		mapping, err := mapper.RESTMapping(kind)
-		switch {
-		case meta.IsNoMatchError(err):
-		case err != nil:
-			return nil, fmt.Errorf("discover API resources: %w", err)
-		default:
-			found = append(found, Resource{mapping.GroupVersionKind, mapping.Resource.Resource})
+		if meta.IsNoMatchError(err) {
+			continue
 		}
+		if err != nil {
+			return nil, fmt.Errorf("discover API resources: %w", err)
+		}
+		found = append(found, Resource{mapping.GroupVersionKind, mapping.Resource.Resource})
 	}
 	return found, nil
 }
 
 // Documents is like Items, but passes each object as a manifest.Document.
-func Documents(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(*manifest.Document) error) error {
-	_, err := Items(ctx, config, of, namespace, of.decodeFor(visit))
+func Documents(ctx context.Context, config *rest.Config, resource Resource, namespace string, visit func(*manifest.Document) error) error {
+	_, err := Items(ctx, config, resource, namespace, resource.decodeFor(visit))
 	return err
 }
 
@@ -62,19 +62,28 @@ func (r Resource) decodeFor(visit func(*manifest.Document) error) func([]byte) e
 // Items calls visit with the JSON of each object of a resource, in one namespace or in all if it is
 // "". It skips finished Pods. Objects are streamed one at a time, and text is valid only until
 // visit returns. Items returns the resourceVersion of the list.
-func Items(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(text []byte) error) (string, error) {
-	reader, err := newRESTClient(config, of.GroupVersion())
+func Items(ctx context.Context, config *rest.Config, resource Resource, namespace string, visit func(text []byte) error) (string, error) {
+	reader, err := newRESTClient(config, resource.GroupVersion())
 	if err != nil {
 		return "", err
 	}
-	var last metav1.ListMeta
-	for first := true; first || last.Continue != ""; first = false {
-		request := of.request(reader).NamespaceIfScoped(namespace, namespace != "").Param("limit", strconv.Itoa(Page)).Param("continue", last.Continue)
-		if last, err = readPage(ctx, request, visit); err != nil {
-			return "", fmt.Errorf("list %s: %w", of.Resource, err)
+
+	continueToken := ""
+	for {
+		request := resource.request(reader).
+			NamespaceIfScoped(namespace, namespace != "").
+			Param("limit", strconv.Itoa(Page)).
+			Param("continue", continueToken)
+		page, err := readPage(ctx, request, visit)
+		if err != nil {
+			return "", fmt.Errorf("list %s: %w", resource.Resource, err)
 		}
+
+		if page.Continue == "" {
+			return page.ResourceVersion, nil
+		}
+		continueToken = page.Continue
 	}
-	return last.ResourceVersion, nil
 }
 
 // request returns a GET request for the resource, with the field selector of its kind.
@@ -86,32 +95,37 @@ func (r Resource) request(reader *rest.RESTClient) *rest.Request {
 	return request
 }
 
+// readPage sends a list request and calls visit with each item while it reads the response.
 func readPage(ctx context.Context, request *rest.Request, visit func([]byte) error) (metav1.ListMeta, error) {
 	stream, err := request.Stream(ctx)
 	if err != nil {
 		return metav1.ListMeta{}, err
 	}
 	defer stream.Close()
+
+	// An item has no content. Its unmarshaler passes the JSON to visit instead.
 	type item struct{}
 	var page struct {
 		Metadata metav1.ListMeta `json:"metadata"`
 		Items    []item          `json:"items"`
 	}
+	var visitErr error // kept here, because the decoder wraps it
+	visitItem := json.UnmarshalFunc(func(text []byte, _ *item) error {
+		visitErr = visit(text)
+		return visitErr
+	})
+
 	// Protobuf can store map keys that are not valid UTF-8, and different ones can be served as the
 	// same JSON name.
-	twice := jsontext.AllowDuplicateNames(true)
-	var refused error // the error from visit, without the decoder's wrapping
-	err = json.UnmarshalRead(stream, &page, twice, json.WithUnmarshalers(json.UnmarshalFunc(func(text []byte, _ *item) error {
-		refused = visit(text)
-		return refused
-	})))
-	return page.Metadata, cmp.Or(refused, err)
+	err = json.UnmarshalRead(stream, &page, jsontext.AllowDuplicateNames(true), json.WithUnmarshalers(visitItem))
+	return page.Metadata, cmp.Or(visitErr, err)
 }
 
 // newRESTClient returns a client for an API group version that decodes objects as unstructured.
 func newRESTClient(config *rest.Config, version schema.GroupVersion) (*rest.RESTClient, error) {
 	config = dynamic.ConfigFor(config)
-	config.APIPath, config.GroupVersion = "/apis", &version
+	config.GroupVersion = &version
+	config.APIPath = "/apis"
 	if version.Group == "" {
 		config.APIPath = "/api"
 	}

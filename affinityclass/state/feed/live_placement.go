@@ -28,10 +28,12 @@ type Places struct {
 	watch  *Watch
 	reader client.Reader // uncached
 
+	// Concurrent reviews share these calls to the API server.
 	nodes      *lineagecluster.Group[struct{}, []*corev1.Node]
-	taggedPods *lineagecluster.Group[string, []*corev1.Pod] // by namespace
-	live       *lineagecluster.Group[string, *placement.Snapshot]
-	versions   *lineagecluster.Group[schema.GroupKind, string]
+	taggedPods *lineagecluster.Group[string, []*corev1.Pod]       // by namespace
+	live       *lineagecluster.Group[string, *placement.Snapshot] // readLive, by namespace
+	versions   *lineagecluster.Group[schema.GroupKind, string]    // latestResourceVersion
+
 	listLimits *lineagecluster.Shares // per tenant, for live lists
 	readLimits *lineagecluster.Shares // per tenant, for reads of the watched snapshot
 
@@ -51,7 +53,11 @@ const (
 func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 	sharing := lineagecluster.Sharing{Pace: liveListInterval, PaceFactor: liveListBackoffFactor}
 	return &Places{
-		state: s, watch: watch, reader: reader, listLimits: newTenantLimits(), readLimits: newSnapshotLimits(),
+		state:      s,
+		watch:      watch,
+		reader:     reader,
+		listLimits: newTenantLimits(),
+		readLimits: newSnapshotLimits(),
 		nodes:      lineagecluster.NewGroup[struct{}, []*corev1.Node](sharing),
 		taggedPods: lineagecluster.NewGroup[string, []*corev1.Pod](sharing),
 		live:       lineagecluster.NewGroup[string, *placement.Snapshot](lineagecluster.Sharing{}), // the lists that it combines are rate limited
@@ -59,13 +65,13 @@ func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 	}
 }
 
-// Read calls f with the watched snapshot, and blocks updates until f returns. It returns false
-// without calling f if the watches have not synced. f must not retain the snapshot or call Read.
-func (p *Places) Read(f func(*placement.Snapshot)) bool {
+// Read calls use with the watched snapshot, and blocks updates until use returns. It returns false
+// without calling use if the watches have not synced. use must not retain the snapshot or call Read.
+func (p *Places) Read(use func(*placement.Snapshot)) bool {
 	if !p.watch.HasSynced(Placed()...) {
 		return false
 	}
-	p.state.Placed(f)
+	p.state.Placed(use)
 	return true
 }
 
@@ -74,11 +80,13 @@ func (p *Places) Read(f func(*placement.Snapshot)) bool {
 // modified. Live waits for the list rate limit and for the tenant's quota. It returns the error of
 // the API server or of ctx.
 func (p *Places) Live(ctx context.Context, namespace string) (*placement.Snapshot, error) {
-	return p.live.Do(ctx, namespace, lineagecluster.Now(), lineagecluster.Within(p.listLimits, namespace, func(ctx context.Context) (*placement.Snapshot, error) {
+	read := lineagecluster.Within(p.listLimits, namespace, func(ctx context.Context) (*placement.Snapshot, error) {
 		return p.readLive(ctx, namespace)
-	}))
+	})
+	return p.live.Do(ctx, namespace, lineagecluster.Now(), read)
 }
 
+// readLive builds a snapshot from lists that begin after the call.
 func (p *Places) readLive(ctx context.Context, namespace string) (*placement.Snapshot, error) {
 	now := lineagecluster.Now()
 	pods, err := p.taggedPods.Do(ctx, namespace, now, func(ctx context.Context) ([]*corev1.Pod, error) {
@@ -91,6 +99,7 @@ func (p *Places) readLive(ctx context.Context, namespace string) (*placement.Sna
 	if err != nil {
 		return nil, err
 	}
+
 	snapshot := placement.NewSnapshot()
 	for _, node := range nodes {
 		snapshot.SetNode(node)
@@ -114,22 +123,27 @@ func (p *Places) listTaggedPods(ctx context.Context, namespace string) ([]*corev
 }
 
 // listLive lists the objects of a kind that a TagsOnly State would keep, stripped in the same way.
-func listLive[T client.Object](ctx context.Context, reader client.Reader, kind schema.GroupKind, namespace string) (found []T, err error) {
-	entry, options := state.Lookup(kind), state.Options{Extent: state.TagsOnly}
+func listLive[T client.Object](ctx context.Context, reader client.Reader, kind schema.GroupKind, namespace string) ([]T, error) {
+	entry := state.Lookup(kind)
 	selected, err := fields.ParseSelector(watchFieldSelector(entry))
 	if err != nil {
 		return nil, err
 	}
 	list, err := Cluster{}.emptyList(entry)
-	if err == nil {
-		err = Cluster{Reader: reader}.Each(ctx, list, func(object client.Object) error {
-			if typed, ok := object.(T); ok && entry.Counts(options, object) {
-				entry.Cut(options, object)
-				found = append(found, typed)
-			}
-			return nil
-		}, client.InNamespace(namespace), client.MatchingFieldsSelector{Selector: selected})
+	if err != nil {
+		return nil, wrapListError(entry.Resource, err)
 	}
+
+	var found []T
+	options := state.Options{Extent: state.TagsOnly}
+	keep := func(object client.Object) error {
+		if typed, ok := object.(T); ok && entry.Counts(options, object) {
+			entry.Cut(options, object)
+			found = append(found, typed)
+		}
+		return nil
+	}
+	err = Cluster{Reader: reader}.Each(ctx, list, keep, client.InNamespace(namespace), client.MatchingFieldsSelector{Selector: selected})
 	return found, wrapListError(entry.Resource, err)
 }
 
@@ -151,52 +165,63 @@ func newSnapshotLimits() *lineagecluster.Shares {
 // ReadFor is like Read, but waits for the quota of the namespace's tenant. It also returns false if
 // done is closed first. Updates wait for all readers, and later readers wait for the updates. So
 // each tenant gets one read at a time, followed by a pause as long as the read took.
-func (p *Places) ReadFor(done <-chan struct{}, namespace string, f func(*placement.Snapshot)) bool {
+func (p *Places) ReadFor(done <-chan struct{}, namespace string, use func(*placement.Snapshot)) bool {
 	leave, err := p.readLimits.Enter(wait.ContextForChannel(done), namespace)
 	if err != nil {
 		return false
 	}
-	var held time.Duration
+
+	// Keep the tenant's slot during the pause, without delaying this caller.
+	var took time.Duration
 	defer func() {
-		if held < time.Millisecond { // shorter than a timer's precision
+		if took < time.Millisecond { // shorter than a timer's precision
 			leave()
 			return
 		}
-		time.AfterFunc(held, leave)
+		time.AfterFunc(took, leave)
 	}()
+
 	return p.Read(func(s *placement.Snapshot) {
 		began := time.Now()
-		f(s)
-		held = time.Since(began)
+		use(s)
+		took = time.Since(began)
 	})
 }
 
 // ReadSince is like ReadFor, but first waits until the snapshot includes every write made before
 // the call, which makes it equivalent to a live list. It returns false if that cannot be confirmed
-// in time, and the caller must then discard whatever f saw.
+// in time, and the caller must then discard whatever use saw.
 //
 // It asks the API server for its current resourceVersion and waits for the watches to reach it, as
 // the API server does for its own cache (https://kep.k8s.io/2340). In a large cluster watch events
 // are frequent, so the wait is short. In a small cluster a list is cheap. So ReadSince never waits
 // longer than the last live lists took.
-func (p *Places) ReadSince(ctx context.Context, namespace string, f func(*placement.Snapshot)) bool {
+func (p *Places) ReadSince(ctx context.Context, namespace string, use func(*placement.Snapshot)) bool {
 	timeout := time.Duration(p.nodeListDuration.Load() + p.podListDuration.Load())
 	if timeout < liveListInterval || !p.watch.HasSynced(Placed()...) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	now := lineagecluster.Now()
-	stored := map[schema.GroupKind]string{}
+	wanted := map[schema.GroupKind]string{}
 	for _, kind := range []schema.GroupKind{state.Node, state.Pod} {
-		version, err := p.versions.Do(ctx, kind, now, func(ctx context.Context) (string, error) { return p.latestResourceVersion(ctx, kind) })
+		version, err := p.versions.Do(ctx, kind, now, func(ctx context.Context) (string, error) {
+			return p.latestResourceVersion(ctx, kind)
+		})
 		if err != nil || !p.watch.kinds[kind].waitForVersion(ctx, version) {
 			return false
 		}
-		stored[kind] = version
+		wanted[kind] = version
 	}
-	return p.ReadFor(ctx.Done(), namespace, f) &&
-		p.watch.kinds[state.Node].hasVersion(stored[state.Node]) && p.watch.kinds[state.Pod].hasVersion(stored[state.Pod])
+
+	if !p.ReadFor(ctx.Done(), namespace, use) {
+		return false
+	}
+
+	// Check again, because a new list may have begun to replace the snapshot during the read.
+	return p.watch.kinds[state.Node].hasVersion(wanted[state.Node]) && p.watch.kinds[state.Pod].hasVersion(wanted[state.Pod])
 }
 
 // latestResourceVersion returns the API server's current resourceVersion. A list that specifies no

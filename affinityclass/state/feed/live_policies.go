@@ -38,12 +38,14 @@ type Policies struct {
 	state  *state.State
 	reader client.Reader // uncached
 
+	// Concurrent reviews share these calls to the API server.
 	classes    *lineagecluster.Group[struct{}, []v1alpha1.AffinityClass]
 	tenants    *lineagecluster.Group[client.ObjectKey, client.Object]
 	namespaces *lineagecluster.Group[string, *corev1.Namespace]
 	exemptions *lineagecluster.Group[struct{}, []v1alpha1.AffinityExemption]
 
-	tenantLimits, namespaceLimits, nodeLimits *lineagecluster.Shares // separate, because the client rate limits each kind
+	// Each kind has its own quotas, because the client rate limits each kind separately.
+	tenantLimits, namespaceLimits, nodeLimits *lineagecluster.Shares
 }
 
 // newTenantLimits returns per-tenant quotas for the live reads of one kind.
@@ -55,11 +57,15 @@ func newTenantLimits() *lineagecluster.Shares {
 func NewPolicies(s *state.State, reader client.Reader) *Policies {
 	sharing := lineagecluster.Sharing{Pace: 20 * time.Millisecond, PaceFactor: 2}
 	return &Policies{
-		state: s, reader: reader, tenantLimits: newTenantLimits(), namespaceLimits: newTenantLimits(), nodeLimits: newTenantLimits(),
-		classes:    lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityClass](sharing),
-		tenants:    lineagecluster.NewGroup[client.ObjectKey, client.Object](sharing),
-		namespaces: lineagecluster.NewGroup[string, *corev1.Namespace](sharing),
-		exemptions: lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityExemption](sharing),
+		state:           s,
+		reader:          reader,
+		tenantLimits:    newTenantLimits(),
+		namespaceLimits: newTenantLimits(),
+		nodeLimits:      newTenantLimits(),
+		classes:         lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityClass](sharing),
+		tenants:         lineagecluster.NewGroup[client.ObjectKey, client.Object](sharing),
+		namespaces:      lineagecluster.NewGroup[string, *corev1.Namespace](sharing),
+		exemptions:      lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityExemption](sharing),
 	}
 }
 
@@ -68,14 +74,16 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 // not synced, because a replica can get requests before it is ready. Until the class watch has
 // synced it also reads the exclusive and default classes, which apply to Pods that name no class.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
-	complete := p.hasSynced(p.source().Kind().GroupKind()) // check first: an earlier snapshot may be incomplete
+	// Check this before taking the snapshot, because one from before the sync may be incomplete.
+	tenantsSynced := p.hasSynced(p.source().Kind().GroupKind())
 	known, err := p.policyWithUnnamedClasses(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if _, ok := known.Namespace(namespace); ok && complete {
+	if _, governed := known.Namespace(namespace); governed && tenantsSynced {
 		return known, nil
 	}
+
 	since := lineagecluster.Now()
 	fresh, err := p.liveNamespace(ctx, since, namespace, known)
 	if err != nil {
@@ -111,15 +119,17 @@ func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
 // policyWithUnnamedClasses returns the watched policy, completed with the exclusive and default classes if
 // the class watch has not synced.
 func (p *Policies) policyWithUnnamedClasses(ctx context.Context) (*policy.Snapshot, error) {
-	complete := p.hasSynced(state.AffinityClass) // check first, as in Current
+	classesSynced := p.hasSynced(state.AffinityClass) // check first, as in Current
 	known, err := p.cachedPolicy()
-	if err != nil || complete {
+	if err != nil || classesSynced {
 		return known, err
 	}
+
 	classes, err := p.liveClasses(ctx, lineagecluster.Now(), nil)
 	if err != nil && !Absent(err) && !meta.IsNoMatchError(err) {
 		return nil, err
 	}
+
 	for _, class := range classes {
 		known = known.With(class)
 	}
@@ -145,6 +155,8 @@ func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 // that does not exist is left out of the snapshot; any other API error is returned.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
+
+	// Read what decides the namespace's tenancy: its Tenants, its Namespace, and those of its ancestors.
 	tenants, err := p.liveTenants(ctx, since, namespace)
 	if err != nil {
 		return nil, err
@@ -159,19 +171,24 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	}
 	if len(tenants) > 0 {
 		for _, above := range ancestorsOf(namespace) {
-			if governed, err = p.liveNamespace(ctx, since, above, governed); err != nil {
+			governed, err = p.liveNamespace(ctx, since, above, governed)
+			if err != nil {
 				return nil, err
 			}
 		}
 	}
+
+	// The tenancy shows which classes are needed.
 	tenancy := governed.Only(nil, nil, tenants).Tenancy(namespace)
 	needed := neededClasses(names, tenancy, known)
 	if len(needed) == 0 && !tenancy.Tenant && !tenancy.Restricted {
 		return governed.Only(nil, nil, tenants), nil // no class or fence applies, so exemptions do not matter
 	}
+
 	var classes []*v1alpha1.AffinityClass
 	if len(needed) > 0 {
-		if classes, err = p.liveClasses(ctx, since, needed); err != nil {
+		classes, err = p.liveClasses(ctx, since, needed)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -199,21 +216,29 @@ func neededClasses(names []string, tenancy *policy.Tenancy, known *policy.Snapsh
 // liveClasses lists all classes and returns the exclusive ones, the default ones and those in names,
 // which must be sorted.
 func (p *Policies) liveClasses(ctx context.Context, since lineagecluster.Ticket, names []string) ([]*v1alpha1.AffinityClass, error) {
-	all, err := p.classes.Do(ctx, struct{}{}, since, func(ctx context.Context) ([]v1alpha1.AffinityClass, error) {
-		list := &v1alpha1.AffinityClassList{}
-		if err := p.reader.List(ctx, list); err != nil {
-			return nil, fmt.Errorf("list AffinityClasses: %w", err)
-		}
-		return list.Items, nil
-	})
+	all, err := p.classes.Do(ctx, struct{}{}, since, p.listClasses)
+	if err != nil {
+		return nil, err
+	}
+
 	var found []*v1alpha1.AffinityClass
 	for i := range all {
-		_, asked := slices.BinarySearch(names, all[i].Name)
-		if asked || all[i].Annotations[policy.IsDefaultClassAnnotation] != "" || all[i].Spec.Exclusive != nil {
-			found = append(found, &all[i])
+		class := &all[i]
+		_, named := slices.BinarySearch(names, class.Name)
+		mayBeDefault := class.Annotations[policy.IsDefaultClassAnnotation] != ""
+		if named || mayBeDefault || class.Spec.Exclusive != nil {
+			found = append(found, class)
 		}
 	}
-	return found, err
+	return found, nil
+}
+
+func (p *Policies) listClasses(ctx context.Context) ([]v1alpha1.AffinityClass, error) {
+	list := &v1alpha1.AffinityClassList{}
+	if err := p.reader.List(ctx, list); err != nil {
+		return nil, fmt.Errorf("list AffinityClasses: %w", err)
+	}
+	return list.Items, nil
 }
 
 // ReadNode reads the name and labels of a node, within the quota of the namespace that asks. It
@@ -222,14 +247,22 @@ func (p *Policies) ReadNode(ctx context.Context, namespace, name string) (*corev
 	if len(content.IsDNS1123Subdomain(name)) > 0 {
 		return nil, nil
 	}
-	return lineagecluster.Within(p.nodeLimits, namespace, func(ctx context.Context) (*corev1.Node, error) {
-		list := &metav1.PartialObjectMetadataList{} // the server may list nodes, but not get them
-		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NodeList"))
-		if err := p.reader.List(ctx, list, client.MatchingFields{metav1.ObjectNameField: name}); err != nil || len(list.Items) == 0 {
-			return nil, err
-		}
-		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: list.Items[0].Labels}}, nil
-	})(ctx)
+
+	leave, err := p.nodeLimits.Enter(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+
+	list := &metav1.PartialObjectMetadataList{} // the server's RBAC role allows listing nodes, but not getting one
+	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NodeList"))
+	if err := p.reader.List(ctx, list, client.MatchingFields{metav1.ObjectNameField: name}); err != nil {
+		return nil, err
+	}
+	if len(list.Items) == 0 {
+		return nil, nil
+	}
+	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: list.Items[0].Labels}}, nil
 }
 
 func (p *Policies) listExemptions(ctx context.Context) ([]v1alpha1.AffinityExemption, error) {
@@ -245,15 +278,19 @@ func (p *Policies) liveTenants(ctx context.Context, since lineagecluster.Ticket,
 	var found []policy.Tenant
 	for _, key := range TenantsOf(namespace) {
 		governs, _ := tenantv1.Namespace(key.Namespace, key.Name)
-		object, err := p.tenants.Do(ctx, key, since, lineagecluster.Within(p.tenantLimits, governs, func(ctx context.Context) (client.Object, error) {
+		read := lineagecluster.Within(p.tenantLimits, governs, func(ctx context.Context) (client.Object, error) {
 			return p.readTenant(ctx, key)
-		}))
-		switch {
-		case Absent(err), p.source() == state.FromReleases && meta.IsNoMatchError(err):
+		})
+		object, err := p.tenants.Do(ctx, key, since, read)
+
+		releasesNotServed := p.source() == state.FromReleases && meta.IsNoMatchError(err)
+		if Absent(err) || releasesNotServed {
 			continue
-		case err != nil:
+		}
+		if err != nil {
 			return nil, err
 		}
+
 		if tenant, ok := p.source().Read(object); ok {
 			found = append(found, tenant)
 		}
@@ -274,14 +311,16 @@ func (p *Policies) source() state.TenantSource { return p.state.Options().Tenant
 
 // liveNamespace returns known updated with the current labels of a namespace.
 func (p *Policies) liveNamespace(ctx context.Context, since lineagecluster.Ticket, name string, known *policy.Snapshot) (*policy.Snapshot, error) {
-	namespace, err := p.namespaces.Do(ctx, name, since, lineagecluster.Within(p.namespaceLimits, name, func(ctx context.Context) (*corev1.Namespace, error) {
+	read := lineagecluster.Within(p.namespaceLimits, name, func(ctx context.Context) (*corev1.Namespace, error) {
 		namespace := &metav1.PartialObjectMetadata{}
 		namespace.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Namespace"))
 		if err := p.reader.Get(ctx, client.ObjectKey{Name: name}, namespace); err != nil {
 			return nil, &policy.Unread{What: "Namespace " + name, Reason: err}
 		}
 		return &corev1.Namespace{ObjectMeta: namespace.ObjectMeta}, nil
-	}))
+	})
+
+	namespace, err := p.namespaces.Do(ctx, name, since, read)
 	if Absent(err) {
 		return known.WithoutNamespace(name), nil // a Tenant is created before its namespace
 	}

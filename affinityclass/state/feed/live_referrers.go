@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
-	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
 // This file asks the API server which HelmReleases, Tenants and Namespaces refer to an
@@ -28,45 +27,63 @@ var nameOnlyShape = bounded.Shape{"namespace": nil, "name": nil}
 // up to limit names, in that order, and the total count. A cluster that does not serve HelmReleases
 // has none.
 func (p *Policies) Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error) {
-	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2").GroupVersion().WithKind("HelmReleaseList"))
-	err = p.reader.List(withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape}), list, client.MatchingLabels{policy.ClassLabel: class})
-	if err != nil && !meta.IsNoMatchError(err) {
-		return nil, 0, fmt.Errorf("list HelmReleases of AffinityClass %s: %w", class, err)
-	}
-	for _, item := range list.Items {
-		names = append(names, "HelmRelease "+item.Namespace+"/"+item.Name)
+	releases, err := p.labelledReferrers(ctx, class)
+	if err != nil {
+		return nil, 0, err
 	}
 	underived, err := p.underivedReferrers(ctx, class, limit)
 	if err != nil {
 		return nil, 0, err
 	}
-	names = append(names, underived...)
+	names = slices.Concat(releases, underived)
+	slices.Sort(names)
+
 	tenants, err := p.listTenants(ctx, "", 0)
 	if err != nil {
 		return nil, 0, err
 	}
-	slices.Sort(names)
 	for _, tenant := range tenants.read {
 		if tenant.Default == class || slices.Contains(tenant.Allowed, class) {
 			names = append(names, "Tenant "+tenant.Namespace+"/"+tenant.Name)
 		}
 	}
+
 	namespaces, err := p.namespaceReferrers(ctx, class)
 	if err != nil {
 		return nil, 0, err
 	}
 	names = append(names, namespaces...)
+
 	return names[:min(limit, len(names))], len(names), nil
+}
+
+// labelledReferrers returns the releases that have the label of the class.
+func (p *Policies) labelledReferrers(ctx context.Context, class string) ([]string, error) {
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2").GroupVersion().WithKind("HelmReleaseList"))
+	ctx = withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape})
+	err := p.reader.List(ctx, list, client.MatchingLabels{policy.ClassLabel: class})
+	if err != nil && !meta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("list HelmReleases of AffinityClass %s: %w", class, err)
+	}
+
+	var names []string
+	for _, item := range list.Items {
+		names = append(names, "HelmRelease "+item.Namespace+"/"+item.Name)
+	}
+	return names, nil
 }
 
 // namespaceReferrers returns the Namespaces whose annotations name the class. Namespaces that are
 // not governed count too, because a label is enough to put their annotations into effect.
-func (p *Policies) namespaceReferrers(ctx context.Context, class string) (names []string, err error) {
+func (p *Policies) namespaceReferrers(ctx context.Context, class string) ([]string, error) {
 	annotations := bounded.Shape{policy.DefaultClassAnnotation: nil, policy.AllowedClassesAnnotation: nil}
 	ctx = withListShape(ctx, bounded.Shape{"metadata": bounded.Shape{"name": nil, "annotations": annotations}})
-	err = Cluster{Reader: p.reader}.Each(ctx, Metadata(state.Namespace.WithVersion("v1")), func(object client.Object) error {
-		if namespace, _ := (policy.Scope{}).ReadMetadata(object.GetName(), nil, object.GetAnnotations()); slices.Contains(namespace.Classes(), class) {
+
+	var names []string
+	err := Cluster{Reader: p.reader}.Each(ctx, Metadata(state.Namespace.WithVersion("v1")), func(object client.Object) error {
+		settings, _ := policy.Scope{}.ReadMetadata(object.GetName(), nil, object.GetAnnotations())
+		if slices.Contains(settings.Classes(), class) {
 			names = append(names, "Namespace "+object.GetName())
 		}
 		return nil
@@ -80,24 +97,27 @@ func (p *Policies) namespaceReferrers(ctx context.Context, class string) (names 
 // underivedReferrers returns the releases that name the class but do not have its label yet. No
 // label selector finds them, so they come from the State. Up to limit of them are confirmed with a
 // live read.
-func (p *Policies) underivedReferrers(ctx context.Context, class string, limit int) (names []string, err error) {
-	waits := func(release *lineage.Object) bool {
+func (p *Policies) underivedReferrers(ctx context.Context, class string, limit int) ([]string, error) {
+	refersWithoutLabel := func(release *lineage.Object) bool {
 		return release.Labels[policy.ClassLabel] != class && slices.Contains(policy.Refers(release), class)
 	}
+
+	var names []string
 	for _, release := range p.state.Releases().All() {
-		if !waits(release) {
+		if !refersWithoutLabel(release) {
 			continue
 		}
+
 		if len(names) < limit {
-			now := &unstructured.Unstructured{}
-			now.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
-			err := p.reader.Get(ctx, client.ObjectKey{Namespace: release.Namespace, Name: release.Name}, now)
+			live := &unstructured.Unstructured{}
+			live.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
+			err := p.reader.Get(ctx, client.ObjectKey{Namespace: release.Namespace, Name: release.Name}, live)
 			switch {
 			case Absent(err):
 				continue
 			case err != nil:
 				return nil, fmt.Errorf("read HelmRelease %s/%s: %w", release.Namespace, release.Name, err)
-			case !waits(lineage.FromRelease(now, now.Object)):
+			case !refersWithoutLabel(lineage.FromRelease(live, live.Object)):
 				continue
 			}
 		}
@@ -110,14 +130,22 @@ func (p *Policies) underivedReferrers(ctx context.Context, class string, limit i
 // controls their number and size, so only limit of them are read, and the total comes from the API
 // server's remaining item count.
 func (p *Policies) Subtenants(ctx context.Context, namespace string, limit int) (names []string, total int, err error) {
-	tenants, err := lineagecluster.Within(p.tenantLimits, namespace, func(ctx context.Context) (listedTenants, error) {
-		return p.listTenants(ctx, namespace, limit)
-	})(ctx)
+	leave, err := p.tenantLimits.Enter(ctx, namespace)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer leave()
+
+	tenants, err := p.listTenants(ctx, namespace, limit)
+	if err != nil {
+		return nil, 0, err
+	}
+
 	for _, tenant := range tenants.read {
 		names = append(names, tenant.Name)
 	}
 	slices.Sort(names)
-	return names[:min(limit, len(names))], len(names) + tenants.more, err
+	return names[:min(limit, len(names))], len(names) + tenants.more, nil
 }
 
 // listedTenants holds the Tenants that were read and the number that were not.
@@ -132,25 +160,35 @@ const releasePageSize = 50
 
 // listTenants lists up to limit Tenants live, or all if limit is 0. A cluster that does not serve
 // the kind has none.
-func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (found listedTenants, err error) {
+func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (listedTenants, error) {
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if p.source() == state.FromReleases {
-		options, limit = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasePageSize)), 0 // read all: some may not be Tenants
+		options = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasePageSize))
+		limit = 0 // read all of them, because some may not be Tenants
 	} else {
 		ctx = withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape, "spec": state.TenantShape()["spec"]})
 	}
+
+	list, err := Cluster{}.emptyList(p.source().Kind())
+	if err != nil {
+		return listedTenants{}, fmt.Errorf("list Tenants: %w", err)
+	}
+
+	var found listedTenants
 	keep := func(object client.Object) error {
 		if tenant, ok := p.source().Read(object); ok {
 			found.read = append(found.read, tenant)
 		}
 		return nil
 	}
-	list, err := Cluster{}.emptyList(p.source().Kind())
-	if err == nil && limit == 0 {
+	if limit == 0 {
 		err = Cluster{Reader: p.reader}.Each(ctx, list, keep, options...)
-	} else if err == nil {
-		err = cmp.Or(p.reader.List(ctx, list, append(options, client.Limit(limit))...), visitItems(list, keep))
-		found.more = int(*cmp.Or(list.GetRemainingItemCount(), new(int64)))
+	} else {
+		listErr := p.reader.List(ctx, list, append(options, client.Limit(limit))...)
+		err = cmp.Or(listErr, visitItems(list, keep))
+		if remaining := list.GetRemainingItemCount(); remaining != nil {
+			found.more = int(*remaining)
+		}
 	}
 	if err != nil && !meta.IsNoMatchError(err) {
 		return listedTenants{}, fmt.Errorf("list Tenants: %w", err)

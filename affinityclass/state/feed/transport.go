@@ -24,60 +24,82 @@ func DepthLimitTransport(next http.RoundTripper) http.RoundTripper {
 // decoded. It reduces HelmReleases and Tenants to the fields that a watch keeps, and metadata-only
 // reads of namespaced objects to the same metadata.
 func FieldFilterTransport(next http.RoundTripper) http.RoundTripper {
-	return filterTransport{next, state.ReleaseShape(), map[string]bounded.Shape{
-		state.HelmRelease.Group + "/helmreleases": responseShapeFor(state.ReleaseShape), state.Tenant.Group + "/tenants": responseShapeFor(state.TenantShape),
-	}}
+	return filterTransport{
+		next:  next,
+		owner: state.ReleaseShape(),
+		shapes: map[string]bounded.Shape{
+			state.HelmRelease.Group + "/helmreleases": responseShapeFor(state.ReleaseShape),
+			state.Tenant.Group + "/tenants":           responseShapeFor(state.TenantShape),
+		},
+	}
 }
 
-// responseShapeFor extends the shape of an object to also match a watch event and a list.
-func responseShapeFor(shape func() bounded.Shape) bounded.Shape {
-	object := shape().With("code", "reason", "message") // for the Status in an error event
+// responseShapeFor extends the shape of an object to also match a watch event and a list. It needs two
+// copies of that shape, because With modifies one in place.
+func responseShapeFor(newShape func() bounded.Shape) bounded.Shape {
+	// An object in a watch event may also be the Status of an error, or the bookmark that ends a streamed list.
+	object := newShape().With("code", "reason", "message")
 	object["details"] = bounded.Shape{"retryAfterSeconds": nil, "causes": {bounded.First: {"reason": nil, "message": nil}}}
 	object["metadata"]["annotations"].With(metav1.InitialEventsAnnotationKey)
 
-	answer := shape().With("type")
-	answer["object"], answer["items"] = object, bounded.Shape{bounded.Each: object}
-	answer["metadata"].With("continue", "remainingItemCount")
-	return answer
+	// The response is the object itself, a watch event with its type and object, or a list of items.
+	response := newShape().With("type")
+	response["object"] = object
+	response["items"] = bounded.Shape{bounded.Each: object}
+	response["metadata"].With("continue", "remainingItemCount")
+	return response
 }
 
 type shapeContextKey struct{} // the context key of a request's bounded.Shape
 
 // withListShape returns a context that makes the transports in this file keep only the given fields
 // of each list item.
-func withListShape(ctx context.Context, of bounded.Shape) context.Context {
+func withListShape(ctx context.Context, item bounded.Shape) context.Context {
 	return context.WithValue(ctx, shapeContextKey{}, bounded.Shape{
-		"apiVersion": nil, "kind": nil, "metadata": {"continue": nil, "remainingItemCount": nil}, "items": {bounded.Each: of},
+		"apiVersion": nil,
+		"kind":       nil,
+		"metadata":   {"continue": nil, "remainingItemCount": nil},
+		"items":      {bounded.Each: item},
 	})
 }
 
 // filterTransport implements DepthLimitTransport and FieldFilterTransport.
 type filterTransport struct {
 	next   http.RoundTripper
-	owner  bounded.Shape
+	owner  bounded.Shape            // for a metadata-only read of one namespaced object
 	shapes map[string]bounded.Shape // by group/resource; other resources are not filtered
 }
 
+// Patterns for the paths of API requests.
 var (
+	// resourcePath captures the group and the resource.
 	resourcePath = regexp.MustCompile(`/apis/([^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
-	listPath     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // excludes discovery and /readyz, which a read may also request
-	objectPath   = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
+	// listPath excludes discovery and /readyz, which a read may also request.
+	listPath = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`)
+	// objectPath matches one namespaced object.
+	objectPath = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
 )
 
 // responseShape returns the fields to keep in the response to a request, or nil to keep all.
 func (s filterTransport) responseShape(request *http.Request) bounded.Shape {
-	path := request.URL.Path
-	asked, _ := request.Context().Value(shapeContextKey{}).(bounded.Shape)
-	switch {
-	case request.Method != http.MethodGet:
+	if request.Method != http.MethodGet {
 		return nil
-	case asked != nil && (listPath.MatchString(path) || objectPath.MatchString(path)):
-		return asked
-	case strings.Contains(request.Header.Get("Accept"), "as=PartialObjectMetadata;") && objectPath.MatchString(path):
+	}
+	path := request.URL.Path
+
+	requested, _ := request.Context().Value(shapeContextKey{}).(bounded.Shape)
+	if requested != nil && (listPath.MatchString(path) || objectPath.MatchString(path)) {
+		return requested
+	}
+
+	metadataOnly := strings.Contains(request.Header.Get("Accept"), "as=PartialObjectMetadata;")
+	if metadataOnly && objectPath.MatchString(path) {
 		return s.owner
 	}
-	if at := resourcePath.FindStringSubmatch(path); at != nil {
-		return s.shapes[at[1]+"/"+at[2]]
+
+	if match := resourcePath.FindStringSubmatch(path); match != nil {
+		group, resource := match[1], match[2]
+		return s.shapes[group+"/"+resource]
 	}
 	return nil
 }
@@ -88,13 +110,16 @@ func (s filterTransport) RoundTrip(request *http.Request) (*http.Response, error
 		request = request.Clone(request.Context())
 		request.Header.Set("Accept", strings.ReplaceAll(request.Header.Get("Accept"), runtime.ContentTypeProtobuf, runtime.ContentTypeJSON))
 	}
+
 	response, err := s.next.RoundTrip(request)
 	if err != nil || !strings.HasPrefix(response.Header.Get("Content-Type"), runtime.ContentTypeJSON) {
 		return response, err
 	}
+
 	response.Body = bounded.Shallow(response.Body)
 	if shape != nil && response.StatusCode == http.StatusOK {
-		response.Body, response.ContentLength = shape.Of(response.Body), -1
+		response.Body = shape.Of(response.Body)
+		response.ContentLength = -1 // unknown
 	}
 	return response, nil
 }

@@ -32,14 +32,21 @@ func NewVolumes(s *state.State, watch *Watch, reader client.Reader) *Volumes {
 
 // Bound returns the volume that a claim is bound to, or nil if the claim is unbound or missing.
 func (v *Volumes) Bound(ctx context.Context, namespace, claim string) (*corev1.PersistentVolume, error) {
-	found, err := getStorage(ctx, v, namespace, state.PersistentVolumeClaim, client.ObjectKey{Namespace: namespace, Name: claim}, &corev1.PersistentVolumeClaim{})
+	claimKey := client.ObjectKey{Namespace: namespace, Name: claim}
+	found, err := getStorage(ctx, v, namespace, state.PersistentVolumeClaim, claimKey, &corev1.PersistentVolumeClaim{})
+	if err != nil {
+		return nil, err
+	}
 	if found == nil || found.Spec.VolumeName == "" {
+		return nil, nil
+	}
+
+	volumeKey := client.ObjectKey{Name: found.Spec.VolumeName}
+	volume, err := getStorage(ctx, v, namespace, state.PersistentVolume, volumeKey, &corev1.PersistentVolume{})
+	if err != nil || volume == nil {
 		return nil, err
 	}
-	volume, err := getStorage(ctx, v, namespace, state.PersistentVolume, client.ObjectKey{Name: found.Spec.VolumeName}, &corev1.PersistentVolume{})
-	if volume == nil {
-		return nil, err
-	}
+
 	// Anyone can set volumeName, so the volume is shown only if it refers back to the claim.
 	if ref := volume.Spec.ClaimRef; ref == nil || ref.Namespace != namespace || ref.Name != claim {
 		return nil, nil
@@ -47,17 +54,29 @@ func (v *Volumes) Bound(ctx context.Context, namespace, claim string) (*corev1.P
 	return volume, nil
 }
 
-// getStorage returns a claim or a volume, or nil if it does not exist.
-func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace string, kind schema.GroupKind, key client.ObjectKey, into T) (none T, _ error) {
-	if slices.Contains(v.state.Options().Whole, kind) && (v.watch == nil || v.watch.HasSynced(kind)) {
+// isCached reports whether the State has all objects of a kind.
+func (v *Volumes) isCached(kind schema.GroupKind) bool {
+	if !slices.Contains(v.state.Options().Whole, kind) {
+		return false
+	}
+	return v.watch == nil || v.watch.HasSynced(kind)
+}
+
+// getStorage returns a claim or a volume, or nil if it does not exist. A live read is charged to the
+// namespace, and is decoded into the given object.
+func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace string, kind schema.GroupKind, key client.ObjectKey, into T) (T, error) {
+	if v.isCached(kind) {
 		cached, _ := state.Object[T](v.state, kind, key)
 		return cached, nil
 	}
+
 	leave, err := v.limits.Enter(ctx, namespace)
 	if err == nil {
 		defer leave()
 		err = v.reader.Get(ctx, key, into)
 	}
+
+	var none T
 	switch {
 	case Absent(err):
 		return none, nil
@@ -69,24 +88,32 @@ func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace stri
 
 // PodsWithClaims lists the Pods of a namespace that mount a claim, including Pending ones. The Pods
 // have only their claims and the metadata that leads to their owners.
-func (v *Volumes) PodsWithClaims(ctx context.Context, namespace string) (pods []*corev1.Pod, _ error) {
+func (v *Volumes) PodsWithClaims(ctx context.Context, namespace string) ([]*corev1.Pod, error) {
 	leave, err := v.limits.Enter(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
+
 	shape := bounded.Shape{
 		"metadata": state.ReleaseShape()["metadata"],
 		"spec":     {"volumes": {bounded.Each: {"persistentVolumeClaim": {"claimName": nil}}}},
 		"status":   {"phase": nil},
 	}
+	var pods []*corev1.Pod
 	err = Cluster{Reader: v.reader}.Each(withListShape(ctx, shape), &corev1.PodList{}, func(object client.Object) error {
-		pod, ok := object.(*corev1.Pod)
-		if ok && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed &&
-			slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil }) {
+		if pod, ok := object.(*corev1.Pod); ok && usesClaim(pod) {
 			pods = append(pods, pod)
 		}
 		return nil
 	}, client.InNamespace(namespace))
 	return pods, wrapListError("pods", err)
+}
+
+// usesClaim reports whether a Pod is unfinished and mounts a claim.
+func usesClaim(pod *corev1.Pod) bool {
+	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+		return false
+	}
+	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil })
 }

@@ -52,11 +52,11 @@ func (w *Watch) NeedLeaderElection() bool { return false }
 
 // Start runs the watches until ctx ends.
 func (w *Watch) Start(ctx context.Context) error {
-	var wait sync.WaitGroup
-	for _, f := range w.kinds {
-		wait.Go(func() { f.run(ctx, w.log) })
+	var watches sync.WaitGroup
+	for _, store := range w.kinds {
+		watches.Go(func() { store.run(ctx, w.log) })
 	}
-	wait.Wait()
+	watches.Wait()
 	return nil
 }
 
@@ -64,7 +64,7 @@ func (w *Watch) Start(ctx context.Context) error {
 // the cluster does not serve counts as synced, and so does a kind that is not watched.
 func (w *Watch) HasSynced(kinds ...schema.GroupKind) bool {
 	for _, kind := range kinds {
-		if f := w.kinds[kind]; f != nil && !f.hasSynced() {
+		if store := w.kinds[kind]; store != nil && !store.hasSynced() {
 			return false
 		}
 	}
@@ -84,7 +84,9 @@ func (w *Watch) Changed() time.Time {
 
 // recordPolicyChange updates Changed if the last event changed the policy.
 func (w *Watch) recordPolicyChange() {
-	if now := w.state.Changes(); w.seenChanges.Swap(now) != now {
+	changes := w.state.Changes()
+	previous := w.seenChanges.Swap(changes)
+	if changes != previous {
 		w.changed.Store(time.Now().UnixNano())
 	}
 }
@@ -95,15 +97,15 @@ func (w *Watch) recordPolicyChange() {
 func (w *Watch) Age() time.Duration {
 	age := time.Duration(0)
 	for _, kind := range Placed() {
-		f := w.kinds[kind]
-		if f == nil {
+		store := w.kinds[kind]
+		if store == nil {
 			continue
 		}
-		heard := f.lastContact.Load()
-		if heard == 0 {
+		lastContact := store.lastContact.Load()
+		if lastContact == 0 {
 			return 0
 		}
-		age = max(age, time.Since(time.Unix(0, heard)))
+		age = max(age, time.Since(time.Unix(0, lastContact)))
 	}
 	return age
 }
@@ -113,8 +115,8 @@ func (w *Watch) Age() time.Duration {
 func (w *Watch) Silences() map[string]time.Duration {
 	silences := map[string]time.Duration{}
 	for _, kind := range state.Kinds(state.Options{Extent: state.PoliciesOnly, Tenants: w.state.Options().Tenants}) {
-		if heard := w.kinds[kind.GroupKind()].lastContact.Load(); heard != 0 {
-			silences[kind.Resource] = time.Since(time.Unix(0, heard))
+		if lastContact := w.kinds[kind.GroupKind()].lastContact.Load(); lastContact != 0 {
+			silences[kind.Resource] = time.Since(time.Unix(0, lastContact))
 		}
 	}
 	return silences

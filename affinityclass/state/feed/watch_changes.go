@@ -34,14 +34,14 @@ var errConnectionLost = errors.New("the connection to the API server was closed 
 // Changes watches a resource in all namespaces until ctx ends. It calls changed with nil for each
 // event, and with the error when the watch fails. It also calls changed whenever it starts over,
 // because events may have been missed. It returns early if the user may not watch the resource.
-func Changes(ctx context.Context, config *rest.Config, of Resource, changed func(error)) {
-	retryWatch(ctx, of.Resource, changed, func() error {
-		version, err := currentResourceVersion(ctx, config, of)
+func Changes(ctx context.Context, config *rest.Config, resource Resource, changed func(error)) {
+	retryWatch(ctx, resource.Resource, changed, func() error {
+		version, err := currentResourceVersion(ctx, config, resource)
 		if err != nil {
 			return err
 		}
 		changed(nil)
-		return watchFrom(ctx, config, of, acceptMetadata, version, func(bool, *unstructured.Unstructured) error {
+		return watchFrom(ctx, config, resource, acceptMetadata, version, func(bool, *unstructured.Unstructured) error {
 			changed(nil)
 			return nil
 		})
@@ -52,15 +52,20 @@ func Changes(ctx context.Context, config *rest.Config, of Resource, changed func
 // failed. The delay between attempts grows with the duration of the last attempt, which may have
 // listed a large cluster.
 func retryWatch(ctx context.Context, resource string, failed func(error), listAndWatch func() error) {
-	for refusals := 0; refusals < maxRefusals && ctx.Err() == nil; {
+	refusals := 0
+	for refusals < maxRefusals && ctx.Err() == nil {
 		began := time.Now()
 		err := listAndWatch()
-		if refusals++; !apierrors.IsForbidden(err) && !apierrors.IsMethodNotSupported(err) {
+
+		if apierrors.IsForbidden(err) || apierrors.IsMethodNotSupported(err) {
+			refusals++
+		} else {
 			refusals = 0
 		}
 		if err != nil && ctx.Err() == nil {
 			failed(fmt.Errorf("watch %s: %w", resource, err))
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(retryInterval + min(time.Since(began), 5*retryInterval)):
@@ -69,12 +74,12 @@ func retryWatch(ctx context.Context, resource string, failed func(error), listAn
 }
 
 // currentResourceVersion returns the resourceVersion from which a watch misses no event.
-func currentResourceVersion(ctx context.Context, config *rest.Config, of Resource) (string, error) {
-	reader, err := newRESTClient(config, of.GroupVersion())
+func currentResourceVersion(ctx context.Context, config *rest.Config, resource Resource) (string, error) {
+	reader, err := newRESTClient(config, resource.GroupVersion())
 	if err != nil {
 		return "", err
 	}
-	request := reader.Get().Resource(of.Resource).Param("limit", "1").SetHeader("Accept", acceptMetadataList)
+	request := reader.Get().Resource(resource.Resource).Param("limit", "1").SetHeader("Accept", acceptMetadataList)
 	list, err := readPage(ctx, request, func([]byte) error { return nil })
 	return list.ResourceVersion, err
 }
@@ -82,21 +87,27 @@ func currentResourceVersion(ctx context.Context, config *rest.Config, of Resourc
 // watchFrom calls handle for each event after a resourceVersion, and resumes the watch when the
 // API server closes it. It returns nil if the resourceVersion has expired; the caller must then
 // list again.
-func watchFrom(ctx context.Context, config *rest.Config, of Resource, accept, version string, handle func(deleted bool, object *unstructured.Unstructured) error) error {
+func watchFrom(ctx context.Context, config *rest.Config, resource Resource, accept, version string, handle func(deleted bool, object *unstructured.Unstructured) error) error {
 	config = rest.CopyConfig(config)
 	config.Timeout = 0 // a request timeout would cut the watch off
-	reader, err := newRESTClient(config, of.GroupVersion())
+	reader, err := newRESTClient(config, resource.GroupVersion())
 	if err != nil {
 		return err
 	}
+
 	// RetryWatcher logs and retries a watch that cannot start. Callers must learn that their data is
 	// going stale, so such a failure cancels the context instead, and is returned.
 	ctx, cancel := context.WithCancelCause(logr.NewContext(ctx, logr.Discard()))
 	defer cancel(nil)
 	start := func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-		stream, err := of.request(reader).SetHeader("Accept", accept).
-			Param("watch", "true").Param("allowWatchBookmarks", "true").Param("resourceVersion", options.ResourceVersion).Watch(ctx)
-		if _, connected := stream.(*watch.StreamWatcher); err == nil && !connected {
+		stream, err := resource.request(reader).
+			SetHeader("Accept", accept).
+			Param("watch", "true").
+			Param("allowWatchBookmarks", "true").
+			Param("resourceVersion", options.ResourceVersion).
+			Watch(ctx)
+		_, connected := stream.(*watch.StreamWatcher)
+		if err == nil && !connected {
 			err = errConnectionLost // client-go turns EOF and timeouts into an empty watch
 		}
 		if err != nil {
@@ -108,12 +119,14 @@ func watchFrom(ctx context.Context, config *rest.Config, of Resource, accept, ve
 	if err != nil {
 		return err
 	}
+
 	for event := range watcher.ResultChan() {
-		// Anything but an object is the Status with which RetryWatcher gives up.
-		if object, ok := event.Object.(*unstructured.Unstructured); ok && event.Type != watch.Error {
-			if err := handle(event.Type == watch.Deleted, object); err != nil {
-				return err
-			}
+		object, ok := event.Object.(*unstructured.Unstructured)
+		if !ok || event.Type == watch.Error {
+			continue // the Status with which RetryWatcher gives up
+		}
+		if err := handle(event.Type == watch.Deleted, object); err != nil {
+			return err
 		}
 	}
 	return context.Cause(ctx)

@@ -2,6 +2,7 @@ package feed
 
 import (
 	"context"
+	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/internalversion"
@@ -23,6 +24,15 @@ type packedPod struct {
 func (p *packedPod) GetObjectKind() schema.ObjectKind { return schema.EmptyObjectKind }
 func (p *packedPod) DeepCopyObject() runtime.Object   { return p }
 
+// unpack decodes the Pod.
+func (p *packedPod) unpack() (*corev1.Pod, error) {
+	pod := &corev1.Pod{}
+	if err := pod.Unmarshal(p.encoded); err != nil {
+		return nil, fmt.Errorf("decode Pod %s: %w", p.key, err)
+	}
+	return pod, nil
+}
+
 // packPod strips a Pod in place and encodes it.
 func (s *watchStore) packPod(pod *corev1.Pod) (*packedPod, error) {
 	s.kind.Cut(s.options, pod)
@@ -34,15 +44,16 @@ func (s *watchStore) packPod(pod *corev1.Pod) (*packedPod, error) {
 // options, with which the API server may return every Pod in one response.
 func (s *watchStore) listPackedPods(ctx context.Context) (runtime.Object, error) {
 	all := &internalversion.List{}
-	for first := true; first || all.Continue != ""; first = false {
-		page := &corev1.PodList{}
+	for {
 		_, options, err := s.buildListRequest(metav1.ListOptions{Limit: Page, Continue: all.Continue})
-		if err == nil {
-			err = s.client.List(ctx, page, options)
-		}
 		if err != nil {
 			return nil, err
 		}
+		page := &corev1.PodList{}
+		if err := s.client.List(ctx, page, options); err != nil {
+			return nil, err
+		}
+
 		all.ListMeta = page.ListMeta
 		for i := range page.Items {
 			packed, err := s.packPod(&page.Items[i])
@@ -51,7 +62,10 @@ func (s *watchStore) listPackedPods(ctx context.Context) (runtime.Object, error)
 			}
 			all.Items = append(all.Items, packed)
 		}
+
+		if all.Continue == "" {
+			s.justListed = true
+			return all, nil
+		}
 	}
-	s.justListed = true
-	return all, nil
 }

@@ -28,11 +28,13 @@ func ReadDeliveryConfig(file string) (delivery.Config, error) {
 
 // Scheduler reads a KubeSchedulerConfiguration from a file. An empty file name returns nil. Errors
 // include the position in the file.
-func (s Source) Scheduler(file string) (scheduler *placement.Scheduler, err error) {
+func (s Source) Scheduler(file string) (*placement.Scheduler, error) {
 	if file == "" {
 		return nil, nil
 	}
-	err = s.openFile(file, s.withManifestReader(func(reader *manifest.Reader) error {
+
+	var scheduler *placement.Scheduler
+	err := s.openFile(file, s.withManifestReader(func(reader *manifest.Reader) (err error) {
 		scheduler, err = schedulerconfig.Read(reader)
 		return err
 	}))

@@ -56,8 +56,9 @@ const (
 
 // DescribeSkipped returns one sentence for each reason, which names the first few paths.
 func DescribeSkipped(skipped []Skipped) []string {
-	const named = 5
-	var reasons []SkipReason
+	const maxNamedPaths = 5
+
+	var reasons []SkipReason // in order of first appearance
 	paths := map[SkipReason][]string{}
 	for _, entry := range skipped {
 		if paths[entry.Reason] == nil {
@@ -65,12 +66,14 @@ func DescribeSkipped(skipped []Skipped) []string {
 		}
 		paths[entry.Reason] = append(paths[entry.Reason], entry.Path)
 	}
+
 	var notes []string
 	for _, reason := range reasons {
 		all := paths[reason]
-		note := fmt.Sprintf("skipped %s: %s", reason, strings.Join(all[:min(named, len(all))], ", "))
-		if len(all) > named {
-			note += fmt.Sprintf(" and %d more", len(all)-named)
+		named := all[:min(maxNamedPaths, len(all))]
+		note := fmt.Sprintf("skipped %s: %s", reason, strings.Join(named, ", "))
+		if len(all) > len(named) {
+			note += fmt.Sprintf(" and %d more", len(all)-len(named))
 		}
 		notes = append(notes, note)
 	}
@@ -97,6 +100,7 @@ func (s Source) listManifests(dir string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	w := directoryWalk{source: s, root: root}
 	if s.Directories != nil {
 		w.DirectoryOptions = *s.Directories
@@ -106,9 +110,12 @@ func (s Source) listManifests(dir string) ([]string, error) {
 			return nil, fmt.Errorf("--exclude %q: %w", pattern, err)
 		}
 	}
+
 	if err := w.walk(dir); err != nil {
 		return nil, err
 	}
+
+	// A directory without manifests is an error, unless it has a kustomization or chart that the caller builds.
 	callerBuilds := w.SkipKustomized && slices.ContainsFunc(w.skipped, func(entry Skipped) bool {
 		return entry.Reason == SkippedKustomization || entry.Reason == SkippedChart
 	})
@@ -119,19 +126,22 @@ func (s Source) listManifests(dir string) ([]string, error) {
 		}
 		return nil, errors.New(problem)
 	}
+
 	if w.OnSkip != nil && len(w.skipped) > 0 {
 		w.OnSkip(w.skipped)
 	}
 	return w.files, nil
 }
 
-// walk visits a directory.
+// walk adds the manifests of a directory, and records what it skips.
 func (w *directoryWalk) walk(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
 	entries = slices.DeleteFunc(entries, func(entry os.DirEntry) bool { return w.Excludes(filepath.Join(dir, entry.Name())) })
+
+	// The files of a chart are templates, so the whole directory is skipped.
 	if slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return entry.Name() == "Chart.yaml" }) {
 		if w.RejectUnbuilt {
 			return fmt.Errorf("%s is a chart, which -f does not render: pipe the output of helm template to -f -, or leave it out with --exclude %[1]s", dir)
@@ -139,36 +149,48 @@ func (w *directoryWalk) walk(dir string) error {
 		w.skip(dir, SkippedChart)
 		return nil
 	}
-	kustomized := false // its files are left to its kustomization
-	if at := slices.IndexFunc(entries, func(entry os.DirEntry) bool { return !entry.IsDir() && IsKustomizationFile(entry.Name()) }); at >= 0 {
+
+	leaveToKustomization := false
+	i := slices.IndexFunc(entries, func(entry os.DirEntry) bool { return !entry.IsDir() && IsKustomizationFile(entry.Name()) })
+	if i >= 0 {
+		kustomization := entries[i].Name()
 		if w.RejectUnbuilt {
 			return fmt.Errorf("%s has a kustomization, which -f does not build: pipe the output of kubectl kustomize %[1]s to -f -, or read the files as they are with --exclude %s",
-				dir, entries[at].Name())
+				dir, kustomization)
 		}
-		w.skip(filepath.Join(dir, entries[at].Name()), SkippedKustomization)
-		kustomized = w.SkipKustomized
+		w.skip(filepath.Join(dir, kustomization), SkippedKustomization)
+		leaveToKustomization = w.SkipKustomized
 	}
+
 	for _, entry := range entries {
 		name := filepath.Join(dir, entry.Name())
 		switch {
-		case entry.Name() == ".git":
-		case isDirectory(name, entry) && strings.HasPrefix(entry.Name(), "."):
-			w.skip(name, SkippedHidden)
-		case isDirectory(name, entry) && !w.source.Recursive:
-			w.skip(name, SkippedSubdirectory)
-		case entry.IsDir():
-			err = w.walk(name)
+		case entry.Name() == ".git": // not worth reporting
 		case isDirectory(name, entry):
-			w.skip(name, SkippedLink)
-		case !hasManifestExtension(name) || IsKustomizationFile(name):
-		case kustomized:
+			if err := w.walkSubdirectory(name, entry); err != nil {
+				return err
+			}
+		case !hasManifestExtension(name) || IsKustomizationFile(name): // not a manifest
+		case leaveToKustomization:
 			w.skip(name, SkippedKustomized)
 		default:
 			w.addFile(name, entry)
 		}
-		if err != nil {
-			return err
-		}
+	}
+	return nil
+}
+
+// walkSubdirectory walks a subdirectory, or records why it is skipped. The entry may be a symbolic link to one.
+func (w *directoryWalk) walkSubdirectory(name string, entry os.DirEntry) error {
+	switch {
+	case strings.HasPrefix(entry.Name(), "."):
+		w.skip(name, SkippedHidden)
+	case !w.source.Recursive:
+		w.skip(name, SkippedSubdirectory)
+	case !entry.IsDir():
+		w.skip(name, SkippedLink)
+	default:
+		return w.walk(name)
 	}
 	return nil
 }
@@ -183,6 +205,7 @@ func (w *directoryWalk) addFile(file string, entry os.DirEntry) {
 		w.skip(file, SkippedIrregular)
 		return
 	}
+
 	foreign := false
 	err := w.source.openFile(file, func(_ string, text io.Reader) (err error) {
 		foreign, err = manifest.IsForeign(text)
@@ -228,7 +251,8 @@ func isDirectory(name string, entry os.DirEntry) bool {
 }
 
 func hasManifestExtension(file string) bool {
-	return slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(strings.TrimSuffix(file, ".gz"))))
+	extension := filepath.Ext(strings.TrimSuffix(file, ".gz"))
+	return slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(extension))
 }
 
 // Excludes reports whether one of the patterns of Exclude matches a path.
@@ -239,12 +263,16 @@ func (o *DirectoryOptions) Excludes(name string) bool {
 	})
 }
 
+// matchSegments reports whether the segments of a glob pattern match all segments of a path.
 func matchSegments(pattern, name []string) bool {
 	switch {
 	case len(pattern) == 0:
 		return len(name) == 0
-	case pattern[0] == "**":
-		return matchSegments(pattern[1:], name) || len(name) > 0 && matchSegments(pattern, name[1:])
+	case pattern[0] == "**": // it matches no segment, or one segment and perhaps more
+		if matchSegments(pattern[1:], name) {
+			return true
+		}
+		return len(name) > 0 && matchSegments(pattern, name[1:])
 	case len(name) == 0:
 		return false
 	}

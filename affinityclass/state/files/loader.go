@@ -86,7 +86,10 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	if entry == nil {
 		return nil, l.checkIgnoredKind(d)
 	}
-	if entry.Version != versionOf(d) && !entry.Preferred && kind != state.HelmRelease {
+
+	// A HelmRelease is decoded as unstructured, so any version will do.
+	acceptsAnyVersion := entry.Preferred || kind == state.HelmRelease
+	if entry.Version != versionOf(d) && !acceptsAnyVersion {
 		return nil, fmt.Errorf("%s in %s is not supported; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
 	}
 	if l.Existing && d.Object.Name == "" {
@@ -95,14 +98,15 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	if err := l.checkDuplicate(d); err != nil {
 		return nil, err
 	}
+
 	object, findings, err := entry.Decode(d.JSON, d.Object.Namespace)
-	if err == nil {
-		err = l.recordFindings(d, findings)
+	if err != nil {
+		return object, err
 	}
-	if err == nil {
-		err = l.into.Set(kind, object)
+	if err := l.recordFindings(d, findings); err != nil {
+		return object, err
 	}
-	return object, err
+	return object, l.into.Set(kind, object)
 }
 
 // checkIgnoredKind returns an error for a misspelled kind. It records a finding for the first object of
@@ -116,6 +120,7 @@ func (l *Loader) checkIgnoredKind(d *manifest.Document) error {
 		return err
 	}
 	l.ignored[kind] = true
+
 	if scheme.Scheme.IsGroupRegistered(kind.Group) && !slices.Contains(knownKinds(), kind) {
 		return l.recordFindings(d, []state.Finding{{Path: "kind: " + kind.Kind, Problem: state.UnknownValue}})
 	}
@@ -131,13 +136,15 @@ func versionOf(d *manifest.Document) string {
 // are identical.
 func (l *Loader) checkDuplicate(d *manifest.Document) error {
 	kind := d.Object.GroupKind
-	if kind != state.AffinityClass && kind != state.AffinityExemption && !l.into.Options().Tenants.Is(d.Object) {
+	isPolicy := kind == state.AffinityClass || kind == state.AffinityExemption || l.into.Options().Tenants.Is(d.Object)
+	if !isPolicy {
 		return nil
 	}
-	at := objectKey{kind, d.Object.Namespace, d.Object.Name}
-	before, twice := l.seen[at]
-	if !twice {
-		l.seen[at] = firstOccurrence{d.File, d.Index, d.Line, d.JSON}
+
+	key := objectKey{kind, d.Object.Namespace, d.Object.Name}
+	before, seen := l.seen[key]
+	if !seen {
+		l.seen[key] = firstOccurrence{file: d.File, index: d.Index, line: d.Line, text: d.JSON}
 		return nil
 	}
 	if bytes.Equal(before.text, d.JSON) {
@@ -151,7 +158,8 @@ func (l *Loader) checkDuplicate(d *manifest.Document) error {
 // own kinds are always strict: an unknown field could change their meaning, and kubectl apply would
 // reject it too.
 func (l *Loader) recordFindings(d *manifest.Document, findings []state.Finding) error {
-	located, err := locateFindings(d, findings, l.Strict || d.Object.Group == state.AffinityClass.Group)
+	strict := l.Strict || d.Object.Group == state.AffinityClass.Group
+	located, err := locateFindings(d, findings, strict)
 	l.Findings = append(l.Findings, located...)
 	return err
 }
@@ -159,10 +167,11 @@ func (l *Loader) recordFindings(d *manifest.Document, findings []state.Finding) 
 // locateFindings adds the document's duplicate fields to findings, and attaches the document's
 // position to each. In strict mode it returns the first finding as an error.
 func locateFindings(d *manifest.Document, findings []state.Finding, strict bool) ([]LocatedFinding, error) {
-	var located []LocatedFinding
 	for _, path := range d.Twice {
 		findings = append(findings, state.Finding{Path: path, Problem: state.DuplicateField})
 	}
+
+	var located []LocatedFinding
 	for _, finding := range findings {
 		if strict {
 			return nil, fmt.Errorf("%s: %s", d.Object, finding)
@@ -184,6 +193,7 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 	if err != nil {
 		return nil, nil
 	}
+
 	located, err := locateFindings(d, found, strict)
 	if err != nil {
 		err = d.WrapError(err)
@@ -195,12 +205,15 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 // otherwise. Files that contain any object of dynamic resource allocation count as complete for all its
 // kinds, because most clusters have no objects of some.
 func (l *Loader) Lacking(kinds ...schema.GroupKind) {
+	isDeviceKind := func(kind schema.GroupKind) bool { return kind.Group == state.ResourceSlice.Group }
 	hasDevices := slices.ContainsFunc(state.Storage(l.into.Options()), func(kind schema.GroupKind) bool {
-		return kind.Group == state.ResourceSlice.Group && l.into.Held(kind) > 0
+		return isDeviceKind(kind) && l.into.Held(kind) > 0
 	})
+
 	for _, kind := range kinds {
+		completeAsDevice := hasDevices && isDeviceKind(kind)
 		var reason error
-		if l.into.Held(kind) == 0 && (kind.Group != state.ResourceSlice.Group || !hasDevices) {
+		if l.into.Held(kind) == 0 && !completeAsDevice {
 			reason = fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
 		}
 		l.into.SetUnread(kind, "", reason)

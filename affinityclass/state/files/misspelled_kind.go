@@ -38,6 +38,8 @@ func checkKindSpelling(kind schema.GroupKind) error {
 	if slices.Contains(knownKinds(), kind) {
 		return nil
 	}
+
+	// The group may be right, and the kind misspelled.
 	var sameGroup []string
 	for _, known := range knownKinds() {
 		if known.Group == kind.Group {
@@ -47,17 +49,31 @@ func checkKindSpelling(kind schema.GroupKind) error {
 	if near := suggest.Closest(kind.Kind, sameGroup, maxKindEdits); near != "" {
 		return fmt.Errorf("unknown kind %q: did you mean %q?", kind.Kind, near)
 	}
+
+	// The kind may be right, and the group wrong.
 	for _, known := range knownKinds() {
 		entry := state.Lookup(known)
 		if entry == nil || !strings.EqualFold(known.Kind, kind.Kind) {
 			continue
 		}
-		// Operators reuse names such as Node and Tenant in their own groups, whose names have a dot.
-		// The names of this project's kinds are specific enough to mean nothing else in any group.
-		if !strings.Contains(kind.Group, ".") || known == state.AffinityClass || known == state.AffinityExemption ||
-			kind.Group == state.AffinityClass.Group && known == state.Tenant || suggest.Closest(kind.Group, []string{known.Group}, maxKindEdits) != "" {
+		if isMistakenGroup(kind.Group, known) {
 			return fmt.Errorf("API group %q has no kind %s: did you mean apiVersion %s?", kind.Group, kind.Kind, entry.GroupVersion())
 		}
 	}
 	return nil
+}
+
+// isMistakenGroup reports whether an object in group, with the name of a known kind, was meant to be of that
+// kind. Operators reuse names such as Node and Tenant in their own groups, so the name alone is not enough.
+func isMistakenGroup(group string, known schema.GroupKind) bool {
+	switch {
+	case !strings.Contains(group, "."): // the group of a custom resource always has a dot
+		return true
+	case known == state.AffinityClass || known == state.AffinityExemption: // these names mean nothing else in any group
+		return true
+	case known == state.Tenant && group == state.AffinityClass.Group: // the two Cozystack groups were mixed up
+		return true
+	default:
+		return suggest.Closest(group, []string{known.Group}, maxKindEdits) != ""
+	}
 }

@@ -13,10 +13,11 @@ import (
 // Work defines how Parallel and Visit convert each document. Both functions must be safe for
 // concurrent use.
 type Work[T any] struct {
+	// Reduce converts one document to a result.
 	Reduce func(*manifest.Document) (T, error)
 	// Number corrects the document index in a result. Reduce sees indexes that restart at 1 in each
 	// chunk of a file, and before is the number of objects in the file's earlier chunks.
-	Number func(made *T, before int)
+	Number func(result *T, before int)
 }
 
 // job is one chunk of a file, which a worker decodes.
@@ -25,7 +26,7 @@ type job[T any] struct {
 	first   bool // the first chunk of its file
 	results []T
 	err     error
-	done    chan struct{}
+	done    chan struct{} // closed when results and err are set
 }
 
 // jobsPerWorker limits how many chunks are read ahead for each worker.
@@ -35,8 +36,8 @@ const jobsPerWorker = 2
 // work.Reduce in input order. Only the chunks in progress are kept in memory.
 func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
 	var all []T
-	err := Visit(s, paths, work, func(made []T) error {
-		all = append(all, made...)
+	err := Visit(s, paths, work, func(results []T) error {
+		all = append(all, results...)
 		return nil
 	})
 	if err != nil {
@@ -46,38 +47,45 @@ func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
 }
 
 // Visit is like Parallel, but passes the results to take in input order instead of collecting them.
+//
+// One goroutine splits the files into chunks, and a worker for each processor decodes them. The calling
+// goroutine waits for each chunk in turn.
 func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) error {
 	stop := make(chan struct{})
 	defer close(stop)
+
 	ordered := make(chan *job[T], jobsPerWorker*runtime.GOMAXPROCS(0))
 	pending := make(chan *job[T], cap(ordered))
 	for range runtime.GOMAXPROCS(0) { // long-lived workers avoid growing a new stack for each chunk
 		go work.runWorker(pending)
 	}
-	var failed error // an error opening or splitting a file
+
+	var readErr error // from opening or splitting a file; safe to read once ordered is closed
 	go func() {
 		defer close(ordered)
 		defer close(pending)
-		failed = s.forEachReader(paths, func(reader *manifest.Reader) error { return submitJobs(reader, ordered, pending, stop) })
+		readErr = s.forEachReader(paths, func(reader *manifest.Reader) error { return submitJobs(reader, ordered, pending, stop) })
 	}()
-	before := 0
-	for p := range ordered {
-		<-p.done
-		if p.first {
+
+	before := 0 // the number of objects in the earlier chunks of the current file
+	for chunk := range ordered {
+		<-chunk.done
+		if chunk.first {
 			before = 0
 		}
-		if p.err != nil {
-			return manifest.NumberError(p.err, before)
+		if chunk.err != nil {
+			return manifest.NumberError(chunk.err, before)
 		}
-		for i := range p.results {
-			work.Number(&p.results[i], before)
+
+		for i := range chunk.results {
+			work.Number(&chunk.results[i], before)
 		}
-		before += len(p.results)
-		if err := take(p.results); err != nil {
+		before += len(chunk.results)
+		if err := take(chunk.results); err != nil {
 			return err
 		}
 	}
-	return failed
+	return readErr
 }
 
 // errStopped ends the reading of files after Visit has returned.
@@ -91,36 +99,39 @@ func submitJobs[T any](reader *manifest.Reader, ordered, pending chan<- *job[T],
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		p := &job[T]{text: text, first: first, err: err, done: make(chan struct{})}
+
+		chunk := &job[T]{text: text, first: first, err: err, done: make(chan struct{})}
 		select {
-		case ordered <- p:
+		case ordered <- chunk:
 		case <-stop:
 			return errStopped
 		}
+
 		if err != nil {
-			close(p.done)
+			close(chunk.done) // no worker gets it, and Visit reports the error
 			return err
 		}
-		pending <- p
+		pending <- chunk
 	}
 }
 
 func (w Work[T]) runWorker(pending <-chan *job[T]) {
-	for p := range pending {
-		p.results, p.err = w.reduceText(p.text)
-		close(p.done)
+	for chunk := range pending {
+		chunk.results, chunk.err = w.reduceText(chunk.text)
+		close(chunk.done)
 	}
 }
 
+// reduceText parses a chunk and calls Reduce for each of its objects.
 func (w Work[T]) reduceText(text manifest.Text) ([]T, error) {
-	documents, failed := text.Documents()
-	made := make([]T, 0, len(documents))
+	documents, parseErr := text.Documents()
+	results := make([]T, 0, len(documents))
 	for i := range documents {
-		one, err := w.Reduce(&documents[i])
+		result, err := w.Reduce(&documents[i])
 		if err != nil {
-			return nil, err // this error comes earlier in the file than failed
+			return nil, err // this error comes earlier in the file than parseErr
 		}
-		made = append(made, one)
+		results = append(results, result)
 	}
-	return made, failed
+	return results, parseErr
 }

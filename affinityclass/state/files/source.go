@@ -86,6 +86,7 @@ func (s Source) forEachReader(paths []string, visit func(*manifest.Reader) error
 	return s.forEachFile(paths, s.withManifestReader(visit))
 }
 
+// withManifestReader adapts a visitor of manifest readers to the files that openFile passes.
 func (s Source) withManifestReader(visit func(*manifest.Reader) error) func(string, io.Reader) error {
 	return func(name string, text io.Reader) error {
 		options := []manifest.Option{manifest.DefaultNamespace(s.Namespace)}
@@ -111,16 +112,20 @@ func (s Source) forEachFile(paths []string, visit func(name string, text io.Read
 	return nil
 }
 
+// openFile calls visit with the display name and the decompressed content of a file or of standard input.
 func (s Source) openFile(file string, visit func(name string, text io.Reader) error) error {
-	name, in := "standard input", s.Stdin
+	name := "standard input"
+	in := s.Stdin
 	if file != stdinPath {
 		opened, err := os.Open(file)
 		if err != nil {
 			return err
 		}
 		defer opened.Close()
-		name, in = file, opened
+		name = file
+		in = opened
 	}
+
 	text, err := Decompress(in)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -135,6 +140,7 @@ func ReadText(file string) ([]byte, error) {
 		return nil, err
 	}
 	defer opened.Close()
+
 	text, err := io.ReadAll(io.LimitReader(manifest.NewTextReader(opened), manifest.MaxObjectBytes+1))
 	if err == nil && len(text) > manifest.MaxObjectBytes {
 		err = manifest.ErrTooLarge
