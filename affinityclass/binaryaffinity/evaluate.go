@@ -14,7 +14,8 @@ type Ask struct {
 	Asker Asker
 }
 
-// Sight is the result of evaluating a value against the Pods on one node.
+// Sight is the result of evaluating a value against the Pods on one node: the node's score, and whether
+// the node is acceptable. Look returns it.
 type Sight struct {
 	// Score adds 1 for each PreferWith tag and subtracts 1 for each PreferWithout tag, for every
 	// neighbour. Many matches of one kind therefore outweigh a few of the other.
@@ -33,13 +34,15 @@ func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
 	if a.Value.Empty() || pods == nil {
 		return Sight{}
 	}
+
 	var sight Sight
-	seen := tagMatches{without: len(a.Value.RequireWithout)}
+	required := tagMatches{firstForbidden: len(a.Value.RequireWithout)}
 	for p := range pods {
 		if !a.Asker.Neighbour(p) {
 			continue
 		}
-		seen.add(a.Value, p)
+		required.add(a.Value, p)
+
 		score, matches := a.Value.score(p)
 		sight.Score += score
 		if matches {
@@ -47,8 +50,9 @@ func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
 			sight.Considered = append(sight.Considered, p.Name)
 		}
 	}
+
 	slices.Sort(sight.Considered)
-	sight.Refusal = seen.refusal(a.Value)
+	sight.Refusal = required.refusal(a.Value)
 	return sight
 }
 
@@ -57,12 +61,14 @@ func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
 func (v Value) score(p *Placed) (sum int64, matches bool) {
 	for _, tag := range v.PreferWith {
 		if p.Bears(tag) {
-			sum, matches = sum+1, true
+			sum++
+			matches = true
 		}
 	}
 	for _, tag := range v.PreferWithout {
 		if p.Bears(tag) {
-			sum, matches = sum-1, true
+			sum--
+			matches = true
 		}
 	}
 	return sum, matches
@@ -94,49 +100,53 @@ const Stage = "affinity_constraints"
 
 // tagMatches records which of a value's required tags the neighbours on one node have.
 type tagMatches struct {
-	all     bool            // a single neighbour has every RequireWith tag
-	with    map[string]bool // RequireWith tags that some neighbour has
-	without int             // index of the first RequireWithout tag found, or the length of that list
+	oneHasAll      bool            // a single neighbour has every RequireWith tag
+	found          map[string]bool // RequireWith tags that some neighbour has
+	firstForbidden int             // index of the first RequireWithout tag found, or the length of that list
 }
 
-func (f *tagMatches) add(v Value, p *Placed) {
+// add records the tags of one neighbour.
+func (m *tagMatches) add(v Value, p *Placed) {
 	count := 0
 	for _, tag := range v.RequireWith {
-		if p.Bears(tag) {
-			if f.with == nil {
-				f.with = map[string]bool{}
-			}
-			f.with[tag] = true
-			count++
+		if !p.Bears(tag) {
+			continue
 		}
+		if m.found == nil {
+			m.found = map[string]bool{}
+		}
+		m.found[tag] = true
+		count++
 	}
-	f.all = f.all || count == len(v.RequireWith)
-	for i, tag := range v.RequireWithout[:f.without] {
-		if p.Bears(tag) {
-			f.without = i
-			break
-		}
+	if count == len(v.RequireWith) {
+		m.oneHasAll = true
+	}
+
+	// Look only for a tag that comes before the one already found.
+	if i := slices.IndexFunc(v.RequireWithout[:m.firstForbidden], p.Bears); i >= 0 {
+		m.firstForbidden = i
 	}
 }
 
 // refusal returns the first requirement that the node violates, or the zero Refusal.
-func (f *tagMatches) refusal(v Value) Refusal {
+func (m *tagMatches) refusal(v Value) Refusal {
 	for _, tag := range v.RequireWith {
-		if !f.with[tag] {
+		if !m.found[tag] {
 			return Refusal{Word: RequireWith, Tag: tag}
 		}
 	}
-	if len(v.RequireWith) > 0 && !f.all {
+	if len(v.RequireWith) > 0 && !m.oneHasAll {
 		return Refusal{Word: RequireWith}
 	}
-	if f.without < len(v.RequireWithout) {
-		return Refusal{Word: RequireWithout, Tag: v.RequireWithout[f.without]}
+	if m.firstForbidden < len(v.RequireWithout) {
+		return Refusal{Word: RequireWithout, Tag: v.RequireWithout[m.firstForbidden]}
 	}
 	return Refusal{}
 }
 
-// FirstOfGroup returns the RequireWith tags that the Pod has itself but no scheduled Pod has. Such a Pod stays pending by design. To start a group, create a Pod that has the tag and
-// either does not require it or uses prefer_with_tag.
+// FirstOfGroup returns the RequireWith tags that the Pod has itself but no scheduled Pod has. Such a Pod
+// stays pending by design. To start a group, create a Pod that has the tag and either does not require
+// it or uses prefer_with_tag.
 func (a Ask) FirstOfGroup(own []string, scheduledPodHas func(tag string) bool) (tags []string) {
 	for _, tag := range a.Value.RequireWith {
 		if slices.Contains(own, tag) && !scheduledPodHas(tag) {

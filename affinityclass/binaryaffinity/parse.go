@@ -65,10 +65,13 @@ func Parse(text string, at *field.Path) (Parsed, field.ErrorList) {
 	if err != nil {
 		return Parsed{}, field.ErrorList{err}
 	}
-	parse, weighted := parseBinary, false
-	if len(members) > 0 && !slices.ContainsFunc(members, member.isKeyword) {
-		parse, weighted = parseWeighted, true
+
+	weighted := len(members) > 0 && !slices.ContainsFunc(members, member.isKeyword)
+	parse := parseBinary
+	if weighted {
+		parse = parseWeighted
 	}
+
 	value, errs := parse(members, at)
 	errs = append(findDuplicateKeys(members, at), errs...)
 	if len(errs) > 0 {
@@ -128,10 +131,11 @@ func describeKind(raw jsontext.Value) string {
 
 // readObject splits a JSON object into its members, keeping their order and any duplicate keys.
 func readObject(text string, at *field.Path) ([]member, *field.Error) {
-	decoder := jsontext.NewDecoder(bytes.NewBufferString(text), jsontext.AllowDuplicateNames(true))
 	if text == "" {
 		return nil, field.Invalid(at, "", "must be a JSON object but is empty; remove the annotation if the Pod needs no binary affinity")
 	}
+
+	decoder := jsontext.NewDecoder(bytes.NewBufferString(text), jsontext.AllowDuplicateNames(true))
 	if kind := decoder.PeekKind(); kind != '{' {
 		return nil, notObjectError(decoder, at)
 	}
@@ -139,6 +143,7 @@ func readObject(text string, at *field.Path) ([]member, *field.Error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if rest := strings.TrimLeft(text[decoder.InputOffset():], " \t\r\n"); rest != "" {
 		return nil, field.Invalid(at, truncate(rest), "nothing may follow the JSON object")
 	}
@@ -154,7 +159,7 @@ func notObjectError(decoder *jsontext.Decoder, at *field.Path) *field.Error {
 }
 
 func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, bad *field.Error) {
-	if _, err := decoder.ReadToken(); err != nil {
+	if _, err := decoder.ReadToken(); err != nil { // the opening brace
 		return nil, invalidJSONError(at)
 	}
 	for decoder.PeekKind() != '}' {
@@ -162,6 +167,7 @@ func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, b
 		if err != nil || name.Kind() != '"' {
 			return nil, invalidJSONError(at)
 		}
+
 		m := member{name: name.String()}
 		raw, err := decoder.ReadValue()
 		if err != nil {
@@ -170,7 +176,8 @@ func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, b
 		m.raw = raw.Clone()
 		members = append(members, m)
 	}
-	if _, err := decoder.ReadToken(); err != nil {
+
+	if _, err := decoder.ReadToken(); err != nil { // the closing brace
 		return nil, invalidJSONError(at)
 	}
 	return members, nil
@@ -194,9 +201,11 @@ func parseBinary(members []member, at *field.Path) (value Value, errs field.Erro
 		errs = append(errs, bad...)
 		*value.list(Word(m.name)) = tags
 	}
+
 	if len(errs) > 0 {
 		return value, errs
 	}
+
 	errs = findContradictions(value, at)
 	value = value.normalize()
 	if count := value.countTags(); count > MaxTags {
@@ -220,6 +229,7 @@ func parseTags(m member, at *field.Path) (tags []string, errs field.ErrorList) {
 	if err := json.Unmarshal(m.raw, &list, jsontext.AllowDuplicateNames(true)); err != nil {
 		return nil, field.ErrorList{invalidJSONError(m.path(at))}
 	}
+
 	for i, raw := range list {
 		tag, bad := parseTag(raw, m.path(at).Index(i))
 		if bad != nil {
@@ -268,13 +278,14 @@ func suggestWord(m member) Word {
 			return word
 		}
 	}
+
 	if m.raw.Kind() != '[' || len(name) > maxTagLength {
 		return ""
 	}
 	for _, verb := range []string{"require", "prefer"} {
 		if strings.HasPrefix(name, verb) {
-			alike := slices.DeleteFunc(Words(), func(w Word) bool { return !strings.HasPrefix(string(w), verb) })
-			return suggest.Closest(name, alike, maxTagLength)
+			sameVerb := slices.DeleteFunc(Words(), func(w Word) bool { return !strings.HasPrefix(string(w), verb) })
+			return suggest.Closest(name, sameVerb, maxTagLength)
 		}
 	}
 	return ""

@@ -32,6 +32,7 @@ func parseWeighted(members []member, at *field.Path) (value Value, errs field.Er
 			errs = append(errs, field.Invalid(m.path(at), truncate(m.name), "is not a tag: "+strings.Join(problems, "; ")))
 			continue
 		}
+
 		switch weight {
 		case positive:
 			value.PreferWith = append(value.PreferWith, m.name)
@@ -40,15 +41,17 @@ func parseWeighted(members []member, at *field.Path) (value Value, errs field.Er
 		case zero:
 		}
 	}
+
 	if len(members) > MaxTags {
 		errs = append(errs, tooManyTagsError(at, len(members)))
 	}
 	return value, errs
 }
 
+// parseWeight returns the sign of a weight, which is an integer written as a JSON number or string.
 func parseWeight(m member, at *field.Path) (sign, *field.Error) {
 	switch m.raw.Kind() {
-	case '0':
+	case '0': // a number
 		if literal := string(m.raw); isInteger(literal) {
 			return signOf(literal), nil
 		}
@@ -58,7 +61,7 @@ func parseWeight(m member, at *field.Path) (sign, *field.Error) {
 			return signOf(string(text)), nil
 		}
 		return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight written as a string must be digits, with or without a minus")
-	case '[':
+	case '[': // a list of tags suggests a misspelled keyword
 		if word := suggestWord(m); word != "" {
 			return zero, field.Invalid(m.path(at), truncate(m.name), `is not a binary affinity keyword; did you mean "`+string(word)+`"?`)
 		}

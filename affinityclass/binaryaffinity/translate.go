@@ -46,8 +46,8 @@ func Missing(v Value, affinity *v1.Affinity) Value {
 // Bound returns the requirements of v that have a required term in affinity. kube-scheduler
 // enforces those terms even if the annotation changes later.
 func Bound(v Value, affinity *v1.Affinity) Value {
-	there := translatedPart(v, affinity)
-	return Value{RequireWith: there.RequireWith, RequireWithout: there.RequireWithout}.normalize()
+	translated := translatedPart(v, affinity)
+	return Value{RequireWith: translated.RequireWith, RequireWithout: translated.RequireWithout}.normalize()
 }
 
 // Append returns affinity with the terms added after the existing ones, as a patch would add them.
@@ -56,10 +56,12 @@ func (t Terms) Append(affinity *v1.Affinity) *v1.Affinity {
 	if t.Empty() {
 		return affinity
 	}
+
 	out := affinity.DeepCopy()
 	if out == nil {
 		out = &v1.Affinity{}
 	}
+
 	if len(t.RequiredAffinity)+len(t.PreferredAffinity) > 0 {
 		if out.PodAffinity == nil {
 			out.PodAffinity = &v1.PodAffinity{}
@@ -67,6 +69,7 @@ func (t Terms) Append(affinity *v1.Affinity) *v1.Affinity {
 		appendTo(&out.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution, t.RequiredAffinity)
 		appendTo(&out.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution, t.PreferredAffinity)
 	}
+
 	if len(t.RequiredAntiAffinity)+len(t.PreferredAntiAffinity) > 0 {
 		if out.PodAntiAffinity == nil {
 			out.PodAntiAffinity = &v1.PodAntiAffinity{}
@@ -118,13 +121,15 @@ func tagOfTerm(t *v1.PodAffinityTerm) string {
 		len(t.MatchLabelKeys) > 0 || len(t.MismatchLabelKeys) > 0 {
 		return ""
 	}
-	s := t.LabelSelector
-	if s == nil || len(s.MatchLabels) > 0 || len(s.MatchExpressions) != 1 {
+
+	selector := t.LabelSelector
+	if selector == nil || len(selector.MatchLabels) > 0 || len(selector.MatchExpressions) != 1 {
 		return ""
 	}
-	e := s.MatchExpressions[0]
-	tag, found := strings.CutPrefix(e.Key, TagPrefix)
-	if !found || e.Operator != metav1.LabelSelectorOpExists || len(e.Values) > 0 {
+
+	requirement := selector.MatchExpressions[0]
+	tag, found := strings.CutPrefix(requirement.Key, TagPrefix)
+	if !found || requirement.Operator != metav1.LabelSelectorOpExists || len(requirement.Values) > 0 {
 		return ""
 	}
 	return tag
@@ -134,13 +139,14 @@ func tagOfTerm(t *v1.PodAffinityTerm) string {
 // an affinity term and RequireWithout for an anti-affinity term. An identical term that the user
 // wrote also counts, because it has the same effect.
 func (v Value) Own(word Word, t *v1.PodAffinityTerm) bool {
-	return (word == RequireWith || word == RequireWithout) && v.translates(word, t)
+	isRequirement := word == RequireWith || word == RequireWithout
+	return isRequirement && v.translates(word, t)
 }
 
 // OwnPreferred is like Own for a preferred term, with PreferWith or PreferWithout.
 func (v Value) OwnPreferred(word Word, t *v1.WeightedPodAffinityTerm) bool {
-	return (word == PreferWith || word == PreferWithout) && t.Weight == PreferredWeight &&
-		v.translates(word, &t.PodAffinityTerm)
+	isPreference := word == PreferWith || word == PreferWithout
+	return isPreference && t.Weight == PreferredWeight && v.translates(word, &t.PodAffinityTerm)
 }
 
 func (v Value) translates(word Word, t *v1.PodAffinityTerm) bool {
@@ -150,11 +156,11 @@ func (v Value) translates(word Word, t *v1.PodAffinityTerm) bool {
 
 // untranslatedPart returns the part of v that has no corresponding term in affinity.
 func untranslatedPart(v Value, affinity *v1.Affinity) Value {
-	there := translatedPart(v, affinity)
+	translated := translatedPart(v, affinity)
 	var out Value
 	for _, word := range Words() {
 		for _, tag := range v.Tags(word) {
-			if !slices.Contains(there.Tags(word), tag) {
+			if !slices.Contains(translated.Tags(word), tag) {
 				*out.list(word) = append(*out.list(word), tag)
 			}
 		}

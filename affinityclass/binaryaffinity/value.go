@@ -44,6 +44,7 @@ func (v Value) Tags(word Word) []string {
 	return nil
 }
 
+// list returns the field for a keyword, or nil if it is not one.
 func (v *Value) list(word Word) *[]string {
 	switch word {
 	case RequireWith:

@@ -12,12 +12,14 @@ const maxCanonicalDepth = 32
 // input is returned unchanged, which is safe because the API server always serializes a value the
 // same way.
 func Canonical(value jsontext.Value) string {
-	var read depthLimiter
+	var scanner depthLimiter
 	for _, c := range value {
-		if read.advance(c); read.depth > maxCanonicalDepth {
+		scanner.advance(c)
+		if scanner.depth > maxCanonicalDepth {
 			return string(value)
 		}
 	}
+
 	value = value.Clone()
 	_ = value.Canonicalize()
 	return string(value)

@@ -18,21 +18,25 @@ func Shallow(text io.ReadCloser) io.ReadCloser { return &depthLimiter{ReadCloser
 
 type depthLimiter struct {
 	io.ReadCloser
-	depth           int
-	quoted, escaped bool
+	depth   int  // number of open lists and objects
+	quoted  bool // inside a string
+	escaped bool // after a backslash in a string
 }
 
 func (s *depthLimiter) Read(p []byte) (int, error) {
 	n, err := s.ReadCloser.Read(p)
 	for i, c := range p[:n] {
 		before := s.depth
-		if s.advance(c); min(before, s.depth) > Layers {
+		s.advance(c)
+		// The brackets of the first level beyond Layers stay, so that value becomes an empty one.
+		if min(before, s.depth) > Layers {
 			p[i] = ' '
 		}
 	}
 	return n, err
 }
 
+// advance updates the state with the next byte of the text.
 func (s *depthLimiter) advance(c byte) {
 	switch {
 	case s.escaped:

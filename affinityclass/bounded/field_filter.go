@@ -32,6 +32,7 @@ func (s Shape) With(fields ...string) Shape {
 	return s
 }
 
+// fallbackKey is the key under which Or stores its fallback, as the only key of a Shape.
 const fallbackKey = "[or]"
 
 // Or sets a fallback and returns s. A non-null value whose JSON type differs from that of instead
@@ -44,17 +45,22 @@ func (s Shape) Or(instead string) Shape {
 // Of filters a stream of JSON values down to the fields in the Shape. Use it before decoding into
 // maps, which can take 60 times the size of the text.
 func (s Shape) Of(text io.ReadCloser) io.ReadCloser {
-	r, lenient := &shapeFilter{Closer: text, shape: s}, []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
-	r.from, r.to = jsontext.NewDecoder(text, lenient...), jsontext.NewEncoder(struct{ io.Writer }{&r.ready}, lenient...)
-	return r
+	lenient := []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
+
+	filter := &shapeFilter{Closer: text, shape: s}
+	filter.from = jsontext.NewDecoder(text, lenient...)
+	// Hide that ready is a *bytes.Buffer, or the encoder would retain part of it.
+	filter.to = jsontext.NewEncoder(struct{ io.Writer }{&filter.ready}, lenient...)
+	return filter
 }
 
+// shapeFilter copies the selected parts of each top-level value from a decoder to a buffer, and reads from that.
 type shapeFilter struct {
 	io.Closer
 	shape Shape
 	from  *jsontext.Decoder
-	to    *jsontext.Encoder // must not see ready as a *bytes.Buffer, or it would retain part of it
-	ready bytes.Buffer
+	to    *jsontext.Encoder // writes to ready
+	ready bytes.Buffer      // filtered text that has not been read yet
 	err   error
 }
 
@@ -62,6 +68,7 @@ func (r *shapeFilter) Read(p []byte) (int, error) {
 	if r.err == nil && r.ready.Len() == 0 {
 		r.err = r.copyValue(r.shape)
 	}
+
 	switch {
 	case errors.Is(r.err, io.ErrUnexpectedEOF):
 		return 0, io.ErrUnexpectedEOF // unwrapped, because client-go compares with ==
@@ -71,28 +78,29 @@ func (r *shapeFilter) Read(p []byte) (int, error) {
 	return r.ready.Read(p)
 }
 
+// copyValue copies the parts of the next value that s selects.
 func (r *shapeFilter) copyValue(s Shape) error {
-	for instead := range s[fallbackKey] {
-		if kind := r.from.PeekKind(); kind != 'n' && kind != jsontext.Value(instead).Kind() {
-			return cmp.Or(r.from.SkipValue(), r.to.WriteValue(jsontext.Value(instead)))
+	for fallback := range s[fallbackKey] { // there is at most one
+		kind := r.from.PeekKind()
+		if kind != jsontext.KindNull && kind != jsontext.Value(fallback).Kind() {
+			skipErr := r.from.SkipValue()
+			writeErr := r.to.WriteValue(jsontext.Value(fallback))
+			return cmp.Or(skipErr, writeErr)
 		}
 	}
+
 	kind, err := r.copyToken()
-	if kind != '{' && kind != '[' {
+	if err != nil {
 		return err
 	}
-	for n, prefixed := 0, 0; err == nil; n++ {
-		switch next := r.from.PeekKind(); {
-		case next == '}' || next == ']':
-			_, err = r.copyToken()
-			return err
-		case kind == '{':
-			err = r.copyField(s, &prefixed)
-		default:
-			err = r.copyElement(s, n)
-		}
+	switch kind {
+	case jsontext.KindBeginObject:
+		return r.copyFields(s)
+	case jsontext.KindBeginArray:
+		return r.copyElements(s)
+	default:
+		return nil // a scalar is a single token
 	}
-	return err
 }
 
 func (r *shapeFilter) copyToken() (jsontext.Kind, error) {
@@ -103,33 +111,68 @@ func (r *shapeFilter) copyToken() (jsontext.Kind, error) {
 	return token.Kind(), r.to.WriteToken(token)
 }
 
-func (r *shapeFilter) copyField(s Shape, prefixed *int) error {
-	name, err := r.from.ReadToken()
-	if err != nil {
-		return err
-	}
-	key := name.String()
-	of, read := s[key]
-	if !read && *prefixed < maxSelected {
-		if of, read = s[key[:strings.IndexByte(key, '/')+1]]; read {
-			*prefixed++
-		}
-	}
-	if !read {
-		return r.from.SkipValue()
-	}
-	if err := r.to.WriteToken(name); err != nil {
-		return err
-	}
-	return r.copyValue(of)
+// atEnd reports whether the next token closes an object or a list.
+func (r *shapeFilter) atEnd() bool {
+	next := r.from.PeekKind()
+	return next == jsontext.KindEndObject || next == jsontext.KindEndArray
 }
 
-func (r *shapeFilter) copyElement(s Shape, n int) error {
-	if of, read := s[Each]; read {
-		return r.copyValue(of)
+// copyFields copies the selected fields of an open object, and its closing brace.
+func (r *shapeFilter) copyFields(s Shape) error {
+	selectedByPrefix := 0
+	for !r.atEnd() {
+		name, err := r.from.ReadToken()
+		if err != nil {
+			return err
+		}
+
+		key := name.String()
+		fieldShape, selected := s[key]
+		if !selected && selectedByPrefix < maxSelected {
+			prefix := key[:strings.IndexByte(key, '/')+1]
+			fieldShape, selected = s[prefix]
+			if selected {
+				selectedByPrefix++
+			}
+		}
+
+		if !selected {
+			if err := r.from.SkipValue(); err != nil {
+				return err
+			}
+			continue
+		}
+		if err := r.to.WriteToken(name); err != nil {
+			return err
+		}
+		if err := r.copyValue(fieldShape); err != nil {
+			return err
+		}
 	}
-	if of, read := s[First]; read && n < maxSelected {
-		return r.copyValue(of)
+
+	_, err := r.copyToken()
+	return err
+}
+
+// copyElements copies the selected elements of an open list, and its closing bracket.
+func (r *shapeFilter) copyElements(s Shape) error {
+	for i := 0; !r.atEnd(); i++ {
+		if err := r.copyElement(s, i); err != nil {
+			return err
+		}
+	}
+
+	_, err := r.copyToken()
+	return err
+}
+
+// copyElement copies or skips the element with the index i.
+func (r *shapeFilter) copyElement(s Shape, i int) error {
+	if elementShape, selected := s[Each]; selected {
+		return r.copyValue(elementShape)
+	}
+	if elementShape, selected := s[First]; selected && i < maxSelected {
+		return r.copyValue(elementShape)
 	}
 	return r.from.SkipValue()
 }

@@ -10,22 +10,28 @@ import (
 // other non-object. The values are subslices of text, so descending many levels copies nothing.
 func Fields(text jsontext.Value) (fields map[string]jsontext.Value, ok bool) {
 	fields = map[string]jsontext.Value{}
-	read := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place
-	begin, err := read.ReadToken()
-	if err != nil || begin.Kind() != jsontext.KindBeginObject {
-		return fields, err == nil && begin.Kind() == jsontext.KindNull
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place
+	first, err := decoder.ReadToken()
+	if err != nil {
+		return fields, false
 	}
-	for read.PeekKind() != jsontext.KindEndObject {
-		name, err := read.ReadToken()
+	if first.Kind() != jsontext.KindBeginObject {
+		return fields, first.Kind() == jsontext.KindNull
+	}
+
+	for decoder.PeekKind() != jsontext.KindEndObject {
+		name, err := decoder.ReadToken()
 		if err != nil {
 			return nil, false
 		}
 		key := name.String()
-		value, err := read.ReadValue()
+
+		value, err := decoder.ReadValue()
 		if err != nil {
 			return nil, false
 		}
-		end := int(read.InputOffset())
+		// The decoder may reuse value, so take the same bytes from text.
+		end := int(decoder.InputOffset())
 		fields[key] = text[end-len(value) : end : end]
 	}
 	return fields, true

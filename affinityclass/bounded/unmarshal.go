@@ -50,18 +50,21 @@ func Unmarshal(text []byte, into any, depth int) error {
 	if Values(text) <= Elements {
 		return json.Unmarshal(text, into)
 	}
-	named := checkNameLimit(text)
-	c := elementCounter{depth: depth}
-	err := json.Unmarshal(text, into, json.WithUnmarshalers(json.UnmarshalFromFunc(c.count)), jsontext.AllowDuplicateNames(named != nil))
-	var (
-		many *TooMany
-		at   *json.SemanticError
-	)
-	switch {
-	case errors.As(err, &many) && errors.As(err, &at):
-		return &TooMany{Place: formatPath(at.JSONPointer)}
-	case named != nil:
-		return named
+
+	// To reject duplicates, the decoder stores the names. If there are too many, decode without that
+	// check, because an exceeded Elements limit is the error to prefer.
+	tooManyNames := checkNameLimit(text)
+	counter := elementCounter{depth: depth}
+	err := json.Unmarshal(text, into,
+		json.WithUnmarshalers(json.UnmarshalFromFunc(counter.count)),
+		jsontext.AllowDuplicateNames(tooManyNames != nil))
+
+	_, tooManyElements := errors.AsType[*TooMany](err)
+	if located, ok := errors.AsType[*json.SemanticError](err); ok && tooManyElements {
+		return &TooMany{Place: formatPath(located.JSONPointer)}
+	}
+	if tooManyNames != nil {
+		return tooManyNames
 	}
 	return err
 }
@@ -77,7 +80,10 @@ func Values(text []byte) int {
 func Cost(text []byte) int64 { return elementSize * int64(min(Values(text), Names+2*Elements)) }
 
 // elementCounter counts the elements decoded from one object.
-type elementCounter struct{ depth, seen int }
+type elementCounter struct {
+	depth int // the depth at which a new object starts
+	seen  int
+}
 
 // count is called before each value or map key is decoded.
 func (c *elementCounter) count(dec *jsontext.Decoder, _ any) error {
@@ -85,8 +91,10 @@ func (c *elementCounter) count(dec *jsontext.Decoder, _ any) error {
 	if depth == c.depth {
 		c.seen = 0
 	}
-	kind, read := dec.StackIndex(depth)
-	if kind == jsontext.KindBeginArray || kind == jsontext.KindBeginObject && read%2 == 0 {
+
+	kind, tokensRead := dec.StackIndex(depth)
+	isMapKey := kind == jsontext.KindBeginObject && tokensRead%2 == 0 // keys and values alternate
+	if kind == jsontext.KindBeginArray || isMapKey {
 		c.seen++
 	}
 	if c.seen > Elements {
@@ -99,17 +107,20 @@ func (c *elementCounter) count(dec *jsontext.Decoder, _ any) error {
 // and leaves syntax errors for the decoder to report.
 func checkNameLimit(text []byte) *TooMany {
 	dec := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
-	open := int64(0)
+	var openNames int64 // the names in all objects that are open
 	for {
-		kind, read := dec.StackIndex(dec.StackDepth())
-		switch inside := kind == jsontext.KindBeginObject && read%2 == 0; {
-		case inside && dec.PeekKind() == jsontext.KindEndObject:
-			open -= read / 2
-		case inside:
-			open++
+		// In an object, names and values alternate. After a value comes a name or the closing brace.
+		kind, tokensRead := dec.StackIndex(dec.StackDepth())
+		if kind == jsontext.KindBeginObject && tokensRead%2 == 0 {
+			if dec.PeekKind() == jsontext.KindEndObject {
+				openNames -= tokensRead / 2
+			} else {
+				openNames++
+			}
 		}
-		if open > Names {
-			return &TooMany{formatPath(dec.StackPointer().Parent()), true}
+
+		if openNames > Names {
+			return &TooMany{Place: formatPath(dec.StackPointer().Parent()), Names: true}
 		}
 		if _, err := dec.ReadToken(); err != nil {
 			return nil

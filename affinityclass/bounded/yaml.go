@@ -34,15 +34,18 @@ func YAMLToJSONStrict(text []byte) ([]byte, error) {
 	return sigsyaml.YAMLToJSONStrict(text)
 }
 
+// checkAliases returns an error if the aliases in text add more than Repeated bytes.
 func checkAliases(text []byte) error {
 	if bytes.IndexByte(text, '&') < 0 || bytes.IndexByte(text, '*') < 0 {
-		return nil
+		return nil // an alias (*) needs an anchor (&)
 	}
+
 	var root yaml.Node
 	if err := yaml.Unmarshal(text, &root); err != nil {
 		return err
 	}
-	if written, all := (anchorSizes{}).size(&root); all-written > Repeated {
+	written, expanded := anchorSizes{}.size(&root)
+	if expanded-written > Repeated {
 		return fmt.Errorf("YAML aliases (*) expand to more than %d bytes; use fewer aliases", Repeated)
 	}
 	return nil
@@ -53,21 +56,24 @@ type anchorSizes map[*yaml.Node]int
 
 // size returns the size of a node as written and with its aliases expanded. A recursive alias
 // counts as zero, because the YAML library rejects it anyway.
-func (a anchorSizes) size(node *yaml.Node) (written, all int) {
-	const most = 1 << 40 // prevents overflow: nested aliases grow exponentially
+func (a anchorSizes) size(node *yaml.Node) (written, expanded int) {
+	const maxSize = 1 << 40 // prevents overflow: nested aliases grow exponentially
 	if node.Kind == yaml.AliasNode {
 		return 0, a[node.Alias]
 	}
+
 	written = nodeSize + len(node.Value)
-	all = written
+	expanded = written
 	for _, child := range node.Content {
-		w, more := a.size(child)
-		written, all = written+w, min(all+more, most)
+		childWritten, childExpanded := a.size(child)
+		written += childWritten
+		expanded = min(expanded+childExpanded, maxSize)
 	}
+
 	if node.Anchor != "" {
-		a[node] = all
+		a[node] = expanded
 	}
-	return written, all
+	return written, expanded
 }
 
 // YAMLValues returns a cheap upper bound on the number of list and map elements in YAML text, not

@@ -42,11 +42,13 @@ func ReadConfig(text []byte) (Config, error) {
 	if err := yaml.UnmarshalStrict(text, &config); err != nil {
 		return Config{}, err
 	}
+
 	for i, kind := range config.ValuesFrom {
 		if kind != "ConfigMap" && kind != "Secret" {
 			return Config{}, fmt.Errorf("valuesFrom[%d]: %q is neither ConfigMap nor Secret", i, kind)
 		}
 	}
+
 	for i := range config.Deliveries {
 		each := &config.Deliveries[i]
 		if each.Chart == "" {
@@ -75,8 +77,9 @@ type Target struct {
 func (c Config) lookupChart(chart string) (Delivery, bool) {
 	name := chart[strings.LastIndex(chart, "/")+1:]
 	for i := range c.Deliveries {
-		if each := &c.Deliveries[i]; each.Chart == chart || each.Chart == name {
-			return each.Delivery, true
+		entry := &c.Deliveries[i]
+		if entry.Chart == chart || entry.Chart == name {
+			return entry.Delivery, true
 		}
 	}
 	return Delivery{}, false
@@ -86,13 +89,18 @@ func (c Config) lookupChart(chart string) (Delivery, bool) {
 // name, and "" otherwise. The name must be recorded (see Release.Chart), because Flux clears the
 // release's history whenever it installs the chart again.
 func (c Config) MatchedChart(t Target) string {
-	if _, bySpec := c.lookupChart(t.Chart); bySpec || len(c.Deliveries) == 0 {
+	_, matchedBySpec := c.lookupChart(t.Chart)
+	if matchedBySpec || len(c.Deliveries) == 0 {
 		return ""
 	}
+
+	// This runs for each Pod, so the record is parsed only if it has a chart.
 	name := t.InstalledChart
-	if text := t.Annotations[RecordAnnotation]; name == "" && strings.Contains(text, `"chart":`) { // runs for each Pod, so parse only if needed
+	text := t.Annotations[RecordAnnotation]
+	if name == "" && strings.Contains(text, `"chart":`) {
 		name = readRecord(text).Chart
 	}
+
 	if _, found := c.lookupChart(name); !found {
 		return ""
 	}
@@ -109,41 +117,57 @@ func (c Config) For(chart string, annotations map[string]string) (Delivery, erro
 // chart that already receives SchedulingKey. The error is an *Error.
 func (c Config) Select(t Target) (Delivery, error) {
 	d, configured := c.lookupChart(cmp.Or(c.MatchedChart(t), t.Chart))
-	switch {
-	case configured:
-	case t.Injected && (!t.Given || t.Closed):
-		d.Form = Pod
-	default:
-		d.Form = Scheduling
+	if !configured {
+		d.Form = t.defaultForm()
 	}
-	annotations := t.Annotations
-	if annotations[InjectAnnotation] == "false" {
+
+	if t.Annotations[InjectAnnotation] == "false" {
 		d = Delivery{Form: None}
 	}
-	form, places := annotations[FormAnnotation], annotations[ValuesAnnotation]
+	form := t.Annotations[FormAnnotation]
 	if form != "" {
 		d.Form = Form(form)
 	}
-	if places != "" && (form == "" || d.Form == Values) {
+
+	// ValuesAnnotation implies the Values form, unless FormAnnotation selects another.
+	paths := t.Annotations[ValuesAnnotation]
+	allowsValues := form == "" || d.Form == Values
+	if paths != "" && allowsValues {
 		d = Delivery{Form: Values}
-		if len(places) > maxRecordBytes {
-			return d, &Error{ValuesAnnotation, fmt.Errorf("the value has %d bytes, but the limit is %d", len(places), maxRecordBytes)}
-		}
-		written, err := bounded.YAMLToJSONStrict([]byte(places))
-		if err == nil {
-			err = json.Unmarshal(written, &d.Values)
-		}
-		if err != nil {
-			return d, &Error{ValuesAnnotation, fmt.Errorf("the value must be a YAML map from values paths to parts: %w", err)}
-		}
-		if err := d.Validate(); err != nil {
+		if err := d.readValuesAnnotation(paths); err != nil {
 			return d, &Error{ValuesAnnotation, err}
 		}
 	}
+
 	if err := d.Validate(); err != nil {
 		return d, &Error{FormAnnotation, err}
 	}
 	return d, nil
+}
+
+// defaultForm returns the form for a chart that has no configured delivery.
+func (t Target) defaultForm() Form {
+	acceptsScheduling := t.Given && !t.Closed
+	if t.Injected && !acceptsScheduling {
+		return Pod
+	}
+	return Scheduling
+}
+
+// readValuesAnnotation sets d.Values from the value of ValuesAnnotation, and validates it.
+func (d *Delivery) readValuesAnnotation(text string) error {
+	if len(text) > maxRecordBytes {
+		return fmt.Errorf("the value has %d bytes, but the limit is %d", len(text), maxRecordBytes)
+	}
+
+	converted, err := bounded.YAMLToJSONStrict([]byte(text))
+	if err == nil {
+		err = json.Unmarshal(converted, &d.Values)
+	}
+	if err != nil {
+		return fmt.Errorf("the value must be a YAML map from values paths to parts: %w", err)
+	}
+	return d.Validate()
 }
 
 // Differs is Outdated for a release in a namespace without injection.
@@ -158,15 +182,20 @@ func (c Config) Outdated(t Target) bool {
 	if err != nil {
 		return false
 	}
+
 	text := t.Annotations[RecordAnnotation]
 	have := readRecord(text)
 	if have.Chart != c.MatchedChart(t) {
 		return true
 	}
-	recorded := text != "" && (have.Chart == "" || !isNull(have.Class))
+
+	// A record may hold only the chart's name, and then shows no delivery.
+	onlyChart := have.Chart != "" && isNull(have.Class)
+	recorded := text != "" && !onlyChart
 	hasSchedulingValue := t.Given
 	viaValues := len(have.Places) > 0
 	viaPostRenderer := recorded && !viaValues
+
 	switch want.Form {
 	case Scheduling:
 		return !hasSchedulingValue || recorded
@@ -174,22 +203,22 @@ func (c Config) Outdated(t Target) bool {
 		return hasSchedulingValue || recorded
 	case PostRenderer:
 		return hasSchedulingValue || !viaPostRenderer
+	default: // Values
+		return hasSchedulingValue || !viaValues || !have.hasExactly(want.Values)
 	}
-	return hasSchedulingValue || !viaValues || !have.hasExactly(want.Values)
 }
 
 // hasExactly reports whether the record lists these paths and no others.
 func (r *record) hasExactly(places map[string]Part) bool {
-	left := len(places)
+	matched := 0
 	for _, p := range r.Places {
 		if p.Preferred {
-			continue
+			continue // a second entry for a path that is already counted
 		}
-		path := joinPath(p.Path)
-		if places[path] != p.Part {
+		if places[joinPath(p.Path)] != p.Part {
 			return false
 		}
-		left--
+		matched++
 	}
-	return left == 0
+	return matched == len(places)
 }

@@ -32,11 +32,16 @@ type Release struct {
 // warnings describe what could not be delivered and which user values were overridden.
 func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) {
 	r, warnings := d.apply(r.undo(), class)
-	if r.Chart != "" {
-		done := readRecord(r.Record)
-		if done.Chart = r.Chart; len(r.Record)+2*len(r.Chart)+len(`,"chart":""`) <= maxRecordBytes { // a longer record could not be undone
-			r.Record = string(marshal(done))
-		}
+	if r.Chart == "" {
+		return r, warnings
+	}
+
+	// Add the chart's name only if the record stays within its limit, because a longer one could not be undone.
+	maxGrowth := len(`,"chart":""`) + 2*len(r.Chart) // escaping can double the name
+	if len(r.Record)+maxGrowth <= maxRecordBytes {
+		withChart := readRecord(r.Record)
+		withChart.Chart = r.Chart
+		r.Record = string(marshal(withChart))
 	}
 	return r, warnings
 }
@@ -48,11 +53,15 @@ func (d *Delivery) apply(r Release, class jsontext.Value) (Release, []string) {
 		r.Values = withScheduling(r.Values, class)
 		return r, nil
 	case None, Pod:
-		if top, ok := (&tree{text: r.Values}).get([]string{SchedulingKey}); ok && !isNull(r.Given) && equalJSON(top, r.Given) {
+		values := &tree{text: r.Values}
+		current, ok := values.get([]string{SchedulingKey})
+		if ok && !isNull(r.Given) && equalJSON(current, r.Given) {
 			r.Values = withScheduling(r.Values, nil)
 		}
 		return r, nil
 	}
+
+	// The Values and PostRenderer forms replace SchedulingKey.
 	r.Values = withScheduling(r.Values, nil)
 	parsed, ok := parseClass(class)
 	switch {
@@ -98,13 +107,20 @@ func parseClass(class jsontext.Value) (*affinityclass.Scheduling, bool) {
 // withScheduling returns the values with SchedulingKey set to class, or removed if class is empty.
 func withScheduling(values, class jsontext.Value) jsontext.Value {
 	fields, ok := objectFields(values)
-	have, there := fields[SchedulingKey]
-	switch {
-	case !ok || isNull(class) && !there || there && !isNull(class) && equalJSON(have, class):
+	if !ok {
 		return values
-	case isNull(class):
+	}
+
+	current, present := fields[SchedulingKey]
+	if isNull(class) {
+		if !present {
+			return values
+		}
 		delete(fields, SchedulingKey)
-	default:
+	} else {
+		if present && equalJSON(current, class) {
+			return values
+		}
 		fields[SchedulingKey] = class
 	}
 	return marshal(fields)

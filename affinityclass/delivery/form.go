@@ -71,25 +71,30 @@ func (d *Delivery) Validate() error {
 	return fmt.Errorf("%q must be one of %s, %s, %s, %s or %s", d.Form, Pod, Scheduling, Values, PostRenderer, None)
 }
 
+// validatePaths checks each path and its part, and that no path lies inside another.
 func validatePaths(places map[string]Part) error {
 	if len(places) == 0 || len(places) > maxPaths {
 		return fmt.Errorf("values: 1 to %d paths are required, such as nodeSelector: nodeSelector", maxPaths)
 	}
-	paths := make(map[string][]string, len(places))
-	for _, place := range slices.Sorted(maps.Keys(places)) {
-		if !slices.Contains([]Part{NodeSelector, Affinity, NodeAffinity, Tolerations}, places[place]) {
-			return fmt.Errorf("values[%s]: %q must be one of %s, %s, %s or %s", place, places[place], NodeSelector, Affinity, NodeAffinity, Tolerations)
+
+	stepsByPath := make(map[string][]string, len(places))
+	for _, path := range slices.Sorted(maps.Keys(places)) {
+		part := places[path]
+		if !slices.Contains([]Part{NodeSelector, Affinity, NodeAffinity, Tolerations}, part) {
+			return fmt.Errorf("values[%s]: %q must be one of %s, %s, %s or %s", path, part, NodeSelector, Affinity, NodeAffinity, Tolerations)
 		}
-		steps := splitPath(place)
-		if len(steps) > maxPathDepth || slices.Contains(steps, "") || strings.ContainsAny(place, "[]") {
-			return fmt.Errorf("values[%s]: invalid path (example: controller.nodeSelector)", place)
+		steps := splitPath(path)
+		if len(steps) > maxPathDepth || slices.Contains(steps, "") || strings.ContainsAny(path, "[]") {
+			return fmt.Errorf("values[%s]: invalid path (example: controller.nodeSelector)", path)
 		}
-		paths[place] = steps
+		stepsByPath[path] = steps
 	}
-	for place, steps := range paths {
-		for other, above := range paths {
-			if other != place && len(above) <= len(steps) && slices.Equal(above, steps[:len(above)]) {
-				return fmt.Errorf("values[%s]: the path is nested inside %s", place, other)
+
+	for path, steps := range stepsByPath {
+		for other, otherSteps := range stepsByPath {
+			isPrefix := len(otherSteps) <= len(steps) && slices.Equal(otherSteps, steps[:len(otherSteps)])
+			if other != path && isPrefix {
+				return fmt.Errorf("values[%s]: the path is nested inside %s", path, other)
 			}
 		}
 	}
@@ -98,10 +103,10 @@ func validatePaths(places map[string]Part) error {
 
 // splitPath splits a path into its unescaped keys.
 func splitPath(path string) []string {
-	const dot = "\x00"
-	steps := strings.Split(strings.ReplaceAll(path, `\.`, dot), ".")
+	const escapedDot = "\x00" // stands for \. while the path is split
+	steps := strings.Split(strings.ReplaceAll(path, `\.`, escapedDot), ".")
 	for i := range steps {
-		steps[i] = strings.ReplaceAll(steps[i], dot, ".")
+		steps[i] = strings.ReplaceAll(steps[i], escapedDot, ".")
 	}
 	return steps
 }

@@ -8,9 +8,9 @@ import (
 // tree is an editable JSON value. It parses only the objects on the paths that are accessed, each
 // once, and is encoded once at the end.
 type tree struct {
-	text    jsontext.Value // the original value; stale once changed is true
-	fields  map[string]*tree
-	changed bool
+	text    jsontext.Value   // the original value; stale once changed is true
+	fields  map[string]*tree // nil until parseFields
+	changed bool             // a value at or below this one was set or removed
 }
 
 // parseFields parses the object's fields on first use. It returns false for a non-object.
@@ -52,7 +52,8 @@ func (t *tree) get(steps []string) (jsontext.Value, bool) {
 		if !t.parseFields() {
 			return nil, false
 		}
-		if t = t.fields[step]; t == nil {
+		t = t.fields[step]
+		if t == nil {
 			return nil, true
 		}
 	}
@@ -60,39 +61,55 @@ func (t *tree) get(steps []string) (jsontext.Value, bool) {
 }
 
 // set stores a value at a path. It returns how many parent objects it created, and whether the
-// outermost of them replaced a null.
-func (t *tree) set(steps []string, leaf jsontext.Value) (made int, null bool) {
+// outermost of them replaced a null. remove needs both to restore the original.
+//
+// For example, setting a.b.c in {"a": null} creates the objects a and b, and returns 2 and true.
+func (t *tree) set(steps []string, leaf jsontext.Value) (created int, replacedNull bool) {
 	if len(steps) == 0 {
 		*t = tree{text: leaf}
 		return 0, false
 	}
+
 	t.parseFields()
-	below := t.fields[steps[0]]
-	if below == nil {
-		below = &tree{}
-		t.fields[steps[0]] = below
+	child := t.fields[steps[0]]
+	if child == nil {
+		child = &tree{}
+		t.fields[steps[0]] = child
 	}
-	made, null = below.set(steps[1:], leaf)
+	created, replacedNull = child.set(steps[1:], leaf)
+
+	// If t was absent or null until now, it is the outermost created object so far.
 	if !t.changed && isNull(t.text) {
-		made, null = made+1, len(t.text) > 0
+		created++
+		replacedNull = len(t.text) > 0
 	}
 	t.changed = true
-	return made, null
+	return created, replacedNull
 }
 
 // remove deletes the value at a path, which must exist, and the parents that set created for it if
 // they are now empty. It reports whether t itself should be deleted.
-func (t *tree) remove(steps []string, made int, null bool) (gone bool) {
-	if len(steps) == 1 || t.fields[steps[0]].remove(steps[1:], made, null) {
+func (t *tree) remove(steps []string, created int, replacedNull bool) bool {
+	deleteChild := true
+	if len(steps) > 1 {
+		deleteChild = t.fields[steps[0]].remove(steps[1:], created, replacedNull)
+	}
+	if deleteChild {
 		delete(t.fields, steps[0])
 	}
 	t.changed = true
-	if len(t.fields) > 0 || made < len(steps) {
+
+	// The created objects are the last parents on the path, and t is len(steps) levels above the value.
+	wasCreated := created >= len(steps)
+	if len(t.fields) > 0 || !wasCreated {
+		return false
+	}
+
+	isOutermost := created == len(steps)
+	if isOutermost && replacedNull {
+		*t = tree{text: jsontext.Value("null")}
 		return false
 	}
 	*t = tree{}
-	if made == len(steps) && null {
-		t.text = jsontext.Value("null")
-	}
-	return t.text == nil
+	return true
 }

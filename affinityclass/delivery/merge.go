@@ -20,11 +20,11 @@ import (
 // merger merges one Part of a class into a value, and removes it again.
 type merger struct {
 	below []string // path of the merged value, relative to the configured path
-	// merge returns the user's value with the class added. It returns the value unchanged if the
+	// merge returns the user's original value with the class added. It returns the value unchanged if the
 	// class has nothing to add, and fails if the value has the wrong type.
-	merge func(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error)
+	merge func(original jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error)
 	// unmerge removes the class from a value that was edited after the merge.
-	unmerge func(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value
+	unmerge func(current, original jsontext.Value, class *affinityclass.Scheduling) jsontext.Value
 }
 
 const (
@@ -34,13 +34,14 @@ const (
 
 // merger returns the merger for the value at p.Path.
 func (p *placement) merger() merger {
-	var nodeAffinity []string
+	var nodeAffinity []string // the path from p.Path to a node affinity
 	if p.Part == Affinity {
 		nodeAffinity = []string{"nodeAffinity"}
 	}
+
 	switch {
 	case p.Part == NodeSelector:
-		return merger{nil, mergeNodeSelector, unmergeNodeSelector}
+		return merger{merge: mergeNodeSelector, unmerge: unmergeNodeSelector}
 	case p.Part == Tolerations:
 		return listMerger(nil, func(class *affinityclass.Scheduling) []v1alpha1.Toleration { return class.Tolerations })
 	case p.Preferred:
@@ -48,113 +49,128 @@ func (p *placement) merger() merger {
 			return class.NodeAffinity.Preferred
 		})
 	default:
-		return merger{append(nodeAffinity, requiredKey, "nodeSelectorTerms"), mergeTerms, unmergeTerms}
+		return merger{below: append(nodeAffinity, requiredKey, "nodeSelectorTerms"), merge: mergeTerms, unmerge: unmergeTerms}
 	}
 }
 
 // listMerger returns the merger for a list to which the class adds elements.
 func listMerger[T any](below []string, elements func(*affinityclass.Scheduling) []T) merger {
 	return merger{
-		below,
-		func(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
-			return mergeList(was, elements(class))
+		below: below,
+		merge: func(original jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+			return mergeList(original, elements(class))
 		},
-		func(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
-			return unmergeList(now, was, elements(class))
+		unmerge: func(current, original jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+			return unmergeList(current, original, elements(class))
 		},
 	}
 }
 
 // marshalUnlessEmpty marshals value. If value has no elements and the original was absent or null,
 // it returns the original.
-func marshalUnlessEmpty(value any, length int, was jsontext.Value) jsontext.Value {
-	if length == 0 && isNull(was) {
-		return was
+func marshalUnlessEmpty(value any, length int, original jsontext.Value) jsontext.Value {
+	if length == 0 && isNull(original) {
+		return original
 	}
 	return marshal(value)
 }
 
 // mergeNodeSelector adds the class's node selector to the user's. The class wins a conflict.
-func mergeNodeSelector(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
-	pairs, ok := objectFields(was)
+func mergeNodeSelector(original jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+	pairs, ok := objectFields(original)
 	if !ok {
 		return nil, errors.New("the value is not an object")
 	}
 	if len(class.NodeSelector) == 0 {
-		return was, nil
+		return original, nil
 	}
+
 	for key, value := range class.NodeSelector {
 		pairs[key] = marshal(value)
 	}
 	return marshal(pairs), nil
 }
 
-// unmergeNodeSelector removes the class's labels from now and restores those that they replaced.
-func unmergeNodeSelector(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
-	pairs, ok := objectFields(now)
-	if !ok || isNull(now) {
-		return now
+// unmergeNodeSelector removes the class's labels from current and restores those that they replaced.
+func unmergeNodeSelector(current, original jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+	pairs, ok := objectFields(current)
+	if !ok || isNull(current) {
+		return current
 	}
-	before, _ := objectFields(was)
+
+	originalPairs, _ := objectFields(original)
 	for key, value := range class.NodeSelector {
-		switch {
-		case !equalJSON(pairs[key], marshal(value)):
-		case before[key] == nil:
+		if !equalJSON(pairs[key], marshal(value)) {
+			continue // the user has changed it since
+		}
+		if originalPairs[key] == nil {
 			delete(pairs, key)
-		default:
-			pairs[key] = before[key]
+		} else {
+			pairs[key] = originalPairs[key]
 		}
 	}
-	return marshalUnlessEmpty(pairs, len(pairs), was)
+	return marshalUnlessEmpty(pairs, len(pairs), original)
 }
 
 // selectorConflicts describes each of the user's labels that the class overrides.
-func selectorConflicts(was jsontext.Value, class *affinityclass.Scheduling) []string {
-	before, _ := objectFields(was)
-	var found []string
+func selectorConflicts(original jsontext.Value, class *affinityclass.Scheduling) []string {
+	originalPairs, _ := objectFields(original)
+
+	var conflicts []string
 	for _, key := range slices.Sorted(maps.Keys(class.NodeSelector)) {
-		if value, ours := before[key], marshal(class.NodeSelector[key]); !isNull(value) && !equalJSON(value, ours) {
-			found = append(found, fmt.Sprintf("%s is set to %s instead of %s, as required by AffinityClass %q", key, ours, value, class.AffinityClass))
+		userValue := originalPairs[key]
+		classValue := marshal(class.NodeSelector[key])
+		if !isNull(userValue) && !equalJSON(userValue, classValue) {
+			conflicts = append(conflicts, fmt.Sprintf("%s is set to %s instead of %s, as required by AffinityClass %q", key, classValue, userValue, class.AffinityClass))
 		}
 	}
-	return found
+	return conflicts
 }
 
 // mergeList appends the class's elements that the user's list lacks.
-func mergeList[T any](was jsontext.Value, elements []T) (jsontext.Value, error) {
-	joined, err := listElements(was)
+func mergeList[T any](original jsontext.Value, elements []T) (jsontext.Value, error) {
+	list, err := listElements(original)
 	if err != nil {
 		return nil, err
 	}
-	there, before := canonicalSet(joined), len(joined)
+	originalLength := len(list)
+
+	present := canonicalSet(list)
 	for i := range elements {
-		if one := marshal(elements[i]); !there[bounded.Canonical(one)] {
-			joined = append(joined, one)
-			there[bounded.Canonical(one)] = true
+		element := marshal(elements[i])
+		canonical := bounded.Canonical(element)
+		if !present[canonical] {
+			list = append(list, element)
+			present[canonical] = true
 		}
 	}
-	if len(joined) == before {
-		return was, nil
+
+	if len(list) == originalLength {
+		return original, nil
 	}
-	return marshal(joined), nil
+	return marshal(list), nil
 }
 
 // unmergeList removes the class's elements, except those that the user had originally.
-func unmergeList[T any](now, was jsontext.Value, elements []T) jsontext.Value {
-	list, err := listElements(now)
-	if err != nil || isNull(now) {
-		return now
+func unmergeList[T any](current, original jsontext.Value, elements []T) jsontext.Value {
+	list, err := listElements(current)
+	if err != nil || isNull(current) {
+		return current
 	}
-	theirs, _ := listElements(was)
-	before, ours := canonicalSet(theirs), map[string]bool{}
+
+	originalList, _ := listElements(original)
+	inOriginal := canonicalSet(originalList)
+	addedByClass := map[string]bool{}
 	for i := range elements {
-		one := bounded.Canonical(marshal(elements[i]))
-		ours[one] = !before[one]
+		canonical := bounded.Canonical(marshal(elements[i]))
+		addedByClass[canonical] = !inOriginal[canonical]
 	}
-	list = slices.DeleteFunc(list, func(each jsontext.Value) bool { return ours[bounded.Canonical(each)] })
-	return marshalUnlessEmpty(list, len(list), was)
+
+	list = slices.DeleteFunc(list, func(element jsontext.Value) bool { return addedByClass[bounded.Canonical(element)] })
+	return marshalUnlessEmpty(list, len(list), original)
 }
 
+// listElements splits a JSON list into its raw elements. An absent or null value has none.
 func listElements(value jsontext.Value) ([]jsontext.Value, error) {
 	list := []jsontext.Value{}
 	if !isNull(value) && bounded.Unmarshal(value, &list, 0) != nil {

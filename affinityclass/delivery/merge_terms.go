@@ -21,51 +21,61 @@ const maxTerms = 128
 // mergeTerms ANDs the user's node selector terms with those of the class. Terms are ORed, so the
 // result is their cross product. An empty user term is dropped: it matches no node, but would match
 // some once the class's requirements were added.
-func mergeTerms(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
-	list, err := parseTerms(was)
+func mergeTerms(original jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+	userTerms, err := parseTerms(original)
 	if err != nil {
 		return nil, err
 	}
-	ours := class.NodeAffinity.Required.NodeSelectorTerms
-	if len(list) == 0 {
-		return marshal(ours), nil
+
+	classTerms := class.NodeAffinity.Required.NodeSelectorTerms
+	if len(userTerms) == 0 {
+		return marshal(classTerms), nil
 	}
-	if len(list)*len(ours) > maxTerms {
-		return nil, fmt.Errorf("combining %d terms with the class's %d exceeds the limit of %d", len(list), len(ours), maxTerms)
+	if len(userTerms)*len(classTerms) > maxTerms {
+		return nil, fmt.Errorf("combining %d terms with the class's %d exceeds the limit of %d", len(userTerms), len(classTerms), maxTerms)
 	}
-	joined := []corev1.NodeSelectorTerm{}
-	for _, theirs := range list {
-		for i := range ours {
-			if both := intersectTerms(theirs, ours[i]); !isEmptyTerm(theirs) && !containsTerm(joined, both) {
-				joined = append(joined, both)
+
+	merged := []corev1.NodeSelectorTerm{}
+	for _, userTerm := range userTerms {
+		if isEmptyTerm(userTerm) {
+			continue
+		}
+		for _, classTerm := range classTerms {
+			both := intersectTerms(userTerm, classTerm)
+			if !containsTerm(merged, both) {
+				merged = append(merged, both)
 			}
 		}
 	}
-	if len(joined) == 0 || slices.EqualFunc(joined, list, sameTerm) {
-		return was, nil
+
+	if len(merged) == 0 || slices.EqualFunc(merged, userTerms, sameTerm) {
+		return original, nil
 	}
-	return marshal(joined), nil
+	return marshal(merged), nil
 }
 
 // unmergeTerms removes a class term's requirements from each term that contains all of them.
-func unmergeTerms(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
-	list, err := parseTerms(now)
-	if err != nil || isNull(now) || len(list) > maxTerms {
-		return now
+func unmergeTerms(current, original jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+	terms, err := parseTerms(current)
+	if err != nil || isNull(current) || len(terms) > maxTerms {
+		return current
 	}
-	left := []corev1.NodeSelectorTerm{}
-	for _, term := range list {
-		for _, ours := range class.NodeAffinity.Required.NodeSelectorTerms {
-			if hasAllRequirements(term.MatchExpressions, ours.MatchExpressions) && hasAllRequirements(term.MatchFields, ours.MatchFields) {
-				term = subtractTerm(term, ours)
+
+	remaining := []corev1.NodeSelectorTerm{}
+	for _, term := range terms {
+		for _, classTerm := range class.NodeAffinity.Required.NodeSelectorTerms {
+			if hasAllRequirements(term.MatchExpressions, classTerm.MatchExpressions) && hasAllRequirements(term.MatchFields, classTerm.MatchFields) {
+				term = subtractTerm(term, classTerm)
 				break
 			}
 		}
-		if !isEmptyTerm(term) && !containsTerm(left, term) {
-			left = append(left, term)
+
+		// The combinations of one user term with several class terms are now equal.
+		if !isEmptyTerm(term) && !containsTerm(remaining, term) {
+			remaining = append(remaining, term)
 		}
 	}
-	return marshalUnlessEmpty(left, len(left), was)
+	return marshalUnlessEmpty(remaining, len(remaining), original)
 }
 
 func parseTerms(value jsontext.Value) ([]corev1.NodeSelectorTerm, error) {
@@ -91,13 +101,16 @@ func sameTerm(a, b corev1.NodeSelectorTerm) bool {
 // intersectTerms returns a with the requirements of b that it lacks.
 func intersectTerms(a, b corev1.NodeSelectorTerm) corev1.NodeSelectorTerm {
 	return corev1.NodeSelectorTerm{
-		MatchExpressions: addRequirements(a.MatchExpressions, b.MatchExpressions), MatchFields: addRequirements(a.MatchFields, b.MatchFields),
+		MatchExpressions: addRequirements(a.MatchExpressions, b.MatchExpressions),
+		MatchFields:      addRequirements(a.MatchFields, b.MatchFields),
 	}
 }
 
+// subtractTerm returns a without the requirements of b.
 func subtractTerm(a, b corev1.NodeSelectorTerm) corev1.NodeSelectorTerm {
 	return corev1.NodeSelectorTerm{
-		MatchExpressions: removeRequirements(a.MatchExpressions, b.MatchExpressions), MatchFields: removeRequirements(a.MatchFields, b.MatchFields),
+		MatchExpressions: removeRequirements(a.MatchExpressions, b.MatchExpressions),
+		MatchFields:      removeRequirements(a.MatchFields, b.MatchFields),
 	}
 }
 
@@ -125,8 +138,13 @@ func hasRequirement(list []corev1.NodeSelectorRequirement, one corev1.NodeSelect
 	return slices.ContainsFunc(list, func(each corev1.NodeSelectorRequirement) bool { return sameRequirement(each, one) })
 }
 
-func hasAllRequirements(list, all []corev1.NodeSelectorRequirement) bool {
-	return !slices.ContainsFunc(all, func(one corev1.NodeSelectorRequirement) bool { return !hasRequirement(list, one) })
+func hasAllRequirements(list, wanted []corev1.NodeSelectorRequirement) bool {
+	for _, requirement := range wanted {
+		if !hasRequirement(list, requirement) {
+			return false
+		}
+	}
+	return true
 }
 
 func sameRequirement(a, b corev1.NodeSelectorRequirement) bool {

@@ -43,15 +43,16 @@ func targetOf(kind schema.GroupKind) target {
 }
 
 // withPostRenderer implements the PostRenderer form. The generated renderer runs before the user's.
-func (r Release) withPostRenderer(class *affinityclass.Scheduling, written jsontext.Value) Release {
-	theirs, err := listElements(r.PostRenderers)
+func (r Release) withPostRenderer(class *affinityclass.Scheduling, classJSON jsontext.Value) Release {
+	userRenderers, err := listElements(r.PostRenderers)
 	if err != nil {
 		return r
 	}
-	var ours renderer
-	ours.Kustomize.Patches = buildPatches(class)
-	r.PostRenderers = marshal(append([]jsontext.Value{marshal(ours)}, theirs...))
-	r.Record = string(marshal(record{Class: written}))
+
+	var generated renderer
+	generated.Kustomize.Patches = buildPatches(class)
+	r.PostRenderers = marshal(append([]jsontext.Value{marshal(generated)}, userRenderers...))
+	r.Record = string(marshal(record{Class: classJSON}))
 	return r
 }
 
@@ -60,24 +61,28 @@ var settableFields = sync.OnceValue(func() []workload.Fields { return workload.O
 // buildPatches returns patches that set the class in the Pods and Pod templates of all known kinds.
 // Adjacent kinds of one group share a patch if their field paths are equal.
 func buildPatches(class *affinityclass.Scheduling) []patch {
-	var all, conditional []patch
+	var patches, conditional []patch
 	for _, fields := range settableFields() {
-		next := patch{targetOf(fields.Kind), mergePatch(classFields(&fields, class))}
-		if last := len(all) - 1; last >= 0 && all[last].Target.Group == next.Target.Group && all[last].Patch == next.Patch {
-			all[last].Target.Kind += "|" + next.Target.Kind
+		next := patch{Target: targetOf(fields.Kind), Patch: mergePatch(classFields(&fields, class))}
+		last := len(patches) - 1
+		if last >= 0 && patches[last].Target.Group == next.Target.Group && patches[last].Patch == next.Patch {
+			patches[last].Target.Kind += "|" + next.Target.Kind
 		} else {
-			all = append(all, next)
+			patches = append(patches, next)
 		}
+
+		// A patch may create a struct in which the kind's schema requires a list. Add that list where it is missing.
 		if path := workload.RequiredList(fields.Kind); path != "" {
 			content := map[string]any{}
 			setNested(content, path, []any{})
 			conditional = append(conditional, conditionalPatches(fields.Kind, workload.Condition{Path: path}, content)...)
 		}
 	}
+
 	for _, each := range workload.SettableIf() {
 		conditional = append(conditional, conditionalPatches(each.Kind, each.If, classFields(&each.Fields, class))...)
 	}
-	return append(all, conditional...)
+	return append(patches, conditional...)
 }
 
 // conditionalPatches returns patches that merge content into the objects of a kind that meet a
@@ -85,47 +90,64 @@ func buildPatches(class *affinityclass.Scheduling) []patch {
 // temporary annotation, where a missing field becomes "null". A copy fails if the field's parents
 // are missing, so they are first created in a temporary copy of the spec.
 func conditionalPatches(kind schema.GroupKind, condition workload.Condition, content map[string]any) []patch {
-	const specCopy, annotation = "affinityProbe", "affinity-probe"
+	const (
+		specCopy          = "affinityProbe" // the top-level field that holds the copy of the spec
+		annotation        = "affinity-probe"
+		annotationPointer = "/metadata/annotations/" + annotation
+	)
 	field := specCopy + strings.TrimPrefix(condition.Path, "spec")
-	prepare := map[string]any{}
-	setNested(prepare, field[:strings.LastIndex(field, ".")]+"."+specCopy, true)
-	setNested(prepare, "metadata.annotations."+annotation, "unset")
+	parent := field[:strings.LastIndex(field, ".")]
 
-	all, matching := targetOf(kind), targetOf(kind)
-	if matching.AnnotationSelector = annotation + "=null"; condition.Present {
+	parents := map[string]any{}
+	setNested(parents, parent+"."+specCopy, true) // any key will do to create the parent
+	setNested(parents, "metadata.annotations."+annotation, "unset")
+
+	all := targetOf(kind)
+	matching := targetOf(kind)
+	if condition.Present {
 		matching.AnnotationSelector = annotation + "!=null"
+	} else {
+		matching.AnnotationSelector = annotation + "=null"
 	}
+
 	type operation = map[string]string
 	jsonPatch := func(operations ...operation) patch { return patch{all, string(marshal(operations))} }
 	return []patch{
+		// Copy the spec, and create the field's parents in the copy.
 		jsonPatch(operation{"op": "copy", "from": "/spec", "path": "/" + specCopy}),
-		{all, mergePatch(prepare)},
-		jsonPatch(operation{"op": "copy", "from": "/" + strings.ReplaceAll(field, ".", "/"), "path": "/metadata/annotations/" + annotation}),
+		{all, mergePatch(parents)},
+		// Copy the field to the annotation, and patch the objects that the annotation selects.
+		jsonPatch(operation{"op": "copy", "from": "/" + strings.ReplaceAll(field, ".", "/"), "path": annotationPointer}),
 		{matching, mergePatch(content)},
-		jsonPatch(operation{"op": "remove", "path": "/" + specCopy}, operation{"op": "remove", "path": "/metadata/annotations/" + annotation}),
+		// Clean up.
+		jsonPatch(operation{"op": "remove", "path": "/" + specCopy}, operation{"op": "remove", "path": annotationPointer}),
 	}
 }
 
 // mergePatch returns content as a strategic merge patch. Kustomize requires a kind and a name in
 // it, but uses those of the target.
 func mergePatch(content map[string]any) string {
-	content["apiVersion"], content["kind"] = "v1", "Any"
+	content["apiVersion"] = "v1"
+	content["kind"] = "Any"
 	setNested(content, "metadata.name", "any")
 	return patchMarker + string(marshal(content))
 }
 
 // classFields returns an object with the class at the paths of the fields.
 func classFields(fields *workload.Fields, class *affinityclass.Scheduling) map[string]any {
-	content, affinity := map[string]any{}, class.NodeAffinity
+	content := map[string]any{}
 	if len(class.NodeSelector) > 0 {
 		setNested(content, fields.NodeSelector, class.NodeSelector)
 	}
+
+	affinity := class.NodeAffinity
 	if fields.NodeSelector != "" && isNodeSelectorOnly(class) {
-		affinity.Required = nil
+		affinity.Required = nil // the node selector already expresses the whole class
 	}
 	if affinity.Required != nil || len(affinity.Preferred) > 0 {
 		setNested(content, fields.NodeAffinity, affinity)
 	}
+
 	if len(class.Tolerations) > 0 {
 		setNested(content, fields.Tolerations, class.Tolerations)
 	}
@@ -137,6 +159,7 @@ func setNested(content map[string]any, path string, value any) {
 	if path == "" {
 		return
 	}
+
 	steps := strings.Split(path, ".")
 	for _, step := range steps[:len(steps)-1] {
 		below, ok := content[step].(map[string]any)
@@ -155,20 +178,36 @@ func removeGeneratedRenderer(list jsontext.Value) jsontext.Value {
 	if err != nil {
 		return list
 	}
-	var theirs []jsontext.Value
-	for _, each := range all {
-		var r renderer
-		if !bytes.Contains(each, []byte(RecordAnnotation)) || bounded.Unmarshal(each, &r, 0) != nil || len(r.Kustomize.Patches) == 0 || !strings.HasPrefix(r.Kustomize.Patches[0].Patch, patchMarker) {
-			theirs = append(theirs, each)
+
+	var userRenderers []jsontext.Value
+	for _, element := range all {
+		if !isGeneratedRenderer(element) {
+			userRenderers = append(userRenderers, element)
 		}
 	}
+
 	switch {
-	case len(theirs) == len(all):
+	case len(userRenderers) == len(all):
 		return list
-	case len(theirs) == 0:
+	case len(userRenderers) == 0:
 		return nil
+	default:
+		return marshal(userRenderers)
 	}
-	return marshal(theirs)
+}
+
+// isGeneratedRenderer reports whether the first patch of a post renderer starts with patchMarker.
+func isGeneratedRenderer(element jsontext.Value) bool {
+	if !bytes.Contains(element, []byte(RecordAnnotation)) {
+		return false // without decoding it
+	}
+
+	var r renderer
+	if err := bounded.Unmarshal(element, &r, 0); err != nil {
+		return false
+	}
+	patches := r.Kustomize.Patches
+	return len(patches) > 0 && strings.HasPrefix(patches[0].Patch, patchMarker)
 }
 
 // KeepPatches returns r with the post renderers of the stored release, if the two differ only in the
@@ -178,8 +217,10 @@ func (r Release) KeepPatches(stored Release) Release {
 	if r.Record != stored.Record || bytes.Equal(r.PostRenderers, stored.PostRenderers) || !equalJSON(r.Values, stored.Values) {
 		return r
 	}
-	theirs := removeGeneratedRenderer(stored.PostRenderers)
-	if len(theirs) != len(stored.PostRenderers) && equalJSON(theirs, removeGeneratedRenderer(r.PostRenderers)) {
+
+	userRenderers := removeGeneratedRenderer(stored.PostRenderers)
+	storedHasGenerated := len(userRenderers) != len(stored.PostRenderers)
+	if storedHasGenerated && equalJSON(userRenderers, removeGeneratedRenderer(r.PostRenderers)) {
 		r.PostRenderers = stored.PostRenderers
 	}
 	return r

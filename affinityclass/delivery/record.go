@@ -38,6 +38,7 @@ const maxRecordBytes = 64 << 10
 // Delivered returns the class stored in a RecordAnnotation value, or nil if there is none.
 func Delivered(annotation string) jsontext.Value { return readRecord(annotation).Class }
 
+// readRecord parses a RecordAnnotation value. It returns the empty record if the value is invalid.
 func readRecord(annotation string) record {
 	var r record
 	if len(annotation) > maxRecordBytes || json.Unmarshal([]byte(annotation), &r) != nil || !r.isValid() {
@@ -48,7 +49,9 @@ func readRecord(annotation string) record {
 
 // isValid reports whether the recorded paths are distinct and would pass validation.
 func (r *record) isValid() bool {
-	places, preferred := map[string]Part{}, map[string]Part{}
+	// An affinity can have two entries with one path, so required and preferred ones are checked separately.
+	places := map[string]Part{}
+	preferred := map[string]Part{}
 	for _, p := range r.Places {
 		path := joinPath(p.Path)
 		if !slices.Equal(splitPath(path), p.Path) {
@@ -60,8 +63,10 @@ func (r *record) isValid() bool {
 			places[path] = p.Part
 		}
 	}
+
+	distinct := len(places)+len(preferred) == len(r.Places)
 	valid := func(paths map[string]Part) bool { return len(paths) == 0 || validatePaths(paths) == nil }
-	return len(places)+len(preferred) == len(r.Places) && valid(places) && valid(preferred)
+	return distinct && valid(places) && valid(preferred)
 }
 
 // undo returns the release as the user wrote it, without any delivered class.
@@ -69,10 +74,12 @@ func (r Release) undo() Release {
 	before := readRecord(r.Record)
 	r.Record = ""
 	r.PostRenderers = removeGeneratedRenderer(r.PostRenderers)
+
 	class, ok := parseClass(before.Class)
 	if !ok || exceedsClassLimits(class) {
 		return r
 	}
+
 	values := &tree{text: r.Values}
 	for _, p := range slices.Backward(before.Places) {
 		p.undo(values, class)
@@ -84,29 +91,35 @@ func (r Release) undo() Release {
 // exceedsClassLimits reports whether a recorded class is larger than the CRD allows. Each list has
 // at most 16 elements, and each term also includes the node selector's labels.
 func exceedsClassLimits(class *affinityclass.Scheduling) bool {
-	const most = 16
+	const maxItems = 16
 	terms := class.NodeAffinity.Required.NodeSelectorTerms
-	return max(len(class.NodeSelector), len(class.Tolerations), len(terms), len(class.NodeAffinity.Preferred)) > most ||
-		slices.ContainsFunc(terms, func(term corev1.NodeSelectorTerm) bool {
-			return len(term.MatchExpressions)+len(term.MatchFields) > 3*most
-		})
+	if max(len(class.NodeSelector), len(class.Tolerations), len(terms), len(class.NodeAffinity.Preferred)) > maxItems {
+		return true
+	}
+	return slices.ContainsFunc(terms, func(term corev1.NodeSelectorTerm) bool {
+		return len(term.MatchExpressions)+len(term.MatchFields) > 3*maxItems // expressions, fields and labels
+	})
 }
 
 // undo restores the user's value at p.Path. It leaves alone a value too large to have been delivered.
 func (p *placement) undo(values *tree, class *affinityclass.Scheduling) {
 	m := p.merger()
 	steps := slices.Concat(p.Path, m.below)
-	now, ok := values.get(steps)
-	if !ok || now == nil || len(now) > maxRecordBytes {
+	current, ok := values.get(steps)
+	if !ok || current == nil || len(current) > maxRecordBytes {
 		return
 	}
-	left := p.Was
-	if joined, err := m.merge(p.Was, class); err != nil || !equalJSON(now, joined) {
-		left = m.unmerge(now, p.Was, class)
+
+	// If the value is still what was delivered, restore the original. Otherwise keep the user's later edits.
+	restored := p.Was
+	delivered, err := m.merge(p.Was, class)
+	if err != nil || !equalJSON(current, delivered) {
+		restored = m.unmerge(current, p.Was, class)
 	}
-	if len(left) == 0 {
+
+	if len(restored) == 0 {
 		values.remove(steps, p.Made, p.Null)
 		return
 	}
-	values.set(steps, left)
+	values.set(steps, restored)
 }

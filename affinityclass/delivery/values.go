@@ -13,42 +13,51 @@ import (
 
 // This file writes an AffinityClass into configured paths of a chart's own Helm values.
 
-// withValues implements the Values form: it merges the class into the value at each path.
-func (r Release) withValues(places map[string]Part, class *affinityclass.Scheduling, written jsontext.Value) (Release, []string) {
-	done, values := record{Class: written}, &tree{text: r.Values}
+// withValues implements the Values form: it merges the class into the value at each path. If the original
+// values do not fit in the record, it changes nothing, because the delivery could not be undone.
+func (r Release) withValues(places map[string]Part, class *affinityclass.Scheduling, classJSON jsontext.Value) (Release, []string) {
+	values := &tree{text: r.Values}
+	delivered := record{Class: classJSON}
+	recordBytes := len(classJSON) // a lower bound, to stop early
 	var notes []string
-	length := len(written)
+
 	all := sortedPlacements(places, len(class.NodeAffinity.Preferred) > 0)
 	for _, p := range all {
 		if p.isRedundant(all, class) {
 			continue
 		}
-		path := joinPath(p.Path)
+
 		changed, err := p.deliver(values, class)
-		if length += len(p.Was); length > maxRecordBytes || errors.Is(err, errTooLong) {
+		recordBytes += len(p.Was)
+		if recordBytes > maxRecordBytes || errors.Is(err, errTooLong) {
 			return r, []string{recordTooLongWarning}
 		}
+
+		path := joinPath(p.Path)
 		if err != nil {
 			notes = append(notes, fmt.Sprintf("spec.values.%s: class not delivered: %v", path, err))
 			continue
 		}
 		if changed {
-			done.Places = append(done.Places, p)
+			delivered.Places = append(delivered.Places, p)
 		}
-		if changed && r.Elsewhere && isNull(p.Was) && p.Part != NodeSelector {
-			notes = append(notes, fmt.Sprintf("spec.values.%s: the delivered list replaces any list that spec.valuesFrom sets at this path; copy your entries to spec.values", path))
-		}
+
+		// Helm merges maps, such as a node selector, but replaces lists.
 		if p.Part == NodeSelector {
 			for _, conflict := range selectorConflicts(p.Was, class) {
 				notes = append(notes, fmt.Sprintf("spec.values.%s: %s", path, conflict))
 			}
+		} else if changed && r.Elsewhere && isNull(p.Was) {
+			notes = append(notes, fmt.Sprintf("spec.values.%s: the delivered list replaces any list that spec.valuesFrom sets at this path; copy your entries to spec.values", path))
 		}
 	}
-	kept := string(marshal(done))
-	if len(kept) > maxRecordBytes {
+
+	encoded := string(marshal(delivered))
+	if len(encoded) > maxRecordBytes {
 		return r, []string{recordTooLongWarning}
 	}
-	r.Values, r.Record = values.value(), kept
+	r.Values = values.value()
+	r.Record = encoded
 	return r, append(notes, undeliveredWarnings(places, class)...)
 }
 
@@ -63,25 +72,27 @@ var (
 func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (changed bool, err error) {
 	m := p.merger()
 	steps := slices.Concat(p.Path, m.below)
-	was, ok := values.get(steps)
+	original, ok := values.get(steps)
 	switch {
 	case !ok:
 		return false, errParentNotObject
-	case len(was) > maxRecordBytes:
+	case len(original) > maxRecordBytes:
 		return false, errTooLong
 	}
-	joined, err := m.merge(was, class)
+
+	merged, err := m.merge(original, class)
 	if err != nil {
 		return false, err
 	}
-	if len(joined) > maxRecordBytes {
+	if len(merged) > maxRecordBytes {
 		return false, errTooLong
 	}
-	p.Was = was
-	if equalJSON(joined, was) {
+
+	p.Was = original
+	if equalJSON(merged, original) {
 		return false, nil
 	}
-	p.Made, p.Null = values.set(steps, joined)
+	p.Made, p.Null = values.set(steps, merged)
 	return true, nil
 }
 
@@ -114,15 +125,16 @@ func sortedPlacements(places map[string]Part, preferences bool) []placement {
 // undeliveredWarnings describes the parts of the class for which no path is configured.
 func undeliveredWarnings(places map[string]Part, class *affinityclass.Scheduling) []string {
 	parts := slices.Collect(maps.Values(places))
-	affinity := slices.ContainsFunc(parts, Part.isAffinity)
+	hasAffinity := slices.ContainsFunc(parts, Part.isAffinity)
+
 	var notes []string
-	if !affinity && !isNodeSelectorOnly(class) {
+	if !hasAffinity && !isNodeSelectorOnly(class) {
 		notes = append(notes, fmt.Sprintf("no values path receives an affinity, but AffinityClass %q has nodeSelectorTerms: the Pods will violate the class", class.AffinityClass))
 	}
 	if len(class.Tolerations) > 0 && !slices.Contains(parts, Tolerations) {
 		notes = append(notes, fmt.Sprintf("no values path receives tolerations, but AffinityClass %q has some: the Pods may stay Pending", class.AffinityClass))
 	}
-	if !affinity && len(class.NodeAffinity.Preferred) > 0 {
+	if !hasAffinity && len(class.NodeAffinity.Preferred) > 0 {
 		notes = append(notes, fmt.Sprintf("no values path receives an affinity, so the preferredNodeSelectorTerms of AffinityClass %q have no effect", class.AffinityClass))
 	}
 	return append(notes, spreadWarnings(class)...)

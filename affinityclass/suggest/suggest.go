@@ -13,8 +13,10 @@ func Closest[S ~string](name string, candidates []S, maxDistance int) S {
 	name = strings.ToLower(name)
 	var closest S
 	for _, candidate := range candidates {
-		if distance := levenshtein.Distance(name, strings.ToLower(string(candidate)), nil); distance <= maxDistance {
-			closest, maxDistance = candidate, distance-1
+		distance := levenshtein.Distance(name, strings.ToLower(string(candidate)), nil)
+		if distance <= maxDistance {
+			closest = candidate
+			maxDistance = distance - 1 // a later candidate must be strictly closer
 		}
 	}
 	return closest

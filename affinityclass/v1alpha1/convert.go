@@ -51,6 +51,7 @@ func (s *AffinityClassSpec) Text() string {
 	for _, key := range slices.Sorted(maps.Keys(s.NodeSelector)) {
 		parts = append(parts, key+"="+s.NodeSelector[key])
 	}
+
 	var terms []string
 	for _, term := range s.NodeSelectorTerms {
 		terms = append(terms, formatTerm(term))

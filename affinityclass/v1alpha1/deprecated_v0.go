@@ -57,10 +57,13 @@ func validateWithCRD(kind string, object, old runtime.Object) field.ErrorList {
 		}
 		o.GetObjectKind().SetGroupVersionKind(GroupVersion.WithKind(kind))
 		var err error
-		if encoded[i], err = json.Marshal(o); err != nil {
+
+		encoded[i], err = json.Marshal(o)
+		if err != nil {
 			return field.ErrorList{field.InternalError(nil, err)}
 		}
 	}
+
 	errs, err := crd.Validate(context.Background(), encoded[0], encoded[1])
 	if err != nil {
 		return field.ErrorList{field.InternalError(nil, err)}

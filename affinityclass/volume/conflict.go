@@ -39,19 +39,25 @@ func Check(claim string, volume *corev1.PersistentVolume, nodes []*corev1.Node, 
 	if len(classes) == 0 || !reach.isLimited() {
 		return Conflict{}, false
 	}
-	reaches, reachable := reach.matcher(), false
+
+	canMount := reach.matcher()
+	reachableFromOutside := false
 	for _, node := range nodes {
-		if !reaches(node) {
+		if !canMount(node) {
 			continue
 		}
-		if !slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) }) {
+		outsideSomeClass := slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
+		if !outsideSomeClass {
 			return Conflict{}, false
 		}
-		reachable = true
+		reachableFromOutside = true
 	}
-	if !reachable && !slices.ContainsFunc(classes, reach.contradicts) {
+
+	// If no known node can mount the volume, only a proof from the labels shows a conflict.
+	if !reachableFromOutside && !slices.ContainsFunc(classes, reach.contradicts) {
 		return Conflict{}, false
 	}
+
 	conflict := Conflict{Claim: claim, Volume: volume.Name, Location: reach.String()}
 	for _, class := range classes {
 		conflict.Classes = append(conflict.Classes, class.Name())
@@ -66,8 +72,10 @@ type reach struct {
 	zones []corev1.NodeSelectorRequirement
 }
 
-// zoneLabels lists each zone or region label with its deprecated name.
-var zoneLabels = [][2]string{
+// zoneKey is a zone or region label, with its deprecated name.
+type zoneKey struct{ current, deprecated string }
+
+var zoneKeys = []zoneKey{
 	{corev1.LabelTopologyZone, corev1.LabelFailureDomainBetaZone},
 	{corev1.LabelTopologyRegion, corev1.LabelFailureDomainBetaRegion},
 }
@@ -77,33 +85,44 @@ func reachOf(volume *corev1.PersistentVolume) reach {
 	if volume.Spec.NodeAffinity != nil {
 		r.affinity = volume.Spec.NodeAffinity.Required
 	}
-	for _, keys := range zoneLabels {
-		if value := zoneLabel(volume.Labels, keys[0]); value != "" {
-			r.zones = append(r.zones, corev1.NodeSelectorRequirement{Key: keys[0], Operator: corev1.NodeSelectorOpIn, Values: strings.Split(value, "__")})
+
+	for _, key := range zoneKeys {
+		value := zoneLabel(volume.Labels, key.current)
+		if value == "" {
+			continue
 		}
+		r.zones = append(r.zones, corev1.NodeSelectorRequirement{
+			Key:      key.current,
+			Operator: corev1.NodeSelectorOpIn,
+			Values:   strings.Split(value, "__"), // the separator for a volume in several zones
+		})
 	}
 	return r
 }
 
 // zoneLabel returns the value of a zone or region label, or else that of its deprecated name.
 func zoneLabel(labels map[string]string, key string) string {
-	for _, keys := range zoneLabels {
-		if keys[0] == key && labels[key] == "" {
-			return labels[keys[1]]
+	for _, known := range zoneKeys {
+		if known.current == key && labels[key] == "" {
+			return labels[known.deprecated]
 		}
 	}
 	return labels[key]
 }
 
-// inZones reports whether a node matches the volume's zone labels. As in kube-scheduler, a node
-// without any zone or region label matches.
+// inZones reports whether a node matches the volume's zone labels. As in the Filter of kube-scheduler's
+// VolumeZone plugin (Kubernetes 1.37), a node without any zone or region label matches.
 func (r reach) inZones(node *corev1.Node) bool {
-	if zoneLabel(node.Labels, corev1.LabelTopologyZone)+zoneLabel(node.Labels, corev1.LabelTopologyRegion) == "" {
+	if zoneLabel(node.Labels, corev1.LabelTopologyZone) == "" && zoneLabel(node.Labels, corev1.LabelTopologyRegion) == "" {
 		return true
 	}
-	return !slices.ContainsFunc(r.zones, func(zone corev1.NodeSelectorRequirement) bool {
-		return !slices.Contains(zone.Values, zoneLabel(node.Labels, zone.Key))
-	})
+
+	for _, zone := range r.zones {
+		if !slices.Contains(zone.Values, zoneLabel(node.Labels, zone.Key)) {
+			return false
+		}
+	}
+	return true
 }
 
 // terms returns the volume's node affinity terms, each with the zone labels added.
@@ -121,14 +140,16 @@ func (r reach) terms() []corev1.NodeSelectorTerm {
 // contradicts reports whether it is proven that no node of the class can reach the volume.
 func (r reach) contradicts(class *affinityclass.Class) bool {
 	both := &corev1.NodeSelector{}
-	for _, ours := range r.terms() {
-		for _, theirs := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
+	for _, volumeTerm := range r.terms() {
+		for _, classTerm := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
 			both.NodeSelectorTerms = append(both.NodeSelectorTerms, corev1.NodeSelectorTerm{
-				MatchExpressions: slices.Concat(ours.MatchExpressions, theirs.MatchExpressions),
-				MatchFields:      slices.Concat(ours.MatchFields, theirs.MatchFields),
+				MatchExpressions: slices.Concat(volumeTerm.MatchExpressions, classTerm.MatchExpressions),
+				MatchFields:      slices.Concat(volumeTerm.MatchFields, classTerm.MatchFields),
 			})
 		}
 	}
+
+	// Only an empty set is inside the empty union.
 	return nodeset.Subset(nodeset.Of(nil, both), nodeset.Union()) == nodeset.Inside{}
 }
 
@@ -139,18 +160,24 @@ func (r reach) String() string {
 	var alternatives []string
 	for _, term := range r.terms() {
 		var parts []string
-		for _, each := range slices.Concat(term.MatchExpressions, term.MatchFields) {
-			text := fmt.Sprintf("%s %s (%s)", each.Key, strings.ToLower(string(each.Operator)), strings.Join(each.Values, ","))
-			if each.Operator == corev1.NodeSelectorOpIn && len(each.Values) == 1 {
-				text = each.Key + "=" + each.Values[0]
-			}
-			if text = strings.TrimSuffix(text, " ()"); !slices.Contains(parts, text) {
+		for _, requirement := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+			text := formatRequirement(requirement)
+			if !slices.Contains(parts, text) {
 				parts = append(parts, text)
 			}
 		}
 		alternatives = append(alternatives, strings.Join(parts, ","))
 	}
 	return bounded.Shorten(strings.Join(alternatives, " or "), maxLocationBytes)
+}
+
+// formatRequirement returns text such as "zone=a", "zone in (a,b)" or "zone exists".
+func formatRequirement(r corev1.NodeSelectorRequirement) string {
+	text := fmt.Sprintf("%s %s (%s)", r.Key, strings.ToLower(string(r.Operator)), strings.Join(r.Values, ","))
+	if r.Operator == corev1.NodeSelectorOpIn && len(r.Values) == 1 {
+		text = r.Key + "=" + r.Values[0]
+	}
+	return strings.TrimSuffix(text, " ()")
 }
 
 // isLimited reports whether some nodes may be unable to mount the volume.

@@ -22,17 +22,22 @@ func LimitsSpread(volumes []*corev1.PersistentVolume, constraint *corev1.Topolog
 	if len(limits) == 0 {
 		return false
 	}
-	all, reachable := map[string]bool{}, map[string]bool{}
+
+	// Count the domains, and those with a node that can mount every volume.
+	all := map[string]bool{}
+	reachable := map[string]bool{}
 	for _, node := range nodes {
 		domain, labelled := node.Labels[constraint.TopologyKey]
 		if !labelled || reachable[domain] {
 			continue
 		}
 		all[domain] = true
-		if !slices.ContainsFunc(limits, func(reaches func(*corev1.Node) bool) bool { return !reaches(node) }) {
+		missesVolume := slices.ContainsFunc(limits, func(canMount func(*corev1.Node) bool) bool { return !canMount(node) })
+		if !missesVolume {
 			reachable[domain] = true
 		}
 	}
+
 	needed := max(2, len(all))
 	if constraint.MinDomains != nil {
 		needed = max(needed, int(*constraint.MinDomains))

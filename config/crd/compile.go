@@ -36,13 +36,16 @@ type kindValidator struct {
 var validatorsByKind = sync.OnceValue(func() map[string]func() []*kindValidator {
 	files, err := definitions.ReadDir(".")
 	must(err)
+
 	all := map[string]func() []*kindValidator{}
 	for _, file := range files {
 		text, err := definitions.ReadFile(file.Name())
 		must(err)
-		_, names, _ := bytes.Cut(text, []byte("\n    kind: "))
-		name, _, _ := bytes.Cut(names, []byte("\n"))
-		all[string(name)] = sync.OnceValue(func() []*kindValidator { return compileVersions(text) })
+
+		// At this indentation, the first kind is spec.names.kind.
+		_, rest, _ := bytes.Cut(text, []byte("\n    kind: "))
+		kind, _, _ := bytes.Cut(rest, []byte("\n"))
+		all[string(kind)] = sync.OnceValue(func() []*kindValidator { return compileVersions(text) })
 	}
 	return all
 })
@@ -50,6 +53,7 @@ var validatorsByKind = sync.OnceValue(func() map[string]func() []*kindValidator 
 func compileVersions(text []byte) (all []*kindValidator) {
 	definition := &apiextensionsv1.CustomResourceDefinition{}
 	must(yaml.UnmarshalStrict(text, definition))
+
 	for i := range definition.Spec.Versions {
 		version := &definition.Spec.Versions[i]
 		gvk := schema.GroupVersionKind{Group: definition.Spec.Group, Version: version.Name, Kind: definition.Spec.Names.Kind}
@@ -61,7 +65,12 @@ func compileVersions(text []byte) (all []*kindValidator) {
 func compileVersion(gvk schema.GroupVersionKind, namespaced bool, version *apiextensionsv1.CustomResourceDefinitionVersion) *kindValidator {
 	internal := &apiextensions.CustomResourceValidation{}
 	must(apiextensionsv1.Convert_v1_CustomResourceValidation_To_apiextensions_CustomResourceValidation(version.Schema, internal, nil))
-	k := &kindValidator{gvk: gvk, namespaced: namespaced, status: version.Subresources != nil && version.Subresources.Status != nil}
+
+	k := &kindValidator{
+		gvk:        gvk,
+		namespaced: namespaced,
+		status:     version.Subresources != nil && version.Subresources.Status != nil,
+	}
 	var err error
 	k.structural, err = structural.NewStructural(internal.OpenAPIV3Schema)
 	must(err)

@@ -19,12 +19,15 @@ type object struct {
 	meta    metav1.ObjectMeta
 }
 
-func findValidator(apiVersion, name string) (*kindValidator, bool) {
-	if versions, known := validatorsByKind()[name]; known {
-		for _, k := range versions() {
-			if k.gvk == schema.FromAPIVersionAndKind(apiVersion, name) {
-				return k, true
-			}
+func findValidator(apiVersion, kind string) (*kindValidator, bool) {
+	versions, known := validatorsByKind()[kind]
+	if !known {
+		return nil, false
+	}
+
+	for _, k := range versions() {
+		if k.gvk == schema.FromAPIVersionAndKind(apiVersion, kind) {
+			return k, true
 		}
 	}
 	return nil, false
@@ -40,25 +43,29 @@ func Default(text []byte) (map[string]any, error) {
 	return o.content, nil
 }
 
+// decodeObject decodes, prunes and defaults an object, and returns the validator for its kind.
 func decodeObject(text []byte) (*kindValidator, *object, error) {
 	o := &object{}
 	if err := json.UnmarshalCaseSensitivePreserveInts(text, &o.content); err != nil {
 		return nil, nil, err
 	}
+
 	apiVersion, _ := o.content["apiVersion"].(string)
-	name, _ := o.content["kind"].(string)
-	k, known := findValidator(apiVersion, name)
+	kind, _ := o.content["kind"].(string)
+	k, known := findValidator(apiVersion, kind)
 	if !known {
-		return nil, nil, fmt.Errorf("there are no rules for %s of %s", name, apiVersion)
+		return nil, nil, fmt.Errorf("there are no rules for %s of %s", kind, apiVersion)
 	}
-	meta, found, err := objectmeta.GetObjectMeta(o.content, false)
+
+	meta, hasMeta, err := objectmeta.GetObjectMeta(o.content, false)
 	if err != nil {
 		return nil, nil, err
 	}
 	pruning.PruneWithOptions(o.content, k.structural, true, structural.UnknownFieldPathOptions{})
 	defaulting.PruneNonNullableNullsWithoutDefaults(o.content, k.structural)
 	defaulting.Default(o.content, k.structural)
-	if !found {
+
+	if !hasMeta {
 		return k, o, nil
 	}
 	o.meta = *meta
@@ -76,7 +83,8 @@ func (o *object) defaultMetadata(k *kindValidator) error {
 		o.meta.Namespace = metav1.NamespaceDefault
 	}
 	if o.meta.Name == "" && o.meta.GenerateName != "" {
-		o.meta.Name = o.meta.GenerateName[:min(len(o.meta.GenerateName), validation.DNS1123LabelMaxLength-len(generatedSuffix))] + generatedSuffix
+		prefixLength := min(len(o.meta.GenerateName), validation.DNS1123LabelMaxLength-len(generatedSuffix))
+		o.meta.Name = o.meta.GenerateName[:prefixLength] + generatedSuffix
 	}
 	return objectmeta.SetObjectMeta(o.content, &o.meta)
 }
@@ -84,7 +92,10 @@ func (o *object) defaultMetadata(k *kindValidator) error {
 // copyIdentityFrom copies the metadata that the API server sets from the stored
 // object. An object from a file lacks it, and update validation requires it.
 func (o *object) copyIdentityFrom(old *object) {
-	o.meta.UID, o.meta.ResourceVersion, o.meta.Generation = old.meta.UID, "1", old.meta.Generation
+	o.meta.UID = old.meta.UID
+	o.meta.ResourceVersion = "1" // an update needs one, whatever its value
+	o.meta.Generation = old.meta.Generation
 	o.meta.CreationTimestamp = old.meta.CreationTimestamp
-	o.meta.DeletionTimestamp, o.meta.DeletionGracePeriodSeconds = old.meta.DeletionTimestamp, old.meta.DeletionGracePeriodSeconds
+	o.meta.DeletionTimestamp = old.meta.DeletionTimestamp
+	o.meta.DeletionGracePeriodSeconds = old.meta.DeletionGracePeriodSeconds
 }

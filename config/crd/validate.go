@@ -29,26 +29,32 @@ func Validate(ctx context.Context, object, old []byte) (field.ErrorList, error) 
 	if old == nil {
 		return k.validateCreate(ctx, updated), nil
 	}
-	before, previous, err := decodeObject(old)
+
+	oldValidator, previous, err := decodeObject(old)
 	if err != nil {
 		return nil, fmt.Errorf("the object before: %w", err)
 	}
-	if before != k {
-		return nil, fmt.Errorf("%s cannot become %s", before.gvk, k.gvk)
+	if oldValidator != k {
+		return nil, fmt.Errorf("%s cannot become %s", oldValidator.gvk, k.gvk)
 	}
 	return k.validateUpdate(ctx, updated, previous), nil
 }
 
+// validateCreate imitates PrepareForCreate and Validate of customResourceStrategy in
+// k8s.io/apiextensions-apiserver v0.37.
 func (k *kindValidator) validateCreate(ctx context.Context, o *object) field.ErrorList {
 	if k.status {
 		delete(o.content, "status")
 	}
+
 	errs := metavalidation.ValidateObjectMeta(&o.meta, k.namespaced, metavalidation.NameIsDNSSubdomain, field.NewPath("metadata"))
 	errs = append(errs, validation.ValidateCustomResource(nil, o.content, k.schema)...)
 	errs = append(errs, listtype.ValidateListSetsAndMaps(nil, k.structural, o.content)...)
 	return append(errs, k.runCELRules(ctx, errs, o.content, nil)...)
 }
 
+// validateUpdate imitates PrepareForUpdate and ValidateUpdate of customResourceStrategy in
+// k8s.io/apiextensions-apiserver v0.37.
 func (k *kindValidator) validateUpdate(ctx context.Context, o, old *object) field.ErrorList {
 	if k.status {
 		o.content["status"] = old.content["status"]
@@ -56,10 +62,14 @@ func (k *kindValidator) validateUpdate(ctx context.Context, o, old *object) fiel
 			delete(o.content, "status")
 		}
 	}
+
+	// Ratcheting accepts an invalid field that the update does not change.
 	correlated := common.NewCorrelatedObject(o.content, old.content, &model.Structural{Structural: k.structural})
 	o.copyIdentityFrom(old)
+
 	errs := metavalidation.ValidateObjectMetaUpdate(&o.meta, &old.meta, field.NewPath("metadata"))
 	errs = append(errs, validation.ValidateCustomResourceUpdate(nil, o.content, old.content, k.schema, validation.WithRatcheting(correlated))...)
+	// Sets and maps are checked only if the old object had no duplicates in them.
 	if len(listtype.ValidateListSetsAndMaps(nil, k.structural, old.content)) == 0 {
 		errs = append(errs, listtype.ValidateListSetsAndMaps(nil, k.structural, o.content)...)
 	}
@@ -75,7 +85,8 @@ func (k *kindValidator) runCELRules(ctx context.Context, errs field.ErrorList, c
 			return field.ErrorList{field.Invalid(nil, nil, rulesSkippedMessage)}
 		}
 	}
-	var before any
+
+	var before any // must be an untyped nil for a creation
 	if old != nil {
 		before = old
 	}

@@ -24,6 +24,7 @@ func Namespace(parent, name string) (string, bool) {
 	if !isValidName(name) || Path(parent) == nil {
 		return "", false
 	}
+
 	owned := parent + "-" + name
 	if parent == Root {
 		owned = prefix + name
@@ -41,6 +42,7 @@ func Path(namespace string) []string {
 	if namespace == Root {
 		return []string{Root}
 	}
+
 	rest, ok := strings.CutPrefix(namespace, prefix)
 	if !ok || len(namespace) > validation.DNS1123LabelMaxLength {
 		return nil
@@ -49,10 +51,12 @@ func Path(namespace string) []string {
 	if names[0] == RootName || slices.ContainsFunc(names, isInvalidName) {
 		return nil
 	}
-	path, at := []string{Root}, strings.TrimSuffix(prefix, "-")
+
+	path := []string{Root}
+	current := strings.TrimSuffix(prefix, "-")
 	for _, name := range names {
-		at += "-" + name
-		path = append(path, at)
+		current += "-" + name
+		path = append(path, current)
 	}
 	return path
 }

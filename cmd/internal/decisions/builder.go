@@ -10,7 +10,7 @@ import (
 type Builder struct {
 	Spec *Spec
 
-	bytes int
+	bytes int // the size of Spec as JSON, so far
 	// The indexes of the stored parts, by their JSON.
 	decisionIndex, labelsIndex map[string]int
 }
@@ -41,9 +41,11 @@ func (b *Builder) Add(d *Decision) bool {
 	if size > MaxDecisionBytes {
 		return b.Skip(d.ID, OverLimit)
 	}
+
 	if b.Spec.Compact != nil {
 		return b.addCompact(owner, split(d), keySize)
 	}
+
 	if !b.reserve(size) {
 		return false
 	}
@@ -51,31 +53,45 @@ func (b *Builder) Add(d *Decision) bool {
 	return true
 }
 
+// addCompact adds a decision in the compact format. size is what the owner's key needs.
 func (b *Builder) addCompact(owner types.UID, p parts, size int) bool {
-	c := b.Spec.Compact
-	decision, labels := encode(p.shared), encode(p.labels)
-	var hasDecision, hasLabels bool
-	p.entry.Decision, hasDecision = b.decisionIndex[decision]
+	compact := b.Spec.Compact
+	entry := p.entry
+
+	// Reuse the parts that are already stored. A new one gets the next index, and needs room.
+	decisionJSON := encode(p.shared)
+	var hasDecision bool
+	entry.Decision, hasDecision = b.decisionIndex[decisionJSON]
 	if !hasDecision {
-		p.entry.Decision, size = len(c.Decisions), size+len(decision)+len(",")
+		entry.Decision = len(compact.Decisions)
+		size += len(decisionJSON) + len(",")
 	}
-	p.entry.Labels, hasLabels = b.labelsIndex[labels]
+
+	labelsJSON := encode(p.labels)
+	var hasLabels bool
+	entry.Labels, hasLabels = b.labelsIndex[labelsJSON]
 	if !hasLabels {
-		p.entry.Labels, size = len(c.Labels), size+len(labels)+len(",")
+		entry.Labels = len(compact.Labels)
+		size += len(labelsJSON) + len(",")
 	}
-	if !b.reserve(size + len(encode(p.entry))) {
+
+	// Store nothing unless everything fits.
+	if !b.reserve(size + len(encode(entry))) {
 		return false
 	}
 	if !hasDecision {
-		b.decisionIndex[decision], c.Decisions = p.entry.Decision, append(c.Decisions, p.shared)
+		b.decisionIndex[decisionJSON] = entry.Decision
+		compact.Decisions = append(compact.Decisions, p.shared)
 	}
 	if !hasLabels {
-		b.labelsIndex[labels], c.Labels = p.entry.Labels, append(c.Labels, p.labels)
+		b.labelsIndex[labelsJSON] = entry.Labels
+		compact.Labels = append(compact.Labels, p.labels)
 	}
-	c.Owners[owner] = append(c.Owners[owner], p.entry)
+	compact.Owners[owner] = append(compact.Owners[owner], entry)
 	return true
 }
 
+// reserve counts size against MaxBytes, and reports whether there was room.
 func (b *Builder) reserve(size int) bool {
 	if b.bytes+size > MaxBytes {
 		return false
@@ -85,11 +101,12 @@ func (b *Builder) reserve(size int) bool {
 }
 
 func encode(value any) string {
-	text, _ := json.Marshal(value) // plain data
+	text, _ := json.Marshal(value) // plain data cannot fail
 	return string(text)
 }
 
 // IsEmpty reports whether the spec says nothing about any sample.
 func (s *Spec) IsEmpty() bool {
-	return len(s.Owners) == 0 && len(s.Skipped) == 0 && (s.Compact == nil || len(s.Compact.Owners) == 0)
+	hasCompact := s.Compact != nil && len(s.Compact.Owners) > 0
+	return len(s.Owners) == 0 && len(s.Skipped) == 0 && !hasCompact
 }

@@ -79,13 +79,23 @@ type parts struct {
 // the shared part.
 func split(d *Decision) parts {
 	owner := d.OwnerReferences[0]
-	p := parts{SharedDecision{Decision: *d}, LabelSet{d.Labels, d.AddLabels}, OwnerEntry{Name: owner.Name}}
-	p.shared.ID, p.shared.Labels, p.shared.AddLabels = "", nil, nil
+	p := parts{
+		shared: SharedDecision{Decision: *d},
+		labels: LabelSet{Labels: d.Labels, AddLabels: d.AddLabels},
+		entry:  OwnerEntry{Name: owner.Name},
+	}
+	p.shared.ID = ""
+	p.shared.Labels = nil
+	p.shared.AddLabels = nil
 	p.shared.OwnerReferences = withFirstOwner(d.OwnerReferences, "", "")
+
 	if len(d.AddSpread) == 0 || d.AddSpread[0].LabelSelector == nil {
 		return p
 	}
-	if smaller := p.withoutSelectors(); equality.Semantic.DeepEqual(smaller.join(owner.UID), p.join(owner.UID)) {
+
+	// Use the smaller form only if it joins to the same decision.
+	smaller := p.withoutSelectors()
+	if equality.Semantic.DeepEqual(smaller.join(owner.UID), p.join(owner.UID)) {
 		return smaller
 	}
 	return p
@@ -97,15 +107,19 @@ func (p parts) withoutSelectors() parts {
 		if key == affinityclass.WorkloadLabel {
 			p.entry.Workload = value
 		} else {
-			p.shared.RevisionLabel, p.entry.Revision = key, value
+			p.shared.RevisionLabel = key
+			p.entry.Revision = value
 		}
 	}
+
 	p.shared.AddSpread = slices.Clone(p.shared.AddSpread)
 	for i := range p.shared.AddSpread {
 		p.shared.AddSpread[i].LabelSelector = nil
 	}
+
 	p.labels.AddLabels = maps.Clone(p.labels.AddLabels)
 	delete(p.labels.AddLabels, affinityclass.WorkloadLabel)
+
 	p.shared.Record = strings.NewReplacer(
 		`"`+p.entry.Workload+`"`, `"`+workloadPlaceholder+`"`,
 		`"`+p.entry.Revision+`"`, `"`+revisionPlaceholder+`"`,
@@ -117,25 +131,31 @@ func (p parts) withoutSelectors() parts {
 func (p parts) join(owner types.UID) *Decision {
 	d := p.shared.Decision
 	d.OwnerReferences = withFirstOwner(d.OwnerReferences, p.entry.Name, owner)
-	d.Labels, d.AddLabels = p.labels.Labels, p.labels.AddLabels
+	d.Labels = p.labels.Labels
+	d.AddLabels = p.labels.AddLabels
 	d.ID, _ = d.digest()
 	if p.entry.Workload == "" {
 		return &d
 	}
+
+	// Undo withoutSelectors.
 	peers := map[string]string{affinityclass.WorkloadLabel: p.entry.Workload}
 	d.AddLabels = labels.Merge(d.AddLabels, peers)
 	if p.shared.RevisionLabel != "" {
 		peers[p.shared.RevisionLabel] = p.entry.Revision
 	}
+
 	d.AddSpread = slices.Clone(d.AddSpread)
 	for i := range d.AddSpread {
 		d.AddSpread[i].LabelSelector = &metav1.LabelSelector{MatchLabels: peers}
 	}
+
 	d.Record = strings.ReplaceAll(d.Record, workloadPlaceholder, p.entry.Workload)
 	d.Record = strings.ReplaceAll(d.Record, revisionPlaceholder, p.entry.Revision)
 	return &d
 }
 
+// withFirstOwner returns a copy of owners in which the first has the given name and UID.
 func withFirstOwner(owners []metav1.OwnerReference, name string, uid types.UID) []metav1.OwnerReference {
 	owners = slices.Clone(owners)
 	owners[0].Name, owners[0].UID = name, uid
@@ -152,7 +172,9 @@ func (c *Compact) expand() (map[types.UID][]*Decision, error) {
 			if !hasDecision || !hasLabels {
 				return nil, fmt.Errorf("spec.compact.owners[%s][%d] refers to a decision or labels that do not exist", owner, i)
 			}
-			owners[owner] = append(owners[owner], parts{c.Decisions[entry.Decision], c.Labels[entry.Labels], entry}.join(owner))
+
+			p := parts{shared: c.Decisions[entry.Decision], labels: c.Labels[entry.Labels], entry: entry}
+			owners[owner] = append(owners[owner], p.join(owner))
 		}
 	}
 	return owners, nil

@@ -27,10 +27,13 @@ func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, polic
 	reviewer := review.New(review.Files(owners), fixedPolicy{policies}, d.Options)
 	request := &review.Request{Namespace: namespace, Pod: s.newPod(), Mode: policy.Deny, Now: time.Now()}
 	request.Devices = func() []string { return s.Devices }
+
+	// Mutate the Pod, and validate the result. The derived labels are only in the patch, so copy them to the Pod.
 	mutation := reviewer.Mutate(ctx, request, d.Labels)
 	labels := maps.Clone(mutation.Pod.Metadata.Labels)
 	for _, op := range mutation.Patch {
-		if value, sets := op.Value.(string); sets && slices.Contains(d.Labels, op.Key) {
+		value, setsValue := op.Value.(string)
+		if setsValue && slices.Contains(d.Labels, op.Key) {
 			labels[op.Key] = value
 		}
 	}
@@ -38,19 +41,28 @@ func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, polic
 	request.Pod.Metadata.Labels = labels
 	verdict := reviewer.Pod(ctx, request)
 
+	// An exemption matters only to a Pod that the server would change or deny.
+	affected := mutation.Injection != nil || !verdict.Admits()
 	switch {
 	case verdict.Reason == review.OwnerUnreadable:
 		return nil, OwnerUnreadable
-	case (mutation.Injection != nil || !verdict.Admits()) && s.mayBeExempt(request, policies):
+	case affected && s.mayBeExempt(request, policies):
 		return nil, Exempt
 	case !verdict.Admits() || verdict.Reason == review.OwnerBroken:
 		return nil, Denied
 	}
+
 	spec := request.Pod.Spec.PodSpec()
 	spec.Tolerations = request.Pod.Spec.Tolerations
-	maps.DeleteFunc(labels, func(key, _ string) bool { return key != affinityclass.WorkloadLabel && !slices.Contains(d.Labels, key) })
+	maps.DeleteFunc(labels, func(key, _ string) bool {
+		setByServer := key == affinityclass.WorkloadLabel || slices.Contains(d.Labels, key)
+		return !setByServer
+	})
 	return &Decision{
-		ID: s.ID, Input: s.input, After: placementOf(&spec), AddLabels: labels,
+		ID:        s.ID,
+		Input:     s.input,
+		After:     placementOf(&spec),
+		AddLabels: labels,
 		AddSpread: request.Pod.Spec.TopologySpreadConstraints[len(s.input.SpreadKeys):],
 		Record:    request.Pod.Metadata.Annotations[affinityclass.InjectedAnnotation],
 	}, ""
@@ -60,6 +72,7 @@ func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, polic
 // account is not known, so any exempt user may be the creator, unless the existing Pod was injected.
 func (s *Sample) mayBeExempt(request *review.Request, policies *policy.Snapshot) bool {
 	creation := affinityclass.Creation{Namespace: request.Namespace, Labels: request.Pod.Metadata.Labels}
+
 	var creators []string
 	if ref := metav1.GetControllerOfNoCopy(&metav1.ObjectMeta{OwnerReferences: s.input.OwnerReferences}); ref != nil {
 		creation.Controller = new(schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind())
@@ -70,7 +83,9 @@ func (s *Sample) mayBeExempt(request *review.Request, policies *policy.Snapshot)
 			creators = append(creators, exemption.Spec().Usernames...)
 		}
 	}
-	for _, creation.Username = range creators {
+
+	for _, creator := range creators {
+		creation.Username = creator
 		if _, exempt := policies.Exempt(creation, request.Now); exempt {
 			return true
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// This file repeats the comparison that the mutating replay policy makes in CEL. test/integration/availability/failstatic checks
-// that the two agree.
+// This file repeats the comparison that the mutating replay policy makes in CEL.
+// test/integration/availability/failstatic checks that the two agree.
 
 // Replays reports whether the policies would find a decision for a new Pod, as built-in admission and
 // other webhooks leave it. The Pod must have an owner, and no nodeName or binary affinity.
@@ -21,17 +21,21 @@ func (s *Spec) Replays(pod *corev1.Pod) bool {
 	})
 }
 
+// matchesMetadata reports whether the Pod has the labels, class and owners for which the decision was made.
 func (d *Decision) matchesMetadata(pod *corev1.Pod) bool {
 	for _, key := range ownLabels {
 		if firstValue(key, pod.Labels) != firstValue(key, d.Labels) {
 			return false
 		}
 	}
+
+	// The Pod may lack an application label that the decision adds.
 	for _, key := range applicationLabels {
 		if firstValue(key, pod.Labels, d.AddLabels) != firstValue(key, d.AddLabels, d.Labels) {
 			return false
 		}
 	}
+
 	return pod.Annotations[policy.ClassAnnotation] == d.Class && equality.Semantic.DeepEqual(pod.OwnerReferences, d.OwnerReferences)
 }
 
@@ -50,30 +54,37 @@ func firstValue(key string, sets ...map[string]string) labelValue {
 	return labelValue{}
 }
 
+// matchesSpec reports whether each placement field of the Pod is as it was before the decision. In a Pod
+// with an injection record, each may instead be as it is after the decision, because a class that was
+// injected into the template is already in some fields.
 func (d *Decision) matchesSpec(pod *corev1.Pod) bool {
-	sides := []Placement{d.Before}
+	accepted := []Placement{d.Before}
 	if _, injected := pod.Annotations[affinityclass.InjectedAnnotation]; injected {
-		sides = append(sides, d.After) // a class that was injected into the template is already in some fields
+		accepted = append(accepted, d.After)
 	}
+
 	placement := placementOf(&pod.Spec)
 	var sameSelector, sameAffinity, sameTolerations bool
-	for _, side := range sides {
-		sameSelector = sameSelector || equality.Semantic.DeepEqual(placement.NodeSelector, side.NodeSelector)
-		sameAffinity = sameAffinity || equality.Semantic.DeepEqual(placement.NodeAffinity, side.NodeAffinity)
-		sameTolerations = sameTolerations || d.matchesTolerations(&pod.Spec, side.Tolerations)
+	for _, candidate := range accepted {
+		sameSelector = sameSelector || equality.Semantic.DeepEqual(placement.NodeSelector, candidate.NodeSelector)
+		sameAffinity = sameAffinity || equality.Semantic.DeepEqual(placement.NodeAffinity, candidate.NodeAffinity)
+		sameTolerations = sameTolerations || d.matchesTolerations(&pod.Spec, candidate.Tolerations)
 	}
+
 	sameSpread := slices.EqualFunc(pod.Spec.TopologySpreadConstraints, d.SpreadKeys, func(c corev1.TopologySpreadConstraint, key string) bool {
 		return c.TopologyKey == key
 	})
 	return sameSelector && sameAffinity && sameTolerations && sameSpread
 }
 
+// matchesTolerations reports whether the Pod has the wanted tolerations, and no others that will remain.
 func (d *Decision) matchesTolerations(spec *corev1.PodSpec, wanted []corev1.Toleration) bool {
 	for _, toleration := range wanted {
 		if !containsToleration(spec.Tolerations, toleration) {
 			return false
 		}
 	}
+
 	for _, toleration := range spec.Tolerations {
 		// After injection, the RuntimeClass plugin drops a toleration that a wider one covers.
 		dropped := spec.RuntimeClassName != nil && slices.ContainsFunc(d.After.Tolerations, func(wider corev1.Toleration) bool {

@@ -60,7 +60,13 @@ type Settings struct {
 
 // SettingsOf returns the Settings of a namespace.
 func SettingsOf(n policy.Namespace) Settings {
-	return Settings{Inject: n.Inject, Tenant: n.Tenant, DefaultClass: n.DefaultClass, Restricted: n.Restricted, AllowedClasses: n.AllowedClasses}
+	return Settings{
+		Inject:         n.Inject,
+		Tenant:         n.Tenant,
+		DefaultClass:   n.DefaultClass,
+		Restricted:     n.Restricted,
+		AllowedClasses: n.AllowedClasses,
+	}
 }
 
 // Decision says how the server would change and admit the Pods that match its Input.
@@ -134,6 +140,7 @@ func List(ctx context.Context, reader client.Reader, namespace string) (map[stri
 	if err := reader.List(ctx, list, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list AffinityReplays: %w", err)
 	}
+
 	specs := map[string]*Spec{}
 	for i := range list.Items {
 		item := &list.Items[i]

@@ -52,9 +52,13 @@ type Sample struct {
 // The sample shares memory with the Pod.
 func NewSample(stored *review.Pod) (*Sample, Reason) {
 	meta := &stored.Metadata
-	record := affinityclass.RecordedInjection(meta.Annotations)
+
+	// Rebuild the Pod as it was before injection.
 	pod := &corev1.Pod{Spec: stored.Spec.PodSpec()}
-	pod.Labels, pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = meta.Labels, stored.Spec.Tolerations, stored.Spec.TopologySpreadConstraints
+	pod.Labels = meta.Labels
+	pod.Spec.Tolerations = stored.Spec.Tolerations
+	pod.Spec.TopologySpreadConstraints = stored.Spec.TopologySpreadConstraints
+	record := affinityclass.RecordedInjection(meta.Annotations)
 	record.Revert(pod)
 
 	_, binary := meta.Annotations[binaryaffinity.Annotation]
@@ -66,25 +70,22 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 		return nil, BinaryAffinity
 	case len(stored.Spec.SchedulingGates) > 0 || meta.Labels[kueueManagedLabel] == "true":
 		return nil, Gated
-	case record != nil && record.Node != "" && affinityclass.PinnedNodes(&pod.Spec) == nil:
+	case record != nil && record.Node != "" && affinityclass.PinnedNodes(&pod.Spec) == nil: // it was created with spec.nodeName
 		return nil, NodeName
 	}
 
 	own := stored.Spec
 	own.TopologySpreadConstraints = pod.Spec.TopologySpreadConstraints
-	mayBeTied := len(own.Claims)+len(own.ResourceClaims) > 0 || own.DomainTie() != ""
-	s := &Sample{Owner: meta.OwnerReferences[0].UID, MayBeTied: mayBeTied, labels: map[string]string{}, injected: record != nil}
+	s := &Sample{
+		Owner:     meta.OwnerReferences[0].UID,
+		MayBeTied: len(own.Claims)+len(own.ResourceClaims) > 0 || own.DomainTie() != "",
+		input:     inputOf(meta, pod),
+		labels:    map[string]string{},
+		injected:  record != nil,
+	}
 	maps.Copy(s.labels, pod.Labels)
 	delete(s.labels, policy.ClassLabel) // it is derived again, because the class may have changed
-	s.input = Input{OwnerReferences: meta.OwnerReferences, Class: meta.Annotations[policy.ClassAnnotation], Labels: map[string]string{}, Before: placementOf(&pod.Spec)}
-	for _, key := range inputLabels {
-		if value, found := pod.Labels[key]; found {
-			s.input.Labels[key] = value
-		}
-	}
-	for _, constraint := range pod.Spec.TopologySpreadConstraints {
-		s.input.SpreadKeys = append(s.input.SpreadKeys, constraint.TopologyKey)
-	}
+
 	s.identify()
 	if s.Size > MaxDecisionBytes {
 		return nil, OverLimit
@@ -92,13 +93,39 @@ func NewSample(stored *review.Pod) (*Sample, Reason) {
 	return s, ""
 }
 
+// inputOf returns the Input for a stored Pod's metadata, and the labels and spec of that Pod without its injection.
+func inputOf(meta *review.Metadata, pod *corev1.Pod) Input {
+	input := Input{
+		OwnerReferences: meta.OwnerReferences,
+		Class:           meta.Annotations[policy.ClassAnnotation],
+		Labels:          map[string]string{},
+		Before:          placementOf(&pod.Spec),
+	}
+	for _, key := range inputLabels {
+		if value, found := pod.Labels[key]; found {
+			input.Labels[key] = value
+		}
+	}
+	for _, constraint := range pod.Spec.TopologySpreadConstraints {
+		input.SpreadKeys = append(input.SpreadKeys, constraint.TopologyKey)
+	}
+	return input
+}
+
 // Sample returns a sample from which the decision can be made again when its Pods are gone. It has only
 // the labels that the decision names. It is assumed to be tied to a domain unless the decision shows otherwise.
 func (d *Decision) Sample() *Sample {
-	s := &Sample{Owner: d.OwnerReferences[0].UID, MayBeTied: true, input: d.Input, labels: map[string]string{}, injected: d.Record != ""}
+	s := &Sample{
+		Owner:     d.OwnerReferences[0].UID,
+		MayBeTied: true,
+		input:     d.Input,
+		labels:    map[string]string{},
+		injected:  d.Record != "",
+	}
+
 	for _, constraint := range d.AddSpread {
 		if constraint.WhenUnsatisfiable == corev1.DoNotSchedule {
-			s.MayBeTied = false
+			s.MayBeTied = false // a Pod that may be tied gets no hard constraint
 		}
 		if constraint.LabelSelector != nil {
 			maps.Copy(s.labels, constraint.LabelSelector.MatchLabels) // for the label of the revision
@@ -106,20 +133,21 @@ func (d *Decision) Sample() *Sample {
 	}
 	delete(s.labels, affinityclass.WorkloadLabel)
 	maps.Copy(s.labels, d.Labels)
+
 	s.identify()
 	return s
 }
 
 // identify sets ID and Size.
 func (s *Sample) identify() {
-	labels, _ := json.Marshal(s.labels) // plain data
+	labels, _ := json.Marshal(s.labels) // plain data cannot fail
 	s.ID, s.Size = s.input.digest()
 	s.Size += len(labels)
 }
 
 // digest returns the ID of the input, and the size of its JSON.
 func (in *Input) digest() (id string, size int) {
-	text, _ := json.Marshal(in) // plain data
+	text, _ := json.Marshal(in) // plain data cannot fail
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8]), len(text)
 }
@@ -135,16 +163,26 @@ func placementOf(spec *corev1.PodSpec) Placement {
 // newPod returns the Pod that the sample's owner would create.
 func (s *Sample) newPod() review.Pod {
 	in := &s.input
-	pod := review.Pod{Metadata: review.Metadata{GenerateName: in.OwnerReferences[0].Name + "-", Labels: s.labels, OwnerReferences: in.OwnerReferences}}
+	pod := review.Pod{Metadata: review.Metadata{
+		GenerateName:    in.OwnerReferences[0].Name + "-",
+		Labels:          s.labels,
+		OwnerReferences: in.OwnerReferences,
+	}}
 	if in.Class != "" {
 		pod.Metadata.Annotations = map[string]string{policy.ClassAnnotation: in.Class}
 	}
-	pod.Spec.Constraints = affinityclass.ConstraintsOf(&corev1.PodSpec{NodeSelector: in.Before.NodeSelector, Affinity: &corev1.Affinity{NodeAffinity: in.Before.NodeAffinity}})
+
+	pod.Spec.Constraints = affinityclass.ConstraintsOf(&corev1.PodSpec{
+		NodeSelector: in.Before.NodeSelector,
+		Affinity:     &corev1.Affinity{NodeAffinity: in.Before.NodeAffinity},
+	})
 	pod.Spec.Tolerations = in.Before.Tolerations
 	for _, key := range in.SpreadKeys {
 		constraint := corev1.TopologySpreadConstraint{TopologyKey: key, WhenUnsatisfiable: corev1.ScheduleAnyway} // MayBeTied covers a hard one
 		pod.Spec.TopologySpreadConstraints = append(pod.Spec.TopologySpreadConstraints, constraint)
 	}
+
+	// Any claim makes injection treat the Pod as tied to a domain.
 	if s.MayBeTied {
 		_ = pod.Spec.Claims.UnmarshalJSON([]byte(`[{"persistentVolumeClaim":{"claimName":"shared"}}]`)) // it never fails
 	}

@@ -102,16 +102,24 @@ type ReservedNodes struct {
 // FromRules returns the settings that the flags of state.Options.AddRules define.
 func FromRules(o *state.Options) Settings {
 	return Settings{
-		TenantSource: o.Tenants, ExcludedNamespaces: o.Scope.Excluded,
-		UnsatisfiableRequire: o.Binary.UnsatisfiableRequire, RefuseWeights: o.Binary.RefuseWeights,
-		Platform:      Platform{LabelKey: o.Scope.PlatformKey, LabelValues: o.Scope.PlatformValues, Mode: o.Scope.PlatformMode, Inject: o.Scope.PlatformInject, AllMode: o.Scope.AllMode},
+		TenantSource:         o.Tenants,
+		ExcludedNamespaces:   o.Scope.Excluded,
+		UnsatisfiableRequire: o.Binary.UnsatisfiableRequire,
+		RefuseWeights:        o.Binary.RefuseWeights,
+		Platform: Platform{
+			LabelKey:    o.Scope.PlatformKey,
+			LabelValues: o.Scope.PlatformValues,
+			Mode:        o.Scope.PlatformMode,
+			Inject:      o.Scope.PlatformInject,
+			AllMode:     o.Scope.AllMode,
+		},
 		ReservedNodes: ReservedNodes{Mode: o.Scope.ReservedNodes},
 	}
 }
 
 // Apply copies the server's rules to o. It skips each rule for whose flag overridden returns true.
 func (s *Settings) Apply(o *state.Options, overridden func(flag string) bool) {
-	for flag, set := range map[string]func(){
+	setters := map[string]func(){
 		"tenant-source":         func() { o.Tenants = s.TenantSource },
 		"platform-label":        func() { o.Scope.PlatformKey, o.Scope.PlatformValues = s.Platform.LabelKey, s.Platform.LabelValues },
 		"platform-mode":         func() { o.Scope.PlatformMode = s.Platform.Mode },
@@ -121,7 +129,8 @@ func (s *Settings) Apply(o *state.Options, overridden func(flag string) bool) {
 		"excluded-namespaces":   func() { o.Scope.Excluded = s.ExcludedNamespaces },
 		"unsatisfiable-require": func() { o.Binary.UnsatisfiableRequire = s.UnsatisfiableRequire },
 		"refuse-weights":        func() { o.Binary.RefuseWeights = s.RefuseWeights },
-	} {
+	}
+	for flag, set := range setters {
 		if !overridden(flag) {
 			set()
 		}
@@ -173,6 +182,7 @@ func Parse(configMap *corev1.ConfigMap) (*Settings, error) {
 	if text == "" {
 		return nil, ErrNotPublished
 	}
+
 	s := &Settings{}
 	err := json.Unmarshal([]byte(text), s)
 	if err == nil {
@@ -193,11 +203,17 @@ func (s *Settings) validate() error {
 	if err := new(policy.Mode).Set(string(s.Platform.Mode)); err != nil {
 		return fmt.Errorf("platform.mode: %w", err)
 	}
-	for field, mode := range map[string]policy.Mode{"platform.allMode": s.Platform.AllMode, "reservedNodes.mode": s.ReservedNodes.Mode} {
-		if err := new(policy.Mode).Set(string(mode)); err != nil && mode != "" {
+
+	optionalModes := map[string]policy.Mode{"platform.allMode": s.Platform.AllMode, "reservedNodes.mode": s.ReservedNodes.Mode}
+	for field, mode := range optionalModes {
+		if mode == "" {
+			continue
+		}
+		if err := new(policy.Mode).Set(string(mode)); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
 		}
 	}
+
 	if s.UnsatisfiableRequire != v1alpha1.Deny && s.UnsatisfiableRequire != v1alpha1.Warn {
 		return fmt.Errorf("unsatisfiableRequire: must be %s or %s", v1alpha1.Deny, v1alpha1.Warn)
 	}
