@@ -10,14 +10,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
-
-func class(name string, selector map[string]string) *v1alpha1.AffinityClass {
-	c := &v1alpha1.AffinityClass{}
-	c.Name = name
-	c.Spec.NodeSelector = selector
-	return c
-}
 
 func compile(t testing.TB, c *v1alpha1.AffinityClass) *affinityclass.Class {
 	t.Helper()
@@ -29,7 +23,7 @@ func compile(t testing.TB, c *v1alpha1.AffinityClass) *affinityclass.Class {
 }
 
 func TestCheck(t *testing.T) {
-	fast := compile(t, class("fast", map[string]string{"zone": "dc1", "disk": "ssd", "empty": ""}))
+	fast := compile(t, objects.Class("fast", map[string]string{"zone": "dc1", "disk": "ssd", "empty": ""}))
 	violation := func(key, want, got, seen string) affinityclass.Violation {
 		return affinityclass.Violation{Class: "fast", Field: "spec.nodeSelector", Key: key, Want: want, Got: got, Seen: seen,
 			Message: "nodeSelector " + key + "=" + want + " is required, " + seen}
@@ -65,7 +59,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestCheck_NoAllocationWhenSatisfied(t *testing.T) {
-	c := compile(t, class("dc1", map[string]string{"zone": "dc1"}))
+	c := compile(t, objects.Class("dc1", map[string]string{"zone": "dc1"}))
 	pod := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}
 	if allocs := testing.AllocsPerRun(100, func() { c.Check(pod) }); allocs != 0 {
 		t.Errorf("got %v allocations, want none", allocs)
@@ -73,7 +67,7 @@ func TestCheck_NoAllocationWhenSatisfied(t *testing.T) {
 }
 
 func TestCompile_RejectsEmptySelector(t *testing.T) {
-	_, err := affinityclass.Compile(class("none", nil))
+	_, err := affinityclass.Compile(objects.Class("none", nil))
 	if !errors.Is(err, affinityclass.ErrNoSelector) {
 		t.Fatalf("got %v, want ErrNoSelector", err)
 	}
@@ -81,7 +75,7 @@ func TestCompile_RejectsEmptySelector(t *testing.T) {
 
 func TestCompile_CopiesInput(t *testing.T) {
 	selector := map[string]string{"zone": "dc1"}
-	c := compile(t, class("dc1", selector))
+	c := compile(t, objects.Class("dc1", selector))
 	selector["zone"] = "dc2"
 	if broken := c.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}); broken != nil {
 		t.Errorf("a change of the API object changed the class: %v", broken)
@@ -89,9 +83,9 @@ func TestCompile_CopiesInput(t *testing.T) {
 }
 
 func TestContradicts(t *testing.T) {
-	dc1 := compile(t, class("dc1", map[string]string{"zone": "dc1"}))
-	dc2 := compile(t, class("dc2", map[string]string{"zone": "dc2"}))
-	ssd := compile(t, class("ssd", map[string]string{"disk": "ssd"}))
+	dc1 := compile(t, objects.Class("dc1", map[string]string{"zone": "dc1"}))
+	dc2 := compile(t, objects.Class("dc2", map[string]string{"zone": "dc2"}))
+	ssd := compile(t, objects.Class("ssd", map[string]string{"disk": "ssd"}))
 	if !dc1.Contradicts(dc2) || !dc2.Contradicts(dc1) {
 		t.Error("two values of one label were not a contradiction")
 	}
@@ -101,7 +95,7 @@ func TestContradicts(t *testing.T) {
 }
 
 func TestAction_DefaultsToDeny(t *testing.T) {
-	if got := compile(t, class("dc1", map[string]string{"zone": "dc1"})).Action(); got != v1alpha1.Deny {
+	if got := compile(t, objects.Class("dc1", map[string]string{"zone": "dc1"})).Action(); got != v1alpha1.Deny {
 		t.Errorf("got %q, want Deny: a class stored without an action must not be the laxer", got)
 	}
 }
@@ -130,7 +124,7 @@ func either(name string, zones ...string) *v1alpha1.AffinityClass {
 }
 
 func TestCheck_ComparesMeaningNotText(t *testing.T) {
-	dc1 := compile(t, class("dc1", map[string]string{"zone": "dc1"}))
+	dc1 := compile(t, objects.Class("dc1", map[string]string{"zone": "dc1"}))
 	dc12 := compile(t, either("dc12", "dc1", "dc2"))
 	tests := []struct {
 		name   string
@@ -175,14 +169,14 @@ func TestCheck_HugeAffinity(t *testing.T) {
 		}
 		terms = append(terms, in(fmt.Sprintf("k%d", i), values...))
 	}
-	if got := compile(t, class("dc1", map[string]string{"zone": "dc1"})).Check(affinity(terms...)); len(got) != 1 {
+	if got := compile(t, objects.Class("dc1", map[string]string{"zone": "dc1"})).Check(affinity(terms...)); len(got) != 1 {
 		t.Fatalf("got %v", got)
 	}
 }
 
 func TestContradicts_WithTerms(t *testing.T) {
 	dc12, dc23, dc34 := compile(t, either("dc12", "dc1", "dc2")), compile(t, either("dc23", "dc2", "dc3")), compile(t, either("dc34", "dc3", "dc4"))
-	dc1 := compile(t, class("dc1", map[string]string{"zone": "dc1"}))
+	dc1 := compile(t, objects.Class("dc1", map[string]string{"zone": "dc1"}))
 	stored := either("dc12-or-none", "dc1", "dc2") // gets an empty term, which the CRD would reject
 	stored.Spec.NodeSelectorTerms = append(stored.Spec.NodeSelectorTerms, v1alpha1.NodeSelectorTerm{})
 	loose := compile(t, stored)
@@ -201,7 +195,7 @@ func TestCheck_StopsAfterBudgetIsExhausted(t *testing.T) {
 	for i := range 16 {
 		selector[fmt.Sprintf("key-%02d", i)] = "v"
 	}
-	c := compile(t, class("dc1", selector))
+	c := compile(t, objects.Class("dc1", selector))
 	// Parsing this many values alone exceeds the budget.
 	values := make([]string, 60_000)
 	for i := range values {

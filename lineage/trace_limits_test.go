@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,8 +22,9 @@ func ownerChain(owners int) string {
 }
 
 func TestTrace_HopLimit(t *testing.T) {
-	if got := formatOutcome(trace(chains.Draw(ownerChain(15)))); !strings.HasPrefix(got, "resolved ") {
-		t.Errorf("16 hops: %s", got)
+	outcome := trace(chains.Draw(ownerChain(15)))
+	if _, resolved := outcome.(lineage.Resolved); !resolved {
+		t.Errorf("16 hops: %s", formatOutcome(outcome))
 	}
 	want := "broken HelmRelease shop/web: " + string(lineage.BrokenBound)
 	if got := formatOutcome(trace(chains.Draw(ownerChain(16)))); got != want {
@@ -116,8 +116,9 @@ func TestTrace_ReadLimit(t *testing.T) {
 			world.Objects = append(world.Objects, more.Objects[2])
 		}
 	}
-	if got := formatOutcome(trace(world)); !strings.HasSuffix(got, string(lineage.BrokenBound)) {
-		t.Errorf("got %q", got)
+	outcome := trace(world)
+	if broken, ok := outcome.(lineage.Broken); !ok || broken.Why != lineage.BrokenBound {
+		t.Errorf("got %q", formatOutcome(outcome))
 	}
 	if reads := len(world.Reads()); reads != 32 {
 		t.Errorf("%d reads, wanted 32", reads)
@@ -135,8 +136,9 @@ func TestTrace_VisitsEachObjectOnce(t *testing.T) {
 		}
 	}
 	world := chains.Draw(append([]string{"Pod shop/p < ConfigMap a0", "ConfigMap a14 @ shop/web", "ConfigMap b14 @ shop/web"}, lines...)...)
-	if got := formatOutcome(trace(world)); !strings.HasPrefix(got, "resolved ") {
-		t.Errorf("got %q", got)
+	outcome := trace(world)
+	if _, resolved := outcome.(lineage.Resolved); !resolved {
+		t.Errorf("got %q", formatOutcome(outcome))
 	}
 	if reads := len(world.Reads()); reads != 30 {
 		t.Errorf("%d reads, wanted 30: one for each object above the Pod", reads)

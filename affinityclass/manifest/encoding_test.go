@@ -61,7 +61,7 @@ func (e *endless) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func TestRead_RefusesLargeObjectEarly(t *testing.T) {
+func TestRead_RejectsLargeObjectEarly(t *testing.T) {
 	word := strings.Repeat("a", 1000)
 	for name, tt := range map[string]struct{ start, repeated string }{
 		"one line":       {"apiVersion: v1\nkind: ConfigMap\ndata: ", word},
@@ -81,7 +81,7 @@ func TestRead_RefusesLargeObjectEarly(t *testing.T) {
 	}
 }
 
-func TestRead_RefusesDenseObject(t *testing.T) {
+func TestRead_RejectsDenseObject(t *testing.T) {
 	text := "apiVersion: v1\nkind: ConfigMap\ndata: [" + strings.Repeat("a,", manifest.MaxObjectBytes/4) + "]\n"
 	if _, err := manifest.Read("f", strings.NewReader(text)); !errors.Is(err, manifest.ErrTooLarge) {
 		t.Errorf("got %v", err)

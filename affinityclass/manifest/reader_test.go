@@ -266,10 +266,11 @@ func TestRead_ErrorPosition(t *testing.T) {
 }
 
 func TestRead_ReturnsObjectsBeforeError(t *testing.T) {
-	broken := iotest.ErrReader(errors.New("disk on fire"))
+	errDisk := errors.New("disk on fire")
+	broken := iotest.ErrReader(errDisk)
 	in := io.MultiReader(strings.NewReader("apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n"), broken)
 	documents, err := manifest.Read("f.yaml", in)
-	if len(documents) != 1 || err == nil || !strings.Contains(err.Error(), "disk on fire") {
+	if len(documents) != 1 || !errors.Is(err, errDisk) {
 		t.Fatalf("%v, %v", summarize(documents), err)
 	}
 }
@@ -409,7 +410,8 @@ func TestRead_RejectsPaginatedList(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := manifest.Read("dump", strings.NewReader(text))
-			if !errors.Is(err, manifest.ErrPage) || !strings.HasPrefix(fmt.Sprint(err), "dump: document ") {
+			located, ok := errors.AsType[*manifest.Error](err)
+			if !ok || located.File != "dump" || !errors.Is(err, manifest.ErrPage) {
 				t.Errorf("got %v", err)
 			}
 			whole := strings.ReplaceAll(text, "abc", `""`)

@@ -11,15 +11,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func class(name, zone string) *v1alpha1.AffinityClass {
-	c := &v1alpha1.AffinityClass{}
-	c.Name = name
-	if zone != "" {
-		c.Spec.NodeSelector = map[string]string{"zone": zone}
+	if zone == "" {
+		return objects.Class(name, nil)
 	}
-	return c
+	return objects.Class(name, map[string]string{"zone": zone})
 }
 
 func TestSnapshot_IsImmutable(t *testing.T) {

@@ -23,13 +23,11 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func class(name, zone string) *v1alpha1.AffinityClass {
-	c := &v1alpha1.AffinityClass{}
-	c.Name = name
-	c.Spec.NodeSelector = map[string]string{"zone": zone}
-	return c
+	return objects.Class(name, map[string]string{"zone": zone})
 }
 
 // reader is a fake client that serves objects from maps with a small delay, and counts the reads.
