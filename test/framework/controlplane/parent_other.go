@@ -9,4 +9,4 @@ import "syscall"
 func diesWithParent(attributes *syscall.SysProcAttr) *syscall.SysProcAttr { return attributes }
 
 // isRunningIn reports whether the process is alive. The directory can be checked only on Linux.
-func livesIn(pid int, _ string) bool { return syscall.Kill(pid, 0) == nil }
+func isRunningIn(pid int, _ string) bool { return syscall.Kill(pid, 0) == nil }
