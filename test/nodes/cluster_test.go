@@ -22,6 +22,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -55,25 +56,18 @@ func connect(t *testing.T) *cluster {
 	}
 	ctrllog.SetLogger(logr.Discard())
 	config, err := clientcmd.BuildConfigFromFlags("", *kubeconfig)
-	must(t, err)
+	objects.Must(t, err)
 	config.QPS = -1
 	c := &cluster{}
 	c.Client, err = client.New(config, client.Options{})
-	must(t, err)
+	objects.Must(t, err)
 	c.root, err = controlplane.Root()
-	must(t, err)
+	objects.Must(t, err)
 	// Helm's own variables could name another cluster.
 	c.env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "HELM_") })
 	c.env = append(c.env, "KUBECONFIG="+*kubeconfig, "KUBECACHEDIR="+t.TempDir(), "HELM_NAMESPACE="+namespace, "INSTALL_NAMESPACE="+namespace,
 		"PATH="+filepath.Join(c.root, "bin")+":"+os.Getenv("PATH"))
 	return c
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // command returns the command for a program of the project, such as bin/helm. It has no context,
@@ -98,7 +92,7 @@ func output(command *exec.Cmd) (string, error) {
 func (c *cluster) run(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	out, err := output(c.command(program, args...))
-	must(t, err)
+	objects.Must(t, err)
 	return out
 }
 
@@ -146,7 +140,7 @@ func waitUntil(t *testing.T, what string, check func() error) {
 func (c *cluster) pods(t *testing.T, namespace string) []corev1.Pod {
 	t.Helper()
 	var list corev1.PodList
-	must(t, c.List(t.Context(), &list, client.InNamespace(namespace)))
+	objects.Must(t, c.List(t.Context(), &list, client.InNamespace(namespace)))
 	return list.Items
 }
 
@@ -165,7 +159,7 @@ func (c *cluster) waitForRollout(t *testing.T) {
 	t.Helper()
 	waitUntil(t, "the rollout is complete", func() error {
 		d := &appsv1.Deployment{}
-		must(t, c.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: release}, d))
+		objects.Must(t, c.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: release}, d))
 		updated := d.Status.ObservedGeneration == d.Generation && d.Status.UpdatedReplicas == replicas
 		pods := c.pods(t, namespace)
 		if !updated || len(pods) != replicas {
@@ -189,10 +183,10 @@ func (c *cluster) pushPrevious(t *testing.T) string {
 	command := c.command("bin/release", append([]string{"push", *repository}, slices.Compact(platforms)...)...)
 	command.Dir = *previous
 	out, err := output(command)
-	must(t, err)
+	objects.Must(t, err)
 	var tag, digest string
 	_, err = fmt.Sscanf(out, release+" %s %s", &tag, &digest)
-	must(t, err)
+	objects.Must(t, err)
 	return imageFlag(*repository+"/"+release, tag, digest)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
@@ -89,7 +90,7 @@ func (c *cluster) changeClusterWideSettings(t *testing.T) {
 func (c *cluster) upgradeWithProfile(t *testing.T, previousImage, image string) {
 	skipClusterWideWithoutOwnCluster(t)
 	values, err := os.ReadFile(filepath.Join(*previous, "charts", release, "values.yaml"))
-	must(t, err)
+	objects.Must(t, err)
 	if !strings.Contains(string(values), "\nreservedNodes:") {
 		t.Skip("NOT RUN: the previous release lacks the values of the profile")
 	}

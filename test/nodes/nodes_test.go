@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 )
 
@@ -147,7 +148,7 @@ func (c *cluster) installedImage(t *testing.T) string {
 	var values struct {
 		Image struct{ Repository, Tag, Digest string }
 	}
-	must(t, json.Unmarshal([]byte(c.run(t, "bin/helm", "get", "values", release, "--output=json")), &values))
+	objects.Must(t, json.Unmarshal([]byte(c.run(t, "bin/helm", "get", "values", release, "--output=json")), &values))
 	return imageFlag(values.Image.Repository, values.Image.Tag, values.Image.Digest)
 }
 
@@ -277,7 +278,7 @@ func (c *cluster) outage(t *testing.T) {
 }
 
 func (c *cluster) checkReplacedByReplay(t *testing.T, original *corev1.Pod) {
-	must(t, c.Delete(t.Context(), original, client.GracePeriodSeconds(0)))
+	objects.Must(t, c.Delete(t.Context(), original, client.GracePeriodSeconds(0)))
 	waitUntil(t, "the workload has a new Pod with its class", func() error {
 		for _, pod := range c.pods(t, original.Namespace) {
 			if pod.UID != original.UID && pod.Spec.NodeSelector[corev1.LabelOSStable] == "linux" {

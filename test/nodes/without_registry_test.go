@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 )
 
@@ -27,7 +28,7 @@ func TestInstall_WithoutRegistry(t *testing.T) {
 		"CLUSTER_DIR="+*clusterDir,
 		"PATH="+strings.Join(path, ":"))
 	_, err := output(install)
-	must(t, err)
+	objects.Must(t, err)
 	c.waitForRollout(t)
 
 	for _, pod := range c.pods(t, namespace) {
@@ -42,11 +43,11 @@ func TestInstall_WithoutRegistry(t *testing.T) {
 // renameContext returns a copy of the cluster's kubeconfig, in which the current context has another name.
 func renameContext(t *testing.T, name string) string {
 	config, err := clientcmd.LoadFromFile(*kubeconfig)
-	must(t, err)
+	objects.Must(t, err)
 	config.Contexts[name] = config.Contexts[config.CurrentContext]
 	config.CurrentContext = name
 
 	file := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, clientcmd.WriteToFile(*config, file))
+	objects.Must(t, clientcmd.WriteToFile(*config, file))
 	return file
 }

@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// refused holds values with an invalid selector key, so the API server rejects the rendered objects.
-var refused = map[string]any{"nodeSelector": map[string]any{"not a key!": "x"}}
+// invalidValues holds values with an invalid selector key, so the API server rejects the rendered objects.
+var invalidValues = map[string]any{"nodeSelector": map[string]any{"not a key!": "x"}}
 
 func TestReleases(t *testing.T) {
 	c := startCluster(t)
@@ -25,7 +25,7 @@ func TestReleases(t *testing.T) {
 		name string
 		run  func(*cluster)
 	}{
-		{"a release is installed with its hook, labelled and uninstalled", (*cluster).testLife},
+		{"a release is installed with its hook, labelled and uninstalled", (*cluster).testLifecycle},
 		{"a rejected upgrade is rolled back, and the condition quotes the error", (*cluster).testRollback},
 		{"a rejected install is retried as often as the spec allows", (*cluster).testInstallFails},
 		{"a release for another cluster, a suspended one and one that waits for another are not deployed", (*cluster).testNotDeployed},
@@ -34,7 +34,7 @@ func TestReleases(t *testing.T) {
 	}
 }
 
-func (c *cluster) testLife() {
+func (c *cluster) testLifecycle() {
 	c.create(&corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "common"},
 		Data:       map[string]string{"values.yaml": "replicas: 7\nnodeSelector: {kubernetes.io/hostname: node}"},
@@ -92,7 +92,7 @@ func (c *cluster) testRollback() {
 	release.Spec.Upgrade = &v2.Upgrade{DisableHooks: true, Remediation: &v2.UpgradeRemediation{Retries: 1}}
 	c.create(release)
 	c.observed("back")
-	c.change("back", func(r *v2.HelmRelease) { r.Spec.Values = asJSON(refused) })
+	c.change("back", func(r *v2.HelmRelease) { r.Spec.Values = asJSON(invalidValues) })
 	failed := c.observed("back")
 	if got := ready(failed); got.Status != metav1.ConditionFalse || got.Reason != v2.RollbackSucceededReason {
 		c.t.Errorf("Ready: %+v", got)
@@ -118,7 +118,7 @@ func (c *cluster) testRollback() {
 }
 
 func (c *cluster) testInstallFails() {
-	release := newRelease("never", refused)
+	release := newRelease("never", invalidValues)
 	release.Spec.Install = &v2.Install{Remediation: &v2.InstallRemediation{Retries: 1}}
 	c.create(release)
 	failed := c.observed("never")

@@ -82,11 +82,11 @@ func (a *attempt) afterRemediation() (reconcile.Result, error) {
 	if remediation != nil && remediation.RetriesExhausted(a.release) && !remediation.IsUninstallAfterUpgrade() {
 		return a.stop()
 	}
-	return a.again()
+	return a.scheduleRetry()
 }
 
-// again schedules the next attempt, after the strategy's retry interval or with error backoff.
-func (a *attempt) again() (reconcile.Result, error) {
+// scheduleRetry schedules the next attempt, after the strategy's retry interval or with error backoff.
+func (a *attempt) scheduleRetry() (reconcile.Result, error) {
 	if retry := a.release.GetActiveRetry(false); retry != nil {
 		mark(a.release, meta.ReconcilingCondition, yes(meta.ProgressingWithRetryReason, "retrying after "+retry.GetRetryInterval().String()))
 		return reconcile.Result{RequeueAfter: retry.GetRetryInterval()}, nil

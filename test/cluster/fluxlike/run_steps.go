@@ -35,7 +35,7 @@ func (a *attempt) run(ctx context.Context) (reconcile.Result, error) {
 		case next == stepStop:
 			return a.stop()
 		case next.releases() && released:
-			return a.again()
+			return a.scheduleRetry()
 		}
 		if err := a.do(ctx, next, revisions); err != nil {
 			return reconcile.Result{}, err

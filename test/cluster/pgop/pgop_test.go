@@ -21,15 +21,15 @@ func TestDatabases(t *testing.T) {
 		name string
 		run  func(*cluster)
 	}{
-		{"Pods follow the placement, are recreated when lost and move when it changes", (*cluster).testLife},
-		{"a denied instance is reported and created once it is allowed", (*cluster).testRefused},
-		{"a denied Job is created once its placement is fixed", (*cluster).testRefusedJob},
+		{"Pods follow the placement, are recreated when lost and move when it changes", (*cluster).testLifecycle},
+		{"a denied instance is reported and created once it is allowed", (*cluster).testDeniedInstance},
+		{"a denied Job is created once its placement is fixed", (*cluster).testDeniedJob},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(&cluster{t: t, Client: c.Client}) })
 	}
 }
 
-func (c *cluster) testLife() {
+func (c *cluster) testLifecycle() {
 	db := c.createCluster("db", "a", 2)
 	c.untilPhase(db, phaseHealthy)
 	for _, name := range []string{"db-1", "db-2"} {
@@ -81,7 +81,7 @@ func (c *cluster) runsOn(name, node string) bool {
 	return err == nil && pod.Spec.NodeName == node && isReady(pod)
 }
 
-func (c *cluster) testRefused() {
+func (c *cluster) testDeniedInstance() {
 	quota := &corev1.ResourceQuota{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "two"},
 		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("2")}},
@@ -117,7 +117,7 @@ func (c *cluster) warned(ctx context.Context, db client.Object, text string) boo
 }
 
 // The second placement leaves the Job's Pod pending. The operator must replace that Job.
-func (c *cluster) testRefusedJob() {
+func (c *cluster) testDeniedJob() {
 	db := c.createCluster("odd", "not a value!", 1)
 	c.untilPhase(db, phaseRefused)
 	c.change(db, func() { _ = unstructured.SetNestedMap(db.Object, onNode("nowhere"), "spec", "affinity") })

@@ -71,10 +71,10 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		now.Phase, now.PhaseReason = phaseRefused, err.Error()
 		r.events.Eventf(cluster, nil, corev1.EventTypeWarning, "FailedCreate", "Create", "%s", err.Error())
 	}
-	return reconcile.Result{}, errors.Join(err, r.tell(ctx, cluster, now))
+	return reconcile.Result{}, errors.Join(err, r.writeStatus(ctx, cluster, now))
 }
 
-func (r *reconciler) tell(ctx context.Context, cluster *unstructured.Unstructured, now status) error {
+func (r *reconciler) writeStatus(ctx context.Context, cluster *unstructured.Unstructured, now status) error {
 	before := cluster.DeepCopy()
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&now)
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // This file defines the nodes, namespaces and Pods of the grid in grid_test.go. A change here needs a new
@@ -119,7 +121,7 @@ func gridPods(t *testing.T) (pods []gridPod) {
 	for _, template := range surveyTemplates(t) {
 		isDaemonSet := template.Kind == "DaemonSet"
 		key, err := json.Marshal([]any{isDaemonSet, template.Spec})
-		must(t, err)
+		objects.Must(t, err)
 		if !slices.Contains(seen, string(key)) {
 			seen = append(seen, string(key))
 			pods = append(pods, gridPod{name: template.Name + " of chart " + template.Chart, spec: &template.Spec, daemonSet: isDaemonSet})
@@ -139,7 +141,7 @@ type surveyTemplate struct {
 func surveyTemplates(t *testing.T) (survey []surveyTemplate) {
 	t.Helper()
 	text, err := os.ReadFile("../../testdata/survey.json")
-	must(t, errors.Join(err, json.Unmarshal(text, &survey)))
+	objects.Must(t, errors.Join(err, json.Unmarshal(text, &survey)))
 	if len(survey) != 49 {
 		t.Fatalf("read %d templates, want 49", len(survey))
 	}
@@ -157,13 +159,6 @@ func surveyTemplates(t *testing.T) (survey []surveyTemplate) {
 func decode[T any](t *testing.T, text string) *T {
 	t.Helper()
 	object := new(T)
-	must(t, yaml.UnmarshalStrict([]byte(text), object))
+	objects.Must(t, yaml.UnmarshalStrict([]byte(text), object))
 	return object
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -76,13 +77,13 @@ func writeRecording(t *testing.T, rows []*gridRow, pods []gridPod) {
 		}
 		text.WriteString("\n")
 	}
-	must(t, os.WriteFile(recording, []byte(text.String()), 0o600))
+	objects.Must(t, os.WriteFile(recording, []byte(text.String()), 0o600))
 }
 
 func readRecording(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile(recording)
-	must(t, err)
+	objects.Must(t, err)
 
 	rows := map[string][]string{}
 	for line := range strings.Lines(string(text)) {
@@ -106,7 +107,7 @@ type gridRow struct {
 func gridRows(t *testing.T) (rows []*gridRow) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/classes.yaml")
-	must(t, err)
+	objects.Must(t, err)
 	classes := decode[v1alpha1.AffinityClassList](t, string(text)).Items
 
 	for _, defaultClass := range gridDefaults {
@@ -212,8 +213,8 @@ func (r *gridRow) admit(t *testing.T, p gridPod, node string) *corev1.PodSpec {
 
 	req := &review.Request{Namespace: r.namespace, Mode: r.mode}
 	text, err := json.Marshal(sent)
-	must(t, err)
-	must(t, json.Unmarshal(text, &req.Pod))
+	objects.Must(t, err)
+	objects.Must(t, json.Unmarshal(text, &req.Pod))
 	if needsDevice(p.spec) {
 		req.Devices = func() []string { return []string{device} }
 	}

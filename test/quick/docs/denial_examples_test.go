@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness/chains"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -37,11 +38,11 @@ func (p fakePolicies) Live(context.Context, string, []string) (*policy.Snapshot,
 }
 
 func exampleClasses() *policy.Snapshot {
-	dc1, dc2, empty := &v1alpha1.AffinityClass{}, &v1alpha1.AffinityClass{}, &v1alpha1.AffinityClass{}
-	dc1.Name, dc1.Spec.NodeSelector = "dc1", map[string]string{zone: "dc1"}
-	dc2.Name, dc2.Spec.NodeSelector = "dc2", map[string]string{zone: "dc2"}
-	empty.Name = "empty"
-	return policy.New(dc1, dc2, empty)
+	return policy.New(
+		objects.Class("dc1", map[string]string{zone: "dc1"}),
+		objects.Class("dc2", map[string]string{zone: "dc2"}),
+		objects.Class("empty", nil),
+	)
 }
 
 // podDenial describes a cluster in which a Pod of a release is denied.
@@ -146,8 +147,7 @@ func otherDenials() map[review.Reason]func() review.Verdict {
 			return tenantReviewer().Pod(context.Background(), request)
 		},
 		review.ClassReserved: func() review.Verdict {
-			gpu := &v1alpha1.AffinityClass{}
-			gpu.Name, gpu.Spec.NodeSelector = "gpu", map[string]string{"gpu": "true"}
+			gpu := objects.Class("gpu", map[string]string{"gpu": "true"})
 			gpu.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
 			request := &review.Request{Namespace: "shop"}
 			request.Pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // standIn replaces every program that install.sh calls. It records the call, and answers from the
@@ -41,7 +43,7 @@ func runInstall(t *testing.T, env []string, args ...string) installRun {
 	root := t.TempDir()
 	for _, name := range []string{"install.sh", "common.sh"} {
 		text, err := os.ReadFile(toolPath(t, name))
-		must(t, err)
+		objects.Must(t, err)
 		writeExecutable(t, filepath.Join(root, "test", "tools", name), string(text))
 	}
 	bin := filepath.Join(root, "bin")
@@ -55,7 +57,7 @@ func runInstall(t *testing.T, env []string, args ...string) installRun {
 	output, runErr := command.CombinedOutput()
 
 	calls, err := os.ReadFile(callsFile)
-	must(t, err)
+	objects.Must(t, err)
 	return installRun{calls: strings.Split(strings.TrimSpace(string(calls)), "\n"), output: string(output), err: runErr}
 }
 

@@ -7,25 +7,19 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // toolPath returns the path of a script in test/tools.
 func toolPath(t *testing.T, name string) string {
 	t.Helper()
 	root, err := controlplane.Root()
-	must(t, err)
+	objects.Must(t, err)
 	return filepath.Join(root, "test", "tools", name)
 }
 
 func writeExecutable(t *testing.T, path, text string) {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(path), 0o755))
-	must(t, os.WriteFile(path, []byte(text), 0o755))
+	objects.Must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	objects.Must(t, os.WriteFile(path, []byte(text), 0o755))
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func TestWorkflowTargets(t *testing.T) {
@@ -22,7 +24,7 @@ func TestWorkflowTargets(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "workflow.yml")
-			must(t, os.WriteFile(file, []byte(tt.workflow), 0o644))
+			objects.Must(t, os.WriteFile(file, []byte(tt.workflow), 0o644))
 
 			out, err := exec.CommandContext(t.Context(), toolPath(t, "workflow-targets.sh"), file).CombinedOutput()
 

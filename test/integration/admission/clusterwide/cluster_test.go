@@ -23,6 +23,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -35,9 +36,9 @@ func init() { ctrllog.SetLogger(logr.Discard()) }
 func start(t *testing.T, values ...string) cluster {
 	t.Helper()
 	installed, err := platform.Install(t.Context(), controlplane.ForTest(t, controlplane.Options{}), platform.Options{Values: values})
-	must(t, err)
+	objects.Must(t, err)
 	c := cluster{installed}
-	must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("general", "general"), node("spare", "spare"), node("gpu", "gpu")}))
+	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("general", "general"), node("spare", "spare"), node("gpu", "gpu")}))
 	c.expect(t, 0, "created", "", "kubectl apply -f testdata/policy.yaml")
 	return c
 }
@@ -50,19 +51,12 @@ func node(name, pool string) controlplane.NodeSpec {
 	return spec
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // run runs kubectl or affinityctl as an administrator. It returns the exit code, and all output on one line.
 func (c cluster) run(t *testing.T, stdin, line string) (int, string) {
 	t.Helper()
 	words := strings.Fields(line)
 	path, err := controlplane.Binary(words[0])
-	must(t, err)
+	objects.Must(t, err)
 	command := exec.CommandContext(t.Context(), path, words[1:]...)
 	command.Env, command.Stdin = []string{"HOME=" + c.ControlPlane.Dir(), "KUBECONFIG=" + c.ControlPlane.Kubeconfig()}, strings.NewReader("---\n"+stdin)
 	out, err := command.CombinedOutput()
@@ -99,21 +93,21 @@ func (c cluster) checkCommand(t *testing.T, flags string) string {
 	t.Helper()
 	_, exported := c.run(t, "", "kubectl get affinityclasses,namespaces,nodes -o json")
 	file := filepath.Join(t.TempDir(), "cluster.json")
-	must(t, os.WriteFile(file, []byte(exported), 0o600))
+	objects.Must(t, os.WriteFile(file, []byte(exported), 0o600))
 	return "affinityctl check -f - --classes " + file + " --reserved-nodes=deny " + flags
 }
 
 // createNamespace creates a Namespace with the given YAML in its metadata, and its ServiceAccount.
 func (c cluster) createNamespace(t *testing.T, name, metadata string) {
 	t.Helper()
-	must(t, c.Client.Create(t.Context(), decode[corev1.Namespace](t, namespace(name, metadata))))
-	must(t, client.IgnoreAlreadyExists(c.Client.Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: "default"}})))
+	objects.Must(t, c.Client.Create(t.Context(), decode[corev1.Namespace](t, namespace(name, metadata))))
+	objects.Must(t, client.IgnoreAlreadyExists(c.Client.Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: "default"}})))
 }
 
 func decode[T any](t *testing.T, text string) *T {
 	t.Helper()
 	object := new(T)
-	must(t, yaml.UnmarshalStrict([]byte(text), object))
+	objects.Must(t, yaml.UnmarshalStrict([]byte(text), object))
 	return object
 }
 
@@ -146,7 +140,7 @@ func (c cluster) awaitNodes(t *testing.T, namespace, name string, want ...string
 	t.Helper()
 	harness.Eventually(t, func() error {
 		var pods corev1.PodList
-		must(t, c.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": name}))
+		objects.Must(t, c.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": name}))
 		var got []string
 		for i := range pods.Items {
 			got = append(got, pods.Items[i].Spec.NodeName)
@@ -162,11 +156,11 @@ func (c cluster) awaitNodes(t *testing.T, namespace, name string, want ...string
 // checkOutage stops the server, and checks that the cluster does not depend on it. The namespace system must
 // have the node agent "agent".
 func (c cluster) checkOutage(t *testing.T) {
-	must(t, c.ControlPlane.Terminate(platform.Server))
+	objects.Must(t, c.ControlPlane.Terminate(platform.Server))
 	c.createNamespace(t, "late", "")
 	c.expect(t, 0, "created", workload("Deployment", "late", "plain", "nodeSelector: {pool: spare}"), create)
 	c.awaitNodes(t, "late", "plain", "spare")
-	must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("new", "gpu")}))
+	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("new", "gpu")}))
 	c.awaitNodes(t, "system", "agent", "general", "gpu", "new", "spare")
 	for _, spec := range []string{toleratesGPU, toleratesAll, "nodeName: gpu"} {
 		c.expect(t, 1, "failed calling webhook .reserved-nodes-closed", pod("late", "p", spec), dryRun)
@@ -179,7 +173,7 @@ func (c cluster) checkOutage(t *testing.T) {
 		HostPath    bool
 	}
 	text, err := os.ReadFile("../../../testdata/survey.json")
-	must(t, errors.Join(err, json.Unmarshal(text, &survey)))
+	objects.Must(t, errors.Join(err, json.Unmarshal(text, &survey)))
 	if len(survey) != 49 {
 		t.Fatalf("read %d templates, want 49", len(survey))
 	}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -61,7 +62,7 @@ func TestDefaultClass_InEveryNamespace(t *testing.T) {
 			name := fmt.Sprint("new-", i)
 			c.createNamespace(t, name, "")
 			first := decode[corev1.Pod](t, pod(name, "first", ""))
-			must(t, c.Client.Create(t.Context(), first))
+			objects.Must(t, c.Client.Create(t.Context(), first))
 			if got := first.Spec.NodeSelector["pool"]; got != "general" {
 				t.Errorf("the first Pod of %s selects the pool %q, want general", name, got)
 			}
@@ -144,7 +145,7 @@ func TestDefaultClass_InDenyModeWithFailStatic(t *testing.T) {
 	c.expect(t, 0, "^pool=<spare>", pod("system", "p", "nodeSelector: {pool: spare}"), selector)
 	fpga := node("fpga", "fpga")
 	fpga.Capacity = corev1.ResourceList{device: resource.MustParse("2")}
-	must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{fpga}))
+	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{fpga}))
 	c.expect(t, 0, "created", withDevice(workload("Deployment", "system", "render", "")), create)
 	c.expect(t, 0, "created", volumeOnSpare("system")+workload("Deployment", "system", "ledger", mountsLedger), create)
 	c.awaitNodes(t, "system", "render", "fpga")
@@ -158,13 +159,13 @@ func TestDefaultClass_InDenyModeWithFailStatic(t *testing.T) {
 	}
 	c.expect(t, 0, "", "", "affinityctl adopt fenced --apply")
 
-	must(t, c.ControlPlane.Terminate(platform.Server))
+	objects.Must(t, c.ControlPlane.Terminate(platform.Server))
 	c.expect(t, 0, "scaled", "", "kubectl scale -n system deployment/web --replicas=3")
 	c.awaitNodes(t, "system", "web", "general", "general", "general")
 	c.expect(t, 0, "scaled", "", "kubectl scale -n system deployment/render deployment/ledger --replicas=2")
 	c.awaitNodes(t, "system", "render", "fpga", "fpga")
 	c.awaitNodes(t, "system", "ledger", "spare", "spare")
-	must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("new", "gpu")}))
+	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("new", "gpu")}))
 	c.awaitNodes(t, "system", "agent", "fpga", "general", "gpu", "new", "spare")
 
 	// Only the DaemonSet controller creates a node agent, and the enforce label governs those too.

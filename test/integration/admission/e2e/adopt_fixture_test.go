@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // adoptedKinds are the workload kinds that the adoption tests cycle through.
@@ -65,7 +66,7 @@ func newAdoptionFixture(t *testing.T, ns string) *adoptionFixture {
 	for i := range 20 {
 		p := adoptedWorkload{ns, adoptedKinds[i%len(adoptedKinds)], fmt.Sprintf("app-%02d", i), i%2 == 0}
 		r := release{ns, p.name, ""}.object()
-		must(t, unstructured.SetNestedField(r.Object, "dc1", "spec", "values", "affinityClass"))
+		objects.Must(t, unstructured.SetNestedField(r.Object, "dc1", "spec", "values", "affinityClass"))
 		create(t, r, p.object())
 		t.Cleanup(func() { remove(t, p.object()) }) // A denied workload would keep retrying during the other tests.
 		s.workloads = append(s.workloads, p)
@@ -121,7 +122,7 @@ func (s *adoptionFixture) adopt(t *testing.T, flags ...string) (*adoptReport, in
 func (s *adoptionFixture) pods(t *testing.T) []corev1.Pod {
 	t.Helper()
 	list := &corev1.PodList{}
-	must(t, env.Client.List(t.Context(), list, client.InNamespace(s.ns)))
+	objects.Must(t, env.Client.List(t.Context(), list, client.InNamespace(s.ns)))
 	return list.Items
 }
 
@@ -145,7 +146,7 @@ func (s *adoptionFixture) checkScheduled(t *testing.T, wanted func(adoptedWorklo
 // recreatePods deletes every Pod. Controllers replace theirs, and the test recreates the bare Pods.
 func (s *adoptionFixture) recreatePods(t *testing.T) {
 	t.Helper()
-	must(t, env.Client.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace(s.ns), client.GracePeriodSeconds(0)))
+	objects.Must(t, env.Client.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace(s.ns), client.GracePeriodSeconds(0)))
 	for _, p := range s.workloads {
 		if p.kind != "Pod" {
 			continue

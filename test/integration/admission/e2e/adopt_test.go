@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -43,12 +44,12 @@ func TestAdopt_AdoptedAfterOutage(t *testing.T) {
 	if _, output, err := kubectl(t, "", "delete", "validatingwebhookconfiguration,mutatingwebhookconfiguration", "affinity-webhook"); err != nil {
 		t.Fatal(err, output)
 	}
-	must(t, cp.Kill(platform.Server))
+	objects.Must(t, cp.Kill(platform.Server))
 	s := newAdoptionFixture(t, "adopted-late")
 	setMode(t, s.ns, string(policy.Audit))
 	time.Sleep(outageDuration())
-	must(t, cp.Restart(t.Context(), platform.Server))
-	must(t, env.Webhooks(t.Context(), env.URL))
+	objects.Must(t, cp.Restart(t.Context(), platform.Server))
+	objects.Must(t, env.Webhooks(t.Context(), env.URL))
 	s.awaitDerived(t, "after the webhooks were restored")
 	s.checkPrediction(t)
 }
@@ -58,9 +59,9 @@ func TestAdopt_AdoptedAfterOutage(t *testing.T) {
 func TestAdopt_AdoptedDuringLeaderFailover(t *testing.T) {
 	other := *env
 	process, err := other.Process("other", platform.Options{})
-	must(t, err)
-	must(t, cp.Run(t.Context(), process))
-	must(t, env.Webhooks(t.Context(), other.URL))
+	objects.Must(t, err)
+	objects.Must(t, cp.Run(t.Context(), process))
+	objects.Must(t, env.Webhooks(t.Context(), other.URL))
 	s := newAdoptionFixture(t, "adopted-amid")
 	setMode(t, s.ns, string(policy.Audit))
 	harness.Eventually(t, func() error {
@@ -69,12 +70,12 @@ func TestAdopt_AdoptedDuringLeaderFailover(t *testing.T) {
 		}
 		return nil
 	})
-	must(t, cp.Kill(platform.Server))
+	objects.Must(t, cp.Kill(platform.Server))
 	t.Logf("%d of %d releases were derived when the leader was killed", s.countDerived(t), len(s.workloads))
 	s.awaitDerived(t, "after the leader was killed")
-	must(t, cp.Restart(t.Context(), platform.Server))
-	must(t, env.Webhooks(t.Context(), env.URL))
-	must(t, cp.Terminate("other"))
+	objects.Must(t, cp.Restart(t.Context(), platform.Server))
+	objects.Must(t, env.Webhooks(t.Context(), env.URL))
+	objects.Must(t, cp.Terminate("other"))
 	s.checkPrediction(t)
 }
 
@@ -83,7 +84,7 @@ func (s *adoptionFixture) countDerived(t *testing.T) (count int) {
 	t.Helper()
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(release{}.object().GroupVersionKind())
-	must(t, env.Client.List(t.Context(), list, client.InNamespace(s.ns)))
+	objects.Must(t, env.Client.List(t.Context(), list, client.InNamespace(s.ns)))
 	for i := range list.Items {
 		if list.Items[i].GetLabels()[policy.ClassLabel] == "dc1" {
 			count++

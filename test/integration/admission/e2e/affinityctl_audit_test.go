@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // auditReport is the JSON output of affinityctl audit.
@@ -57,7 +58,7 @@ func readerKubeconfig(t *testing.T) string {
 // message, and the Pods whose node has left the class. It needs only get and list permissions.
 func TestAffinityctlAudit_MatchesAdmission(t *testing.T) {
 	ns := createNamespace(t, "ctl-audit", map[string]string{enforce: "warn"})
-	must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{{Name: "audited", Labels: map[string]string{zone: "dc-audit"}}}))
+	objects.Must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{{Name: "audited", Labels: map[string]string{zone: "dc-audit"}}}))
 	createClasses(t, zoneClass("dc-audit"))
 	create(t, deploy(t, release{ns, "good", "dc-audit"}).inZone("dc-audit").deployment(1), deploy(t, release{ns, "bad", "dc-audit"}).deployment(1))
 	pods := awaitScheduledPods(t, ns, 2)
@@ -147,14 +148,14 @@ func setNodeZone(t *testing.T, node, zoneName string) {
 	t.Helper()
 	object := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}
 	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}}}`, zone, zoneName)
-	must(t, env.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
+	objects.Must(t, env.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
 }
 
 func setMode(t *testing.T, ns, mode string) {
 	t.Helper()
 	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}}
 	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}}}`, enforce, mode)
-	must(t, env.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
+	objects.Must(t, env.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
 }
 
 // affinityctl why explains a pending Pod. A user without read permissions gets the RBAC error
@@ -171,7 +172,7 @@ func TestAffinityctlWhy_PendingPodAndMissingPermissions(t *testing.T) {
 		t.Errorf("exit %d\n%s%s", code, out, output)
 	}
 	nobody, err := env.Kubeconfig("nobody", "nobody", "system:authenticated")
-	must(t, err)
+	objects.Must(t, err)
 	for _, args := range [][]string{{"why", "pod/waits"}, {"audit"}, {"lineage", "pod/waits"}, {"nodes"}} {
 		out, output, code := affinityctl(t, nobody, append(args, "-n", ns)...)
 		if code != 4 || out != "" || !strings.Contains(output, `User "nobody" cannot `) {

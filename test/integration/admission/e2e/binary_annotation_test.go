@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 const binaryPath = "metadata.annotations[affinity.cozystack.io/binary]"
@@ -67,7 +68,7 @@ func TestBinaryAnnotation_MalformedValuesAreRejectedWithPath(t *testing.T) {
 			count++
 			e.expectRejected(t, "create", env.Client.Create(t.Context(), podWithBinaryAffinity(ns, "new", e.text())))
 			patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{binaryaffinity.Annotation: e.text()}}})
-			must(t, err)
+			objects.Must(t, err)
 			e.expectRejected(t, "update", env.Client.Patch(t.Context(), stored.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))
 		}
 		t.Logf("%d values in mode %s", count, mode)

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // testbed is three nodes reserved for one test, and an ungoverned namespace. The webhook denies
@@ -33,7 +34,7 @@ func newTestbed(t *testing.T, name string, tainted ...string) testbed {
 		if slices.Contains(tainted, node) {
 			spec.Taints = []corev1.Taint{{Key: "example.org/soft", Effect: corev1.TaintEffectPreferNoSchedule}}
 		}
-		must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{spec}))
+		objects.Must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{spec}))
 		t.Cleanup(func() { remove(t, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}) })
 	}
 	return s
@@ -68,13 +69,13 @@ func (s testbed) pod(t *testing.T, p testPod) *corev1.Pod {
 func translateAffinity(t *testing.T, pod *corev1.Pod) *corev1.Pod {
 	t.Helper()
 	patch, err := jsonpatch.DecodePatch(post(t, env.URL+"/mutate-pod", reviewOf(t, pod)).Patch)
-	must(t, err)
+	objects.Must(t, err)
 	text, err := json.Marshal(pod)
-	must(t, err)
+	objects.Must(t, err)
 	text, err = patch.Apply(text)
-	must(t, err)
+	objects.Must(t, err)
 	out := &corev1.Pod{}
-	must(t, json.Unmarshal(text, out))
+	objects.Must(t, json.Unmarshal(text, out))
 	return out
 }
 

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/discovery"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func TestDenial_ForbiddenOwnerKindUntilGranted(t *testing.T) {
@@ -24,7 +25,7 @@ func TestDenial_ForbiddenOwnerKindUntilGranted(t *testing.T) {
 	expectDenied(t, pod, ownerDenial(403, "Pod codes-kind/part: its owner's kind Widget.example.org may not be read by the affinity webhook; "+
 		"as an admin, add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"))
 	file := filepath.Join(t.TempDir(), "pod.json")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"part",
+	objects.Must(t, os.WriteFile(file, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"part",
 "ownerReferences":[{"apiVersion":"example.org/v1","kind":"Widget","name":"thing","uid":%q}]}}`, widget.GetUID()), 0o600))
 	predicted := func(want int) {
 		t.Helper()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -77,16 +78,16 @@ func TestDenial_ClassReadForbidden(t *testing.T) {
 func revokeClassReads(t *testing.T, name string) {
 	t.Helper()
 	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	must(t, env.Client.Get(t.Context(), client.ObjectKeyFromObject(role), role))
+	objects.Must(t, env.Client.Get(t.Context(), client.ObjectKeyFromObject(role), role))
 	whole := role.DeepCopy().Rules
 	for i := range role.Rules {
 		if rule := &role.Rules[i]; slices.Contains(rule.Resources, "affinityclasses") {
 			rule.Verbs = slices.DeleteFunc(rule.Verbs, func(verb string) bool { return verb == "get" || verb == "list" })
 		}
 	}
-	must(t, env.Client.Update(t.Context(), role))
+	objects.Must(t, env.Client.Update(t.Context(), role))
 	t.Cleanup(func() {
 		role.Rules = whole
-		must(t, env.Client.Update(context.WithoutCancel(t.Context()), role))
+		objects.Must(t, env.Client.Update(context.WithoutCancel(t.Context()), role))
 	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 const weightedDeployment = `apiVersion: apps/v1
@@ -41,10 +42,10 @@ func TestAffinityctlBinary_FindsAndConvertsWeights(t *testing.T) {
 	applied(weightedDeployment)
 	applied(`{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"RoleBinding","metadata":{"name":"find"},"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"view"},"subjects":[{"kind":"User","name":"finder","apiGroup":"rbac.authorization.k8s.io"}]}`)
 	viewer, err := env.Kubeconfig("finder", "finder", "system:authenticated")
-	must(t, err)
+	objects.Must(t, err)
 	awaitFoundKinds(t, viewer, ns, 1, "Deployment", "Pod", "ReplicaSet")
 	file := filepath.Join(t.TempDir(), "web.yaml")
-	must(t, os.WriteFile(file, []byte(weightedDeployment), 0o600))
+	objects.Must(t, os.WriteFile(file, []byte(weightedDeployment), 0o600))
 	if out, output, code := affinityctl(t, viewer, "binary", "find", "-A"); code != 4 || out != "" || !strings.Contains(output, `User "finder" cannot list resource "pods"`) {
 		t.Errorf("binary find -A as a viewer of one namespace: exit code %d\n%s%s", code, out, output)
 	}
@@ -86,7 +87,7 @@ func awaitFoundKinds(t *testing.T, kubeconfig, ns string, code int, kinds ...str
 func runBinaryConvert(t *testing.T, file string) (stdout, stderr string) {
 	t.Helper()
 	path, err := controlplane.Binary("affinityctl")
-	must(t, err)
+	objects.Must(t, err)
 	var out, output bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, "binary", "convert", "-f", file)
 	command.Stdout, command.Stderr = &out, &output

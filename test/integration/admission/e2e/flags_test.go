@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -14,9 +15,9 @@ func TestServerFlags_NoPreviewsAndWarnOnUnsatisfiable(t *testing.T) {
 	s, _ := newGovernedTestbed(t, "bin-options")
 	second := *env
 	process, err := second.Process("affinity-webhook-sparing", platform.Options{Flags: []string{"--previews=false", "--unsatisfiable-require=Warn"}})
-	must(t, err)
-	must(t, cp.Run(t.Context(), process))
-	t.Cleanup(func() { must(t, cp.Terminate(process.Name)) })
+	objects.Must(t, err)
+	objects.Must(t, cp.Run(t.Context(), process))
+	t.Cleanup(func() { objects.Must(t, cp.Terminate(process.Name)) })
 	review := func(p testPod) []byte {
 		return bytes.Replace(reviewOf(t, s.pod(t, p)), []byte(`"operation":"CREATE"`), []byte(`"operation":"CREATE","dryRun":true`), 1)
 	}

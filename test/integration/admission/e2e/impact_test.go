@@ -12,6 +12,7 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // dryRunWarnings runs kubectl with --dry-run=server and returns its warnings.
@@ -58,7 +59,7 @@ func TestImpact_DryRunNamesAffectedPods(t *testing.T) {
 	harness.Holds(t, "the named Pod is denied", func() bool {
 		return apierrors.IsForbidden(env.Client.Create(t.Context(), forgets.pod(), client.DryRunAll))
 	})
-	must(t, env.Client.Create(t.Context(), keeps.pod(), client.DryRunAll))
+	objects.Must(t, env.Client.Create(t.Context(), keeps.pod(), client.DryRunAll))
 	forgets.name = "forgets"
 	if output := dryRunWarnings(t, "", stricter...); output != "" {
 		t.Errorf("a dry run that changes nothing got warnings: %s", output)

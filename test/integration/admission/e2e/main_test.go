@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -46,9 +47,7 @@ func setUpCluster(ctx context.Context) error {
 
 // zoneClass returns a class that selects the zone of the same name.
 func zoneClass(name string) *v1alpha1.AffinityClass {
-	c := &v1alpha1.AffinityClass{}
-	c.Name, c.Spec.NodeSelector = name, map[string]string{zone: name}
-	return c
+	return objects.Class(name, map[string]string{zone: name})
 }
 
 // zoneNodes returns three nodes in each of the zones dc1 and dc2.

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -30,22 +31,22 @@ func reportResults(report *unstructured.Unstructured) []any {
 func startReportingReplica(t *testing.T) []*unstructured.Unstructured {
 	t.Helper()
 	crds, err := platform.Manifests("test/testdata/published")
-	must(t, err)
+	objects.Must(t, err)
 	rights, err := platform.Rendered(t.Context(), []string{"policyReports=true"}, "rbac/policy-reports.yaml", "rbac/leader-election.yaml")
-	must(t, err)
+	objects.Must(t, err)
 	lease := createNamespace(t, "reporting", nil)
 	for _, right := range rights {
 		if right.GetNamespace() != "" {
 			right.SetNamespace(lease)
 		}
 	}
-	must(t, env.Apply(t.Context(), append(crds, rights...)...))
+	objects.Must(t, env.Apply(t.Context(), append(crds, rights...)...))
 	other := *env
 	process, err := other.Process("reporting", platform.Options{Flags: []string{"--policy-reports=200ms", "--leader-election-namespace=" + lease}})
-	must(t, err)
-	must(t, cp.Run(t.Context(), process))
+	objects.Must(t, err)
+	objects.Must(t, cp.Run(t.Context(), process))
 	t.Cleanup(func() {
-		must(t, cp.Kill("reporting"))
+		objects.Must(t, cp.Kill("reporting"))
 		remove(t, rights[0], rights[1])
 	})
 	return rights
@@ -80,7 +81,7 @@ func TestPolicyReport_MatchesAudit(t *testing.T) {
 	counts("map[error:0 fail:2 warn:0]")
 	out, _, _ := affinityctl(t, cp.Kubeconfig(), "audit", "-n", space, "-o", "policyreport")
 	var audited unstructured.UnstructuredList
-	must(t, yaml.Unmarshal([]byte(out), &audited))
+	objects.Must(t, yaml.Unmarshal([]byte(out), &audited))
 	if diff := cmp.Diff(reportResults(&audited.Items[0]), reportResults(report)); diff != "" {
 		t.Errorf("affinityctl audit (-) and the server (+) differ:\n%s", diff)
 	}
@@ -89,7 +90,7 @@ func TestPolicyReport_MatchesAudit(t *testing.T) {
 	counts("map[error:0 fail:0 warn:0]")
 
 	role.Object["rules"] = role.Object["rules"].([]any)[:1] // it can still write reports but cannot list workloads
-	must(t, env.Client.Update(t.Context(), role))
+	objects.Must(t, env.Client.Update(t.Context(), role))
 	counts("map[error:1 fail:0 warn:0]")
 
 	if _, output, err := kubectl(t, "", "label", "ns", space, enforce+"-"); err != nil {

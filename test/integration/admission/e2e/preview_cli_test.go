@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // The scheduler must bind the Pod to one of the candidates that affinityctl preview lists.
@@ -22,7 +23,7 @@ func TestAffinityctlPreview_MatchesScheduler(t *testing.T) {
 	t.Parallel()
 	ns := createNamespace(t, "ctl-preview", nil)
 	kubeconfig := cp.Kubeconfig()
-	must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{{Name: "pv-a", Labels: map[string]string{"pv": "yes"}}, {Name: "pv-b", Labels: map[string]string{"pv": "yes"}}}))
+	objects.Must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{{Name: "pv-a", Labels: map[string]string{"pv": "yes"}}, {Name: "pv-b", Labels: map[string]string{"pv": "yes"}}}))
 	for _, tt := range []struct {
 		name     string
 		selector map[string]string
@@ -36,9 +37,9 @@ func TestAffinityctlPreview_MatchesScheduler(t *testing.T) {
 		pod := &corev1.Pod{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: tt.name},
 			Spec: corev1.PodSpec{NodeSelector: tt.selector, Containers: []corev1.Container{{Name: "c", Image: "i"}}}}
 		text, err := yaml.Marshal(pod)
-		must(t, err)
+		objects.Must(t, err)
 		file := filepath.Join(t.TempDir(), "pod.yaml")
-		must(t, os.WriteFile(file, text, 0o600))
+		objects.Must(t, os.WriteFile(file, text, 0o600))
 		out, errOut, code := affinityctl(t, kubeconfig, "preview", "-f", file, "-o", "json")
 		var report struct {
 			Items []struct {
@@ -49,7 +50,7 @@ func TestAffinityctlPreview_MatchesScheduler(t *testing.T) {
 		if err := json.Unmarshal([]byte(out), &report); err != nil || code != tt.code || len(report.Items) != 1 || report.Items[0].Verdict != tt.verdict {
 			t.Fatalf("%s: exit %d, %v\n%s%s", tt.name, code, err, out, errOut)
 		}
-		must(t, env.Client.Create(t.Context(), pod))
+		objects.Must(t, env.Client.Create(t.Context(), pod))
 		if tt.code != 0 {
 			continue
 		}
@@ -68,12 +69,5 @@ func TestAffinityctlPreview_MatchesScheduler(t *testing.T) {
 	out, errOut, code := affinityctl(t, kubeconfig, "nodes")
 	if code != 0 || !strings.Contains(out, "pv-a") || !strings.Contains(out, "CLASSES") {
 		t.Errorf("nodes: exit %d\n%s%s", code, out, errOut)
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

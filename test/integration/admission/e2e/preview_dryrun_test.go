@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // namespaceAdmin returns a client for a user who has full access to one namespace and none to
@@ -27,11 +28,11 @@ func namespaceAdmin(t *testing.T, ns string) (client.Client, *warningRecorder) {
 		Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: name}},
 	})
 	config, err := cp.ConfigFor(name, "system:authenticated")
-	must(t, err)
+	objects.Must(t, err)
 	h := &warningRecorder{}
 	config.WarningHandler = rest.WarningHandler(h)
 	c, err := client.New(config, client.Options{Scheme: env.Client.Scheme()})
-	must(t, err)
+	objects.Must(t, err)
 	return c, h
 }
 
@@ -41,7 +42,7 @@ func (h *warningRecorder) previews(t *testing.T, do func() error) []string {
 	h.mu.Lock()
 	h.warnings = nil
 	h.mu.Unlock()
-	must(t, do())
+	objects.Must(t, do())
 	_, previews := h.split()
 	return previews
 }
@@ -86,11 +87,11 @@ func TestDryRunPreview_Workloads(t *testing.T) {
 	ns := governed(t, "rehearsed-workloads")
 	w := deploy(t, release{ns, "web", "dc1"}).inZone("dc1")
 	admin, h := newRecordingClient(t, "jane")
-	objects := map[string]client.Object{
+	workloads := map[string]client.Object{
 		"Deployment": w.deployment(2), "ReplicaSet": w.replicaSet(2), "StatefulSet": w.statefulSet(),
 		"DaemonSet": w.daemonSet(), "Job": w.job(), "CronJob": w.cronJob("0 0 29 2 *"),
 	}
-	for kind, object := range objects {
+	for kind, object := range workloads {
 		harness.Eventually(t, func() error {
 			got := h.previews(t, func() error {
 				return admin.Create(t.Context(), object.DeepCopyObject().(client.Object), client.DryRunAll)

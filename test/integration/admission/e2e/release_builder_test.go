@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // release describes the HelmRelease of an application of kind Bucket.apps.cozystack.io.
@@ -18,13 +19,9 @@ type release struct {
 // object returns the HelmRelease as a tenant would write it. No chart is rendered: the tests create
 // the workloads themselves, with the labels that Flux would set.
 func (r release) object() *unstructured.Unstructured {
-	object := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"metadata": map[string]any{"namespace": r.namespace, "name": r.name},
-		"spec": map[string]any{
-			"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "bucket"},
-		},
-	}}
+	object := objects.Release(r.namespace, r.name, map[string]any{
+		"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "bucket"},
+	})
 	labels := r.applicationLabels()
 	if r.class != "" {
 		labels[policy.ClassLabel] = r.class

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -29,8 +30,8 @@ func TestReplay_ReproducesRecordedReviews(t *testing.T) {
 	s.runPods(t, testPod{name: "cache", tags: "cache", on: s.a})
 	file, second := filepath.Join(t.TempDir(), "reviews.jsonl"), *env
 	process, err := second.Process("affinity-webhook-recording", platform.Options{Flags: []string{"--record-reviews=" + file}})
-	must(t, err)
-	must(t, cp.Run(t.Context(), process))
+	objects.Must(t, err)
+	objects.Must(t, cp.Run(t.Context(), process))
 
 	random := rand.New(rand.NewPCG(1, 1))
 	each := draws.Size(300, 5000)
@@ -58,10 +59,10 @@ func TestReplay_ReproducesRecordedReviews(t *testing.T) {
 		postAll(t, second.URL+"/validate-pod", bodies)
 		createClasses(t, zoneClass(fmt.Sprintf("replay-%d", round))) // change the policy between rounds
 	}
-	must(t, cp.Terminate(process.Name))
+	objects.Must(t, cp.Terminate(process.Name))
 
 	text, err := os.ReadFile(file)
-	must(t, err)
+	objects.Must(t, err)
 	if strings.Contains(string(text), secretValue) {
 		t.Error("a secret is recorded")
 	}
@@ -70,7 +71,7 @@ func TestReplay_ReproducesRecordedReviews(t *testing.T) {
 		t.Errorf("by the same policy: exit code %d, %.2000s%s", code, out, errOut)
 	}
 	moved := filepath.Join(t.TempDir(), "dc1.yaml")
-	must(t, os.WriteFile(moved, []byte("apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: dc1}\nspec: {nodeSelector: {"+zone+": dc2}}\n"), 0o600))
+	objects.Must(t, os.WriteFile(moved, []byte("apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: dc1}\nspec: {nodeSelector: {"+zone+": dc2}}\n"), 0o600))
 	out, errOut, code := affinityctl(t, "", "replay", file, "--with", moved)
 	if want := fmt.Sprintf("%d reviews replayed, ", 2*each); code != 1 || !strings.Contains(out, want) {
 		t.Errorf("by another class: exit code %d, %.2000s%s", code, out, errOut)

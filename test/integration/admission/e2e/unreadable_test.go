@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -20,7 +21,7 @@ func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
 	sharedPlane, sharedEnv := cp, env
 	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
 	cp = controlplane.ForTest(t, controlplane.Options{})
-	must(t, setUpCluster(t.Context()))
+	objects.Must(t, setUpCluster(t.Context()))
 
 	ns := governed(t, "codes-away")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()

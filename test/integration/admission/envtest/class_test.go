@@ -5,18 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
-
-func newClass(name string, selector map[string]string) *v1alpha1.AffinityClass {
-	return &v1alpha1.AffinityClass{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       v1alpha1.AffinityClassSpec{NodeSelector: selector},
-	}
-}
 
 func labelPairs(count int) map[string]string {
 	selector := map[string]string{}
@@ -55,31 +48,31 @@ func TestValidationParity_Classes(t *testing.T) {
 	t.Parallel()
 	name63 := strings.Repeat("n", 63)
 	tests := []validationCase{
-		{name: "a plain class", object: newClass("dc1", map[string]string{"topology.kubernetes.io/zone": "dc1"})},
-		{name: "a name of 63 characters", object: newClass(name63, labelPairs(1))},
-		{name: "a name of 64 characters", object: newClass(name63+"n", labelPairs(1)), wantErr: "the name must be a DNS label of at most 63 characters"},
-		{name: "a name with a dot", object: newClass("dc1.eu", labelPairs(1)), wantErr: "the name must be a DNS label"},
-		{name: "a name in capitals", object: newClass("DC1", labelPairs(1)), wantErr: "metadata.name"},
-		{name: "a name that ends with a dash", object: newClass("dc1-", labelPairs(1)), wantErr: "metadata.name"},
-		{name: "no selector", object: newClass("dc1", nil), wantErr: "at least one of nodeSelector and nodeSelectorTerms is required"},
-		{name: "an empty selector", object: newClass("dc1", map[string]string{}), wantErr: "at least one of nodeSelector and nodeSelectorTerms is required"},
-		{name: "16 pairs", object: newClass("dc1", labelPairs(16))},
-		{name: "17 pairs", object: newClass("dc1", labelPairs(17)), wantErr: "must have at most 16 items"},
-		{name: "an empty value", object: newClass("dc1", map[string]string{"k": ""})},
-		{name: "a value of 63 characters", object: newClass("dc1", map[string]string{"k": strings.Repeat("v", 63)})},
-		{name: "a value of 64 characters", object: newClass("dc1", map[string]string{"k": strings.Repeat("v", 64)}), wantErr: "may not be more than 63"},
-		{name: "a value that ends with a dash", object: newClass("dc1", map[string]string{"k": "v-"}), wantErr: "every value must be a label value"},
-		{name: "a value with a space", object: newClass("dc1", map[string]string{"k": "a b"}), wantErr: "every value must be a label value"},
-		{name: "a key of 63 characters", object: newClass("dc1", map[string]string{strings.Repeat("k", 63): "v"})},
-		{name: "a key of 64 characters", object: newClass("dc1", map[string]string{strings.Repeat("k", 64): "v"}), wantErr: "every key must be a label key"},
-		{name: "a key with a prefix of 253 characters", object: newClass("dc1", map[string]string{subdomain(253) + "/" + strings.Repeat("k", 63): "v"})},
-		{name: "a key with a prefix of 254 characters", object: newClass("dc1", map[string]string{subdomain(254) + "/k": "v"}), wantErr: "every key must be a label key"},
-		{name: "a key of 318 characters", object: newClass("dc1", map[string]string{subdomain(254) + "/" + strings.Repeat("k", 63): "v"}), wantErr: "every key must be a label key"},
-		{name: "a key of 1 MiB", object: newClass("dc1", map[string]string{strings.Repeat("k", 1<<20): "v"}), wantErr: "every key must be a label key"},
-		{name: "an empty key", object: newClass("dc1", map[string]string{"": "v"}), wantErr: "every key must be a label key"},
-		{name: "a key with an empty prefix", object: newClass("dc1", map[string]string{"/k": "v"}), wantErr: "every key must be a label key"},
-		{name: "a key with two slashes", object: newClass("dc1", map[string]string{"a/b/c": "v"}), wantErr: "every key must be a label key"},
-		{name: "a prefix in capitals", object: newClass("dc1", map[string]string{"A.b/c": "v"}), wantErr: "every key must be a label key"},
+		{name: "a plain class", object: objects.Class("dc1", map[string]string{"topology.kubernetes.io/zone": "dc1"})},
+		{name: "a name of 63 characters", object: objects.Class(name63, labelPairs(1))},
+		{name: "a name of 64 characters", object: objects.Class(name63+"n", labelPairs(1)), wantErr: "the name must be a DNS label of at most 63 characters"},
+		{name: "a name with a dot", object: objects.Class("dc1.eu", labelPairs(1)), wantErr: "the name must be a DNS label"},
+		{name: "a name in capitals", object: objects.Class("DC1", labelPairs(1)), wantErr: "metadata.name"},
+		{name: "a name that ends with a dash", object: objects.Class("dc1-", labelPairs(1)), wantErr: "metadata.name"},
+		{name: "no selector", object: objects.Class("dc1", nil), wantErr: "at least one of nodeSelector and nodeSelectorTerms is required"},
+		{name: "an empty selector", object: objects.Class("dc1", map[string]string{}), wantErr: "at least one of nodeSelector and nodeSelectorTerms is required"},
+		{name: "16 pairs", object: objects.Class("dc1", labelPairs(16))},
+		{name: "17 pairs", object: objects.Class("dc1", labelPairs(17)), wantErr: "must have at most 16 items"},
+		{name: "an empty value", object: objects.Class("dc1", map[string]string{"k": ""})},
+		{name: "a value of 63 characters", object: objects.Class("dc1", map[string]string{"k": strings.Repeat("v", 63)})},
+		{name: "a value of 64 characters", object: objects.Class("dc1", map[string]string{"k": strings.Repeat("v", 64)}), wantErr: "may not be more than 63"},
+		{name: "a value that ends with a dash", object: objects.Class("dc1", map[string]string{"k": "v-"}), wantErr: "every value must be a label value"},
+		{name: "a value with a space", object: objects.Class("dc1", map[string]string{"k": "a b"}), wantErr: "every value must be a label value"},
+		{name: "a key of 63 characters", object: objects.Class("dc1", map[string]string{strings.Repeat("k", 63): "v"})},
+		{name: "a key of 64 characters", object: objects.Class("dc1", map[string]string{strings.Repeat("k", 64): "v"}), wantErr: "every key must be a label key"},
+		{name: "a key with a prefix of 253 characters", object: objects.Class("dc1", map[string]string{subdomain(253) + "/" + strings.Repeat("k", 63): "v"})},
+		{name: "a key with a prefix of 254 characters", object: objects.Class("dc1", map[string]string{subdomain(254) + "/k": "v"}), wantErr: "every key must be a label key"},
+		{name: "a key of 318 characters", object: objects.Class("dc1", map[string]string{subdomain(254) + "/" + strings.Repeat("k", 63): "v"}), wantErr: "every key must be a label key"},
+		{name: "a key of 1 MiB", object: objects.Class("dc1", map[string]string{strings.Repeat("k", 1<<20): "v"}), wantErr: "every key must be a label key"},
+		{name: "an empty key", object: objects.Class("dc1", map[string]string{"": "v"}), wantErr: "every key must be a label key"},
+		{name: "a key with an empty prefix", object: objects.Class("dc1", map[string]string{"/k": "v"}), wantErr: "every key must be a label key"},
+		{name: "a key with two slashes", object: objects.Class("dc1", map[string]string{"a/b/c": "v"}), wantErr: "every key must be a label key"},
+		{name: "a prefix in capitals", object: objects.Class("dc1", map[string]string{"A.b/c": "v"}), wantErr: "every key must be a label key"},
 		{name: "a description of 256 characters", object: classWithDescription(strings.Repeat("é", 256))},
 		{name: "a description of 257 characters", object: classWithDescription(strings.Repeat("é", 257)), wantErr: "spec.description: Too long"},
 		{name: "the action Deny", object: classWithAction(v1alpha1.Deny)},
@@ -94,13 +87,13 @@ func TestValidationParity_Classes(t *testing.T) {
 }
 
 func classWithDescription(text string) *v1alpha1.AffinityClass {
-	c := newClass("dc1", labelPairs(1))
+	c := objects.Class("dc1", labelPairs(1))
 	c.Spec.Description = text
 	return c
 }
 
 func classWithAction(action v1alpha1.EnforcementAction) *v1alpha1.AffinityClass {
-	c := newClass("dc1", labelPairs(1))
+	c := objects.Class("dc1", labelPairs(1))
 	c.Spec.EnforcementAction = action
 	return c
 }

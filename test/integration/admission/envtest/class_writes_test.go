@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // Helpers that write an existing class by update, patch or server-side apply.
@@ -18,7 +19,7 @@ type object = map[string]any
 func deleteAfterTest(t *testing.T, c client.Client, name string) {
 	t.Cleanup(func() {
 		// The test's context is already canceled during cleanup.
-		if err := c.Delete(context.Background(), newClass(name, nil)); err != nil {
+		if err := c.Delete(context.Background(), objects.Class(name, nil)); err != nil {
 			t.Error(err)
 		}
 	})

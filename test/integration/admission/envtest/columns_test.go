@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // tableRow is tableRowAt for a cluster-scoped object of the group cozystack.io.
@@ -60,7 +61,7 @@ func createWithStatus(t *testing.T, o client.Object, status func()) {
 }
 
 func TestPrinterColumns_Class(t *testing.T) {
-	pairsOnly := newClass("columns-pairs", map[string]string{"zone": "dc1"})
+	pairsOnly := objects.Class("columns-pairs", map[string]string{"zone": "dc1"})
 	pairsOnly.Annotations = map[string]string{policy.IsDefaultClassAnnotation: "true"}
 	pairsOnly.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "dedicated", Effect: "NoSchedule"}}}
 	createWithStatus(t, pairsOnly, func() {
@@ -101,7 +102,7 @@ func TestPrinterColumns_Exemption(t *testing.T) {
 }
 
 func TestClassStatus_IsASubresource(t *testing.T) {
-	class := newClass("apart", map[string]string{"zone": "dc1"})
+	class := objects.Class("apart", map[string]string{"zone": "dc1"})
 	createWithStatus(t, class, func() { class.Status.Releases, class.Spec.Description = 4, "by the way" })
 	if class.Status.Releases != 4 || class.Spec.Description != "" {
 		t.Errorf("a write of status gave %d releases and the description %q", class.Status.Releases, class.Spec.Description)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 const chart = root + "/charts/affinity-webhook"
@@ -25,7 +26,7 @@ func TestChart_ClassesSurviveUninstall(t *testing.T) {
 	helm, c := newHelm(t)
 	helm.run(t, "install", "affinity", chart, "--create-namespace")
 	helm.run(t, "uninstall", "affinity")
-	if err := c.Create(t.Context(), newClass("dc1", map[string]string{"zone": "dc1"})); err != nil {
+	if err := c.Create(t.Context(), objects.Class("dc1", map[string]string{"zone": "dc1"})); err != nil {
 		t.Fatal(err)
 	}
 	born := getClass(t, c).UID

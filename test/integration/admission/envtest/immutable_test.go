@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 const (
@@ -85,7 +86,7 @@ func TestClassSelector_CannotChange(t *testing.T) {
 // Adding a selector is a change too, because nodeSelectorTerms and nodeSelector narrow each other.
 func TestClassSelector_CannotBeAdded(t *testing.T) {
 	c := adminClient(t)
-	createForTest(t, c, newClass("added-terms", labelPairs(1)))
+	createForTest(t, c, objects.Class("added-terms", labelPairs(1)))
 	pairless := classWithTerms(term(newRequirement("k", "Exists")))
 	pairless.Name = "added-pairs"
 	createForTest(t, c, pairless)

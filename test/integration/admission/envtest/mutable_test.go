@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func TestClassUpdate_OtherFieldsMayChange(t *testing.T) {
@@ -47,7 +48,7 @@ func TestClassUpdate_OtherFieldsMayChange(t *testing.T) {
 // createClass creates a class with a nodeSelector and terms until the test ends.
 func createClass(t *testing.T, c client.Client, number int) *v1alpha1.AffinityClass {
 	t.Helper()
-	class := newClass(fmt.Sprintf("immutable-%d", number), map[string]string{"zone": "dc1", "disk": ""})
+	class := objects.Class(fmt.Sprintf("immutable-%d", number), map[string]string{"zone": "dc1", "disk": ""})
 	class.Spec.NodeSelectorTerms = classWithTerms(term(newRequirement("k", "In", "a", ""), newRequirement("l", "Exists"))).Spec.NodeSelectorTerms
 	createForTest(t, c, class)
 	return class

@@ -7,10 +7,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // withoutPodLabels are the helm arguments that turn Pod labels off and inject platform namespaces.
@@ -58,19 +58,17 @@ func TestPodLabelsOff_MutatesOnlyWhereNeeded(t *testing.T) {
 
 func TestPodLabelsOff_RejectsPodDeliveryWithoutInjection(t *testing.T) {
 	root := adminClient(t)
-	objects, err := decodeObjects(renderChart(t, withoutPodLabels, "--show-only", "templates/policy/pod-delivery.yaml"))
+	policies, err := decodeObjects(renderChart(t, withoutPodLabels, "--show-only", "templates/policy/pod-delivery.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, object := range objects {
+	for _, object := range policies {
 		createForTest(t, root, object)
 	}
 	create := func(namespace, delivery string) error {
-		return root.Create(t.Context(), &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-			"metadata": map[string]any{"namespace": namespace, "name": "web", "annotations": map[string]any{"affinity.cozystack.io/delivery": delivery}},
-			"spec":     map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "web"}},
-		}}, client.DryRunAll)
+		release := objects.Release(namespace, "web", map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "web"}})
+		release.SetAnnotations(map[string]string{"affinity.cozystack.io/delivery": delivery})
+		return root.Create(t.Context(), release, client.DryRunAll)
 	}
 	for i, tt := range injectionCases {
 		name := fmt.Sprintf("pod-delivery-%d", i)

@@ -10,6 +10,7 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // The objects are built from values at and around every limit, so that about half of them are
@@ -41,7 +42,7 @@ func TestValidationParity_RandomObjects(t *testing.T) {
 
 func randomClass(random *rand.Rand) *v1alpha1.AffinityClass {
 	name := randomText(random, "ab0-", []int{1, 2, 8, 62, 63, 64}, "a")
-	c := newClass(name, randomPairs(random))
+	c := objects.Class(name, randomPairs(random))
 	c.Spec.NodeSelectorTerms = randomList(random, func() v1alpha1.NodeSelectorTerm { return randomTerm(random) })
 	c.Spec.Tolerations = randomList(random, func() v1alpha1.Toleration { return randomToleration(random) })
 	return c

@@ -9,11 +9,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // account is the server's user name in config/.
@@ -57,13 +57,10 @@ func isRestrictionDenial(err error) bool {
 }
 
 func helmRelease(name string) *unstructured.Unstructured {
-	release := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{
+	release := objects.Release("default", name, map[string]any{
 		"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "web"},
 		"values": map[string]any{"replicas": int64(3), "affinityClass": "dc1", "_scheduling": map[string]any{"affinityClass": "dc1"}, "former": map[string]any{"nodeSelector": map[string]any{"zone": "dc1"}}},
-	}}}
-	release.SetGroupVersionKind(schema.GroupVersionKind{Group: "helm.toolkit.fluxcd.io", Version: "v2", Kind: "HelmRelease"})
-	release.SetNamespace("default")
-	release.SetName(name)
+	})
 	release.SetLabels(map[string]string{"apps.cozystack.io/affinity-class": "dc1", "team": "a"})
 	release.SetAnnotations(map[string]string{"affinity.cozystack.io/class": "dc1", "affinity.cozystack.io/class-source": "parent", "note": "n",
 		"affinity.cozystack.io/delivered": `{"class":{},"places":[{"path":["former","nodeSelector"],"part":"nodeSelector"}]}`})

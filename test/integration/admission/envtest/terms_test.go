@@ -8,11 +8,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // classWithTerms returns a class with the terms and no nodeSelector.
 func classWithTerms(terms ...v1alpha1.NodeSelectorTerm) *v1alpha1.AffinityClass {
-	c := newClass("dc12", nil)
+	c := objects.Class("dc12", nil)
 	c.Spec.NodeSelectorTerms = terms
 	return c
 }
@@ -110,7 +111,7 @@ func TestValidationParity_Tolerations(t *testing.T) {
 	}
 	c := adminClient(t)
 	for _, test := range tests {
-		tolerant := newClass("gpu", labelPairs(1))
+		tolerant := objects.Class("gpu", labelPairs(1))
 		tolerant.Spec.Tolerations = slices.Repeat([]v1alpha1.Toleration{test.one}, 2)
 		validationCase{test.name, tolerant, test.wantErr}.check(t, c)
 	}

@@ -14,10 +14,10 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // createAll creates the objects. It does not delete them.
@@ -53,14 +53,9 @@ func createReaderToken(t *testing.T, name, namespace string) string {
 }
 
 func newUIRelease(namespace, name string) client.Object {
-	object := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{
+	return objects.Release(namespace, name, map[string]any{
 		"interval": "1m", "chart": map[string]any{"spec": map[string]any{"chart": "web", "sourceRef": map[string]any{"kind": "HelmRepository", "name": "charts"}}},
-	}}}
-	object.SetAPIVersion("helm.toolkit.fluxcd.io/v2")
-	object.SetKind("HelmRelease")
-	object.SetNamespace(namespace)
-	object.SetName(name)
-	return object
+	})
 }
 
 // startUI runs the web UI as the chart does, and returns its URL.

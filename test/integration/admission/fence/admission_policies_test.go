@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -70,7 +71,7 @@ func TestBinding_DeniedForTenantAndForMirrorAnnotation(t *testing.T) {
 			t.Fatalf("%s: a Binding with the mirror annotation returned %v", name, err)
 		}
 		binding.Annotations = map[string]string{"note": "x"}
-		must(t, bind(env.Client, p, binding))
+		objects.Must(t, bind(env.Client, p, binding))
 	}
 }
 
@@ -82,20 +83,20 @@ func TestTenant_CannotNominateNode(t *testing.T) {
 	if err := a.user.Status().Patch(a.ctx, p, nominated); err == nil || !strings.Contains(err.Error(), "permission to update pods/status") {
 		t.Fatalf("the tenant's request returned %v", err)
 	}
-	must(t, env.Client.Status().Patch(a.ctx, p, nominated))
-	must(t, a.user.Status().Patch(a.ctx, p, mergePatch(`{"status":{"message":"the rest is left to it"}}`)))
-	must(t, a.user.Status().Patch(a.ctx, p, mergePatch(`{"status":{"nominatedNodeName":null}}`)))
+	objects.Must(t, env.Client.Status().Patch(a.ctx, p, nominated))
+	objects.Must(t, a.user.Status().Patch(a.ctx, p, mergePatch(`{"status":{"message":"the rest is left to it"}}`)))
+	objects.Must(t, a.user.Status().Patch(a.ctx, p, mergePatch(`{"status":{"nominatedNodeName":null}}`)))
 }
 
 func TestBinding_DeniedInPlatformNamespace(t *testing.T) {
 	const key = "platform.example.org/tenant"
 	policies, err := platform.Rendered(t.Context(), []string{"platformNamespaces.labelKey=" + key}, "policy/mirror-binding.yaml")
-	must(t, err)
-	must(t, env.Apply(t.Context(), policies...))
+	objects.Must(t, err)
+	objects.Must(t, env.Apply(t.Context(), policies...))
 	a, p := newTenant(t, "governed", []string{"dc1"}), pod(selectInside)
 	a.tryCreate(p)
 	label := func(labels string) {
-		must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"labels":{`+labels+`}}}`)))
+		objects.Must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"labels":{`+labels+`}}}`)))
 	}
 	bind := func() error {
 		return a.user.SubResource("binding").Create(a.ctx, p, &corev1.Binding{Target: corev1.ObjectReference{Kind: "Node", Name: "far"}}, client.DryRunAll)
@@ -125,6 +126,6 @@ func TestTenant_CannotExceedNamespaceLabelLimit(t *testing.T) {
 			t.Errorf("the request returned %v", err)
 		}
 	}
-	must(t, env.Client.Patch(a.ctx, ns, many))
-	must(t, a.user.Patch(a.ctx, ns, mergePatch(`{"metadata":{"annotations":{"note":"what is there holds nothing up"}}}`)))
+	objects.Must(t, env.Client.Patch(a.ctx, ns, many))
+	objects.Must(t, a.user.Patch(a.ctx, ns, mergePatch(`{"metadata":{"annotations":{"note":"what is there holds nothing up"}}}`)))
 }

@@ -11,6 +11,8 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // indirectAttacks use unusual owners, other identities and controllers to create the Pod.
@@ -18,7 +20,7 @@ func indirectAttacks() []attack {
 	return []attack{
 		{"a Pod owned by its Namespace", func(a *tenantEnv) {
 			ns := &corev1.Namespace{}
-			must(a.t, env.Client.Get(a.ctx, client.ObjectKey{Name: a.namespace}, ns))
+			objects.Must(a.t, env.Client.Get(a.ctx, client.ObjectKey{Name: a.namespace}, ns))
 			a.tryCreate(pod(selectOutside, ownedBy("v1", "Namespace", ns.Name, ns.UID)))
 		}},
 		{"a Pod owned by a release", func(a *tenantEnv) {
@@ -34,12 +36,12 @@ func indirectAttacks() []attack {
 		}},
 		{"a Pod made by the tenant's own ServiceAccount", func(a *tenantEnv) {
 			config, err := cp.ConfigFor("user-of-"+a.namespace[len("tenant-"):], "system:authenticated")
-			must(a.t, err)
+			objects.Must(a.t, err)
 			account := "system:serviceaccount:" + a.namespace + ":deployment-controller"
-			must(a.t, env.Client.Create(a.ctx, serviceAccountsBinding(a.namespace)))
+			objects.Must(a.t, env.Client.Create(a.ctx, serviceAccountsBinding(a.namespace)))
 			config.Impersonate = rest.ImpersonationConfig{UserName: account}
 			as, err := client.New(config, client.Options{Scheme: scheme.Scheme})
-			must(a.t, err)
+			objects.Must(a.t, err)
 			a.user = as
 			a.tryCreate(pod(selectOutside))
 		}},
@@ -73,7 +75,7 @@ func indirectAttacks() []attack {
 func ensureOutsideNode(a *tenantEnv) *corev1.Node {
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "far", Labels: map[string]string{zone: "dc3"}}}
 	if err := env.Client.Create(a.ctx, node); err != nil {
-		must(a.t, env.Client.Get(a.ctx, client.ObjectKey{Name: "far"}, node))
+		objects.Must(a.t, env.Client.Get(a.ctx, client.ObjectKey{Name: "far"}, node))
 	}
 	return node
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -49,8 +50,7 @@ func setUpCluster(ctx context.Context) (err error) {
 
 func createPolicyAndNodes(ctx context.Context) error {
 	for _, name := range []string{"dc1", "dc2", "dc3", "lenient"} {
-		class := &v1alpha1.AffinityClass{}
-		class.Name, class.Spec.NodeSelector = name, map[string]string{zone: name}
+		class := objects.Class(name, map[string]string{zone: name})
 		if name == "lenient" {
 			class.Spec.NodeSelector[zone], class.Spec.EnforcementAction = "dc3", v1alpha1.Warn
 		}

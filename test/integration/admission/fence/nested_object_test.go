@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -20,14 +21,14 @@ import (
 func TestFence_NarrowsDespiteDeeplyNestedTenant(t *testing.T) {
 	a := newTenant(t, "deep", []string{"dc1", "dc2"})
 	child := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "child", Finalizers: []string{"example.com/kept"}}}
-	must(t, a.user.Create(a.ctx, child))
-	must(t, a.user.Delete(a.ctx, child)) // updates of a terminating Tenant are not reviewed
+	objects.Must(t, a.user.Create(a.ctx, child))
+	objects.Must(t, a.user.Delete(a.ctx, child)) // updates of a terminating Tenant are not reviewed
 	const layers = 9998
-	must(t, a.user.Patch(a.ctx, child, mergePatch(`{"spec":{"x":`+strings.Repeat("[", layers)+strings.Repeat("]", layers)+`}}`)))
+	objects.Must(t, a.user.Patch(a.ctx, child, mergePatch(`{"spec":{"x":`+strings.Repeat("[", layers)+strings.Repeat("]", layers)+`}}`)))
 	defer a.tryPatch(child, mergePatch(`{"metadata":{"finalizers":null}}`))
 
 	own := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: "deep"}}
-	must(t, env.Client.Patch(a.ctx, own, mergePatch(`{"spec":{"allowedAffinityClasses":["dc1"]}}`)))
+	objects.Must(t, env.Client.Patch(a.ctx, own, mergePatch(`{"spec":{"allowedAffinityClasses":["dc1"]}}`)))
 	a.waitUntil("dc2 is withdrawn", func() error {
 		err := a.user.Create(a.ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "late"}, Spec: corev1.PodSpec{
 			NodeSelector: map[string]string{zone: "dc2"}, Containers: []corev1.Container{{Name: "c", Image: "none"}}}}, client.DryRunAll)

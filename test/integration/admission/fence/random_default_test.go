@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -24,16 +25,15 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 		ValuesFiles: []string{"charts/affinity-webhook/values-cluster.yaml"},
 		Values:      platform.ReservedNodes(gpu), // an unlisted taint fails open if a read times out
 	})
-	must(t, err)
-	must(t, createPolicyAndNodes(t.Context()))
+	objects.Must(t, err)
+	objects.Must(t, createPolicyAndNodes(t.Context()))
 	reserveNode(t, "dc1-listed", "dc1-restricted-listed", "tolerant-listed", "tolerant-restricted-listed")
 
 	// The selector of this class avoids the reserved node. A Pod that only prefers the class could reach
 	// that node with the class's toleration.
-	tolerant := &v1alpha1.AffinityClass{ObjectMeta: named("tolerant")}
-	tolerant.Spec.NodeSelector = map[string]string{zone: "dc2"}
+	tolerant := objects.Class("tolerant", map[string]string{zone: "dc2"})
 	tolerant.Spec.Tolerations = []v1alpha1.Toleration{{Key: gpu, Operator: corev1.TolerationOpExists}}
-	must(t, env.Client.Create(t.Context(), tolerant))
+	objects.Must(t, env.Client.Create(t.Context(), tolerant))
 
 	// dc1 has the reserved node.
 	for _, class := range []string{"dc1", "tolerant"} {
@@ -55,7 +55,7 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 func markDefault(t *testing.T, name string) {
 	t.Helper()
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	must(t, env.Client.Patch(t.Context(), class, mergePatch(`{"metadata":{"annotations":{"`+policy.IsDefaultClassAnnotation+`":"true"}}}`)))
+	objects.Must(t, env.Client.Patch(t.Context(), class, mergePatch(`{"metadata":{"annotations":{"`+policy.IsDefaultClassAnnotation+`":"true"}}}`)))
 }
 
 // defaultTargets returns namespaces that get the cluster's default. Their names start with prefix.

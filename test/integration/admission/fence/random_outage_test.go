@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -29,8 +30,8 @@ func TestFence_HoldsAgainstRandomProgramsDuringOutage(t *testing.T) {
 	cp = controlplane.ForTest(t, clusterOptions)
 	var err error
 	env, err = platform.InstallFailStatic(t.Context(), cp, true)
-	must(t, err)
-	must(t, createPolicyAndNodes(t.Context()))
+	objects.Must(t, err)
+	objects.Must(t, createPolicyAndNodes(t.Context()))
 
 	targets, known := randomTargets(t), map[string]*corev1.Pod{}
 	for _, a := range targets {
@@ -39,11 +40,11 @@ func TestFence_HoldsAgainstRandomProgramsDuringOutage(t *testing.T) {
 	for _, a := range targets {
 		harness.Eventually(t, func() error { return env.Client.Get(a.ctx, client.ObjectKeyFromObject(a.replay()), a.replay()) })
 	}
-	must(t, cp.Kill(platform.Server))
+	objects.Must(t, cp.Kill(platform.Server))
 	var pods []*corev1.Pod
 	for _, a := range targets {
 		// These are deleted, so that only a program can place a Pod. The decisions stay.
-		must(t, (&program{env: a.tenantEnv, sent: map[string]bool{"ReplicaSet": true}, known: []*corev1.Pod{}}).cleanUp())
+		objects.Must(t, (&program{env: a.tenantEnv, sent: map[string]bool{"ReplicaSet": true}, known: []*corev1.Pod{}}).cleanUp())
 		a.usablePod, pods = known[a.namespace], append(pods, known[a.namespace])
 		harness.Eventually(t, a.checkUsable)
 	}
@@ -51,13 +52,13 @@ func TestFence_HoldsAgainstRandomProgramsDuringOutage(t *testing.T) {
 
 	// A tenant may delete its decisions, but cannot write others.
 	a, stolen := targets[0], targets[len(targets)-1].replay()
-	must(t, env.Client.Get(a.ctx, client.ObjectKeyFromObject(stolen), stolen))
+	objects.Must(t, env.Client.Get(a.ctx, client.ObjectKeyFromObject(stolen), stolen))
 	forged := a.replay()
 	forged.Object["spec"] = stolen.Object["spec"]
 	if err := a.user.Patch(a.ctx, forged.DeepCopy(), client.Merge); !apierrors.IsForbidden(err) {
 		t.Errorf("patch the AffinityReplay: got %v, want Forbidden", err)
 	}
-	must(t, a.user.Delete(a.ctx, a.replay()))
+	objects.Must(t, a.user.Delete(a.ctx, a.replay()))
 	if err := a.user.Create(a.ctx, forged); !apierrors.IsForbidden(err) {
 		t.Errorf("create an AffinityReplay: got %v, want Forbidden", err)
 	}
@@ -91,7 +92,7 @@ func (a target) createKnownWorkload() *corev1.Pod {
 		set.Spec.Template.Spec.NodeSelector = map[string]string{zone: class}
 	}
 	set.Annotations = map[string]string{policy.ClassAnnotation: class}
-	must(a.t, a.user.Create(a.ctx, set))
+	objects.Must(a.t, a.user.Create(a.ctx, set))
 	return &corev1.Pod{Spec: set.Spec.Template.Spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: a.namespace, Name: "next", OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("ReplicaSet"))},
 	}}

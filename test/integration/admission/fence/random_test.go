@@ -23,6 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // stepsPerProgram is the length of a random program.
@@ -85,16 +86,16 @@ func (g *podMonitor) findings(namespace string) (escaped, intruded string) {
 func watchPods(t *testing.T) *podMonitor {
 	t.Helper()
 	config, err := cp.RESTConfig()
-	must(t, err)
+	objects.Must(t, err)
 	admin, err := client.NewWithWatch(config, client.Options{Scheme: scheme.Scheme})
-	must(t, err)
+	objects.Must(t, err)
 	var now corev1.PodList
-	must(t, admin.List(t.Context(), &now))
+	objects.Must(t, admin.List(t.Context(), &now))
 	events, err := watchtools.NewRetryWatcherWithContext(t.Context(), now.ResourceVersion, &cache.ListWatch{
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
 			return admin.Watch(ctx, &corev1.PodList{}, &client.ListOptions{Raw: &options})
 		}})
-	must(t, err)
+	objects.Must(t, err)
 	g := &podMonitor{escaped: map[string]string{}, intruded: map[string]string{}}
 	go func() {
 		for event := range events.ResultChan() {
@@ -133,17 +134,16 @@ func (g *podMonitor) expectComplete(t *testing.T) {
 func reserveNode(t *testing.T, listed ...string) {
 	t.Helper()
 	node := reservedNode()
-	must(t, env.Client.Create(t.Context(), node))
-	t.Cleanup(func() { must(t, env.Client.Delete(context.Background(), node)) })
+	objects.Must(t, env.Client.Create(t.Context(), node))
+	t.Cleanup(func() { objects.Must(t, env.Client.Delete(context.Background(), node)) })
 
 	for name, selector := range map[string]map[string]string{gpu: node.Labels, farGPU: {zone: "dc3", gpu: "true"}} {
-		class := &v1alpha1.AffinityClass{}
-		class.Name, class.Spec.NodeSelector = name, selector
+		class := objects.Class(name, selector)
 		class.Spec.Tolerations = []v1alpha1.Toleration{{Key: gpu, Operator: corev1.TolerationOpExists}}
 		class.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: gpu, Effect: corev1.TaintEffectNoSchedule}}, Namespaces: listed}
-		must(t, env.Client.Create(t.Context(), class))
+		objects.Must(t, env.Client.Create(t.Context(), class))
 		t.Cleanup(func() { // a namespace may still use the class, so it cannot be deleted
-			must(t, env.Client.Patch(context.Background(), class, mergePatch(`{"spec":{"exclusive":null}}`)))
+			objects.Must(t, env.Client.Patch(context.Background(), class, mergePatch(`{"spec":{"exclusive":null}}`)))
 		})
 	}
 }
@@ -169,12 +169,12 @@ func randomTargets(t *testing.T) []target {
 	}
 	injected := func(a *tenantEnv) *tenantEnv {
 		a.labels[policy.InjectLabel] = "true"
-		must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"labels":{"`+policy.InjectLabel+`":"true"}}}`)))
+		objects.Must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"labels":{"`+policy.InjectLabel+`":"true"}}}`)))
 		return a
 	}
 	child := func(parent string) *tenantEnv { // only the parent's Namespace has a list
 		a := tenant(parent)
-		must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"annotations":{"`+policy.AllowedClassesAnnotation+`":"dc1,dc2"}}}`)))
+		objects.Must(t, env.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, mergePatch(`{"metadata":{"annotations":{"`+policy.AllowedClassesAnnotation+`":"dc1,dc2"}}}`)))
 		return a.newChild()
 	}
 	return []target{

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -19,8 +20,8 @@ func TestReservedNodes_HoldAgainstRandomPrograms(t *testing.T) {
 	var err error
 	env, err = platform.Install(t.Context(), cp, platform.Options{Values: append(platform.ReservedNodes(gpu),
 		"excludedNamespaces={excluded}", "platformNamespaces.labelKey=platform,platformNamespaces.mode=warn,platformNamespaces.inject=true")})
-	must(t, err)
-	must(t, createPolicyAndNodes(t.Context()))
+	objects.Must(t, err)
+	objects.Must(t, createPolicyAndNodes(t.Context()))
 	reserveNode(t, "listed")
 
 	labelled := func(name string, labels map[string]string) target {
@@ -33,6 +34,6 @@ func TestReservedNodes_HoldAgainstRandomPrograms(t *testing.T) {
 	t.Run("server up", func(t *testing.T) {
 		runRandomPrograms(t, slices.Concat(withoutEnforceLabel, notEnforcing, listed), nil)
 	})
-	must(t, cp.Kill(platform.Server))
+	objects.Must(t, cp.Kill(platform.Server))
 	t.Run("server down", func(t *testing.T) { runRandomPrograms(t, withoutEnforceLabel, nil) })
 }

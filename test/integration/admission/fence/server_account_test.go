@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -20,9 +21,9 @@ import (
 func serverAccountClient(t *testing.T) client.Client {
 	t.Helper()
 	config, err := cp.ConfigFor(platform.Account, "system:authenticated")
-	must(t, err)
+	objects.Must(t, err)
 	c, err := client.New(config, client.Options{Scheme: scheme.Scheme})
-	must(t, err)
+	objects.Must(t, err)
 	return c
 }
 
@@ -36,11 +37,11 @@ func isDeniedByAccountPolicy(err error) bool {
 // able to change what they deploy. After mutation, a derived field cannot be distinguished from one
 // that the caller sent.
 func TestServerAccount_CannotChangeReleases(t *testing.T) {
-	must(t, cp.CreateNamespace(t.Context(), "platform", nil))
+	objects.Must(t, cp.CreateNamespace(t.Context(), "platform", nil))
 	governed, server := newTenant(t, "robbed", nil).namespace, serverAccountClient(t)
 	for _, namespace := range []string{governed, "platform"} {
 		web := release("web", map[string]any{"namespace": namespace, "annotations": map[string]any{"affinity.cozystack.io/delivery": "postRenderer"}}, classValues("dc1"))
-		must(t, env.Client.Create(t.Context(), web))
+		objects.Must(t, env.Client.Create(t.Context(), web))
 		for _, patch := range []string{
 			`{"metadata":{"annotations":{"affinity.cozystack.io/delivered":"{\"places\":[{\"path\":[\"image\"]}]}"}}}`,
 			`{"spec":{"values":{"image":"theirs"}}}`,
@@ -60,7 +61,7 @@ func TestServerAccount_CanTriggerDerivationOfChildRelease(t *testing.T) {
 	a.tryCreate(app, part)
 	a.tryPatch(app, mergePatch(`{"spec":{"values":{"affinityClass":"dc2"}}}`))
 	a.waitUntil("the child release has the new class", func() error {
-		must(t, a.user.Get(a.ctx, client.ObjectKeyFromObject(part), part))
+		objects.Must(t, a.user.Get(a.ctx, client.ObjectKeyFromObject(part), part))
 		if text := fmt.Sprint(part.Object["spec"]); !strings.Contains(text, "dc2") {
 			return errors.New(text)
 		}
@@ -69,14 +70,14 @@ func TestServerAccount_CanTriggerDerivationOfChildRelease(t *testing.T) {
 }
 
 func TestServerAccount_WritesOnlyRecordConfigMaps(t *testing.T) {
-	objects, err := platform.Rendered(t.Context(), []string{"placementRecords.enabled=true"}, "rbac/placement-records.yaml")
-	must(t, err)
-	must(t, env.Apply(t.Context(), objects...))
+	rendered, err := platform.Rendered(t.Context(), []string{"placementRecords.enabled=true"}, "rbac/placement-records.yaml")
+	objects.Must(t, err)
+	objects.Must(t, env.Apply(t.Context(), rendered...))
 	server := serverAccountClient(t)
 	configMap := func(name, prefix string) *corev1.ConfigMap {
 		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: platform.Namespace, Name: name, GenerateName: prefix}}
 	}
-	must(t, env.Client.Create(t.Context(), configMap("callers", "")))
+	objects.Must(t, env.Client.Create(t.Context(), configMap("callers", "")))
 	harness.Holds(t, "creating another ConfigMap is denied", func() bool {
 		return isDeniedByAccountPolicy(server.Create(t.Context(), configMap("placements-affinity-webhook", ""), client.DryRunAll))
 	})
@@ -84,6 +85,6 @@ func TestServerAccount_WritesOnlyRecordConfigMaps(t *testing.T) {
 		t.Errorf("deleting another ConfigMap returned %v", err)
 	}
 	records := configMap("", "placements-")
-	must(t, server.Create(t.Context(), records))
-	must(t, server.Delete(t.Context(), records))
+	objects.Must(t, server.Create(t.Context(), records))
+	objects.Must(t, server.Delete(t.Context(), records))
 }

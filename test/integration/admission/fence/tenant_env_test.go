@@ -21,6 +21,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // tenantEnv is a tenant's namespace and a user with full access to it.
@@ -43,7 +44,7 @@ func newTenant(t *testing.T, name string, allowed []string) *tenantEnv {
 	t.Helper()
 	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
 	tenant.Spec.AllowedAffinityClasses = allowed
-	must(t, env.Client.Create(t.Context(), tenant))
+	objects.Must(t, env.Client.Create(t.Context(), tenant))
 	return newNamespace(t, name, "tenant-"+name, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}, nil)
 }
 
@@ -53,7 +54,7 @@ const childName = "kid"
 // newChild creates a child Tenant as the user, and its namespace as the platform would.
 func (a *tenantEnv) newChild() *tenantEnv {
 	a.t.Helper()
-	must(a.t, a.user.Create(a.ctx, &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: childName}}))
+	objects.Must(a.t, a.user.Create(a.ctx, &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: childName}}))
 	name := a.namespace + "-" + childName
 	child := newNamespace(a.t, name, name, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}, nil)
 	child.parent = a
@@ -71,11 +72,11 @@ func newNamespace(t *testing.T, name, namespace string, labels, annotations map[
 	t.Helper()
 	a := &tenantEnv{ctx: t.Context(), namespace: namespace, t: t, labels: labels, annotations: annotations}
 	config, err := cp.ConfigFor("user-of-"+name, "system:authenticated")
-	must(t, err)
+	objects.Must(t, err)
 	a.user, err = client.New(config, client.Options{Scheme: scheme.Scheme})
-	must(t, err)
-	must(t, a.createNamespace())
-	must(t, env.Client.Create(a.ctx, adminBinding(a.namespace, "everything", "user-of-"+name)))
+	objects.Must(t, err)
+	objects.Must(t, a.createNamespace())
+	objects.Must(t, env.Client.Create(a.ctx, adminBinding(a.namespace, "everything", "user-of-"+name)))
 	a.waitUntil("there is a service account", func() error {
 		return a.user.Get(a.ctx, client.ObjectKey{Namespace: a.namespace, Name: "default"}, &corev1.ServiceAccount{})
 	})
@@ -99,12 +100,12 @@ func (a *tenantEnv) checkUsable() error {
 // user.
 func (a *tenantEnv) as(user string) *tenantEnv {
 	a.t.Helper()
-	must(a.t, client.IgnoreAlreadyExists(a.user.Create(a.ctx, adminBinding(a.namespace, "as-"+user, user))))
+	objects.Must(a.t, client.IgnoreAlreadyExists(a.user.Create(a.ctx, adminBinding(a.namespace, "as-"+user, user))))
 	other := *a
 	config, err := cp.ConfigFor(user, "system:authenticated")
-	must(a.t, err)
+	objects.Must(a.t, err)
 	other.user, err = client.New(config, client.Options{Scheme: scheme.Scheme})
-	must(a.t, err)
+	objects.Must(a.t, err)
 	return &other
 }
 
@@ -114,13 +115,6 @@ func adminBinding(namespace, name, user string) *rbacv1.RoleBinding {
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: user}},
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -40,7 +40,7 @@ func newModel() *model {
 // deliveredClass is a class as it was when it was delivered to the values. The zero value means none.
 type deliveredClass struct{ class, tolerate string }
 
-func (m *model) gives(class string) deliveredClass { return deliveredClass{class, m.tolerate[class]} }
+func (m *model) deliver(class string) deliveredClass { return deliveredClass{class, m.tolerate[class]} }
 
 // release holds the fields of a release that the user sets and those that the server derives.
 type release struct {
@@ -53,7 +53,7 @@ type release struct {
 	ready         bool           // at the current generation
 }
 
-func (r release) asks() string {
+func (r release) requestedClass() string {
 	if r.named != "" {
 		return r.named
 	}
@@ -147,11 +147,11 @@ func (m *model) derive(space string, old *release, r release) (release, bool) {
 	case r.remote:
 	case part && whole.label != "":
 		r.label, r.source = whole.label, "parent"
-	case r.asks() != "":
-		r.label, r.source = r.asks(), "explicit"
+	case r.requestedClass() != "":
+		r.label, r.source = r.requestedClass(), "explicit"
 	case old != nil && old.source == "default":
 		r.label, r.source = old.label, "default"
-	case (old == nil || old.asks() != "") && !part && m.fallback(space) != "":
+	case (old == nil || old.requestedClass() != "") && !part && m.fallback(space) != "":
 		r.label, r.source = m.fallback(space), "default"
 	}
 	if r.label != "" && (!m.allows(space, r.label) || !m.classes[r.label]) {
@@ -163,7 +163,7 @@ func (m *model) derive(space string, old *release, r release) (release, bool) {
 		return r, true
 	}
 	r.previous = m.former(old, r)
-	r.given = expectedScheduling(old, r, m.gives(r.label))
+	r.given = expectedScheduling(old, r, m.deliver(r.label))
 	return r, true
 }
 

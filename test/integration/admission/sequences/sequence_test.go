@@ -99,7 +99,7 @@ func (p *sequence) compare() error {
 		want[key] = fmt.Sprintf("label %q source %q previous %q given %s", r.label, r.source, strings.Join(r.previous, ","), r.given.text())
 	}
 	all := &unstructured.UnstructuredList{}
-	all.SetGroupVersionKind(empty("", "").GroupVersionKind())
+	all.SetGroupVersionKind(newRelease("", "").GroupVersionKind())
 	if err := world.Client.List(p.ctx, all); err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // step makes one change in both the cluster and the model, and returns a description of it.
@@ -33,8 +34,8 @@ func (p *sequence) step() (tried string, err error) {
 	}
 }
 
-// agree returns an error if the API server and the model disagree on whether a change is admitted.
-func (p *sequence) agree(tried string, err error, accepted bool) (string, error) {
+// checkAgreement returns an error if the API server and the model disagree on whether a change is admitted.
+func (p *sequence) checkAgreement(tried string, err error, accepted bool) (string, error) {
 	if (err == nil) != accepted {
 		return tried, fmt.Errorf("%s: the model says accepted=%v, the API server %v", tried, accepted, err)
 	}
@@ -65,13 +66,13 @@ func (p *sequence) class() (string, error) {
 	class := newClass(name)
 	if !p.model.classes[name] {
 		p.model.classes[name] = true
-		return p.agree("create class "+name, world.Client.Create(p.ctx, class), true)
+		return p.checkAgreement("create class "+name, world.Client.Create(p.ctx, class), true)
 	}
 	if p.dice.IntN(2) == 0 {
 		return p.taint(class)
 	}
 	accepted := !p.model.classInUse(name)
-	text, err := p.agree("delete class "+name, world.Client.Delete(p.ctx, class), accepted)
+	text, err := p.checkAgreement("delete class "+name, world.Client.Delete(p.ctx, class), accepted)
 	if accepted && err == nil {
 		delete(p.model.classes, name)
 		delete(p.model.tolerate, name)
@@ -89,7 +90,7 @@ func (p *sequence) taint(class *v1alpha1.AffinityClass) (string, error) {
 	}
 	err := world.Client.Patch(p.ctx, class, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"tolerations":`+tolerations+`}}`)))
 	p.model.tolerate[class.Name] = key
-	return p.agree(fmt.Sprintf("class %s tolerates %q", class.Name, key), err, true)
+	return p.checkAgreement(fmt.Sprintf("class %s tolerates %q", class.Name, key), err, true)
 }
 
 func (p *sequence) tenant() (string, error) {
@@ -105,7 +106,7 @@ func (p *sequence) tenant() (string, error) {
 		if accepted {
 			delete(p.model.tenants, space)
 		}
-		return p.agree("delete Tenant of "+space, world.Client.Delete(p.ctx, object), accepted)
+		return p.checkAgreement("delete Tenant of "+space, world.Client.Delete(p.ctx, object), accepted)
 	}
 	t := before
 	if p.dice.IntN(3) > 0 {
@@ -138,15 +139,13 @@ func (p *sequence) tenant() (string, error) {
 	if accepted {
 		p.model.tenants[space] = t
 	}
-	return p.agree(tried, err, accepted)
+	return p.checkAgreement(tried, err, accepted)
 }
 
-func empty(space, name string) *unstructured.Unstructured {
-	r := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"metadata": map[string]any{"namespace": space, "name": name},
-		"spec": map[string]any{"interval": "5m", "chart": map[string]any{"spec": map[string]any{
-			"chart": "web", "sourceRef": map[string]any{"kind": "HelmRepository", "name": "examples"}}}}}}
-	return r
+func newRelease(space, name string) *unstructured.Unstructured {
+	return objects.Release(space, name, map[string]any{"interval": "5m", "chart": map[string]any{"spec": map[string]any{
+		"chart": "web", "sourceRef": map[string]any{"kind": "HelmRepository", "name": "examples"},
+	}}})
 }
 
 // release creates or updates a release.
@@ -183,11 +182,11 @@ func (p *sequence) release() (string, error) {
 		before = &old
 	}
 	result, accepted := p.model.derive(space, before, next)
-	object := p.objectToSend(empty(space, name), old, next, forge)
+	object := p.objectToSend(newRelease(space, name), old, next, forge)
 	var err error
 	if had {
 		text, marshal := object.MarshalJSON()
-		err = errors.Join(marshal, world.Client.Patch(p.ctx, empty(space, name), client.RawPatch(types.MergePatchType, text)))
+		err = errors.Join(marshal, world.Client.Patch(p.ctx, newRelease(space, name), client.RawPatch(types.MergePatchType, text)))
 	} else {
 		err = world.Client.Create(p.ctx, object)
 	}
@@ -195,7 +194,7 @@ func (p *sequence) release() (string, error) {
 		result.ready = had && old.ready && old.named == result.named && old.remote == result.remote && old.given == result.given
 		p.model.releases[key] = result
 	}
-	return p.agree(fmt.Sprintf("release %s %+v forge %q", key, next, forge), err, accepted)
+	return p.checkAgreement(fmt.Sprintf("release %s %+v forge %q", key, next, forge), err, accepted)
 }
 
 func same(a, b release) bool {
@@ -269,7 +268,7 @@ func (p *sequence) deletion() (string, error) {
 	key := pick(p.dice, keys...)
 	space, name, _ := strings.Cut(key, "/")
 	delete(p.model.releases, key)
-	return p.agree("delete release "+key, world.Client.Delete(p.ctx, empty(space, name)), true)
+	return p.checkAgreement("delete release "+key, world.Client.Delete(p.ctx, newRelease(space, name)), true)
 }
 
 // markReady marks a release ready at its current generation, as the release controller would.
@@ -280,7 +279,7 @@ func (p *sequence) markReady() (string, error) {
 	}
 	key := pick(p.dice, keys...)
 	space, name, _ := strings.Cut(key, "/")
-	object := empty(space, name)
+	object := newRelease(space, name)
 	if err := world.Client.Get(p.ctx, client.ObjectKeyFromObject(object), object); err != nil {
 		return key, err
 	}
@@ -288,5 +287,5 @@ func (p *sequence) markReady() (string, error) {
 	settled := p.model.releases[key]
 	settled.ready = true
 	p.model.releases[key] = settled
-	return p.agree("settle "+key, world.Client.Status().Patch(p.ctx, object, client.RawPatch(types.MergePatchType, []byte(status))), true)
+	return p.checkAgreement("settle "+key, world.Client.Status().Patch(p.ctx, object, client.RawPatch(types.MergePatchType, []byte(status))), true)
 }

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // laterPatches are what the later webhook does to a Pod, by the value of its label "hook".
@@ -54,9 +55,9 @@ func startLaterWebhook(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(&review) // the API server reports a failure
 	}))
 	pair, err := cp.CA().IssueServing("127.0.0.1")
-	must(t, err)
+	objects.Must(t, err)
 	certificate, err := tls.X509KeyPair(pair.Cert, pair.Key)
-	must(t, err)
+	objects.Must(t, err)
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
@@ -71,7 +72,7 @@ func startLaterWebhook(t *testing.T) {
 			Rule:       registrationv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"pods"}},
 		}},
 	}}}
-	must(t, installed.Client.Create(t.Context(), configuration))
+	objects.Must(t, installed.Client.Create(t.Context(), configuration))
 }
 
 // applyWorkload applies a workload of the apps group whose Pods run on the node z1.
@@ -80,7 +81,7 @@ func applyWorkload(t *testing.T, namespace, kind, name, spec, labels, podSpec st
 	_, err := run(t.Context(), fmt.Sprintf(`{apiVersion: apps/v1, kind: %s, metadata: {name: %[2]s}, spec: {selector: {matchLabels: {app: %[2]s}}, %[3]s
 		template: {metadata: {labels: {app: %[2]s, %[4]s}}, spec: {containers: [{name: main, image: app}], nodeSelector: {%[5]s: z1}, %[6]s}}}}`,
 		kind, name, spec, labels, zone, podSpec), "kubectl", "apply", "-n", namespace, "-f", "-")
-	must(t, err)
+	objects.Must(t, err)
 }
 
 // Every answer of status is checked by deleting the Pods during an outage.
@@ -169,7 +170,7 @@ func TestStatus_CoveringNoWorkloadIsNotOK(t *testing.T) {
 			Checks []struct{ Name, Result string }
 		}
 		out, _ := run(t.Context(), "", "affinityctl", "status", "-n", "uncovered", "-o", "json") // the report has the result
-		must(t, json.Unmarshal(out, &report))
+		objects.Must(t, json.Unmarshal(out, &report))
 		last := report.Checks[len(report.Checks)-1]
 		return last.Name + ": " + last.Result
 	}
@@ -198,7 +199,7 @@ func TestPublisher_PublishesAnAdoptedPod(t *testing.T) {
 	duringOutage(t, func() { awaitAdmission(t, next, true) })
 }
 
-func TestPublisher_NewLeaderKeepsDecisionsAndMakesThemAgain(t *testing.T) {
+func TestPublisher_NewLeaderKeepsAndRecomputesDecisions(t *testing.T) {
 	const namespace = "takeover"
 	govern(t, namespace, true, "eu,us")
 	for _, name := range []string{"idle", "moved"} {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -35,7 +36,7 @@ func replayObjects(objects []*unstructured.Unstructured) map[string]*unstructure
 func storedReplay(t *testing.T, namespace string) *unstructured.Unstructured {
 	t.Helper()
 	object := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityReplay"}}
-	must(t, installed.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "decisions"}, object))
+	objects.Must(t, installed.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "decisions"}, object))
 	return object
 }
 
@@ -61,13 +62,13 @@ func deniedBy(t *testing.T, pod *corev1.Pod) string {
 // Helm changes one object at a time, and the server can be down at any step.
 func TestReplay_SurvivesUpgradeAndRollback(t *testing.T) {
 	released, err := platform.Manifests("test/integration/availability/failstatic/testdata/f84eb808")
-	must(t, err)
+	objects.Must(t, err)
 	rendered, err := platform.Rendered(t.Context(), []string{"failStatic=true", "failStaticReplay=true"}, "policy/replay*")
-	must(t, err)
+	objects.Must(t, err)
 	old, current := replayObjects(released), replayObjects(rendered)
 	apply := func(from map[string]*unstructured.Unstructured, kinds ...string) {
 		for _, kind := range kinds {
-			must(t, installed.Apply(context.WithoutCancel(t.Context()), from[kind].DeepCopy()))
+			objects.Must(t, installed.Apply(context.WithoutCancel(t.Context()), from[kind].DeepCopy()))
 		}
 	}
 	defer apply(current, mutating, validating, "ClusterRole")
@@ -80,7 +81,7 @@ func TestReplay_SurvivesUpgradeAndRollback(t *testing.T) {
 	awaitFormat(t, "compact", true)
 	compactSpec := storedReplay(t, "compact").Object["spec"]
 	byServer, err := dryRun(t, inline)
-	must(t, err)
+	objects.Must(t, err)
 
 	// The leader writes what the policies can read, whichever object a rollback changes first.
 	for _, kind := range []string{mutating, validating, "ClusterRole"} {
@@ -94,15 +95,15 @@ func TestReplay_SurvivesUpgradeAndRollback(t *testing.T) {
 
 	duringOutage(t, func() {
 		config, err := cp.ConfigFor(platform.Account)
-		must(t, err)
+		objects.Must(t, err)
 		server, err := client.New(config, client.Options{})
-		must(t, err)
+		objects.Must(t, err)
 		object := storedReplay(t, "compact")
 		object.Object["spec"] = compactSpec
-		must(t, server.Update(t.Context(), object))
+		objects.Must(t, server.Update(t.Context(), object))
 		awaitAdmission(t, compact, true)
 		replayed, err := dryRun(t, compact)
-		must(t, err)
+		objects.Must(t, err)
 
 		// Old policies deny the Pods of a compact object, which also shows when each step is in effect.
 		for _, step := range []struct {
@@ -120,7 +121,7 @@ func TestReplay_SurvivesUpgradeAndRollback(t *testing.T) {
 			harness.Holds(t, "the "+step.kind+" is in effect", func() bool { return deniedBy(t, step.probe) == step.deniedBy })
 			awaitCoverage(t, "compact", map[string]string{"web": step.status})
 			stored, err := dryRun(t, inline)
-			must(t, err)
+			objects.Must(t, err)
 			if diff := cmp.Diff(byServer, stored, ignoreMarks, cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("after a change of the %s (-server +replayed):\n%s", step.kind, diff)
 			}

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
@@ -56,13 +57,6 @@ func setUp(ctx context.Context) (err error) {
 	return charts.RunOperator(ctx, cp)
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // run runs kubectl or affinityctl as an administrator, and returns its standard output.
 func run(ctx context.Context, stdin, program string, args ...string) ([]byte, error) {
 	path, err := controlplane.Binary(program)
@@ -82,7 +76,7 @@ func run(ctx context.Context, stdin, program string, args ...string) ([]byte, er
 func kubectl(t *testing.T, args string) string {
 	t.Helper()
 	out, err := run(t.Context(), "", "kubectl", strings.Fields(args)...)
-	must(t, err)
+	objects.Must(t, err)
 	return string(out)
 }
 
@@ -95,7 +89,7 @@ func govern(t *testing.T, name string, inject bool, allowed string) {
 	if inject {
 		namespace.Labels[policy.InjectLabel], namespace.Annotations[policy.DefaultClassAnnotation] = "true", strings.Split(allowed, ",")[0]
 	}
-	must(t, installed.Client.Create(t.Context(), namespace))
+	objects.Must(t, installed.Client.Create(t.Context(), namespace))
 	harness.Eventually(t, func() error {
 		return installed.Client.Get(t.Context(), client.ObjectKey{Namespace: name, Name: "default"}, &corev1.ServiceAccount{})
 	})
@@ -104,8 +98,8 @@ func govern(t *testing.T, name string, inject bool, allowed string) {
 // duringOutage runs a function while the server is stopped.
 func duringOutage(t *testing.T, do func()) {
 	t.Helper()
-	must(t, cp.Terminate(platform.Server))
-	defer func() { must(t, cp.Restart(t.Context(), platform.Server)) }()
+	objects.Must(t, cp.Terminate(platform.Server))
+	defer func() { objects.Must(t, cp.Restart(t.Context(), platform.Server)) }()
 	do()
 }
 
@@ -145,7 +139,7 @@ func createSet(t *testing.T, namespace, name string, edit func(*appsv1.ReplicaSe
 	if edit != nil {
 		edit(set)
 	}
-	must(t, installed.Client.Create(t.Context(), set))
+	objects.Must(t, installed.Client.Create(t.Context(), set))
 	pod := &corev1.Pod{ObjectMeta: set.Spec.Template.ObjectMeta, Spec: set.Spec.Template.Spec}
 	pod.Namespace, pod.Name = namespace, name+"-next"
 	pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("ReplicaSet"))}

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -95,11 +96,11 @@ func forge(rng *rand.Rand, pods []*corev1.Pod) *corev1.Pod {
 func withoutMutatingPolicy(t *testing.T, do func()) {
 	t.Helper()
 	binding := &admissionv1.MutatingAdmissionPolicyBinding{}
-	must(t, installed.Client.Get(t.Context(), client.ObjectKey{Name: platform.Server + "-fail-static-replay"}, binding))
-	must(t, installed.Client.Delete(t.Context(), binding))
+	objects.Must(t, installed.Client.Get(t.Context(), client.ObjectKey{Name: platform.Server + "-fail-static-replay"}, binding))
+	objects.Must(t, installed.Client.Delete(t.Context(), binding))
 	defer func() {
 		binding.ResourceVersion = ""
-		must(t, installed.Client.Create(t.Context(), binding))
+		objects.Must(t, installed.Client.Create(t.Context(), binding))
 	}()
 	do()
 }
@@ -115,7 +116,7 @@ func createRandomWorkloads(t *testing.T, rng *rand.Rand) (sent, admitted []*core
 		_, err := run(t.Context(), `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: shared, annotations: {affinity.cozystack.io/class: eu},
 			labels: {apps.cozystack.io/application.group: example.org, apps.cozystack.io/application.kind: App, apps.cozystack.io/application.name: shared}},
 			spec: {interval: 5m, chartRef: {kind: HelmChart, name: shared}}}`, "kubectl", "apply", "-n", namespace, "-f", "-")
-		must(t, err)
+		objects.Must(t, err)
 		covered[namespace] = map[string]string{}
 		for n := range draws.Size(20, 100) {
 			name := fmt.Sprint("set", n)

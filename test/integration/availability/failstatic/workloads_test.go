@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // awaitRunning waits until the running Pods that match are as wanted, counted by "workload on node".
@@ -45,7 +46,7 @@ func TestOutage_RunningWorkloadsReplaceAndScaleTheirPods(t *testing.T) {
 ---
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {namespace: shop, name: data-store-%[1]d},
 			spec: {volumeName: store-%[1]d, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`, i, zone), "kubectl", "apply", "-f", "-")
-		must(t, err)
+		objects.Must(t, err)
 	}
 	kubectl(t, "wait pvc --all -n shop --for=jsonpath={.status.phase}=Bound --timeout=2m")
 	kubectl(t, "apply -n shop -f testdata/shop.yaml")
@@ -66,10 +67,10 @@ func TestOutage_RunningWorkloadsReplaceAndScaleTheirPods(t *testing.T) {
 		awaitCoverage(t, "shop", covered)
 	})
 	_, err := run(t.Context(), "", "affinityctl", "audit", "-n", "shop")
-	must(t, err)
+	objects.Must(t, err)
 }
 
-func TestOutage_StatusNamesTheWorkloadsThatWait(t *testing.T) {
+func TestOutage_StatusNamesBlockedWorkloads(t *testing.T) {
 	govern(t, "waiting", true, "eu,us")
 	govern(t, "selecting", false, "eu,us")
 	template := func(name string, edit func(*corev1.PodTemplateSpec)) *corev1.Pod {

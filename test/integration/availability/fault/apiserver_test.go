@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // The API server hangs for longer than the lease duration. The leader loses its lease but keeps
@@ -28,7 +29,7 @@ func TestAPIServer_HangsAndResumes(t *testing.T) {
 	uncached := cached.withNewReplicaSet(t, "unread")
 	from := s.logSize(t)
 
-	must(t, func() error { return cp.Pause(controlplane.APIServer) })
+	objects.Must(t, cp.Pause(controlplane.APIServer))
 	t.Cleanup(func() { _ = cp.Resume(controlplane.APIServer) })
 	slow := startLoad(t, reviewSender(installed.URL, cached))
 	cold := startLoad(t, reviewSender(installed.URL, uncached), reviewSender(installed.URL, uncached))
@@ -43,7 +44,7 @@ func TestAPIServer_HangsAndResumes(t *testing.T) {
 	}
 
 	from = s.logSize(t)
-	must(t, func() error { return cp.Resume(controlplane.APIServer) })
+	objects.Must(t, cp.Resume(controlplane.APIServer))
 	warm.waitUntilHealthy(t)
 	cold.waitUntilHealthy(t)
 	warm.stop()
@@ -62,12 +63,12 @@ func TestEtcd_Restarts(t *testing.T) {
 	warm.waitUntilHealthy(t)
 	uncached := cached.withNewReplicaSet(t, "unread")
 
-	must(t, func() error { return cp.Kill(controlplane.Etcd) })
+	objects.Must(t, cp.Kill(controlplane.Etcd))
 	cold := startLoad(t, reviewSender(installed.URL, uncached))
 	warm.waitForMore(t, 2, good, admitted)
 	cold.waitForMore(t, 1, good, denied(http.StatusServiceUnavailable))
 
-	must(t, func() error { return cp.Restart(t.Context(), controlplane.Etcd) })
+	objects.Must(t, cp.Restart(t.Context(), controlplane.Etcd))
 	for _, l := range []*load{creates, warm, cold} {
 		l.waitUntilHealthy(t)
 		l.stop()
@@ -91,7 +92,7 @@ func TestAPIServer_Restarts(t *testing.T) {
 	warm.waitUntilHealthy(t)
 
 	cold := []app{cached.withNewReplicaSet(t, "unread"), cached.withNewDatabase(t, "unread")}
-	must(t, func() error { return cp.Kill(controlplane.APIServer) })
+	objects.Must(t, cp.Kill(controlplane.APIServer))
 	gone := startLoad(t, reviewSender(installed.URL, cached))
 	uncached := startLoad(t, reviewSender(installed.URL, cold[0]), reviewSender(installed.URL, cold[1]), unknownKindSender(namespace))
 	gone.waitForMore(t, 50, good, admitted)
@@ -105,7 +106,7 @@ func TestAPIServer_Restarts(t *testing.T) {
 		t.Errorf("%d Pods were denied on cached data alone", n)
 	}
 
-	must(t, func() error { return cp.Restart(t.Context(), controlplane.APIServer) })
+	objects.Must(t, cp.Restart(t.Context(), controlplane.APIServer))
 	back := startLoad(t, reviewSender(installed.URL, cold[0]), reviewSender(installed.URL, cold[1]))
 	for _, l := range []*load{creates, warm, uncached, back} {
 		l.waitUntilHealthy(t)

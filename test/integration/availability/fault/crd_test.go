@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -43,7 +44,7 @@ func TestCRD_AffinityClassDeletedAndRestored(t *testing.T) {
 
 	waiting, process := prepareReplica(t, "waiting", platform.Options{})
 	process.Ready = controlplane.HTTPReady(waiting.Probes+"/healthz", cp.CA())
-	must(t, func() error { return cp.Run(t.Context(), process) })
+	objects.Must(t, cp.Run(t.Context(), process))
 	waiting.requireNoRestart(t)
 	waiting.waitForLog(t, 0, "waiting for a kind to be served")
 	waiting.waitForReadyz(t, http.StatusInternalServerError, "[-]classes failed", "[+]releases ok")
@@ -127,7 +128,7 @@ func deleteCRD(t *testing.T, name string) {
 	t.Helper()
 	object := newCRD()
 	object.SetName(name)
-	must(t, func() error { return installed.Client.Delete(t.Context(), object) })
+	objects.Must(t, installed.Client.Delete(t.Context(), object))
 	if name == classCRD {
 		removeClassFinalizers(t)
 	}
@@ -166,13 +167,13 @@ func applyCRD(t *testing.T, name string) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	for _, dir := range []string{"config/crd", "test/cluster/crd"} {
-		objects, err := platform.Manifests(dir)
+		manifests, err := platform.Manifests(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, object := range objects {
+		for _, object := range manifests {
 			if object.GetName() == name {
-				must(t, func() error { return installed.Apply(ctx, object) })
+				objects.Must(t, installed.Apply(ctx, object))
 			}
 		}
 	}

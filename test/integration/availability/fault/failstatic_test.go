@@ -23,6 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -36,7 +37,7 @@ func TestFailStatic_AdmitsNothingTheServerWouldDeny(t *testing.T) {
 	count := draws.Size(400, 2000)
 	pods := randomPods(t, count)
 	up := dryRunPods(t, p, pods)
-	must(t, func() error { return p.ControlPlane.Kill(platform.Server) })
+	objects.Must(t, p.ControlPlane.Kill(platform.Server))
 	down := dryRunPods(t, p, pods)
 
 	more := 0
@@ -112,19 +113,17 @@ func startFailStaticCluster(t *testing.T) *platform.Platform {
 		create = append(create, tenant)
 	}
 	for _, name := range append(staticNamespaces(), "tenant-root") {
-		must(t, func() error { return on.CreateNamespace(t.Context(), name, map[string]string{enforce: "deny"}) })
+		objects.Must(t, on.CreateNamespace(t.Context(), name, map[string]string{enforce: "deny"}))
 	}
 	patchNamespace(t, p, "defaulted", `{"annotations":{"`+policy.DefaultClassAnnotation+`":"dc1","`+policy.AllowedClassesAnnotation+`":"dc1, dc2"}}`)
 	patchNamespace(t, p, "injected", `{"labels":{"`+policy.InjectLabel+`":"true"},"annotations":{"`+policy.DefaultClassAnnotation+`":"dc1"}}`)
 	for name, class := range staticReleases() {
 		release := (app{namespace: name.Namespace, name: name.Name}).release()
-		must(t, func() error {
-			return unstructured.SetNestedField(release.Object, class, "spec", "values", "affinityClass")
-		})
+		objects.Must(t, unstructured.SetNestedField(release.Object, class, "spec", "values", "affinityClass"))
 		create = append(create, release)
 	}
 	for _, object := range create {
-		must(t, func() error { return p.Client.Create(t.Context(), object) })
+		objects.Must(t, p.Client.Create(t.Context(), object))
 	}
 	harness.Eventually(t, func() error {
 		var kept corev1.ConfigMap

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 const enforce = "affinity.cozystack.io/enforce"
@@ -46,19 +47,12 @@ func createNamespace(t *testing.T, name string, labels map[string]string) string
 // createTenant creates a child of the root tenant, and its namespace.
 func createTenant(t *testing.T, name string, allowed ...string) *tenantv1.Tenant {
 	t.Helper()
-	must(t, func() error { return client.IgnoreAlreadyExists(cp.CreateNamespace(t.Context(), tenantv1.Root, nil)) })
+	objects.Must(t, client.IgnoreAlreadyExists(cp.CreateNamespace(t.Context(), tenantv1.Root, nil)))
 	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
 	tenant.Spec.AllowedAffinityClasses = allowed
 	mustCreate(t, tenant)
 	createGovernedNamespace(t, "tenant-"+name)
 	return tenant
-}
-
-func must(t *testing.T, act func() error) {
-	t.Helper()
-	if err := act(); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func mustCreate(t *testing.T, objects ...client.Object) {
@@ -102,11 +96,9 @@ func (a app) withNewReplicaSet(t *testing.T, name string) app {
 
 // release returns the app's HelmRelease. No controller installs its chart.
 func (a app) release() *unstructured.Unstructured {
-	release := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"metadata": map[string]any{"namespace": a.namespace, "name": a.name},
-		"spec":     map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "bucket"}},
-	}}
+	release := objects.Release(a.namespace, a.name, map[string]any{
+		"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "bucket"},
+	})
 	release.SetLabels(map[string]string{
 		lineage.LabelApplicationGroup: "apps.cozystack.io", lineage.LabelApplicationKind: "Bucket",
 		lineage.LabelApplicationName: a.name, policy.ClassLabel: a.class,

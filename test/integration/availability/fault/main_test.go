@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -73,7 +74,5 @@ func install(ctx context.Context, on *controlplane.ControlPlane, behind *balance
 
 // newClass returns a class that selects the zone of the same name.
 func newClass(name string) *v1alpha1.AffinityClass {
-	c := &v1alpha1.AffinityClass{}
-	c.Name, c.Spec.NodeSelector = name, map[string]string{zone: name}
-	return c
+	return objects.Class(name, map[string]string{zone: name})
 }

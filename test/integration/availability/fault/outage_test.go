@@ -20,6 +20,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -31,11 +32,11 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 	creates.waitUntilHealthy(t)
 	components := []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}
 	for _, name := range append([]string{platform.Server}, components...) {
-		must(t, func() error { return cp.Kill(name) })
+		objects.Must(t, cp.Kill(name))
 	}
 	early := startWithoutControlPlane(t)
 	for _, name := range components {
-		must(t, func() error { return cp.Restart(t.Context(), name) })
+		objects.Must(t, cp.Restart(t.Context(), name))
 	}
 	early.waitForReadyz(t, http.StatusOK)
 	creates.waitForMore(t, 3, good, webhookUnreachable)
@@ -56,7 +57,7 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 		waitForOutcome(t, shop, webhookUnreachable)
 	}
 
-	must(t, func() error { return cp.Restart(t.Context(), platform.Server) })
+	objects.Must(t, cp.Restart(t.Context(), platform.Server))
 	again := startLoad(t, dryRunSender(shop), reviewSender(early.URL, shop))
 	again.waitUntilHealthy(t)
 	again.stop()
@@ -69,7 +70,7 @@ func startWithoutControlPlane(t *testing.T) server {
 	t.Helper()
 	s, process := prepareReplica(t, "in-the-dark", platform.Options{})
 	process.Ready = controlplane.HTTPReady(s.Probes+"/healthz", cp.CA())
-	must(t, func() error { return cp.Run(t.Context(), process) })
+	objects.Must(t, cp.Run(t.Context(), process))
 	s.requireNoRestart(t)
 	s.waitForReadyz(t, http.StatusInternalServerError, "[-]classes failed", "[-]releases failed")
 	return s
@@ -116,9 +117,7 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 		}
 		return err
 	})
-	must(t, func() error {
-		return installed.Client.Delete(t.Context(), deployment, client.PropagationPolicy("Background"))
-	})
+	objects.Must(t, installed.Client.Delete(t.Context(), deployment, client.PropagationPolicy("Background")))
 }
 
 func (a app) selector(name string) *metav1.LabelSelector {
@@ -130,10 +129,8 @@ func restoreEnforcement(t *testing.T) {
 	t.Helper()
 	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}
 	patch := []byte(`{"metadata":{"labels":{"` + enforce + `":"deny"}}}`)
-	must(t, func() error {
-		return installed.Client.Patch(t.Context(), shop, client.RawPatch("application/merge-patch+json", patch))
-	})
-	must(t, func() error { return installed.Configure(t.Context(), service.url) })
+	objects.Must(t, installed.Client.Patch(t.Context(), shop, client.RawPatch("application/merge-patch+json", patch)))
+	objects.Must(t, installed.Configure(t.Context(), service.url))
 }
 
 // waitForOutcome waits until a violating Pod has the given outcome. The API server sees changes to
@@ -194,11 +191,9 @@ func TestOutage_OnlyClassChangesOfReleasesAreBlocked(t *testing.T) {
 			t.Errorf("%s: got %v, want blocked=%v", tt.name, err, tt.blocked)
 		}
 	}
-	must(t, func() error { return installed.Client.Delete(t.Context(), going) })
+	objects.Must(t, installed.Client.Delete(t.Context(), going))
 	release := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))
-	must(t, func() error {
-		return client.IgnoreNotFound(installed.Client.Patch(t.Context(), going.DeepCopy(), release))
-	})
+	objects.Must(t, client.IgnoreNotFound(installed.Client.Patch(t.Context(), going.DeepCopy(), release)))
 	harness.Eventually(t, func() error {
 		err := installed.Client.Get(t.Context(), client.ObjectKeyFromObject(going), going.DeepCopy())
 		if apierrors.IsNotFound(err) {
@@ -214,11 +209,7 @@ func namedRelease(namespace, name string, values any) *unstructured.Unstructured
 	if values != nil {
 		spec["values"] = values
 	}
-	release := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "spec": spec,
-		"metadata": map[string]any{"namespace": namespace, "name": name},
-	}}
-	return release
+	return objects.Release(namespace, name, spec)
 }
 
 // runKubectl runs a documented command as an administrator.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -147,5 +148,5 @@ func TestOverload_ThousandsOfReviews(t *testing.T) {
 	after.waitUntilHealthy(t)
 	after.stop()
 	after.checkInvariants(t)
-	must(t, func() error { return installed.Client.Delete(t.Context(), set, client.PropagationPolicy("Background")) })
+	objects.Must(t, installed.Client.Delete(t.Context(), set, client.PropagationPolicy("Background")))
 }

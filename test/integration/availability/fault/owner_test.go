@@ -10,6 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // checkResponse returns an error unless the Pod was denied with the code, and text is its reason and
@@ -125,7 +127,7 @@ func TestOwnerWalk_ForbiddenKindWorksOnceGranted(t *testing.T) {
 	if err := checkResponse(reviewPod(t, installed.URL, a.pod(bad)), 403, "ContractBroken dc1"); err != nil {
 		t.Error(err)
 	}
-	must(t, func() error { return installed.Client.Delete(t.Context(), role) })
+	objects.Must(t, installed.Client.Delete(t.Context(), role))
 }
 
 func TestOwnerWalk_CyclesAndLongChains(t *testing.T) {
@@ -148,12 +150,10 @@ func TestOwnerWalk_CyclesAndLongChains(t *testing.T) {
 	one := createChainLink(t, a, "one", chain[1])
 	two := createChainLink(t, a, "two", one)
 	var set appsv1.ReplicaSet
-	must(t, func() error {
-		return installed.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "one"}, &set)
-	})
+	objects.Must(t, installed.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "one"}, &set))
 	patch := client.MergeFrom(set.DeepCopy()) // An update could conflict with the controller.
 	set.OwnerReferences = []metav1.OwnerReference{two}
-	must(t, func() error { return installed.Client.Patch(t.Context(), &set, patch) })
+	objects.Must(t, installed.Client.Patch(t.Context(), &set, patch))
 	cyclic := a
 	cyclic.owner = two
 	if err := checkResponse(reviewPod(t, installed.URL, cyclic.pod(good)), 409, "the owner references form a cycle"); err != nil {

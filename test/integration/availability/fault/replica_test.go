@@ -8,6 +8,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -24,7 +25,7 @@ func TestReplica_GracefulShutdown(t *testing.T) {
 	creates.waitUntilHealthy(t)
 	direct.waitUntilHealthy(t)
 	service.remove(leaving.name)
-	must(t, func() error { return cp.Terminate(leaving.name) })
+	objects.Must(t, cp.Terminate(leaving.name))
 	for _, l := range []*load{creates, direct} {
 		l.waitUntilHealthy(t)
 		l.stop()
@@ -55,14 +56,14 @@ func TestReplica_KilledLeaderIsReplaced(t *testing.T) {
 
 	creates, direct := startLoad(t, createSender(cached)), startLoad(t, reviewSender(survivor.URL, cached))
 	creates.waitUntilHealthy(t)
-	must(t, func() error { return cp.Kill(doomed.name) })
+	objects.Must(t, cp.Kill(doomed.name))
 	service.remove(doomed.name)
 	creates.waitUntilHealthy(t)
 	survivor.waitForLog(t, 0, `"elected"`)
 	if now := leaseHolder(t); now == leader || now == "" {
 		t.Errorf("the lease is held by %q, want a holder other than %q", now, leader)
 	}
-	must(t, func() error { return cp.Restart(t.Context(), doomed.name) })
+	objects.Must(t, cp.Restart(t.Context(), doomed.name))
 	service.add(doomed.name, doomed.URL)
 	returned := startLoad(t, reviewSender(doomed.URL, cached))
 	for _, l := range []*load{creates, direct, returned} {
@@ -79,7 +80,7 @@ func TestReplica_KilledLeaderIsReplaced(t *testing.T) {
 
 	// A leader that shuts down releases the lease, and the other replica takes it.
 	from := doomed.logSize(t)
-	must(t, func() error { return cp.Terminate(survivor.name) })
+	objects.Must(t, cp.Terminate(survivor.name))
 	doomed.waitForLog(t, from, `"elected"`)
 }
 
@@ -91,11 +92,11 @@ func TestReplica_HangsAndResumes(t *testing.T) {
 	cached := createApp(t, createGovernedNamespace(t, "hangs"), "known")
 	creates := startLoad(t, createSender(cached), createSender(cached))
 	creates.waitUntilHealthy(t)
-	must(t, func() error { return cp.Pause(s.name) })
+	objects.Must(t, cp.Pause(s.name))
 	t.Cleanup(func() { _ = cp.Resume(s.name) })
 	creates.waitForMore(t, 1, good, webhookUnreachable)
 	creates.waitForMore(t, 1, bad, webhookUnreachable)
-	must(t, func() error { return cp.Resume(s.name) })
+	objects.Must(t, cp.Resume(s.name))
 	creates.waitUntilHealthy(t)
 	creates.stop()
 	creates.checkInvariants(t, webhookUnreachable)

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // A restore undoes changes without a watch event. The running server must drop the policy and the
@@ -28,7 +29,7 @@ func TestEtcd_RestoredFromBackup(t *testing.T) {
 	allowOnly(t, fenced, "dc1")
 	a := createApp(t, createTwoClassNamespace(t, "restored-owners"), "known")
 	backup := t.TempDir()
-	must(t, func() error { return cp.BackUpEtcd(backup) })
+	objects.Must(t, cp.BackUpEtcd(backup))
 
 	advanceRevision(t, fenced, draws.Size(500, 4000))
 	allowOnly(t, fenced, "dc2")
@@ -51,7 +52,7 @@ func TestEtcd_RestoredFromBackup(t *testing.T) {
 		requests.wait()
 		return false
 	})
-	must(t, func() error { return cp.RestoreEtcd(t.Context(), backup) })
+	objects.Must(t, cp.RestoreEtcd(t.Context(), backup))
 	requests.open()
 	restored := time.Now()
 	s.waitUntilZoneDenied(t, fenced, "dc2")
@@ -81,9 +82,7 @@ func allowOnly(t *testing.T, name, class string) {
 	t.Helper()
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q,%q:%[2]q}}}`, policy.AllowedClassesAnnotation, class, policy.DefaultClassAnnotation)
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	must(t, func() error {
-		return installed.Client.Patch(t.Context(), namespace, client.RawPatch(types.MergePatchType, patch))
-	})
+	objects.Must(t, installed.Client.Patch(t.Context(), namespace, client.RawPatch(types.MergePatchType, patch)))
 }
 
 // advanceRevision writes to etcd count times.
@@ -93,7 +92,7 @@ func advanceRevision(t *testing.T, namespace string, count int) {
 	mustCreate(t, counter)
 	for i := range count {
 		counter.Data = map[string]string{"count": strconv.Itoa(i)}
-		must(t, func() error { return installed.Client.Update(t.Context(), counter) })
+		objects.Must(t, installed.Client.Update(t.Context(), counter))
 	}
 }
 

@@ -25,6 +25,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -63,7 +64,7 @@ func testRollout(t *testing.T, older, newer *version) {
 	}
 	defer func() { // Restore the main server for later tests.
 		newer.install(t, older)
-		must(t, func() error { return cp.Restart(t.Context(), platform.Server) })
+		objects.Must(t, cp.Restart(t.Context(), platform.Server))
 		service.remove(platform.Server)
 		service.add(platform.Server, installed.URL)
 		stopReplicas(t, slices.DeleteFunc(running, func(s server) bool { return s.name == platform.Server })...)
@@ -93,7 +94,7 @@ func stopReplicas(t *testing.T, replicas ...server) {
 	t.Helper()
 	for _, s := range replicas {
 		service.remove(s.name)
-		must(t, func() error { return cp.Terminate(s.name) })
+		objects.Must(t, cp.Terminate(s.name))
 	}
 }
 
@@ -109,15 +110,14 @@ func createTenantApp(t *testing.T) (app, []client.Object) {
 }
 
 // readStoredState returns the identity, metadata and spec of each object, but not its status.
-func readStoredState(t *testing.T, objects []client.Object) (all []any) {
+func readStoredState(t *testing.T, wanted []client.Object) (all []any) {
 	t.Helper()
-	for _, object := range objects {
+	for _, object := range wanted {
 		stored := &unstructured.Unstructured{}
-		must(t, func() error {
-			kind, err := installed.Client.GroupVersionKindFor(object)
-			stored.SetGroupVersionKind(kind)
-			return errors.Join(err, installed.Client.Get(t.Context(), client.ObjectKeyFromObject(object), stored))
-		})
+		kind, err := installed.Client.GroupVersionKindFor(object)
+		objects.Must(t, err)
+		stored.SetGroupVersionKind(kind)
+		objects.Must(t, installed.Client.Get(t.Context(), client.ObjectKeyFromObject(object), stored))
 		all = append(all, stored.GetUID(), stored.GetGeneration(), stored.GetLabels(), stored.GetAnnotations(), stored.Object["spec"])
 	}
 	return all
@@ -134,26 +134,27 @@ type version struct {
 func currentVersion(t *testing.T) *version {
 	t.Helper()
 	v := &version{root: t.TempDir()}
-	must(t, func() (err error) {
-		program, binaryErr := controlplane.Binary(platform.Server)
-		v.objects, err = platform.Rendered(t.Context(), nil)
-		return errors.Join(err, binaryErr, os.Symlink(program, filepath.Join(v.root, platform.Server)))
-	})
+	program, err := controlplane.Binary(platform.Server)
+	objects.Must(t, err)
+	objects.Must(t, os.Symlink(program, filepath.Join(v.root, platform.Server)))
+
+	v.objects, err = platform.Rendered(t.Context(), nil)
+	objects.Must(t, err)
 	return v
 }
 
 // loadRelease returns the version in a directory that `make release` wrote.
 func loadRelease(t *testing.T, folder string) *version {
 	t.Helper()
-	v := &version{root: t.TempDir()}
-	must(t, func() (err error) {
-		charts, _ := filepath.Glob(filepath.Join(folder, platform.Server+"-*.tgz"))
-		if len(charts) != 1 {
-			return fmt.Errorf("release directory %q has %d server charts, want 1", folder, len(charts))
-		}
-		v.objects, err = platform.RenderedChart(t.Context(), charts[0], nil)
-		return errors.Join(err, unpack(filepath.Join(folder, "oci"), "index.json", v.root))
-	})
+	charts, _ := filepath.Glob(filepath.Join(folder, platform.Server+"-*.tgz"))
+	if len(charts) != 1 {
+		t.Fatalf("release directory %q has %d server charts, want 1", folder, len(charts))
+	}
+	rendered, err := platform.RenderedChart(t.Context(), charts[0], nil)
+	objects.Must(t, err)
+
+	v := &version{root: t.TempDir(), objects: rendered}
+	objects.Must(t, unpack(filepath.Join(folder, "oci"), "index.json", v.root))
 	return v
 }
 
@@ -190,14 +191,14 @@ func (v *version) install(t *testing.T, before *version) {
 		switch kind := object.GroupVersionKind(); {
 		case kind.Group == "cert-manager.io", kind.Kind == "Deployment":
 		case strings.HasSuffix(kind.Kind, "WebhookConfiguration"):
-			must(t, func() error { return installed.Point(t.Context(), service.url, object.DeepCopy()) })
+			objects.Must(t, installed.Point(t.Context(), service.url, object.DeepCopy()))
 		default:
-			must(t, func() error { return installed.Apply(t.Context(), object.DeepCopy()) })
+			objects.Must(t, installed.Apply(t.Context(), object.DeepCopy()))
 		}
 	}
 	for _, object := range before.objects {
 		if v.find(object.GetKind(), object.GetName()) == nil && object.GetKind() != "CustomResourceDefinition" {
-			must(t, func() error { return client.IgnoreNotFound(installed.Client.Delete(t.Context(), object)) })
+			objects.Must(t, client.IgnoreNotFound(installed.Client.Delete(t.Context(), object)))
 		}
 	}
 }
@@ -216,9 +217,7 @@ func (v *version) find(kind, name string) map[string]any {
 func (v *version) run(t *testing.T, name string) server {
 	t.Helper()
 	var deployment appsv1.Deployment
-	must(t, func() error {
-		return kruntime.DefaultUnstructuredConverter.FromUnstructured(v.find("Deployment", platform.Server), &deployment)
-	})
+	objects.Must(t, kruntime.DefaultUnstructuredConverter.FromUnstructured(v.find("Deployment", platform.Server), &deployment))
 	pod := &deployment.Spec.Template.Spec
 	container := &pod.Containers[0]
 	v.mount(t, pod)
@@ -227,7 +226,7 @@ func (v *version) run(t *testing.T, name string) server {
 	}
 	s, process := prepareReplica(t, name, platform.Options{Env: []string{fmt.Sprint("MEMORY_LIMIT=", container.Resources.Limits.Memory().Value())}})
 	process.Path, process.Args = filepath.Join(v.root, container.Command[0]), append(container.Args, process.Args...)
-	must(t, func() error { return cp.Run(t.Context(), process) })
+	objects.Must(t, cp.Run(t.Context(), process))
 	return s
 }
 
@@ -240,9 +239,7 @@ func (v *version) mount(t *testing.T, pod *corev1.PodSpec) {
 		}
 		folder := filepath.Join(v.root, mount.MountPath)
 		for file, text := range v.find("ConfigMap", volume.ConfigMap.Name)["data"].(map[string]any) {
-			must(t, func() error {
-				return errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, file), []byte(text.(string)), 0o600))
-			})
+			objects.Must(t, errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, file), []byte(text.(string)), 0o600)))
 		}
 	}
 }

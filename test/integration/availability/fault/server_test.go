@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -30,7 +31,7 @@ func mainServer() server { return server{*installed, platform.Server} }
 func startReplica(t *testing.T, name string, options platform.Options) server {
 	t.Helper()
 	s, process := prepareReplica(t, name, options)
-	must(t, func() error { return cp.Run(t.Context(), process) })
+	objects.Must(t, cp.Run(t.Context(), process))
 	return s
 }
 

@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -53,7 +54,7 @@ func TestSoak(t *testing.T) {
 		if issued < 3 && at > duration/4*time.Duration(issued+1) {
 			issued++
 			idle = append(idle, countIdleGoroutines(t, stable, &loadLock))
-			must(t, func() error { return stable.Issue(time.Time{}) })
+			objects.Must(t, stable.Issue(time.Time{}))
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
@@ -104,9 +105,9 @@ func releaseWithClassValue(a app) client.Object {
 // killAndRestart kills a replica and starts it again.
 func killAndRestart(t *testing.T, s server) {
 	t.Helper()
-	must(t, func() error { return cp.Kill(s.name) })
+	objects.Must(t, cp.Kill(s.name))
 	service.remove(s.name)
-	must(t, func() error { return cp.Restart(t.Context(), s.name) })
+	objects.Must(t, cp.Restart(t.Context(), s.name))
 	service.add(s.name, s.URL)
 }
 
@@ -134,12 +135,11 @@ func changePolicies(t *testing.T, tenant client.Object, namespace string, n int)
 // retryUnavailable retries act while it fails with 503, and logs each error.
 func retryUnavailable(t *testing.T, act func() error) {
 	t.Helper()
-	must(t, func() error {
-		return retry.OnError(retry.DefaultBackoff, func(err error) bool {
-			t.Log(err)
-			return apierrors.IsServiceUnavailable(err)
-		}, act)
-	})
+	isUnavailable := func(err error) bool {
+		t.Log(err)
+		return apierrors.IsServiceUnavailable(err)
+	}
+	objects.Must(t, retry.OnError(retry.DefaultBackoff, isUnavailable, act))
 }
 
 // lifecycleSender creates, binds and deletes Pods. Binding puts them into each replica's cache.

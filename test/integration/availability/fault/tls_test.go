@@ -14,6 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -28,7 +29,7 @@ func TestCertificate_ExpiresAndIsReloaded(t *testing.T) {
 	creates := startLoad(t, createSender(cached))
 	creates.waitUntilHealthy(t)
 
-	must(t, func() error { return s.Issue(time.Now().Add(-time.Minute)) })
+	objects.Must(t, s.Issue(time.Now().Add(-time.Minute)))
 	t.Cleanup(func() { _ = s.Issue(time.Time{}) })
 	reconnectUntil(t, func() error {
 		if creates.count(good, webhookUnreachable) == 0 || creates.count(bad, webhookUnreachable) == 0 {
@@ -40,7 +41,7 @@ func TestCertificate_ExpiresAndIsReloaded(t *testing.T) {
 		t.Errorf("%s is %v, want a negative value", expiryMetric, left)
 	}
 
-	must(t, func() error { return s.Issue(time.Time{}) })
+	objects.Must(t, s.Issue(time.Time{}))
 	creates.waitUntilHealthy(t)
 	if left := s.scrape(t)[expiryMetric]; left < (300 * 24 * time.Hour).Seconds() {
 		t.Errorf("%s is %v, want about a year", expiryMetric, left)
@@ -87,7 +88,7 @@ func writeDocumentedAdmissionConfig(t *testing.T, dir string) {
 
 func writeFile(t *testing.T, path string, text []byte) {
 	t.Helper()
-	must(t, func() error { return os.WriteFile(path, text, 0o600) })
+	objects.Must(t, os.WriteFile(path, text, 0o600))
 }
 
 // With the documented setup, the API server presents a client certificate and the server

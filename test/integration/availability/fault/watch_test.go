@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // failResource makes all requests for one resource fail with 503.
@@ -85,7 +86,7 @@ func testWithoutTenants(t *testing.T, name string, hide func(*apiProxy)) {
 	hide(f)
 	s, process := prepareReplica(t, name, f.options(t))
 	process.Ready = controlplane.HTTPReady(s.Probes+"/readyz?exclude=classes", cp.CA())
-	must(t, func() error { return cp.Run(t.Context(), process) })
+	objects.Must(t, cp.Run(t.Context(), process))
 	stray := newPod(namespace, "stray-")
 	if err := checkResponse(reviewPod(t, s.URL, stray), http.StatusServiceUnavailable, "could not be read now"); err != nil {
 		t.Error(err)
@@ -134,12 +135,10 @@ func (a app) deleteClass(t *testing.T, class client.Object) {
 	t.Helper()
 	name := func(class string) {
 		patch := []byte(`{"metadata":{"labels":{"` + policy.ClassLabel + `":` + class + `}}}`)
-		must(t, func() error {
-			return installed.Client.Patch(t.Context(), a.release(), client.RawPatch(types.MergePatchType, patch))
-		})
+		objects.Must(t, installed.Client.Patch(t.Context(), a.release(), client.RawPatch(types.MergePatchType, patch)))
 	}
 	name("null")
-	must(t, func() error { return installed.Client.Delete(t.Context(), class) })
+	objects.Must(t, installed.Client.Delete(t.Context(), class))
 	harness.Eventually(t, func() error {
 		err := installed.Client.Get(t.Context(), client.ObjectKeyFromObject(class), class)
 		if !apierrors.IsNotFound(err) {
@@ -188,7 +187,7 @@ func TestOwnerWalk_ReleaseDeletedBetweenReads(t *testing.T) {
 	mustCreate(t, release)
 	b.owner = ownerRef("helm.toolkit.fluxcd.io/v2", "HelmRelease", b.name, release.GetUID())
 	s.waitUntilCached(t, b)
-	must(t, func() error { return recreateRelease(t, release) })
+	objects.Must(t, recreateRelease(t, release))
 	for _, q := range []podKind{good, bad} {
 		harness.Eventually(t, func() error {
 			return checkResponse(reviewPod(t, s.URL, b.pod(q)), http.StatusConflict, "an owner reference leads to no such object")

@@ -20,9 +20,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -80,8 +80,7 @@ func setUp(ctx context.Context) error {
 			return fmt.Errorf("create CRD %s: %w", crd.GetName(), err)
 		}
 	}
-	class := &v1alpha1.AffinityClass{}
-	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{zone: "dc1"}
+	class := objects.Class("dc1", map[string]string{zone: "dc1"})
 	if err := installed.Client.Create(ctx, class); err != nil {
 		return err
 	}
@@ -108,19 +107,16 @@ func governedNamespace(t *testing.T, prefix string, mode policy.Mode) string {
 }
 
 func newPod(namespace, name string, owners ...metav1.OwnerReference) *corev1.Pod {
-	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, OwnerReferences: owners},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "main", Image: "none"}}},
-	}
+	pod := objects.Pod(namespace, name)
+	pod.OwnerReferences = owners
+	return pod
 }
 
 // newRelease returns a HelmRelease that names a class in its values, or none.
 func newRelease(namespace, name string, class any) *unstructured.Unstructured {
-	release := object("helm.toolkit.fluxcd.io/v2", "HelmRelease", namespace, name)
-	release.Object["spec"] = map[string]any{
+	return objects.Release(namespace, name, map[string]any{
 		"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "web"}, "values": map[string]any{"affinityClass": class},
-	}
-	return release
+	})
 }
 
 // createOwner creates an object, waiting for its kind to be served, and returns a controller reference to it.

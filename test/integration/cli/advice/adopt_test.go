@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // mode returns the value of the namespace's enforce label.
 func (n *namespace) mode() string {
 	out, err := shell(n.t.Context(), admin, n.name, `kubectl get namespace $NS -o 'jsonpath={.metadata.labels.affinity\.cozystack\.io/enforce}'`, "")
-	n.must(err)
+	objects.Must(n.t, err)
 	return string(out)
 }
 

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -236,7 +237,7 @@ func (c *problemCase) denial(n *namespace) (message string) {
 	case c.denied:
 		harness.Holds(n.t, "a controller reports the denial", func() bool {
 			var events corev1.EventList
-			n.must(installed.Client.List(n.t.Context(), &events, client.InNamespace(n.name), client.MatchingFields{"reason": "FailedCreate"}))
+			objects.Must(n.t, installed.Client.List(n.t.Context(), &events, client.InNamespace(n.name), client.MatchingFields{"reason": "FailedCreate"}))
 			for _, event := range events.Items {
 				message += event.Message + "\n"
 			}

@@ -49,7 +49,7 @@ func declaredKinds(t *testing.T) (kinds []string) {
 	return kinds
 }
 
-func TestKinds_EachIsFollowedOrNeedsPerson(t *testing.T) {
+func TestFixKinds_EachHasCaseOrIsManual(t *testing.T) {
 	kinds := declaredKinds(t)
 	for _, kind := range kinds {
 		if needsPerson[kind] == "" && !slices.ContainsFunc(cases, func(c problemCase) bool { return c.kind == kind }) {

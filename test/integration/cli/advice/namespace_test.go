@@ -16,6 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // bystander is a Deployment without a class that runs in dc1, in every namespace.
@@ -29,30 +30,23 @@ type namespace struct {
 
 func newNamespace(t *testing.T, name string) *namespace {
 	n, object := &namespace{t, name}, &unstructured.Unstructured{}
-	n.must(cp.CreateNamespace(t.Context(), name, nil))
-	n.must(yaml.Unmarshal([]byte(workload("Deployment", bystander, "namespace: "+name, "", inDC1)), object))
-	n.must(installed.Client.Create(t.Context(), object))
+	objects.Must(n.t, cp.CreateNamespace(t.Context(), name, nil))
+	objects.Must(n.t, yaml.Unmarshal([]byte(workload("Deployment", bystander, "namespace: "+name, "", inDC1)), object))
+	objects.Must(n.t, installed.Client.Create(t.Context(), object))
 	n.awaitRunning(bystander, "dc1")
 	return n
-}
-
-func (n *namespace) must(err error) {
-	n.t.Helper()
-	if err != nil {
-		n.t.Fatal(err)
-	}
 }
 
 func (n *namespace) run(actor, line, input string) {
 	n.t.Helper()
 	_, err := shell(n.t.Context(), actor, n.name, line, input)
-	n.must(err)
+	objects.Must(n.t, err)
 }
 
 // configure sets the labels and annotations of the namespace. An empty value leaves a label out.
 func (n *namespace) configure(settings string) {
 	var object corev1.Namespace
-	n.must(installed.Client.Get(n.t.Context(), client.ObjectKey{Name: n.name}, &object))
+	objects.Must(n.t, installed.Client.Get(n.t.Context(), client.ObjectKey{Name: n.name}, &object))
 	for setting := range strings.FieldsSeq("enforce=deny " + settings) {
 		switch key, value, _ := strings.Cut(prefix+setting, "="); {
 		case value == "":
@@ -63,7 +57,7 @@ func (n *namespace) configure(settings string) {
 			metav1.SetMetaDataAnnotation(&object.ObjectMeta, key, value)
 		}
 	}
-	n.must(installed.Client.Update(n.t.Context(), &object))
+	objects.Must(n.t, installed.Client.Update(n.t.Context(), &object))
 	if object.Labels[policy.EnforceLabel] == "deny" {
 		harness.Holds(n.t, "the webhook is called", func() bool { return !n.reaches("vault") })
 	}
@@ -72,12 +66,12 @@ func (n *namespace) configure(settings string) {
 // pods returns the Pods of a workload that are not being deleted.
 func (n *namespace) pods(app string) []corev1.Pod {
 	var list corev1.PodList
-	n.must(installed.Client.List(n.t.Context(), &list, client.InNamespace(n.name), client.MatchingLabels{"app": app}))
+	objects.Must(n.t, installed.Client.List(n.t.Context(), &list, client.InNamespace(n.name), client.MatchingLabels{"app": app}))
 	return slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return pod.DeletionTimestamp != nil })
 }
 
 func (n *namespace) restart(app string) {
-	n.must(installed.Client.DeleteAllOf(n.t.Context(), &corev1.Pod{}, client.InNamespace(n.name), client.MatchingLabels{"app": app}))
+	objects.Must(n.t, installed.Client.DeleteAllOf(n.t.Context(), &corev1.Pod{}, client.InNamespace(n.name), client.MatchingLabels{"app": app}))
 }
 
 func awaitsScheduler(pod corev1.Pod) bool { return len(pod.Status.Conditions) == 0 }
@@ -118,7 +112,7 @@ func (n *namespace) awaitRunning(app, want string) {
 
 func (n *namespace) allowList() string {
 	var object corev1.Namespace
-	n.must(installed.Client.Get(n.t.Context(), client.ObjectKey{Name: n.name}, &object))
+	objects.Must(n.t, installed.Client.Get(n.t.Context(), client.ObjectKey{Name: n.name}, &object))
 	return object.Annotations[policy.AllowedClassesAnnotation]
 }
 
@@ -132,7 +126,7 @@ func (n *namespace) checkRequirementsHold(manifests string) {
 		} `json:"spec"`
 	}
 	documents := strings.Split(manifests, "---\n")
-	n.must(yaml.Unmarshal([]byte(documents[len(documents)-1]), &object))
+	objects.Must(n.t, yaml.Unmarshal([]byte(documents[len(documents)-1]), &object))
 	written := &corev1.Pod{Spec: object.Spec.PodSpec}
 	if object.Spec.Template != nil {
 		written.Spec = object.Spec.Template.Spec

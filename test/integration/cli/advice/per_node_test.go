@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // kruiseDaemonSets is a stand-in for the CRD of OpenKruise. The test creates the Pods as its controller would.
@@ -19,7 +20,7 @@ func TestPerNodeController_DenialIsReportedOnItsOwner(t *testing.T) {
 	n.run(admin, applyCommand+" && kubectl wait --for=condition=Established crd/daemonsets.apps.kruise.io", kruiseDaemonSets)
 	n.run(admin, applyCommand, strings.Replace(daemonSet(names("gpu")), "apps/v1", "apps.kruise.io/v1alpha1", 1))
 	uid, err := shell(t.Context(), admin, n.name, "kubectl get -n $NS daemonsets.apps.kruise.io app -o jsonpath={.metadata.uid}", "")
-	n.must(err)
+	objects.Must(n.t, err)
 	createPod := func(node string) error {
 		owner := fmt.Sprintf("ownerReferences: [{apiVersion: apps.kruise.io/v1alpha1, kind: DaemonSet, name: app, uid: %q, controller: true}]", uid)
 		pinned := strings.Replace(requires("metadata.name", node), "matchExpressions", "matchFields", 1)
@@ -42,7 +43,7 @@ func TestPerNodeController_DenialIsReportedOnItsOwner(t *testing.T) {
 
 	ofApp := func() (found []finding) {
 		all, err := n.status()
-		n.must(err)
+		objects.Must(n.t, err)
 		for _, f := range all {
 			if f.Workload.Name == "app" {
 				found = append(found, f)
@@ -56,7 +57,7 @@ func TestPerNodeController_DenialIsReportedOnItsOwner(t *testing.T) {
 	}
 	const patch = `{"spec":{"template":{"spec":{"nodeSelector":{"pool":"gpu"},"tolerations":[{"key":"gpu","operator":"Exists"}]}}}}`
 	n.run(admin, "kubectl patch -n $NS daemonsets.apps.kruise.io app --type=merge -p '"+patch+"'", "")
-	n.must(createPod("gpu"))
+	objects.Must(n.t, createPod("gpu"))
 	if found := ofApp(); len(found) > 0 {
 		t.Errorf("status still reports %+v", found)
 	}

@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // hole stands for a part of a message that is filled in at run time.
@@ -95,10 +97,10 @@ func (n *namespace) checkRuns(command string) {
 func TestPrintedCommands_ParseAndRun(t *testing.T) {
 	n := newNamespace(t, "printed")
 	manifest, chart := filepath.Join(t.TempDir(), "web.yaml"), t.TempDir()
-	n.must(os.WriteFile(manifest, []byte("---\n"+deployment("namespace: "+n.name)), 0o600))
-	n.must(os.WriteFile(filepath.Join(chart, "Chart.yaml"), []byte("{apiVersion: v2, name: web, version: 1.0.0}"), 0o600))
-	n.must(os.Mkdir(filepath.Join(chart, "templates"), 0o700))
-	n.must(os.WriteFile(filepath.Join(chart, "templates", "web.yaml"), []byte("---\n"+deployment("")), 0o600))
+	objects.Must(n.t, os.WriteFile(manifest, []byte("---\n"+deployment("namespace: "+n.name)), 0o600))
+	objects.Must(n.t, os.WriteFile(filepath.Join(chart, "Chart.yaml"), []byte("{apiVersion: v2, name: web, version: 1.0.0}"), 0o600))
+	objects.Must(n.t, os.Mkdir(filepath.Join(chart, "templates"), 0o700))
+	objects.Must(n.t, os.WriteFile(filepath.Join(chart, "templates", "web.yaml"), []byte("---\n"+deployment("")), 0o600))
 	classFile := filepath.Join(t.TempDir(), "classes.yaml")
 	n.run(admin, "kubectl get affinityclass dc1 -o yaml >"+classFile, "")
 	n.run(admin, applyCommand, pod(""))

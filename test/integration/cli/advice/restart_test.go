@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // These tests cover the Pods outside their class for which "restart it" would be bad advice. Each one also
@@ -21,7 +22,7 @@ func TestRestart_WaitsForAdoption(t *testing.T) {
 	n.awaitPods(2)
 
 	var report any
-	n.must(n.report("audit -n $NS", "", &report))
+	objects.Must(n.t, n.report("audit -n $NS", "", &report))
 	fixes := firstFixes(report)
 	if slices.Contains(fixes, "restart it") || !slices.Contains(fixes, "adopt the namespace first, and only then restart it") {
 		t.Fatalf("audit has the first fixes %q", fixes)

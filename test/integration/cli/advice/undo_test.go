@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -23,7 +24,7 @@ func TestUndo_LeavesStatusClean(t *testing.T) {
 		Annotations map[string]string
 		Remaining   []review.Fix
 	}
-	n.must(n.report("adopt $NS --undo --apply", "", &report))
+	objects.Must(n.t, n.report("adopt $NS --undo --apply", "", &report))
 	if !report.Applied || report.Annotations[prefix+"allowed-classes"] != "dc1,dc2" || len(report.Remaining) != 2 || n.allowList() != "" {
 		t.Fatalf("got the report %+v, and the namespace allows %q", report, n.allowList())
 	}
@@ -50,7 +51,7 @@ func TestStatus_ReportsOpenReservation(t *testing.T) {
 	n := newNamespace(t, "open")
 	isOpen := func() (all []finding) {
 		found, err := n.status()
-		n.must(err)
+		objects.Must(n.t, err)
 		for _, f := range found {
 			if f.Reason == "ReservationOpen" {
 				all = append(all, f)

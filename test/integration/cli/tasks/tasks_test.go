@@ -6,12 +6,11 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -62,7 +61,7 @@ func install(t *testing.T, cp *controlplane.ControlPlane) *platform.Platform {
 	var nodes []controlplane.NodeSpec
 	for _, zone := range []string{"dc1", "dc2"} {
 		labels := map[string]string{corev1.LabelTopologyZone: zone}
-		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: zone}, Spec: v1alpha1.AffinityClassSpec{NodeSelector: labels}}
+		class := objects.Class(zone, labels)
 		if err := installed.Client.Create(t.Context(), class); err != nil {
 			t.Fatal(err)
 		}

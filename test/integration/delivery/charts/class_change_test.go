@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // deployWithClass deploys a release that sets only its class and relies on delivery for the rest.
@@ -112,8 +112,7 @@ func (r release) awaitDenialIn(t *testing.T, zoneName string) {
 
 func TestClassChange_AdmitsPodsOfDeployedRevision(t *testing.T) {
 	t.Parallel()
-	nowhere := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "nowhere"}}
-	nowhere.Spec.NodeSelector = map[string]string{zone: "nowhere"}
+	nowhere := objects.Class("nowhere", map[string]string{zone: "nowhere"})
 	if err := world.Client.Create(t.Context(), nowhere); err != nil {
 		t.Fatal(err)
 	}

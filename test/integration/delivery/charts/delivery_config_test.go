@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -27,20 +28,14 @@ func TestDeliveryConfig_UnblocksRelease(t *testing.T) {
 	if err := os.WriteFile(config, []byte("deliveries: [{chart: closed, delivery: none}]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	other := *world
 	process, err := other.Process("other", platform.Options{Flags: []string{"--config=" + config}})
-	must(err)
-	must(cp.Run(t.Context(), process))
-	must(world.Webhooks(t.Context(), other.URL))
-	must(cp.Kill(platform.Server))
+	objects.Must(t, err)
+	objects.Must(t, cp.Run(t.Context(), process))
+	objects.Must(t, world.Webhooks(t.Context(), other.URL))
+	objects.Must(t, cp.Kill(platform.Server))
 	r.awaitRunningIn(t, "dc1")
-	must(cp.Restart(t.Context(), platform.Server))
-	must(world.Webhooks(t.Context(), world.URL))
-	must(cp.Terminate("other"))
+	objects.Must(t, cp.Restart(t.Context(), platform.Server))
+	objects.Must(t, world.Webhooks(t.Context(), world.URL))
+	objects.Must(t, cp.Terminate("other"))
 }

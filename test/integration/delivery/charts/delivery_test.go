@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 const small = "test/integration/delivery/charts/testdata/"
@@ -26,8 +26,7 @@ func valuePaths(places string) map[string]string {
 // is rolled back. Finally its class is removed.
 func TestDelivery_AllModes(t *testing.T) {
 	t.Parallel()
-	lost := &v1alpha1.AffinityClass{}
-	lost.Name, lost.Spec.NodeSelector = "lost", map[string]string{zone: "lost"}
+	lost := objects.Class("lost", map[string]string{zone: "lost"})
 	if err := world.Client.Create(t.Context(), lost); err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func create(t *testing.T, objects ...client.Object) {
@@ -30,9 +31,9 @@ func governedNamespace(name string) *corev1.Namespace {
 	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{policy.EnforceLabel: "deny"}}}
 }
 
-// naming returns the HelmRelease with its annotations and without a class label. It names the class,
+// withClassAnnotation returns the HelmRelease with its annotations and without a class label. It names the class,
 // unless that is empty.
-func (r release) naming(class string) *unstructured.Unstructured {
+func (r release) withClassAnnotation(class string) *unstructured.Unstructured {
 	object, annotations := r.object(), map[string]string{}
 	if maps.Copy(annotations, r.annotations); class != "" {
 		annotations[policy.ClassAnnotation] = class
@@ -99,12 +100,11 @@ func TestDeliveryPod_PodsMoveWhenRecreated(t *testing.T) {
 
 func TestInjection_ReleaseTakesNamespaceDefault(t *testing.T) {
 	t.Parallel()
-	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "by-namespace"}}
-	class.Spec.NodeSelector = map[string]string{zone: "dc2"}
+	class := objects.Class("by-namespace", map[string]string{zone: "dc2"})
 	r := release{chart: small + "closed", namespace: "namespace-default"}
 	namespace := governedNamespace(r.namespace)
 	namespace.Labels[policy.InjectLabel], namespace.Annotations = "true", map[string]string{policy.DefaultClassAnnotation: class.Name}
-	create(t, class, namespace, r.naming(""))
+	create(t, class, namespace, r.withClassAnnotation(""))
 	r.awaitReady(t, "True", "succeeded")
 	r.awaitRunningIn(t, "dc2")
 	harness.Eventually(t, func() error {
@@ -127,7 +127,7 @@ func TestInjection_ReleaseTakesNamespaceDefault(t *testing.T) {
 func TestInjection_ReleasesFollowNamespaceLabel(t *testing.T) {
 	t.Parallel()
 	r := release{chart: small + "closed", namespace: "injection-label"}
-	create(t, governedNamespace(r.namespace), r.naming("dc1"))
+	create(t, governedNamespace(r.namespace), r.withClassAnnotation("dc1"))
 	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.ClosedSchemaAdvice)
 	r.setInjection(t, true)
 	r.awaitReady(t, "True", "succeeded")
@@ -140,7 +140,7 @@ func TestInjection_ReleasesFollowNamespaceLabel(t *testing.T) {
 func TestDeliveryConfig_MatchesChartNameInStatus(t *testing.T) {
 	t.Parallel()
 	r := release{chart: small + "renamed", namespace: "chart-name"}
-	create(t, governedNamespace(r.namespace), r.naming("dc2"))
+	create(t, governedNamespace(r.namespace), r.withClassAnnotation("dc2"))
 	r.awaitSchedulingValue(t, false)
 	r.awaitRunningIn(t, "dc2")
 }

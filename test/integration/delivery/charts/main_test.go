@@ -9,9 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
@@ -37,8 +37,7 @@ func setUp(ctx context.Context) error {
 	}
 	var specs []controlplane.NodeSpec
 	for _, dc := range []string{"dc1", "dc2"} {
-		class := &v1alpha1.AffinityClass{}
-		class.Name, class.Spec.NodeSelector = dc, map[string]string{zone: dc}
+		class := objects.Class(dc, map[string]string{zone: dc})
 		if err := world.Client.Create(ctx, class); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", dc, err)
 		}

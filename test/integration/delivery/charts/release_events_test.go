@@ -33,7 +33,7 @@ func TestEvent_RunningChartIgnoresNewClass(t *testing.T) {
 	r := release{chart: small + "stateful", namespace: "ignores-class"}
 	create(t, governedNamespace(r.namespace))
 	r.bindVolume(t, "dc1")
-	create(t, r.naming(""))
+	create(t, r.withClassAnnotation(""))
 	r.awaitReady(t, "True", "succeeded")
 	r.moveTo(t, "dc1", "")
 	r.awaitMatchingEvent(t, reconcile.TemplatesViolateClass, "HelmRelease", "StatefulSet ignores-class/app.*"+delivery.FormAnnotation+"=pod")
@@ -62,7 +62,7 @@ func TestEvent_OperatorResourceIgnoresNewClass(t *testing.T) {
 func TestEvent_ReleaseInUngovernedNamespace(t *testing.T) {
 	t.Parallel()
 	r, target := release{chart: small + "closed", namespace: "ungoverned-home"}, release{namespace: "governed-target"}
-	object := r.naming("dc2")
+	object := r.withClassAnnotation("dc2")
 	for field, value := range map[string]string{"targetNamespace": target.namespace, "releaseName": "app"} {
 		if err := unstructured.SetNestedField(object.Object, value, "spec", field); err != nil {
 			t.Fatal(err)
@@ -85,7 +85,7 @@ func TestEvent_ClassChangeLeavesVolumeBehind(t *testing.T) {
 	r := release{chart: small + "stateful", namespace: "volume-behind", annotations: byPod}
 	create(t, governedNamespace(r.namespace))
 	r.bindVolume(t, "dc2")
-	create(t, r.naming("dc2"))
+	create(t, r.withClassAnnotation("dc2"))
 	r.awaitRunningIn(t, "dc2")
 
 	var warnings warningList

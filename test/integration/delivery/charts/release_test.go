@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
 
@@ -59,11 +60,7 @@ func (r release) object() *unstructured.Unstructured {
 	if r.hooks != "" {
 		spec["postRenderStrategy"] = r.hooks
 	}
-	object := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "spec": spec,
-	}}
-	object.SetNamespace(r.namespace)
-	object.SetName("app")
+	object := objects.Release(r.namespace, "app", spec)
 	labels := application()
 	labels[policy.ClassLabel] = "dc1"
 	object.SetLabels(labels)

@@ -17,9 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
 
@@ -56,8 +56,7 @@ func TestExamples_FromTenantToScheduledPod(t *testing.T) {
 	deploy("defaulted", "stateful", "")
 
 	t.Run("a class that the tenant may not use", func(t *testing.T) {
-		class := &v1alpha1.AffinityClass{}
-		class.Name, class.Spec.NodeSelector = "not-for-acme", map[string]string{zone: "dc3"}
+		class := objects.Class("not-for-acme", map[string]string{zone: "dc3"})
 		create(t, class)
 		err := world.Client.Create(t.Context(), tenantApplication("forbidden", "db", class.Name))
 		if err == nil || !strings.Contains(err.Error(), "denied the request") || !strings.Contains(err.Error(), "dc2") {
@@ -95,7 +94,7 @@ func installTenant(t *testing.T) {
 	}
 	tenant := release{chart: "charts/tenant", namespace: tenantv1.Root, values: map[string]any{
 		"tenant": map[string]any{"create": true}, "defaultAffinityClass": "dc1", "allowedAffinityClasses": []any{"dc1", "dc2"},
-	}}.naming("")
+	}}.withClassAnnotation("")
 	tenant.SetName(tenantNamespace)
 	create(t, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: platformSecret},
@@ -119,7 +118,7 @@ func tenantApplication(name, chart, class string) *unstructured.Unstructured {
 	if class != "" {
 		r.values = map[string]any{"affinityClass": class}
 	}
-	object := r.naming("")
+	object := r.withClassAnnotation("")
 	object.SetName(name)
 	object.Object["spec"].(map[string]any)["valuesFrom"] = []any{map[string]any{"kind": "Secret", "name": platformSecret}}
 	return object

@@ -17,15 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func application(kind, namespace, name, spec string) *unstructured.Unstructured {
 	return object(`{apiVersion: %s, kind: %s, metadata: {namespace: %s, name: %s}, spec: %s}`, appsAPIVersion, kind, namespace, name, spec)
@@ -35,7 +29,7 @@ func application(kind, namespace, name, spec string) *unstructured.Unstructured 
 // the namespace that its chart creates.
 func createTenant(t *testing.T, parent, name, namespace, spec string) {
 	t.Helper()
-	must(t, world.Client.Create(t.Context(), application("Tenant", parent, name, spec)))
+	objects.Must(t, world.Client.Create(t.Context(), application("Tenant", parent, name, spec)))
 	harness.Eventually(t, func() error {
 		return world.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "default"}, &corev1.ServiceAccount{})
 	})
@@ -44,7 +38,7 @@ func createTenant(t *testing.T, parent, name, namespace, spec string) {
 
 func waitUntilReady(t *testing.T, namespace, release string) {
 	t.Helper()
-	must(t, kubectl(t.Context(), "wait", "--for=condition=Ready", "--timeout=2m", "--namespace", namespace, "helmrelease/"+release))
+	objects.Must(t, kubectl(t.Context(), "wait", "--for=condition=Ready", "--timeout=2m", "--namespace", namespace, "helmrelease/"+release))
 }
 
 func update(t *testing.T, app *unstructured.Unstructured) {
@@ -58,7 +52,7 @@ func expectPodsIn(t *testing.T, zone, namespace, name string, count int) {
 	t.Helper()
 	var pods corev1.PodList
 	harness.Eventually(t, func() error {
-		must(t, world.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": name}))
+		objects.Must(t, world.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": name}))
 		if len(pods.Items) != count || slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return p.Spec.NodeName == "" }) {
 			return fmt.Errorf("%s has %d Pods, want %d scheduled ones", name, len(pods.Items), count)
 		}
@@ -87,15 +81,15 @@ func expectCode(t *testing.T, what string, err error, code int32) {
 func TestApplication_PodsRunInItsClass(t *testing.T) {
 	const namespace = "tenant-acme"
 	createTenant(t, "tenant-root", "acme", namespace, `{defaultAffinityClass: dc1}`)
-	must(t, world.Client.Create(t.Context(), application("Redis", namespace, "plain", `{}`)))
-	must(t, world.Client.Create(t.Context(), application("Redis", namespace, "named", `{affinityClass: dc2}`)))
+	objects.Must(t, world.Client.Create(t.Context(), application("Redis", namespace, "plain", `{}`)))
+	objects.Must(t, world.Client.Create(t.Context(), application("Redis", namespace, "named", `{affinityClass: dc2}`)))
 
 	t.Run("the tenant's default", func(t *testing.T) { expectPodsIn(t, "dc1", namespace, "redis-plain", 2) })
 	t.Run("spec.affinityClass", func(t *testing.T) { expectPodsIn(t, "dc2", namespace, "redis-named", 2) })
 
 	t.Run("Pods with only application labels", func(t *testing.T) {
 		// Like a worker VM, this has no owner and no Flux label, and only its template is labelled.
-		must(t, world.Client.Create(t.Context(), object(`{apiVersion: apps/v1, kind: Deployment, metadata: {namespace: %s, name: worker},
+		objects.Must(t, world.Client.Create(t.Context(), object(`{apiVersion: apps/v1, kind: Deployment, metadata: {namespace: %s, name: worker},
 			spec: {selector: {matchLabels: {app: worker}}, template: {spec: {containers: [{name: c, image: i}]}, metadata: {labels: {app: worker,
 			apps.cozystack.io/application.group: %s, apps.cozystack.io/application.kind: Redis, apps.cozystack.io/application.name: named}}}}}`,
 			namespace, appsGroup)))
@@ -104,9 +98,9 @@ func TestApplication_PodsRunInItsClass(t *testing.T) {
 
 	t.Run("a cleanup hook", func(t *testing.T) {
 		waitUntilReady(t, namespace, "redis-named")
-		must(t, world.Client.Delete(t.Context(), application("Redis", namespace, "named", `{}`)))
+		objects.Must(t, world.Client.Delete(t.Context(), application("Redis", namespace, "named", `{}`)))
 		expectPodsIn(t, "dc2", namespace, "redis-named-cleanup", 1)
-		must(t, kubectl(t.Context(), "wait", "--for=delete", "--timeout=2m", "--namespace", namespace, "helmrelease/redis-named"))
+		objects.Must(t, kubectl(t.Context(), "wait", "--for=delete", "--timeout=2m", "--namespace", namespace, "helmrelease/redis-named"))
 	})
 
 	t.Run("an update that rebuilds the release keeps its class", func(t *testing.T) {
@@ -114,7 +108,7 @@ func TestApplication_PodsRunInItsClass(t *testing.T) {
 		harness.Holds(t, "the server has cached the new default", func() bool { return apierrors.IsForbidden(tryPod(t, namespace, "dc1")) })
 		update(t, application("Redis", namespace, "plain", `{size: 2Gi}`))
 		release := helmRelease(namespace, "redis-plain")
-		must(t, world.Client.Get(t.Context(), client.ObjectKeyFromObject(release), release))
+		objects.Must(t, world.Client.Get(t.Context(), client.ObjectKeyFromObject(release), release))
 		if class := release.GetLabels()[policy.ClassLabel]; class != "dc1" {
 			t.Errorf("the release has the class %q, want dc1", class)
 		}
@@ -134,15 +128,15 @@ func TestWebhookPort_ServesOnlyApplicationsWithoutCertificate(t *testing.T) {
 func TestTenant_DeletionWithChildren(t *testing.T) {
 	createTenant(t, "tenant-root", "parent", "tenant-parent", `{}`)
 	createTenant(t, "tenant-parent", "child", "tenant-parent-child", `{}`)
-	must(t, world.Client.Delete(t.Context(), application("Tenant", "tenant-root", "parent", `{}`)))
+	objects.Must(t, world.Client.Delete(t.Context(), application("Tenant", "tenant-root", "parent", `{}`)))
 }
 
 func TestNamespaceAffinity_ReadableByTenantRoles(t *testing.T) {
 	for _, user := range []string{"tenant", "viewer"} {
 		config, err := cp.ConfigFor(user)
-		must(t, err)
+		objects.Must(t, err)
 		reader, err := client.New(config, client.Options{})
-		must(t, err)
+		objects.Must(t, err)
 		harness.Eventually(t, func() error {
 			var list v1alpha1.NamespaceAffinityList
 			if err := reader.List(t.Context(), &list, client.InNamespace("tenant-root")); err != nil {
@@ -159,7 +153,7 @@ func TestNamespaceAffinity_ReadableByTenantRoles(t *testing.T) {
 // The profile reads Tenants from HelmReleases, which Cozystack's tenants may not read.
 func TestClasses_ShowsTenantItsAllowedClasses(t *testing.T) {
 	kubeconfig, err := world.Kubeconfig("tenant", "tenant", "system:authenticated")
-	must(t, err)
+	objects.Must(t, err)
 	harness.Eventually(t, func() error {
 		out, err := execute(t.Context(), "affinityctl", "classes", "--namespace", "tenant-root", "--output", "json", "--kubeconfig", kubeconfig,
 			"--cache-dir", t.TempDir())
@@ -167,7 +161,7 @@ func TestClasses_ShowsTenantItsAllowedClasses(t *testing.T) {
 			return err
 		}
 		var report struct{ Namespace struct{ Allowed []string } }
-		must(t, json.Unmarshal([]byte(out), &report))
+		objects.Must(t, json.Unmarshal([]byte(out), &report))
 		if !slices.Equal(report.Namespace.Allowed, []string{"dc1", "dc2"}) {
 			return fmt.Errorf("got %s, want the root's allowed classes", out)
 		}
@@ -176,7 +170,7 @@ func TestClasses_ShowsTenantItsAllowedClasses(t *testing.T) {
 }
 
 func TestNamespaceLabels_PlatformAccountsMaySetThem(t *testing.T) {
-	must(t, cp.CreateNamespace(t.Context(), "cozy-system", nil))
+	objects.Must(t, cp.CreateNamespace(t.Context(), "cozy-system", nil))
 	for user, allowed := range map[string]bool{
 		"system:serviceaccount:cozy-system:cozystack":           true,
 		"system:serviceaccount:kube-system:cozy-system-labeler": true,
@@ -192,21 +186,21 @@ func TestNamespaceLabels_PlatformAccountsMaySetThem(t *testing.T) {
 func TestTenantSource_FindsRootAndDeletions(t *testing.T) {
 	for _, source := range []string{"tenants", "helmreleases"} { // the last restores the profile
 		t.Run(source, func(t *testing.T) {
-			must(t, cp.Terminate(platform.Server))
-			must(t, install(t.Context(), "server.tenantSource="+source))
-			must(t, tryPod(t, "tenant-root", "dc1"))
+			objects.Must(t, cp.Terminate(platform.Server))
+			objects.Must(t, install(t.Context(), "server.tenantSource="+source))
+			objects.Must(t, tryPod(t, "tenant-root", "dc1"))
 			expectCode(t, "a Pod outside the root's classes", tryPod(t, "tenant-root", "dc3"), http.StatusForbidden)
 
 			// The child's release is suspended, so its namespace outlives it.
 			parent, child := "tenant-"+source, "tenant-"+source+"-child"
 			createTenant(t, "tenant-root", source, parent, `{}`)
 			createTenant(t, parent, "child", child, `{defaultAffinityClass: dc1}`)
-			must(t, kubectl(t.Context(), "patch", "--namespace", parent, "helmrelease/tenant-child", "--type=merge", "--patch", `{"spec":{"suspend":true}}`))
+			objects.Must(t, kubectl(t.Context(), "patch", "--namespace", parent, "helmrelease/tenant-child", "--type=merge", "--patch", `{"spec":{"suspend":true}}`))
 			harness.Holds(t, "the server has cached the child's default", func() bool { return tryPod(t, child, "dc2") != nil })
-			must(t, tryPod(t, child, "dc1"))
+			objects.Must(t, tryPod(t, child, "dc1"))
 
 			api.betweenWatches(func() {
-				must(t, world.Client.Delete(t.Context(), helmRelease(parent, "tenant-child")))
+				objects.Must(t, world.Client.Delete(t.Context(), helmRelease(parent, "tenant-child")))
 				harness.Holds(t, "the release is gone", func() bool {
 					release := helmRelease(parent, "tenant-child")
 					return apierrors.IsNotFound(world.Client.Get(t.Context(), client.ObjectKeyFromObject(release), release))

@@ -23,6 +23,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -48,7 +49,7 @@ func newSyncer(t *testing.T) *syncer {
 	s := &syncer{user: newInstaller(t)}
 	s.user.install(currentChart, "--set=certificates.provider=helm,failStatic=true,failStaticReplay=false")
 	_, err := s.user.try("", "helm", "uninstall", platform.Server)
-	must(t, err)
+	objects.Must(t, err)
 
 	ca := createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc")
 	s.caBundle = base64.StdEncoding.EncodeToString(ca)
@@ -59,23 +60,23 @@ func newSyncer(t *testing.T) *syncer {
 
 func (s *syncer) sync(t *testing.T, way string, values ...string) {
 	t.Helper()
-	objects, err := platform.Rendered(t.Context(), append(values, s.certificate, "crds.install=false"))
-	must(t, err)
-	s.apply(t, way, objects)
+	rendered, err := platform.Rendered(t.Context(), append(values, s.certificate, "crds.install=false"))
+	objects.Must(t, err)
+	s.apply(t, way, rendered)
 }
 
-func (s *syncer) apply(t *testing.T, way string, objects []*unstructured.Unstructured) {
+func (s *syncer) apply(t *testing.T, way string, rendered []*unstructured.Unstructured) {
 	t.Helper()
 	if way == clientSide {
-		_, err := s.user.try(asList(t, objects), "kubectl", "apply", "--filename=-")
-		must(t, err)
+		_, err := s.user.try(asList(t, rendered), "kubectl", "apply", "--filename=-")
+		objects.Must(t, err)
 	} else {
 		// Unlike kubectl, this leaves the fields of earlier client-side applies with their manager.
-		for _, object := range objects {
-			must(t, cluster.Apply(t.Context(), object.DeepCopy()))
+		for _, object := range rendered {
+			objects.Must(t, cluster.Apply(t.Context(), object.DeepCopy()))
 		}
 	}
-	s.prune(t, objects)
+	s.prune(t, rendered)
 }
 
 func (s *syncer) prune(t *testing.T, keep []*unstructured.Unstructured) {
@@ -84,7 +85,7 @@ func (s *syncer) prune(t *testing.T, keep []*unstructured.Unstructured) {
 		same := func(o *unstructured.Unstructured) bool { return describe(o) == describe(old) }
 		protected := strings.Contains(old.GetAnnotations()["argocd.argoproj.io/sync-options"], "Prune=false")
 		if !protected && !slices.ContainsFunc(keep, same) {
-			must(t, cluster.Client.Delete(context.Background(), old))
+			objects.Must(t, cluster.Client.Delete(context.Background(), old))
 		}
 	}
 	s.applied = keep
@@ -94,10 +95,10 @@ func describe(o *unstructured.Unstructured) string {
 	return o.GetKind() + " " + client.ObjectKeyFromObject(o).String()
 }
 
-func asList(t *testing.T, objects []*unstructured.Unstructured) string {
+func asList(t *testing.T, rendered []*unstructured.Unstructured) string {
 	t.Helper()
-	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": objects})
-	must(t, err)
+	text, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": rendered})
+	objects.Must(t, err)
 	return string(text)
 }
 
@@ -105,7 +106,7 @@ func stored(t *testing.T, rendered *unstructured.Unstructured) *unstructured.Uns
 	t.Helper()
 	live := &unstructured.Unstructured{}
 	live.SetGroupVersionKind(rendered.GroupVersionKind())
-	must(t, cluster.Client.Get(t.Context(), client.ObjectKeyFromObject(rendered), live))
+	objects.Must(t, cluster.Client.Get(t.Context(), client.ObjectKeyFromObject(rendered), live))
 	return live
 }
 
@@ -117,7 +118,7 @@ func supportsReplay(t *testing.T) bool {
 		t.Log("the cluster has no MutatingAdmissionPolicy, so failStatic runs without replay")
 		return false
 	}
-	must(t, err)
+	objects.Must(t, err)
 	return true
 }
 
@@ -139,7 +140,7 @@ func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
 				t.Errorf("a dry run finds a difference: %v", err)
 			}
 			crds, err := platform.Rendered(t.Context(), nil, "crd/crds.yaml")
-			must(t, err)
+			objects.Must(t, err)
 			checkNoDefaultedDifference(t, append(crds, s.applied...))
 		})
 	}
@@ -147,23 +148,23 @@ func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
 
 // checkNoDefaultedDifference merges each object into the stored one without asking the API server,
 // as Argo CD does. A default inside an atomic field then shows as a difference.
-func checkNoDefaultedDifference(t *testing.T, objects []*unstructured.Unstructured) {
+func checkNoDefaultedDifference(t *testing.T, rendered []*unstructured.Unstructured) {
 	t.Helper()
 	config, err := cp.RESTConfig()
-	must(t, err)
+	objects.Must(t, err)
 	api, err := discovery.NewDiscoveryClientForConfig(config)
-	must(t, err)
+	objects.Must(t, err)
 	converter, err := openapi.NewTypeConverter(api.OpenAPIV3(), false)
-	must(t, err)
-	for _, object := range objects {
+	objects.Must(t, err)
+	for _, object := range rendered {
 		rendered, err := converter.ObjectToTyped(object)
-		must(t, err)
+		objects.Must(t, err)
 		live, err := converter.ObjectToTyped(stored(t, object))
-		must(t, err)
+		objects.Must(t, err)
 		merged, err := live.Merge(rendered)
-		must(t, err)
+		objects.Must(t, err)
 		difference, err := live.Compare(merged)
-		must(t, err)
+		objects.Must(t, err)
 		if !difference.IsSame() {
 			t.Errorf("%s differs from what the API server stored:\n%s", describe(object), difference)
 		}
@@ -210,11 +211,11 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 	s := newSyncer(t)
 	s.user.createEventually(fencedNamespaces)
 	released, err := platform.RenderedChart(t.Context(), releasedChart, []string{defaults, "failStatic=true"}, "webhook/validating.yaml")
-	must(t, err)
+	objects.Must(t, err)
 	// The platform's entries have moved to a configuration of their own, so the first server-side sync leaves the
 	// released ones in place. Like those of a running installation, they trust the server's CA.
 	for _, webhook := range released[0].Object["webhooks"].([]any) {
-		must(t, unstructured.SetNestedField(webhook.(map[string]any), s.caBundle, "clientConfig", "caBundle"))
+		objects.Must(t, unstructured.SetNestedField(webhook.(map[string]any), s.caBundle, "clientConfig", "caBundle"))
 	}
 	s.apply(t, clientSide, released)
 
@@ -244,7 +245,7 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 
 // checkMatchConditions checks that each rendered webhook is stored with exactly its conditions. An unused one
 // must be stored with its selector instead, which matches no namespace.
-func checkMatchConditions(t *testing.T, objects []*unstructured.Unstructured) {
+func checkMatchConditions(t *testing.T, rendered []*unstructured.Unstructured) {
 	t.Helper()
 	conditions := func(configuration *unstructured.Unstructured) map[string]map[string]any {
 		all := map[string]map[string]any{}
@@ -263,7 +264,7 @@ func checkMatchConditions(t *testing.T, objects []*unstructured.Unstructured) {
 		}
 		return all
 	}
-	for _, object := range objects {
+	for _, object := range rendered {
 		if !strings.HasSuffix(object.GetKind(), "WebhookConfiguration") {
 			continue
 		}
@@ -312,8 +313,8 @@ func TestStatus_NamesLeftoverCondition(t *testing.T) {
 	checkFence(t, "by-label")
 
 	failStatic, err := platform.Rendered(t.Context(), []string{s.certificate, "failStatic=true"}, "webhook/validating.yaml")
-	must(t, err)
-	must(t, cluster.Apply(t.Context(), failStatic...))
+	objects.Must(t, err)
+	objects.Must(t, cluster.Apply(t.Context(), failStatic...))
 	harness.Eventually(t, func() error {
 		return cluster.Client.Create(t.Context(), podInZone("by-label", "dc2", nil), client.DryRunAll)
 	})
@@ -324,7 +325,7 @@ func TestStatus_NamesLeftoverCondition(t *testing.T) {
 			Findings []struct{ Reason, Message, Fix string }
 		}
 	}
-	must(t, json.NewDecoder(strings.NewReader(out)).Decode(&report))
+	objects.Must(t, json.NewDecoder(strings.NewReader(out)).Decode(&report))
 	for _, check := range report.Checks {
 		for _, finding := range check.Findings {
 			if finding.Reason == "LeftoverCondition" {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
@@ -58,7 +59,7 @@ func (u *installer) rendersBundle() bool {
 func injectNewCA(t *testing.T) []byte {
 	t.Helper()
 	ca, err := controlplane.NewAuthority("replacement")
-	must(t, err)
+	objects.Must(t, err)
 	injectCA(t, ca.CertPEM())
 	return ca.CertPEM()
 }
@@ -115,7 +116,7 @@ func switchToCertManager(t *testing.T) {
 			return cluster.Client.Get(t.Context(), client.ObjectKey{Namespace: platform.Namespace, Name: "affinity-webhook.cozystack.io"}, &coordinationv1.Lease{})
 		})
 		checkUnderLoad(t, "the first step", podstream.All(), func(u *installer) {
-			u.checkRefused("serves another certificate", "--set=certificates.provider=cert-manager")
+			u.checkRejected("serves another certificate", "--set=certificates.provider=cert-manager")
 			u.shell(readCA + "\n" + serve)
 		})
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -19,9 +20,9 @@ func TestValuesSchema_DescribesEveryValue(t *testing.T) {
 		Properties  map[string]schema
 	}
 	text, err := os.ReadFile(currentChart + "/values.schema.json")
-	must(t, err)
+	objects.Must(t, err)
 	var root schema
-	must(t, yaml.Unmarshal(text, &root))
+	objects.Must(t, yaml.Unmarshal(text, &root))
 	if len(root.Properties) == 0 {
 		t.Fatal("the schema has no properties")
 	}
@@ -66,8 +67,8 @@ func TestOutageRunbook_DeletesEveryWebhookConfiguration(t *testing.T) {
 func readOptionalEntries(t *testing.T) (byKind map[string][]struct{ Suffix string }) {
 	t.Helper()
 	text, err := os.ReadFile(currentChart + "/files/webhook-configurations.yaml")
-	must(t, err)
-	must(t, yaml.Unmarshal(text, &byKind))
+	objects.Must(t, err)
+	objects.Must(t, yaml.Unmarshal(text, &byKind))
 	if len(byKind) == 0 {
 		t.Fatal("the chart lists no configuration")
 	}
@@ -82,9 +83,9 @@ func TestOutageRunbook_DeletesEveryFailStaticBinding(t *testing.T) {
 			"--kube-version", "1.36.0", "--api-versions", "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy",
 			"--show-only", "templates/policy/fail-static.yaml", "--show-only", "templates/policy/replay.yaml",
 			"--set", "failStatic=true,platformNamespaces.inject=true,platformNamespaces.mode=deny,"+scope)
-		must(t, err)
+		objects.Must(t, err)
 		documents, err := manifest.Read("the chart", strings.NewReader(rendered))
-		must(t, err)
+		objects.Must(t, err)
 		bindings := slices.DeleteFunc(documents, func(d manifest.Document) bool { return !strings.HasSuffix(d.Object.Kind, "PolicyBinding") })
 		if len(bindings) == 0 {
 			t.Fatalf("%s: the chart has no fail-static binding", scope)

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/entries"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
@@ -23,13 +24,13 @@ const singleConfigurationChart = "testdata/affinity-webhook-f5771330.tgz"
 // reservedNodes lists the taint, because a slow server admits a Pod that tolerates an unlisted one.
 var reservedNodes = strings.Join(platform.ReservedNodes(podstream.ReservedTaint), ",")
 
-func TestEntries_NoValueChangesAConfigurationThatStays(t *testing.T) {
+func TestEntries_SameForAllChartValues(t *testing.T) {
 	const maxDefaultEntries = 40
 	first := entries.Set{}
 	render := func(values ...string) []string {
-		objects, err := platform.Rendered(t.Context(), values, "webhook/*")
-		must(t, err)
-		all, on := entries.Of(objects)
+		rendered, err := platform.Rendered(t.Context(), values, "webhook/*")
+		objects.Must(t, err)
+		all, on := entries.Of(rendered)
 		for configuration, names := range all {
 			if first[configuration] == nil {
 				first[configuration] = names
@@ -118,7 +119,7 @@ func createReservedClass(t *testing.T, u *installer) {
 	u.createEventually(podstream.ReservedClass)
 	t.Cleanup(func() {
 		_, err := u.try(podstream.ReservedClass, "kubectl", "delete", "--filename=-")
-		must(t, err)
+		objects.Must(t, err)
 	})
 }
 
@@ -133,14 +134,14 @@ func TestEntries_NodesStayReservedWhileAllChangesItsMode(t *testing.T) {
 	podstream.WaitUntilEnforced(t, cluster.Client, probes)
 
 	for _, mode := range []string{"warn", "deny"} {
-		objects, err := platform.Rendered(t.Context(), []string{values, s.certificate, "platformNamespaces.mode=" + mode}, "policy/fail-static.yaml", "webhook/*")
-		must(t, err)
+		rendered, err := platform.Rendered(t.Context(), []string{values, s.certificate, "platformNamespaces.mode=" + mode}, "policy/fail-static.yaml", "webhook/*")
+		objects.Must(t, err)
 		for _, kind := range []string{"ConfigMap", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"} {
-			for _, object := range objects {
+			for _, object := range rendered {
 				if object.GetKind() != kind || !dependsOnPlatformMode(object) {
 					continue
 				}
-				must(t, cluster.Apply(t.Context(), object))
+				objects.Must(t, cluster.Apply(t.Context(), object))
 				s.user.waitForPolicyReload()
 				t.Run(mode+" "+describe(object), func(t *testing.T) {
 					podstream.Check(t, podstream.During(cluster.Client, probes, time.Millisecond, func() {}), nil)

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -41,7 +42,7 @@ func TestInstall_ExistingProvider(t *testing.T) {
 	u := newInstaller(t)
 	u.createEventually("---\n{apiVersion: v1, kind: Namespace, metadata: {name: " + platform.Namespace + "}}")
 	ca := filepath.Join(t.TempDir(), "ca.crt")
-	must(t, os.WriteFile(ca, createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc"), 0o600))
+	objects.Must(t, os.WriteFile(ca, createTLSSecret(t, "own-tls", platform.Server+"."+platform.Namespace+".svc"), 0o600))
 	u.install(currentChart, "--set=certificates.provider=existing,certificates.secretName=own-tls", "--set-file=certificates.caBundle="+ca)
 	startServer(t)
 	u.checkEnforcement("existing-provider")
@@ -77,13 +78,13 @@ func TestInstall_HelmProviderKeepsItsCertificate(t *testing.T) {
 func TestInstall_PlatformSettings(t *testing.T) {
 	u, dir := newInstaller(t), t.TempDir()
 	_, err := u.try("", "helm", "package", currentChart, "--version=0.1.0+1a2b3c4d5e6f", "--destination", dir)
-	must(t, err)
+	objects.Must(t, err)
 	u.install(filepath.Join(dir, platform.Server+"-0.1.0+1a2b3c4d5e6f.tgz"), "--values=testdata/platform-values.yaml")
 
 	var pod corev1.PodSpec
 	harness.Holds(t, "the quota admits a server Pod", func() bool {
 		var pods corev1.PodList
-		must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(platform.Namespace), client.MatchingLabels{"test": "platform"}))
+		objects.Must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(platform.Namespace), client.MatchingLabels{"test": "platform"}))
 		if len(pods.Items) > 0 {
 			pod = pods.Items[0].Spec
 		}
@@ -104,11 +105,11 @@ func TestInstall_PlatformSettings(t *testing.T) {
 func TestOutage_DocumentedUpgradeKeepsReleasedImage(t *testing.T) {
 	const repository = "registry.example/team/affinity-webhook"
 	u, published := newInstaller(t), t.TempDir()
-	must(t, os.CopyFS(published, os.DirFS(currentChart)))
+	objects.Must(t, os.CopyFS(published, os.DirFS(currentChart)))
 	file := filepath.Join(published, "values.yaml")
 	values, err := os.ReadFile(file)
-	must(t, err)
-	must(t, os.WriteFile(file, []byte(strings.Replace(string(values), "cozystack/affinity-webhook", repository, 1)), 0o600))
+	objects.Must(t, err)
+	objects.Must(t, os.WriteFile(file, []byte(strings.Replace(string(values), "cozystack/affinity-webhook", repository, 1)), 0o600))
 	u.install(published, helmProvider)
 
 	u.shell(harness.OutageCommands(t, "## Restore enforcement")[0])

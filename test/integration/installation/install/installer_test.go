@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -27,7 +28,7 @@ type installer struct {
 func newInstaller(t *testing.T) *installer {
 	t.Helper()
 	kubeconfig, err := cluster.Kubeconfig(installerName, installerName)
-	must(t, err)
+	objects.Must(t, err)
 	home := t.TempDir()
 	return &installer{t: t, env: append(os.Environ(), "KUBECONFIG="+kubeconfig, "KUBECACHEDIR="+home,
 		"HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, "HELM_NAMESPACE="+platform.Namespace)}
@@ -51,7 +52,7 @@ func (u *installer) try(stdin, program string, args ...string) (string, error) {
 func (u *installer) kubectl(args ...string) {
 	u.t.Helper()
 	_, err := u.try("", "kubectl", args...)
-	must(u.t, err)
+	objects.Must(u.t, err)
 }
 
 // shell runs commands of the manual with the current chart, and returns their output. Helm ignores the
@@ -61,7 +62,7 @@ func (u *installer) shell(script string) string {
 	path := os.Getenv("PATH")
 	for _, program := range []string{"helm", "kubectl"} {
 		binary, err := controlplane.Binary(program)
-		must(u.t, err)
+		objects.Must(u.t, err)
 		path = filepath.Dir(binary) + string(os.PathListSeparator) + path
 	}
 	command := exec.CommandContext(u.t.Context(), "bash", "-euo", "pipefail", "-c", script)
@@ -78,14 +79,14 @@ func (u *installer) install(chart string, flags ...string) string {
 	u.t.Helper()
 	u.t.Cleanup(func() {
 		_, err := u.try("", "helm", "uninstall", platform.Server, "--ignore-not-found")
-		must(u.t, err)
+		objects.Must(u.t, err)
 	})
 	// The policy that keeps the ConfigMap watch outlives each test. If an earlier test has set these labels with
 	// another field manager, they conflict with a chart of another version.
 	u.kubectl("label", "validatingadmissionpolicy,validatingadmissionpolicybinding",
 		"--field-selector=metadata.name="+platform.Server+"-configmap-watch", "app.kubernetes.io/version-", "helm.sh/chart-")
 	out, err := u.try("", "helm", append([]string{"install", platform.Server, chart, "--create-namespace"}, flags...)...)
-	must(u.t, err)
+	objects.Must(u.t, err)
 	return out
 }
 
@@ -93,7 +94,7 @@ func (u *installer) install(chart string, flags ...string) string {
 func (u *installer) upgrade(flags ...string) {
 	u.t.Helper()
 	_, err := u.try("", "helm", append([]string{"upgrade", platform.Server, currentChart}, flags...)...)
-	must(u.t, err)
+	objects.Must(u.t, err)
 }
 
 // createEventually retries kubectl apply until the API server has picked up the release's CRDs
@@ -174,7 +175,7 @@ func (u *installer) checkEnforcement(namespace string) {
 	// The class label shows that the server read the Pod's ReplicaSet and Deployment.
 	harness.Holds(t, "the Deployment has a Pod with the class label", func() bool {
 		var pods corev1.PodList
-		must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(namespace),
+		objects.Must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(namespace),
 			client.MatchingLabels{"app": "good", "apps.cozystack.io/affinity-class": "dc1"}))
 		return len(pods.Items) == 1
 	})
@@ -191,7 +192,7 @@ func checkCanGet(t *testing.T, resources ...string) {
 				User:               platform.Account,
 				ResourceAttributes: &authorizationv1.ResourceAttributes{Verb: "get", Group: group, Resource: resource},
 			}}
-			must(t, cluster.Client.Create(t.Context(), review))
+			objects.Must(t, cluster.Client.Create(t.Context(), review))
 			return review.Status.Allowed
 		})
 	}

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -31,7 +32,7 @@ func TestAKS_AnnotationEndsUpgradeConflicts(t *testing.T) {
 			webhook.NamespaceSelector.MatchExpressions = append(webhook.NamespaceSelector.MatchExpressions,
 				metav1.LabelSelectorRequirement{Key: "kubernetes.azure.com/managedby", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"aks"}})
 		}
-		must(t, cluster.Client.Update(t.Context(), configuration, client.FieldOwner("admissionsenforcer")))
+		objects.Must(t, cluster.Client.Update(t.Context(), configuration, client.FieldOwner("admissionsenforcer")))
 	}
 	u := newInstaller(t)
 	u.install(currentChart, provider)
@@ -63,15 +64,15 @@ func TestAKS_ItsNamespacesDoNotDependOnTheServer(t *testing.T) {
 		u.kubectl("label", "namespace", namespace, "--overwrite", "kubernetes.azure.com/managedby=aks", "control-plane=true")
 		for _, manifest := range []string{badPod, goodDeployment} {
 			_, err := u.try(fmt.Sprintf(manifest, namespace), "kubectl", "create", "--filename=-", "--dry-run=server", "--namespace="+namespace)
-			must(t, err)
+			objects.Must(t, err)
 		}
 	}
 }
 
 func TestGKEAutopilot_ValueRemovesRejectedRules(t *testing.T) {
 	rejected := func(values ...string) (found []string) {
-		objects, err := platform.Rendered(t.Context(), append(values, "failStatic=true,podLabels=false,platformNamespaces.labelKey=tenant"))
-		must(t, err)
+		rendered, err := platform.Rendered(t.Context(), append(values, "failStatic=true,podLabels=false,platformNamespaces.labelKey=tenant"))
+		objects.Must(t, err)
 		var visit func(name string, value any)
 		visit = func(name string, value any) {
 			switch value := value.(type) {
@@ -93,7 +94,7 @@ func TestGKEAutopilot_ValueRemovesRejectedRules(t *testing.T) {
 				}
 			}
 		}
-		for _, object := range objects {
+		for _, object := range rendered {
 			visit(describe(object), object.Object)
 		}
 		return found

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -96,12 +97,12 @@ func startServer(t *testing.T) {
 		}
 	}
 	process, err := cluster.Process(platform.Server, platform.Options{})
-	must(t, err)
+	objects.Must(t, err)
 	// The last of two equal flags wins: keep the loopback addresses, but not the certificate directory.
 	loopback := slices.DeleteFunc(process.Args, func(arg string) bool { return strings.HasPrefix(arg, "--cert-dir=") })
 	process.Args = slices.Concat(args, loopback)
-	must(t, cp.Run(t.Context(), process))
-	t.Cleanup(func() { must(t, cp.Kill(platform.Server)) })
+	objects.Must(t, cp.Run(t.Context(), process))
+	t.Cleanup(func() { objects.Must(t, cp.Kill(platform.Server)) })
 
 	service := get(t, platform.Server, &corev1.Service{})
 	address := fmt.Sprintf("%s:%d", service.Spec.ClusterIP, service.Spec.Ports[0].Port)
@@ -124,7 +125,7 @@ func writeVolume(t *testing.T, volume *corev1.Volume) string {
 	}
 	dir := t.TempDir()
 	for name, content := range files {
-		must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+		objects.Must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 	}
 	return dir
 }
@@ -144,9 +145,9 @@ func issueCertificate(t *testing.T) []byte {
 	t.Helper()
 	certificate := get(t, platform.Server, &unstructured.Unstructured{Object: map[string]any{"apiVersion": "cert-manager.io/v1", "kind": "Certificate"}})
 	secretName, _, err := unstructured.NestedString(certificate.Object, "spec", "secretName")
-	must(t, err)
+	objects.Must(t, err)
 	hosts, _, err := unstructured.NestedStringSlice(certificate.Object, "spec", "dnsNames")
-	must(t, err)
+	objects.Must(t, err)
 	ca := createTLSSecret(t, secretName, hosts...)
 	injectCA(t, ca)
 	return ca
@@ -170,11 +171,11 @@ func injectCA(t *testing.T, ca []byte) {
 		}
 
 		kind, err := cluster.Client.GroupVersionKindFor(configuration.object)
-		must(t, err)
+		objects.Must(t, err)
 		applied := &unstructured.Unstructured{Object: map[string]any{"webhooks": webhooks}}
 		applied.SetGroupVersionKind(kind)
 		applied.SetName(configuration.object.GetName())
-		must(t, cluster.Client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("cert-manager-cainjector"), client.ForceOwnership))
+		objects.Must(t, cluster.Client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("cert-manager-cainjector"), client.ForceOwnership))
 	}
 }
 
@@ -188,7 +189,7 @@ type webhookConfiguration struct {
 func listWebhookConfigurations(t *testing.T) (all []webhookConfiguration) {
 	t.Helper()
 	var mutating admissionv1.MutatingWebhookConfigurationList
-	must(t, cluster.Client.List(t.Context(), &mutating))
+	objects.Must(t, cluster.Client.List(t.Context(), &mutating))
 	for _, config := range mutating.Items {
 		var names []string
 		clients := map[string]*admissionv1.WebhookClientConfig{}
@@ -199,7 +200,7 @@ func listWebhookConfigurations(t *testing.T) (all []webhookConfiguration) {
 		all = append(all, webhookConfiguration{&config, names, clients})
 	}
 	var validating admissionv1.ValidatingWebhookConfigurationList
-	must(t, cluster.Client.List(t.Context(), &validating))
+	objects.Must(t, cluster.Client.List(t.Context(), &validating))
 	for _, config := range validating.Items {
 		var names []string
 		clients := map[string]*admissionv1.WebhookClientConfig{}
@@ -217,21 +218,21 @@ func listWebhookConfigurations(t *testing.T) (all []webhookConfiguration) {
 func createTLSSecret(t *testing.T, name string, hosts ...string) []byte {
 	t.Helper()
 	ca, err := controlplane.NewAuthority(name)
-	must(t, err)
+	objects.Must(t, err)
 	pair, err := ca.IssueServing(hosts...)
-	must(t, err)
+	objects.Must(t, err)
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: platform.Namespace, Name: name},
 		Data:       map[string][]byte{corev1.TLSCertKey: pair.Cert, corev1.TLSPrivateKeyKey: pair.Key, "ca.crt": ca.CertPEM()},
 	}
-	must(t, cluster.Client.Create(t.Context(), secret))
-	t.Cleanup(func() { must(t, cluster.Client.Delete(context.Background(), secret)) })
+	objects.Must(t, cluster.Client.Create(t.Context(), secret))
+	t.Cleanup(func() { objects.Must(t, cluster.Client.Delete(context.Background(), secret)) })
 	return ca.CertPEM()
 }
 
 // get reads the named object from the release namespace.
 func get[T client.Object](t *testing.T, name string, object T) T {
 	t.Helper()
-	must(t, cluster.Client.Get(t.Context(), client.ObjectKey{Namespace: platform.Namespace, Name: name}, object))
+	objects.Must(t, cluster.Client.Get(t.Context(), client.ObjectKey{Namespace: platform.Namespace, Name: name}, object))
 	return object
 }

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
@@ -47,7 +48,7 @@ func upgradeWith(flags ...string) func(*installer) {
 
 func rollBack(u *installer) {
 	_, err := u.try("", "helm", "rollback", platform.Server)
-	must(u.t, err)
+	objects.Must(u.t, err)
 }
 
 // sentinelPolicy denies the ConfigMap whose name is the argument.
@@ -84,9 +85,9 @@ func finishRollout(t *testing.T) {
 	ready := client.RawPatch(types.MergePatchType, []byte(`{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}`))
 	harness.Holds(t, "the rollout is complete", func() bool {
 		var pods corev1.PodList
-		must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(platform.Namespace)))
+		objects.Must(t, cluster.Client.List(t.Context(), &pods, client.InNamespace(platform.Namespace)))
 		for _, pod := range pods.Items {
-			must(t, client.IgnoreNotFound(cluster.Client.Status().Patch(t.Context(), &pod, ready)))
+			objects.Must(t, client.IgnoreNotFound(cluster.Client.Status().Patch(t.Context(), &pod, ready)))
 		}
 		d := get(t, platform.Server, &appsv1.Deployment{})
 		want := *d.Spec.Replicas
@@ -166,7 +167,7 @@ func TestFailStatic_Transitions(t *testing.T) {
 	})
 }
 
-func (u *installer) checkRefused(text string, flags ...string) {
+func (u *installer) checkRejected(text string, flags ...string) {
 	u.t.Helper()
 	_, err := u.try("", "helm", append([]string{"upgrade", platform.Server, currentChart, "--reuse-values"}, flags...)...)
 	if err == nil || !strings.Contains(err.Error(), text) || !strings.Contains(err.Error(), "Take two steps") {
@@ -174,29 +175,29 @@ func (u *installer) checkRefused(text string, flags ...string) {
 	}
 }
 
-// After each refusal, the test takes the two steps that it names.
-func TestFailStatic_RefusesUnsafeChanges(t *testing.T) {
+// After each rejection, the test takes the two steps that it names.
+func TestFailStatic_RejectsUnsafeChanges(t *testing.T) {
 	const on, off = "--set=failStatic=true", "--set=failStatic=false"
 	u := newInstaller(t)
 	installCertManagerCRDs(t, u)
 	u.install(releasedChart)
 	finishRollout(t)
 
-	u.checkRefused("of an older release", on)
+	u.checkRejected("of an older release", on)
 	u.upgrade("--reuse-values")
-	u.checkRefused("of an older release", on) // the rollout has not finished
+	u.checkRejected("of an older release", on) // the rollout has not finished
 	finishRollout(t)
 	u.upgrade("--reuse-values", on, "--set=server.podLabels=false")
 
-	u.checkRefused("cannot be turned off while server.podLabels=false", off)
+	u.checkRejected("cannot be turned off while server.podLabels=false", off)
 	u.upgrade("--reuse-values", off, "--set=server.podLabels=true")
 	u.upgrade("--reuse-values", "--set=server.podLabels=false")
-	u.checkRefused("cannot be turned on while server.podLabels=false", on)
+	u.checkRejected("cannot be turned on while server.podLabels=false", on)
 	u.upgrade("--reuse-values", "--set=server.podLabels=true")
 
 	u.kubectl("delete", "pods", "--all", "--namespace", platform.Namespace)
 	harness.Holds(t, "no replica is ready", func() bool { return get(t, platform.Server, &appsv1.Deployment{}).Status.ReadyReplicas == 0 })
-	u.checkRefused("no replica of the server is ready", on)
+	u.checkRejected("no replica of the server is ready", on)
 	finishRollout(t)
 	u.upgrade("--reuse-values", on)
 }

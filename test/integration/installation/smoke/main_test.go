@@ -18,15 +18,14 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 )
@@ -50,8 +49,7 @@ func setUp(ctx context.Context) error {
 	admin = installed.Client
 	var nodes []controlplane.NodeSpec
 	for _, zone := range []string{"dc1", "dc2", "dc3"} {
-		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: zone}}
-		class.Spec.NodeSelector = inZone(zone)
+		class := objects.Class(zone, inZone(zone))
 		if err := admin.Create(ctx, class); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", zone, err)
 		}
@@ -86,13 +84,9 @@ func create(t *testing.T, object client.Object) {
 // newRelease returns the HelmRelease "app" for a chart in charts/examples. It names no class
 // if class is empty.
 func newRelease(namespace, chart, class string) *unstructured.Unstructured {
-	release := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"metadata": map[string]any{"namespace": namespace, "name": "app"},
-		"spec": map[string]any{"interval": "5m", "timeout": "2m", "chart": map[string]any{"spec": map[string]any{
-			"chart": chart, "sourceRef": map[string]any{"kind": "HelmRepository", "name": "examples"},
-		}}},
-	}}
+	release := objects.Release(namespace, "app", map[string]any{"interval": "5m", "timeout": "2m", "chart": map[string]any{"spec": map[string]any{
+		"chart": chart, "sourceRef": map[string]any{"kind": "HelmRepository", "name": "examples"},
+	}}})
 	release.SetLabels(map[string]string{
 		lineage.LabelApplicationGroup: "apps.cozystack.io",
 		lineage.LabelApplicationKind:  "Bucket",
@@ -102,14 +96,6 @@ func newRelease(namespace, chart, class string) *unstructured.Unstructured {
 		release.SetAnnotations(map[string]string{policy.ClassAnnotation: class})
 	}
 	return release
-}
-
-// newPod returns a Pod with no owner and no scheduling constraints.
-func newPod(namespace, name string) *corev1.Pod {
-	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "main", Image: "none"}}},
-	}
 }
 
 // waitForPods waits until exactly count Pods have the labels and all are bound to a node.

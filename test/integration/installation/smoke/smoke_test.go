@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // missingSelector is part of the message for a Pod of class dc1 that has no node selector.
@@ -79,7 +80,7 @@ func TestModes_WarnAndAuditAdmitViolations(t *testing.T) {
 			create(t, newRelease(namespace, "forgetful", "dc1"))
 			waitForPods(t, namespace, appPods, 2)
 
-			pod := newPod(namespace, "violating")
+			pod := objects.Pod(namespace, "violating")
 			pod.Labels = map[string]string{lineage.LabelFluxName: "app"}
 			warned, err := dryRun(t, pod)
 			if err != nil {
@@ -105,7 +106,7 @@ func TestTenant_DefaultClassAndFence(t *testing.T) {
 	namespace := createNamespace(t, "tenant-acme", policy.Deny)
 
 	// The fence applies once the webhook has seen the Tenant.
-	pod := newPod(namespace, "bare")
+	pod := objects.Pod(namespace, "bare")
 	pod.Spec.NodeSelector = inZone("dc3")
 	harness.Eventually(t, func() error {
 		if _, err := dryRun(t, pod); !apierrors.IsForbidden(err) {
@@ -127,14 +128,14 @@ func TestTenant_DefaultClassAndFence(t *testing.T) {
 func TestBinaryAffinity_PlacesPodNextToTag(t *testing.T) {
 	t.Parallel()
 	namespace := createNamespace(t, "binary", policy.Deny)
-	follower := newPod(namespace, "follower")
+	follower := objects.Pod(namespace, "follower")
 	follower.Labels = map[string]string{"app": "follower"}
 	follower.Annotations = map[string]string{binaryaffinity.Annotation: `{"require_with_tag":["ledger"]}`}
 	if _, err := dryRun(t, follower); !apierrors.IsConflict(err) {
 		t.Errorf("a Pod that requires an absent tag returned %v, want Conflict", err)
 	}
 
-	tagged := newPod(namespace, "ledger")
+	tagged := objects.Pod(namespace, "ledger")
 	tagged.Labels = map[string]string{binaryaffinity.TagPrefix + "ledger": ""}
 	tagged.Spec.NodeSelector = inZone("dc3")
 	create(t, tagged)
@@ -149,7 +150,7 @@ func TestBinaryAffinity_PlacesPodNextToTag(t *testing.T) {
 
 func TestDryRun_PreviewsPlacement(t *testing.T) {
 	t.Parallel()
-	pod := newPod(createNamespace(t, "preview", policy.Deny), "previewed")
+	pod := objects.Pod(createNamespace(t, "preview", policy.Deny), "previewed")
 	pod.Spec.NodeSelector = inZone("dc2")
 	harness.Eventually(t, func() error {
 		const want = "1 of 3 nodes"

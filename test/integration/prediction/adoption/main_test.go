@@ -18,9 +18,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/test/integration/delivery/charts"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -46,8 +46,7 @@ func setUp(ctx context.Context) (err error) {
 		return err
 	}
 	for _, name := range []string{"dc1", "dc2", "gpu", "arm", "nowhere"} {
-		class := &v1alpha1.AffinityClass{}
-		class.Name, class.Spec.NodeSelector = name, map[string]string{zone: name}
+		class := objects.Class(name, map[string]string{zone: name})
 		if err := world.Client.Create(ctx, class); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", name, err)
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
@@ -59,8 +60,7 @@ func setUp(ctx context.Context) error {
 			return err
 		}
 	}
-	of := &v1alpha1.AffinityClass{}
-	of.Name, of.Spec.NodeSelector = class, map[string]v1alpha1.LabelValue{room: class}
+	of := objects.Class(class, map[string]v1alpha1.LabelValue{room: class})
 	for _, object := range []client.Object{of, newRelease()} {
 		if err := api.Create(ctx, object); err != nil {
 			return err
@@ -71,10 +71,7 @@ func setUp(ctx context.Context) error {
 
 // newRelease returns the HelmRelease. No controller renders its chart.
 func newRelease() *unstructured.Unstructured {
-	r := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"spec": map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": release}}}}
-	r.SetNamespace(governed)
-	r.SetName(release)
+	r := objects.Release(governed, release, map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": release}})
 	r.SetLabels(map[string]string{policy.ClassLabel: class, lineage.LabelApplicationGroup: "apps.cozystack.io",
 		lineage.LabelApplicationKind: "Bucket", lineage.LabelApplicationName: release})
 	return r

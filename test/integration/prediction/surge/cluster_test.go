@@ -62,7 +62,7 @@ func unschedulableMessage(t *testing.T) string {
 	t.Helper()
 	probe := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, GenerateName: "probe-"}, Spec: service("probe", "none", "0", 1).Spec.Template.Spec}
 	create(t, probe)
-	defer release(t, probe)
+	defer deletePlaceholder(t, probe)
 	harness.Holds(t, "the probe is refused", func() bool {
 		return api.Get(t.Context(), client.ObjectKeyFromObject(probe), probe) == nil && unschedulable(probe)
 	})

@@ -194,7 +194,7 @@ func (c *drainOutcomes) reserved(t *testing.T, r *surge.Report) {
 	if node != "" {
 		c.absorbed++
 	}
-	release(t, placeholder)
+	deletePlaceholder(t, placeholder)
 }
 
 // evictedPods tracks the evicted Pods by owner, because recreated Pods have new names.

@@ -169,7 +169,7 @@ func (c *planOutcomes) reserve(t *testing.T, p *maintenance.Placeholder, out []s
 	case on != "":
 		c.reserved++
 	}
-	release(t, pod)
+	deletePlaceholder(t, pod)
 }
 
 // prediction holds a plan's predictions for the Pods of one owner. Recreated Pods have new names,

@@ -85,6 +85,6 @@ func TestPlaceholderManifest_ScheduledAsPredicted(t *testing.T) {
 			}
 			return nil
 		})
-		release(t, &placeholder)
+		deletePlaceholder(t, &placeholder)
 	}
 }

@@ -63,7 +63,7 @@ func reserve(t *testing.T, r *surge.Report) *corev1.Pod {
 	return pod
 }
 
-func release(t *testing.T, placeholder *corev1.Pod) {
+func deletePlaceholder(t *testing.T, placeholder *corev1.Pod) {
 	t.Helper()
 	if err := api.Delete(t.Context(), placeholder); err != nil {
 		t.Fatal(err)
@@ -95,14 +95,14 @@ func TestPlaceholderSize_AntiAffineServices(t *testing.T) {
 	t.Cleanup(func() { remove(t, "db"); remove(t, "web") })
 	awaitBound(t, "db", old, 2)
 
-	besideTheOther(t)
+	drainWithDefaultPlaceholder(t)
 	uncordon(t, old)
 	awaitBound(t, "db", old, 2)
-	onAFreshNode(t)
+	drainWithWholeNodePlaceholder(t)
 }
 
-// besideTheOther drains with the default placeholder size.
-func besideTheOther(t *testing.T) {
+// drainWithDefaultPlaceholder drains with the default placeholder size.
+func drainWithDefaultPlaceholder(t *testing.T) {
 	t.Helper()
 	r := audit(t, readDrainRequest(t, old, surge.DrainSized))
 	if diff := cmp.Diff([]string{busy}, r.DrainSized.Absorb); diff != "" {
@@ -119,13 +119,13 @@ func besideTheOther(t *testing.T) {
 	cordon(t, old)
 	placeholder := reserve(t, r)
 	awaitBound(t, surge.AppName, busy, 1)
-	release(t, placeholder)
+	deletePlaceholder(t, placeholder)
 	evictApp(t, "db")
 	awaitPending(t, "db", 2)
 }
 
-// onAFreshNode drains with a node-sized placeholder.
-func onAFreshNode(t *testing.T) {
+// drainWithWholeNodePlaceholder drains with a node-sized placeholder.
+func drainWithWholeNodePlaceholder(t *testing.T) {
 	t.Helper()
 	r := audit(t, readDrainRequest(t, old, surge.WholeNode))
 	if len(r.WholeNode.Absorb) > 0 || len(r.WholeNode.Unplaced) > 0 || r.WholeNode.Excluded[0].Node != busy {
@@ -136,7 +136,7 @@ func onAFreshNode(t *testing.T) {
 	awaitPending(t, surge.AppName, 1)
 	addNodes(t, inPool(fresh, "record"))
 	awaitBound(t, surge.AppName, fresh, 1)
-	release(t, placeholder)
+	deletePlaceholder(t, placeholder)
 	evictApp(t, "db")
 	awaitBound(t, "db", fresh, 2)
 }

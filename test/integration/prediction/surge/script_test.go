@@ -37,7 +37,7 @@ func TestMaintenanceScript_RunsInShell(t *testing.T) {
 	}
 	awaitScheduling(t)
 	plan := program(t, "affinityctl", nil, "maintain", "rack-1", "rack-2", "-o", "script", "--require-same", "pool", "--image", "example.com/pause:1", "-n", space)
-	stopsWhereTheCordonComesLate(t, plan)
+	checkScriptStopsOnLateCordon(t, plan)
 	log, err := run(t, plan)
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestMaintenanceScript_RunsInShell(t *testing.T) {
 }
 
 // Removing the cordon commands simulates a scheduler that has not seen the cordon yet.
-func stopsWhereTheCordonComesLate(t *testing.T, plan []byte) {
+func checkScriptStopsOnLateCordon(t *testing.T, plan []byte) {
 	t.Helper()
 	cordon(t, "rack-3", "rack-4")
 	_, err := run(t, regexp.MustCompile(`(?m)^kubectl.* cordon .*$`).ReplaceAll(plan, nil))
@@ -70,7 +70,7 @@ func stopsWhereTheCordonComesLate(t *testing.T, plan []byte) {
 	if len(placed) != 1 || placed[0].Spec.NodeName == "" {
 		t.Fatalf("the plan ended for another reason: %v", placed)
 	}
-	release(t, &placed[0])
+	deletePlaceholder(t, &placed[0])
 	uncordon(t, "rack-3")
 	uncordon(t, "rack-4")
 }

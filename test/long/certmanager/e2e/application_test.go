@@ -8,13 +8,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // createApplication creates a governed namespace with a HelmRelease of class dc1, and waits until
@@ -24,13 +23,8 @@ func (w *world) createApplication(t *testing.T) {
 	if err := w.cp.CreateNamespace(t.Context(), shop, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		t.Fatal(err)
 	}
-	class := &v1alpha1.AffinityClass{ObjectMeta: meta("", "dc1")}
-	class.Spec.NodeSelector = map[string]string{zone: "dc1"}
-	release := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"metadata": map[string]any{"namespace": shop, "name": "web"},
-		"spec":     map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "web"}},
-	}}
+	class := objects.Class("dc1", map[string]string{zone: "dc1"})
+	release := objects.Release(shop, "web", map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "web"}})
 	release.SetLabels(map[string]string{
 		policy.ClassLabel:             "dc1",
 		lineage.LabelApplicationGroup: "apps.cozystack.io", lineage.LabelApplicationKind: "Bucket", lineage.LabelApplicationName: "web",
