@@ -147,7 +147,7 @@ func (c *comparison) run() {
 	c.file = clitest.WriteFile(c.t, `{"apiVersion":"v1","kind":"List","items":[`+strings.Join(items, ",")+"]}")
 
 	byNamespace := map[string][]audit.Object{}
-	for _, w := range c.ask("workloads", "--snapshot", c.file).conclusions {
+	for _, w := range c.invoke("workloads", "--snapshot", c.file).conclusions {
 		byNamespace[w.Object.Namespace] = append(byNamespace[w.Object.Namespace], w.Object)
 	}
 
@@ -170,21 +170,21 @@ func firstOf[T any](all []T) []T { return all[:min(len(all), draws.Size(2, len(a
 // comparePresent compares the views of a namespace as it is, and as it would be in deny mode.
 func (c *comparison) comparePresent(namespace string, workloads []audit.Object) {
 	scope := []string{"-n", namespace, "--snapshot", c.file}
-	status := c.ask("status", scope...)
+	status := c.invoke("status", scope...)
 	if status.code == exit.CodeUsage && c.find(audit.Object{Kind: "Namespace", Name: namespace}) == nil {
 		return // no view accepts a namespace that the snapshot leaves out
 	}
-	listed := c.ask("workloads", scope...)
-	audited := c.ask("audit", scope...)
+	listed := c.invoke("workloads", scope...)
+	audited := c.invoke("audit", scope...)
 
-	present := []*answer{status, listed}
-	inDeny := []*answer{audited}
+	present := []*response{status, listed}
+	inDeny := []*response{audited}
 	isInDeny := c.isInDenyMode(namespace)
 	for _, w := range workloads {
 		why := append([]string{w.Kind + "/" + w.Name}, scope...)
-		present = append(present, c.ask("why", why...))
+		present = append(present, c.invoke("why", why...))
 		if !isInDeny {
-			inDeny = append(inDeny, c.ask("why", append(why, "--mode", "deny")...))
+			inDeny = append(inDeny, c.invoke("why", append(why, "--mode", "deny")...))
 		}
 	}
 	if isInDeny {
@@ -197,7 +197,7 @@ func (c *comparison) comparePresent(namespace string, workloads []audit.Object) 
 }
 
 // compareUI checks that the web UI shows the headline of status, and the conclusion of each workload in its row.
-func (c *comparison) compareUI(namespace string, status, listed *answer) {
+func (c *comparison) compareUI(namespace string, status, listed *response) {
 	src := source.New()
 	src.Files = []string{c.file}
 	src.Rules.Tenants = state.FromTenants
@@ -240,14 +240,14 @@ func (c *comparison) compareAdoption(namespace string) {
 	}
 
 	kubeconfig := c.serve().Kubeconfig(c.t, namespace)
-	adopted := c.ask("adopt", namespace, "--kubeconfig", kubeconfig)
+	adopted := c.invoke("adopt", namespace, "--kubeconfig", kubeconfig)
 	if c.isInDenyMode(namespace) {
-		c.report(disagreements(byFailure, adopted, c.ask("audit", "--kubeconfig", kubeconfig)))
+		c.report(disagreements(byFailure, adopted, c.invoke("audit", "--kubeconfig", kubeconfig)))
 		return
 	}
 
 	change := c.edit(stored, "deny", "metadata", "labels", policy.EnforceLabel)
-	c.report(disagreements(byFailure, adopted, c.ask("impact", "-f", change, "--kubeconfig", kubeconfig)))
+	c.report(disagreements(byFailure, adopted, c.invoke("impact", "-f", change, "--kubeconfig", kubeconfig)))
 }
 
 // compareRollout compares the views of a new template for a workload.
@@ -260,19 +260,19 @@ func (c *comparison) compareRollout(w audit.Object) {
 
 func (c *comparison) compareChange(file string) {
 	args := []string{"-f", file, "--snapshot", c.file}
-	explained := c.ask("why", args...)
-	c.report(disagreements(exactly, explained, c.ask("preview", args...)))
-	c.report(disagreements(byResult, explained, c.ask("impact", args...)))
+	explained := c.invoke("why", args...)
+	c.report(disagreements(exactly, explained, c.invoke("preview", args...)))
+	c.report(disagreements(byResult, explained, c.invoke("impact", args...)))
 }
 
-// ask runs a command, and checks its headline. A command that fails with an error has no conclusions.
-func (c *comparison) ask(name string, args ...string) *answer {
+// invoke runs a command, and checks its headline. A command that fails with an error has no conclusions.
+func (c *comparison) invoke(name string, args ...string) *response {
 	args = append([]string{name}, args...)
-	a := &answer{command: strings.Join(args, " ")}
+	r := &response{command: strings.Join(args, " ")}
 	code, out, _ := clitest.Invoke(c.t, "", append(args, "-o", "json")...)
 	if out == "" {
-		a.code = code
-		return a
+		r.code = code
+		return r
 	}
 
 	var report struct {
@@ -283,20 +283,20 @@ func (c *comparison) ask(name string, args ...string) *answer {
 		}
 	}
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
-		c.t.Fatalf("%s: %v", a.command, err)
+		c.t.Fatalf("%s: %v", r.command, err)
 	}
-	a.conclusions = report.Conclusions
+	r.conclusions = report.Conclusions
 	for _, w := range report.Workloads {
-		a.conclusions = append(a.conclusions, conclusion.Workload{Object: w.Object, Conclusion: w.Conclusion})
+		r.conclusions = append(r.conclusions, conclusion.Workload{Object: w.Object, Conclusion: w.Conclusion})
 	}
 
-	a.code, a.text, _ = clitest.Invoke(c.t, "", args...)
-	if a.code != code {
-		c.t.Errorf("%s: exit status %d, but %d with -o json", a.command, a.code, code)
+	r.code, r.text, _ = clitest.Invoke(c.t, "", args...)
+	if r.code != code {
+		c.t.Errorf("%s: exit status %d, but %d with -o json", r.command, r.code, code)
 	}
-	c.report(a.contradictions())
-	c.seen.add(name, a.conclusions)
-	return a
+	c.report(r.contradictions())
+	c.seen.add(name, r.conclusions)
+	return r
 }
 
 func (c *comparison) report(faults []string) {

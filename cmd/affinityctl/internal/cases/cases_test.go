@@ -14,8 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/itchyny/gojq"
-
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
@@ -124,7 +122,7 @@ func (c *testCase) failures(code int, stdout, stderr string) []string {
 		found = append(found, fmt.Sprintf("exit status %d, want %d", code, c.Exit))
 	}
 	for _, expression := range c.JQ {
-		if err := checkExpression(expression, stdout); err != nil {
+		if err := clitest.CheckJQ(expression, stdout); err != nil {
 			found = append(found, fmt.Sprintf("%s: %v", expression, err))
 		}
 	}
@@ -141,31 +139,4 @@ func (c *testCase) failures(code int, stdout, stderr string) []string {
 		}
 	}
 	return found
-}
-
-// checkExpression returns an error unless the jq expression yields a value, and none that is false
-// or null.
-func checkExpression(expression, document string) error {
-	query, err := gojq.Parse(expression)
-	if err != nil {
-		return err
-	}
-	var input any
-	if err := json.Unmarshal([]byte(document), &input); err != nil {
-		return fmt.Errorf("standard output is not JSON: %w", err)
-	}
-	results := query.Run(input)
-	value, ok := results.Next()
-	if !ok {
-		return errors.New("no result")
-	}
-	for ; ok; value, ok = results.Next() {
-		if err, failed := value.(error); failed {
-			return err
-		}
-		if value == nil || value == false {
-			return fmt.Errorf("got %v", value)
-		}
-	}
-	return nil
 }

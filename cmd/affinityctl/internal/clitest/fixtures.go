@@ -227,7 +227,7 @@ func InvokeOnRunningShop(t *testing.T, command string, more ...string) (int, str
 	for _, object := range more {
 		cluster.Add(t, []byte(object))
 	}
-	args := []string{command, "--kubeconfig", cluster.Kubeconfig(t, "shop")}
+	args := append(strings.Fields(command), "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 	if command == "adopt" {
 		args = append(args, "shop")
 	}

@@ -48,26 +48,28 @@ func (n team) manifests() string {
 
 func TestAdopt_CountsMovesOfOtherNamespaces(t *testing.T) {
 	t.Parallel()
+	const (
+		isReady         = `.next == "audit"`
+		competes        = `any(.audit.releases[].problems[]?.cause.rivals[]?; [.kind, .namespace, .name] == ["StatefulSet", "other", "db"])`
+		reportsOnlyShop = `all(.audit.releases[]; .namespace == "shop")`
+	)
 	for _, tt := range []struct {
 		name  string
 		other team
 		code  int
-		want  string
+		want  string // a jq expression
 	}{
-		{"room for both", team{"other", clitest.Injecting, "new", "old", 1, 4}, 0, "is ready for mode audit"},
-		{"room for one", team{"other", clitest.Injecting, "new", "old", 1, 6}, 1, "StatefulSet other/db"},
-		{"the other rolls out slowly and would lose", team{"other", clitest.Injecting, "new", "old", 9, 1}, 1, "StatefulSet other/db"},
-		{"the other is not governed", team{"other", "affinity.cozystack.io/inject: 'true'", "new", "old", 1, 6}, 0, "is ready for mode audit"},
-		{"nothing moves the other", team{"other", "affinity.cozystack.io/enforce: warn", "new", "old", 1, 6}, 0, "is ready for mode audit"},
-		{"the other has yet to leave", team{"other", clitest.Injecting, "old", "new", 1, 6}, 1, "(SchedulingUnknown)"},
+		{"capacity for both", team{"other", clitest.Injecting, "new", "old", 1, 4}, 0, isReady},
+		{"capacity for one", team{"other", clitest.Injecting, "new", "old", 1, 6}, 1, competes},
+		{"the other rolls out slowly and would lose", team{"other", clitest.Injecting, "new", "old", 9, 1}, 1, competes},
+		{"the other is not governed", team{"other", "affinity.cozystack.io/inject: 'true'", "new", "old", 1, 6}, 0, isReady},
+		{"nothing moves the other", team{"other", "affinity.cozystack.io/enforce: warn", "new", "old", 1, 6}, 0, isReady},
+		{"the other has yet to leave", team{"other", clitest.Injecting, "old", "new", 1, 6}, 1, `.conclusions[0].reason == "SchedulingUnknown"`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			cluster := servePools(t, team{"shop", "", "new", "old", 1, 6}.manifests(), tt.other.manifests())
 			args := []string{"adopt", "shop", "--inject", "--kubeconfig", cluster.Kubeconfig(t, "")}
-			code, out, errs := clitest.Invoke(t, "", args...)
-			if code != tt.code || !strings.Contains(out, tt.want) || strings.Contains(out, "Namespace other") {
-				t.Errorf("exit code %d, want %d and %q in\n%s%s", code, tt.code, tt.want, out, errs)
-			}
+			clitest.ExpectJSON(t, "", tt.code, tt.want+" and "+reportsOnlyShop, args...)
 			if code, out, _ := clitest.Invoke(t, "", append(args, "--force")...); code != 0 {
 				t.Errorf("with --force: exit code %d:\n%s", code, out)
 			}
@@ -192,8 +194,8 @@ func TestAdopt_UndoEvaluatesNamespacesTogether(t *testing.T) {
 
 	var list adopt.List[*adopt.UndoReport]
 	code := clitest.InvokeJSON(t, "", &list, "adopt", "a", "b", "--undo", "--kubeconfig", kubeconfig)
-	isRefused := func(r *adopt.UndoReport) bool { return r.Stranded != nil && !r.RemovesLabel }
-	if code != 1 || !slices.ContainsFunc(list.Items, isRefused) {
+	isBlocked := func(r *adopt.UndoReport) bool { return r.Stranded != nil && !r.RemovesLabel }
+	if code != 1 || !slices.ContainsFunc(list.Items, isBlocked) {
 		t.Errorf("together: exit code %d, want 1 and a refusal: %+v", code, list.Items)
 	}
 }

@@ -55,8 +55,8 @@ func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
 		{"a value that cannot be read", "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: cdi, annotations: {affinity.cozystack.io/binary: '{'}}}", "", "in every mode", 1},
 		{"releases that were not read", "", "helmreleases", "in every mode", 1},
 		{"exemptions that were not read", "", "affinityexemptions", "list affinityexemptions", 4},
-		{"an account of it is exempt", clitest.ExemptedRelease + clitest.ImportersExemption, "", "AffinityExemption importers", 1},
-		{"no webhook can be asked there", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {cozystack.io/system: 'true'}}}", "", "never governed", 2},
+		{"one of its service accounts is exempt", clitest.ExemptedRelease + clitest.ImportersExemption, "", "AffinityExemption importers", 1},
+		{"the webhooks exclude the namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {cozystack.io/system: 'true'}}}", "", "never governed", 2},
 	} {
 		cluster := apiserver.New(t, namespace+tt.world)
 		cluster.Forbid(tt.forbidden)
@@ -82,18 +82,18 @@ func TestAdopt_RunningReleases(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"a class that stands in a ConfigMap", nil, 0, []string{
+		{"a class that comes from a ConfigMap", nil, 0, []string{
 			"is ready for mode audit, but in deny mode 2 workloads would be denied", "HelmRelease web: it has not received class dc1", "its namespace is not governed",
 			"exempt DaemonSet agent", "exempt Cluster ledger", "namespaces: [shop]",
 		}},
-		{"what its operator would make now", []string{fixed}, 0, []string{
+		{"its operator would now create valid Pods", []string{fixed}, 0, []string{
 			"1 workload would be denied", "1 Pods were created from an older template; their replacements will satisfy their class",
 		}},
 		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit", "These releases are getting their class or being upgraded; run this again when they are ready: web"}},
 		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"run this again when they are ready: web"}},
 		{"its upgrade has failed, and its Pods are admitted under the previous class", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
 			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"run this again when they are ready: web"}},
-		{"all that breaks its class is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, []string{
+		{"every violating Pod is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, []string{
 			"and ready for mode warn.", "1 Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption agents: ours", "enforce=warn",
 		}},
 	} {

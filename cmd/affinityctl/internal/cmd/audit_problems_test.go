@@ -275,9 +275,9 @@ func TestAudit_TemplatesThatCannotCreatePods(t *testing.T) {
 			if code != 1 || !slices.Equal(got, []string{tt.want}) {
 				t.Errorf("%s, %s: exit code %d, workloads %q, want %q", name, from, code, got, tt.want)
 			}
-			if code, out, _ := clitest.Invoke(t, "", append([]string{"why", tt.subject}, flags...)...); code != 1 || !strings.Contains(out, strings.Fields(tt.want)[0]+": ") || !strings.Contains(out, "denied (ContractBroken)") {
-				t.Errorf("%s, %s: why exits with %d:\n%s", name, from, code, out)
-			}
+
+			isDenied := fmt.Sprintf(`any(.items[]; [.object.name, .verdict, .reason] == [%q, "Denied", "ContractBroken"])`, strings.Fields(tt.want)[0])
+			clitest.ExpectJSON(t, "", 1, isDenied, append([]string{"why", tt.subject}, flags...)...)
 		}
 	}
 }

@@ -63,9 +63,9 @@ func addObject(t testing.TB, cluster *apiserver.Server, apiVersion, kind string,
 func TestAudit_ListsInPages(t *testing.T) {
 	t.Parallel()
 	cluster := serveLargeCluster(t, 1200)
-	code, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != 1 || errs != "" || !strings.Contains(out, "Pods: 1200 (960 allowed, 240 denied, 0 warned, 0 not governed, 0 unknown), 600 on a node outside their class") {
-		t.Errorf("exit code %d: %s, %s", code, errs, out[max(0, len(out)-200):])
+	const want = `.summary | [.pods, .allowed, .denied, .warned, .notGoverned, .unknown, .outside] == [1200, 960, 240, 0, 0, 0, 600]`
+	if errs := clitest.ExpectJSON(t, "", 1, want, "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, "")); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 	if most := cluster.Largest(); most > 500 {
 		t.Errorf("a list had %d items", most)
@@ -85,9 +85,9 @@ func TestAudit_GetsEachUnlistableOwnerOnce(t *testing.T) {
 	t.Parallel()
 	cluster := serveLargeCluster(t, 100)
 	cluster.ForbidLists("replicasets", "deployments", "helmreleases")
-	code, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != 1 || errs != "" || !strings.Contains(out, "Pods: 100 (80 allowed, 20 denied") {
-		t.Errorf("exit code %d: %s, %s", code, errs, out[max(0, len(out)-200):])
+	const want = `.summary | [.pods, .allowed, .denied] == [100, 80, 20]`
+	if errs := clitest.ExpectJSON(t, "", 1, want, "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, "")); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 	for _, path := range []string{"/apis/apps/v1/namespaces/ns-000/replicasets/set-00000", "/apis/apps/v1/namespaces/ns-000/deployments/set-00000"} {
 		if got := cluster.Asked(path); got != 1 {

@@ -106,7 +106,7 @@ func TestAudit_ReadsReleasesWithEitherTenantSource(t *testing.T) {
 		}
 		cluster.ForbidLists("helmreleases")
 		if code, out, errs := clitest.Invoke(t, "", append(args, "unknown")...); code != 1 || !strings.Contains(out, "cannot determine which releases have not received their class") {
-			t.Errorf("%s, not to be listed: exit code %d, want 1:\n%s%s", source, code, out, errs)
+			t.Errorf("%s, when releases cannot be listed: exit code %d, want 1:\n%s%s", source, code, out, errs)
 		}
 	}
 }
@@ -190,15 +190,21 @@ func TestPolicyReport_HidesOtherNamespaces(t *testing.T) {
 
 func TestAudit_InfersCreatorForExemptions(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct{ name, exemption, want string }{
-		{"the controller of such Pods", clitest.DaemonSetExemptionSpec, "1 allowed, 1 denied, 0 warned, 0 not governed, 0 unknown"},
-		{"all accounts of its namespace", `"usernames":["system:serviceaccount:kube-system:*"]`, "1 allowed, 0 denied, 0 warned, 0 not governed, 1 unknown"},
-		{"another controller", `"usernames":["system:serviceaccount:kube-system:job-controller"],"podSelector":{"matchLabels":{"a":"b"}}`, "0 allowed, 2 denied"},
-		{"an operator, of its own Pods", clitest.DatabaseExemptionSpec, "1 allowed, 1 denied, 0 warned, 0 not governed, 0 unknown"},
-		{"somebody, of any Pods", `"usernames":["jane"]`, "0 allowed, 1 denied, 0 warned, 0 not governed, 1 unknown"},
+	for _, tt := range []struct {
+		name, exemption          string
+		allowed, denied, unknown int
+	}{
+		{"the controller of such Pods", clitest.DaemonSetExemptionSpec, 1, 1, 0},
+		{"all accounts of its namespace", `"usernames":["system:serviceaccount:kube-system:*"]`, 1, 0, 1},
+		{"another controller", `"usernames":["system:serviceaccount:kube-system:job-controller"],"podSelector":{"matchLabels":{"a":"b"}}`, 0, 2, 0},
+		{"an operator, for its own Pods", clitest.DatabaseExemptionSpec, 1, 1, 0},
+		{"a user, for any Pods", `"usernames":["jane"]`, 0, 1, 1},
 	} {
-		if _, out := clitest.InvokeOnRunningShop(t, "audit", clitest.Exemption("one", tt.exemption)); !strings.Contains(out, tt.want) {
-			t.Errorf("%s: want %q in\n%s", tt.name, tt.want, out)
+		_, out := clitest.InvokeOnRunningShop(t, "audit -o json", clitest.Exemption("one", tt.exemption))
+
+		want := fmt.Sprintf(".summary | [.allowed, .denied, .unknown, .warned, .notGoverned] == [%d, %d, %d, 0, 0]", tt.allowed, tt.denied, tt.unknown)
+		if err := clitest.CheckJQ(want, out); err != nil {
+			t.Errorf("%s: %s: %v in\n%s", tt.name, want, err, out)
 		}
 	}
 }
@@ -206,9 +212,15 @@ func TestAudit_InfersCreatorForExemptions(t *testing.T) {
 func TestAudit_StandaloneWorkloadsWithMissingPods(t *testing.T) {
 	t.Parallel()
 	const of = `"metadata":{"name":"alone","namespace":"shop","uid":"u","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"replicas":1,"template":{"spec":{"containers":[{"name":"c","image":"c"}]}}}}`
+	// The StatefulSet shrinking has more Pods than it wants, which is not a finding.
+	const want = `any(.releases[].workloads[]?; .name == "alone" and .missing == 1)
+		and all(.releases | .. | strings; contains("shrinking") | not)
+		and any(.conclusions[]; .object.name == "shrinking" and .result == "Runs")`
+
 	for _, kind := range []string{`"apiVersion":"apps/v1","kind":"ReplicaSet"`, `"apiVersion":"v1","kind":"ReplicationController"`} {
-		if _, out := clitest.InvokeOnRunningShop(t, "audit", "{"+kind+","+of); !strings.Contains(out, "alone is missing 1 Pod:") || strings.Contains(out, "shrinking") {
-			t.Errorf("%s:\n%s", kind, out)
+		_, out := clitest.InvokeOnRunningShop(t, "audit -o json", "{"+kind+","+of)
+		if err := clitest.CheckJQ(want, out); err != nil {
+			t.Errorf("%s: %v:\n%s", kind, err, out)
 		}
 	}
 }

@@ -81,12 +81,11 @@ func TestConvert_Golden(t *testing.T) {
 func TestConvert_Idempotent(t *testing.T) {
 	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "binary", "convert", "-f", binaryShop)
-	code, found, errs := clitest.Invoke(t, out, "binary", "find", "-f", "-")
-	if code != 0 || found != "0 weighted, 3 binary, 0 unreadable\n" || errs != "" {
-		t.Errorf("exit code %d, %s%s", code, found, errs)
+	if errs := clitest.ExpectJSON(t, out, 0, `.summary == {weighted: 0, binary: 3, unreadable: 0}`, "binary", "find", "-f", "-"); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
-	if _, again, told := clitest.Invoke(t, out, "binary", "convert"); again != out || told != "" {
-		t.Errorf("second conversion:\n%s%s", again, told)
+	if _, again, errs := clitest.Invoke(t, out, "binary", "convert"); again != out || errs != "" {
+		t.Errorf("second conversion:\n%s%s", again, errs)
 	}
 }
 

@@ -67,14 +67,11 @@ func TestFind_InheritedValues(t *testing.T) {
 	server := clitest.ServePaged(t,
 		`{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"namespace":"shop","name":"db"},"spec":{"inheritedMetadata":{"annotations":{"affinity.cozystack.io/binary":"{\"web\":5}"}}}}`,
 		`{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"namespace":"shop","name":"app"},"spec":{"values":{"parts":[{"podAnnotations":{"affinity.cozystack.io/binary":"{\"web\":-5}"}}]}}}`)
-	code, out, errs := clitest.Invoke(t, "", "binary", "find", "-o", "json", "--kubeconfig", server.Kubeconfig(t, "shop"))
-	for _, want := range []string{
-		`"path": "spec.inheritedMetadata.annotations[affinity.cozystack.io/binary]"`,
-		`"path": "spec.values.parts[0].podAnnotations[affinity.cozystack.io/binary]"`, `"weighted": 2`,
-	} {
-		if code != 1 || errs != "" || !strings.Contains(out, want) {
-			t.Errorf("exit code %d, stderr %q, no %s in\n%s", code, errs, want, out)
-		}
+	const want = `.summary.weighted == 2 and ([.results[].path] | sort) == [
+		"spec.inheritedMetadata.annotations[affinity.cozystack.io/binary]",
+		"spec.values.parts[0].podAnnotations[affinity.cozystack.io/binary]"]`
+	if errs := clitest.ExpectJSON(t, "", 1, want, "binary", "find", "--kubeconfig", server.Kubeconfig(t, "shop")); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 }
 

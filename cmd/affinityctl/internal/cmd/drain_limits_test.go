@@ -1,6 +1,7 @@
 package cmd_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -32,27 +33,40 @@ status: {resources: {cpu: "7", memory: 16Gi, nodes: "2"}}
 func TestDrain_NodePoolLimit(t *testing.T) {
 	t.Parallel()
 	with := func(limit string) string { return strings.Replace(pooled, "LIMIT", limit, 1) }
-	const of, short = "note: headroom is calculated from NodePool general", "the placeholder exceeds the limit, so no node would be provisioned for it: cpu 1 short"
+	const (
+		headroom     = ".compare.drainSized.headroom"
+		isSufficient = headroom + ` == {verdict: "Sufficient"}`
+		lacksCPU     = headroom + `.short == {cpu: "1"}`
+		lacksNode    = headroom + `.short == {nodes: "1"}`
+	)
 	for _, tt := range []struct {
 		name, snapshot string
 		args           []string
 		code           int
-		want, not      string
+		want           string // a jq expression
+		usesPool       bool   // a note names the NodePool as the source of the limit
 	}{
-		{"there is room", with("10"), nil, 0, of, "exceeds the limit"},
-		{"there is none", with(`"8"`), []string{"--require-absorb"}, 1, short, ""},
-		{"the flag wins", with("8"), []string{"--limit", "cpu=16"}, 0, "Sufficient", of},
-		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, 0, "Drain of n1", "eadroom is"},
-		{"the node limit is reached", with("10, nodes: 2"), []string{"--require-absorb"}, 1, "provisioned for it: nodes 1 short", ""},
-		{"one more node is allowed", with("10, nodes: 3"), nil, 0, of, "exceeds the limit"},
-		{"the status has no node count", strings.Replace(with("10, nodes: 1"), `, nodes: "2"`, "", 1), nil, 0, "provisioned for it: nodes 1 short", ""},
-		{"a node limit in the flag", with("10"), []string{"--limit", "nodes=4", "--in-use", "nodes=4"}, 0, "provisioned for it: nodes 1 short", of},
-		{"invalid limit", with("much"), nil, 2, "NodePool general: limits.cpu much", ""},
+		{"within the limit", with("10"), nil, 0, isSufficient, true},
+		{"over the limit", with(`"8"`), []string{"--require-absorb"}, 1, lacksCPU, true},
+		{"the flag overrides the pool", with("8"), []string{"--limit", "cpu=16"}, 0, isSufficient, false},
+		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, 0, `.compare.drainSized | .requests.cpu == "2" and .headroom == null`, false},
+		{"the node limit is reached", with("10, nodes: 2"), []string{"--require-absorb"}, 1, lacksNode, true},
+		{"one more node is allowed", with("10, nodes: 3"), nil, 0, isSufficient, true},
+		{"the status has no node count", strings.Replace(with("10, nodes: 1"), `, nodes: "2"`, "", 1), nil, 0, lacksNode, true},
+		{"a node limit in the flag", with("10"), []string{"--limit", "nodes=4", "--in-use", "nodes=4"}, 0, lacksNode, false},
 	} {
-		code, out, errs := clitest.Invoke(t, tt.snapshot, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
-		if code != tt.code || !strings.Contains(out+errs, tt.want) || tt.not != "" && strings.Contains(out, tt.not) {
-			t.Errorf("%s: exit code %d, stderr %q, want %q and not %q in\n%s", tt.name, code, errs, tt.want, tt.not, out)
-		}
+		t.Run(tt.name, func(t *testing.T) {
+			want := fmt.Sprintf(`(%s) and any(.notes[]; contains("NodePool general")) == %t`, tt.want, tt.usesPool)
+			clitest.ExpectJSON(t, tt.snapshot, tt.code, want, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
+		})
+	}
+
+	const exceeded = "the placeholder exceeds the limit, so no node would be provisioned for it: cpu 1 short"
+	if _, out, _ := clitest.Invoke(t, with("8"), "drain", "n1", "--snapshot", "-"); !strings.Contains(out, exceeded) {
+		t.Errorf("the text lacks %q:\n%s", exceeded, out)
+	}
+	if code, _, errs := clitest.Invoke(t, with("much"), "drain", "n1", "--snapshot", "-"); code != 2 || !strings.Contains(errs, "NodePool general: limits.cpu much") {
+		t.Errorf("invalid limit: exit code %d: %s", code, errs)
 	}
 }
 

@@ -73,7 +73,7 @@ func invokeJSON[Report any](t *testing.T, snapshot string, args ...string) (*Rep
 }
 
 // Both commands must predict the same replacement.
-func TestReplacement(t *testing.T) {
+func TestReplacement_SameInDrainAndMaintain(t *testing.T) {
 	t.Parallel()
 	const (
 		old        = "labels: {controller-revision-hash: old}"

@@ -255,16 +255,22 @@ spec: {nodeName: n1, containers: [{name: b}]}
 	for _, tt := range []struct {
 		name, quota string
 		code        int
-		want        string
+		want        string // a jq expression
 	}{
-		{"within quota", quota("shop", "5"), 0, "The placeholder fits on 1 of 1 other nodes: n2."},
-		{"Pod exceeds quota", quota("shop", "3"), 1, "shop/b fits on no node, wherever the other Pods go: "},
-		{"placeholder exceeds quota", quota("default", "5"), 1, "The placeholder exceeds a quota, so even a new node would not help: quota few: pods"},
+		{"within quota", quota("shop", "5"), 0, `[.absorb[].node] == ["n2"] and .excluded == []`},
+		{"Pod exceeds quota", quota("shop", "3"), 1, `[.elsewhere[] | [.pod, .verdict]] == [["shop/b", "Nowhere"]]`},
 	} {
-		code, out, errs := clitest.Invoke(t, snapshot+tt.quota, "drain", "n1", "--snapshot", "-", "--require-absorb")
-		if code != tt.code || errs != "" || !strings.Contains(out, tt.want) {
-			t.Errorf("%s: exit code %d, stderr %q, want %d and %q in\n%s", tt.name, code, errs, tt.code, tt.want, out)
-		}
+		t.Run(tt.name, func(t *testing.T) {
+			if errs := clitest.ExpectJSON(t, snapshot+tt.quota, tt.code, tt.want, "drain", "n1", "--snapshot", "-", "--require-absorb"); errs != "" {
+				t.Errorf("stderr: %s", errs)
+			}
+		})
+	}
+
+	const exceeded = "The placeholder exceeds a quota, so even a new node would not help: quota few: pods"
+	code, out, errs := clitest.Invoke(t, snapshot+quota("default", "5"), "drain", "n1", "--snapshot", "-", "--require-absorb")
+	if code != 1 || errs != "" || !strings.Contains(out, exceeded) {
+		t.Errorf("exit code %d, stderr %q, want 1 and %q in\n%s", code, errs, exceeded, out)
 	}
 }
 
@@ -279,9 +285,9 @@ func TestDrain_RequireAbsorbSuppressesManifest(t *testing.T) {
 
 func TestDrain_Machine(t *testing.T) {
 	t.Parallel()
-	code, out, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.KaironSnapshot, "--snapshot", clitest.PreviewSnapshot, "--require-absorb")
-	if code != 1 || errs != "" || !strings.Contains(out, "Machines must move too") || !strings.Contains(out, "shop/old fits on no node") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
+	const want = `any(.machines[]; .pod == "shop/old" and .verdict == "Contended" and .node == null)`
+	if errs := clitest.ExpectJSON(t, "", 1, want, "drain", "node-a", "--snapshot", clitest.KaironSnapshot, "--snapshot", clitest.PreviewSnapshot, "--require-absorb"); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 }
 
@@ -470,15 +476,20 @@ func TestDrain_InvalidMachine(t *testing.T) {
 		{`priority: high`, `none`, "spec.priority"},
 		{`placement: {affinity: [{}]}`, `{}`, "topologyKey: required"},
 	} {
-		text, want := strings.NewReplacer("MACHINE", tt.machine, "QUOTA", tt.quota).Replace(world), "other/m fits on no node"
-		if tt.warns == "" {
-			want = "other/m could go to n2"
+		text := strings.NewReplacer("MACHINE", tt.machine, "QUOTA", tt.quota).Replace(world)
+		isValid := tt.warns == ""
+		want := `.machines[0] | .pod == "other/m" and .verdict == "Nowhere"`
+		if isValid {
+			want = `.machines[0] | .pod == "other/m" and .node == "n2"`
 		}
-		for _, from := range []string{"--snapshot=" + clitest.WriteFile(t, text), "--kubeconfig=" + apiserver.New(t, text).Kubeconfig(t, "")} {
-			code, out, errs := clitest.Invoke(t, "", "drain", "n1", from)
-			if code != 0 || !strings.Contains(out, want) || strings.HasPrefix(from, "--snapshot") && !strings.Contains(errs, tt.warns) || tt.warns == "" && errs != "" {
-				t.Errorf("%+v, %s: exit code %d: %s%s", tt, from, code, out, errs)
-			}
+
+		fromFile := clitest.ExpectJSON(t, "", 0, want, "drain", "n1", "--snapshot", clitest.WriteFile(t, text))
+		fromCluster := clitest.ExpectJSON(t, "", 0, want, "drain", "n1", "--kubeconfig", apiserver.New(t, text).Kubeconfig(t, ""))
+		if !strings.Contains(fromFile, tt.warns) {
+			t.Errorf("%+v: stderr %q", tt, fromFile)
+		}
+		if isValid && fromFile+fromCluster != "" {
+			t.Errorf("%+v: unexpected warning: %s%s", tt, fromFile, fromCluster)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func deployment(replicas int) string {
 	return strings.Replace(controller("ReplicaSet", cpu("1"), fmt.Sprint("replicas: ", replicas), ""), "ReplicaSet", "Deployment", 1)
 }
 
-func TestUnreplaced(t *testing.T) {
+func TestUnreplaced_SameInDrainAndMaintain(t *testing.T) {
 	t.Parallel()
 	const (
 		fails, ends = "fails", "ends"

@@ -1,29 +1,51 @@
 package cmd_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// impactCase is a change, with the values of --fail-on that select it and a part of its text.
-type impactCase struct{ name, world, change, findings, says string }
+// impactCase is a change, with the values of --fail-on that select it and an optional jq expression
+// that must be true of its report.
+type impactCase struct{ name, world, change, findings, want string }
+
+// concludes returns a jq expression that is true if a workload in the namespace shop has the result.
+func concludes(kind, name string, result audit.Result) string {
+	return fmt.Sprintf(`any(.conclusions[]; [.object.kind, .object.namespace, .object.name, .result] == [%q, "shop", %q, %q])`, kind, name, result)
+}
+
+// mentions returns a jq expression that is true if a string in the report contains the text. It is for facts
+// that have no field of their own.
+func mentions(text string) string {
+	return fmt.Sprintf("any(.. | strings; contains(%q))", text)
+}
+
+const (
+	movesToDC2  = `any(.changes[]; .before.class == "dc1" and .after.class == "dc2")`
+	leavesClass = `any(.changes[]; .before.outside == false and .after.outside)`
+)
 
 func runImpactCases(t *testing.T, cases []impactCase) {
 	t.Parallel()
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
-			args := []string{"impact", "-f", "-", "--snapshot", clitest.WriteFile(t, tt.world)}
+			args := []string{"impact", "-f", "-", "--snapshot", clitest.WriteFile(t, tt.world), "-o", "json"}
 			code, out, errs := clitest.Invoke(t, tt.change, args...)
 			found := slices.DeleteFunc([]string{"denied", "missing", "outside", "pending", "unknown", "warned", "none"}, func(finding string) bool {
 				code, _, _ := clitest.Invoke(t, tt.change, append(args, "--fail-on", finding)...)
 				return code == 0
 			})
-			if strings.Join(found, ",") != tt.findings || code != min(1, len(found)) || !strings.Contains(strings.Join(strings.Fields(out), " "), tt.says) {
-				t.Errorf("exit code %d and findings %q, want %q and %q:\n%s%s", code, found, tt.findings, tt.says, out, errs)
+			if strings.Join(found, ",") != tt.findings || code != min(1, len(found)) {
+				t.Errorf("exit code %d and findings %q, want %q:\n%s%s", code, found, tt.findings, out, errs)
+			}
+			if err := clitest.CheckJQ(cmp.Or(tt.want, "."), out); err != nil {
+				t.Errorf("%s: %v:\n%s%s", tt.want, err, out, errs)
 			}
 		})
 	}
@@ -46,17 +68,17 @@ func TestImpact_OmittedFields(t *testing.T) {
 	mutated := clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", inDC1, "n1"))
 	const otherTemplate = "tolerations: [{key: spot, operator: Exists}]"
 	runImpactCases(t, []impactCase{
-		{"its applier owns it", stored(manager("flux", "Apply", selector+", "+account)), omits, "denied", "StatefulSet shop/db: new Pods would be denied"},
+		{"its applier owns it", stored(manager("flux", "Apply", selector+", "+account)), omits, "denied", concludes("StatefulSet", "db", audit.ResultDenied)},
 		{"Helm 3 owns it", stored(manager("helm", "Update", selector+", "+account)), omits, "denied", ""},
 		{"a person has patched it", stored(manager("flux", "Apply", account), manager("kubectl-patch", "Update", selector)), omits, "", ""},
 		{"another applier owns it", stored(manager("flux", "Apply", account), manager("operator", "Apply", selector)), omits, "", ""},
-		{"either manager may apply", stored(manager("a", "Apply", account), manager("b", "Apply", selector+", "+account)), omits, "unknown", "spec.template.spec.nodeSelector.zone"},
-		{"no owners are recorded", stored(), omits, "unknown", "--show-managed-fields"},
-		{"the omitted field does not matter", stored(), appliedDB("", inDC1), "", "The change is safe"},
-		{"another webhook adds a conflicting selector", mutated, appliedDB("annotations: {affinity.cozystack.io/class: dc2}", otherTemplate), "denied", "conflicts"},
+		{"either manager may apply", stored(manager("a", "Apply", account), manager("b", "Apply", selector+", "+account)), omits, "unknown", mentions("spec.template.spec.nodeSelector.zone")},
+		{"no owners are recorded", stored(), omits, "unknown", mentions("--show-managed-fields")},
+		{"the omitted field does not matter", stored(), appliedDB("", inDC1), "", `.summary.worse == 0 and .summary.unknown == 0`},
+		{"another webhook adds a conflicting selector", mutated, appliedDB("annotations: {affinity.cozystack.io/class: dc2}", otherTemplate), "denied", `any(.changes[]; .after.reason == "ContractBroken")`},
 		{"another webhook chooses the scheduler", clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", "schedulerName: other", "n1")),
-			appliedDB("", otherTemplate), "unknown", "other"},
-		{"another webhook adds a suitable selector", mutated, appliedDB("", otherTemplate), "", "assumed to add them again"},
+			appliedDB("", otherTemplate), "unknown", mentions("other")},
+		{"another webhook adds a suitable selector", mutated, appliedDB("", otherTemplate), "", mentions("assumed to add them again")},
 	})
 }
 
@@ -71,8 +93,8 @@ func TestImpact_ScaleDown(t *testing.T) {
 		return strings.Replace(moved, "{template:", "{replicas: "+replicas+", template:", 1)
 	}
 	runImpactCases(t, []impactCase{
-		{"both Pods move", world, moveToOneNode("2"), "outside,pending", "new Pods would stay Pending"},
-		{"the second Pod is deleted", world, moveToOneNode("1"), "outside", "moves from class dc1 to dc2"},
+		{"both Pods move", world, moveToOneNode("2"), "outside,pending", concludes("StatefulSet", "db", audit.ResultPending)},
+		{"the second Pod is deleted", world, moveToOneNode("1"), "outside", movesToDC2},
 	})
 }
 
@@ -87,15 +109,15 @@ func TestImpact_OtherKinds(t *testing.T) {
 	}
 	move := shop("annotations: {affinity.cozystack.io/default-class: dc2}")
 	runImpactCases(t, []impactCase{
-		{"a harmless move", world(), move, "outside", "moves from class dc1 to dc2 at its next restart"},
-		{"a rejected change", world(), clitest.Class("dc2", inDC1), "denied", "would reject"},
-		{"only a Service", world(), "{apiVersion: v1, kind: Service, metadata: {name: web}}", "", "Service web"},
-		{"a changed quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 1), "unknown", "ResourceQuota q can affect placement"},
-		{"an unchanged quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 9), "", "skipped"},
-		{"a new custom workload", world(), custom, "unknown", "Batch nightly can affect placement"},
-		{"an idle custom workload moves", world(custom), move, "outside,unknown", "Batch shop/nightly"},
+		{"a harmless move", world(), move, "outside", movesToDC2},
+		{"a rejected change", world(), clitest.Class("dc2", inDC1), "denied", `.rejected | length == 1`},
+		{"only a Service", world(), "{apiVersion: v1, kind: Service, metadata: {name: web}}", "", mentions("Service web")},
+		{"a changed quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 1), "unknown", mentions("ResourceQuota q can affect placement")},
+		{"an unchanged quota", world(fmt.Sprintf(quota, 9)), fmt.Sprintf(quota, 9), "", mentions("skipped")},
+		{"a new custom workload", world(), custom, "unknown", mentions("Batch nightly can affect placement")},
+		{"an idle custom workload moves", world(custom), move, "outside,unknown", concludes("Batch", "nightly", audit.ResultUnknown)},
 		{"an idle custom workload is not affected", world(custom), clitest.Class("dc3", inDC2), "", ""},
-		{"an idle operator resource moves", world(operated), move, "outside,unknown", "Cluster shop/pg"},
+		{"an idle operator resource moves", world(operated), move, "outside,unknown", concludes("Cluster", "pg", audit.ResultUnknown)},
 	})
 }
 

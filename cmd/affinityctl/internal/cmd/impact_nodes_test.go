@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // runningDeployment returns a Deployment with one Pod on the node n1.
@@ -49,22 +50,22 @@ func TestImpact_NodeChanges(t *testing.T) {
 	neighbours := world(port, strings.ReplaceAll(spare, "dc1", "dc2"),
 		strings.ReplaceAll(runningDeployment("cache", port+", "+inDC2), "nodeName: n1", "nodeName: n2"))
 	runImpactCases(t, []impactCase{
-		{"the spare node of a rollout", world(apart), taint("n2", "NoSchedule"), "pending", "rollout would stall"},
+		{"the spare node of a rollout", world(apart), taint("n2", "NoSchedule"), "pending", mentions("rollout would stall")},
 		{"a node that no rollout needs", world(""), taint("n2", "NoSchedule"), "", ""},
 		{"the rollout stalled before", world(inDC1+", "+apart, spare), taint("n3", "NoSchedule"), "", ""},
 		{"a stall becomes an outage", world(inDC1+", "+apart, spare), taint("n1", "NoSchedule") + taint("n3", "NoSchedule"), "pending", ""},
-		{"a follower cannot leave the node", world("", follower), taint("n1", "NoSchedule"), "pending", "Deployment shop/cache: new Pods would stay Pending"},
-		{"a follower of an applied workload", world("", follower), moved, "pending", "Deployment shop/cache: new Pods would stay Pending"},
-		{"an eviction", world(""), taint("n1", "NoExecute"), "missing,pending", "t:NoExecute on node n1 evicts it."},
-		{"an evicted Pod takes the spare node", world(apart), taint("n1", "NoExecute"), "missing,pending,unknown", "once the evicted Pods are replaced"},
-		{"an evicted Pod takes the node of an idle workload", crowded, taint("n1", "NoExecute"), "missing,pending,unknown", "CronJob shop/report: new Pods would stay Pending"},
-		{"a rollout needs the node of a Pod that stays", crowded, taint("n2", "NoSchedule"), "pending", "Deployment shop/web: new Pods would stay Pending"},
-		{"a rollout needs the node of a Pod that may move", movable, taint("n2", "NoSchedule"), "pending,unknown", "Deployment shop/web: the result could not"},
-		{"an idle workload loses a contested node", contested, taint("n2", "NoSchedule"), "pending", "CronJob shop/report: new Pods would stay Pending"},
+		{"a follower cannot leave the node", world("", follower), taint("n1", "NoSchedule"), "pending", concludes("Deployment", "cache", audit.ResultPending)},
+		{"a follower of an applied workload", world("", follower), moved, "pending", concludes("Deployment", "cache", audit.ResultPending)},
+		{"an eviction", world(""), taint("n1", "NoExecute"), "missing,pending", `any(.changes[].after.evicted | strings; contains("t:NoExecute on node n1"))`},
+		{"an evicted Pod takes the spare node", world(apart), taint("n1", "NoExecute"), "missing,pending,unknown", mentions("once the evicted Pods are replaced")},
+		{"an evicted Pod takes the node of an idle workload", crowded, taint("n1", "NoExecute"), "missing,pending,unknown", concludes("CronJob", "report", audit.ResultPending)},
+		{"a rollout needs the node of a Pod that stays", crowded, taint("n2", "NoSchedule"), "pending", concludes("Deployment", "web", audit.ResultPending)},
+		{"a rollout needs the node of a Pod that may move", movable, taint("n2", "NoSchedule"), "pending,unknown", concludes("Deployment", "web", audit.ResultUnknown)},
+		{"an idle workload loses a contested node", contested, taint("n2", "NoSchedule"), "pending", concludes("CronJob", "report", audit.ResultPending)},
 		{"an idle workload keeps a contested node", contested, "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {rack: r1}}}", "", ""},
-		{"a moved Pod takes the spare node of a neighbour", neighbours, taint("n1", "NoSchedule"), "unknown", "Deployment shop/cache: the result could not"},
-		{"a delayed eviction", world("tolerations: [{key: t, operator: Exists, effect: NoExecute, tolerationSeconds: 60}]"), taint("n1", "NoExecute"), "missing,pending", "after 60 seconds"},
+		{"a moved Pod takes the spare node of a neighbour", neighbours, taint("n1", "NoSchedule"), "unknown", concludes("Deployment", "cache", audit.ResultUnknown)},
+		{"a delayed eviction", world("tolerations: [{key: t, operator: Exists, effect: NoExecute, tolerationSeconds: 60}]"), taint("n1", "NoExecute"), "missing,pending", mentions("after 60 seconds")},
 		{"a tolerated taint", world(tolerates), taint("n1", "NoExecute"), "", ""},
-		{"a removed label", world(inDC1, spare), "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: null}}}", "missing", "nodeSelector zone=dc1"},
+		{"a removed label", world(inDC1, spare), "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: null}}}", "missing", mentions("nodeSelector zone=dc1")},
 	})
 }

@@ -72,26 +72,26 @@ func TestImpact_NewObjects(t *testing.T) {
 
 	runImpactCases(t, []impactCase{
 		{"a claim of the default StorageClass", world, newClaim(""), "", ""},
-		{"a claim of a missing StorageClass", world, newClaim("storageClassName: fast"), "pending", "StorageClass fast"},
+		{"a claim of a missing StorageClass", world, newClaim("storageClassName: fast"), "pending", mentions("StorageClass fast")},
 		{"a claim with its StorageClass", world, joinDocuments(newClaim("storageClassName: fast"), storageClass("name: fast", bindsLate)), "", ""},
 		{"a StorageClass outside the class", world, joinDocuments(newClaim("storageClassName: fast"), storageClass("name: fast", onlyDC2)), "pending", ""},
 		{"a claim that binds at once", world, joinDocuments(newClaim("storageClassName: fast"), storageClass("name: fast", "")), "unknown", ""},
-		{"a copy of a snapshot", world, newClaim("dataSource: {kind: VolumeSnapshot, name: old}"), "unknown", "PersistentVolumeClaim"},
+		{"a copy of a snapshot", world, newClaim("dataSource: {kind: VolumeSnapshot, name: old}"), "unknown", mentions("PersistentVolumeClaim")},
 		{"a claim with its volume", world, joinDocuments(newClaim(static), volume("capacity: {storage: 1Gi}")), "", ""},
-		{"a volume that is too small", world, joinDocuments(newClaim(static), volume("capacity: {storage: 1Mi}")), "unknown", "volume share"},
-		{"a volume of another claim", worldWithStorage(volume("capacity: {storage: 1Gi}, claimRef: {namespace: shop, name: old}")), newClaim(static), "unknown", "volume share"},
+		{"a volume that is too small", world, joinDocuments(newClaim(static), volume("capacity: {storage: 1Mi}")), "unknown", mentions("volume share")},
+		{"a volume of another claim", worldWithStorage(volume("capacity: {storage: 1Gi}, claimRef: {namespace: shop, name: old}")), newClaim(static), "unknown", mentions("volume share")},
 		{"a claim within its quota", worldWithStorage(storageQuota("requests.storage", "1Gi")), newClaim(""), "", ""},
-		{"a claim over its quota", worldWithStorage(storageQuota("requests.storage", "1.5Gi")), newClaim(""), "unknown", "ResourceQuota disks"},
+		{"a claim over its quota", worldWithStorage(storageQuota("requests.storage", "1.5Gi")), newClaim(""), "unknown", mentions("ResourceQuota disks")},
 		{"a quota of another StorageClass", worldWithStorage(storageQuota(perClass, "2Gi")), newClaim("storageClassName: standard"), "", ""},
-		{"a claim over its LimitRange", worldWithStorage(smallClaims), newClaim(""), "unknown", "LimitRange small"},
-		{"a new default StorageClass", world, storageClass("name: fast, "+isDefaultClass, bindsLate), "unknown", "StorageClass fast"},
+		{"a claim over its LimitRange", worldWithStorage(smallClaims), newClaim(""), "unknown", mentions("LimitRange small")},
+		{"a new default StorageClass", world, storageClass("name: fast, "+isDefaultClass, bindsLate), "unknown", mentions("StorageClass fast")},
 		{"a PriorityClass", world, joinDocuments(priority+"}", newDeployment("shop", "priorityClassName: high")), "", ""},
-		{"a default PriorityClass", world, priority + ", globalDefault: true}", "unknown", "PriorityClass high"},
+		{"a default PriorityClass", world, priority + ", globalDefault: true}", "unknown", mentions("PriorityClass high")},
 		{"a RuntimeClass inside the class", world, runtimeClass("dc1"), "", ""},
 		{"a RuntimeClass outside the class", world, runtimeClass("dc2"), "denied", ""},
 		{"a new namespace with its quota", world, joinDocuments(team, quota("team", "5")), "", ""},
-		{"a new namespace that exceeds its quota", world, joinDocuments(team, quota("team", "0")), "pending", "quota"},
-		{"a quota for running workloads", world, quota("shop", "5"), "unknown", "add its kind to the snapshot"},
+		{"a new namespace that exceeds its quota", world, joinDocuments(team, quota("team", "0")), "pending", mentions("quota")},
+		{"a quota for running workloads", world, quota("shop", "5"), "unknown", mentions("add its kind to the snapshot")},
 	})
 }
 
@@ -102,8 +102,8 @@ func TestImpact_ValuesOfReleases(t *testing.T) {
 	}
 
 	runImpactCases(t, []impactCase{
-		{"a ConfigMap that a release reads", worldWithStorage(release), configMap("values"), "unknown", "ConfigMap values"},
-		{"another ConfigMap", worldWithStorage(release), configMap("settings"), "", "ConfigMap settings"},
+		{"a ConfigMap that a release reads", worldWithStorage(release), configMap("values"), "unknown", mentions("ConfigMap values")},
+		{"another ConfigMap", worldWithStorage(release), configMap("settings"), "", mentions("ConfigMap settings")},
 	})
 }
 

@@ -34,19 +34,18 @@ func TestImpact_MergesLikeApply(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"a new label keeps the others", node + "labels: {disk: fast}}}", nil, 0, "it affects no workload"},
-		{"null removes a label", node + "labels: {topology.kubernetes.io/zone: null}}}", nil, 1, "outside its class"},
-		{"an object with a uid replaces the current one", node + "uid: u, labels: {disk: fast}}}", nil, 1, "outside its class"},
-		{"deletion", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, "(ClassNotFound)"},
+		{"a new label keeps the others", node + "labels: {disk: fast}}}", nil, 0, `.changes == []`},
+		{"null removes a label", node + "labels: {topology.kubernetes.io/zone: null}}}", nil, 1, leavesClass},
+		{"an object with a uid replaces the current one", node + "uid: u, labels: {disk: fast}}}", nil, 1, leavesClass},
+		{"deletion", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, `any(.changes[]; .after.reason == "ClassNotFound")`},
 		{"an exemption applies to its users", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r}}", nil, 0,
-			"is exempt if jane creates it"},
-		{"one namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Only namespace free is reported"},
+			`any(.changes[]; .creator == "jane" and .after.reason == "Exempt")`},
+		{"one namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, `.namespace == "free"`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			args := append([]string{"impact", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")}, tt.flags...)
-			code, out, errs := clitest.Invoke(t, tt.change, args...)
-			if code != tt.code || errs != "" || !strings.Contains(strings.Join(strings.Fields(out), " "), tt.want) {
-				t.Errorf("exit code %d, stderr %q, want %d and %q:\n%s", code, errs, tt.code, tt.want, out)
+			if errs := clitest.ExpectJSON(t, tt.change, tt.code, tt.want, args...); errs != "" {
+				t.Errorf("stderr: %s", errs)
 			}
 		})
 	}
@@ -137,10 +136,8 @@ func TestImpact_RemovesLastAppliedLabels(t *testing.T) {
 	const labels = `"labels":{"topology.kubernetes.io/zone":"dc1"}`
 	cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Node","metadata":{"name":"node-a",%s,"annotations":{%q:%q}}}`,
 		labels, corev1.LastAppliedConfigAnnotation, `{"metadata":{`+labels+`}}`))
-	code, out, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {disk: fast}}}", "impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-	if code != 1 || !strings.Contains(out, "outside its class") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
-	}
+	const change = "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {disk: fast}}}"
+	clitest.ExpectJSON(t, change, 1, leavesClass, "impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 }
 
 func TestImpact_NodeDeletionAffectsDependents(t *testing.T) {
@@ -149,12 +146,10 @@ func TestImpact_NodeDeletionAffectsDependents(t *testing.T) {
 	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"free","name":%q,%s},"spec":{"nodeName":%q}}`
 	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"free","labels":{"affinity.cozystack.io/enforce":"deny"}}}`))
 	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Node","metadata":{"name":"last","labels":{"kubernetes.io/hostname":"last"}},"status":{"conditions":[{"type":"Ready","status":"True"}]}}`))
-	cluster.Add(t, fmt.Appendf(nil, pod, "bearer", fmt.Sprintf(`"labels":{%q:"true"}`, binaryaffinity.TagPrefix+"db"), "last"))
+	cluster.Add(t, fmt.Appendf(nil, pod, "tagged", fmt.Sprintf(`"labels":{%q:"true"}`, binaryaffinity.TagPrefix+"db"), "last"))
 	cluster.Add(t, fmt.Appendf(nil, pod, "follower", fmt.Sprintf(`"annotations":{%q:%q}`, binaryaffinity.Annotation, `{"require_with_tag":["db"]}`), ""))
-	code, out, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: last}}", "impact", "--delete", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-	if code != 1 || !strings.Contains(out, "follower") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
-	}
+	const deleted = "{apiVersion: v1, kind: Node, metadata: {name: last}}"
+	clitest.ExpectJSON(t, deleted, 1, `any(.changes[]; .object.name == "follower")`, "impact", "--delete", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 }
 
 func TestImpact_ModeResolvesValuesFrom(t *testing.T) {
@@ -184,14 +179,13 @@ func TestImpact_LostExemption(t *testing.T) {
 		name, change, want string
 		flags              []string
 	}{
-		{"the namespace of the account is governed", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {affinity.cozystack.io/enforce: audit}}}", "Pod shop/importer", cluster},
-		{"a workload has no Pod just now", clitest.JobsExemption, "CronJob shop/backup", append(cluster, "--delete")},
-		{"the dump lacks the exemption that is narrowed", clitest.JobsExemption, "affinityexemptions: not in the files", []string{"--snapshot", clitest.WriteFile(t, clitest.ExemptedRelease)}},
+		{"the namespace of the account is governed", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {affinity.cozystack.io/enforce: audit}}}", `any(.changes[].object; [.kind, .namespace, .name] == ["Pod", "shop", "importer"])`, cluster},
+		{"a workload has no Pod just now", clitest.JobsExemption, `any(.changes[].object; [.kind, .namespace, .name] == ["CronJob", "shop", "backup"])`, append(cluster, "--delete")},
+		{"the snapshot lacks the exemption that is narrowed", clitest.JobsExemption, mentions("affinityexemptions: not in the files"), []string{"--snapshot", clitest.WriteFile(t, clitest.ExemptedRelease)}},
 	} {
-		code, out, errs := clitest.Invoke(t, tt.change, append([]string{"impact", "-f", "-"}, tt.flags...)...)
-		if code != 1 || !strings.Contains(out, tt.want) {
-			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
-		}
+		t.Run(tt.name, func(t *testing.T) {
+			clitest.ExpectJSON(t, tt.change, 1, tt.want, append([]string{"impact", "-f", "-"}, tt.flags...)...)
+		})
 	}
 }
 

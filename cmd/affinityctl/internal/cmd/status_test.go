@@ -214,7 +214,7 @@ func TestStatus_Text(t *testing.T) {
 	clitest.Golden(t, "status.golden", clitest.WithoutColor(out))
 }
 
-func TestStatus_UnknownIsNotCalledFreeOfProblems(t *testing.T) {
+func TestStatus_UnknownIsNotReportedAsHealthy(t *testing.T) {
 	t.Parallel()
 	s := scenario{forbid: []string{"affinityclasses"}}
 	if code, out, _ := clitest.Invoke(t, "", "status", "--kubeconfig", s.serve(t)); code != 1 || strings.Contains(out, "No problems found") {

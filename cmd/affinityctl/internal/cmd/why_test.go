@@ -12,7 +12,13 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
+
+// hasVerdict returns a jq expression that is true if why reports one object, with this verdict and reason.
+func hasVerdict(verdict review.Kind, reason review.Reason) string {
+	return fmt.Sprintf("[.items[] | [.verdict, .reason]] == [[%q, %q]]", verdict, reason)
+}
 
 func TestWhy_Golden(t *testing.T) {
 	t.Parallel()
@@ -134,19 +140,20 @@ func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
 	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"bare","namespace":"shop","labels":{"helm.toolkit.fluxcd.io/name":"web"}}}`))
-	asked := []string{"why", "pod/web-7c-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop")}
-	if code, out, _ := clitest.Invoke(t, "", asked...); code != 1 || !strings.Contains(out, "denied (ContractBroken)") {
-		t.Errorf("the Pod of a ReplicaSet is not created by jane: exit code %d: %s", code, out)
-	}
-	asked[1] = "pod/bare"
-	if code, out, _ := clitest.Invoke(t, "", asked...); code != 4 || !strings.Contains(out, "only if jane creates it") {
-		t.Errorf("exit code %d: %s", code, out)
-	}
-	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "jane")...); code != 0 || !strings.Contains(out, "is admitted only if created by a user named in AffinityExemption a") {
-		t.Errorf("exit code %d: %s", code, out)
-	}
-	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "joe")...); code != 1 || !strings.Contains(out, "denied (ContractBroken)") {
-		t.Errorf("exit code %d: %s", code, out)
+	flags := []string{"--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop")}
+	isDenied := hasVerdict(review.Denied, review.ContractBroken)
+
+	for _, tt := range []struct {
+		args string
+		code int
+		want string // a jq expression
+	}{
+		{"pod/web-7c-1", 1, isDenied}, // the Pod of a ReplicaSet is not created by jane
+		{"pod/bare", 4, `.items[0].verdict == "Unknown" and ` + mentions("only if jane creates it")},
+		{"pod/bare --creator jane", 0, hasVerdict(review.Allowed, review.Exempt) + " and " + mentions("AffinityExemption a")},
+		{"pod/bare --creator joe", 1, isDenied},
+	} {
+		clitest.ExpectJSON(t, "", tt.code, tt.want, append(strings.Fields("why "+tt.args), flags...)...)
 	}
 }
 
@@ -156,14 +163,12 @@ func TestWhy_UnreadableExemptions(t *testing.T) {
 	cluster.Forbid("affinityexemptions")
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	for _, args := range [][]string{{}, {"--creator", "jane"}} {
-		asked := append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, args...)
-		if code, out, _ := clitest.Invoke(t, "", append(asked, "pod/web-7c-1")...); code != 4 || !strings.Contains(out, "the verdict is unknown") || !strings.Contains(out, "list affinityexemptions: ") {
-			t.Errorf("%v: exit code %d: %s", args, code, out)
-		}
+		args = append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, args...)
+		isUnknown := `.items[0].verdict == "Unknown" and ` + mentions("list affinityexemptions: ")
+		clitest.ExpectJSON(t, "", 4, isUnknown, append(args, "pod/web-7c-1")...)
+
 		const malformed = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a","annotations":{"affinity.cozystack.io/binary":"{"}},"spec":{}}`
-		if code, out, _ := clitest.Invoke(t, malformed, append(asked, "-f", "-")...); code != 1 || !strings.Contains(out, "denied (BinaryMalformed)") {
-			t.Errorf("%v: exit code %d: %s", args, code, out)
-		}
+		clitest.ExpectJSON(t, malformed, 1, hasVerdict(review.Denied, review.BinaryMalformed), append(args, "-f", "-")...)
 	}
 }
 
@@ -188,14 +193,14 @@ func TestWhy_BinaryAffinityInFile(t *testing.T) {
 		code        int
 		want        string
 	}{
-		{"a preference is admitted", `{"prefer_with_tag":["ledger"]}`, 0, "new Pods would run"},
-		{"an unsatisfied requirement is a conflict", `{"require_with_tag":["ledger"]}`, 1, "denied (RequireUnsatisfied)"},
-		{"a malformed value is denied", `{"require_with_tag":"ledger"}`, 1, "denied (BinaryMalformed)"},
+		{"a preference is admitted", `{"prefer_with_tag":["ledger"]}`, 0, `[.conclusions[].result] == ["Runs"]`},
+		{"an unsatisfied requirement is a conflict", `{"require_with_tag":["ledger"]}`, 1, hasVerdict(review.Denied, review.RequireUnsatisfied)},
+		{"a malformed value is denied", `{"require_with_tag":"ledger"}`, 1, hasVerdict(review.Denied, review.BinaryMalformed)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			code, out, errs := clitest.Invoke(t, strings.Replace(pod, "%s", tt.value, 1), "why", "-f", "-", "--mode", "deny", "--kubeconfig", cluster)
-			if code != tt.code || errs != "" || !strings.Contains(out, tt.want) {
-				t.Errorf("exit code %d, want %d; stderr %q; want %q in\n%s", code, tt.code, errs, tt.want, out)
+			file := strings.Replace(pod, "%s", tt.value, 1)
+			if errs := clitest.ExpectJSON(t, file, tt.code, tt.want, "why", "-f", "-", "--mode", "deny", "--kubeconfig", cluster); errs != "" {
+				t.Errorf("stderr: %s", errs)
 			}
 		})
 	}
@@ -235,10 +240,8 @@ func TestWhy_ModeKeepsTenantsUnread(t *testing.T) {
 		}
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "helmreleases"}, "", errors.New("no"))
 	})
-	code, out, errs := clitest.Invoke(t, clitest.PodInZone("tenant-x", "dc1"), "why", "-f", "-", "--mode", "deny", "--tenant-source", "helmreleases", "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != exit.CodeUnavailable || !strings.Contains(out, "could not be determined (ClassUnreadable)") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
-	}
+	clitest.ExpectJSON(t, clitest.PodInZone("tenant-x", "dc1"), exit.CodeUnavailable, hasVerdict(review.Unknown, review.ClassUnreadable),
+		"why", "-f", "-", "--mode", "deny", "--tenant-source", "helmreleases", "--kubeconfig", cluster.Kubeconfig(t, ""))
 }
 
 // A file goes through the scheduling step too. The Pods that it replaces do not count against it.

@@ -80,9 +80,9 @@ func TestNamespace_ForbiddenIsNotAnError(t *testing.T) {
 	t.Parallel()
 	server := clitest.ServePaged(t)
 	server.Forbid("namespaces")
-	code, out, errs := clitest.Invoke(t, "", "binary", "find", "-n", "closed", "--kubeconfig", server.Kubeconfig(t, "shop"))
-	if code != 0 || !strings.Contains(out, "0 weighted, 0 binary, 0 unreadable in namespace closed") || errs != "" {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
+	const want = `.namespace == "closed" and .summary == {weighted: 0, binary: 0, unreadable: 0}`
+	if errs := clitest.ExpectJSON(t, "", 0, want, "binary", "find", "-n", "closed", "--kubeconfig", server.Kubeconfig(t, "shop")); errs != "" {
+		t.Errorf("stderr: %s", errs)
 	}
 }
 

@@ -1,6 +1,7 @@
 package root_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -44,16 +45,14 @@ func TestNamespace_DefaultsToContext(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"from the context", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank")}, "Pod bank/nowhere"},
-		{"the flag overrides the context", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "-n", "shop"}, "Pod shop/nowhere"},
-		{"default if the context has none", []string{"--kubeconfig", cluster.Kubeconfig(t, "")}, "Pod default/nowhere"},
-		{"default for a snapshot, whatever the kubeconfig", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "--snapshot", clitest.PreviewSnapshot}, "Pod default/nowhere"},
+		{"from the context", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank")}, "bank"},
+		{"the flag overrides the context", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "-n", "shop"}, "shop"},
+		{"default if the context has none", []string{"--kubeconfig", cluster.Kubeconfig(t, "")}, "default"},
+		{"default for a snapshot, whatever the kubeconfig", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "--snapshot", clitest.PreviewSnapshot}, "default"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			code, out, errs := clitest.Invoke(t, "", append([]string{"preview", "-f", clitest.UnschedulableManifest}, tt.args...)...)
-			if code != 1 || !strings.Contains(out, tt.want) {
-				t.Errorf("exit code %d, no %q in %s%s", code, tt.want, out, errs)
-			}
+			want := fmt.Sprintf(`.items[0].object | .name == "nowhere" and .namespace == %q`, tt.want)
+			clitest.ExpectJSON(t, "", 1, want, append([]string{"preview", "-f", clitest.UnschedulableManifest}, tt.args...)...)
 		})
 	}
 }
@@ -95,10 +94,8 @@ func TestPreview_ForbiddenDevicesMayFit(t *testing.T) {
 `
 	cluster := clitest.Serve(t, clitest.KaironSnapshot)
 	cluster.Forbid("resourceslices")
-	code, out, errs := clitest.Invoke(t, train, "preview", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-	if code != 1 || !strings.Contains(out, "may fit") || !strings.Contains(out, "not read: ResourceSlice\n") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
-	}
+	const want = `.items[0] | .verdict == "MayFit" and .unread == ["ResourceSlice"]`
+	clitest.ExpectJSON(t, train, 1, want, "preview", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 }
 
 // Tenants may be served by an aggregated API server, which can be down on its own.
@@ -108,7 +105,7 @@ func TestTenants_UnavailableAPIIsAnError(t *testing.T) {
 	cluster.Stale("apps.cozystack.io")
 	cluster.Refuse(func(path string) *apierrors.StatusError {
 		if strings.HasPrefix(path, "/apis/apps.cozystack.io/") {
-			return apierrors.NewServiceUnavailable("away")
+			return apierrors.NewServiceUnavailable("unavailable")
 		}
 		return nil
 	})

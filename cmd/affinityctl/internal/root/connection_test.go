@@ -48,7 +48,7 @@ func silentServer(t *testing.T) (flags []string, requested <-chan struct{}) {
 	return []string{"--kubeconfig", os.DevNull, "--server", server.URL}, requests
 }
 
-func TestRequestTimeout_EndsEveryCommand(t *testing.T) {
+func TestRequestTimeout_StopsEveryCommand(t *testing.T) {
 	t.Parallel()
 	forEachClusterCommand(t, func(t *testing.T, args []string) {
 		connect, _ := silentServer(t)
@@ -88,7 +88,7 @@ func TestSignal_StopsEveryCommand(t *testing.T) {
 	})
 }
 
-func TestWithoutCRDs_EveryCommandSaysNotInstalled(t *testing.T) {
+func TestWithoutCRDs_EveryCommandReportsNotInstalled(t *testing.T) {
 	t.Parallel()
 	forEachClusterCommand(t, func(t *testing.T, args []string) {
 		cluster := clitest.Serve(t, clitest.ShopSnapshot)

@@ -24,10 +24,11 @@ func TestWhy_SameForStoredWorkloadAndFile(t *testing.T) {
 		"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":"{\"require_with_tag\":[\"ledger\"]}"}},"spec":{"containers":[{"name":"c"}]}}}}`)
 	cluster.Add(t, []byte(text))
 	kubeconfig := cluster.Kubeconfig(t, "free")
-	for _, asked := range [][]string{{"deployment/report"}, {"-f", "-"}} {
-		code, out, errs := clitest.Invoke(t, deploymentRequiringTag, append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, asked...)...)
-		if code != 1 || errs != "" || !strings.Contains(out, "denied (RequireUnsatisfied)") {
-			t.Errorf("%v: exit code %d, stderr %q:\n%s", asked, code, errs, out)
+	const want = `.items[0] | .verdict == "Denied" and .reason == "RequireUnsatisfied"`
+	for _, subject := range [][]string{{"deployment/report"}, {"-f", "-"}} {
+		args := append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, subject...)
+		if errs := clitest.ExpectJSON(t, deploymentRequiringTag, 1, want, args...); errs != "" {
+			t.Errorf("stderr: %s", errs)
 		}
 	}
 }
@@ -104,7 +105,7 @@ func TestInput_ConflictingTenantReleasesNameBothFiles(t *testing.T) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 	if code, _, errs := clitest.Invoke(t, one, append(args, "tenants")...); code == 2 {
-		t.Errorf("releases that stand for no Tenant: exit code %d: %s", code, errs)
+		t.Errorf("releases that are not read as Tenants: exit code %d: %s", code, errs)
 	}
 }
 
@@ -148,11 +149,11 @@ spec: {values: {allowedAffinityClasses: [dc1], defaultAffinityClass: dc1}}
 func TestCheck_TenantsFromReleases(t *testing.T) {
 	t.Parallel()
 	const outside = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-a}, spec: {nodeSelector: {zone: dc2}}}"
-	for source, want := range map[string]string{"helmreleases": "none of the allowed classes", "tenants": "it passes every other check, but its tenant may deny it: tenants: not in the files"} {
-		_, out, errs := clitest.Invoke(t, outside, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", source, "-o", "json")
-		if !strings.Contains(out, want) {
-			t.Errorf("%s: no %s in %s%s", source, want, out, errs)
-		}
+	for source, want := range map[string]string{
+		"helmreleases": `.results[0] | .verdict == "Denied" and .reason == "FenceBroken"`,
+		"tenants":      `.results[0] | .verdict == "Unknown" and (.message | contains("tenants: not in the files"))`,
+	} {
+		clitest.ExpectJSON(t, outside, 1, want, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", source)
 	}
 	if code, _, errs := clitest.Invoke(t, outside, "check", "-f", "-", "--tenant-source", "helmrelease"); code != 2 || !strings.Contains(errs, "must be tenants or helmreleases") {
 		t.Errorf("exit code %d: %s", code, errs)
@@ -187,13 +188,10 @@ func TestCheck_OwnersMissingFromFilesAreUnknown(t *testing.T) {
 {apiVersion: v1, kind: Pod, metadata: {name: b, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: u, controller: true}]}}
 ---
 `
-	if code, out, errs := clitest.Invoke(t, pods, "check", "-f", "-"); code != 1 || !strings.Contains(out, "0 allowed, 0 denied, 0 warned, 0 not governed, 2 unknown") {
-		t.Errorf("exit code %d: %s%s", code, out, errs)
-	}
+	clitest.ExpectJSON(t, pods, 1, `[.results[].verdict] == ["Unknown", "Unknown"]`, "check", "-f", "-")
+
 	const others = `{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: other}, spec: {template: {spec: {containers: []}}}}`
-	if code, out, errs := clitest.Invoke(t, pods+others, "check", "-f", "-"); code != 1 || !strings.Contains(out, "Warned       409   Pod default/b") {
-		t.Errorf("with others of the kind: exit code %d: %s%s", code, out, errs)
-	}
+	clitest.ExpectJSON(t, pods+others, 1, `any(.results[]; [.object.name, .verdict, .code] == ["b", "Warned", 409])`, "check", "-f", "-")
 }
 
 // Required binary affinity can be checked only with both the nodes and the scheduled Pods.
@@ -221,11 +219,13 @@ func TestCheck_ClassFlagOverridesTenants(t *testing.T) {
 	t.Parallel()
 	const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: tenant-a}, spec: {chart: {spec: {chart: web}}, values: {affinityClass: dc2}}}"
 	const dc2 = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}"
-	for _, source := range []string{"tenants", "helmreleases"} {
+	for source, want := range map[string]string{
+		"tenants":      `.results[0] | .verdict == "Unknown" and (.message | contains("tenants: not in the files"))`,
+		"helmreleases": `.results[0] | .verdict == "Denied" and .code == 403`,
+	} {
 		args := []string{"check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--classes", clitest.WriteFile(t, dc2), "--tenant-source", source}
-		if code, out, errs := clitest.Invoke(t, release, args...); code != 1 || !strings.Contains(out, map[string]string{"tenants": "its tenant may deny it", "helmreleases": "Denied   403"}[source]) {
-			t.Errorf("%s: exit code %d: %s%s", source, code, out, errs)
-		}
+		clitest.ExpectJSON(t, release, 1, want, args...)
+
 		// With --class, a release passes only together with its workloads.
 		const pod = "\n---\n{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: tenant-a, labels: {helm.toolkit.fluxcd.io/name: web, helm.toolkit.fluxcd.io/namespace: tenant-a}}, spec: {nodeSelector: {zone: dc2}}}"
 		if code, out, errs := clitest.Invoke(t, release+pod, append(args, "--class", "dc2")...); code != 0 {

@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// schemaWriter describes Go types as their JSON is.
+// schemaWriter generates the JSON Schema of Go types.
 type schemaWriter struct {
-	defs map[string]any
-	told comments
+	defs     map[string]any
+	comments comments
 }
 
 func (w *schemaWriter) of(t reflect.Type) map[string]any {
@@ -38,7 +38,7 @@ func (w *schemaWriter) of(t reflect.Type) map[string]any {
 			name = "audit.Object" // the schemas use the name of its public alias
 		}
 		if _, known := w.defs[name]; !known {
-			w.defs[name] = nil // it may hold itself
+			w.defs[name] = nil // ends the recursion if the type refers to itself
 			w.defs[name] = w.object(t)
 		}
 		return map[string]any{"$ref": "#/$defs/" + name}
@@ -69,8 +69,8 @@ func (w *schemaWriter) fields(t reflect.Type, properties map[string]any, require
 			continue
 		}
 		schema := w.of(field.Type)
-		if said := w.told.of(t, field.Name); said != "" {
-			schema["description"] = said
+		if comment := w.comments.of(t, field.Name); comment != "" {
+			schema["description"] = comment
 		}
 		properties[name] = schema
 		if !strings.Contains(options, "omitempty") && !strings.Contains(options, "omitzero") {
@@ -79,12 +79,12 @@ func (w *schemaWriter) fields(t reflect.Type, properties map[string]any, require
 	}
 }
 
-// comments are those on the fields of types, by package, type and field.
+// comments caches the comments on struct fields, by package directory and then by "Type.Field".
 type comments map[string]map[string]string
 
 const module = "github.com/cozystack/affinityclass/"
 
-// of gives the comment; none for a type of another module or of no name.
+// of returns the comment on a field, or "" if the type is unnamed or belongs to another module.
 func (c comments) of(t reflect.Type, field string) string {
 	dir, ours := strings.CutPrefix(t.PkgPath(), module)
 	if !ours || t.Name() == "" {
@@ -114,16 +114,16 @@ func (c comments) read(dir string, file *ast.File) {
 			return true
 		}
 		for _, field := range object.Fields.List {
-			said := field.Comment.Text() + field.Doc.Text()
+			comment := field.Comment.Text() + field.Doc.Text()
 			for _, name := range field.Names {
-				c[dir][spec.Name.Name+"."+name.Name] = strings.Join(strings.Fields(withoutMarkers(said)), " ")
+				c[dir][spec.Name.Name+"."+name.Name] = strings.Join(strings.Fields(withoutMarkers(comment)), " ")
 			}
 		}
 		return true
 	})
 }
 
-// withoutMarkers leaves out the lines that are for generators.
+// withoutMarkers removes the lines that are markers for code generators.
 func withoutMarkers(text string) string {
 	var kept []string
 	for line := range strings.Lines(text) {

@@ -35,8 +35,9 @@ import (
 
 const schemas = "../../docs/schemas"
 
-// answers are what verbs give programs, by verb; check has its schema beside its guide.
-func answers() map[string]any {
+// reports returns the type that each command prints with -o json, by the name of its schema. The schema of
+// check is docs/check.schema.json, and has its own test.
+func reports() map[string]any {
 	return map[string]any{
 		"preview": preview.Report{}, "nodes": nodes.Report{}, "lineage": lineagecmd.Report{},
 		"why": why.Report{}, "audit": auditcmd.Report{}, "audit-placed": auditcmd.MisplacedReport{}, "adopt": adopt.Report{}, "impact": impact.Report{},
@@ -45,20 +46,19 @@ func answers() map[string]any {
 	}
 }
 
-// The schemas in docs are those of the types: go test ./cmd/affinityctl/internal/root -run Schema
-// -update writes them anew.
-func TestSchemasAreThoseOfTheTypes(t *testing.T) {
+// To regenerate the schemas, run: go test ./cmd/affinityctl/internal/root -run Schema -update
+func TestSchemas_MatchReportTypes(t *testing.T) {
 	t.Parallel()
-	for verb, answer := range answers() {
-		t.Run(verb, func(t *testing.T) {
-			written := &schemaWriter{defs: map[string]any{}, told: comments{}}
-			root := written.object(reflect.TypeOf(answer))
+	for command, report := range reports() {
+		t.Run(command, func(t *testing.T) {
+			writer := &schemaWriter{defs: map[string]any{}, comments: comments{}}
+			root := writer.object(reflect.TypeOf(report))
 			root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
-			root["title"] = "affinityctl " + verb + " -o json"
-			if verb == "releases" { // the file is named after the command's former name
+			root["title"] = "affinityctl " + command + " -o json"
+			if command == "releases" { // the file is named after the command's former name
 				root["title"] = "affinityctl workloads -o json"
 			}
-			root["$defs"] = written.defs
+			root["$defs"] = writer.defs
 			var text bytes.Buffer
 			encoder := json.NewEncoder(&text)
 			encoder.SetEscapeHTML(false)
@@ -66,7 +66,7 @@ func TestSchemasAreThoseOfTheTypes(t *testing.T) {
 			if err := encoder.Encode(root); err != nil {
 				t.Fatal(err)
 			}
-			file := filepath.Join(schemas, verb+".json")
+			file := filepath.Join(schemas, command+".json")
 			if *clitest.Update {
 				if err := os.MkdirAll(schemas, 0o750); err != nil {
 					t.Fatal(err)
@@ -80,27 +80,26 @@ func TestSchemasAreThoseOfTheTypes(t *testing.T) {
 				t.Fatal(err)
 			}
 			if diff := cmp.Diff(string(want), text.String()); diff != "" {
-				t.Errorf("%s (-) is not what the types say (+):\n%s", file, diff)
+				t.Errorf("%s (-) differs from the schema of the report type (+):\n%s", file, diff)
 			}
 		})
 	}
 }
 
-func TestNoSchemaIsWithoutItsVerb(t *testing.T) {
+func TestSchemas_OneForEachReport(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(schemas, "*.json"))
-	if err != nil || len(files) != len(answers()) {
-		t.Errorf("%d schemas for %d verbs: %v, %v", len(files), len(answers()), files, err)
+	if err != nil || len(files) != len(reports()) {
+		t.Errorf("%d schemas for %d commands: %v, %v", len(files), len(reports()), files, err)
 	}
 }
 
-// What the verbs really print is held to the schemas.
-func TestAnswersKeepTheirSchemas(t *testing.T) {
+func TestSchemas_AcceptRealOutput(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
-		verb string
-		args []string
+		command string
+		args    []string
 	}{
 		{"classes", []string{"-f", "testdata/cluster.yaml"}},
 		{"nodes", []string{"--snapshot", clitest.PreviewSnapshot}},
@@ -130,12 +129,12 @@ func TestAnswersKeepTheirSchemas(t *testing.T) {
 		{"audit", []string{"-n", "free", "--kubeconfig", cluster}},
 		{"impact", []string{"-f", "testdata/world/change.yaml", "--kubeconfig", cluster}},
 	} {
-		t.Run(tt.verb+" "+strings.Join(tt.args[:min(2, len(tt.args))], " "), func(t *testing.T) {
-			_, out, errs := clitest.Invoke(t, "", append(append([]string{tt.verb}, tt.args...), "-o", "json")...)
+		t.Run(tt.command+" "+strings.Join(tt.args[:min(2, len(tt.args))], " "), func(t *testing.T) {
+			_, out, errs := clitest.Invoke(t, "", append(append([]string{tt.command}, tt.args...), "-o", "json")...)
 			if errs != "" {
 				t.Fatal(errs)
 			}
-			for _, wrong := range violations(t, tt.verb, out) {
+			for _, wrong := range violations(t, tt.command, out) {
 				t.Error(wrong)
 			}
 		})
@@ -143,17 +142,17 @@ func TestAnswersKeepTheirSchemas(t *testing.T) {
 }
 
 // A validator that finds nothing wrong would prove nothing.
-func TestSchemasRefuseOtherAnswers(t *testing.T) {
+func TestSchemas_RejectInvalidReports(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct{ name, verb, answer, wrong string }{
+	for _, tt := range []struct{ name, command, report, wrong string }{
 		{"a field that is missing", "lineage", `{"outcome":"Resolved","releases":[],"classes":[],"why":"","branches":[]}`, "object is missing"},
-		{"a field that is not told of", "nodes", `{"nodes":[],"colour":"red"}`, "colour is not in the schema"},
-		{"another type", "nodes", `{"nodes":[{"name":7,"ready":"True","schedulable":true,"taints":[],"addresses":[],"classes":[]}]}`, "name: 7 is no string"},
-		{"null for a list", "nodes", `{"nodes":null}`, "nodes: <nil> is no array"},
-		{"a fraction for a number", "audit", `{"summary":{"pods":1.5,"allowed":0,"denied":0,"warned":0,"notGoverned":0,"unknown":0,"outside":0},"releases":[]}`, "pods: 1.5 is no integer"},
+		{"an unknown field", "nodes", `{"nodes":[],"colour":"red"}`, "colour is not in the schema"},
+		{"another type", "nodes", `{"nodes":[{"name":7,"ready":"True","schedulable":true,"taints":[],"addresses":[],"classes":[]}]}`, "name: 7 is not of type string"},
+		{"null for a list", "nodes", `{"nodes":null}`, "nodes: <nil> is not of type array"},
+		{"a fraction for a number", "audit", `{"summary":{"pods":1.5,"allowed":0,"denied":0,"warned":0,"notGoverned":0,"unknown":0,"outside":0},"releases":[]}`, "pods: 1.5 is not of type integer"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if found := fmt.Sprint(violations(t, tt.verb, tt.answer)); !strings.Contains(found, tt.wrong) {
+			if found := fmt.Sprint(violations(t, tt.command, tt.report)); !strings.Contains(found, tt.wrong) {
 				t.Errorf("found %s, not %q", found, tt.wrong)
 			}
 		})

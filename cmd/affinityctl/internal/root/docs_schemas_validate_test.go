@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// shape is as much of JSON Schema as the schemas in docs use.
+// shape is the subset of JSON Schema that the schemas in docs use.
 type shape struct {
 	Type                 string
 	Ref                  string `json:"$ref"`
@@ -21,10 +21,10 @@ type shape struct {
 	Defs                 map[string]*shape `json:"$defs"`
 }
 
-// violations are the ways in which an answer breaks the schema of a verb.
-func violations(t *testing.T, verb, answer string) []string {
+// violations validates a report against the schema of a command, and returns the errors.
+func violations(t *testing.T, command, report string) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(schemas, verb+".json"))
+	text, err := os.ReadFile(filepath.Join(schemas, command+".json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,11 +33,11 @@ func violations(t *testing.T, verb, answer string) []string {
 		t.Fatal(err)
 	}
 	var value any
-	if err := json.Unmarshal([]byte(answer), &value); err != nil {
-		t.Fatalf("%v in %s", err, answer)
+	if err := json.Unmarshal([]byte(report), &value); err != nil {
+		t.Fatalf("%v in %s", err, report)
 	}
 	v := &validator{root: root}
-	v.check(root, value, verb)
+	v.check(root, value, command)
 	return v.wrong
 }
 
@@ -57,8 +57,8 @@ func (v *validator) check(s *shape, value any, path string) {
 	if s != nil && s.Type == "" {
 		return
 	}
-	if s == nil || !isOf(s.Type, value) {
-		v.fail(path, "%v is no %s", value, s.Type)
+	if s == nil || !hasType(s.Type, value) {
+		v.fail(path, "%v is not of type %s", value, s.Type)
 		return
 	}
 	switch value := value.(type) {
@@ -93,7 +93,7 @@ func (v *validator) object(s *shape, value map[string]any, path string) {
 	}
 }
 
-func isOf(kind string, value any) bool {
+func hasType(kind string, value any) bool {
 	switch value := value.(type) {
 	case string:
 		return kind == "string"
