@@ -110,7 +110,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	o.AddFlags(cmd, "namespace for objects that do not set one")
 }
 
-func (o *command) run(cmd *cobra.Command, args []string) (err error) {
+func (o *command) run(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		named, err := cmdutil.ObjectArg(args)
 		if err != nil {
@@ -125,9 +125,12 @@ func (o *command) run(cmd *cobra.Command, args []string) (err error) {
 	if cmd.Flags().Changed("replicas") {
 		o.Replicas = &o.replicasFlag
 	}
-	if o.MaxReasons, err = o.parseReasons(); err != nil {
+	maxReasons, err := o.parseReasons()
+	if err != nil {
 		return err
 	}
+	o.MaxReasons = maxReasons
+
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
@@ -135,6 +138,7 @@ func (o *command) run(cmd *cobra.Command, args []string) (err error) {
 	if err := o.Format.Write(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}
+
 	switch report.Worst() {
 	case placement.Unsatisfiable, placement.MayFit:
 		return exit.Error{Code: exit.CodeNegative}

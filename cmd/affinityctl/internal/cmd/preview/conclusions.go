@@ -13,42 +13,38 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file lets the scan of a change decide about the workloads in manifests that exist already. Only the scan
 // models a whole rollout, including the volumes that old Pods keep attached.
 
-// asksAboutApplying reports whether the question is what applying the manifests does. The other options ask about
-// Pods or a scheduler that applying them would not give.
+// asksAboutApplying reports whether the user asks what applying the manifests would do. With an override, the
+// preview is about Pods or a scheduler that applying them would not produce.
 func (o *Options) asksAboutApplying() bool {
 	hasOverrides := o.Replicas != nil || len(o.Nodes) > 0 || len(o.Priorities) > 0 || o.SchedulerConfig != ""
 	return len(o.Manifests) > 0 && !hasOverrides
 }
 
 // isStored reports whether a document is a built-in workload that is known to exist.
-func (w *previewState) isStored(ctx context.Context, d *manifest.Document) bool {
-	kind := d.Object.GroupKind
-	if workload.Path(kind) == "" || !impact.IsApplied(*d) {
+func (s *previewState) isStored(ctx context.Context, d *manifest.Document) bool {
+	if workload.Path(d.Object.GroupKind) == "" || !impact.IsApplied(*d) {
 		return false
 	}
 
-	stored, _ := w.findStored(ctx, workloadList{kind, d.Object.Namespace}, func(o *lineage.Object) bool { // update reports what was not listed
-		return o.GroupKind == kind && o.Namespace == d.Object.Namespace && o.Name == d.Object.Name
-	})
+	stored, _ := s.findStoredVersion(ctx, d.Object) // update reports what could not be listed
 	return len(stored) > 0
 }
 
 // scanStored returns the records of the existing workloads in the manifests, as they would be after applying those.
 // If the scan fails, the preview is incomplete.
-func (w *previewState) scanStored(ctx context.Context, src *source.Source) []*audit.WorkloadRecord {
+func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*audit.WorkloadRecord {
 	var documents []manifest.Document
 	var namespaces []string
 	isStored := map[audit.Object]bool{}
-	for _, d := range w.documents {
+	for _, d := range s.documents {
 		documents = append(documents, *d)
-		if w.isStored(ctx, d) {
+		if s.isStored(ctx, d) {
 			isStored[audit.ObjectOf(d)] = true
 			namespaces = append(namespaces, d.Object.Namespace)
 		}
@@ -56,16 +52,16 @@ func (w *previewState) scanStored(ctx context.Context, src *source.Source) []*au
 	if len(isStored) == 0 {
 		return nil
 	}
-	if w.coverage != nil && w.Held(state.Namespace) == 0 { // the scan would conclude nothing
-		w.unlisted = append(w.unlisted, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
+	if s.coverage != nil && s.Held(state.Namespace) == 0 { // the scan would conclude nothing
+		s.unlisted = append(s.unlisted, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
 		return nil
 	}
 
 	slices.Sort(namespaces)
 	after, err := scanChange(ctx, src, documents, slices.Compact(namespaces))
 	if err != nil {
-		w.unlisted = append(w.unlisted, "the rollouts of the existing workloads were not evaluated: "+err.Error())
-		w.partial = true
+		s.unlisted = append(s.unlisted, "the rollouts of the existing workloads were not evaluated: "+err.Error())
+		s.partial = true
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(after.Workloads), func(r *audit.WorkloadRecord) bool { return !isStored[r.Object] })
@@ -112,8 +108,9 @@ func (r *Report) addConclusions(records []*audit.WorkloadRecord) {
 	r.Conclusions = conclusion.List(r.Records)
 }
 
-// overrule gives the items of a workload another verdict. Their nodes still help to understand a doubt. Otherwise
-// the nodes would mislead, so one item with the scan's answer replaces them.
+// overrule replaces the verdict of a workload's items with that of the scan. For MayFit the items stay, because
+// their nodes help to explain the doubt. For any other verdict the nodes would mislead, so a single item with
+// the scan's advice replaces the items.
 func (r *Report) overrule(record *audit.WorkloadRecord, verdict placement.Verdict) {
 	isOwn := func(i Item) bool { return i.workload == record.Object }
 	if verdict == placement.MayFit {

@@ -36,47 +36,58 @@ type existingObjects struct {
 }
 
 // selected reports whether existing Pods or Machines are previewed, instead of templates.
-func (r *existingObjects) selected() bool { return r.ref != nil || r.pending }
+func (e *existingObjects) selected() bool { return e.ref != nil || e.pending }
 
 // selectExisting returns the Pods and Machines that the options select. It rejects conflicting flags.
 func (o *Options) selectExisting() (*existingObjects, error) {
-	r := &existingObjects{pending: o.Pending, elsewhere: o.Elsewhere, podUIDs: sets.New[types.UID]()}
+	e := &existingObjects{pending: o.Pending, elsewhere: o.Elsewhere, podUIDs: sets.New[types.UID]()}
 	if o.Object != nil {
 		ref := *o.Object
-		if ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: ref.Name}) || ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: ref.Name}) {
-			r.ref = &ref
+		isPod := ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: ref.Name})
+		isMachine := ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: ref.Name})
+		if isPod || isMachine {
+			e.ref = &ref
 		}
 	}
-	switch named, files := o.Object != nil, len(o.Manifests) > 0; {
+
+	named := o.Object != nil
+	files := len(o.Manifests) > 0
+	switch {
 	case named && o.Pending, files && (named || o.Pending):
 		return nil, errors.New("specify only one of -f, KIND/NAME and --pending")
-	case r.elsewhere && r.ref == nil:
+	case e.elsewhere && e.ref == nil:
 		return nil, errors.New("--elsewhere requires pod/NAME or machine/NAME")
 	case !named && !files && !o.Pending:
 		return nil, errors.New("nothing to preview: specify files with -f, or KIND/NAME")
 	}
-	return r, nil
+	return e, nil
 }
 
-// observe keeps the object if it is selected.
-func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
+// observe is called for each object that is loaded, and keeps those that are selected.
+func (e *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	if kind != state.Pod && kind != state.Machine {
 		return
 	}
-	if kind == state.Pod && !r.selected() {
-		r.podUIDs.Insert(object.GetUID())
-	}
-	if r.ref != nil {
-		if object.GetNamespace() == r.namespace && r.ref.Matches(&lineage.Object{GroupKind: kind, Name: object.GetName()}) {
-			r.found = append(r.found, object)
+
+	switch {
+	case e.ref != nil:
+		if object.GetNamespace() == e.namespace && e.ref.Matches(&lineage.Object{GroupKind: kind, Name: object.GetName()}) {
+			e.found = append(e.found, object)
 		}
-		return
+	case e.pending:
+		e.keepIfPending(kind, object)
+	case kind == state.Pod:
+		e.podUIDs.Insert(object.GetUID())
 	}
-	if !r.pending || source.NodeName(object) != "" || object.GetDeletionTimestamp() != nil {
+}
+
+// keepIfPending keeps a Pod or Machine that waits for a node. It only counts a Pod with scheduling gates.
+func (e *existingObjects) keepIfPending(kind schema.GroupKind, object client.Object) {
+	if source.NodeName(object) != "" || object.GetDeletionTimestamp() != nil {
 		return
 	}
 	if pod, ok := object.(*corev1.Pod); ok && len(pod.Spec.SchedulingGates) > 0 {
-		r.gated++
+		e.gated++
 		return
 	}
 	if kind == state.Machine {
@@ -84,33 +95,36 @@ func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 			return
 		}
 	}
-	r.found = append(r.found, object)
+
+	e.found = append(e.found, object)
 }
 
 // notes returns the notes for --pending.
-func (r *existingObjects) notes() []string {
+func (e *existingObjects) notes() []string {
 	var notes []string
-	if r.pending && len(r.found) == 0 {
+	if e.pending && len(e.found) == 0 {
 		notes = append(notes, "no Pod or Machine is waiting for a node")
 	}
-	if r.gated > 0 {
-		notes = append(notes, fmt.Sprintf("skipped %d Pod(s) that are blocked by scheduling gates", r.gated))
+	if e.gated > 0 {
+		notes = append(notes, fmt.Sprintf("skipped %d Pod(s) that are blocked by scheduling gates", e.gated))
 	}
 	return notes
 }
 
 // requests returns a placement request for each selected object, oldest first, as if it were
 // recreated. It records the Pods in seen, which reports what the snapshot lacks for them.
-func (r *existingObjects) requests(model *source.PodModel, seen *source.Coverage) ([]*placement.Request, error) {
-	if r.ref != nil && len(r.found) == 0 {
-		return nil, fmt.Errorf("%s not found in namespace %s", r.ref, r.namespace)
+func (e *existingObjects) requests(model *source.PodModel, seen *source.Coverage) ([]*placement.Request, error) {
+	if e.ref != nil && len(e.found) == 0 {
+		return nil, fmt.Errorf("%s not found in namespace %s", e.ref, e.namespace)
 	}
-	slices.SortFunc(r.found, func(a, b client.Object) int {
+
+	slices.SortFunc(e.found, func(a, b client.Object) int {
 		return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time),
 			cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
 	})
-	requests := make([]*placement.Request, len(r.found))
-	for i, object := range r.found {
+
+	requests := make([]*placement.Request, len(e.found))
+	for i, object := range e.found {
 		request, err := source.PlacementRequest(object)
 		if err != nil {
 			return nil, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err)
@@ -131,8 +145,10 @@ func (r *existingObjects) requests(model *source.PodModel, seen *source.Coverage
 func recreate(model *source.PodModel, pod *corev1.Pod, stored *placement.Request) *placement.Request {
 	pod = pod.DeepCopy()
 	pod.UID = cmp.Or(pod.UID, "stored") // marks the Pod as admitted, also in a handwritten snapshot
-	pod.Spec.NodeName, pod.Status = "", corev1.PodStatus{}
+	pod.Spec.NodeName = ""
+	pod.Status = corev1.PodStatus{}
 	affinityclass.RecordedInjection(pod.Annotations).Revert(pod)
+
 	request, err := model.Request(pod)
 	if err != nil {
 		return stored
@@ -143,11 +159,11 @@ func recreate(model *source.PodModel, pod *corev1.Pod, stored *placement.Request
 
 // removeFrom returns a view of the snapshot without the selected objects, which frees their
 // resources.
-func (r *existingObjects) removeFrom(s *placement.Snapshot) *placement.Overlay {
+func (e *existingObjects) removeFrom(s *placement.Snapshot) *placement.Overlay {
 	var node string
 	var pods, machines []types.NamespacedName
-	for _, object := range r.found {
-		if r.elsewhere {
+	for _, object := range e.found {
+		if e.elsewhere {
 			node = source.NodeName(object)
 		}
 		if _, ok := object.(*corev1.Pod); ok {

@@ -36,6 +36,7 @@ type Options struct {
 
 // Run reports on which nodes Pods could be scheduled, and why not on the others.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	// 1. Validate the options.
 	existing, err := o.selectExisting()
 	if err != nil {
 		return nil, err
@@ -54,8 +55,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// 2. Load the cluster or the snapshot.
 	if o.asksAboutApplying() {
-		if src, err = src.Rereadable(); err != nil {
+		src, err = src.Rereadable() // the scan in step 5 reads the input again
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -66,58 +70,90 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := o.checkNodes(loaded.Placement().NodeNames()); err != nil {
 		return nil, err
 	}
+
+	// 3. Filter and score the nodes for each Pod.
 	requests, ranked, err := o.rank(ctx, src, loaded, overrides, placement.Options{
 		Profile: placement.Profile(o.Profile), Scheduler: scheduler, Nodes: o.Nodes, Explain: o.Explain, CountPods: o.CountPods,
 	})
 	if err != nil {
 		return nil, err
 	}
+
+	// 4. Build one item for each Pod.
 	report := newReport(ranked, o.MaxReasons)
-	for i, p := range ranked {
-		if r := requests[p.Index]; len(p.Candidates) == 0 && r.Pod != nil && r.NodeName == "" && r.Admission.Rejected == "" && !isOverQuota(p) {
-			report.Items[i].NodePools = source.MatchingNodePools(loaded.State, r.Pod)
-		}
-		item := &report.Items[i]
-		item.workload = loaded.workloadOf[requests[p.Index]]
-		if pod := requests[p.Index].Pod; o.Explain && pod != nil {
-			item.omitFixes(source.ReservedForOthers(loaded.State, pod.Namespace, loaded.Placement().NodeObjects()))
-		}
-		if item.Rejected = requests[p.Index].Admission.Rejected; item.Rejected != "" {
-			item.Advice = loaded.model.Rejection(requests[p.Index])
-		} else if len(p.Candidates) == 0 && !p.Running {
-			item.Problem = p.Aggregate()
-		}
+	for i, preview := range ranked {
+		loaded.completeItem(&report.Items[i], requests[preview.Index], preview, o.Explain)
 	}
+
+	// 5. Let the scan decide about the workloads that exist already.
 	if o.asksAboutApplying() {
 		report.addConclusions(loaded.scanStored(ctx, src))
 	}
 
 	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
-	report.Incomplete = len(ranked) == 0 && len(loaded.idle) > 0 || loaded.partial || len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
-		o.Strict && loaded.coverage.AssumesEmptyNodes(loaded.State, o.CountPods)
+	report.Incomplete = o.isIncomplete(loaded, len(ranked))
 	return report, nil
+}
+
+// completeItem adds to an item what the placement does not know: its workload, the node pools that could
+// add a node for it, and the advice for a Pod that fits nowhere.
+func (s *previewState) completeItem(item *Item, request *placement.Request, preview *placement.Preview, explain bool) {
+	item.workload = s.workloadOf[request]
+	item.Rejected = request.Admission.Rejected
+	fitsNowhere := len(preview.Candidates) == 0
+
+	reachesScheduler := request.Pod != nil && request.NodeName == "" && item.Rejected == ""
+	if fitsNowhere && reachesScheduler && !isOverQuota(preview) {
+		item.NodePools = source.MatchingNodePools(s.State, request.Pod)
+	}
+
+	if explain && request.Pod != nil {
+		item.omitFixes(source.ReservedForOthers(s.State, request.Pod.Namespace, s.Placement().NodeObjects()))
+	}
+
+	switch {
+	case item.Rejected != "":
+		item.Advice = s.model.Rejection(request)
+	case fitsNowhere && !preview.Running:
+		item.Problem = preview.Aggregate()
+	}
+}
+
+// isIncomplete reports whether something that could change the verdict was not evaluated.
+func (o *Options) isIncomplete(s *previewState, previewed int) bool {
+	onlyIdle := previewed == 0 && len(s.idle) > 0
+	if onlyIdle || s.partial || len(s.unevaluated) > 0 {
+		return true
+	}
+	if len(s.coverage.NamespaceNotes(s.State)) > 0 {
+		return true
+	}
+	return o.Strict && s.coverage.AssumesEmptyNodes(s.State, o.CountPods)
 }
 
 // rank previews the Pods of the manifests or of the named workload, or the selected existing Pods and
 // Machines.
-func (o *Options) rank(ctx context.Context, src *source.Source, w *previewState, overrides *priorityOverrides, options placement.Options) ([]*placement.Request, []*placement.Preview, error) {
-	if !w.existing.selected() {
-		wanted, err := o.requests(ctx, src, w, overrides)
+func (o *Options) rank(ctx context.Context, src *source.Source, s *previewState, overrides *priorityOverrides, options placement.Options) ([]*placement.Request, []*placement.Preview, error) {
+	if !s.existing.selected() {
+		wanted, err := o.requests(ctx, src, s, overrides)
 		if err != nil {
 			return nil, nil, err
 		}
-		return wanted, placement.Rank(w.Placement(), wanted, options), nil
+		return wanted, placement.Rank(s.Placement(), wanted, options), nil
 	}
+
 	if o.Replicas != nil {
 		return nil, nil, errors.New("--replicas requires -f or a workload: it does not apply to existing Pods or Machines")
 	}
-	wanted, err := w.existing.requests(w.model, w.coverage)
+	wanted, err := s.existing.requests(s.model, s.coverage)
 	if err != nil {
 		return nil, nil, err
 	}
-	left := w.existing.removeFrom(w.Placement())
-	left.Scheduler = options.Scheduler
-	return wanted, left.Rank(overrides.applyAll(wanted), options), overrides.checkAllUsed()
+
+	remaining := s.existing.removeFrom(s.Placement())
+	remaining.Scheduler = options.Scheduler
+	ranked := remaining.Rank(overrides.applyAll(wanted), options)
+	return wanted, ranked, overrides.checkAllUsed()
 }
 
 // omitFixes removes the fixes for reserved nodes, because the webhook would deny a Pod that follows one.
@@ -140,7 +176,8 @@ func admissionNotes(requests []*placement.Request) (notes []string) {
 	for _, r := range requests {
 		for _, note := range r.Admission.Notes {
 			if !seen[note] {
-				seen[note], notes = true, append(notes, note)
+				seen[note] = true
+				notes = append(notes, note)
 			}
 		}
 	}

@@ -29,7 +29,8 @@ func (r *Report) Text(width int) string {
 
 		text := item.text(width)
 		if item.Rejected != "" && len(item.Matrix) == 0 && !shown[item.Rejected] {
-			shown[item.Rejected], text = true, text+output.Wrap("  "+item.Problem, width, 4)+output.Fix(item.Fixes, "  ", width)
+			shown[item.Rejected] = true
+			text += output.Wrap("  "+item.Problem, width, 4) + output.Fix(item.Fixes, "  ", width)
 		}
 		items = append(items, text)
 	}
@@ -44,6 +45,7 @@ func (i *Item) text(width int) string {
 	case i.Rejected != "" && len(i.Matrix) == 0:
 		return output.Wrap(title+verdictText(i.Verdict)+", it would not be created", width, 4)
 	}
+
 	lines := append([]string{}, i.Reasons...)
 	if more := len(lines) - i.maxReasons; i.maxReasons > 0 && more > 0 {
 		lines = append(lines[:i.maxReasons], fmt.Sprintf("and %d more; use --reasons all to show them", more))
@@ -60,6 +62,7 @@ func (i *Item) text(width int) string {
 	}
 	lines = append(lines, i.noEffectLines()...)
 	lines = append(lines, i.firstOfGroupLines()...)
+
 	var b strings.Builder
 	b.WriteString(output.Wrap(title+i.headline(), width, 4))
 	for _, line := range lines {
@@ -129,7 +132,10 @@ func (i *Item) candidateTable(width int) string {
 	if len(i.Candidates) == 0 {
 		return ""
 	}
-	tiers, odds := i.Candidates[0].Affinity.InstanceCount != nil, i.Candidates[0].Odds > 0
+
+	// All candidates have the same optional columns.
+	tiers := i.Candidates[0].Affinity.InstanceCount != nil
+	odds := i.Candidates[0].Odds > 0
 	header := []string{"  NODE"}
 	if tiers {
 		header = append(header, "TIER", "NEIGHBOURS")
@@ -138,6 +144,7 @@ func (i *Item) candidateTable(width int) string {
 		header = append(header, "ODDS")
 	}
 	header = append(header, "SCORE", "TERMS")
+
 	var rows []output.Row
 	for _, c := range i.Candidates[:min(output.MaxListed, len(i.Candidates))] {
 		cells := []string{"  " + c.Node}
@@ -169,6 +176,7 @@ func (i *Item) explainTable(width int) string {
 	if len(i.Matrix) == 0 {
 		return ""
 	}
+
 	var rows []output.Row
 	for _, n := range i.Matrix {
 		rows = append(rows, n.lines(i.Stages)...)
@@ -181,6 +189,7 @@ func (n *Row) lines(stages []Stage) []output.Row {
 	if len(n.Reasons) == 0 {
 		return []output.Row{{Cells: []string{"  " + n.Node, "-", "candidate"}}}
 	}
+
 	var rows []output.Row
 	for _, stage := range stages {
 		if reason, ok := n.Reasons[stage.Stage]; ok {

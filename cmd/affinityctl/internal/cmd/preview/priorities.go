@@ -17,16 +17,16 @@ type priorityOverrides struct {
 }
 
 func parsePriorities(flags []string) (*priorityOverrides, error) {
-	w := &priorityOverrides{map[string]int64{}, map[string]bool{}}
+	p := &priorityOverrides{priorities: map[string]int64{}, used: map[string]bool{}}
 	for _, flag := range flags {
 		object, number, ok := strings.Cut(flag, "=")
 		value, err := strconv.ParseInt(number, 10, 64)
 		if !ok || object == "" || err != nil {
 			return nil, fmt.Errorf("--priority %q is not OBJECT=NUMBER", flag)
 		}
-		w.priorities[lowercaseKind(object)] = value
+		p.priorities[lowercaseKind(object)] = value
 	}
-	return w, nil
+	return p, nil
 }
 
 // lowercaseKind lowercases the KIND of KIND/NAME, because kinds are case-insensitive as in kubectl.
@@ -38,13 +38,15 @@ func lowercaseKind(object string) string {
 	return strings.ToLower(kind) + "/" + name
 }
 
-func (w *priorityOverrides) apply(kind, name string, requests []*placement.Request) []*placement.Request {
+// apply replaces the requests of an object with copies that have its override, if there is one. An
+// override for KIND/NAME takes precedence over one for NAME.
+func (p *priorityOverrides) apply(kind, name string, requests []*placement.Request) []*placement.Request {
 	for _, key := range []string{strings.ToLower(kind) + "/" + name, name} {
-		value, ok := w.priorities[key]
+		value, ok := p.priorities[key]
 		if !ok {
 			continue
 		}
-		w.used[key] = true
+		p.used[key] = true
 		for i := range requests {
 			requests[i] = requests[i].WithPriority(value)
 		}
@@ -54,17 +56,17 @@ func (w *priorityOverrides) apply(kind, name string, requests []*placement.Reque
 }
 
 // applyAll calls apply for each request, using the request's own kind and name.
-func (w *priorityOverrides) applyAll(requests []*placement.Request) []*placement.Request {
+func (p *priorityOverrides) applyAll(requests []*placement.Request) []*placement.Request {
 	for i := range requests {
-		w.apply(requests[i].Object.Kind, requests[i].Object.Name, requests[i:i+1])
+		p.apply(requests[i].Object.Kind, requests[i].Object.Name, requests[i:i+1])
 	}
 	return requests
 }
 
 // checkAllUsed rejects an override that matched no object, so that a typo is not silently ignored.
-func (w *priorityOverrides) checkAllUsed() error {
-	for _, key := range slices.Sorted(maps.Keys(w.priorities)) {
-		if !w.used[key] {
+func (p *priorityOverrides) checkAllUsed() error {
+	for _, key := range slices.Sorted(maps.Keys(p.priorities)) {
+		if !p.used[key] {
 			return fmt.Errorf("--priority %s: no such object in this preview", key)
 		}
 	}

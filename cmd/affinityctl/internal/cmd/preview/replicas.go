@@ -26,14 +26,19 @@ const defaultMaxEvaluations = 5000 * 5000
 // evaluation per node, but at least 100. A large object costs at least one evaluation per JSON value
 // plus one per 256 bytes.
 func maxPods(evaluations, nodes int, object []byte) int {
-	return max(1, cmp.Or(evaluations, defaultMaxEvaluations)/max(100, nodes, bounded.Values(object)+len(object)/256))
+	costPerPod := max(100, nodes, bounded.Values(object)+len(object)/256)
+	return max(1, cmp.Or(evaluations, defaultMaxEvaluations)/costPerPod)
 }
 
 // placementRequests returns the requests for an object, or false if its kind has no Pod spec. A
 // Pod that does not exist is new, even if it was exported with its UID.
 func placementRequests(model *source.PodModel, d *manifest.Document, sample nextpod.Sample, copies placement.Copies, exists bool) ([]*placement.Request, bool, error) {
+	isPod := d.Object.GroupKind == state.Pod
+	isMachine := d.Object.GroupKind == state.Machine
+
+	// A workload has its own replicas, but a Pod or Machine has to be copied.
 	names := []string{d.Object.Name}
-	if single := d.Object.GroupKind == state.Pod || d.Object.GroupKind == state.Machine; single && copies.Replicas != nil {
+	if (isPod || isMachine) && copies.Replicas != nil {
 		if err := copies.Bound(*copies.Replicas); err != nil {
 			return nil, false, err
 		}
@@ -42,9 +47,12 @@ func placementRequests(model *source.PodModel, d *manifest.Document, sample next
 			names[i] = replicaName(d.Object.Name, i)
 		}
 	}
+
 	var all []*placement.Request
 	for _, name := range names {
-		named, err := withName(d, name, name != d.Object.Name || d.Object.GroupKind == state.Pod && !exists)
+		isCopy := name != d.Object.Name
+		isNewPod := isPod && !exists
+		named, err := withName(d, name, isCopy || isNewPod)
 		if err != nil {
 			return nil, false, err
 		}
@@ -76,11 +84,14 @@ func withName(d *manifest.Document, name string, isNew bool) (*manifest.Document
 	if err != nil {
 		return nil, err
 	}
-	named, object := *d, unstructured.Unstructured{Object: content}
+
+	named := *d
+	object := unstructured.Unstructured{Object: content}
 	object.SetNamespace(d.Object.Namespace)
 	if isNew {
 		named.Object = new(*d.Object)
-		named.Object.Name, named.Object.UID = name, ""
+		named.Object.Name = name
+		named.Object.UID = ""
 		object.SetName(name)
 		object.SetUID("")
 	}

@@ -12,7 +12,7 @@ import (
 
 // Report is the result of a preview, with one item per Pod or Machine.
 type Report struct {
-	// Conclusions says of each existing workload in the manifests whether it is all right once they are applied.
+	// Conclusions has the scan's conclusion about each existing workload in the manifests, once they are applied.
 	Conclusions []conclusion.Workload   `json:"conclusions,omitempty"`
 	Records     []*audit.WorkloadRecord `json:"-"` // of the Conclusions
 
@@ -135,14 +135,35 @@ type interner struct {
 	reasons map[string]map[string]string // keyed by the concatenated stages and reasons
 }
 
-func (a *interner) item(p *placement.Preview) Item {
+func (in *interner) item(p *placement.Preview) Item {
 	i := Item{
-		Object: p.Object, Verdict: p.Verdict, Code: p.Verdict.Code(), Transient: p.Transient, Running: p.Running, OldPods: p.OldPods,
-		Winner: p.Winner, Tie: output.NonNil(p.Tie()), Profile: p.Profile, Scheduler: p.Scheduler, Priority: p.Priority, Forced: p.Forced,
-		Informative: p.Informative, InformativeReason: p.InformativeReason, AffineNode: p.AffineNode, FirstOfGroup: p.FirstOfGroup, Full: p.Full,
-		CandidateCount: len(p.Candidates), Unmodelled: output.NonNil(p.Unmodelled), UnmodelledPoints: p.UnmodelledPoints, Unread: output.NonNil(p.Unread),
-		Candidates: output.MapSlice(p.Candidates, a.candidate), Stages: output.MapSlice(p.Stages, a.stage), Matrix: output.MapSlice(p.Matrix, a.row),
-		Reasons: output.NonNil(p.AllReasons()), total: p.Total, unknown: p.Unknown(),
+		Object:            p.Object,
+		Verdict:           p.Verdict,
+		Code:              p.Verdict.Code(),
+		Transient:         p.Transient,
+		Full:              p.Full,
+		Running:           p.Running,
+		OldPods:           p.OldPods,
+		Winner:            p.Winner,
+		Tie:               output.NonNil(p.Tie()),
+		Profile:           p.Profile,
+		Scheduler:         p.Scheduler,
+		Priority:          p.Priority,
+		Forced:            p.Forced,
+		Informative:       p.Informative,
+		InformativeReason: p.InformativeReason,
+		AffineNode:        p.AffineNode,
+		FirstOfGroup:      p.FirstOfGroup,
+		CandidateCount:    len(p.Candidates),
+		Unmodelled:        output.NonNil(p.Unmodelled),
+		UnmodelledPoints:  p.UnmodelledPoints,
+		Unread:            output.NonNil(p.Unread),
+		Candidates:        output.MapSlice(p.Candidates, in.candidate),
+		Stages:            output.MapSlice(p.Stages, in.stage),
+		Matrix:            output.MapSlice(p.Matrix, in.row),
+		Reasons:           output.NonNil(p.AllReasons()),
+		total:             p.Total,
+		unknown:           p.Unknown(),
 	}
 	if p.Shortfall != nil {
 		i.Shortfall = p.Shortfall.Short()
@@ -151,17 +172,21 @@ func (a *interner) item(p *placement.Preview) Item {
 }
 
 func newInterner() *interner {
-	return &interner{map[*placement.NodeScore]map[string]int64{}, map[*placement.Reason]string{}, map[string]map[string]string{}}
+	return &interner{
+		terms:   map[*placement.NodeScore]map[string]int64{},
+		texts:   map[*placement.Reason]string{},
+		reasons: map[string]map[string]string{},
+	}
 }
 
-func (a *interner) candidate(c placement.Candidate) Candidate {
-	found := Candidate{Node: c.Node, Tier: c.Tier, Score: c.Score, Odds: c.Odds, Terms: a.terms[c.NodeScore]}
+func (in *interner) candidate(c placement.Candidate) Candidate {
+	found := Candidate{Node: c.Node, Tier: c.Tier, Score: c.Score, Odds: c.Odds, Terms: in.terms[c.NodeScore]}
 	if found.Terms == nil {
 		found.Terms = map[string]int64{}
 		for _, t := range c.Terms {
 			found.Terms[t.Name] = t.Value
 		}
-		a.terms[c.NodeScore] = found.Terms
+		in.terms[c.NodeScore] = found.Terms
 	}
 	if c.Affinity != nil {
 		found.Affinity = Affinity{&c.Affinity.InstanceCount, output.NonNil(c.Affinity.Considered)}
@@ -169,36 +194,37 @@ func (a *interner) candidate(c placement.Candidate) Candidate {
 	return found
 }
 
-func (a *interner) row(n placement.NodeReport) Row {
-	texts := make([]byte, 0, 256)
+func (in *interner) row(n placement.NodeReport) Row {
+	key := make([]byte, 0, 256) // the stages and reasons, each followed by a zero byte
 	for _, r := range n.Reasons {
-		texts = append(append(texts, r.Stage...), 0)
-		texts = append(append(texts, a.text(r)...), 0)
+		key = append(append(key, r.Stage...), 0)
+		key = append(append(key, in.text(r)...), 0)
 	}
-	found := Row{Node: n.Node, Reasons: a.reasons[string(texts)], Fix: n.Fix}
+
+	found := Row{Node: n.Node, Reasons: in.reasons[string(key)], Fix: n.Fix}
 	if found.Reasons == nil {
 		found.Reasons = make(map[string]string, len(n.Reasons))
 		for _, r := range n.Reasons {
-			found.Reasons[r.Stage] = a.text(r)
+			found.Reasons[r.Stage] = in.text(r)
 		}
-		a.reasons[string(texts)] = found.Reasons
+		in.reasons[string(key)] = found.Reasons
 	}
 	return found
 }
 
-func (a *interner) stage(s placement.Stage) Stage {
+func (in *interner) stage(s placement.Stage) Stage {
 	found := Stage{Stage: s.Name, Remaining: s.Remaining, Dropped: make(map[string]string, len(s.Dropped))}
 	for _, d := range s.Dropped {
-		found.Dropped[d.Node] = a.text(d.Reason)
+		found.Dropped[d.Node] = in.text(d.Reason)
 	}
 	return found
 }
 
-func (a *interner) text(r *placement.Reason) string {
-	text, known := a.texts[r]
+func (in *interner) text(r *placement.Reason) string {
+	text, known := in.texts[r]
 	if !known {
 		text = r.String()
-		a.texts[r] = text
+		in.texts[r] = text
 	}
 	return text
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file finds a running Pod of a previewed workload.
+// This file finds a running Pod of a previewed workload. That Pod shows what other webhooks add to the
+// workload's template.
 
 // controllerName identifies the direct controller of a Pod.
 type controllerName struct{ namespace, kind, name string }
@@ -32,6 +33,7 @@ func (s podSamples) observe(object client.Object) {
 	if !ok || ref == nil || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return
 	}
+
 	key := controllerName{pod.Namespace, ref.Kind, ref.Name}
 	if known := s[key]; known == nil || known.CreationTimestamp.Before(&pod.CreationTimestamp) {
 		s[key] = &corev1.Pod{Spec: podmodel.Reduce(&pod.Spec), ObjectMeta: metav1.ObjectMeta{
@@ -41,40 +43,60 @@ func (s podSamples) observe(object client.Object) {
 }
 
 // findSample returns a running Pod of the stored workload that has a document's name.
-func (w *previewState) findSample(ctx context.Context, d *manifest.Document, update *placement.Update) nextpod.Sample {
+func (s *previewState) findSample(ctx context.Context, d *manifest.Document, update *placement.Update) nextpod.Sample {
 	object := d.Object
 	if object.GroupKind == deploymentKind {
-		return w.findDeploymentSample(ctx, object, update)
+		return s.findDeploymentSample(ctx, object, update)
 	}
-	pod := w.samples[controllerName{object.Namespace, object.Kind, object.Name}]
-	if pod == nil || object.Group != appsv1.GroupName || object.Kind != "StatefulSet" {
-		return nextpod.Sample{Pod: pod}
+
+	pod := s.samples[controllerName{object.Namespace, object.Kind, object.Name}]
+	sample := nextpod.Sample{Pod: pod}
+	if pod != nil && object.Group == appsv1.GroupName && object.Kind == "StatefulSet" {
+		sample.SameTemplate = s.hasStatefulSetTemplate(ctx, pod, d)
 	}
-	// Without the stored StatefulSet, the Pod still shows its sidecars.
-	stored, _ := w.findStored(ctx, workloadList{object.GroupKind, object.Namespace}, func(o *lineage.Object) bool {
-		return o.GroupKind == object.GroupKind && o.Namespace == object.Namespace && o.Name == object.Name
-	})
-	var set appsv1.StatefulSet
-	if len(stored) == 0 || json.Unmarshal(stored[0].JSON, &set) != nil {
-		return nextpod.Sample{Pod: pod}
-	}
-	if (nextpod.Template{Kind: object.Kind, Revision: set.Status.UpdateRevision}).OriginOf(pod.Labels) != nextpod.Current {
-		return nextpod.Sample{Pod: pod}
-	}
-	applied, _, appliedErr := workload.Find(object.GroupKind, d.JSON)
-	current, _, currentErr := workload.Find(object.GroupKind, stored[0].JSON)
-	return nextpod.Sample{Pod: pod, SameTemplate: appliedErr == nil && currentErr == nil && podmodel.SameTemplate(applied.JSON, current.JSON)}
+	return sample
 }
 
-func (w *previewState) findDeploymentSample(ctx context.Context, deployment *lineage.Object, update *placement.Update) (sample nextpod.Sample) {
-	sets, _ := w.findStored(ctx, workloadList{replicaSetKind, deployment.Namespace}, func(o *lineage.Object) bool { // update has reported an error
+// hasStatefulSetTemplate reports whether a Pod comes from the template in the manifest of its StatefulSet.
+// It returns false if the stored StatefulSet cannot be read.
+func (s *previewState) hasStatefulSetTemplate(ctx context.Context, pod *corev1.Pod, d *manifest.Document) bool {
+	stored, _ := s.findStoredVersion(ctx, d.Object)
+	var set appsv1.StatefulSet
+	if len(stored) == 0 || json.Unmarshal(stored[0].JSON, &set) != nil {
+		return false
+	}
+
+	storedTemplate := nextpod.Template{Kind: d.Object.Kind, Revision: set.Status.UpdateRevision}
+	if storedTemplate.OriginOf(pod.Labels) != nextpod.Current {
+		return false
+	}
+
+	applied, _, appliedErr := workload.Find(d.Object.GroupKind, d.JSON)
+	current, _, currentErr := workload.Find(d.Object.GroupKind, stored[0].JSON)
+	return appliedErr == nil && currentErr == nil && podmodel.SameTemplate(applied.JSON, current.JSON)
+}
+
+// findDeploymentSample returns a Pod of one of a Deployment's ReplicaSets, preferring the ReplicaSet
+// that has the previewed template.
+func (s *previewState) findDeploymentSample(ctx context.Context, deployment *lineage.Object, update *placement.Update) nextpod.Sample {
+	isOwnReplicaSet := func(o *lineage.Object) bool {
 		owner := controllerOf(o)
-		return o.GroupKind == replicaSetKind && o.Namespace == deployment.Namespace && owner != nil && owner.Kind == deployment.Kind && owner.Name == deployment.Name
-	})
+		isOwned := owner != nil && owner.Kind == deployment.Kind && owner.Name == deployment.Name
+		return isOwned && o.GroupKind == replicaSetKind && o.Namespace == deployment.Namespace
+	}
+	// The error is ignored, because update has reported it.
+	sets, _ := s.findStored(ctx, workloadList{replicaSetKind, deployment.Namespace}, isOwnReplicaSet)
+
+	var sample nextpod.Sample
 	for _, set := range sets {
-		pod := w.samples[controllerName{deployment.Namespace, replicaSetKind.Kind, set.Object.Name}]
-		if pod != nil && !sample.SameTemplate {
-			sample = nextpod.Sample{Pod: pod, SameTemplate: update.Unchanged && pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey] == update.Revision}
+		pod := s.samples[controllerName{deployment.Namespace, replicaSetKind.Kind, set.Object.Name}]
+		if pod == nil {
+			continue
+		}
+		sample.Pod = pod
+		sample.SameTemplate = update.Unchanged && pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey] == update.Revision
+		if sample.SameTemplate {
+			break
 		}
 	}
 	return sample

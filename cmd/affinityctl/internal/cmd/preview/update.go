@@ -29,17 +29,24 @@ var (
 
 // update returns how a workload relates to the stored one. Like the Deployment controller, it looks
 // for a ReplicaSet that has the template already. If it finds none, the template counts as changed.
-func (w *previewState) update(ctx context.Context, d *manifest.Document) *placement.Update {
-	update, storedKind := &placement.Update{}, d.Object.GroupKind
-	if storedKind == deploymentKind {
+func (s *previewState) update(ctx context.Context, d *manifest.Document) *placement.Update {
+	update := &placement.Update{}
+
+	var storedKind schema.GroupKind // the kind that holds the templates of the running Pods
+	switch d.Object.GroupKind {
+	case deploymentKind:
 		storedKind = replicaSetKind
-	} else if storedKind != daemonSetKind {
+	case daemonSetKind:
+		storedKind = daemonSetKind
+	default:
 		return update
 	}
+
 	applied, _, err := workload.Find(d.Object.GroupKind, d.JSON)
 	if err != nil {
 		return update // building the requests reports it
 	}
+
 	holdsTemplate := func(o *lineage.Object) bool {
 		if o.GroupKind != storedKind || o.Namespace != d.Object.Namespace {
 			return false
@@ -50,13 +57,16 @@ func (w *previewState) update(ctx context.Context, d *manifest.Document) *placem
 		owner := controllerOf(o)
 		return owner != nil && owner.Kind == deploymentKind.Kind && owner.Name == d.Object.Name
 	}
-	found, err := w.findStored(ctx, workloadList{storedKind, d.Object.Namespace}, holdsTemplate)
+	found, err := s.findStored(ctx, workloadList{storedKind, d.Object.Namespace}, holdsTemplate)
 	if err != nil {
-		w.unlisted = append(w.unlisted, fmt.Sprintf("the template of %s is assumed to start a rollout: %v", d.Object, err))
+		s.unlisted = append(s.unlisted, fmt.Sprintf("the template of %s is assumed to start a rollout: %v", d.Object, err))
 	}
+
 	for _, stored := range found {
-		if template, _, err := workload.Find(storedKind, stored.JSON); err == nil && podmodel.SameTemplate(applied.JSON, template.JSON) {
-			update.Unchanged, update.Revision = true, revisionOf(template.JSON)
+		template, _, err := workload.Find(storedKind, stored.JSON)
+		if err == nil && podmodel.SameTemplate(applied.JSON, template.JSON) {
+			update.Unchanged = true
+			update.Revision = revisionOf(template.JSON)
 		}
 	}
 	return update
@@ -64,16 +74,16 @@ func (w *previewState) update(ctx context.Context, d *manifest.Document) *placem
 
 // storedReplicas returns the number of replicas that a workload keeps if its manifest sets none, as
 // is usual with an autoscaler. It returns nil otherwise.
-func (w *previewState) storedReplicas(ctx context.Context, d *manifest.Document) *int {
+func (s *previewState) storedReplicas(ctx context.Context, d *manifest.Document) *int {
 	kind := d.Object.GroupKind
-	if kind.Group != appsv1.GroupName || kind == daemonSetKind || workload.Path(kind) == "" || replicasOf(d) != nil {
+	hasReplicas := kind.Group == appsv1.GroupName && kind != daemonSetKind && workload.Path(kind) != ""
+	if !hasReplicas || replicasOf(d) != nil {
 		return nil
 	}
-	stored, err := w.findStored(ctx, workloadList{kind, d.Object.Namespace}, func(o *lineage.Object) bool {
-		return o.GroupKind == kind && o.Namespace == d.Object.Namespace && o.Name == d.Object.Name
-	})
+
+	stored, err := s.findStoredVersion(ctx, d.Object)
 	if err != nil {
-		w.unlisted = append(w.unlisted, fmt.Sprintf("%s is assumed to have one replica: %v", d.Object, err))
+		s.unlisted = append(s.unlisted, fmt.Sprintf("%s is assumed to have one replica: %v", d.Object, err))
 	}
 	if len(stored) == 0 {
 		return nil
@@ -100,18 +110,30 @@ type workloadList struct {
 	namespace string
 }
 
+// findStoredVersion returns the stored workload with the same kind, namespace and name, if there is one.
+func (s *previewState) findStoredVersion(ctx context.Context, object *lineage.Object) ([]*manifest.Document, error) {
+	return s.findStored(ctx, workloadList{object.GroupKind, object.Namespace}, func(o *lineage.Object) bool {
+		return o.GroupKind == object.GroupKind && o.Namespace == object.Namespace && o.Name == object.Name
+	})
+}
+
 // findStored returns the stored workloads that match. From a cluster it reads each list once.
-func (w *previewState) findStored(ctx context.Context, list workloadList, match func(*lineage.Object) bool) ([]*manifest.Document, error) {
-	if w.cluster == nil {
-		return w.model.Owners.Find(match)
+func (s *previewState) findStored(ctx context.Context, list workloadList, match func(*lineage.Object) bool) ([]*manifest.Document, error) {
+	if s.cluster == nil {
+		return s.model.Owners.Find(match)
 	}
-	all, listed := w.workloads[list]
+
+	all, listed := s.workloads[list]
 	if !listed {
-		of := feed.Resource{GroupVersionKind: list.kind.WithVersion("v1"), Resource: state.Resource(list.kind)}
-		if err := feed.Documents(ctx, w.cluster.Config, of, list.namespace, func(d *manifest.Document) error { all = append(all, d); return nil }); err != nil {
+		resource := feed.Resource{GroupVersionKind: list.kind.WithVersion("v1"), Resource: state.Resource(list.kind)}
+		err := feed.Documents(ctx, s.cluster.Config, resource, list.namespace, func(d *manifest.Document) error {
+			all = append(all, d)
+			return nil
+		})
+		if err != nil {
 			return nil, err
 		}
-		w.workloads[list] = all
+		s.workloads[list] = all
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(d *manifest.Document) bool { return !match(d.Object) }), nil
 }

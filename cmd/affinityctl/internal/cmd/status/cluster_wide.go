@@ -32,23 +32,30 @@ func (c *Check) addClassFinding(result Result, class, reason, problem, advice st
 	c.add(f)
 }
 
-// checkReservation reports the namespaces in which a toleration takes a Pod to the nodes of an exclusive class.
-// It leaves out those that no label can govern, the server's own, and those that Kubernetes keeps for other
-// objects than Pods.
+// checkReservation reports the namespaces from which a Pod can reach the nodes of an exclusive class just by
+// tolerating its taints. It skips the namespaces that no label can govern, the server's own, and those in which
+// Kubernetes runs no Pods.
 func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Evaluator, class *affinityclass.Class) {
 	if st.Options().Scope.ReservedNodes == policy.Deny {
 		return
 	}
+
 	var open []string
 	for _, namespace := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		name := namespace.Name
+		isSelected := r.Namespace == "" || r.Namespace == name
+		isServerNamespace := r.Server != nil && name == r.Server.Namespace
+		hasNoPods := name == metav1.NamespacePublic || name == corev1.NamespaceNodeLease
+		if !isSelected || isServerNamespace || hasNoPods {
+			continue
+		}
+
 		own, _ := st.Policy().Namespace(name)
-		isSystem := name == metav1.NamespacePublic || name == corev1.NamespaceNodeLease || r.Server != nil && name == r.Server.Namespace
-		isReported := (r.Namespace == "" || r.Namespace == name) && !isSystem
-		if isReported && own.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
+		if own.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
 			open = append(open, name)
 		}
 	}
+
 	if len(open) > 0 {
 		c.addClassWarning(class.Name(), "ReservationOpen",
 			fmt.Sprintf("is exclusive, but a Pod that tolerates its taint can use its nodes from %s not in deny mode: %s", output.Plural(len(open), "namespace"), output.JoinShort(open)),
@@ -61,6 +68,7 @@ func (r *Report) checkGrants(c *Check, st *state.State) {
 	if r.Namespace != "" || st.Unread("", state.Namespace) != nil {
 		return
 	}
+
 	exists := func(name string) bool {
 		_, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 		return found
@@ -84,15 +92,18 @@ func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass
 	if server == nil || server.ReservedNodes.Mode != policy.Deny {
 		return
 	}
+
 	result := Warning
 	if len(server.ReservedNodes.Taints) == 0 { // the admin has not asked for a reservation that outlasts the server
 		result = Note
 	}
+
 	for _, taint := range class.ExclusiveTaints() {
 		anyValue := v1alpha1.ExclusiveTaint{Key: taint.Key, Effect: taint.Effect}
 		if slices.Contains(server.ReservedNodes.Taints, taint.String()) || slices.Contains(server.ReservedNodes.Taints, anyValue.String()) {
 			continue
 		}
+
 		entry := "key: " + taint.Key
 		if taint.Value != "" {
 			entry += fmt.Sprintf(", value: %q", taint.Value)
@@ -109,10 +120,12 @@ func (r *Report) checkDefaultClass(c *Check, st *state.State) {
 	if len(defaults) == 0 {
 		return
 	}
+
 	for _, older := range defaults[1:] {
 		c.addClassWarning(older, "SeveralDefaults", "is marked as the default, but the newer class "+defaults[0]+" is too, and only that one applies",
 			"remove the annotation "+policy.IsDefaultClassAnnotation+" from one of them")
 	}
+
 	var uninjected []string
 	for _, n := range r.Namespaces {
 		if st.Policy().Tenancy(n.Name).DefaultByCluster && !n.Inject {

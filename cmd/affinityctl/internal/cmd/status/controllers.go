@@ -38,6 +38,7 @@ type controller struct {
 	hostNetwork bool
 }
 
+// newController decodes a controller from its JSON.
 func newController(kind string, meta *metav1.ObjectMeta, text []byte) (*controller, error) {
 	fields, err := controllerfields.Read(text)
 	if err != nil {
@@ -84,11 +85,16 @@ func (r *controllerReader) get(ctx context.Context, ref *metav1.OwnerReference) 
 	if ref == nil {
 		return nil, nil
 	}
+
 	kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)
 	resource, builtIn := controllerResources[kind]
-	if !builtIn || r.controllers[kind] != nil {
-		return r.controllers[kind][ref.UID], nil
+	if !builtIn {
+		return nil, nil
 	}
+	if listed := r.controllers[kind]; listed != nil {
+		return listed[ref.UID], nil
+	}
+
 	found := map[types.UID]*controller{}
 	_, err := feed.Items(ctx, r.config, feed.Resource{GroupVersionKind: kind, Resource: resource}, r.namespace, func(text []byte) error {
 		var object struct{ Metadata metav1.ObjectMeta }
@@ -101,11 +107,12 @@ func (r *controllerReader) get(ctx context.Context, ref *metav1.OwnerReference) 
 	if err != nil {
 		return nil, err
 	}
+
 	r.controllers[kind] = found
 	return found[ref.UID], nil
 }
 
-// wasEdited reports whether a Pod's spec has changed since the Pod was created.
+// wasEdited reports whether a Pod's spec has changed since the Pod was created. The first call lists all Pods.
 func (r *controllerReader) wasEdited(ctx context.Context, namespace, name string) (bool, error) {
 	if r.edited == nil {
 		edited := map[types.NamespacedName]bool{}

@@ -28,11 +28,14 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 		if !ours || isUnused(&webhook) {
 			continue
 		}
+
 		for _, condition := range webhook.MatchConditions {
 			var cause string
 			switch {
+			// The chart turns a condition off by setting its expression to "true".
 			case condition.Expression == "true":
 			case condition.Name == "asked-when-it-was-created":
+				// This condition is safe only while the fail-static policy validates the Pods that it skips.
 				binding := mainName + "-fail-static" + strings.TrimPrefix(name, "validate-pod")
 				_, err := clients.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, binding, metav1.GetOptions{})
 				if apierrors.IsNotFound(err) {
@@ -45,6 +48,7 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 			case condition.Name == "names-no-class" && failsClosed(&webhook):
 				cause = "another platformNamespaces.mode, so it skips HelmReleases that name a class"
 			}
+
 			if cause == "" {
 				continue
 			}

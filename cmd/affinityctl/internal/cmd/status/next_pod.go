@@ -45,8 +45,10 @@ type replacementPredictor struct {
 
 func newReplacementPredictor(config *rest.Config, namespace string, admission podmodel.Source, workloads []*audit.WorkloadRecord) *replacementPredictor {
 	reader := &controllerReader{
-		config: config, namespace: namespace,
-		wanted: map[types.UID]bool{}, controllers: map[schema.GroupVersionKind]map[types.UID]*controller{},
+		config:      config,
+		namespace:   namespace,
+		wanted:      map[types.UID]bool{},
+		controllers: map[schema.GroupVersionKind]map[types.UID]*controller{},
 	}
 	for _, workload := range workloads {
 		for _, standing := range workload.Standings {
@@ -70,73 +72,96 @@ func (p *replacementPredictor) predict(ctx context.Context, workload *audit.Work
 			continue
 		}
 		last = request
+
 		r, err := p.predictPod(ctx, standing)
 		if err != nil {
 			return nil, err
 		}
-		all, confirmed[r.source] = append(all, r), confirmed[r.source] || r.confirmed
+		all = append(all, r)
+		if r.confirmed {
+			confirmed[r.source] = true
+		}
 	}
+
+	// A confirmed prediction is better than the guesses about the other Pods of the same source.
 	return slices.DeleteFunc(all, func(r replacement) bool { return !r.confirmed && confirmed[r.source] }), nil
 }
 
+// predictPod returns the replacement for one running Pod.
 func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.Standing) (replacement, error) {
 	request, _ := standing.Review()
+	result := replacement{running: &request.Pod}
 	running := corePod(request.Namespace, &request.Pod)
 	running.Spec.NodeName = "" // the scheduler has set it, unless the template says otherwise
-	original, r := nextpod.WithoutInjection(running), replacement{running: &request.Pod}
+	original := nextpod.WithoutInjection(running)
+
 	ref := metav1.GetControllerOfNoCopy(running)
 	owner, err := p.controllers.get(ctx, ref)
 	if err != nil {
-		return r, err
-	}
-	if owner == nil || owner.KeepsRevision(standing.Object.Name) && owner.OriginOf(running.Labels) == nextpod.Older {
-		// Without a template, the running Pod stands for the next one.
-		outdated := owner == nil && !followsOperator(standing.Workload, ref, original)
-		if !outdated && !hidesInjection(standing, running, original) {
-			r.next = original
-		}
-		return r, nil
-	}
-	if owner.template == nil {
-		return r, nil
+		return result, err
 	}
 
+	// Without a template, the running Pod stands for the next one. The same holds for a Pod that its
+	// controller would recreate from an older revision.
+	keepsOlderRevision := owner != nil && owner.KeepsRevision(standing.Object.Name) && owner.OriginOf(running.Labels) == nextpod.Older
+	if owner == nil || keepsOlderRevision {
+		outdated := owner == nil && !followsOperator(standing.Workload, ref, original)
+		if !outdated && !hidesInjection(standing, running, original) {
+			result.next = original
+		}
+		return result, nil
+	}
+	if owner.template == nil {
+		return result, nil
+	}
+
+	// Build the Pod that the controller would send to the API server.
 	sent := corePod(request.Namespace, owner.template)
-	sent.OwnerReferences, r.source.controller = []metav1.OwnerReference{*ref}, ref.UID
+	sent.OwnerReferences = []metav1.OwnerReference{*ref}
+	result.source.controller = ref.UID
 	if pinned := affinityclass.PinnedNodes(&running.Spec); ref.Kind == "DaemonSet" && len(pinned) > 0 {
-		r.source.node = pinned[0]
+		result.source.node = pinned[0]
 		sent.Spec.HostNetwork = owner.hostNetwork
 		nextpod.PinToNode(&sent.Spec, pinned[0])
 	}
-	r.next = sent.DeepCopy()
-	podmodel.Admit(r.next, p.admission)
-	if sameScheduling(nextpod.WithoutInjection(r.next), original) {
-		r.confirmed = true
-		return r, nil
+
+	// If built-in admission alone reproduces the running Pod, no other webhook changes its scheduling fields.
+	result.next = sent.DeepCopy()
+	podmodel.Admit(result.next, p.admission)
+	if sameScheduling(nextpod.WithoutInjection(result.next), original) {
+		result.confirmed = true
+		return result, nil
 	}
 
 	// The difference is the work of other webhooks only if nothing else explains it.
 	if owner.OriginOf(running.Labels) != nextpod.Current || hidesInjection(standing, running, original) {
-		return r, nil
+		return result, nil
 	}
 	edited, err := p.controllers.wasEdited(ctx, request.Namespace, standing.Object.Name)
 	if err != nil || edited {
-		return r, err
+		return result, err
 	}
-	r.next, r.confirmed = sent.DeepCopy(), true
-	nextpod.Build(r.next, nextpod.Spec{Sample: nextpod.Sample{Pod: original, SameTemplate: true}}, p.admission)
-	return r, nil
+
+	result.next = sent.DeepCopy()
+	result.confirmed = true
+	nextpod.Build(result.next, nextpod.Spec{Sample: nextpod.Sample{Pod: original, SameTemplate: true}}, p.admission)
+	return result, nil
 }
 
 // corePod returns a Pod with the fields that replay compares. It shares memory with its argument.
 func corePod(namespace string, from *review.Pod) *corev1.Pod {
-	meta, spec := &from.Metadata, &from.Spec
-	pod := &corev1.Pod{Spec: spec.PodSpec()}
-	pod.Namespace, pod.Labels, pod.Annotations, pod.OwnerReferences = namespace, meta.Labels, meta.Annotations, meta.OwnerReferences
-	pod.Spec.NodeName, pod.Spec.SchedulingGates = spec.NodeName, spec.SchedulingGates
-	pod.Spec.Tolerations, pod.Spec.TopologySpreadConstraints = spec.Tolerations, spec.TopologySpreadConstraints
-	if spec.RuntimeClassName != "" {
-		pod.Spec.RuntimeClassName = &spec.RuntimeClassName
+	pod := &corev1.Pod{Spec: from.Spec.PodSpec()}
+	pod.Namespace = namespace
+	pod.Labels = from.Metadata.Labels
+	pod.Annotations = from.Metadata.Annotations
+	pod.OwnerReferences = from.Metadata.OwnerReferences
+
+	pod.Spec.NodeName = from.Spec.NodeName
+	pod.Spec.SchedulingGates = from.Spec.SchedulingGates
+	pod.Spec.Tolerations = from.Spec.Tolerations
+	pod.Spec.TopologySpreadConstraints = from.Spec.TopologySpreadConstraints
+	if from.Spec.RuntimeClassName != "" {
+		pod.Spec.RuntimeClassName = &from.Spec.RuntimeClassName
 	}
 	return pod
 }
@@ -173,8 +198,11 @@ func hidesInjection(standing *audit.Standing, running, original *corev1.Pod) boo
 	if record := affinityclass.RecordedInjection(running.Annotations); record != nil {
 		return record.NodeAffinity != nil && equality.Semantic.DeepEqual(requiredTerms(running), requiredTerms(original))
 	}
+
+	// Without a record, an injection is likely if a template of the workload gets one.
 	return !standing.Outdated && slices.ContainsFunc(standing.Workload.Standings, func(other *audit.Standing) bool {
-		return other.Path != "" && other.Injected
+		isTemplate := other.Path != ""
+		return isTemplate && other.Injected
 	})
 }
 
@@ -187,6 +215,7 @@ func followsOperator(workload *audit.WorkloadRecord, controller *metav1.OwnerRef
 		if controller == nil || request.Template == nil || request.Template.Owner.UID != controller.UID {
 			continue
 		}
+
 		role := corePod(request.Namespace, &request.Pod)
 		hasSelector := labels.SelectorFromValidatedSet(role.Spec.NodeSelector).Matches(labels.Set(pod.Spec.NodeSelector))
 		hasTerms := requiredTerms(role) == nil || equality.Semantic.DeepEqual(requiredTerms(role), requiredTerms(pod))

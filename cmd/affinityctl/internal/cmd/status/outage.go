@@ -88,44 +88,38 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 	if installed.missing != "" {
 		return failedCheck(outageCheck, Problem, "PolicyMissing", installed.missing+" is missing or disabled, so Pods are not admitted safely while the server is down", reinstallAdvice)
 	}
-	unread := func(what string, err error) Check {
-		if apierrors.IsForbidden(err) {
-			return newCheck(outageCheck, NotChecked, "no permission to read %s", what)
-		}
-		return failedCheck(outageCheck, Unknown, "Unread", err.Error(), "try again")
-	}
-	f, configMap := fallback{policies: st.Policy()}, &corev1.ConfigMap{}
+
+	// Read what the leader has published. The replay decisions are useful even without the selectors.
+	configMap := &corev1.ConfigMap{}
 	err := cluster.Reader.Get(ctx, client.ObjectKey{Namespace: server.Namespace, Name: server.Name + "-fail-static"}, configMap)
-	f.selectors = configMap.Data
 	selectorsForbidden := apierrors.IsForbidden(err)
+	published := fallback{policies: st.Policy(), selectors: configMap.Data}
 	if server.FailStaticReplay && (err == nil || selectorsForbidden) {
-		f.replays, err = decisions.List(ctx, cluster.Reader, r.Namespace)
+		published.replays, err = decisions.List(ctx, cluster.Reader, r.Namespace)
 	}
 	if err != nil {
-		return unread("what the leader publishes for failStatic", err)
+		return outageUnread("what the leader publishes for failStatic", err)
 	}
-	maps.DeleteFunc(f.replays, func(_ string, spec *decisions.Spec) bool { return spec.Compact != nil && installed.inlineOnly })
+	if installed.inlineOnly {
+		maps.DeleteFunc(published.replays, func(_ string, spec *decisions.Spec) bool { return spec.Compact != nil })
+	}
 
-	active := slices.DeleteFunc(slices.Clone(scan.Workloads), func(workload *audit.WorkloadRecord) bool {
-		namespace, _ := f.policies.Namespace(workload.Object.Namespace)
-		isSkipped := slices.ContainsFunc(workload.Standings, func(s *audit.Standing) bool {
-			_, v := s.Review()
-			return v.Reason == review.NodeAgent
-		})
-		return namespace.Mode != policy.Deny || workload.Observed.Idle || isSkipped
-	})
+	active := activeInDenyMode(scan.Workloads, published.policies)
 	if len(active) == 0 {
 		return newCheck(outageCheck, NotChecked, "there is no active workload in deny mode")
 	}
+
 	predictor := newReplacementPredictor(cluster.Config, r.Namespace, st, active)
-	covered, waiting := 0, map[decisions.Reason][]audit.Object{}
+	covered := 0
+	waiting := map[decisions.Reason][]audit.Object{}
 	for _, workload := range active {
 		replacements, err := predictor.predict(ctx, workload)
 		if err != nil {
 			r.Outage = nil
-			return unread("the controllers of the Pods", err)
+			return outageUnread("the controllers of the Pods", err)
 		}
-		reason := f.whyWorkloadWaits(workload, replacements)
+
+		reason := published.whyWorkloadWaits(workload, replacements)
 		r.Outage = append(r.Outage, Coverage{Object: workload.Object, Covered: reason == "", Reason: reason})
 		if reason == "" {
 			covered++
@@ -133,6 +127,7 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 			waiting[reason] = append(waiting[reason], workload.Object)
 		}
 	}
+
 	c := newCheck(outageCheck, OK, "%d of %s in deny mode could replace their Pods without the server", covered, output.Plural(len(active), "active workload"))
 	switch {
 	case selectorsForbidden && len(waiting) > 0:
@@ -146,11 +141,33 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 	return c
 }
 
+// outageUnread returns the outage check for input that could not be read.
+func outageUnread(what string, err error) Check {
+	if apierrors.IsForbidden(err) {
+		return newCheck(outageCheck, NotChecked, "no permission to read %s", what)
+	}
+	return failedCheck(outageCheck, Unknown, "Unread", err.Error(), "try again")
+}
+
+// activeInDenyMode returns the workloads that depend on the server: those in deny mode that are neither
+// idle nor node agents.
+func activeInDenyMode(workloads []*audit.WorkloadRecord, policies *policy.Snapshot) []*audit.WorkloadRecord {
+	return slices.DeleteFunc(slices.Clone(workloads), func(workload *audit.WorkloadRecord) bool {
+		namespace, _ := policies.Namespace(workload.Object.Namespace)
+		isNodeAgent := slices.ContainsFunc(workload.Standings, func(s *audit.Standing) bool {
+			_, verdict := s.Review()
+			return verdict.Reason == review.NodeAgent
+		})
+		return namespace.Mode != policy.Deny || workload.Observed.Idle || isNodeAgent
+	})
+}
+
 func waitingFinding(reason decisions.Reason, objects []audit.Object) Finding {
 	names := make([]string, len(objects))
 	for i, object := range objects {
 		names[i] = object.Kind + " " + object.Namespace + "/" + object.Name
 	}
+
 	f := Finding{
 		Result: Note, Reason: string(reason), Object: &objects[0], Fix: waitCauses[reason].fix,
 		Message: bounded.JoinTruncated(names, audit.Shown, len(names)) + " would wait during an outage: " + waitCauses[reason].cause,
@@ -170,33 +187,45 @@ type installedPolicies struct {
 	inlineOnly bool   // a replay policy cannot read the compact format
 }
 
-func readPolicies(ctx context.Context, reader client.Reader, server *settings.Settings) (installed installedPolicies) {
+// readPolicies checks the admission policies and bindings that the chart installs for failStatic. It
+// assumes that those it cannot read are correct.
+func readPolicies(ctx context.Context, reader client.Reader, server *settings.Settings) installedPolicies {
 	type admissionPolicy struct {
 		kind, suffix string
-		scoped       bool // it has a second binding for the platform's namespaces
+		scoped       bool // it has more bindings for the platform's namespaces
 	}
-	policies := []admissionPolicy{{"Validating", "", true}}
+	policies := []admissionPolicy{{kind: "ValidatingAdmissionPolicy", scoped: true}}
 	if server.FailStaticReplay {
-		policies = append(policies, []admissionPolicy{{"Validating", "-replay", true}, {"Mutating", "-replay", true}, {"Validating", "-replay-writer", false}}...)
+		policies = append(policies,
+			admissionPolicy{kind: "ValidatingAdmissionPolicy", suffix: "-replay", scoped: true},
+			admissionPolicy{kind: "MutatingAdmissionPolicy", suffix: "-replay", scoped: true},
+			admissionPolicy{kind: "ValidatingAdmissionPolicy", suffix: "-replay-writer"})
 	}
+
+	var installed installedPolicies
 	for _, each := range policies {
-		kind, name := each.kind+"AdmissionPolicy", server.Name+"-fail-static"+each.suffix
-		wanted := []audit.Object{{Kind: kind, Name: name}, {Kind: kind + "Binding", Name: name}}
+		name := server.Name + "-fail-static" + each.suffix
+		bindingKind := each.kind + "Binding"
+		wanted := []audit.Object{{Kind: each.kind, Name: name}, {Kind: bindingKind, Name: name}}
 		if each.scoped && server.Platform.LabelKey != "" && server.Platform.Mode == policy.Deny {
-			wanted = append(wanted, audit.Object{Kind: kind + "Binding", Name: name + "-platform"})
+			wanted = append(wanted, audit.Object{Kind: bindingKind, Name: name + "-platform"})
 		}
 		if each.scoped && server.Platform.AllMode == policy.Deny {
-			wanted = append(wanted, audit.Object{Kind: kind + "Binding", Name: name + "-all"})
+			wanted = append(wanted, audit.Object{Kind: bindingKind, Name: name + "-all"})
 		}
+
 		for _, want := range wanted {
 			object := &unstructured.Unstructured{}
 			object.SetGroupVersionKind(admissionv1.SchemeGroupVersion.WithKind(want.Kind))
 			err := reader.Get(ctx, client.ObjectKey{Name: want.Name}, object)
-			actions, validates, _ := unstructured.NestedStringSlice(object.Object, "spec", "validationActions")
-			if apierrors.IsNotFound(err) || validates && !slices.Contains(actions, string(admissionv1.Deny)) {
+
+			actions, hasActions, _ := unstructured.NestedStringSlice(object.Object, "spec", "validationActions")
+			isDisabled := hasActions && !slices.Contains(actions, string(admissionv1.Deny))
+			if apierrors.IsNotFound(err) || isDisabled {
 				return installedPolicies{missing: want.Kind + " " + want.Name}
 			}
-			isReplayPolicy := each.suffix == "-replay" && want.Kind == kind
+
+			isReplayPolicy := each.suffix == "-replay" && want.Kind == each.kind
 			if err == nil && isReplayPolicy && !decisions.ReadsCompact(object) {
 				installed.inlineOnly = true
 			}
@@ -212,16 +241,17 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements
 		switch {
 		case len(request.Pod.Spec.SchedulingGates) > 0:
 			return decisions.Gated
-		case request.Template == nil:
+		case request.Template == nil: // a running Pod; its replacement is checked below
 		case request.Pod.Spec.NodeName != "":
 			return decisions.NodeName
-		case f.selectorsAdmit(corePod(request.Namespace, &request.Pod)):
+		case f.selectorsAdmit(corePod(request.Namespace, &request.Pod)): // it needs no replayed decision
 		case standing.Object.Kind == "CronJob":
 			return newJobs
 		case workload.Observed.Pods == 0:
 			return noPods
 		}
 	}
+
 	for _, r := range replacements {
 		if reason := f.whyPodWaits(workload.Object.Namespace, r); reason != "" {
 			return reason
@@ -230,11 +260,13 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements
 	return ""
 }
 
+// whyPodWaits returns why the replacement of a Pod would not be admitted, or "".
 func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason {
 	sample, reason := decisions.NewSample(r.running)
 	if sample == nil {
 		return reason
 	}
+
 	current, _ := f.policies.Namespace(namespace)
 	spec := f.replays[namespace]
 	switch {
@@ -266,16 +298,19 @@ func (f *fallback) selectorsAdmit(pod *corev1.Pod) bool {
 	if !found || current.Inject || entry != review.StaticParameter(f.policies, pod.Namespace, selectors) {
 		return false
 	}
+
 	releaseNamespace, namesOne := pod.Labels[lineage.LabelFluxNamespace]
 	namesOtherNamespace := namesOne && releaseNamespace != pod.Namespace
 	if namesOtherNamespace || pod.Annotations[policy.ClassAnnotation] != "" || metav1.HasAnnotation(pod.ObjectMeta, binaryaffinity.Annotation) {
 		return false
 	}
+
 	for _, key := range review.ReservedTaintKeys(f.policies, pod.Namespace) {
 		if slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.Key == "" || t.Key == key }) {
 			return false
 		}
 	}
+
 	return slices.ContainsFunc(strings.Split(selectors, "|"), func(text string) bool {
 		selector, err := labels.Parse(text)
 		return err == nil && selector.Matches(labels.Set(pod.Spec.NodeSelector))

@@ -19,11 +19,13 @@ import (
 // This file reports the workloads that reservedNodes would block if the server stopped now. It follows the
 // selector and the match condition of the chart's webhook entry reserved-nodes-closed.
 
-// addReservedNodesOutage adds those workloads to the outage check, and adds that check if failStatic has not.
+// addReservedNodesOutage adds the workloads that reservedNodes would block to the outage check. It appends that
+// check if failStatic is off.
 func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Settings, st *state.State, scan *audit.Scan) []Check {
 	if server == nil || st.Options().Scope.ReservedNodes != policy.Deny {
 		return checks
 	}
+
 	var blocked []audit.Object
 	for _, workload := range scan.Workloads {
 		mayReach := func(standing *audit.Standing) bool { return mayReachListedNodes(standing, server.ReservedNodes.Taints) }
@@ -48,12 +50,13 @@ func (r *Report) addReservedNodesOutage(checks []Check, server *settings.Setting
 	return checks
 }
 
-// reservationFailsClosed reports whether the API server sends the Pods of a namespace to that entry.
+// reservationFailsClosed reports whether the API server sends the Pods of a namespace to reserved-nodes-closed.
 func reservationFailsClosed(st *state.State, name string) bool {
 	namespace, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	if !known {
 		return false
 	}
+
 	scope := st.Options().Scope
 	mode, _ := scope.ModeOf(name, namespace.Labels)
 	_, labelled := namespace.Labels[policy.EnforceLabel]
@@ -67,11 +70,13 @@ func mayReachListedNodes(standing *audit.Standing, taints []string) bool {
 	if request.Pod.Spec.Host || standing.Outdated {
 		return false
 	}
+
 	pod := corePod(request.Namespace, &request.Pod)
 	if request.Template == nil {
 		pod = nextpod.WithoutInjection(pod) // nothing is injected during an outage
 		pod.Spec.NodeName = ""              // the scheduler has set it, unless the template does too
 	}
+
 	return pod.Spec.NodeName != "" || slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool {
 		return slices.ContainsFunc(taints, func(taint string) bool { return toleratesListedTaint(t, taint) })
 	})

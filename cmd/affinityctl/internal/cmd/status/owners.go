@@ -74,6 +74,7 @@ func (r *Report) checkOwners(ctx context.Context, in *source.Inventory, scan *au
 	return c
 }
 
+// findUnreadableKinds returns the kinds of owners that the server may not read, by name.
 func findUnreadableKinds(ctx context.Context, in *source.Inventory, scan *audit.Scan) map[string]unreadableKind {
 	kinds := map[string]unreadableKind{}
 	for _, s := range scan.Standings {
@@ -81,7 +82,9 @@ func findUnreadableKinds(ctx context.Context, in *source.Inventory, scan *audit.
 		if name == "" {
 			continue
 		}
-		effect, kind := effectOfUnreadableOwner(ctx, in, s), kinds[name]
+
+		effect := effectOfUnreadableOwner(ctx, in, s)
+		kind := kinds[name]
 		if effect > kind.effect {
 			kind = unreadableKind{effect: effect}
 		}

@@ -25,11 +25,14 @@ func checkPrerequisites(ctx context.Context, cluster *source.Cluster) []Check {
 	if err != nil {
 		return []Check{failedCheck("kubernetes", Unknown, "Unread", err.Error(), "check the kubeconfig")}
 	}
+
+	noCertManager := failedCheck("cert-manager", Warning, "NoCertManager", "not installed; the chart uses it by default",
+		"install cert-manager, or set the chart value certificates.provider")
+	noFlux := newCheck("flux", OK, "not installed; only classes for HelmReleases need it")
 	return []Check{
 		checkKubernetesVersion(clients),
-		checkServed(cluster, "cert-manager", schema.GroupKind{Group: "cert-manager.io", Kind: "Certificate"},
-			failedCheck("cert-manager", Warning, "NoCertManager", "not installed; the chart uses it by default", "install cert-manager, or set the chart value certificates.provider")),
-		checkServed(cluster, "flux", state.HelmRelease, newCheck("flux", OK, "not installed; only classes for HelmReleases need it")),
+		checkServed(cluster, schema.GroupKind{Group: "cert-manager.io", Kind: "Certificate"}, noCertManager),
+		checkServed(cluster, state.HelmRelease, noFlux),
 		checkPermissions(ctx, clients),
 	}
 }
@@ -41,6 +44,7 @@ func checkKubernetesVersion(clients kubernetes.Interface) Check {
 	if err == nil {
 		found, err = version.ParseGeneric(info.GitVersion)
 	}
+
 	switch {
 	case err != nil:
 		return failedCheck(name, Unknown, "Unread", "read its version: "+err.Error(), "check that it is "+minKubernetesVersion+" or later")
@@ -50,26 +54,33 @@ func checkKubernetesVersion(clients kubernetes.Interface) Check {
 	return newCheck(name, OK, "%s", info.GitVersion)
 }
 
-// checkServed returns missing if the cluster does not serve a kind.
-func checkServed(cluster *source.Cluster, name string, kind schema.GroupKind, missing Check) Check {
-	switch served, err := feed.Served(cluster.Kinds, kind); {
-	case err != nil:
-		return failedCheck(name, Unknown, "Unread", err.Error(), "try again")
-	case len(served) == 0:
-		return missing
+// checkServed checks that the cluster serves a kind, and returns ifMissing if it does not.
+func checkServed(cluster *source.Cluster, kind schema.GroupKind, ifMissing Check) Check {
+	served, err := feed.Served(cluster.Kinds, kind)
+	if err != nil {
+		return failedCheck(ifMissing.Name, Unknown, "Unread", err.Error(), "try again")
 	}
-	return newCheck(name, OK, "its CRDs are installed")
+	if len(served) == 0 {
+		return ifMissing
+	}
+	return newCheck(ifMissing.Name, OK, "its CRDs are installed")
 }
 
 // checkPermissions checks that the user may create the chart's cluster-scoped objects.
 func checkPermissions(ctx context.Context, clients kubernetes.Interface) Check {
 	const name = "permissions"
+	needed := []string{
+		"customresourcedefinitions.apiextensions.k8s.io",
+		"clusterroles.rbac.authorization.k8s.io",
+		"clusterrolebindings.rbac.authorization.k8s.io",
+		"validatingwebhookconfigurations.admissionregistration.k8s.io",
+		"mutatingwebhookconfigurations.admissionregistration.k8s.io",
+		"validatingadmissionpolicies.admissionregistration.k8s.io",
+		"validatingadmissionpolicybindings.admissionregistration.k8s.io",
+	}
+
 	var missing []string
-	for _, text := range []string{
-		"customresourcedefinitions.apiextensions.k8s.io", "clusterroles.rbac.authorization.k8s.io", "clusterrolebindings.rbac.authorization.k8s.io",
-		"validatingwebhookconfigurations.admissionregistration.k8s.io", "mutatingwebhookconfigurations.admissionregistration.k8s.io",
-		"validatingadmissionpolicies.admissionregistration.k8s.io", "validatingadmissionpolicybindings.admissionregistration.k8s.io",
-	} {
+	for _, text := range needed {
 		resource := schema.ParseGroupResource(text)
 		review := &authorizationv1.SelfSubjectAccessReview{}
 		review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Verb: "create", Group: resource.Group, Resource: resource.Resource}
@@ -81,6 +92,7 @@ func checkPermissions(ctx context.Context, clients kubernetes.Interface) Check {
 			missing = append(missing, resource.Resource)
 		}
 	}
+
 	if len(missing) > 0 {
 		return failedCheck(name, Problem, "NotAdmin", "you may not create "+strings.Join(missing, ", "), "install as a cluster admin")
 	}

@@ -56,6 +56,7 @@ func (r *Report) namespaceTable(width int) string {
 		n := &r.Namespaces[i]
 		rows = append(rows, output.Row{Cells: []string{n.Name, n.Mode, cmp.Or(n.Default, "-"), n.AllowedText(), n.InjectText(), output.JoinOrDash(n.Exemptions)}})
 	}
+
 	text := output.Table(width, []string{"NAMESPACE", "MODE", "DEFAULT", "ALLOWED", "INJECT", "EXEMPTIONS"}, rows)
 	if more := len(r.Namespaces) - len(rows); more > 0 {
 		text += fmt.Sprintf("and %d more; -o yaml lists all\n", more)
@@ -71,12 +72,14 @@ func (c *Check) findingsByWorkload() (groups [][]Finding) {
 			groups[at] = append(groups[at], f)
 			continue
 		}
-		index[f.Workload], groups = len(groups), append(groups, []Finding{f})
+		index[f.Workload] = len(groups)
+		groups = append(groups, []Finding{f})
 	}
 	return groups
 }
 
-// writeFindings prints the conclusion about each workload or else its worst finding, and only names its others.
+// writeFindings prints one entry for each workload: the scan's conclusion if it has one, or else its worst
+// finding. Of the workload's other findings, it prints only the reasons.
 func (r *Report) writeFindings(b *strings.Builder, c *Check, width int) {
 	groups := c.findingsByWorkload()
 	records := map[audit.Object]*audit.WorkloadRecord{}
@@ -159,7 +162,8 @@ func (r *Report) Headline() string {
 	return text
 }
 
-// countOtherFindings counts the findings that no conclusion about a workload stands for.
+// countOtherFindings counts the findings by result, except those about a workload whose conclusion the
+// headline already counts.
 func (r *Report) countOtherFindings() map[Result]int {
 	isCounted := map[audit.Object]bool{}
 	for _, w := range r.Conclusions {
@@ -188,12 +192,15 @@ func (r *Report) Incomplete() (names []string) {
 	return names
 }
 
+// text returns a summary such as "5 Pods: 4 allowed, 1 denied".
 func (p *Pods) text() string {
-	var parts []string
-	for _, each := range []struct {
+	verdicts := []struct {
 		count int
 		word  string
-	}{{p.Allowed, "allowed"}, {p.Warned, "warned"}, {p.Denied, "denied"}, {p.Unknown, "unknown"}, {p.NotGoverned, "not governed"}} {
+	}{{p.Allowed, "allowed"}, {p.Warned, "warned"}, {p.Denied, "denied"}, {p.Unknown, "unknown"}, {p.NotGoverned, "not governed"}}
+
+	var parts []string
+	for _, each := range verdicts {
 		if each.count > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", each.count, each.word))
 		}

@@ -32,41 +32,59 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 		return failedCheck("webhook", Unknown, "ProbeFailed", err.Error(), "try again")
 	}
 	fix := fmt.Sprintf("check the server's Pods in namespace %s, its certificate, and that the API server can reach its Service", in.namespace)
-	result, tried := newCheck("webhook", NotChecked, "a dry run needs permission to create Pods in a governed namespace"), 0
+
+	// First send a Pod that the webhook denies, to one governed namespace after another.
+	podResult := newCheck("webhook", NotChecked, "a dry run needs permission to create Pods in a governed namespace")
+	podProbes := 0
 	for i := range r.Namespaces {
-		if !r.Namespaces[i].Governed() || tried == maxProbes {
+		namespace := &r.Namespaces[i]
+		if !namespace.Governed() || podProbes == maxProbes {
 			continue
 		}
-		tried++
-		result = podProbeResult(writer.Create(ctx, probePod(r.Namespaces[i].Name)), r.Namespaces[i].Name, fix)
-		if result.Result == OK || result.Result == Problem {
-			return result
+		podProbes++
+		err := writer.Create(ctx, probePod(namespace.Name))
+		podResult = podProbeResult(err, namespace.Name, fix)
+		if podResult.Result == OK || podResult.Result == Problem {
+			return podResult
 		}
 	}
-	for range maxProbes { // no Pod reached the webhook, but it also warns about a class without nodes
-		class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{GenerateName: probeName + "-"}, Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{probeName: "none"}}}
-		switch err := writer.Create(ctx, class); {
-		case apierrors.IsForbidden(err), err != nil && tried > 0:
-			return result
-		case err != nil:
+
+	// No Pod reached the webhook, but it also warns about a class without nodes.
+	for range maxProbes {
+		err := writer.Create(ctx, probeClass())
+		if err != nil {
+			if apierrors.IsForbidden(err) || podProbes > 0 {
+				return podResult
+			}
 			return failedCheck("webhook", Unknown, "ProbeFailed", "the dry run of an AffinityClass failed: "+err.Error(), "govern a namespace, and try again")
-		case warnings.answered:
+		}
+		if warnings.answered {
 			return newCheck("webhook", OK, "it answered a dry run")
 		}
 	}
+
+	// The class was admitted without the warning.
 	switch {
 	case hasNodes(ctx, cluster):
 		return failedCheck("webhook", Problem, "WebhookUnreachable", "it did not answer the dry run of an AffinityClass", fix)
-	case tried == 0:
+	case podProbes == 0:
 		return newCheck("webhook", NotChecked, "a dry run needs a node or a governed namespace")
 	}
-	return result
+	return podResult
 }
 
 // hasNodes reports whether the cluster is known to have a node. Without one the server does not warn.
 func hasNodes(ctx context.Context, cluster *source.Cluster) bool {
 	nodes := &corev1.NodeList{}
 	return cluster.Reader.List(ctx, nodes, client.Limit(1)) == nil && len(nodes.Items) > 0
+}
+
+// probeClass returns a class that selects no node.
+func probeClass() *v1alpha1.AffinityClass {
+	return &v1alpha1.AffinityClass{
+		ObjectMeta: metav1.ObjectMeta{GenerateName: probeName + "-"},
+		Spec:       v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{probeName: "none"}},
+	}
 }
 
 // probePod returns a Pod that the webhook denies in every mode, because its binary affinity is
@@ -89,10 +107,14 @@ func podProbeResult(err error, namespace, fix string) Check {
 	if err == nil {
 		return failedCheck(name, Problem, "WebhookNotCalled", "it did not evaluate the dry run of a Pod in namespace "+namespace, fix)
 	}
-	switch text := err.Error(); {
+
+	text := err.Error()
+	callFailed := strings.Contains(text, "failed calling webhook") && strings.Contains(text, webhookSuffix+`"`)
+	deniedByFailStatic := strings.Contains(text, "-fail-static")
+	switch {
 	case strings.Contains(text, webhookSuffix+`" denied the request`):
 		return newCheck(name, OK, "it answered a dry run in namespace %s", namespace)
-	case strings.Contains(text, "failed calling webhook") && strings.Contains(text, webhookSuffix+`"`), strings.Contains(text, "-fail-static"):
+	case callFailed, deniedByFailStatic:
 		return failedCheck(name, Problem, "WebhookUnreachable", "the API server cannot call it: "+text, fix)
 	case apierrors.IsForbidden(err) && strings.Contains(text, "cannot create resource"):
 		return newCheck(name, NotChecked, "a dry run needs permission to create Pods in a governed namespace")

@@ -58,7 +58,8 @@ func namesOwnClass(workload *audit.WorkloadRecord) bool {
 	return request.Pod.Metadata.Annotations[policy.ClassAnnotation] != ""
 }
 
-// nameClassFix has no command, because a class may not reach the volumes that the release already has.
+// nameClassFix returns the fix that names a class on a release, or on its Cozystack application. It has no
+// command, because the class may not reach the volumes that the release already has.
 func nameClassFix(release *lineage.Object) review.Fix {
 	f := review.Fix{
 		Kind: fix.ChooseClass, Actor: fix.User, Field: "metadata.annotations",
@@ -67,7 +68,8 @@ func nameClassFix(release *lineage.Object) review.Fix {
 	place := "the annotation " + policy.ClassAnnotation
 	if application, isApplication := lineage.ApplicationOf(release); isApplication {
 		f.Object = fix.Object{Group: application.Group, Kind: application.Kind, Namespace: release.Namespace, Name: application.Name}
-		f.Field, place = "spec.affinityClass", "spec.affinityClass"
+		f.Field = "spec.affinityClass"
+		place = f.Field
 	}
 	f.Text = fmt.Sprintf("name a class in %s of %s %s; volumes do not move, so try the change first with affinityctl impact -f FILE", place, f.Object.Kind, f.Object.Name)
 	return f

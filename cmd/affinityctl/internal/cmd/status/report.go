@@ -21,7 +21,7 @@ type Report struct {
 	Server    *Server `json:"server,omitempty"`    // omitted if no server was found
 	Checks    []Check `json:"checks"`
 
-	// Conclusions says of each workload whether it is all right.
+	// Conclusions holds the scan's conclusion about each workload.
 	Conclusions []conclusion.Workload   `json:"conclusions,omitempty"`
 	Records     []*audit.WorkloadRecord `json:"-"` // of the Conclusions
 
@@ -55,6 +55,7 @@ const (
 	Problem    Result = "Problem"
 )
 
+// rank orders the results from best to worst.
 func rank(r Result) int {
 	return slices.Index([]Result{Note, OK, NotChecked, Warning, Unknown, Problem}, r)
 }
@@ -115,13 +116,16 @@ func (f *Finding) completeAdvice(check string) {
 	if f.Fix == "" || f.Fixes != nil {
 		return
 	}
+
 	change := fix.Fix{Kind: fix.RepairInstallation, Actor: fix.Admin, Text: "check and repair the installation"}
 	switch {
 	case f.Result == Unknown || f.Result == NotChecked:
 		change = fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "look at the details"}
 	case check == "namespaces" || check == "classes":
-		change.Kind, change.Text = fix.Correct, "change that setting"
+		change.Kind = fix.Correct
+		change.Text = "change that setting"
 	}
+
 	change.Command = f.command
 	if f.command == "" {
 		change.Text = f.Fix
@@ -131,7 +135,8 @@ func (f *Finding) completeAdvice(check string) {
 
 // add records a finding, which may make the check's result worse.
 func (c *Check) add(f Finding) {
-	c.Findings, c.Result = append(c.Findings, f), worse(c.Result, f.Result)
+	c.Findings = append(c.Findings, f)
+	c.Result = worse(c.Result, f.Result)
 }
 
 func newCheck(name string, result Result, format string, values ...any) Check {

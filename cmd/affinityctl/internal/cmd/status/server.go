@@ -51,60 +51,82 @@ type installation struct {
 	leftovers            []Finding
 }
 
+// findInstallation reads the chart's objects. It records errors in the result, because each one fails only
+// one check. The namespace is optional.
 func findInstallation(ctx context.Context, cluster *source.Cluster, src *source.Source, namespace string) *installation {
 	in := &installation{settings: src.Settings, settingsErr: src.SettingsErr, namespace: cmp.Or(namespace, DefaultServerNamespace)}
 	if in.settings != nil && namespace == "" {
 		in.namespace = in.settings.Namespace
 	}
+
 	clients, err := kubernetes.NewForConfig(cluster.Config)
 	if err != nil {
-		in.deploymentErr, in.configurationErr = err, err
+		in.deploymentErr = err
+		in.configurationErr = err
 		return in
 	}
 	in.configurationErr = in.findConfigurations(ctx, clients)
+
 	selector := metav1.ListOptions{LabelSelector: serverSelector}
 	if in.settings != nil {
 		selector = metav1.ListOptions{FieldSelector: "metadata.name=" + in.settings.Name}
 	}
 	deployments, err := clients.AppsV1().Deployments(in.namespace).List(ctx, selector)
-	if in.deploymentErr = err; err == nil && len(deployments.Items) > 0 {
-		in.deployment = &deployments.Items[0]
-	} else if err == nil {
-		lease, err := clients.CoordinationV1().Leases(in.namespace).Get(ctx, settings.LeaseName, metav1.GetOptions{})
-		in.leads = err == nil && isHeld(&lease.Spec)
+	if err != nil {
+		in.deploymentErr = err
+		return in
 	}
+	if len(deployments.Items) > 0 {
+		in.deployment = &deployments.Items[0]
+		return in
+	}
+
+	// A server that runs without a Deployment still holds the leader's Lease.
+	lease, err := clients.CoordinationV1().Leases(in.namespace).Get(ctx, settings.LeaseName, metav1.GetOptions{})
+	in.leads = err == nil && isHeld(&lease.Spec)
 	return in
 }
 
 // isHeld reports whether a Lease has a holder and has not expired.
 func isHeld(lease *coordinationv1.LeaseSpec) bool {
-	return lease.HolderIdentity != nil && *lease.HolderIdentity != "" && lease.RenewTime != nil && lease.LeaseDurationSeconds != nil &&
-		time.Since(lease.RenewTime.Time) < time.Duration(*lease.LeaseDurationSeconds)*time.Second
+	hasHolder := lease.HolderIdentity != nil && *lease.HolderIdentity != ""
+	if !hasHolder || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
+		return false
+	}
+	return time.Since(lease.RenewTime.Time) < time.Duration(*lease.LeaseDurationSeconds)*time.Second
 }
 
+// findConfigurations records which of the chart's webhooks are configured, and their leftover match conditions.
 func (in *installation) findConfigurations(ctx context.Context, clients kubernetes.Interface) error {
 	validating, err := clients.AdmissionregistrationV1().ValidatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
 	}
 	for _, configuration := range validating.Items {
-		in.validating = in.validating || slices.ContainsFunc(configuration.Webhooks, func(w admissionv1.ValidatingWebhook) bool { return w.Name == "validate-pod"+webhookSuffix })
+		if slices.ContainsFunc(configuration.Webhooks, func(w admissionv1.ValidatingWebhook) bool { return w.Name == "validate-pod"+webhookSuffix }) {
+			in.validating = true
+		}
 		in.leftovers = append(in.leftovers, findLeftovers(ctx, clients, &configuration)...)
 	}
+
 	mutating, err := clients.AdmissionregistrationV1().MutatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
 	}
 	for _, configuration := range mutating.Items {
-		in.mutating = in.mutating || slices.ContainsFunc(configuration.Webhooks, func(w admissionv1.MutatingWebhook) bool { return w.Name == "mutate-helmrelease"+webhookSuffix })
+		if slices.ContainsFunc(configuration.Webhooks, func(w admissionv1.MutatingWebhook) bool { return w.Name == "mutate-helmrelease"+webhookSuffix }) {
+			in.mutating = true
+		}
 	}
 	return nil
 }
 
 // absent reports whether the server is known not to be installed. Its CRDs outlive an uninstall.
 func (in *installation) absent() bool {
-	return in.settings == nil && in.settingsErr == nil && in.deploymentErr == nil && in.deployment == nil &&
-		in.configurationErr == nil && !in.validating && !in.mutating
+	noSettings := in.settings == nil && in.settingsErr == nil
+	noDeployment := in.deployment == nil && in.deploymentErr == nil
+	noWebhooks := !in.validating && !in.mutating && in.configurationErr == nil
+	return noSettings && noDeployment && noWebhooks
 }
 
 func notInstalled(in *installation, hasCRDs bool) Check {
@@ -150,6 +172,7 @@ func (in *installation) checkServer(answers bool) Check {
 	default:
 		c = in.checkReplicas()
 	}
+
 	if in.settingsErr != nil {
 		c.add(Finding{Result: Unknown, Reason: "SettingsUnread", Message: in.settingsErr.Error(), Fix: "use the affinityctl of the server's version"})
 	}
@@ -157,8 +180,10 @@ func (in *installation) checkServer(answers bool) Check {
 }
 
 func (in *installation) checkReplicas() Check {
-	ready, wanted := in.deployment.Status.AvailableReplicas, *cmp.Or(in.deployment.Spec.Replicas, new(int32(1)))
+	ready := in.deployment.Status.AvailableReplicas
+	wanted := *cmp.Or(in.deployment.Spec.Replicas, new(int32(1)))
 	c := newCheck("server", OK, "%d of %s available in namespace %s, version %s", ready, output.Plural(int(wanted), "replica"), in.namespace, cmp.Or(in.server().Version, "unknown"))
+
 	describe := fmt.Sprintf("kubectl -n %s describe deployment,pods -l %s", in.namespace, labels.FormatLabels(in.deployment.Spec.Selector.MatchLabels))
 	switch {
 	case wanted == 0:
@@ -173,10 +198,12 @@ func (in *installation) checkReplicas() Check {
 }
 
 func (in *installation) checkCertificate() Check {
-	const name, fix = "certificate", "renew the server's certificate; with cert-manager, see why it did not: kubectl describe certificate -n "
+	const name = "certificate"
+	const fix = "renew the server's certificate; with cert-manager, see why it did not: kubectl describe certificate -n "
 	if in.settings == nil || in.settings.CertificateNotAfter.IsZero() {
 		return newCheck(name, NotChecked, "the server does not publish when it expires")
 	}
+
 	switch left := time.Until(in.settings.CertificateNotAfter); {
 	case left <= 0:
 		return failedCheck(name, Problem, "CertificateExpired", "expired "+duration.HumanDuration(-left)+" ago", fix+in.namespace)

@@ -38,6 +38,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if o.AllNamespaces {
 		namespace = ""
 	}
+
 	var err error
 	if len(src.Files) > 0 {
 		err = r.checkSnapshot(ctx, src, namespace)
@@ -47,15 +48,15 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r.Result = OK
 	for i := range r.Checks {
-		r.Result = worse(r.Result, r.Checks[i].Result)
-		for n := range r.Checks[i].Findings {
-			r.Checks[i].Findings[n].completeAdvice(r.Checks[i].Name)
+		check := &r.Checks[i]
+		r.Result = worse(r.Result, check.Result)
+		for n := range check.Findings {
+			check.Findings[n].completeAdvice(check.Name)
 		}
-		slices.SortStableFunc(r.Checks[i].Findings, func(a, b Finding) int {
-			return rank(b.Result) - rank(a.Result)
-		})
+		slices.SortStableFunc(check.Findings, func(a, b Finding) int { return rank(b.Result) - rank(a.Result) })
 	}
 	return r, nil
 }
@@ -64,10 +65,12 @@ func (r *Report) checkSnapshot(ctx context.Context, src *source.Source, namespac
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return err
 	}
+
 	r.Namespace = namespace
 	for _, name := range []string{"server", "certificate", "webhook"} {
 		r.Checks = append(r.Checks, newCheck(name, NotChecked, "a snapshot does not show it"))
 	}
+
 	checks, err := r.checkPolicy(ctx, src)
 	r.Checks = append(r.Checks, checks...)
 	return err
@@ -82,23 +85,29 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, namespace
 	if err != nil {
 		return exit.Unavailable(err)
 	}
+
 	found := findInstallation(ctx, cluster, src, o.ServerNamespace)
 	if len(served) == 0 || found.absent() {
 		r.Checks = append([]Check{notInstalled(found, len(served) > 0)}, checkPrerequisites(ctx, cluster)...)
 		return nil
 	}
+
 	if namespace == "" && !o.AllNamespaces && !cluster.MayReadAllNamespaces(ctx) {
 		namespace = cluster.Namespace
 	}
-	r.Namespace, r.Server = namespace, found.server()
+	r.Namespace = namespace
+	r.Server = found.server()
+
+	// The server's own checks are still useful if the policy cannot be read.
 	policyChecks, err := r.checkPolicy(ctx, src)
 	policyRead := err == nil
-	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil {
-		policyChecks, err = policyUnread(err), nil
+	if !policyRead {
+		if exit.CodeOf(err) != exit.CodeUnavailable || ctx.Err() != nil {
+			return err
+		}
+		policyChecks = policyUnread(err)
 	}
-	if err != nil {
-		return err
-	}
+
 	webhook := newCheck("webhook", NotChecked, "no dry run was sent; run affinityctl status")
 	switch {
 	case !policyRead:
@@ -109,6 +118,7 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, namespace
 		webhook = r.probeWebhook(ctx, cluster, found)
 	}
 	found.addConfigurationFindings(&webhook)
+
 	r.Checks = append([]Check{found.checkServer(webhook.Result == OK), found.checkCertificate(), webhook}, policyChecks...)
 	return nil
 }
@@ -120,24 +130,29 @@ func (r *Report) checkPolicy(ctx context.Context, src *source.Source) ([]Check, 
 	if err != nil {
 		return nil, err
 	}
+
 	st := loaded.State()
 	r.Classes = classes.DescribeAll(st)
 	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
 		n := tenants.DescribeNamespace(st, object.Name)
-		if n.Name == r.Namespace || r.Namespace == "" && (n.Governed() || n.HasRules()) {
+		isRelevant := r.Namespace == "" && (n.Governed() || n.HasRules())
+		if n.Name == r.Namespace || isRelevant {
 			r.Namespaces = append(r.Namespaces, n)
 		}
 	}
+
 	workloads := r.checkWorkloads(scan, loaded.PodsUnread())
 	addReleasesWithoutClass(&workloads, st.Policy(), scan)
 	owners := r.checkOwners(ctx, loaded, scan, src.Settings)
 	checks := []Check{r.checkNamespaces(st, loaded.Evaluator, scan), r.checkClasses(st, loaded.Evaluator, scan.Standings, src.Settings), owners, workloads}
-	switch {
-	case loaded.Cluster == nil || src.Settings == nil || !src.Settings.FailStatic:
-	case loaded.PodsUnread():
-		checks = append(checks, newCheck(outageCheck, NotChecked, "the Pods were not read"))
-	default:
-		checks = append(checks, r.checkOutage(ctx, loaded.Cluster, src.Settings, st, scan))
+
+	usesFailStatic := loaded.Cluster != nil && src.Settings != nil && src.Settings.FailStatic
+	if usesFailStatic {
+		outage := newCheck(outageCheck, NotChecked, "the Pods were not read")
+		if !loaded.PodsUnread() {
+			outage = r.checkOutage(ctx, loaded.Cluster, src.Settings, st, scan)
+		}
+		checks = append(checks, outage)
 	}
 	return r.addReservedNodesOutage(checks, src.Settings, st, scan), nil
 }

@@ -68,7 +68,8 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 func newBlocked(s *audit.Standing) Blocked {
 	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice()}
 	if s.Path == "" { // the template passes, but its Pods do not
-		b.Object, b.Missing = s.Workload.Object, s.Workload.Observed.Missing
+		b.Object = s.Workload.Object
+		b.Missing = s.Workload.Observed.Missing
 		if s.Gated {
 			b.Missing += s.Workload.Observed.Gated
 		}
@@ -93,8 +94,12 @@ func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 		}
 	}
 
+	// Workloads that lack Pods come first, however many they lack.
 	slices.SortStableFunc(r.Blocked, func(a, b Blocked) int {
-		return cmp.Or(min(b.Missing, 1)-min(a.Missing, 1), cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+		return cmp.Or(
+			cmp.Compare(min(b.Missing, 1), min(a.Missing, 1)),
+			cmp.Compare(a.Object.Namespace, b.Object.Namespace),
+			cmp.Compare(a.Object.Name, b.Object.Name))
 	})
 }
 
@@ -127,7 +132,8 @@ func addProblems(c *Check, problems []audit.Problem) {
 	for _, p := range problems {
 		subject := conclusion.Name(cmp.Or(p.Workload, p.Objects[0])) + ": "
 		f := advisedFinding(cmp.Or(results[p.Severity], Warning), string(p.Reason), subject, p.Advice)
-		f.Object, f.Workload = &p.Objects[0], p.Workload
+		f.Object = &p.Objects[0]
+		f.Workload = p.Workload
 		if len(p.Objects) > 1 {
 			f.Objects = p.Objects
 		}
@@ -139,9 +145,12 @@ func addProblems(c *Check, problems []audit.Problem) {
 // named once and without the API server's messages.
 func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 	auditCommand := "affinityctl audit " + r.namespaceFlag()
+
+	// recordUnavailable collects the resource that an error names, if the user may not read it or the
+	// snapshot lacks it. It reports whether it did.
 	var unavailable []string
 	cause := "resources that you may not read"
-	isUnavailable := func(err error) bool {
+	recordUnavailable := func(err error) bool {
 		resource := source.UnavailableResource(err)
 		if resource != "" {
 			unavailable = append(unavailable, resource)
@@ -151,17 +160,21 @@ func (r *Report) addUnread(c *Check, scan *audit.Scan) {
 		}
 		return resource != ""
 	}
+
 	for _, err := range scan.Unread {
-		if !isUnavailable(err) {
+		if !recordUnavailable(err) {
 			c.add(Finding{Result: Unknown, Reason: "Unread", Message: err.Error(), command: auditCommand})
 		}
 	}
 
 	var unknown []*audit.Standing
 	for _, s := range scan.Standings {
-		_, v := s.Review()
 		isUnknown := s.Verdict == review.Unknown && s.RefusedOwner() == "" // the server denies a Pod whose owner it may not read
-		if isUnknown && !isUnavailable(v.Facts.Err) {
+		if !isUnknown {
+			continue
+		}
+		_, verdict := s.Review()
+		if !recordUnavailable(verdict.Facts.Err) {
 			unknown = append(unknown, s)
 		}
 	}

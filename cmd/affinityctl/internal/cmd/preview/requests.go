@@ -1,0 +1,193 @@
+package preview
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file turns the manifests, or the named workload, into placement requests.
+
+// requests returns one placement request per Pod or Machine of the manifests or the named workload.
+func (o *Options) requests(ctx context.Context, src *source.Source, s *previewState, overrides *priorityOverrides) ([]*placement.Request, error) {
+	copies := placement.Copies{Nodes: s.Placement().NodeNames(), Replicas: o.Replicas}
+	if o.Replicas != nil && *o.Replicas < 0 {
+		return nil, fmt.Errorf("--replicas %d must not be negative", *o.Replicas)
+	}
+
+	documents, err := o.readDocuments(ctx, src, s)
+	if err != nil {
+		return nil, err
+	}
+	if o.Replicas != nil && o.Object != nil && (len(documents) > 1 || documents[0].Object.GroupKind == state.Pod) {
+		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
+	}
+	s.documents = documents
+	s.workloadOf = map[*placement.Request]audit.Object{}
+
+	var all []*placement.Request
+	anyPodSpec := false
+	for _, d := range documents {
+		copies.Most = maxPods(o.MaxEvaluations, len(copies.Nodes), d.JSON)
+		copies.Update = s.update(ctx, d)
+		if o.Replicas == nil {
+			copies.Replicas = s.storedReplicas(ctx, d)
+		}
+		sample := s.findSample(ctx, d, copies.Update)
+
+		found, hasPodSpec, err := placementRequests(s.model, d, sample, copies, s.existing.podUIDs.Has(d.Object.UID))
+		if err != nil {
+			return nil, o.withPosition(d, err)
+		}
+		if !hasPodSpec {
+			s.recordSkipped(d)
+			continue
+		}
+		if err := cmp.Or(checkNamespace(d), copies.Bound(len(all)+len(found))); err != nil {
+			return nil, o.withPosition(d, err)
+		}
+
+		anyPodSpec = true
+		if len(found) == 0 && o.Replicas == nil {
+			s.idle = append(s.idle, d.Object.String())
+		}
+		for _, request := range overrides.apply(d.Object.Kind, d.Object.Name, found) {
+			all = append(all, request)
+			s.workloadOf[request] = audit.ObjectOf(d)
+		}
+		if s.coverage != nil {
+			s.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
+		}
+	}
+
+	switch {
+	case anyPodSpec:
+		return s.dropSkippedDaemonPods(all), overrides.checkAllUsed()
+	case len(s.unevaluated) > 0:
+		return nil, fmt.Errorf("nothing to preview: the Pod specs of %s are unknown; preview a Pod or a built-in workload instead", output.Some(s.unevaluated, audit.Shown))
+	}
+	return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
+}
+
+// withPosition adds the file and line of a document to an error, if the document comes from a manifest.
+func (o *Options) withPosition(d *manifest.Document, err error) error {
+	if o.Object != nil {
+		return err
+	}
+	return &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
+}
+
+// checkNamespace rejects a namespace that cannot exist, such as an unsubstituted variable. The quotas
+// and the policy of the real one would be missed.
+func checkNamespace(d *manifest.Document) error {
+	if name := d.Object.Namespace; name != "" && len(validation.IsDNS1123Label(name)) > 0 {
+		return fmt.Errorf("metadata.namespace: %q is not a valid namespace name", name)
+	}
+	return nil
+}
+
+// recordSkipped records an object without a Pod template, if it may create Pods.
+func (s *previewState) recordSkipped(d *manifest.Document) {
+	kind := d.Object.GroupKind
+	switch {
+	case check.MakesPods(d):
+		s.unevaluated = append(s.unevaluated, d.Object.String())
+	case state.Lookup(kind) != nil, strings.HasSuffix(kind.Group, ".k8s.io"), len(scheme.Scheme.VersionsForGroupKind(kind)) > 0:
+		// This is a known kind that creates no Pods.
+	case scheme.Scheme.IsGroupRegistered(kind.Group): // probably a misspelled workload
+		s.unevaluated = append(s.unevaluated, d.Object.String())
+	case !slices.Contains(s.unknownKinds, kind.String()):
+		s.unknownKinds = append(s.unknownKinds, kind.String())
+	}
+}
+
+// readDocuments returns the named workload, or the objects of the manifests. Those that affect the
+// placement of the others are applied to the state first, wherever they are in the files.
+func (o *Options) readDocuments(ctx context.Context, src *source.Source, s *previewState) ([]*manifest.Document, error) {
+	if o.Object != nil {
+		return s.findNamed(ctx, *o.Object)
+	}
+
+	var documents []*manifest.Document
+	err := src.ManifestReader(s.namespace).Each(o.Manifests, func(d *manifest.Document) error {
+		findings, err := files.Inspect(d, o.Strict)
+		if err != nil {
+			return err
+		}
+		if err := source.PrintWarnings(src.Stderr, findings); err != nil {
+			return err
+		}
+		if err := s.apply(d); err != nil {
+			return err
+		}
+		documents = append(documents, new(*d))
+		return nil
+	})
+	return documents, err
+}
+
+// apply adds an object from the manifests to the state, if it affects the placement of Pods.
+func (s *previewState) apply(d *manifest.Document) error {
+	kind := d.Object.GroupKind
+	isStorage := slices.Contains(state.Storage(s.Options()), kind)
+	admissionKinds := append(state.Admission(), state.Namespace, state.AffinityClass, state.AffinityExemption, state.ResourceQuota)
+	if !isStorage && !slices.Contains(admissionKinds, kind) {
+		return nil
+	}
+
+	object, _, err := state.Lookup(kind).Decode(d.JSON, d.Object.Namespace)
+	if err != nil {
+		return err
+	}
+	if isStorage { // a stored object has a status that the manifest lacks, so it is kept
+		s.Placement().Expect(object)
+		return nil
+	}
+
+	// Applying a Namespace keeps what others have set, and applying a quota keeps its usage.
+	if stored, ok := state.Object[*corev1.Namespace](s.State, kind, client.ObjectKey{Name: object.GetName()}); ok {
+		object.SetLabels(labels.Merge(stored.Labels, object.GetLabels()))
+		object.SetAnnotations(labels.Merge(stored.Annotations, object.GetAnnotations()))
+	}
+	if quota, ok := object.(*corev1.ResourceQuota); ok {
+		quota.Status.Hard = nil // the new spec counts
+		if stored, ok := state.Object[*corev1.ResourceQuota](s.State, kind, client.ObjectKeyFromObject(quota)); ok {
+			quota.Status.Used = stored.Status.Used
+		}
+	}
+	return s.model.Apply(kind, object)
+}
+
+// dropSkippedDaemonPods removes and counts the Pods that the DaemonSet controller would not create.
+// If that would remove every Pod it keeps them all, so that the report shows why.
+func (s *previewState) dropSkippedDaemonPods(all []*placement.Request) []*placement.Request {
+	var kept []*placement.Request
+	for _, r := range all {
+		if s.Placement().Expected(r) {
+			kept = append(kept, r)
+		}
+	}
+	if len(kept) == 0 {
+		return all
+	}
+	s.skippedDaemonPods = len(all) - len(kept)
+	return kept
+}

@@ -1,0 +1,154 @@
+package status
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file checks that each class has usable nodes.
+
+// checkClasses checks that each class has usable nodes. For one namespace it checks only the classes
+// that the namespace refers to.
+func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, standings []*audit.Standing, server *settings.Settings) Check {
+	if missing := st.Unread("", state.AffinityClass); missing != nil {
+		return failedCheck("classes", Unknown, "Unread", missing.Error(), "add the AffinityClasses to the snapshot")
+	}
+
+	used, allowed := r.referencedClasses(standings)
+	c := Check{Name: "classes", Result: OK}
+	var counts, uncounted []string
+	for i := range r.Classes {
+		class := &r.Classes[i]
+		if r.Namespace != "" && !used[class.Name] && !allowed[class.Name] {
+			continue
+		}
+		if class.NodeCounts == nil {
+			counts = append(counts, class.Name)
+			uncounted = append(uncounted, class.Name)
+			continue
+		}
+
+		counts = append(counts, fmt.Sprintf("%s (%s)", class.Name, output.Plural(int(class.NodeCounts.Matching), "node")))
+		for _, f := range classFindings(st, class, used[class.Name], poolsOf(st, class.Name)) {
+			f.Object = &audit.Object{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityClass.Kind, Name: class.Name}
+			c.add(f)
+		}
+	}
+
+	for _, class := range st.Policy().Exclusive() {
+		r.checkReservation(&c, st, evaluator, class)
+		checkListedTaints(&c, server, class)
+	}
+	r.checkGrants(&c, st)
+	r.checkDefaultClass(&c, st)
+
+	if len(uncounted) > 0 {
+		result := NotChecked
+		missing := st.Unread("", state.Node)
+		if !apierrors.IsForbidden(missing) && !errors.Is(missing, state.ErrNotInFiles) {
+			result = Unknown
+		}
+		c.add(Finding{Result: result, Reason: "Unread", Message: "the nodes of " + output.JoinShort(uncounted)})
+	}
+
+	c.Summary = cmp.Or(output.JoinShort(counts), "none in use")
+	c.leadWithFindings()
+	return c
+}
+
+// referencedClasses returns the classes that Pods depend on, and those that a namespace allows. Pods
+// depend on their own classes, on a default, and on the only class that their namespace allows.
+func (r *Report) referencedClasses(standings []*audit.Standing) (used, allowed map[string]bool) {
+	used = map[string]bool{}
+	for _, standing := range standings {
+		if standing.Reason == "" { // its namespace is not governed
+			continue
+		}
+		for class := range strings.SplitSeq(standing.Class, ",") {
+			used[class] = true
+		}
+	}
+
+	allowed = map[string]bool{}
+	for _, n := range r.Namespaces {
+		used[n.Default] = true
+		if len(n.Allowed) == 1 {
+			used[n.Allowed[0]] = true
+		}
+		for _, class := range n.Allowed {
+			allowed[class] = true
+		}
+	}
+	return used, allowed
+}
+
+// poolsOf returns the node pools that can add a node to a class, whatever their taints.
+func poolsOf(st *state.State, name string) []string {
+	class, err := st.Policy().Class(name)
+	if err != nil {
+		return nil
+	}
+
+	pod := &corev1.Pod{Spec: affinityclass.Constraints{Affinity: &affinityclass.Affinity{NodeAffinity: new(class.Scheduling().NodeAffinity)}}.PodSpec()}
+	pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+	return source.MatchingNodePools(st, pod)
+}
+
+// classFindings reports why a class cannot run Pods or does not reserve its nodes. A class without
+// nodes is a problem only if it is in use, because a node pool may be scaled to zero.
+func classFindings(st *state.State, class *classes.Class, used bool, pools []string) (found []Finding) {
+	add := func(result Result, reason, message, advice string) {
+		found = append(found, Finding{Result: result, Reason: reason, Message: "class " + class.Name + " " + message, Fix: advice})
+	}
+
+	severity := Warning
+	if used {
+		severity = Problem
+	}
+
+	compiled, _ := st.Policy().Class(class.Name) // nil if it is invalid
+	selector := (&v1alpha1.AffinityClassSpec{NodeSelector: class.Selector, NodeSelectorTerms: class.Terms}).Text()
+	switch nodes := class.NodeCounts; {
+	case class.Invalid != "":
+		add(Problem, "ClassInvalid", "is invalid: "+class.Invalid, "create it again with a valid spec")
+	case nodes.Matching == 0 && len(pools) > 0:
+		add(Note, string(audit.AwaitingNodePool), "has no nodes now, but NodePool "+output.JoinShort(pools)+" can add them", "")
+	case nodes.Ready == 0 && compiled.ScalesFromZero():
+		add(Note, string(audit.AwaitingNodePool), "has no ready node now, but it has scalesFromZero, so an autoscaler may add one", "")
+	case nodes.Matching == 0:
+		add(severity, "NoNodes", "has no nodes, so its Pods stay Pending", "add or label nodes that match "+selector)
+	case nodes.Ready == 0:
+		add(severity, "NoReadyNodes", "has no node that is ready and not cordoned", "repair or uncordon one; list them with affinityctl nodes --class "+class.Name)
+	}
+	if compiled == nil {
+		return found
+	}
+
+	nodes := state.Objects[*corev1.Node](st, state.Node)
+	if class.NodeCounts.Untainted > 0 {
+		found = append(found, advisedFinding(Problem, "NodesUntainted", "class "+class.Name+" ", audit.Advice{
+			Problem: fmt.Sprintf("is exclusive, but any Pod can run on %s without its taints", output.Plural(int(class.NodeCounts.Untainted), "node")),
+			Fixes:   []review.Fix{audit.TaintFix(compiled, nodes)},
+		}))
+	}
+	if missing := taints.FindMissingToleration(compiled, nodes); missing != nil {
+		add(Warning, "NodesNotTolerated", missing.Problem, missing.Fix)
+	}
+	return found
+}
