@@ -34,6 +34,7 @@ func Run(ctx context.Context, src *source.Source, o Options, namespaces []string
 	if err != nil {
 		return nil, err
 	}
+
 	progressing := true           // false once the wait for releases has timed out
 	labelled := map[string]bool{} // by namespace
 	for {
@@ -41,27 +42,34 @@ func Run(ctx context.Context, src *source.Source, o Options, namespaces []string
 		if err != nil || !o.Apply {
 			return reports, err
 		}
+
 		changed := false
-		var awaited []string // namespaces
+		var awaited []string // the namespaces whose releases may be upgrading
 		for _, report := range reports {
+			namespace := report.namespace()
 			hasStep := len(report.nextLabels()) > 0
 			if hasStep {
 				if err := takeStep(ctx, src, cluster, report); err != nil {
 					return nil, err
 				}
-				changed, labelled[report.namespace()] = true, true
+				changed = true
+				labelled[namespace] = true
 			}
-			report.changed = labelled[report.namespace()]
+			report.changed = labelled[namespace]
 			if progressing && (hasStep || len(report.Awaited) > 0) {
-				awaited = append(awaited, report.Audit.Namespace)
+				awaited = append(awaited, namespace)
 			}
 		}
+
+		// The reports are final only after a round that changes nothing and waits for nothing.
+		if !changed && len(awaited) == 0 {
+			return reports, nil
+		}
 		if len(awaited) > 0 {
-			if progressing, err = o.waitForReleases(ctx, src, cluster, awaited); err != nil {
+			progressing, err = o.waitForReleases(ctx, src, cluster, awaited)
+			if err != nil {
 				return nil, err
 			}
-		} else if !changed {
-			return reports, nil
 		}
 	}
 }
@@ -74,46 +82,68 @@ func (o *Options) assess(ctx context.Context, src *source.Source, cluster *sourc
 	if err != nil {
 		return nil, err
 	}
+
 	reports := make([]*Report, len(namespaces))
 	for i, namespace := range namespaces {
 		object, err := getNamespace(ctx, cluster, namespace) // the State's copy has the assumed inject label
 		if err != nil {
 			return nil, err
 		}
-		a := &Report{Audit: audits[i], Exempt: exemptionCandidates(audits[i]), allowEmptyClass: o.AllowEmptyClass, force: o.Force}
-		a.Conclusions = conclusion.List(a.Audit.Workloads)
-		reports[i] = a
-		if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
-			a.Mode, a.Injecting, a.unlabelled = settings.Mode, settings.Inject, settings.Unlabelled
-			a.hasInjectLabel = object.Labels[policy.InjectLabel] == "true"
-			a.Awaited, _ = pendingReleases(read, namespace)
-			if !a.unlabelled {
-				continue
+		report := &Report{
+			Audit:           audits[i],
+			Exempt:          exemptionCandidates(audits[i]),
+			Conclusions:     conclusion.List(audits[i].Workloads),
+			allowEmptyClass: o.AllowEmptyClass,
+			force:           o.Force,
+		}
+		reports[i] = report
+
+		settings, governed := src.Rules.Scope.Read(namespace, object.Labels)
+		if governed {
+			report.Mode = settings.Mode
+			report.Injecting = settings.Inject
+			report.unlabelled = settings.Unlabelled
+			report.hasInjectLabel = object.Labels[policy.InjectLabel] == "true"
+			report.Awaited, _ = pendingReleases(read, namespace)
+		}
+
+		// The first enforce label ends the exemptions of the namespace's ServiceAccounts.
+		if !governed || report.unlabelled {
+			if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
+				return nil, err
 			}
+			report.Ends = audit.ExemptionsOf(read.Policy(), namespace)
 		}
-		if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
-			return nil, err
-		}
-		a.Ends = audit.ExemptionsOf(read.Policy(), namespace)
 	}
+
 	deniedInAuditMode, err := o.findDeniedInAuditMode(ctx, src, reports)
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range reports {
-		a.Next = a.nextMode(deniedInAuditMode[a.Audit.Namespace])
-		switch {
-		case o.Inject && a.Injecting:
-			// The label moves no Pod now. It keeps injection on if the chart's value is turned off.
-			a.InjectNext = !a.hasInjectLabel
-		case o.Inject:
-			// Injection moves Pods in every mode, but rejects none before deny mode.
-			a.InjectNext = a.Next != "" || a.Mode != "" && !a.mayStrandPods() && (a.Mode != policy.Deny || !hasDenials(&a.Audit.Summary))
-			a.injectBlocked = !a.InjectNext
+	for _, report := range reports {
+		report.Next = report.nextMode(deniedInAuditMode[report.namespace()])
+		if o.Inject {
+			report.planInjection()
 		}
 	}
 	postponeMoves(reports)
 	return reports, nil
+}
+
+// planInjection decides whether the next step sets the inject label. Next must be set already.
+func (r *Report) planInjection() {
+	switch {
+	case r.Injecting:
+		// The label moves no Pod now. It keeps injection on if the chart's value is turned off.
+		r.InjectNext = !r.hasInjectLabel
+	case r.Next != "":
+		r.InjectNext = true
+	default:
+		// Injection moves Pods in every mode, but rejects none before deny mode.
+		wouldDeny := r.Mode == policy.Deny && hasDenials(&r.Audit.Summary)
+		r.InjectNext = r.Mode != "" && !r.mayStrandPods() && !wouldDeny
+		r.injectBlocked = !r.InjectNext
+	}
 }
 
 func (o *Options) auditOptions(mode policy.Mode) auditcmd.Options {
@@ -128,14 +158,15 @@ func (o *Options) auditOptions(mode policy.Mode) auditcmd.Options {
 // one with invalid binary affinity.
 func (o *Options) findDeniedInAuditMode(ctx context.Context, src *source.Source, reports []*Report) (map[string]bool, error) {
 	var candidates []string
-	for _, a := range reports {
-		if a.Mode == "" && hasDenials(&a.Audit.Summary) {
-			candidates = append(candidates, a.Audit.Namespace)
+	for _, report := range reports {
+		if report.Mode == "" && hasDenials(&report.Audit.Summary) {
+			candidates = append(candidates, report.Audit.Namespace)
 		}
 	}
 	if len(candidates) == 0 {
 		return nil, nil
 	}
+
 	audits, _, err := auditcmd.EvaluateAdoption(ctx, src, o.auditOptions(policy.Audit), candidates)
 	denied := map[string]bool{}
 	for _, report := range audits {
@@ -147,40 +178,43 @@ func (o *Options) findDeniedInAuditMode(ctx context.Context, src *source.Source,
 // nextMode returns the mode that the namespace can take now, or "". Even audit mode can do harm: it ends the
 // exemptions of the namespace's ServiceAccounts, and it delivers the classes, which strands a Pod whose class
 // has no nodes or cannot reach its volume.
-func (a *Report) nextMode(deniedInAuditMode bool) policy.Mode {
+func (r *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 	switch {
-	case len(a.Ends) > 0:
+	case len(r.Ends) > 0:
 		return ""
-	case a.Mode == "" && !deniedInAuditMode && !a.mayStrandPods():
+	case r.Mode == "" && !deniedInAuditMode && !r.mayStrandPods():
 		return policy.Audit
-	case a.Mode == policy.Audit && !a.blocked():
+	case r.Mode == policy.Audit && !r.blocked():
 		return policy.Warn
-	case a.precedesFence() && !a.blocked() && !a.mayBlockRecovery():
+	case r.precedesFence() && !r.blocked() && !r.mayBlockRecovery():
 		return policy.Deny
 	}
 	return ""
 }
 
 // precedesFence reports whether the only step left is the enforce label deny.
-func (a *Report) precedesFence() bool {
-	return a.Mode == policy.Warn || a.Mode == policy.Deny && a.unlabelled
+func (r *Report) precedesFence() bool {
+	return r.Mode == policy.Warn || (r.Mode == policy.Deny && r.unlabelled)
 }
 
 // postponeMoves cancels the steps that move Pods if the Pods of some namespace cannot move. The namespaces were
 // placed together, so the others may rely on the room that those Pods would leave, or take the room that they need.
 func postponeMoves(reports []*Report) {
 	var stuck []string
-	for _, a := range reports {
-		staysUngoverned := a.Mode == "" && a.Next == ""
-		if staysUngoverned || a.injectBlocked || a.mayStrandPods() {
-			stuck = append(stuck, a.Audit.Namespace)
+	for _, report := range reports {
+		staysUngoverned := report.Mode == "" && report.Next == ""
+		if staysUngoverned || report.injectBlocked || report.mayStrandPods() {
+			stuck = append(stuck, report.Audit.Namespace)
 		}
 	}
-	for _, a := range reports {
-		movesPods := a.Next == policy.Audit || a.startsInjection()
+
+	for _, report := range reports {
+		movesPods := report.Next == policy.Audit || report.startsInjection()
 		if movesPods && len(stuck) > 0 {
-			a.BlockedBy, a.injectBlocked = stuck, a.InjectNext
-			a.Next, a.InjectNext = "", false
+			report.BlockedBy = stuck
+			report.injectBlocked = report.InjectNext
+			report.Next = ""
+			report.InjectNext = false
 		}
 	}
 }

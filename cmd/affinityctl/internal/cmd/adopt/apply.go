@@ -29,10 +29,12 @@ func takeStep(ctx context.Context, src *source.Source, cluster *source.Cluster, 
 	if err != nil {
 		return exit.Unavailable(err)
 	}
+
 	namespace := step.Audit.Namespace
 	if err := setLabels(ctx, writer, namespace, step.nextLabels()); err != nil {
 		return err
 	}
+
 	if step.InjectNext {
 		fmt.Fprintf(src.Stderr, "injection is on in namespace %s\n", namespace)
 	}
@@ -61,7 +63,9 @@ func setLabels(ctx context.Context, c client.Client, namespace string, labels ma
 func (o *Options) waitForReleases(ctx context.Context, src *source.Source, cluster *source.Cluster, namespaces []string) (bool, error) {
 	line := output.NewProgress(src.Stderr)
 	defer line.End()
-	progressing, firstPoll := true, true
+
+	progressing := true
+	firstPoll := true
 	var fewestSteps int
 	var lastProgress time.Time
 	err := wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
@@ -69,14 +73,17 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, clust
 		if err != nil {
 			return false, err
 		}
+
 		names, steps := pendingReleases(read, namespaces...)
 		if firstPoll && steps > 0 {
 			fmt.Fprintf(src.Stderr, "waiting until %d releases have their class and are upgraded with it\n", len(names))
 		}
 		if firstPoll || steps < fewestSteps {
-			fewestSteps, lastProgress = steps, time.Now()
+			fewestSteps = steps
+			lastProgress = time.Now()
 		}
 		firstPoll = false
+
 		line.Say("waiting for %d releases: %s", len(names), output.Some(names, 3))
 		progressing = time.Since(lastProgress) < o.Timeout
 		return steps == 0 || !progressing, nil
@@ -88,18 +95,25 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, clust
 // and the total number of those steps.
 func pendingReleases(read *state.State, namespaces ...string) (names []string, steps int) {
 	for _, release := range read.Releases().Releases(namespaces) {
-		r, marks, left := release.Release, policy.OfRelease(release), 0
-		// After a failed upgrade, Pods are still admitted under the previous class, which proves nothing.
-		upgrading := r.ObservedGeneration < r.Generation || !r.Ready && len(marks.Previous) > 0
+		status := release.Release
+		marks := policy.OfRelease(release)
+
+		// A release that no controller has reconciled is not upgrading. After a failed upgrade, Pods are still
+		// admitted under the previous class, which proves nothing.
+		isReconciled := status.ObservedGeneration > 0
+		isBehind := status.ObservedGeneration < status.Generation
+		keepsPreviousClass := !status.Ready && len(marks.Previous) > 0
+		isUpgrading := isReconciled && (isBehind || keepsPreviousClass)
+
 		switch {
 		case read.Policy().Awaits(release):
-			left = 2
-		case marks.Class != "" && 0 < r.ObservedGeneration && upgrading && !r.Remote && !r.Terminating:
-			left = 1 // a release that no controller has reconciled is not upgrading
+			steps += 2 // it gets its class, and is then upgraded
+		case marks.Class != "" && isUpgrading && !status.Remote && !status.Terminating:
+			steps++
 		default:
 			continue
 		}
-		names, steps = append(names, release.Name), steps+left
+		names = append(names, release.Name)
 	}
 	return names, steps
 }

@@ -101,6 +101,7 @@ With --fail-on, only the listed findings cause status 1. That flag does not chan
 		},
 		RunE: o.run,
 	}
+
 	f := cmd.Flags()
 	f.StringVarP(&o.selection.selector, "selector", "l", "", "adopt the namespaces that match this label selector")
 	f.BoolVar(&o.Apply, "apply", false, "make the changes instead of only reporting them")
@@ -123,15 +124,19 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		o.selection.names = append(o.selection.names, source.TrimKind(arg, "ns", "namespace", "namespaces"))
 	}
+
 	src := o.SourceFor(cmd)
 	namespaces, err := o.selection.read(cmd.Context(), src)
 	if err != nil {
 		return err
 	}
+
 	if o.undo {
 		return o.runUndo(cmd, src, namespaces)
 	}
-	if namespaces, err = o.selection.withoutExcluded(src, namespaces); err != nil {
+
+	namespaces, err = o.selection.withoutExcluded(src, namespaces)
+	if err != nil {
 		return err
 	}
 	var names []string
@@ -139,6 +144,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 		warnIfManaged(src.Stderr, namespace)
 		names = append(names, namespace.Name)
 	}
+
 	reports, err := Run(cmd.Context(), src, o.Options, names)
 	if err != nil {
 		return err
@@ -156,8 +162,8 @@ func (o *command) runUndo(cmd *cobra.Command, src *source.Source, namespaces []*
 	if len(reports) == 0 {
 		return err
 	}
-	printed := printReports(cmd, o, reports)
-	return cmp.Or(err, printed)
+	printErr := printReports(cmd, o, reports)
+	return cmp.Or(err, printErr)
 }
 
 func printReports[R namespaceReport](cmd *cobra.Command, o *command, reports []R) error {

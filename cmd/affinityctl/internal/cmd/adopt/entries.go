@@ -13,7 +13,7 @@ import (
 
 // This file prints one entry for each workload or release that needs attention.
 
-// entry has the points about one workload or release. The first is its conclusion.
+// entry holds the findings to print about one workload or release. The first is its conclusion.
 type entry struct {
 	object audit.Object
 	pods   int
@@ -44,7 +44,7 @@ func entriesOf(report *audit.Report) (entries []entry) {
 	return entries
 }
 
-// pointsOf returns what an entry says about a workload.
+// pointsOf returns the findings about a workload that need attention during an adoption.
 func pointsOf(record *audit.WorkloadRecord) []audit.Conclusion {
 	isStuck := conclusion.Fails(record.Conclusion)
 	return slices.DeleteFunc(conclusion.Points(record), func(c audit.Conclusion) bool {

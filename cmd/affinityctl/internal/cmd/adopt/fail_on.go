@@ -9,14 +9,15 @@ import (
 
 // matches reports whether the namespace has a finding that --fail-on selects. Beyond those of an audit, that
 // includes the findings that stop only an adoption.
-func (a *Report) matches(f *cmdutil.FailOn) bool {
+func (r *Report) matches(f *cmdutil.FailOn) bool {
 	isSelected := func(c audit.Conclusion) bool {
-		stopsAdoption := a.stopsPods(c) || isRisk(c)
+		stopsAdoption := r.stopsPods(c) || isRisk(c)
 		return stopsAdoption && f.Selects(c)
 	}
-	return f.Matches(&a.Audit.Summary) || a.hasProblem(isSelected)
+	return f.Matches(&r.Audit.Summary) || r.hasProblem(isSelected)
 }
 
+// matches reports whether the undo was refused for a finding that --fail-on selects.
 func (r *UndoReport) matches(f *cmdutil.FailOn) bool {
 	if r.Blocking != nil && f.Matches(&r.Blocking.Summary) {
 		return true

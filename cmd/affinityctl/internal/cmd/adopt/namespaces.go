@@ -34,6 +34,7 @@ func (s selection) read(ctx context.Context, src *source.Source) ([]*corev1.Name
 	if s.selector != "" {
 		return listNamespaces(ctx, cluster, s.selector)
 	}
+
 	var found []*corev1.Namespace
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(s.names))) {
 		namespace, err := getNamespace(ctx, cluster, name)
@@ -49,6 +50,7 @@ func (s selection) read(ctx context.Context, src *source.Source) ([]*corev1.Name
 func (s selection) withoutExcluded(src *source.Source, all []*corev1.Namespace) (kept []*corev1.Namespace, _ error) {
 	const excluded = "namespace %s is never governed: it is excluded by name or labelled cozystack.io/system"
 	for _, namespace := range all {
+		// Find out whether an enforce label would govern the namespace.
 		labelled := labels.Merge(namespace.Labels, labels.Set{policy.EnforceLabel: string(policy.Audit)})
 		_, governed := src.Rules.Scope.ModeOf(namespace.Name, labelled)
 		switch {
@@ -60,6 +62,7 @@ func (s selection) withoutExcluded(src *source.Source, all []*corev1.Namespace) 
 			output.Message(src.Stderr, "skipped: "+excluded, namespace.Name)
 		}
 	}
+
 	if len(kept) == 0 {
 		return nil, fmt.Errorf("the selector %q matches only namespaces that are never governed", s.selector)
 	}
@@ -87,10 +90,12 @@ func listNamespaces(ctx context.Context, cluster *source.Cluster, text string) (
 	if selector.Empty() {
 		return nil, fmt.Errorf("--selector: %q names no label", text)
 	}
+
 	var list corev1.NamespaceList
 	if err := cluster.Reader.List(ctx, &list, client.MatchingLabelsSelector{Selector: selector}); err != nil {
 		return nil, exit.Unavailable(fmt.Errorf("list namespaces: %w", err))
 	}
+
 	for i := range list.Items {
 		if list.Items[i].DeletionTimestamp == nil {
 			found = append(found, &list.Items[i])

@@ -25,7 +25,7 @@ func (l List[R]) Text(width int) string {
 	return strings.Join(parts, "\n")
 }
 
-// answer reports whether all namespaces can go on.
+// answer returns the first line, which names the namespaces that cannot go on.
 func (l List[R]) answer() string {
 	total := output.Plural(len(l.Items), "namespace")
 	if failed := l.failedNamespaces(); len(failed) > 0 {
@@ -42,48 +42,48 @@ func (l List[R]) answer() string {
 	return "Nothing blocks the " + total + " below."
 }
 
-func (a *Report) entries() []entry { return entriesOf(a.Audit) }
+func (r *Report) entries() []entry { return entriesOf(r.Audit) }
 
 // Text formats the report for a terminal.
-func (a *Report) Text(width int) string {
-	entries := a.entries()
-	last := a.nextStep() + "."
-	if !a.changed {
+func (r *Report) Text(width int) string {
+	entries := r.entries()
+	last := r.nextStep() + "."
+	if !r.changed {
 		last = "Nothing was changed. " + last
 	}
 
-	body := entriesText(entries, width) + underivedText(a.Audit, width) + a.alternatives(width)
-	return output.Wrap(a.answer(entries), width, 2) + body + "\n" + output.Notes(a.Audit.Notes, width) + output.Wrap(last, width, 2)
+	body := entriesText(entries, width) + underivedText(r.Audit, width) + r.alternatives(width)
+	return output.Wrap(r.answer(entries), width, 2) + body + "\n" + output.Notes(r.Audit.Notes, width) + output.Wrap(last, width, 2)
 }
 
-// answer reports whether the namespace can go on, and how many workloads are in the way.
-func (a *Report) answer(entries []entry) string {
+// answer returns the first line: the mode of the namespace, its readiness, and the number of workloads in the way.
+func (r *Report) answer(entries []entry) string {
 	var clauses []string
-	if a.Mode != "" {
-		clauses = append(clauses, "in "+describeMode(a.Mode, a.Injecting))
+	if r.Mode != "" {
+		clauses = append(clauses, "in "+describeMode(r.Mode, r.Injecting))
 	}
 	switch {
-	case a.advances():
-		clauses = append(clauses, "ready for "+describeMode(cmp.Or(a.Next, a.Mode), a.InjectNext))
-	case !a.failed():
-	case a.Mode == "" && len(a.Audit.Classes) == 1:
-		clauses = append(clauses, "not ready for class "+a.Audit.Classes[0])
-	case a.Mode == "":
+	case r.advances():
+		clauses = append(clauses, "ready for "+describeMode(cmp.Or(r.Next, r.Mode), r.InjectNext))
+	case !r.failed(): // the adoption is finished
+	case r.Mode == "" && len(r.Audit.Classes) == 1:
+		clauses = append(clauses, "not ready for class "+r.Audit.Classes[0])
+	case r.Mode == "":
 		clauses = append(clauses, "not ready to be governed")
-	case a.injectBlocked:
+	case r.injectBlocked:
 		clauses = append(clauses, "not ready for injection")
-	case a.Mode == policy.Deny && !a.unlabelled:
+	case r.Mode == policy.Deny && !r.unlabelled:
 		clauses = append(clauses, "needs attention")
 	default:
 		clauses = append(clauses, "not ready for the next step")
 	}
-	text := "Namespace " + a.Audit.Namespace + " is " + strings.Join(clauses, ", and ")
+	text := "Namespace " + r.Audit.Namespace + " is " + strings.Join(clauses, ", and ")
 
 	problems := countProblems(entries)
 	switch {
 	case problems == "":
 		return text + "."
-	case a.failed():
+	case r.failed():
 		return text + ": " + problems + "."
 	}
 	return text + ", but in deny mode " + problems + "."
@@ -97,23 +97,25 @@ func describeMode(mode policy.Mode, injects bool) string {
 }
 
 // alternatives offers injection and exemptions for the Pods that deny mode would reject.
-func (a *Report) alternatives(width int) string {
-	if len(a.Awaited) > 0 || len(a.Exempt) == 0 {
+func (r *Report) alternatives(width int) string {
+	if len(r.Awaited) > 0 || len(r.Exempt) == 0 {
 		return ""
 	}
+
 	var b strings.Builder
-	if !a.Injecting && !a.InjectNext && !a.injectBlocked {
+	if !r.Injecting && !r.InjectNext && !r.injectBlocked {
 		b.WriteString("\n" + output.Wrap("With --inject, the server adds the class to Pods that lack it.", width, 2))
 	}
+
 	var exemptions []review.Fix
-	for i := range a.Exempt {
-		exemptions = append(exemptions, a.Exempt[i].Fixes...)
+	for i := range r.Exempt {
+		exemptions = append(exemptions, r.Exempt[i].Fixes...)
 	}
 	if len(exemptions) > 0 {
 		b.WriteString("\n" + output.Wrap("Only for a workload that must stay outside its class:", width, 2))
 	}
 	for i := range min(len(exemptions), maxExemptions) {
-		b.WriteString(output.Fix(exemptions[i:], "  ", width))
+		b.WriteString(output.Fix(exemptions[i:], "  ", width)) // Fix prints only the first of a list
 	}
 	if more := len(exemptions) - maxExemptions; more > 0 {
 		fmt.Fprintf(&b, "  and %d more; -o yaml lists all\n", more)
@@ -121,40 +123,65 @@ func (a *Report) alternatives(width int) string {
 	return b.String()
 }
 
-// nextStep tells the user what to do next.
-func (a *Report) nextStep() string {
-	labels, summary := a.nextLabels(), &a.Audit.Summary
-	switch lost := a.releasesWithLostClass(); {
-	case len(labels) > 0 && !a.failed():
+// nextStep tells the user what to do next: apply the step, remove what blocks it, or finish the move.
+func (r *Report) nextStep() string {
+	labels := r.nextLabels()
+	if len(labels) > 0 && !r.failed() {
 		var pairs []string
 		for _, key := range slices.Sorted(maps.Keys(labels)) {
 			pairs = append(pairs, key+"="+*labels[key])
 		}
 		return "Add --apply to set " + strings.Join(pairs, " and ") + ", and to go on as far as is safe"
-	case len(a.BlockedBy) > 0:
-		return "It was placed together with namespaces whose Pods cannot move yet. First fix those, or leave them out: " + output.Some(a.BlockedBy, 5)
-	case summary.Problems[audit.VolumeOutsideClass] > 0:
+	}
+	return cmp.Or(r.firstObstacle(), r.remainingWork())
+}
+
+// firstObstacle says what to fix before the next step, or returns "" if nothing blocks it. The
+// problems that apply in every mode come first.
+func (r *Report) firstObstacle() string {
+	problems := r.Audit.Summary.Problems
+	lost := r.releasesWithLostClass()
+	switch {
+	case len(r.BlockedBy) > 0:
+		return "It was placed together with namespaces whose Pods cannot move yet. First fix those, or leave them out: " + output.Some(r.BlockedBy, 5)
+
+	// Recreated Pods might not run, whatever the mode.
+	case problems[audit.VolumeOutsideClass] > 0:
 		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
-	case summary.Problems[audit.PendingInClass] > 0 && !a.hasEmptyClass(), summary.Problems[audit.RejectedByAdmission] > 0:
+	case problems[audit.PendingInClass] > 0 && !r.hasEmptyClass(), problems[audit.RejectedByAdmission] > 0:
 		return "First fix the problems listed above, which apply in any mode"
-	case a.hasEmptyClass():
+	case r.hasEmptyClass():
 		return "First add nodes to the classes listed above, or name other classes; restarted Pods would stay Pending in any mode. If their node pools scale from zero, add --allow-empty-class"
-	case a.hasRiskyRestart():
+	case r.hasRiskyRestart():
 		return "First make a restart of the workloads listed above safe, or go on anyway with --force"
-	case len(a.Ends) > 0:
-		return "Exemptions do not apply to the service accounts of a namespace with the enforce label. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
-	case a.Mode == "":
-		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit -n " + a.Audit.Namespace + " --mode audit lists it"
+
+	// The namespace cannot get its first enforce label.
+	case len(r.Ends) > 0:
+		return "Exemptions do not apply to the service accounts of a namespace with the enforce label. First remove them from AffinityExemption " + output.Some(r.Ends, 5) + ", and check the effect with affinityctl impact -f FILE"
+	case r.Mode == "":
+		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit -n " + r.Audit.Namespace + " --mode audit lists it"
+
+	// Some releases do not have their class yet.
 	case len(lost) > 0:
 		return "First fix these releases, whose class is missing or not allowed: " + output.Some(lost, 5)
-	case len(a.Awaited) > 0:
-		return "These releases are getting their class or being upgraded; run this again when they are ready: " + output.Some(a.Awaited, 5)
-	case a.awaitsOtherNamespace():
+	case len(r.Awaited) > 0:
+		return "These releases are getting their class or being upgraded; run this again when they are ready: " + output.Some(r.Awaited, 5)
+	case r.awaitsOtherNamespace():
 		return "A release in another namespace is changing the class of these Pods; run this again when it is ready"
-	case a.blocked() || a.injectBlocked:
+
+	// Deny mode or injection would do harm.
+	case r.blocked() || r.injectBlocked:
 		return "First fix the problems listed above"
-	case a.precedesFence() && a.mayBlockRecovery():
+	case r.precedesFence() && r.mayBlockRecovery():
 		return "Keep the namespace in its present mode: in deny mode, the admission server may be unable to recover from an outage. If the server does not need the workloads listed above, go on with --force"
+	}
+	return ""
+}
+
+// remainingWork says what is left to do in a namespace that nothing blocks.
+func (r *Report) remainingWork() string {
+	summary := &r.Audit.Summary
+	switch {
 	case summary.Outside > 0:
 		return output.Plural(summary.Outside, "Pod") + " listed above can run outside the class until recreated; restart the workloads to move them"
 	case summary.Problems[audit.NotSpread] > 0:

@@ -47,29 +47,33 @@ type Report struct {
 }
 
 // nextLabels returns the labels that the next step sets on the namespace.
-func (a *Report) nextLabels() map[string]*string {
+func (r *Report) nextLabels() map[string]*string {
 	labels := map[string]*string{}
-	if a.Next != "" {
-		labels[policy.EnforceLabel] = new(string(a.Next))
+	if r.Next != "" {
+		labels[policy.EnforceLabel] = new(string(r.Next))
 	}
-	if a.InjectNext {
+	if r.InjectNext {
 		labels[policy.InjectLabel] = new("true")
 	}
 	return labels
 }
 
 // startsInjection reports whether the next step turns injection on.
-func (a *Report) startsInjection() bool { return a.InjectNext && !a.Injecting }
+func (r *Report) startsInjection() bool { return r.InjectNext && !r.Injecting }
 
 // advances reports whether the next step changes how Pods are treated.
-func (a *Report) advances() bool { return a.Next != "" || a.startsInjection() }
+func (r *Report) advances() bool { return r.Next != "" || r.startsInjection() }
 
 // failed reports whether something must be fixed before adoption can go on or count as finished.
-func (a *Report) failed() bool {
-	return !a.advances() && (a.Mode != policy.Deny || a.unlabelled || a.blocked() || a.injectBlocked)
+func (r *Report) failed() bool {
+	if r.advances() {
+		return false
+	}
+	isFenced := r.Mode == policy.Deny && !r.unlabelled
+	return !isFenced || r.blocked() || r.injectBlocked
 }
 
-func (a *Report) namespace() string { return a.Audit.Namespace }
+func (r *Report) namespace() string { return r.Audit.Namespace }
 
 // namespaceReport is a *Report or an *UndoReport.
 type namespaceReport interface {
@@ -131,88 +135,6 @@ type UndoneRelease struct {
 	Upgrades bool `json:"upgrades"`
 }
 
-// hasDenials reports whether anything is denied or could not be evaluated.
-func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
-
-// blocked reports whether deny mode might reject something, now or while releases are upgraded, or
-// whether a class keeps a Pod from running.
-func (a *Report) blocked() bool {
-	s := &a.Audit.Summary
-	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0 || a.mayStrandPods() ||
-		s.Problems[audit.ClassChangeStuck] > 0 || a.awaitsOtherNamespace() || a.hasDeniedWorkload()
-}
-
-// hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show that although
-// every verdict admits it.
-func (a *Report) hasDeniedWorkload() bool {
-	return slices.ContainsFunc(a.Audit.Workloads, func(w *audit.WorkloadRecord) bool { return w.Conclusion.Result == audit.ResultDenied })
-}
-
-// awaitsOtherNamespace reports whether a release in another namespace is changing the class of Pods
-// in this one. Awaited lists only the namespace's own releases.
-func (a *Report) awaitsOtherNamespace() bool {
-	return slices.ContainsFunc(a.Audit.Releases, func(r audit.Release) bool {
-		return slices.ContainsFunc(r.Problems, func(p audit.Problem) bool {
-			return p.Reason == audit.ClassChangeRunning && p.Objects[0].Namespace != a.Audit.Namespace
-		})
-	})
-}
-
-// mayStrandPods reports whether a recreated Pod might be unable to run in any mode.
-func (a *Report) mayStrandPods() bool {
-	return a.Audit.Summary.Unread() || a.hasProblem(a.stopsPods) || a.hasRiskyRestart()
-}
-
-// stopsPods reports whether a finding keeps new Pods from running in any mode.
-func (a *Report) stopsPods(c audit.Conclusion) bool {
-	if c.Reason == audit.NoNodeInClass {
-		return !a.allowEmptyClass
-	}
-	return c.Result == audit.ResultPending || c.Reason == audit.RejectedByAdmission
-}
-
-// hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
-func (a *Report) hasRiskyRestart() bool {
-	return !a.force && a.hasProblem(isRisk)
-}
-
-// isRisk reports whether a finding leaves open if a restart works.
-func isRisk(c audit.Conclusion) bool {
-	return c.Result == audit.ResultMayStayPending || c.Result == audit.ResultPreempts || c.Result == audit.ResultUnknown
-}
-
-// hasProblem reports whether matches accepts one of the findings that have the severity of a problem.
-func (a *Report) hasProblem(matches func(audit.Conclusion) bool) bool {
-	for i := range a.Audit.Releases {
-		for _, p := range a.Audit.Releases[i].Problems {
-			if c := p.Conclusion(); conclusion.Fails(c) && matches(c) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// mayBlockRecovery reports whether deny mode could keep the server from recovering after an outage, unless
-// --force accepts that.
-func (a *Report) mayBlockRecovery() bool {
-	return !a.force && a.Audit.Summary.Problems[audit.BlocksRecovery] > 0
-}
-
-func (a *Report) hasEmptyClass() bool {
-	return !a.allowEmptyClass && a.Audit.Summary.Problems[audit.NoNodeInClass] > 0
-}
-
-// releasesWithLostClass returns the releases whose class is missing or not allowed.
-func (a *Report) releasesWithLostClass() (names []string) {
-	for i := range a.Audit.Releases {
-		if r := &a.Audit.Releases[i]; r.Lost {
-			names = append(names, r.Release)
-		}
-	}
-	return names
-}
-
 // ExemptionCandidate is a group of denied Pods that have the same creator.
 type ExemptionCandidate struct {
 	// Controller is the kind.group of their controller, or empty if they have none.
@@ -231,14 +153,17 @@ func exemptionCandidates(report *audit.Report) (found []ExemptionCandidate) {
 			if f.Verdict != review.Denied {
 				continue
 			}
+
 			at := slices.IndexFunc(found, func(e ExemptionCandidate) bool { return e.Controller == f.Controller })
 			if at < 0 {
-				at, found = len(found), append(found, ExemptionCandidate{Controller: f.Controller})
+				at = len(found)
+				found = append(found, ExemptionCandidate{Controller: f.Controller})
 				if accounts := review.Creators(schema.ParseGroupKind(f.Controller)); len(accounts) > 0 {
 					found[at].Creator = accounts[0]
 				}
 			}
 			found[at].Pods = append(found[at].Pods, f.Pod)
+
 			if len(f.Fixes) == 0 {
 				continue
 			}

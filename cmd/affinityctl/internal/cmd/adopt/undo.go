@@ -6,24 +6,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
-	"github.com/go-json-experiment/json"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	k8slabels "k8s.io/apimachinery/pkg/labels"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
-	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -31,10 +21,6 @@ import (
 )
 
 // This file turns off enforcement in a namespace, reversing "affinityctl adopt".
-
-// webhookExitTimeout is how long the API server may take to stop calling the webhooks after the
-// enforce label is removed.
-const webhookExitTimeout = 15 * time.Second
 
 // platformAdvice is the way to ungovern a namespace that has no enforce label.
 const platformAdvice = "add it to the chart value excludedNamespaces, or uninstall the chart first"
@@ -103,7 +89,8 @@ func fork(src *source.Source) *source.Source {
 	return forked
 }
 
-// planUngoverning plans to remove everything of ours from a namespace.
+// planUngoverning plans to remove the labels, annotations and derived fields that govern a namespace. It
+// fails if the namespace would be governed even without its enforce label.
 func planUngoverning(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*undoPlan, error) {
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.EnforceLabel)
@@ -119,7 +106,7 @@ func planUngoverning(ctx context.Context, src *source.Source, c client.Client, n
 		return nil, err
 	}
 
-	releases, err := planUndo(ctx, c, namespace.Name)
+	releases, err := findDerivedReleases(ctx, c, namespace.Name)
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
@@ -169,7 +156,8 @@ func planStoppingInjection(ctx context.Context, src *source.Source, _ client.Cli
 
 // carryOut completes the report of a plan. With Apply it also makes the changes, unless the plan was refused.
 func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Client, plan *undoPlan) error {
-	name, report := plan.namespace.Name, plan.report
+	name := plan.namespace.Name
+	report := plan.report
 	if report.failed() {
 		plan.report = &UndoReport{Namespace: name, Releases: []UndoneRelease{}, Blocking: report.Blocking, Stranded: report.Stranded, injectionOnly: o.Inject}
 		return nil
@@ -197,7 +185,8 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 
 // ungovern removes the labels of a namespace, the derived fields of its releases, and its annotations.
 func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
-	name, report := plan.namespace.Name, plan.report
+	name := plan.namespace.Name
+	report := plan.report
 	labelled := len(plan.labels) > 0
 	if labelled {
 		if err := setLabels(ctx, c, name, plan.labels); err != nil {
@@ -205,7 +194,7 @@ func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 		}
 
 		// Plan again, since a release may have been derived in the meantime.
-		releases, err := planUndo(ctx, c, name)
+		releases, err := findDerivedReleases(ctx, c, name)
 		if err != nil {
 			return exit.Unavailable(err)
 		}
@@ -215,7 +204,7 @@ func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 	for i, release := range report.Releases {
 		err := undoRelease(ctx, c, client.ObjectKey{Namespace: name, Name: release.Name})
 		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
-			// Without its label the namespace has the platform's mode, which may be stricter.
+			// Restore the labels. Without them the namespace has the platform's mode, which may be stricter.
 			err = errors.Join(err, setLabels(ctx, c, name, plan.presentLabels()))
 		}
 		if err != nil {
@@ -241,6 +230,7 @@ func checkNoWebhookSelects(ctx context.Context, c client.Client, namespace strin
 	if err := c.List(ctx, &configurations); err != nil {
 		return exit.Unavailable(fmt.Errorf("list MutatingWebhookConfigurations: %w", err))
 	}
+
 	for _, configuration := range configurations.Items {
 		for _, webhook := range configuration.Webhooks {
 			if !slices.Contains(platformWebhooks, webhook.Name) {
@@ -258,124 +248,11 @@ func checkNoWebhookSelects(ctx context.Context, c client.Client, namespace strin
 	return nil
 }
 
-// planUndo lists the releases of a namespace that have derived fields.
-func planUndo(ctx context.Context, c client.Client, namespace string) ([]UndoneRelease, error) {
-	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
-	if err := c.List(ctx, list, client.InNamespace(namespace)); err != nil && !meta.IsNoMatchError(err) {
-		return nil, fmt.Errorf("list HelmReleases in namespace %s: %w", namespace, err)
-	}
-	releases := []UndoneRelease{}
-	for i := range list.Items {
-		undone, err := removeDerived(&list.Items[i])
-		if err != nil {
-			return nil, fmt.Errorf("HelmRelease %s/%s: %w", namespace, list.Items[i].GetName(), err)
-		}
-		if len(undone.Fields) > 0 {
-			releases = append(releases, undone)
-		}
-	}
-	return releases, nil
-}
-
-var errStillGoverned = errors.New("the webhook still derives its class, so the namespace is governed through platformNamespaces; " + platformAdvice)
-
-// undoRelease removes the derived fields of one release. It first repeats the update as a dry run
-// until the mutating webhook no longer adds them again.
-func undoRelease(ctx context.Context, c client.Client, key client.ObjectKey) error {
-	err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, webhookExitTimeout, true, func(context.Context) (bool, error) {
-		release := &unstructured.Unstructured{}
-		release.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
-		var updated bool
-		err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
-			updated = false
-			if err := c.Get(ctx, key, release); err != nil {
-				return err
-			}
-			if _, err := removeDerived(release); err != nil {
-				return err
-			}
-			tried := release.DeepCopy()
-			if err := c.Update(ctx, tried, client.DryRunAll); err != nil {
-				return err
-			}
-			if left, err := removeDerived(tried); err != nil || len(left.Fields) > 0 {
-				return err
-			}
-			updated = true
-			return c.Update(ctx, release)
-		})
-		return updated, err
-	})
-	if wait.Interrupted(err) && ctx.Err() == nil {
-		return errStillGoverned
-	}
-	return client.IgnoreNotFound(err)
-}
-
-// removeDerived removes from a release what the server derived, and restores the user's own values
-// where a delivery had changed them. A release without the class-source annotation was never
-// derived, so its class label and its _scheduling value are the user's.
-func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
-	undone := UndoneRelease{Name: release.GetName()}
-	labels, annotations := release.GetLabels(), release.GetAnnotations()
-	spec, _ := release.Object["spec"].(map[string]any)
-
-	stored := delivery.Release{Record: annotations[delivery.RecordAnnotation]}
-	fields := map[string]*[]byte{"values": (*[]byte)(&stored.Values), "postRenderers": (*[]byte)(&stored.PostRenderers)}
-	for key, text := range fields {
-		if value, ok := spec[key]; ok {
-			var err error
-			if *text, err = json.Marshal(value); err != nil {
-				return undone, fmt.Errorf("spec.%s: %w", key, err)
-			}
-		}
-	}
-	form := delivery.Delivery{Form: delivery.None} // leaves _scheduling alone
-	if annotations[policy.SourceAnnotation] != "" {
-		class, _, _ := unstructured.NestedString(spec, "values", delivery.SchedulingKey, "affinityClass")
-		chosen, _ := delivery.Config{}.For("", annotations) // a malformed annotation does not opt out
-		optedOut := chosen.Form == delivery.None
-		if class != "" && class == labels[policy.ClassLabel] && !optedOut {
-			form.Form = delivery.Scheduling
-		}
-		if _, ok := labels[policy.ClassLabel]; ok {
-			delete(labels, policy.ClassLabel)
-			undone.Fields = append(undone.Fields, "label "+policy.ClassLabel)
-		}
-	}
-	for _, key := range []string{policy.SourceAnnotation, policy.PreviousAnnotation, policy.ResolveAnnotation, delivery.RecordAnnotation} {
-		if _, ok := annotations[key]; ok {
-			delete(annotations, key)
-			undone.Fields = append(undone.Fields, "annotation "+key)
-		}
-	}
-	release.SetLabels(labels)
-	release.SetAnnotations(annotations)
-
-	stored, _ = form.Deliver(stored, nil)
-	for _, key := range slices.Sorted(maps.Keys(fields)) {
-		var value any
-		if text := *fields[key]; len(text) > 0 {
-			if err := utiljson.Unmarshal(text, &value); err != nil {
-				return undone, fmt.Errorf("spec.%s: %w", key, err)
-			}
-		}
-		if equality.Semantic.DeepEqual(value, spec[key]) {
-			continue
-		}
-		if spec[key] = value; value == nil {
-			delete(spec, key)
-		}
-		undone.Fields, undone.Upgrades = append(undone.Fields, "the class in spec."+key), true
-	}
-	return undone, nil
-}
-
 // onlyDenials reduces the audit of a namespace without injection to its denials. refuseHarmfulPlans reports the
 // Pods that the change would leave Pending.
 func onlyDenials(report *audit.Report) *audit.Report {
-	report.Summary.Problems, report.ProblemCounts = nil, nil
+	report.Summary.Problems = nil
+	report.ProblemCounts = nil
 	for i := range report.Releases {
 		report.Releases[i].Problems = nil
 	}

@@ -40,10 +40,12 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 	if len(annotations) == 0 {
 		return nil
 	}
+
 	removed := map[string]any{}
 	for key := range annotations {
 		removed[key] = nil
 	}
+
 	object := &corev1.Namespace{}
 	object.Name = namespace
 	patch := fix.MergePatch(map[string]any{"metadata.annotations": removed})
@@ -53,9 +55,9 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 	return nil
 }
 
-// findRemaining returns the changes that remove the class from the workloads of a namespace. We do not
-// make them, because those annotations come from the authors' manifests. They have no commands or patches, because
-// removing a class can restart Pods, or get them denied while the namespace is still governed.
+// findRemaining returns the changes that remove the class from the workloads of a namespace. The command does
+// not make them, because those annotations come from the authors' manifests. They have no commands or patches,
+// because removing a class can restart Pods, or get them denied while the namespace is still governed.
 func findRemaining(ctx context.Context, src *source.Source, namespace string) (fixes []fix.Fix, _ error) {
 	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, Hypothetical: true})
 	var scan *audit.Scan
@@ -69,6 +71,7 @@ func findRemaining(ctx context.Context, src *source.Source, namespace string) (f
 	if err != nil {
 		return nil, err
 	}
+
 	for _, record := range scan.Workloads {
 		if record.Object.Namespace == namespace {
 			fixes = append(fixes, classRemovals(record)...)
@@ -77,12 +80,14 @@ func findRemaining(ctx context.Context, src *source.Source, namespace string) (f
 	return fixes, nil
 }
 
+// classRemovals returns a fix for each place in which a workload names a class or keeps an injection.
 func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 	kind := schema.FromAPIVersionAndKind(record.Object.APIVersion, record.Object.Kind).GroupKind()
 	object := fix.Object{Group: kind.Group, Kind: kind.Kind, Namespace: record.Object.Namespace, Name: record.Object.Name}
 	newFix := func(format string) fix.Fix {
 		return fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: fmt.Sprintf(format, object.Kind+" "+object.Name)}
 	}
+
 	annotated := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
 	for _, st := range record.Standings {
 		if st.Object != record.Object {
@@ -90,15 +95,20 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 		}
 		request, _ := st.Review()
 		annotations := request.Pod.Metadata.Annotations
-		namesClass, isTemplate := annotations[policy.ClassAnnotation] != "", st.Path != ""
-		annotated = annotated || namesClass && !isTemplate
-		if namesClass && isTemplate {
+		namesClass := annotations[policy.ClassAnnotation] != ""
+
+		if st.Path == "" { // the workload is a Pod, so these annotations are its own
+			annotated = annotated || namesClass
+			continue
+		}
+		if namesClass {
 			fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from the template of %s, which replaces its Pods"))
 		}
-		if isTemplate && annotations[affinityclass.InjectedAnnotation] != "" {
+		if annotations[affinityclass.InjectedAnnotation] != "" {
 			fixes = append(fixes, newFix("the template of %s keeps its injected constraints; to drop them, replace it from its manifest"))
 		}
 	}
+
 	if annotated {
 		fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from %s"))
 	}

@@ -61,7 +61,8 @@ func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*a
 	if err != nil {
 		return nil, err
 	}
-	in.Unread("", state.Node)
+
+	in.Unread("", state.Node) // adds a note to the report if the Nodes could not be read
 
 	changes := output.MapSlice(plans, func(p *undoPlan) audit.Change {
 		return audit.Change{Kind: state.Namespace, Object: p.changedNamespace()}

@@ -23,13 +23,22 @@ func (r *UndoReport) Text(width int) string {
 	case !r.RemovesLabel && !r.StopsInjection && len(r.Releases)+len(r.Annotations)+len(r.Remaining) == 0:
 		return output.Wrap(fmt.Sprintf("Namespace %s has no %s label and no derived fields. Nothing to undo.", r.Namespace, policy.EnforceLabel), width, 2)
 	}
+	return r.changesText(width)
+}
+
+// changesText lists the changes that were made, or that --apply would make.
+func (r *UndoReport) changesText(width int) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { b.WriteString(output.Wrap(fmt.Sprintf(format, args...), width, 4)) }
-	state, verb := "can be turned off", "Would remove"
+
+	state := "can be turned off"
+	verb := "Would remove"
 	if r.Applied {
-		state, verb = "is off", "Removed"
+		state = "is off"
+		verb = "Removed"
 	}
 	line("%s %s in namespace %s.", r.subject(), state, r.Namespace)
+
 	if removed := r.namespaceFields(); len(removed) > 0 {
 		b.WriteString("\n")
 		line("%s from Namespace %s:", verb, r.Namespace)
@@ -37,6 +46,7 @@ func (r *UndoReport) Text(width int) string {
 			line("  %s", field)
 		}
 	}
+
 	for _, release := range r.Releases {
 		b.WriteString("\n")
 		line("%s from HelmRelease %s/%s: %s", verb, r.Namespace, release.Name, strings.Join(release.Fields, ", "))
@@ -44,13 +54,15 @@ func (r *UndoReport) Text(width int) string {
 			line("  Flux then upgrades the release, which may restart its Pods.")
 		}
 	}
+
 	if len(r.Remaining) > 0 {
 		b.WriteString("\n")
 		line("These workloads still have a class, which no longer applies. Change their manifests too:")
 	}
 	for i := range r.Remaining {
-		b.WriteString(output.Fix(r.Remaining[i:], "  ", width))
+		b.WriteString(output.Fix(r.Remaining[i:], "  ", width)) // Fix prints only the first of a list
 	}
+
 	if r.StopsInjection || !r.Applied {
 		b.WriteString("\n")
 	}

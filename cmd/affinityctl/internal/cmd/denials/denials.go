@@ -32,6 +32,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
+
 	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, indexes: map[denialKey]int{}, listed: map[listedObject]bool{}}
 	var stdin bytes.Buffer // the evaluation reads the files again
 	var err error
@@ -43,6 +44,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	slices.SortStableFunc(found.Denials, func(a, b Denial) int { return cmp.Compare(b.Last, a.Last) })
 	found.mergeByWorkload()
 	if o.Evaluate && len(found.Denials) > 0 {
@@ -57,14 +59,18 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 // maxTextLength bounds memory use. It is the same limit as for the server's messages.
 const maxTextLength = 1 << 10
 
+// listEvents adds the server's Events in the cluster to the report.
 func listEvents(ctx context.Context, src *source.Source, found *Report) error {
 	cluster, err := src.Connect()
-	if err == nil && *src.Namespace != "" {
-		err = cluster.CheckNamespace(ctx)
-	}
 	if err != nil {
 		return err
 	}
+	if *src.Namespace != "" {
+		if err := cluster.CheckNamespace(ctx); err != nil {
+			return err
+		}
+	}
+
 	err = cluster.VisitEvents(ctx, *src.Namespace, found.add)
 	switch {
 	case apierrors.IsForbidden(err) && *src.Namespace == "":
@@ -75,21 +81,37 @@ func listEvents(ctx context.Context, src *source.Source, found *Report) error {
 	return nil
 }
 
+// readEvents adds the server's Events in the files to the report. It adds a note if the files have no
+// Events at all, because an empty report would then prove nothing.
 func readEvents(src *source.Source, found *Report) error {
-	found.Notes = []string{"the files contain no Events, so recent denials are unknown"}
+	hasEvents := false
 	read := func(kind schema.GroupKind, d *manifest.Document) error {
 		if kind != source.EventKind {
 			return nil
 		}
-		if found.Notes = nil; d == nil || *src.Namespace != "" && d.Object.Namespace != *src.Namespace {
+		hasEvents = true
+		if d == nil { // the cache has not kept this Event
+			return nil
+		}
+		if *src.Namespace != "" && d.Object.Namespace != *src.Namespace {
 			return nil
 		}
 		return source.VisitEvent(d, found.add)
 	}
-	return src.VisitFiles(func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.CachedObject) error {
+
+	readDocument := func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }
+	readCache := func(all []*feed.CachedObject) error {
 		return source.VisitAll(all, func(cached *feed.CachedObject) error {
 			document, _ := cached.Reduced.(*manifest.Document)
 			return read(cached.Kind, document)
 		})
-	})
+	}
+	if err := src.VisitFiles(readDocument, readCache); err != nil {
+		return err
+	}
+
+	if !hasEvents {
+		found.Notes = []string{"the files contain no Events, so recent denials are unknown"}
+	}
+	return nil
 }

@@ -24,11 +24,13 @@ func (r *Report) Listing() output.Listing {
 	if r.StateError != "" {
 		list.Notes = append(list.Notes, "could not determine which problems are current: "+r.StateError)
 	}
+
 	order := []State{Current, StateUnknown, Resolved}
 	sorted := slices.Clone(r.Denials)
 	slices.SortStableFunc(sorted, func(a, b Denial) int {
 		return cmp.Or(slices.Index(order, a.State)-slices.Index(order, b.State), cmp.Compare(a.Verdict, b.Verdict))
 	})
+
 	for _, d := range sorted {
 		if len(d.Objects) == 0 {
 			d.Objects = []string{"HelmRelease/" + d.Release}

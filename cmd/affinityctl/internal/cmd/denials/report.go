@@ -63,26 +63,38 @@ const (
 	Resolved     State = "Resolved" // the workloads have no problem now, or were deleted
 )
 
+// add merges an Event into the denial that has the same namespace, reason and message.
 func (r *Report) add(e *corev1.Event) {
 	short := func(text string) string { return strings.ReplaceAll(bounded.Shorten(text, maxTextLength), "\n", " ") }
-	reason, message, name := short(e.Reason), short(e.Message), short(e.InvolvedObject.Kind+"/"+e.InvolvedObject.Name)
-	key := denialKey{e.Namespace, reason, message}
+	key := denialKey{namespace: e.Namespace, reason: short(e.Reason), message: short(e.Message)}
 	at, known := r.indexes[key]
 	if !known {
 		at = len(r.Denials)
 		r.indexes[key] = at
-		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message, Verdict: source.EventVerdict(e), State: StateUnknown, groups: map[string]string{}})
+		r.Denials = append(r.Denials, Denial{
+			Namespace: e.Namespace,
+			Objects:   []string{},
+			Reason:    key.reason,
+			Message:   key.message,
+			Verdict:   source.EventVerdict(e),
+			State:     StateUnknown,
+			groups:    map[string]string{},
+		})
 	}
 	d := &r.Denials[at]
-	first, last := e.FirstTimestamp.UTC().Format(time.RFC3339), e.LastTimestamp.UTC().Format(time.RFC3339)
-	d.Count, d.Last = max(d.Count, e.Count), max(d.Last, last) // one denial creates an Event on each object, so do not sum
+
+	d.Count = max(d.Count, e.Count) // one denial creates an Event on each object, so do not sum
+	d.Last = max(d.Last, e.LastTimestamp.UTC().Format(time.RFC3339))
+	first := e.FirstTimestamp.UTC().Format(time.RFC3339)
 	if d.First == "" || first < d.First {
 		d.First = first
 	}
+
 	if e.InvolvedObject.Kind == "HelmRelease" {
 		d.Release = short(e.InvolvedObject.Name)
 		return
 	}
+	name := short(e.InvolvedObject.Kind + "/" + e.InvolvedObject.Name)
 	object := listedObject{key, name}
 	if !r.listed[object] {
 		r.listed[object] = true
@@ -102,14 +114,18 @@ func (r *Report) mergeByWorkload() {
 		namespace, objects, reason string
 		verdict                    review.Kind
 	}
-	index, merged := map[workloadKey]int{}, r.Denials[:0]
+
+	index := map[workloadKey]int{} // in merged
+	merged := r.Denials[:0]
 	for _, d := range r.Denials {
 		key := workloadKey{d.Namespace, strings.Join(d.Objects, ","), d.Reason, d.Verdict}
 		if at, known := index[key]; known && len(d.Objects) > 0 {
-			merged[at].Count, merged[at].First = merged[at].Count+d.Count, min(merged[at].First, d.First)
+			merged[at].Count += d.Count
+			merged[at].First = min(merged[at].First, d.First)
 			continue
 		}
-		index[key], merged = len(merged), append(merged, d)
+		index[key] = len(merged)
+		merged = append(merged, d)
 	}
 	r.Denials = merged
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -19,15 +21,21 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 	if err != nil {
 		return err
 	}
-	now := presentVerdicts{byNamespace: map[string][]*audit.Standing{}, byRelease: map[[2]string][]*audit.Standing{}, unread: found.Unread}
+
+	now := presentVerdicts{
+		byNamespace: map[string][]*audit.Standing{},
+		byRelease:   map[types.NamespacedName][]*audit.Standing{},
+		unread:      found.Unread,
+		fromCluster: len(src.Files) == 0,
+	}
 	for _, s := range found.Standings {
 		now.byNamespace[s.Object.Namespace] = append(now.byNamespace[s.Object.Namespace], s)
 		if s.Release != nil {
-			key := [2]string{s.Release.Namespace, s.Release.Name}
+			key := types.NamespacedName{Namespace: s.Release.Namespace, Name: s.Release.Name}
 			now.byRelease[key] = append(now.byRelease[key], s)
 		}
 	}
-	now.fromCluster = len(src.Files) == 0
+
 	for i := range r.Denials {
 		r.Denials[i].State = now.stateOf(&r.Denials[i])
 	}
@@ -37,7 +45,7 @@ func (r *Report) setStates(ctx context.Context, src *source.Source) error {
 // presentVerdicts holds the verdicts that Pods and templates would get now.
 type presentVerdicts struct {
 	byNamespace map[string][]*audit.Standing
-	byRelease   map[[2]string][]*audit.Standing
+	byRelease   map[types.NamespacedName][]*audit.Standing
 	unread      []error // what could not be read
 	fromCluster bool    // a snapshot may omit an object that exists
 }
@@ -52,6 +60,7 @@ func (p *presentVerdicts) stateOf(d *Denial) State {
 	if len(d.Objects) == 0 {
 		states = append(states, p.releaseState(d))
 	}
+
 	switch {
 	case slices.Contains(states, Current):
 		return Current
@@ -70,38 +79,58 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 		sameGroup := !hasGroup || o.APIVersion == "" || groupOf(o.APIVersion) == group
 		return sameGroup && o.Kind == kind && o.Name == name
 	}
-	found, lacksPods := false, false
+
+	// Look for the problem in the object, and in its Pods, ReplicaSets and Jobs.
+	exists := false
+	lacksPods := false
 	for _, s := range p.byNamespace[d.Namespace] {
-		same := isObject(s.Object)
-		child := isObject(s.Workload.Object) // one of its Pods, ReplicaSets or Jobs
+		isSame := isObject(s.Object)
+		isChild := isObject(s.Workload.Object)
+		if !isSame && !isChild {
+			continue
+		}
+
+		observed := s.Workload.Observed.Denial
 		switch {
-		case (same || child) && repeats(d, s):
+		case repeats(d, s):
 			d.Advice = s.Advice()
 			return Current
-		case child && d.Verdict == review.Denied && s.Workload.Observed.Denial != nil && s.Workload.Observed.Denial.Reason == d.Reason:
+		case isChild && d.Verdict == review.Denied && observed != nil && observed.Reason == d.Reason:
 			d.Advice = s.Workload.Advice()
 			return Current
-		case same && s.Message != "":
+		case isSame && s.Message != "":
 			return StateUnknown // it has another problem, which may hide this one
 		}
-		found = found || same
-		lacksPods = lacksPods || (same || child) && s.Missing+s.Workload.Observed.Gated > 0 // the Pods that are sent may differ from the template
+
+		exists = exists || isSame
+		lacksPods = lacksPods || s.Missing+s.Workload.Observed.Gated > 0
 	}
+
+	// The scan shows no problem. That proves nothing while Pods are missing, because the Pods that a
+	// controller sends may differ from its template.
 	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind && (!hasGroup || r.Group == group) })
-	if at < 0 || lacksPods || !source.IsVerdictReason(d.Reason) || dependsOnCreation(d.Reason) {
+	isBuiltIn := at >= 0
+	scanShowsReason := source.IsVerdictReason(d.Reason) && !dependsOnCreation(d.Reason)
+	if !isBuiltIn || !scanShowsReason || lacksPods {
 		return StateUnknown
 	}
-	unlisted := slices.ContainsFunc(p.unread, func(err error) bool { return source.UnavailableResource(err) == workload.BuiltIn()[at].Plural })
-	if found || p.fromCluster && !unlisted { // an object that was deleted has no problem
+
+	// An object that was deleted has no problem.
+	if exists || p.listedAll(workload.BuiltIn()[at].Plural) {
 		return Resolved
 	}
 	return StateUnknown
 }
 
+// listedAll reports whether every object of a resource was read, so that a missing one was deleted.
+func (p *presentVerdicts) listedAll(resource string) bool {
+	return p.fromCluster && !slices.ContainsFunc(p.unread, func(err error) bool { return source.UnavailableResource(err) == resource })
+}
+
 // releaseState evaluates an Event that only a HelmRelease has. It may be about a hook or an update
 // of the release, which are not stored, so the absence of a problem proves nothing.
 func (p *presentVerdicts) releaseState(d *Denial) State {
-	standings := p.byRelease[[2]string{d.Namespace, d.Release}]
+	standings := p.byRelease[types.NamespacedName{Namespace: d.Namespace, Name: d.Release}]
 	if at := slices.IndexFunc(standings, func(s *audit.Standing) bool { return repeats(d, s) }); at >= 0 {
 		d.Advice = standings[at].Advice()
 		return Current
@@ -111,8 +140,8 @@ func (p *presentVerdicts) releaseState(d *Denial) State {
 
 // repeats reports whether the server would record the denial's reason again for s.
 func repeats(d *Denial, s *audit.Standing) bool {
-	ownFailure := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
-	return s.Message != "" && string(s.Reason) == d.Reason && !ownFailure
+	onlyUserIsForbidden := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
+	return s.Message != "" && string(s.Reason) == d.Reason && !onlyUserIsForbidden
 }
 
 // dependsOnCreation reports whether a reason is about the Pod that a controller sent, which its

@@ -26,9 +26,9 @@ func (o *Options) checkApplication(d *manifest.Document, namespace string) error
 	return d.WrapError(err)
 }
 
-// mergeStored returns the object that applying d to the stored object gives. stored may be nil.
+// mergeStored returns the result of applying d to the stored object. stored may be nil.
 func mergeStored(merger *apply.Merger, stored, d *manifest.Document) (*manifest.Document, error) {
-	text, object := d.JSON, &unstructured.Unstructured{}
+	text := d.JSON
 	if stored != nil {
 		var err error
 		text, err = merger.Merge(stored.JSON, d)
@@ -36,6 +36,8 @@ func mergeStored(merger *apply.Merger, stored, d *manifest.Document) (*manifest.
 			return nil, err
 		}
 	}
+
+	object := &unstructured.Unstructured{}
 	if err := object.UnmarshalJSON(text); err != nil {
 		return nil, err
 	}

@@ -33,18 +33,21 @@ func findReferrers(s *state.State, class string) (names []string) {
 			names = append(names, release.String())
 		}
 	}
+
 	for _, namespace := range s.Policy().TenantNamespaces() {
 		tenant, _ := s.Policy().TenantOf(namespace)
 		if tenant.Default == class || slices.Contains(tenant.Allowed, class) {
 			names = append(names, "Tenant "+tenant.Namespace+"/"+tenant.Name)
 		}
 	}
+
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
 		settings, _ := policy.Scope{}.ReadMetadata(namespace.Name, nil, namespace.Annotations)
 		if slices.Contains(settings.Classes(), class) {
 			names = append(names, "Namespace "+namespace.Name)
 		}
 	}
+
 	slices.Sort(names)
 	return names
 }

@@ -24,19 +24,26 @@ func addCustomWorkloads(ctx context.Context, in *source.Inventory, namespace str
 	} else {
 		kinds = in.Cluster.OwnerKinds()
 	}
+
 	add := func(d *manifest.Document) error {
 		isControlled := slices.ContainsFunc(d.Object.Owners, func(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller })
-		if d.Object.Namespace != "" && !d.Defaulted && !isControlled && check.LooksLikeWorkload(d) && !hasFinished(d) {
+		isNamespaced := d.Object.Namespace != "" && !d.Defaulted
+		if isNamespaced && !isControlled && check.LooksLikeWorkload(d) && !hasFinished(d) {
 			in.AddCustomWorkload(d)
 		}
 		return nil
 	}
+
 	var unread []string
 	for _, kind := range kinds {
-		if check.IsUnknownKind(kind) && in.Evaluator.Objects().List(ctx, kind, namespace, add) != nil {
+		if !check.IsUnknownKind(kind) {
+			continue
+		}
+		if err := in.Evaluator.Objects().List(ctx, kind, namespace, add); err != nil {
 			unread = append(unread, kind.String())
 		}
 	}
+
 	if unread == nil {
 		return nil
 	}
@@ -49,5 +56,8 @@ func hasFinished(d *manifest.Document) bool {
 	var object struct {
 		Status struct{ CompletionTime, FinishedAt string }
 	}
-	return json.Unmarshal(d.JSON, &object) == nil && object.Status.CompletionTime+object.Status.FinishedAt != ""
+	if err := json.Unmarshal(d.JSON, &object); err != nil {
+		return false
+	}
+	return object.Status.CompletionTime != "" || object.Status.FinishedAt != ""
 }

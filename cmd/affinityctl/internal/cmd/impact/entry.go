@@ -35,6 +35,7 @@ func (e *entry) text(width int) string {
 	if len(c.Unless) > 0 {
 		heading += " unless " + output.Some(c.Unless, audit.Shown) + " creates it"
 	}
+
 	text := output.Wrap(heading, width, 4)
 	for _, line := range e.details() {
 		text += output.Wrap("  "+sentence(line), width, 4)
@@ -42,7 +43,7 @@ func (e *entry) text(width int) string {
 	return text + output.Fix(c.Fixes, "  ", width)
 }
 
-// heading prints the conclusion. If nothing gets worse, it says what changes.
+// heading returns the conclusion. If nothing gets worse, it says what changes.
 func (e *entry) heading() string {
 	before, after := &e.Worst.Before, &e.Worst.After
 	remainsBad := !e.ByPolicy && cmp.Or(after.Message, after.Pending, after.Unknown) != ""
@@ -64,11 +65,14 @@ func (e *entry) heading() string {
 	return describeHarmless(before, after)
 }
 
+// describeMove describes a change of the class.
 func (e *entry) describeMove() string {
-	from, to, when := e.Worst.Before.Class, e.Worst.After.Class, " at its next restart"
+	from, to := e.Worst.Before.Class, e.Worst.After.Class
+	when := " at its next restart"
 	if e.isRelease() {
 		when = ""
 	}
+
 	switch {
 	case to == "":
 		return "class " + from + " no longer applies"
@@ -78,6 +82,7 @@ func (e *entry) describeMove() string {
 	return "moves from class " + from + " to " + to + when
 }
 
+// describeHarmless describes a change that keeps the class and makes nothing worse.
 func describeHarmless(before, after *audit.Stand) string {
 	switch {
 	case before.Verdict == review.Denied:
@@ -101,29 +106,41 @@ func describeHarmless(before, after *audit.Stand) string {
 // details returns the cause, and then what happens to the running Pods.
 func (e *entry) details() []string {
 	c := e.Worst
-	lines := []string{c.Problem, c.Effect}
-	if e.Result == audit.ResultUnknown && c.Problem == "" {
-		lines[0] = cmp.Or(c.After.Message, c.Before.Message)
+	cause := c.Problem
+	if cause == "" && e.Result == audit.ResultUnknown {
+		cause = cmp.Or(c.After.Message, c.Before.Message)
 	}
+
+	lines := []string{cause, c.Effect}
 	if e.Result == audit.ResultEvicted || e.Result == audit.ResultMismatched {
 		lines = append(lines, c.After.Unknown)
 	}
-	if !e.onlyMoves() && c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class {
+	changesClass := c.Before.Class != "" && c.After.Class != "" && c.Before.Class != c.After.Class
+	if changesClass && !e.onlyMoves() { // otherwise the heading says so
 		lines = append(lines, "its class changes from "+c.Before.Class+" to "+c.After.Class)
 	}
-	var labels []string
+	lines = append(lines, e.podLists()...)
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+}
+
+// podLists returns one line for each thing that happens to running Pods, with the names of those Pods.
+func (e *entry) podLists() []string {
+	var labels []string // in the order of their first Pod
 	pods := map[string][]string{}
 	for _, each := range e.Changes {
 		label := labelOfPod(each)
-		if pods[label] == nil && label != "" {
+		if label == "" {
+			continue
+		}
+		if pods[label] == nil {
 			labels = append(labels, label)
 		}
 		pods[label] = append(pods[label], each.Object.Name)
 	}
-	for _, label := range labels {
-		lines = append(lines, label+": "+output.Some(slices.Compact(pods[label]), audit.Shown))
-	}
-	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+
+	return output.MapSlice(labels, func(label string) string {
+		return label + ": " + output.Some(slices.Compact(pods[label]), audit.Shown)
+	})
 }
 
 // labelOfPod returns the label of the list in which an entry names a running Pod, or "".
@@ -146,7 +163,8 @@ func labelOfPod(c *audit.ImpactChange) string {
 // sentence adds a full stop, and capitalizes the first word unless it may be a name or a field.
 func sentence(text string) string {
 	first, _, _ := strings.Cut(text, " ")
-	if first != "" && !strings.ContainsFunc(first, func(r rune) bool { return r < 'a' || r > 'z' }) {
+	isPlainWord := first != "" && !strings.ContainsFunc(first, func(r rune) bool { return r < 'a' || r > 'z' })
+	if isPlainWord {
 		text = strings.ToUpper(text[:1]) + text[1:]
 	}
 	return strings.TrimSuffix(text, ".") + "."

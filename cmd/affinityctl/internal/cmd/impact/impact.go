@@ -28,6 +28,7 @@ type Options struct {
 
 // Run evaluates everything before and after a change, and reports the verdicts that differ.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	// 1. Read the change, and sort its documents.
 	if err := files.CheckStdinOnce(slices.Concat(o.Changes, src.Files)...); err != nil {
 		return nil, err
 	}
@@ -49,12 +50,19 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// 2. Load the cluster or the snapshot.
 	kinds := output.MapSlice(c.policies, func(d manifest.Document) schema.GroupKind { return d.Object.GroupKind })
 	isApplied := func(stored *lineage.Object) bool {
 		return slices.ContainsFunc(c.applications, func(d manifest.Document) bool { return d.Object.Name == stored.Name })
 	}
 	in, err := load(ctx, src, kinds, source.InventoryOptions{
-		Needed: kinds, Whole: kinds, FromTenants: changesTenant, AssumeGoverned: namespaceNames(c.policies), Hypothetical: true, Keep: isApplied,
+		Needed:         kinds,
+		Whole:          kinds,
+		FromTenants:    changesTenant,
+		AssumeGoverned: namespaceNames(c.policies),
+		Hypothetical:   true,
+		Keep:           isApplied,
 	})
 	if err != nil {
 		return nil, err
@@ -63,10 +71,14 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if len(c.policies) > 0 {
 		caveats = addCustomWorkloads(ctx, in, *src.Namespace)
 	}
+
+	// 3. Scan before and after the change.
 	likely, report, err := o.evaluate(ctx, in, c)
 	if err != nil {
 		return nil, err
 	}
+
+	// 4. Add what the scans do not show.
 	for _, warning := range slices.Concat(likely.warnings, likely.keyWarnings(ctx, in.Evaluator, c)) {
 		output.Message(src.Stderr, "warning: %s", warning)
 	}
@@ -82,17 +94,19 @@ func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, o
 	namespace := *src.Namespace
 	if namespace != "" && len(src.Files) == 0 && len(changed) > 0 {
 		cluster, err := src.Connect()
-		if err == nil {
-			err = cluster.CheckNamespace(ctx)
-		}
 		if err != nil {
 			return nil, err
 		}
-		onlyOwn := len(changed) == 1 && slices.Equal(options.AssumeGoverned, []string{namespace})
-		if !onlyOwn && cluster.MayReadAllNamespaces(ctx) {
+		if err := cluster.CheckNamespace(ctx); err != nil {
+			return nil, err
+		}
+
+		changesOnlyItsNamespace := len(changed) == 1 && slices.Equal(options.AssumeGoverned, []string{namespace})
+		if !changesOnlyItsNamespace && cluster.MayReadAllNamespaces(ctx) {
 			options.Namespace = new("")
 		}
 	}
+
 	in, err := src.LoadInventory(ctx, options)
 	if err != nil {
 		return nil, err
@@ -102,6 +116,7 @@ func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, o
 	return in, nil
 }
 
+// namespaceNames returns the names of the Namespaces among the documents.
 func namespaceNames(documents []manifest.Document) (names []string) {
 	for i := range documents {
 		if object := documents[i].Object; object.GroupKind == state.Namespace {

@@ -26,29 +26,39 @@ var policyKinds = []schema.GroupKind{state.AffinityClass, state.AffinityExemptio
 
 // splitChange sorts and checks the documents. namespace is the value of -n.
 func (o *Options) splitChange(documents []manifest.Document, tenants state.TenantSource, namespace string) (*change, error) {
-	c, spelling := &change{}, files.NewLoader(state.New(state.Options{}))
+	c := &change{}
+	validator := files.NewLoader(state.New(state.Options{})) // only its errors about invalid objects matter
 	for _, d := range documents {
-		var err error
 		kind := d.Object.GroupKind
 		isHelmHook := d.Object.Annotations["helm.sh/hook"] != ""
 		isTenant := kind == state.Tenant || tenants.Is(d.Object)
+
 		switch {
 		case slices.Contains(d.Twice, "kind"):
-			err = d.WrapError(fmt.Errorf("%s follows another object; put a line with --- between them", d.Object))
+			return nil, d.WrapError(fmt.Errorf("%s follows another object; put a line with --- between them", d.Object))
 		case isTenant && d.Defaulted: // kubectl would use the namespace of its current context
-			err = d.WrapError(fmt.Errorf("%s %s has no namespace; set metadata.namespace", kind.Kind, d.Object.Name))
+			return nil, d.WrapError(fmt.Errorf("%s %s has no namespace; set metadata.namespace", kind.Kind, d.Object.Name))
+		case kind == state.Pod && !isHelmHook:
+			return nil, d.WrapError(fmt.Errorf("%s cannot affect other objects; evaluate it with affinityctl why -f FILE", d.Object))
+
 		case isTenant || slices.Contains(policyKinds, kind):
 			c.policies = append(c.policies, d)
-		case kind == state.HelmRelease || check.IsApplication(kind) || workload.Path(kind) != "" || workload.Operators().Has(kind):
-			c.applications, err = append(c.applications, d), o.checkApplication(&d, namespace)
-		case kind == state.Pod && !isHelmHook:
-			err = d.WrapError(fmt.Errorf("%s cannot affect other objects; evaluate it with affinityctl why -f FILE", d.Object))
+		case isApplicationKind(kind):
+			if err := o.checkApplication(&d, namespace); err != nil {
+				return nil, err
+			}
+			c.applications = append(c.applications, d)
 		default:
-			c.others, err = append(c.others, d), spelling.Add(&d)
-		}
-		if err != nil {
-			return nil, err
+			if err := validator.Add(&d); err != nil {
+				return nil, err
+			}
+			c.others = append(c.others, d)
 		}
 	}
 	return c, nil
+}
+
+// isApplicationKind reports whether the objects of a kind belong in change.applications.
+func isApplicationKind(kind schema.GroupKind) bool {
+	return kind == state.HelmRelease || check.IsApplication(kind) || workload.Path(kind) != "" || workload.Operators().Has(kind)
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file merges a change with the stored objects, and passes each possible result to the Scanner.
+// This file merges a change with the stored objects, and passes each possible result to the Scanner. There
+// are several results if it is unclear whether applying a file removes a field that the file omits.
 
 // merged is one possible result of a change.
 type merged struct {
@@ -38,6 +39,7 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 			return nil, exit.Unavailable(err)
 		}
 	}
+
 	likely, err := o.merge(ctx, in.State(), c, stored, 0)
 	if err != nil {
 		return nil, err
@@ -52,6 +54,8 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 			return nil, c.applications[i].WrapError(err)
 		}
 	}
+
+	// Variant 0 is the most likely result. The others are its alternatives.
 	variants := 1
 	for _, unclear := range likely.unclear {
 		variants = max(variants, unclear.Variants)
@@ -84,6 +88,7 @@ func (o *Options) merge(ctx context.Context, s *state.State, c *change, stored [
 	if err != nil {
 		return nil, err
 	}
+
 	var applications []*manifest.Document
 	for i, d := range c.applications {
 		merge := mergeStored
@@ -94,6 +99,7 @@ func (o *Options) merge(ctx context.Context, s *state.State, c *change, stored [
 		if err != nil {
 			return nil, d.WrapError(err)
 		}
+
 		applications = append(applications, applied)
 		if stored[i] == nil {
 			warnings = append(warnings, d.Object.String()+" does not exist and is treated as new")
@@ -120,6 +126,7 @@ func (m *merged) keyWarnings(ctx context.Context, evaluator *audit.Evaluator, c 
 	return slices.Compact(warnings)
 }
 
+// describeUnclear says which omitted fields may or may not be removed, and how to settle that.
 func describeUnclear(all []apply.Unclear, isSnapshot bool) string {
 	const maxShown = 3
 	objects := output.MapSlice(all, func(u apply.Unclear) string {

@@ -25,7 +25,7 @@ func asCreated(d *manifest.Document) client.Object {
 		return nil
 	}
 
-	// The API server ignores the status of a manifest. The scheduler model takes a claim without a phase for a new one.
+	// The API server ignores the status of a manifest. The scheduler model treats a claim without a phase as new.
 	switch o := object.(type) {
 	case *corev1.PersistentVolumeClaim:
 		o.Status = corev1.PersistentVolumeClaimStatus{}
@@ -44,7 +44,9 @@ func isModelled(object client.Object, inNewNamespace bool) bool {
 	case *corev1.PersistentVolumeClaim, *corev1.PersistentVolume, *nodev1.RuntimeClass, *resourcev1.ResourceClaimTemplate:
 		return true
 	case *storagev1.StorageClass:
-		return o.Annotations["storageclass.kubernetes.io/is-default-class"] != "true" && o.Annotations["storageclass.beta.kubernetes.io/is-default-class"] != "true"
+		isDefault := o.Annotations["storageclass.kubernetes.io/is-default-class"] == "true"
+		isBetaDefault := o.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
+		return !isDefault && !isBetaDefault
 	case *schedulingv1.PriorityClass:
 		return !o.GlobalDefault
 	case *corev1.ResourceQuota, *corev1.LimitRange:

@@ -95,6 +95,7 @@ func (o *Options) effectOf(ctx context.Context, in *source.Inventory, c *change,
 	return modelledEffect, object
 }
 
+// mayAffectPlacement reports whether the placement of some Pod may depend on an object.
 func mayAffectPlacement(ctx context.Context, in *source.Inventory, d *manifest.Document) bool {
 	object := d.Object
 	switch kind := object.GroupKind; {
@@ -131,7 +132,8 @@ func mayTakeClassFrom(ctx context.Context, in *source.Inventory, release, values
 // findStored returns the current version of an object. The cache of the web UI lacks the documents of most kinds, so
 // stored may be nil for an object that exists.
 func findStored(ctx context.Context, in *source.Inventory, object *lineage.Object) (stored *manifest.Document, exists bool, err error) {
-	kind, namespace := object.GroupKind, object.Namespace
+	kind := object.GroupKind
+	namespace := object.Namespace
 	entry := state.Lookup(kind)
 	if entry != nil && entry.Cluster { // the reader of files gives the default namespace to some cluster-scoped kinds
 		namespace = ""

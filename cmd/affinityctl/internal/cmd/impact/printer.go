@@ -17,10 +17,12 @@ func (r Report) Text(width int) string {
 	for _, why := range r.Rejected {
 		sections[0] += output.Wrap("  "+why, width, 4)
 	}
+
 	for _, affected := range entries {
 		e := entry{affected}
 		sections = append(sections, e.text(width))
 	}
+
 	end := output.Notes(slices.Concat(r.Notes, r.Caveats), width)
 	if r.Namespace != "" {
 		end += output.Wrap("Only namespace "+r.Namespace+" is reported.", width, 2)

@@ -25,8 +25,10 @@ func newReport(predicted *audit.ImpactReport) *Report {
 
 // fails reports whether the report has a finding that --fail-on selects.
 func (r Report) fails(on cmdutil.FailOn) bool {
-	isRejected, isIncomplete := len(r.Rejected) > 0, len(r.Notes) > 0
-	if isRejected && on.Has("denied") || isIncomplete && on.Has("unknown") {
+	if len(r.Rejected) > 0 && on.Has("denied") {
+		return true
+	}
+	if len(r.Notes) > 0 && on.Has("unknown") { // the report is incomplete
 		return true
 	}
 	return slices.ContainsFunc(r.Changes, func(c audit.ImpactChange) bool { return on.Selects(c.Conclusions()...) })

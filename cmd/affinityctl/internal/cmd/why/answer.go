@@ -37,7 +37,7 @@ func (e *entry) title() string {
 // state describes an existing Pod, or the Pods of a workload. It returns "" if there are none.
 func (e *entry) state() string {
 	seen := e.observed
-	if e.Path == "" {
+	if e.Path == "" { // a Pod, and not a template
 		switch {
 		case e.Outside:
 			return "it is outside its class on node " + e.Node
@@ -67,6 +67,7 @@ func (e *entry) state() string {
 	return ""
 }
 
+// podsAre returns the start of a sentence, such as "1 of 3 Pods is" or "3 Pods are".
 func podsAre(count, total int) string {
 	text := output.Plural(count, "Pod")
 	if count < total {

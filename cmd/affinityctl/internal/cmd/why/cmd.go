@@ -86,10 +86,12 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 		return fmt.Errorf("specify either %s or -f, not both", object)
 	}
 	o.Object = object
+
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
 	}
+
 	if err := o.Format.Write(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}

@@ -37,21 +37,32 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 	if err != nil {
 		return err
 	}
+
 	explained := map[audit.Object]bool{}
 	for _, s := range scan.Standings {
-		if s.Object.Kind == d.Object.Kind && s.Object.Name == d.Object.Name && schema.FromAPIVersionAndKind(s.Object.APIVersion, s.Object.Kind).Group == d.Object.Group {
-			item := e.itemOf(s)
-			item.observe(s)
-			explained[s.Object], report.Items = true, append(report.Items, item)
+		if s.Object.Kind != d.Object.Kind || s.Object.Name != d.Object.Name {
+			continue
 		}
+		if schema.FromAPIVersionAndKind(s.Object.APIVersion, s.Object.Kind).Group != d.Object.Group {
+			continue
+		}
+		item := e.itemOf(s)
+		item.observe(s)
+		report.Items = append(report.Items, item)
+		explained[s.Object] = true
 	}
-	if len(explained) == 0 { // it has finished, its controller stands for it, or its kind could not be listed
+
+	// The scan lacks an object that has finished, that its controller stands for, or whose kind could
+	// not be listed. Scan such an object alone.
+	if len(explained) == 0 {
 		if _, err := e.addItems(report, d); err != nil {
 			return err
 		}
 		report.useRecordsOf(scan)
 	}
-	if explained[audit.ObjectOf(d)] = true; d.Object.GroupKind != state.Pod {
+	explained[audit.ObjectOf(d)] = true
+
+	if d.Object.GroupKind != state.Pod {
 		e.addDescendants(report, scan, d.Object, explained)
 	}
 	report.addUnread(scan)
@@ -71,7 +82,7 @@ func (r *Report) useRecordsOf(scan *audit.Scan) {
 	}
 }
 
-// limitDryRuns leaves out the workloads that are neither above nor below an object.
+// limitDryRuns restricts the scan's dry runs to an object, its owners and the workloads that it owns.
 func (e *explainer) limitDryRuns(named *lineage.Object) {
 	related := map[lineagecmd.ObjectName]bool{lineagecmd.NameOf(named): true}
 	for _, branch := range e.trace(named).Branches {
@@ -79,6 +90,7 @@ func (e *explainer) limitDryRuns(named *lineage.Object) {
 			related[hop.ObjectName] = true
 		}
 	}
+
 	e.inventory.NeedsDryRun = func(workload *lineage.Object) bool {
 		isNamed := func(owner metav1.OwnerReference) bool { return owner.UID == named.UID }
 		return related[lineagecmd.NameOf(workload)] || slices.ContainsFunc(workload.Owners, isNamed)
@@ -110,14 +122,15 @@ func (r *Report) addUnread(scan *audit.Scan, noted ...string) {
 // the target namespaces of the releases that may belong to it.
 func (e *explainer) loadTargets(report *Report, ancestor *lineage.Object) ([]string, error) {
 	namespaces := []string{ancestor.Namespace}
-	for i := 0; i < len(namespaces); i++ {
+	for i := 0; i < len(namespaces); i++ { // the list grows in the loop
 		if err := e.loadNamespace(report, namespaces[i]); err != nil {
 			return nil, err
 		}
 		if e.inventory.Snapshot == nil {
-			e.inventory.Unread(namespaces[i], state.HelmRelease)
+			e.inventory.Unread(namespaces[i], state.HelmRelease) // adds a note to the scan if the releases could not be read
 		}
-		namespaces = lineagecmd.AppendTargets(namespaces, e.inventory.State().Releases().Releases(namespaces[i:i+1]), ancestor, e.trace)
+		releases := e.inventory.State().Releases().Releases(namespaces[i : i+1])
+		namespaces = lineagecmd.AppendTargets(namespaces, releases, ancestor, e.trace)
 	}
 	return namespaces, nil
 }
@@ -129,23 +142,29 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 	if err != nil {
 		return err
 	}
+
 	release := ""
 	if ancestor.GroupKind == lineage.HelmRelease {
-		release, e.inventory.ExtraReleases = ancestor.Namespace+"/"+ancestor.Name, []*lineage.Object{ancestor}
+		release = ancestor.Namespace + "/" + ancestor.Name
+		e.inventory.ExtraReleases = []*lineage.Object{ancestor}
 		e.noteReleaseClass(report, ancestor)
 	}
+
 	unevaluated := e.inventory.Notes()
 	for _, note := range unevaluated {
 		report.noteUnevaluated(note)
 	}
+
 	scan, err := e.scan()
 	if err != nil {
 		return err
 	}
 	report.addUnread(scan, unevaluated...)
+
 	explained := map[audit.Object]bool{}
 	e.addDescendants(report, scan, ancestor, explained)
 	report.addProblems(scan, explained, release)
+
 	switch {
 	case len(report.Items) > 0:
 		return nil
@@ -159,17 +178,23 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 // addDescendants adds the objects whose lineage passes through ancestor to explained. An object with a
 // controller gets an item only if it has a problem that its controller's item does not show.
 func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *lineage.Object, explained map[audit.Object]bool) {
-	named := maps.Clone(explained)
+	named := maps.Clone(explained) // the objects that have an item already
 	for _, s := range scan.Standings {
 		request, _ := s.Review()
-		object := subjectOf(request)
+		chain := e.trace(subjectOf(request))
+		if named[s.Object] {
+			continue
+		}
+
+		// An object is controlled if its top-level owner has a Pod template that stands for it.
 		controlled := s.Workload.Object != s.Object && s.Workload.Standings[0].Path != ""
-		switch chain := e.trace(object); {
-		case named[s.Object]:
+		switch {
 		case lineagecmd.PassesThrough(chain, ancestor):
+			explained[s.Object] = true
 			item := e.itemOf(s)
 			item.observe(s)
-			if explained[s.Object], item.controlled = true, controlled; !controlled || report.isNews(&item) {
+			item.controlled = controlled
+			if !controlled || report.showsNewProblem(&item) {
 				report.Items = append(report.Items, item)
 			}
 		case chain.Outcome == "Unknown" && !controlled && len(named) == 0:
@@ -180,74 +205,105 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 
 // itemOf converts the result for an existing Pod or template.
 func (e *explainer) itemOf(s *audit.Standing) Item {
-	shared, v := s.Review()
-	request := new(*shared)
+	shared, verdict := s.Review()
+	request := new(*shared) // similar Pods share a request
 	if request.Stored {
 		request.Pod.Metadata.Name = s.Object.Name
 	}
-	if s.Outdated && s.Verdict == review.Allowed && v.Kind == review.Denied {
-		v = &review.Verdict{Kind: s.Verdict, Reason: s.Reason, Facts: v.Facts}
+	if s.Outdated && s.Verdict == review.Allowed && verdict.Kind == review.Denied { // its replacement would be admitted
+		verdict = &review.Verdict{Kind: s.Verdict, Reason: s.Reason, Facts: verdict.Facts}
 	}
 	object := subjectOf(request)
-	item := itemFromVerdict(lineagecmd.NameOf(object), request, v)
-	_, item.Governed = e.inventory.Evaluator.Mode(object.Namespace)
-	_, isNamespaceKnown := state.Object[*corev1.Namespace](e.inventory.State(), state.Namespace, types.NamespacedName{Name: object.Namespace})
+	item := itemFromVerdict(lineagecmd.NameOf(object), request, verdict)
+
+	// Whether the verdict is enforced in the object's namespace.
+	evaluator := e.inventory.Evaluator
+	st := e.inventory.State()
+	_, item.Governed = evaluator.Mode(object.Namespace)
+	_, isNamespaceKnown := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: object.Namespace})
 	item.namespaceUnread = !isNamespaceKnown
 	item.settingsUnread = e.settingsUnread
-	item.reservesNodes = e.inventory.State().Options().Scope.ReservedNodes != "" && !e.inventory.Evaluator.Never(object.Namespace)
-	item.Selector, item.Lineage = e.describeSelectors(v.Facts.Classes), e.trace(object)
+	item.reservesNodes = st.Options().Scope.ReservedNodes != "" && !evaluator.Never(object.Namespace)
+	item.ReservedNodes = verdict.Facts.ReservedNodesOnly
+
+	// The details behind the verdict.
+	item.Selector = e.describeSelectors(verdict.Facts.Classes)
+	item.Lineage = e.trace(object)
 	if request.Template == nil {
-		item.setLabelChanges(e.inventory.Evaluator.Labels(e.ctx, request))
+		item.setLabelChanges(evaluator.Labels(e.ctx, request))
 	}
-	item.Node, item.Outdated, item.Outside = s.Node, s.Outdated, s.Outside
+
+	// What the scan adds to the verdict.
+	item.Node = s.Node
+	item.Outdated = s.Outdated
+	item.Outside = s.Outside
 	item.Record = s.Workload
-	item.ReservedNodes = v.Facts.ReservedNodesOnly
 	if item.Governed || item.ReservedNodes {
 		item.Advice = s.Advice()
 	}
-	item.nodesUnread = e.inventory.State().Unread("", state.Node) != nil
+	item.nodesUnread = st.Unread("", state.Node) != nil
 	return item
 }
 
 // addProblems adds the findings about the explained objects and their releases. release is the release
-// that was asked for, if any; a hook that names no release may belong to it.
+// that was asked for, if any.
 func (r *Report) addProblems(scan *audit.Scan, explained map[audit.Object]bool, release string) {
+	// An explained workload also explains those of its own objects that have a problem.
 	for _, record := range scan.Workloads {
 		for _, p := range record.Problems {
 			for _, object := range p.Objects {
-				explained[object] = explained[object] || explained[record.Object] && record.Includes(object)
+				if explained[record.Object] && record.Includes(object) {
+					explained[object] = true
+				}
 			}
 		}
 	}
+
 	for _, p := range slices.Concat(scan.Problems, scan.Notes) {
-		switch {
-		case p.Objects[0].Kind == lineage.HelmRelease.Kind:
-			if p.Release() != release && !slices.ContainsFunc(r.Items, func(i Item) bool { return i.Release == p.Release() }) {
-				continue
-			}
-		case p.Reason == audit.NamespaceAnnotation:
-			p.Objects = p.Objects[:1] // the Namespace
-		case p.Reason != audit.HookWithoutRelease || release == "":
-			p.Objects = slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return !explained[o] })
-		}
+		p.Objects = r.relevantObjects(&p, explained, release)
 		if len(p.Objects) > 0 {
 			r.Problems = append(r.Problems, p)
 		}
 	}
 }
 
-// isNews reports whether the item of a controlled object shows a problem that no item of its owners
-// does.
-func (r *Report) isNews(item *Item) bool {
-	refused := func(i *Item) bool { return i.Verdict == review.Denied || i.Verdict == review.Unknown }
+// relevantObjects returns the objects of a problem that the report is about.
+func (r *Report) relevantObjects(p *audit.Problem, explained map[audit.Object]bool, release string) []audit.Object {
+	switch {
+	case p.Objects[0].Kind == lineage.HelmRelease.Kind:
+		hasItem := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Release == p.Release() })
+		if p.Release() == release || hasItem {
+			return p.Objects
+		}
+		return nil
+	case p.Reason == audit.NamespaceAnnotation:
+		return p.Objects[:1] // the Namespace
+	case p.Reason == audit.HookWithoutRelease && release != "": // the hook may belong to that release
+		return p.Objects
+	}
+	return slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return !explained[o] })
+}
+
+// showsNewProblem reports whether the item of a controlled object shows a problem that no item of its
+// owners does.
+func (r *Report) showsNewProblem(item *Item) bool {
 	for n := range r.Items {
-		if owner := &r.Items[n]; refused(owner) && slices.ContainsFunc(item.Lineage.Branches, func(b lineagecmd.Branch) bool {
-			return slices.ContainsFunc(b.Hops, func(hop lineagecmd.Hop) bool { return hop.ObjectName == owner.Object })
-		}) {
+		owner := &r.Items[n]
+		if owner.isDeniedOrUnknown() && item.descendsFrom(owner) {
 			return false
 		}
 	}
-	return refused(item) || item.Outside
+	return item.isDeniedOrUnknown() || item.Outside
+}
+
+func (i *Item) isDeniedOrUnknown() bool {
+	return i.Verdict == review.Denied || i.Verdict == review.Unknown
+}
+
+// descendsFrom reports whether the object of another item is in the item's lineage.
+func (i *Item) descendsFrom(owner *Item) bool {
+	isOwner := func(hop lineagecmd.Hop) bool { return hop.ObjectName == owner.Object }
+	return slices.ContainsFunc(i.Lineage.Branches, func(b lineagecmd.Branch) bool { return slices.ContainsFunc(b.Hops, isOwner) })
 }
 
 // noteReleaseClass adds a note if a release names no class, or has not received the class it names.

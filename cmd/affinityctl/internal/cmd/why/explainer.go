@@ -63,13 +63,19 @@ func (e *explainer) loadNamespace(report *Report, namespace string) error {
 		return nil
 	}
 	e.loaded[namespace] = true
-	if err := e.inventory.LoadPolicy(e.ctx, namespace); exit.HasCode(err) {
+
+	err := e.inventory.LoadPolicy(e.ctx, namespace)
+	if exit.HasCode(err) {
 		return exit.Unavailable(fmt.Errorf("could not determine the verdict: %w", err))
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
+
+	// The server has not labelled the releases of an ungoverned namespace, so their classes have to
+	// be read from their values.
 	st := e.inventory.State()
-	if settings, _ := st.Policy().Namespace(namespace); settings.Mode == "" { // the server has not labelled its releases
+	if settings, _ := st.Policy().Namespace(namespace); settings.Mode == "" {
 		missing := st.Unread(namespace, audit.ConfigMap)
 		if e.inventory.Snapshot == nil {
 			missing = cmp.Or(missing, st.Unread(namespace, state.HelmRelease))
@@ -78,7 +84,9 @@ func (e *explainer) loadNamespace(report *Report, namespace string) error {
 			report.noteUnevaluated("the classes named by releases: " + missing.Error())
 		}
 	}
-	if err := e.inventory.LoadWorkloads(e.ctx, namespace); err != nil && !apierrors.IsForbidden(err) { // the Scanner notes each forbidden kind
+
+	err = e.inventory.LoadWorkloads(e.ctx, namespace)
+	if err != nil && !apierrors.IsForbidden(err) { // the Scanner notes each forbidden kind
 		e.inventory.Note(err.Error())
 	}
 	return nil
@@ -108,6 +116,8 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	if found.Object.GroupKind == state.Machine {
 		return e.explainMachine(report, ref, found.JSON)
 	}
+
+	// An object without a Pod template, such as a release, is explained through its descendants.
 	_, err = e.inventory.Evaluator.Asked(found)
 	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
 		return e.explainDescendants(report, found.Object)
@@ -118,7 +128,9 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	if err != nil {
 		return wrapObjectError(err, ref.String())
 	}
-	if item := &report.Items[0]; found.Object.GroupKind == state.Pod {
+
+	if found.Object.GroupKind == state.Pod {
+		item := &report.Items[0]
 		item.Scheduling, item.Next = e.describeScheduling(found.JSON)
 		if item.Scheduling == "" {
 			item.Placed, item.Next = e.describePlacement(found.Object)

@@ -39,9 +39,13 @@ func (r *Report) entries() (all []*entry, others []*audit.Problem) {
 			owner.parts = append(owner.parts, item)
 			continue
 		}
-		all = append(all, &entry{Item: item, conclusion: conclusions[item.Record.Object]})
-		byWorkload[item.Record.Object] = cmp.Or(byWorkload[item.Record.Object], all[len(all)-1])
+		e := &entry{Item: item, conclusion: conclusions[item.Record.Object]}
+		all = append(all, e)
+		if byWorkload[item.Record.Object] == nil {
+			byWorkload[item.Record.Object] = e
+		}
 	}
+
 	for n := range r.Problems {
 		p := &r.Problems[n]
 		if e := byWorkload[p.Workload]; e != nil {
@@ -60,17 +64,20 @@ func (r *Report) Text(width int) string {
 	if len(all) > 1 {
 		blocks = append(blocks, output.Wrap(r.overview(others), width, 2))
 	}
+
 	for _, e := range all {
 		p := &printer{width: width, printed: map[review.Fix]bool{}}
 		p.entry(e)
 		blocks = append(blocks, p.String())
 	}
+
 	for _, problem := range others {
 		p := &printer{width: width, printed: map[review.Fix]bool{}}
 		subject := cmp.Or(problem.Workload, problem.Objects[0])
 		p.problem(subject.Kind+" "+subject.Name+": ", problem, subject)
 		blocks = append(blocks, p.String())
 	}
+
 	if len(r.Notes) > 0 {
 		blocks = append(blocks, output.Notes(r.shortNotes(), width))
 	}
@@ -87,6 +94,7 @@ func (r *Report) shortNotes() (notes []string) {
 			resources = append(resources, resource)
 		}
 	}
+
 	if len(resources) > 0 {
 		notes = append(notes, "some checks were skipped, because you may not read "+output.JoinShort(resources))
 	}
@@ -102,6 +110,7 @@ type printer struct {
 
 func (p *printer) line(text string) { p.WriteString(output.Wrap(text, p.width, 4)) }
 
+// fixes prints the best fix in full, and the instructions of the others. It skips those it has printed before.
 func (p *printer) fixes(fixes []review.Fix) {
 	for i, f := range fixes {
 		switch {
@@ -115,6 +124,7 @@ func (p *printer) fixes(fixes []review.Fix) {
 	}
 }
 
+// entry prints the conclusion about a workload, and then the facts behind it.
 func (p *printer) entry(e *entry) {
 	// 1. The conclusion about the workload. The notes explain an unverified one if input is missing.
 	c := e.conclusion
@@ -144,7 +154,8 @@ func (p *printer) entry(e *entry) {
 	}
 	isOnlyPending := c.Observed && e.Message == "" && e.Node == "" // the conclusion has the fix for that
 	hasOwnProblem := e.Problem != "" && e.Problem != c.Problem && !isOnlyPending
-	if hasOwnProblem || scope != "" || c.Result == audit.ResultRuns || conclusion.IsUnverified(c) {
+	hasNoFinding := c.Result == audit.ResultRuns || conclusion.IsUnverified(c)
+	if hasOwnProblem || scope != "" || hasNoFinding {
 		p.line("  " + e.summary())
 		p.fixes(e.Fixes)
 	}
@@ -181,7 +192,7 @@ func (p *printer) problemDetails(problem *audit.Problem, subject audit.Object) {
 	}
 }
 
-// parts prints one line for the controlled objects that have the same result.
+// parts prints one line for each run of controlled objects that have the same summary.
 func (p *printer) parts(parts []*Item) {
 	var names []string
 	for n, item := range parts {
@@ -190,7 +201,9 @@ func (p *printer) parts(parts []*Item) {
 			name += " on " + item.Node
 		}
 		names = append(names, name)
-		if n+1 == len(parts) || parts[n+1].summary() != item.summary() {
+
+		endsRun := n+1 == len(parts) || parts[n+1].summary() != item.summary()
+		if endsRun {
 			p.line("  " + output.JoinShort(names) + ": " + item.summary())
 			p.fixes(item.Fixes)
 			names = nil
@@ -205,6 +218,7 @@ func (p *printer) details(i *Item) {
 	if i.Next != "" {
 		p.WriteString(output.Wrap("  next: "+i.Next, 0, 0)) // not wrapped, so that it can be copied
 	}
+
 	hasOwners := slices.ContainsFunc(i.Lineage.Branches, func(b lineagecmd.Branch) bool { return len(b.Hops) > 1 })
 	isUnresolved := i.Lineage.Why != "" && !i.Lineage.IsPlain()
 	if hasOwners || isUnresolved {
@@ -223,9 +237,11 @@ func (i *Item) rows() (rows []string) {
 			rows = append(rows, name+": "+value)
 		}
 	}
+
 	for _, violation := range i.Violations {
 		add("detail", violation.Field+": "+violation.Message)
 	}
+
 	class := i.Class
 	if i.Selector != "" {
 		class += " (" + i.Selector + ")"
@@ -233,6 +249,7 @@ func (i *Item) rows() (rows []string) {
 	add("class", class)
 	add("named by", i.ClassSource)
 	add("injected", describeInjection(i.injection))
+
 	if i.SpreadRelaxedBy != "" {
 		add("spread", "ScheduleAnyway instead of DoNotSchedule, because "+i.SpreadRelaxedBy+" may tie the Pod to a domain")
 	}
@@ -251,6 +268,7 @@ func describeInjection(injection *affinityclass.Injection) string {
 	if injection == nil {
 		return ""
 	}
+
 	var parts []string
 	if len(injection.NodeSelector) > 0 {
 		parts = append(parts, "nodeSelector "+labels.FormatLabels(injection.NodeSelector))

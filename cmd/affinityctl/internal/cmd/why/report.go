@@ -19,7 +19,7 @@ import (
 
 // Report has an item for each Pod or Pod template that was evaluated.
 type Report struct {
-	// Conclusions says of the workload of each item whether it is all right.
+	// Conclusions has the scan's conclusion about the workload of each item.
 	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
 
 	Items []Item   `json:"items"`
@@ -33,7 +33,8 @@ type Report struct {
 
 // noteUnevaluated records something that was not evaluated and might be denied.
 func (r *Report) noteUnevaluated(what string) {
-	r.Notes, r.partial = append(r.Notes, "not evaluated: "+what), true
+	r.Notes = append(r.Notes, "not evaluated: "+what)
+	r.partial = true
 }
 
 // addMistakes adds the mistakes in the Namespaces of the items, and in the exemptions if an item is exempt.
@@ -42,9 +43,14 @@ func (r *Report) addMistakes(st *state.State) {
 	for i := range r.Items {
 		namespaces = append(namespaces, r.Items[i].Object.Namespace)
 	}
-	exempt := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Reason == review.Exempt })
+	anyExempt := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Reason == review.Exempt })
+
 	for _, p := range source.PolicyMistakes(st) {
-		if p.Reason == review.ExemptionUnscoped && exempt || p.Reason != review.ExemptionUnscoped && slices.Contains(namespaces, p.Objects[0].Name) {
+		isRelevant := anyExempt
+		if p.Reason != review.ExemptionUnscoped {
+			isRelevant = slices.Contains(namespaces, p.Objects[0].Name)
+		}
+		if isRelevant {
 			r.Problems = append(r.Problems, p)
 		}
 	}
@@ -106,12 +112,28 @@ type Item struct {
 
 // itemFromVerdict converts a verdict to a report item.
 func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *review.Verdict) Item {
-	i := Item{Object: object, Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Mode: request.Mode, Class: v.Facts.Class(),
-		Release: audit.ReleaseOf(v), Message: v.Message, Violations: audit.ViolationsOf(request.Template, v), Warnings: append([]string{}, v.Warnings...), repeated: v.Repeated, Labels: []string{}}
-	i.ClassSource, i.Patch, i.ignored = audit.SourceOf(v), v.Facts.InjectionPatch, v.Facts.Ignored
-	i.exemption, i.Advice = v.Facts.Exempt, audit.AdviceOf(v)
-	if v.Facts.Injection != nil {
-		i.injection, i.SpreadRelaxedBy = v.Facts.Injection, v.Facts.Injection.SpreadRelaxedBy
+	i := Item{
+		Object:      object,
+		Verdict:     v.Kind,
+		Reason:      v.Reason,
+		Code:        v.Code,
+		Mode:        request.Mode,
+		Class:       v.Facts.Class(),
+		Release:     audit.ReleaseOf(v),
+		Message:     v.Message,
+		Violations:  audit.ViolationsOf(request.Template, v),
+		Warnings:    append([]string{}, v.Warnings...),
+		repeated:    v.Repeated,
+		Labels:      []string{},
+		Advice:      audit.AdviceOf(v),
+		ClassSource: audit.SourceOf(v),
+		Patch:       v.Facts.InjectionPatch,
+		injection:   v.Facts.Injection,
+		exemption:   v.Facts.Exempt,
+		ignored:     v.Facts.Ignored,
+	}
+	if i.injection != nil {
+		i.SpreadRelaxedBy = i.injection.SpreadRelaxedBy
 	}
 	if request.Template != nil {
 		i.Path = request.Template.Path
@@ -122,12 +144,14 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 // observe records the present state of an existing Pod, or of the Pods of a workload.
 func (i *Item) observe(s *audit.Standing) {
 	members := []*audit.Standing{s}
-	if s.Path != "" && s.Object == s.Workload.Object {
+	isWorkloadTemplate := s.Path != "" && s.Object == s.Workload.Object
+	if isWorkloadTemplate {
 		members = s.Workload.Standings
 	}
+
 	i.observed.Missing = s.Missing
 	for _, pod := range members {
-		if pod.Path != "" {
+		if pod.Path != "" { // a template
 			continue
 		}
 		i.observed.Pods++
@@ -151,6 +175,7 @@ func (r *Report) removeAdminCommands() {
 		}
 		return f
 	}
+
 	for n := range r.Items {
 		r.Items[n].Fixes = output.MapSlice(r.Items[n].Fixes, withoutCommand)
 	}

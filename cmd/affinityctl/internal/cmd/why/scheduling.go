@@ -18,16 +18,21 @@ import (
 // detail. It returns empty strings for any other Pod.
 func (e *explainer) describeScheduling(object []byte) (summary, next string) {
 	var pod corev1.Pod
-	if _, err := state.Decode(object, &pod); err != nil ||
-		pod.Spec.NodeName != "" || pod.Status.Phase != corev1.PodPending && pod.Status.Phase != "" {
+	if _, err := state.Decode(object, &pod); err != nil {
 		return "", ""
 	}
+	isPending := pod.Status.Phase == corev1.PodPending || pod.Status.Phase == ""
+	if pod.Spec.NodeName != "" || !isPending {
+		return "", ""
+	}
+
 	if gates := len(pod.Spec.SchedulingGates); gates > 0 {
 		return fmt.Sprintf("blocked by %d scheduling gate(s)", gates), ""
 	}
 	if e.isNamespaceUser() {
 		return "no preview is available, because you may not list nodes", ""
 	}
+
 	request, err := placement.FromPod(&pod)
 	if err != nil {
 		return "could not determine where it can be scheduled: " + err.Error(), ""
@@ -46,6 +51,7 @@ func (e *explainer) describePending(request *placement.Request) (summary string,
 	if err != nil {
 		return "could not determine where it can be scheduled: " + err.Error(), false
 	}
+
 	text := fmt.Sprintf("waiting for a node: %s, %d of %d nodes", p.Verdict, len(p.Candidates), p.Total)
 	if p.Shortfall != nil {
 		text += ", " + p.Shortfall.Short() + " short"
@@ -61,13 +67,16 @@ func (e *explainer) describePending(request *placement.Request) (summary string,
 
 // preview loads the cluster's placement state and previews a request.
 func (e *explainer) preview(request *placement.Request) (*placement.Preview, error) {
-	st, needed := e.inventory.State(), []schema.GroupKind{state.Node}
+	st := e.inventory.State()
+	needed := []schema.GroupKind{state.Node}
 	if cluster := e.inventory.Cluster; cluster != nil { // a scan has only the Pods of one namespace
-		st, needed = state.New(state.Options{}), state.Placing()
+		st = state.New(state.Options{})
+		needed = state.Placing()
 		if err := cluster.List(e.ctx, st, "", append(state.Placing(), state.Storage(st.Options())...)...); err != nil {
 			return nil, err
 		}
 	}
+
 	if missing := st.Unread("", needed...); missing != nil {
 		return nil, missing
 	}
@@ -81,10 +90,12 @@ func (e *explainer) explainMachine(report *Report, ref source.ObjectRef, object 
 	if err != nil {
 		return exit.Unavailable(err)
 	}
+
 	summary, previewed := e.describePending(requests[0])
 	next := fmt.Sprintf("affinityctl preview %s -n %s --explain", ref, e.inventory.Namespace())
 	if node := requests[0].NodeName; node != "" {
-		summary, next = "it is on node "+node, fmt.Sprintf("affinityctl preview %s -n %s --elsewhere", ref, e.inventory.Namespace())
+		summary = "it is on node " + node
+		next = fmt.Sprintf("affinityctl preview %s -n %s --elsewhere", ref, e.inventory.Namespace())
 	}
 	if previewed {
 		summary += "; see " + next
@@ -99,11 +110,13 @@ func (e *explainer) describePlacement(pod *lineage.Object) (summary, next string
 	if e.inventory.Cluster == nil {
 		return "", "" // the server's records are not read from files
 	}
+
 	records, err := e.inventory.Cluster.PlacementRecords(e.ctx, pod.Namespace)
 	at := slices.IndexFunc(records, func(r placement.Record) bool { return r.UID == string(pod.UID) })
 	if err != nil || at < 0 {
 		return "", ""
 	}
+
 	r := &records[at]
 	text := fmt.Sprintf("on %s at %s, binary affinity %s", r.Node, r.At, r.Outcome)
 	if r.Outside {

@@ -34,6 +34,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	report := &Report{Items: []Item{}, forbidden: map[string]string{}}
 	if o.Object != "" {
 		err = e.explainObject(report, o.Object)
@@ -43,6 +44,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	report.setConclusions()
 	report.addMistakes(e.inventory.State())
 	if e.isNamespaceUser() {

@@ -1,0 +1,93 @@
+package adopt
+
+import (
+	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// This file determines what keeps a namespace from taking its next step.
+
+// hasDenials reports whether anything is denied or could not be evaluated.
+func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
+
+// blocked reports whether deny mode might reject something, now or while releases are upgraded, or
+// whether a class keeps a Pod from running.
+func (r *Report) blocked() bool {
+	summary := &r.Audit.Summary
+	lacksDerivedClass := r.Mode != "" && summary.Underived > 0
+	releasesUnsettled := len(r.Awaited) > 0 || lacksDerivedClass || summary.Problems[audit.ClassChangeStuck] > 0 || r.awaitsOtherNamespace()
+	return releasesUnsettled || hasDenials(summary) || r.hasDeniedWorkload() || r.mayStrandPods()
+}
+
+// hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show that although
+// every verdict admits it.
+func (r *Report) hasDeniedWorkload() bool {
+	return slices.ContainsFunc(r.Audit.Workloads, func(w *audit.WorkloadRecord) bool { return w.Conclusion.Result == audit.ResultDenied })
+}
+
+// awaitsOtherNamespace reports whether a release in another namespace is changing the class of Pods
+// in this one. Awaited lists only the namespace's own releases.
+func (r *Report) awaitsOtherNamespace() bool {
+	return slices.ContainsFunc(r.Audit.Releases, func(release audit.Release) bool {
+		return slices.ContainsFunc(release.Problems, func(p audit.Problem) bool {
+			return p.Reason == audit.ClassChangeRunning && p.Objects[0].Namespace != r.Audit.Namespace
+		})
+	})
+}
+
+// mayStrandPods reports whether a recreated Pod might be unable to run in any mode.
+func (r *Report) mayStrandPods() bool {
+	return r.Audit.Summary.Unread() || r.hasProblem(r.stopsPods) || r.hasRiskyRestart()
+}
+
+// stopsPods reports whether a finding keeps new Pods from running in any mode.
+func (r *Report) stopsPods(c audit.Conclusion) bool {
+	if c.Reason == audit.NoNodeInClass {
+		return !r.allowEmptyClass
+	}
+	return c.Result == audit.ResultPending || c.Reason == audit.RejectedByAdmission
+}
+
+// hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
+func (r *Report) hasRiskyRestart() bool {
+	return !r.force && r.hasProblem(isRisk)
+}
+
+// isRisk reports whether a finding means that a restart may fail or preempt other Pods.
+func isRisk(c audit.Conclusion) bool {
+	return c.Result == audit.ResultMayStayPending || c.Result == audit.ResultPreempts || c.Result == audit.ResultUnknown
+}
+
+// hasProblem reports whether matches accepts one of the findings that have the severity of a problem.
+func (r *Report) hasProblem(matches func(audit.Conclusion) bool) bool {
+	for i := range r.Audit.Releases {
+		for _, p := range r.Audit.Releases[i].Problems {
+			if c := p.Conclusion(); conclusion.Fails(c) && matches(c) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayBlockRecovery reports whether deny mode could keep the server from recovering after an outage, unless
+// --force accepts that.
+func (r *Report) mayBlockRecovery() bool {
+	return !r.force && r.Audit.Summary.Problems[audit.BlocksRecovery] > 0
+}
+
+func (r *Report) hasEmptyClass() bool {
+	return !r.allowEmptyClass && r.Audit.Summary.Problems[audit.NoNodeInClass] > 0
+}
+
+// releasesWithLostClass returns the releases whose class is missing or not allowed.
+func (r *Report) releasesWithLostClass() (names []string) {
+	for i := range r.Audit.Releases {
+		if release := &r.Audit.Releases[i]; release.Lost {
+			names = append(names, release.Release)
+		}
+	}
+	return names
+}
