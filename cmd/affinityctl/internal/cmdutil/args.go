@@ -65,12 +65,13 @@ func NameArg(args []string, kinds ...string) string {
 func RunWithObject(run func(*cobra.Command, source.ObjectRef) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		object, err := ObjectArg(args)
-		if err == nil && object == "" {
-			err = errors.New("specify an object as KIND/NAME, such as pod/web-0 or deployment.apps/web")
-		}
 		if err != nil {
 			return err
 		}
+		if object == "" {
+			return errors.New("specify an object as KIND/NAME, such as pod/web-0 or deployment.apps/web")
+		}
+
 		ref, err := source.ParseObjectRef(object)
 		if err != nil {
 			return err

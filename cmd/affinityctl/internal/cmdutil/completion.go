@@ -27,7 +27,8 @@ const completionTimeout = 3 * time.Second
 // sortedCompletions returns the sorted, unique names and turns off file name completion.
 func sortedCompletions(names []string) ([]string, cobra.ShellCompDirective) {
 	slices.Sort(names)
-	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp // cobra parses flags twice during completion, which duplicates files
+	unique := slices.Compact(names) // cobra parses flags twice during completion, so each file is read twice
+	return unique, cobra.ShellCompDirectiveNoFileComp
 }
 
 // RegisterCompletions registers completion for the connection flags, and for the flags that name a
@@ -50,6 +51,7 @@ func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
 			return err
 		}
 	}
+
 	kindByFlag := map[string]schema.GroupKind{
 		"namespace": state.Namespace, "server-namespace": state.Namespace,
 		"class": state.AffinityClass, "release": state.HelmRelease, "node": state.Node,
@@ -73,6 +75,7 @@ func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
 func completeFromCluster(cmd *cobra.Command, list func(context.Context) []string) ([]string, cobra.ShellCompDirective) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 	defer cancel()
+
 	listed := make(chan []string, 1)
 	go func() { listed <- list(ctx) }()
 	select {
@@ -89,6 +92,7 @@ func (f *Flags) listNames(ctx context.Context, kind schema.GroupVersionKind) []s
 	if err != nil {
 		return nil
 	}
+
 	var names []string
 	options := []client.ListOption{}
 	if row := state.Lookup(kind.GroupKind()); row == nil || !row.Cluster {
@@ -112,16 +116,21 @@ func (f *Flags) CompleteNames(kind schema.GroupKind) cobra.CompletionFunc {
 			values, _ := cmd.Flags().GetStringArray(name) // empty if the command lacks the flag
 			files = append(files, values...)
 		}
+
 		switch {
 		case len(args) > 0, slices.Contains(files, "-"):
 			return sortedCompletions(nil)
 		case len(files) == 0:
 			return completeFromCluster(cmd, func(ctx context.Context) []string { return f.listNames(ctx, state.Lookup(kind).GroupVersionKind) })
 		}
+
 		var names []string
 		err := f.FileReader(metav1.NamespaceDefault).Each(files, func(d *manifest.Document) error {
-			if o := d.Object; o.GroupKind == kind && (*f.Namespace == "" || state.Lookup(kind).Cluster || o.Namespace == *f.Namespace) {
-				names = append(names, o.Name)
+			if d.Object.GroupKind != kind {
+				return nil
+			}
+			if *f.Namespace == "" || state.Lookup(kind).Cluster || d.Object.Namespace == *f.Namespace {
+				names = append(names, d.Object.Name)
 			}
 			return nil
 		})

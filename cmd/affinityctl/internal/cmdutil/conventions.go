@@ -25,11 +25,13 @@ func ApplyConventions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		ApplyConventions(sub)
 	}
+
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
 		if values := enumValues(flag); len(values) > 0 {
 			flag.Value = caseInsensitive{flag.Value, values}
 		}
 	})
+
 	f := FlagsOf(cmd)
 	if f == nil {
 		return
@@ -46,6 +48,7 @@ func (f *Flags) checkInstalled(cmd *cobra.Command) error {
 	if readsOnlyFiles || !connectsAsUser(cmd.Flags()) {
 		return nil
 	}
+
 	missing, err := f.SourceFor(cmd).LacksCRDs(cmd.Context())
 	if missing && cmd.Name() != "status" { // the report of status says so
 		output.Message(f.Stderr, "warning: affinityclass is not installed: the cluster has no AffinityClass CRD, so nothing is enforced; to check the prerequisites, run: affinityctl status")
@@ -108,13 +111,20 @@ func runBefore(cmd *cobra.Command, prepare func(args []string) error) {
 // in the arguments, -A selects the namespace that has it. Otherwise -A overrides -n.
 func (f *Flags) AddObjectSearchFlag(cmd *cobra.Command, objectOf func(args []string) (source.ObjectRef, bool)) {
 	all := cmd.Flags().BoolP(allNamespacesFlag, "A", false, "look in all namespaces; a named object must exist in only one")
-	runBefore(cmd, func(args []string) (err error) {
-		if ref, named := objectOf(args); *all && named {
-			*f.Namespace, err = f.SourceFor(cmd).FindNamespace(cmd.Context(), ref)
-		} else if *all && !cmd.Flags().Changed("filename") { // for the objects in files, -n is a default and not a filter
+	runBefore(cmd, func(args []string) error {
+		if !*all {
+			return nil
+		}
+
+		if ref, named := objectOf(args); named {
+			namespace, err := f.SourceFor(cmd).FindNamespace(cmd.Context(), ref)
+			*f.Namespace = namespace
+			return err
+		}
+		if !cmd.Flags().Changed("filename") { // for the objects in files, -n is a default and not a filter
 			*f.Namespace = ""
 		}
-		return err
+		return nil
 	})
 }
 

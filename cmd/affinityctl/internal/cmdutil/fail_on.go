@@ -61,12 +61,22 @@ func (f *FailOn) Selects(all ...audit.Conclusion) bool {
 
 // Matches reports whether an audit has a finding of a selected kind.
 func (f *FailOn) Matches(s *audit.Summary) bool {
-	counts := map[string]int{"denied": s.Denied, "warned": s.Warned, "outside": s.Outside, "unknown": s.Unknown,
-		"missing": s.Missing, "underived": s.Underived}
+	if s.Unread() && f.Has("unknown") {
+		return true
+	}
+
+	counts := map[string]int{
+		"denied":    s.Denied,
+		"warned":    s.Warned,
+		"outside":   s.Outside,
+		"unknown":   s.Unknown,
+		"missing":   s.Missing,
+		"underived": s.Underived,
+	}
 	for what, reasons := range problemReasons {
 		for _, reason := range reasons {
 			counts[what] += s.Problems[reason]
 		}
 	}
-	return slices.ContainsFunc(*f, func(what string) bool { return counts[what] > 0 || what == "unknown" && s.Unread() })
+	return slices.ContainsFunc(*f, func(what string) bool { return counts[what] > 0 })
 }

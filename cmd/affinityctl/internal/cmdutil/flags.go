@@ -43,7 +43,8 @@ type Flags struct {
 
 // SourceFor returns the source, connected to the standard input and standard error of cmd.
 func (f *Flags) SourceFor(cmd *cobra.Command) *source.Source {
-	f.Stdin, f.Stderr = cmd.InOrStdin(), cmd.ErrOrStderr()
+	f.Stdin = cmd.InOrStdin()
+	f.Stderr = cmd.ErrOrStderr()
 	f.Format.Stderr = f.Stderr
 	return f.Source
 }
@@ -99,14 +100,16 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 	f.ConfigFlags.AddFlags(own)
 	own.VisitAll(func(flag *pflag.Flag) {
 		if flag.Name == "namespace" {
-			flag.Usage, flag.Value = namespaceUsage, NamespaceFlag{flag.Value, f}
+			flag.Usage = namespaceUsage
+			flag.Value = NamespaceFlag{flag.Value, f}
 		} else {
 			flag.Annotations = map[string][]string{ConnectionAnnotation: nil}
 		}
-		if flag.Name == "cache-dir" {
+
+		switch flag.Name {
+		case "cache-dir":
 			flag.DefValue = "$HOME/.kube/cache" // keep the user's home directory out of the help and the reference
-		}
-		if flag.Name == "request-timeout" {
+		case "request-timeout":
 			flag.DefValue = source.DefaultRequestTimeout.String()
 		}
 		cmd.Flags().AddFlag(flag)

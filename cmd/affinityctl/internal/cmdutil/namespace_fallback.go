@@ -10,14 +10,16 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// FallBackToContextNamespace is for a command that reads all namespaces unless -n is set. It selects the
-// namespace of the current context if the user may list the core kind there, but may list neither that kind
-// nor any of the alternatives in the whole cluster. -A turns the fallback off.
+// FallBackToContextNamespace makes a command that reads all namespaces by default read only the namespace
+// of the current context, for a user without cluster-wide permissions. That happens if the user may list
+// kind in that namespace, but may list neither kind nor any of the alternatives in the whole cluster. All of
+// them are kinds of the core API group. -n and -A turn the fallback off.
 func (f *Flags) FallBackToContextNamespace(cmd *cobra.Command, kind string, alternatives ...string) {
 	runBefore(cmd, func([]string) error {
 		if len(f.Files) > 0 || *f.Namespace != "" || AllNamespaces(cmd) {
 			return nil
 		}
+
 		cluster, err := f.Fork().Connect() // f would cache its namespace
 		if err != nil {
 			return err
@@ -26,6 +28,7 @@ func (f *Flags) FallBackToContextNamespace(cmd *cobra.Command, kind string, alte
 			items := feed.Metadata(corev1.SchemeGroupVersion.WithKind(kind))
 			return cluster.Reader.List(cmd.Context(), items, client.InNamespace(namespace), client.Limit(1))
 		}
+
 		for _, clusterWide := range append([]string{kind}, alternatives...) {
 			if !apierrors.IsForbidden(list(clusterWide, "")) {
 				return nil

@@ -20,7 +20,8 @@ const OverrideAnnotation = "override"
 // ruleFlags returns the flags that override the server's settings, with the values of published if it
 // is not nil.
 func ruleFlags(published *settings.Settings) *pflag.FlagSet {
-	flags, rules := pflag.NewFlagSet("", pflag.ContinueOnError), &state.Options{}
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	rules := &state.Options{}
 	rules.AddRules(flags)
 	if published != nil {
 		published.Apply(rules, func(string) bool { return false })
@@ -38,22 +39,31 @@ func (f *Flags) useServerSettings(cmd *cobra.Command) {
 	runBefore(cmd, func([]string) error { return f.loadSettings(cmd) })
 }
 
+// loadSettings reads the server's settings if the command uses any, and warns about each flag that
+// contradicts them.
 func (f *Flags) loadSettings(cmd *cobra.Command) error {
 	flags := cmd.Flags()
 	f.Overrides = map[string]bool{}
 	flags.Visit(func(flag *pflag.Flag) { f.Overrides[flag.Name] = true })
+
 	usesSettings := flags.Lookup("tenant-source") != nil || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
 	if !usesSettings || !connectsAsUser(flags) {
 		return nil
 	}
-	if err := f.SourceFor(cmd).LoadSettings(cmd.Context()); err != nil || f.Settings == nil {
+	if err := f.SourceFor(cmd).LoadSettings(cmd.Context()); err != nil {
 		return err
 	}
+	if f.Settings == nil {
+		return nil
+	}
+
 	ruleFlags(f.Settings).VisitAll(func(server *pflag.Flag) {
-		if flag := flags.Lookup(server.Name); flag != nil && flag.Changed && flag.Value.String() != server.Value.String() {
+		flag := flags.Lookup(server.Name)
+		if flag != nil && flag.Changed && flag.Value.String() != server.Value.String() {
 			output.Message(f.Stderr, "warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, server.Value)
 		}
 	})
+
 	if flag := flags.Lookup("server-namespace"); flag != nil && !flag.Changed {
 		return flag.Value.Set(cmp.Or(f.Settings.Namespace, flag.DefValue))
 	}

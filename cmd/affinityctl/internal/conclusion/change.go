@@ -52,9 +52,11 @@ func notCaused(c audit.Conclusion) audit.Conclusion {
 	return audit.Conclusion{Result: c.Result, Reason: c.Reason, Severity: audit.SeverityNote, Observed: c.Observed, Advice: audit.Advice{Problem: c.Problem}}
 }
 
+// add records the change of a Pod or template, and makes it the worst one if it is.
 func (a *Affected) add(change *audit.ImpactChange) {
 	a.Changes = append(a.Changes, change)
 
+	// A change that makes nothing worse ties with the present conclusion, unless another change has made that worse.
 	own := a.Conclusion
 	if caused := change.Conclusions(); caused != nil {
 		own = caused[0]
@@ -64,7 +66,7 @@ func (a *Affected) add(change *audit.ImpactChange) {
 
 	order := own.Compare(a.Conclusion)
 	isFirstTemplate := change.Path != "" && a.Worst.Path == ""
-	if order < 0 || order == 0 && isFirstTemplate {
+	if order < 0 || (order == 0 && isFirstTemplate) {
 		a.Conclusion = own
 		a.Worst = change
 	}

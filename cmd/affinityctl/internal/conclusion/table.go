@@ -17,6 +17,7 @@ type row struct {
 	isFailure bool
 }
 
+// table has a row for each result.
 var table = map[audit.Result]row{
 	audit.ResultDenied:         {"new Pods would be denied", "would be denied", []string{"denied"}, true},
 	audit.ResultPending:        {"{pods} would stay Pending", "could not restart", []string{"pending"}, true},

@@ -59,7 +59,7 @@ func Count(all []audit.Conclusion) string {
 	return strings.Join(parts, ", ")
 }
 
-// Headline answers whether the workloads are all right, without a full stop. It says "No problems found" only if
+// Headline summarizes the conclusions in one sentence, without a full stop. It says "No problems found" only if
 // every workload is shown to run.
 func Headline(all []audit.Conclusion) string {
 	counts := Count(all)

@@ -34,7 +34,10 @@ directory of kubectl-affinity:
 
 // loadCompletion has, for each shell, the line that runs the output of a command.
 var loadCompletion = map[string]string{
-	"bash": "source <(%s)", "zsh": "source <(%s)", "fish": "%s | source", "powershell": "%s | Out-String | Invoke-Expression",
+	"bash":       "source <(%s)",
+	"zsh":        "source <(%s)",
+	"fish":       "%s | source",
+	"powershell": "%s | Out-String | Invoke-Expression",
 }
 
 // registerCompletions registers shell completion for the flag values of cmd and its subcommands.
@@ -48,8 +51,9 @@ func registerCompletions(cmd *cobra.Command) error {
 	if flags != nil {
 		errs = append(errs, flags.RegisterCompletions(cmd))
 	}
+
 	switch {
-	case cmd.ValidArgsFunction != nil:
+	case cmd.ValidArgsFunction != nil: // the command completes its own arguments
 	case flags != nil && cmd.Name() == "workloads":
 		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if strings.Contains(prefix, "/") {
@@ -60,12 +64,14 @@ func registerCompletions(cmd *cobra.Command) error {
 	default:
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
 	}
+
 	cmd.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
 		enum, isEnum := flag.Value.(interface{ Values() []string })
 		if _, known := cmd.GetFlagCompletionFunc(flag.Name); isEnum && !known {
 			errs = append(errs, cmd.RegisterFlagCompletionFunc(flag.Name, cobra.FixedCompletions(enum.Values(), cobra.ShellCompDirectiveNoFileComp)))
 		}
 	})
+
 	for _, sub := range cmd.Commands() {
 		if sub.Name() != "completion" {
 			errs = append(errs, registerCompletions(sub))

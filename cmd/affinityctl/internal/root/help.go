@@ -28,6 +28,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	width := helpWidth(w)
 	var b strings.Builder
 	b.WriteString(reflow(cmp.Or(cmd.Long, cmd.Short), width))
+
 	b.WriteString("\nUsage:\n")
 	if cmd.HasSubCommands() {
 		fmt.Fprintf(&b, "  %s COMMAND [flags]\n", cmd.CommandPath())
@@ -35,12 +36,14 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	} else {
 		b.WriteString(output.Wrap("  "+cmd.UseLine(), width, 4))
 	}
+
 	if len(cmd.Aliases) > 0 {
 		fmt.Fprintf(&b, "\nAliases:\n  %s\n", cmd.NameAndAliases())
 	}
 	if cmd.HasExample() {
 		fmt.Fprintf(&b, "\nExamples:\n%s\n", cmd.Example)
 	}
+
 	own, overrides, connection := splitFlags(cmd)
 	if cmd.HasSubCommands() {
 		b.WriteString("\n" + output.Wrap(fmt.Sprintf("Use \"%s COMMAND --help\" for more about a command.", cmd.CommandPath()), width, 0))
@@ -67,21 +70,27 @@ func writeCommands(b *strings.Builder, parent *cobra.Command, width int) {
 	writeItem := func(name, text string) {
 		b.WriteString(output.Wrap(fmt.Sprintf("  %-*s%s", indent-2, name, text), width, indent))
 	}
-	byName, byGroup := map[string]*cobra.Command{}, map[string][]string{}
+
+	byName := map[string]*cobra.Command{}
+	byGroup := map[string][]string{}
 	for _, cmd := range parent.Commands() {
 		if cmd.IsAvailableCommand() {
 			byName[cmd.Name()] = cmd
 			byGroup[cmd.GroupID] = append(byGroup[cmd.GroupID], cmd.Name())
 		}
 	}
-	title, described := "Available Commands", byGroup[""]
+
+	title := "Available Commands"
+	described := byGroup[""]
 	if !parent.HasParent() {
-		title, described = "Main Commands", mainCommands
+		title = "Main Commands"
+		described = mainCommands
 	}
 	fmt.Fprintf(b, "\n%s:\n", title)
 	for _, name := range described {
 		writeItem(name, byName[name].Short)
 	}
+
 	if len(parent.Groups()) > 0 {
 		b.WriteString("\nOther Commands:\n")
 	}
@@ -122,6 +131,7 @@ func reflowDefinitions(list string, width int) string {
 			items[len(items)-1] += " " + strings.TrimSpace(line)
 		}
 	}
+
 	var b strings.Builder
 	for _, item := range items {
 		b.WriteString(output.Wrap(item, width, len(termPattern.FindString(item))))

@@ -47,6 +47,7 @@ func writeReference(w io.Writer, root *cobra.Command) error {
 			describeCommand(&b, cmd)
 		}
 	}
+
 	why, _, err := root.Find([]string{"why"}) // it has all shared flags
 	if err != nil {
 		return err
@@ -65,6 +66,7 @@ func describeCommand(b *strings.Builder, cmd *cobra.Command) {
 	if cmd.HasExample() {
 		fmt.Fprintf(b, "\nExamples:\n\n```sh\n%s\n```\n", unindent(cmd.Example))
 	}
+
 	own, overrides, kubectl := splitFlags(cmd)
 	if own.HasAvailableFlags() {
 		fmt.Fprintf(b, "\nFlags:\n\n```\n%s\n```\n", strings.TrimRight(own.FlagUsages(), "\n"))
@@ -75,6 +77,7 @@ func describeCommand(b *strings.Builder, cmd *cobra.Command) {
 	case kubectl.HasFlags():
 		fmt.Fprintf(b, "\nIt also accepts the [connection flags](#connection-flags).\n")
 	}
+
 	for _, child := range cmd.Commands() {
 		if child.IsAvailableCommand() {
 			describeCommand(b, child)

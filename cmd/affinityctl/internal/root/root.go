@@ -81,6 +81,7 @@ func New() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+
 	whyCommand := why.New()
 	root.AddCommand(status.New(), whyCommand, classes.New(), adopt.New(), checkcmd.New(), newReference())
 	addGroup(root, "List", releases.New(), tenants.New(), nodes.New())
@@ -88,6 +89,7 @@ func New() *cobra.Command {
 	addGroup(root, "Plan", impact.New(), preview.New(), drain.New(), maintain.New())
 	addGroup(root, "Advanced", binary.New(), deliver.New(), depends.New(), export.New(), placements.New(), replay.New())
 	addGroup(root, "Setup", newOptions(whyCommand), version.New())
+
 	root.SetCompletionCommandGroupID("Setup")
 	root.SetHelpFunc(printHelp)
 	cmdutil.ApplyConventions(root)
@@ -108,22 +110,26 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 // for kubectl-affinity. As kubectl_complete-affinity, which kubectl runs to complete the arguments of
 // the plugin, it prints completions.
 func ForProgram(root *cobra.Command, commandLine []string) *cobra.Command {
-	name, args := strings.TrimSuffix(filepath.Base(commandLine[0]), ".exe"), commandLine[1:]
+	name := strings.TrimSuffix(filepath.Base(commandLine[0]), ".exe")
+	args := commandLine[1:]
 	if strings.HasPrefix(name, "kubectl_complete-") {
 		args = append([]string{cobra.ShellCompRequestCmd}, args...)
 	}
 	root.SetArgs(args)
+
 	if plugin, ok := strings.CutPrefix(name, "kubectl-"); ok {
 		displayName := "kubectl " + plugin
 		renameInHelp(root, root.Name()+" ", displayName+" ")
-		root.Use, root.Annotations = name, map[string]string{cobra.CommandDisplayNameAnnotation: displayName}
+		root.Use = name
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: displayName}
 	}
 	return root
 }
 
 // renameInHelp replaces the program name in the help of cmd and its subcommands.
 func renameInHelp(cmd *cobra.Command, from, to string) {
-	cmd.Long, cmd.Example = strings.ReplaceAll(cmd.Long, from, to), strings.ReplaceAll(cmd.Example, from, to)
+	cmd.Long = strings.ReplaceAll(cmd.Long, from, to)
+	cmd.Example = strings.ReplaceAll(cmd.Example, from, to)
 	for _, sub := range cmd.Commands() {
 		renameInHelp(sub, from, to)
 	}
@@ -140,16 +146,20 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 		return exit.CodeUsage
 	}
 	root.SetFlagErrorFunc(flagError)
+
 	out, errs, stopProgress := output.ShowProgress(root.OutOrStdout(), root.ErrOrStderr(), time.Now())
-	defer context.AfterFunc(ctx, stopProgress)() // after a signal, the process may exit before the command returns
+	cancelStop := context.AfterFunc(ctx, stopProgress) // after a signal, the process may exit before the command returns
+	defer cancelStop()
 	root.SetOut(out)
 	root.SetErr(errs)
 	root.PersistentPreRun = pauseProgressForTyping
+
 	err := root.ExecuteContext(ctx)
 	stopProgress()
 	if err == nil {
 		return 0
 	}
+
 	var exitErr exit.Error
 	if !errors.As(err, &exitErr) {
 		exitErr = exit.Error{Code: exit.CodeUsage, Err: err}
@@ -164,10 +174,17 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 func pauseProgressForTyping(cmd *cobra.Command, args []string) {
 	readsStdin := slices.Contains(args, "-") || cmd.Name() == "convert"
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
-		values, isSlice := flag.Value.(pflag.SliceValue)
-		readsStdin = readsStdin || flag.Value.String() == "-" || isSlice && slices.Contains(values.GetSlice(), "-")
+		values := []string{flag.Value.String()}
+		if slice, isSlice := flag.Value.(pflag.SliceValue); isSlice {
+			values = append(values, slice.GetSlice()...)
+		}
+		if slices.Contains(values, "-") {
+			readsStdin = true
+		}
 	})
-	if stdin, ok := cmd.InOrStdin().(*os.File); ok && readsStdin && term.IsTerminal(int(stdin.Fd())) {
+
+	stdin, isFile := cmd.InOrStdin().(*os.File)
+	if readsStdin && isFile && term.IsTerminal(int(stdin.Fd())) {
 		output.PauseProgress(cmd.ErrOrStderr())
 	}
 }

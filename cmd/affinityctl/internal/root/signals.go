@@ -18,6 +18,7 @@ func runUntilSignal(run func(context.Context) int) int {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
+
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	finished := make(chan int, 1)
@@ -29,6 +30,7 @@ func runUntilSignal(run func(context.Context) int) int {
 		return code
 	case received = <-signals:
 	}
+
 	cancel()
 	select {
 	case code := <-finished:

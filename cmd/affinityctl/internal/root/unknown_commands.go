@@ -24,6 +24,7 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 		return unknownCommandError(cmd, args[0])
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+
 	for _, sub := range cmd.Commands() {
 		rejectUnknownCommands(sub)
 		if sub.Name() == "help" {
@@ -55,10 +56,12 @@ func flagError(cmd *cobra.Command, err error) error {
 	if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
 		return unknownCommandError(cmd, args[0])
 	}
+
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
 		return err
 	}
+
 	var names []string
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) { names = append(names, flag.Name) })
 	name := unknown.GetSpecifiedName()

@@ -29,7 +29,7 @@ type Options struct {
 	RequireNodes bool
 	// UnreadAsResults also records unreadable Nodes for PolicyReports, which have no notes.
 	UnreadAsResults bool
-	// DryRun sets the field of source.InventoryOptions.
+	// DryRun sends next Pods to the API server as dry runs, if another admission plugin seems to change them.
 	DryRun bool
 }
 
@@ -62,13 +62,10 @@ func EvaluateAdoption(ctx context.Context, src *source.Source, o Options, namesp
 // load reads the snapshot or the cluster. A snapshot has no current namespace, so it is audited as a
 // whole unless -n is set. With keepPods, the documents of a snapshot's Pods are kept.
 func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (*source.Inventory, error) {
-	options := source.InventoryOptions{Mode: o.Mode, Hypothetical: o.Inject != nil, DryRun: o.DryRun, Keep: func(*lineage.Object) bool { return keepPods }}
-	if o.RequireNodes {
-		options.Needed = append(options.Needed, state.Node)
-	}
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
+
 	namespace := cmp.Or(o.Namespace, *src.Namespace)
 	if o.AllNamespaces {
 		namespace = ""
@@ -79,17 +76,29 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 		}
 		namespace = cluster.Namespace
 	}
-	options.Namespace = &namespace
+
+	options := source.InventoryOptions{
+		Namespace:    &namespace,
+		Mode:         o.Mode,
+		Hypothetical: o.Inject != nil,
+		DryRun:       o.DryRun,
+		Keep:         func(*lineage.Object) bool { return keepPods },
+	}
+	if o.RequireNodes {
+		options.Needed = append(options.Needed, state.Node)
+	}
 	in, err := src.LoadInventory(ctx, options)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case in.Snapshot != nil:
+	}
+
+	// An audit needs the policy from a snapshot, and the Pods from a cluster.
+	if in.Snapshot != nil {
 		in.State().SetUnread(audit.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
 		if missing := in.State().Unread(namespace, append(options.Needed, state.AffinityClass, state.Namespace)...); missing != nil {
 			return nil, missing
 		}
-	case in.PodsUnread():
+	} else if in.PodsUnread() {
 		return nil, exit.Unavailable(errors.New(in.Notes()[0]))
 	}
 	return in, nil
@@ -102,7 +111,9 @@ func (o *Options) evaluate(ctx context.Context, in *source.Inventory) (*audit.Re
 // newAudit returns an Audit that has notes about the Nodes and Pods that were not read.
 func (o *Options) newAudit(in *source.Inventory, namespace string) *audit.Audit {
 	a := audit.New(in.Evaluator, in.State())
-	a.RequireClassNodes, a.Inject = o.RequireClassNodes, o.Inject
+	a.RequireClassNodes = o.RequireClassNodes
+	a.Inject = o.Inject
+
 	if missing := in.State().Unread("", state.Node); missing != nil {
 		note := "could not determine which Pods are on a node outside their class: " + missing.Error()
 		if o.UnreadAsResults {

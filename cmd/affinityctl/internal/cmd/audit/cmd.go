@@ -26,7 +26,11 @@ type command struct {
 
 // New returns the audit command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewListFlags(policyReportFormat), Options: Options{Mode: policy.Deny}, failOn: cmdutil.FailOn{"denied", "missing", "underived", "unknown", "pending", "stuck", "ineffective"}}
+	o := &command{
+		Flags:   cmdutil.NewListFlags(policyReportFormat),
+		Options: Options{Mode: policy.Deny},
+		failOn:  cmdutil.FailOn{"denied", "missing", "underived", "unknown", "pending", "stuck", "ineffective"},
+	}
 	cmd := &cobra.Command{
 		Use:   "audit",
 		Short: "List running Pods that would be denied, or are outside their class",
@@ -91,18 +95,23 @@ invalid; 4 if the cluster could not be read.`,
 }
 
 func (o *command) run(cmd *cobra.Command) error {
-	o.RequireNodes, o.UnreadAsResults = slices.Contains(o.failOn, "outside"), o.Format.Format == policyReportFormat
+	o.RequireNodes = slices.Contains(o.failOn, "outside")
+	o.UnreadAsResults = o.Format.Format == policyReportFormat
+
 	if o.misplaced {
 		report, err := FindMisplaced(cmd.Context(), o.SourceFor(cmd), o.Options)
 		if err != nil {
 			return err
 		}
-		return o.Print(cmd, report, len(report.Placed)+len(report.Notes) > 0 && !slices.Contains(o.failOn, "none"))
+		hasFindings := len(report.Placed) > 0 || len(report.Notes) > 0
+		return o.Print(cmd, report, hasFindings && !slices.Contains(o.failOn, "none"))
 	}
+
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
 	}
+
 	if o.Format.Format == policyReportFormat {
 		err = report.writePolicyReports(cmd.OutOrStdout())
 	} else {

@@ -35,30 +35,39 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 		return nil, err
 	}
 	namespace := in.Selected()
+
+	// The State does not keep whole Pods, so collect the scheduled ones while it loads.
 	var all []scheduledObject
 	var convertErr error
-	options := state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
-		if kind != state.Pod && kind != state.Machine || source.NodeName(object) == "" || namespace != "" && object.GetNamespace() != namespace {
+	collect := func(kind schema.GroupKind, object client.Object) {
+		isPlaceable := kind == state.Pod || kind == state.Machine
+		if !isPlaceable || source.NodeName(object) == "" {
 			return
 		}
+		if namespace != "" && object.GetNamespace() != namespace {
+			return
+		}
+
 		request, err := source.PlacementRequest(object)
 		if err != nil {
 			convertErr = cmp.Or(convertErr, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err))
 			return
 		}
 		all = append(all, scheduledObject{request, ownerName(object)})
-	}}}
-	st, err := loadPlacement(ctx, in, namespace, options)
+	}
+	st, err := loadPlacement(ctx, in, namespace, state.Options{Observe: state.Observer{Object: collect}})
 	if err != nil {
 		return nil, err
 	}
 	if convertErr != nil {
 		return nil, exit.Unavailable(convertErr)
 	}
+
 	report, err := o.evaluate(ctx, in) // a Pod's class comes from its lineage, not from its labels
 	if err != nil {
 		return nil, err
 	}
+
 	found := selectMisplaced(st, all, report)
 	if mismatch := source.RulesMismatch(in.State(), namespace); mismatch != nil {
 		found.Notes = append(found.Notes, mismatch.Error())
@@ -74,36 +83,45 @@ func loadPlacement(ctx context.Context, in *source.Inventory, namespace string, 
 		}
 		return in.Snapshot.NewState(options)
 	}
+
 	st := state.New(options)
-	if err := cmp.Or(in.Cluster.List(ctx, st, "", state.Node), in.Cluster.List(ctx, st, namespace, state.Pod, state.Machine)); err != nil {
+	nodesErr := in.Cluster.List(ctx, st, "", state.Node)
+	podsErr := in.Cluster.List(ctx, st, namespace, state.Pod, state.Machine)
+	if err := cmp.Or(nodesErr, podsErr); err != nil {
 		return nil, exit.Unavailable(err)
 	}
 	return st, source.RequireKinds(st, namespace, state.Node, state.Pod, state.Machine)
 }
 
+// selectMisplaced returns the objects that no longer fit their node, or that the audit finds outside their class.
 func selectMisplaced(st *state.State, all []scheduledObject, report *audit.Report) *MisplacedReport {
-	outside := map[[2]string]bool{}
+	outside := map[client.ObjectKey]bool{}
 	for i := range report.Releases {
 		for _, f := range report.Releases[i].Findings {
-			outside[[2]string{report.Releases[i].Namespace, f.Pod}] = f.Outside
+			outside[client.ObjectKey{Namespace: report.Releases[i].Namespace, Name: f.Pod}] = f.Outside
 		}
 	}
+
 	found := &MisplacedReport{Placed: []Misplaced{}}
 	if unknown := report.Summary.Unknown; unknown > 0 {
 		found.Notes = []string{fmt.Sprintf("could not determine whether %d Pods are outside their class; run affinityctl audit for details", unknown)}
 	}
+
 	for _, s := range all {
 		var why []string
 		for _, reason := range st.Placement().Unfit(s.Request) {
 			why = append(why, reason.Summary())
 		}
-		if s.Object.Kind == state.Pod.Kind && outside[[2]string{s.Object.Namespace, s.Object.Name}] {
+		if s.Object.Kind == state.Pod.Kind && outside[client.ObjectKey{Namespace: s.Object.Namespace, Name: s.Object.Name}] {
 			why = append(why, "outside its class")
 		}
 		if len(why) > 0 {
-			found.Placed = append(found.Placed, Misplaced{s.owner, s.Object.Kind, s.Object.Namespace, s.Object.Name, s.NodeName, why})
+			found.Placed = append(found.Placed, Misplaced{
+				Owner: s.owner, Kind: s.Object.Kind, Namespace: s.Object.Namespace, Name: s.Object.Name, Node: s.NodeName, Why: why,
+			})
 		}
 	}
+
 	slices.SortFunc(found.Placed, func(a, b Misplaced) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 	})

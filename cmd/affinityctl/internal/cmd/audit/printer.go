@@ -71,6 +71,7 @@ func (r Report) workloadEntries(width int) string {
 		if !conclusion.NeedsEntry(record) { // for example, an exemption allows its Pods outside their class
 			b.WriteString(output.Wrap("  "+adviceOn(&listed[0]).Problem, width, 4))
 		}
+
 		isOnlyItself := record.Object.Kind == "Pod" && len(listed) == 1 && !listed[0].Outside
 		if len(listed) > 0 && !isOnlyItself {
 			b.WriteString(output.Wrap("  Pods: "+podNames(listed), width, 4))
@@ -141,6 +142,7 @@ func (r Report) counts(width int) string {
 	s := r.Summary
 	b.WriteString(output.Wrap(fmt.Sprintf("Pods: %d (%d allowed, %d denied, %d warned, %d not governed, %d unknown), %d on a node outside their class",
 		s.Pods, s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown, s.Outside), width, 2))
+
 	if s.Missing+s.Underived > 0 {
 		b.WriteString(output.Wrap(fmt.Sprintf("Missing Pods that would be denied: %d. Releases that have not received their class: %d", s.Missing, s.Underived), width, 2))
 	}
@@ -160,17 +162,27 @@ func (r Report) Listing() output.Listing {
 		Header: []string{"NAMESPACE", "OBJECT", "VERDICT", "REASON", "CLASS", "RELEASE", "NODE"},
 		Title:  r.headline(), Empty: r.headline(), Summary: r.scope(), Notes: r.Notes,
 	}
-	named := map[[3]string]bool{}
+
+	named := map[audit.Object]bool{} // -o name prints each object once
 	for i := range r.Releases {
 		release := &r.Releases[i]
 		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node string, advice audit.Advice) {
-			row := output.Row{Note: advice.Problem, Fixes: advice.Fixes, Cells: []string{namespace, strings.ToLower(kind) + "/" + name, cmp.Or(string(verdict), "-"), string(reason),
-				cmp.Or(release.Class, "-"), cmp.Or(release.Release, "-"), cmp.Or(node, "-")}}
-			if key := [3]string{namespace, kind, name}; !named[key] {
-				named[key], row.Names = true, output.Names("", kind, name)
+			row := output.Row{
+				Cells: []string{
+					namespace, strings.ToLower(kind) + "/" + name, cmp.Or(string(verdict), "-"), string(reason),
+					cmp.Or(release.Class, "-"), cmp.Or(release.Release, "-"), cmp.Or(node, "-"),
+				},
+				Note:  advice.Problem,
+				Fixes: advice.Fixes,
+			}
+			object := audit.Object{Kind: kind, Namespace: namespace, Name: name}
+			if !named[object] {
+				named[object] = true
+				row.Names = output.Names("", kind, name)
 			}
 			listing.Rows = append(listing.Rows, row)
 		}
+
 		for _, f := range release.Findings {
 			add(release.Namespace, "Pod", f.Pod, f.Verdict, f.Reason, f.Node, adviceOn(&f))
 		}
@@ -198,6 +210,7 @@ func (r Report) scope() string {
 	return fmt.Sprintf("Only namespace %s was read; use -A for all namespaces", r.Namespace)
 }
 
+// adviceOn returns the text and the fixes to print for a finding about a Pod.
 func adviceOn(f *audit.Finding) audit.Advice {
 	if f.Problem == "" {
 		return audit.Advice{Problem: f.Sentence()}

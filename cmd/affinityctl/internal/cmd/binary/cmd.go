@@ -107,5 +107,7 @@ func (o *findCommand) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, report.Summary.Weighted+report.Summary.Unreadable > 0 || len(report.Unlisted) > 0)
+	foundWeights := report.Summary.Weighted > 0
+	skippedSome := report.Summary.Unreadable > 0 || len(report.Unlisted) > 0
+	return o.Print(cmd, report, foundWeights || skippedSome)
 }

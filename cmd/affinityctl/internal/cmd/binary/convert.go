@@ -31,6 +31,7 @@ func Convert(src *source.Source, o ConvertOptions) (*ConvertReport, error) {
 		}
 		return convertValue(*o.Value)
 	}
+
 	name, text, err := o.read(src.Stdin)
 	if err != nil {
 		return nil, err
@@ -38,6 +39,7 @@ func Convert(src *source.Source, o ConvertOptions) (*ConvertReport, error) {
 	if bytes.Contains(text, []byte("apiVersion")) {
 		return convertManifests(src.Stderr, name, text)
 	}
+
 	report, err := convertValue(string(text))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -68,6 +70,7 @@ func convertManifests(stderr io.Writer, name string, text []byte) (*ConvertRepor
 	if err != nil {
 		return nil, err
 	}
+
 	var objects []json.RawMessage
 	for i := range documents {
 		object, err := convertObject(stderr, &documents[i])
@@ -88,6 +91,7 @@ func convertObject(stderr io.Writer, d *manifest.Document) ([]byte, error) {
 	if !found || !stored.Parsed.Weighted {
 		return d.JSON, nil
 	}
+
 	output.Message(stderr, "%s: document %d, line %d: %s: %s: %s becomes %s",
 		d.File, d.Index, d.Line, displayName(refOf(d)), stored.Path, stored.Value, stored.Parsed.Value)
 	return stored.Converted(d.JSON)

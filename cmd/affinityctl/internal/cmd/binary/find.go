@@ -19,8 +19,11 @@ type FindOptions struct {
 // a value can be anywhere in an object and a State keeps only the fields that verdicts need.
 func Find(ctx context.Context, src *source.Source, o FindOptions) (*FindReport, error) {
 	report := &FindReport{Results: []WeightedValue{}, Unreadable: []UnreadableValue{}}
-	err := src.FileReader(*src.Namespace).Each(src.Files, report.Add)
-	if err == nil && len(src.Files) == 0 {
+
+	var err error
+	if len(src.Files) > 0 {
+		err = src.FileReader(*src.Namespace).Each(src.Files, report.Add)
+	} else {
 		err = o.searchCluster(ctx, src, report)
 	}
 	if err != nil {
@@ -34,9 +37,11 @@ func (o *FindOptions) searchCluster(ctx context.Context, src *source.Source, rep
 	if err != nil {
 		return err
 	}
-	if report.Namespace, err = cluster.TargetNamespace(ctx, o.AllNamespaces); err != nil {
+	report.Namespace, err = cluster.TargetNamespace(ctx, o.AllNamespaces)
+	if err != nil {
 		return err
 	}
+
 	unlisted, err := cluster.VisitRunning(ctx, report.Namespace, report.Add, state.HelmRelease)
 	for _, each := range unlisted {
 		report.Unlisted = append(report.Unlisted, each.Error())

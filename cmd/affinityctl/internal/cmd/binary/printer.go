@@ -46,7 +46,10 @@ func printDocuments(w io.Writer, objects []json.RawMessage) error {
 // Text formats the report as a table and a summary line.
 func (r *FindReport) Text(width int) string {
 	list := r.Listing()
-	list.Summary, list.Notes = strings.Join(append(list.Notes, list.Summary), "\n"), nil
+
+	// Print the notes as plain lines above the summary.
+	list.Summary = strings.Join(append(list.Notes, list.Summary), "\n")
+	list.Notes = nil
 	return list.Text(width)
 }
 
@@ -58,12 +61,14 @@ func (r *FindReport) Listing() output.Listing {
 		list.Rows = append(list.Rows, output.Row{Names: output.Names(group, found.Object.Kind, found.Object.Name), Cells: []string{
 			displayName(found.Object), cmp.Or(found.pod, "-"), shortValue(found.Value), shortValue(found.Becomes), found.Path}})
 	}
+
 	for _, failure := range r.Unreadable {
 		list.Notes = append(list.Notes, fmt.Sprintf("cannot be read: %s: %s", displayName(failure.Object), failure.Message))
 	}
 	for _, kind := range r.Unlisted {
 		list.Notes = append(list.Notes, "not searched: "+kind)
 	}
+
 	list.Summary = fmt.Sprintf("%d weighted, %d binary, %d unreadable", r.Summary.Weighted, r.Summary.Binary, r.Summary.Unreadable)
 	if r.Namespace != "" {
 		list.Summary += fmt.Sprintf(" in namespace %s; use -A for all namespaces", r.Namespace)

@@ -42,7 +42,7 @@ type WeightedValue struct {
 	Value   string        `json:"value"`
 	Becomes string        `json:"becomes"`
 
-	pod string
+	pod string // which Pod template has the value, for the table
 }
 
 // UnreadableValue is a malformed value or object that was skipped.
@@ -60,13 +60,15 @@ type Summary struct {
 
 // Add searches one object for values and records them.
 func (r *FindReport) Add(d *manifest.Document) error {
-	ref, kind := refOf(d), d.Object.GroupKind
+	ref := refOf(d)
+	kind := d.Object.GroupKind
 	if kind == state.HelmRelease || workload.Operators().Has(kind) {
 		for _, each := range findInherited(d.JSON) {
 			r.add(ref, each.storedValue, true, each.err)
 		}
 		return nil
 	}
+
 	s, found, err := findStored(kind, d.JSON)
 	r.add(ref, s, found, err)
 	return nil

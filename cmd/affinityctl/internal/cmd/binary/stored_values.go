@@ -32,18 +32,20 @@ type storedValue struct {
 // findStored returns the value of a Pod or of a workload's Pod template, and whether there is one.
 // An error includes the path of the malformed field.
 func findStored(kind schema.GroupKind, object []byte) (storedValue, bool, error) {
-	template, at := workload.Template{JSON: object}, (*field.Path)(nil)
+	template := workload.Template{JSON: object}
+	var templatePath *field.Path // nil for a Pod
 	if kind != state.Pod {
-		var err error
-		var ok bool
-		if template, ok, err = workload.Find(kind, object); !ok || err != nil {
+		found, hasTemplate, err := workload.Find(kind, object)
+		if !hasTemplate || err != nil {
 			return storedValue{}, false, err
 		}
+		template = found
 		steps := strings.Split(template.Path, ".")
-		at = field.NewPath(steps[0], steps[1:]...)
+		templatePath = field.NewPath(steps[0], steps[1:]...)
 	}
-	at = binaryaffinity.Path(at)
+	at := binaryaffinity.Path(templatePath)
 	s := storedValue{Pod: template.Path, Path: at.String()}
+
 	var pod struct {
 		Metadata struct {
 			Annotations map[string]jsontext.Value `json:"annotations"`
@@ -56,6 +58,7 @@ func findStored(kind schema.GroupKind, object []byte) (storedValue, bool, error)
 	if !found {
 		return s, false, nil
 	}
+
 	text, err := jsontext.AppendUnquote(nil, value)
 	if err != nil {
 		return s, true, fmt.Errorf("%s: must be a string", s.Path)
@@ -82,6 +85,7 @@ type inheritedValue struct {
 	err error
 }
 
+// collectValues searches decoded JSON recursively for keys that have the name of the annotation.
 func collectValues(content any, path *field.Path) (found []inheritedValue) {
 	switch content := content.(type) {
 	case map[string]any:
@@ -95,6 +99,7 @@ func collectValues(content any, path *field.Path) (found []inheritedValue) {
 				found = append(found, collectValues(content[key], at)...)
 				continue
 			}
+
 			at = path.Key(key)
 			parsed, err := parseValue(text, at)
 			found = append(found, inheritedValue{storedValue{Pod: path.String(), Path: at.String(), Value: text, Parsed: parsed}, err})

@@ -20,16 +20,18 @@ func unusableNodes(class *affinityclass.Class, nodes []*corev1.Node) map[string]
 	return unusable
 }
 
-// freeCapacity returns the unrequested CPU and memory of those nodes of a class that are neither unusable nor
-// reserved. It returns nil if nodes or Pods were not read.
+// freeCapacity returns the unrequested CPU and memory of the nodes of a class, leaving out those that are
+// unusable or reserved for other namespaces. It returns nil if nodes or Pods were not read.
 func freeCapacity(read *state.State, class *Class, reserved map[string]bool) map[string]string {
 	if read.Unread("", state.Node, state.Pod) != nil {
 		return nil
 	}
+
 	counted := map[string]bool{}
 	for _, name := range class.Nodes {
 		counted[name] = !reserved[name] && !class.Unusable[name]
 	}
+
 	left := placement.Amounts{corev1.ResourceCPU: 0, corev1.ResourceMemory: 0}
 	add := func(amounts placement.Amounts, sign int64) {
 		for name := range left {
@@ -46,6 +48,7 @@ func freeCapacity(read *state.State, class *Class, reserved map[string]bool) map
 			add(placement.InUse(pod), -1)
 		}
 	}
+
 	text := map[string]string{}
 	for name, quantity := range left.List() {
 		text[string(name)] = quantity.String()

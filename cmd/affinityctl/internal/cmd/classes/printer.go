@@ -17,52 +17,88 @@ import (
 )
 
 // Text formats the classes as a table.
-func (l *Report) Text(width int) string { return l.Listing().Text(width) }
+func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing returns one row for each class.
-func (l *Report) Listing() output.Listing {
-	list := output.Listing{
-		Header: []string{"NAME", "SELECTOR", "ACTION", "NODES", "WORKLOADS", "PODS", "NAMESPACES", "RELEASES", "TENANTS", "DESCRIPTION"}, Wide: 1,
-		Empty: "No AffinityClasses found.", Notes: l.Notes,
+func (r *Report) Listing() output.Listing {
+	var list output.Listing
+	if r.Namespace == nil {
+		list = r.clusterListing()
+	} else {
+		list = r.namespaceListing()
 	}
-	if !l.showsReleases() {
-		list.Wide = 3
-	}
-	cells := l.clusterCells
-	if l.Namespace != nil {
-		list.Header, list.Wide, cells = []string{"NAME", "ALLOWED", "SELECTOR", "NODES", "WORKLOADS", "PODS", "FREE", "DESCRIPTION"}, 0, l.namespaceCells
-		list.Summary = l.namespaceSummary()
-		if l.seen.unread[state.Pod] || l.seen.unread[state.Node] { // a column of unknowns does not help a tenant
-			list.Header = slices.Delete(list.Header, 6, 7)
-			cells = func(c *Class) []string { return slices.Delete(l.namespaceCells(c), 6, 7) }
-		}
-		if !slices.ContainsFunc(l.Classes, func(c Class) bool { return c.Description != "" }) {
-			list.Wide = 1
-		}
-	}
-	for i := range l.Classes {
-		c := &l.Classes[i]
-		var notes []string
-		for _, field := range c.optionalFields() {
-			notes = append(notes, strings.ToLower(field[0])+": "+field[1])
-		}
-		if l.Namespace != nil && len(c.Releases) > 0 {
-			notes = append(notes, "releases: "+strings.Join(c.Releases, ", "))
-		}
-		list.Rows = append(list.Rows, output.Row{Cells: cells(c), Note: strings.Join(notes, "\n  "),
-			Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name)})
-	}
-	if len(l.Classes) > 0 {
-		list.Summary = strings.TrimSpace(l.Classes[0].usageCaveat() + "\n" + list.Summary)
+
+	list.Empty = "No AffinityClasses found."
+	list.Notes = r.Notes
+	if len(r.Classes) > 0 {
+		list.Summary = strings.TrimSpace(r.Classes[0].usageCaveat() + "\n" + list.Summary)
 	}
 	return list
 }
 
+// clusterListing returns the table for the whole cluster.
+func (r *Report) clusterListing() output.Listing {
+	list := output.Listing{
+		Header: []string{"NAME", "SELECTOR", "ACTION", "NODES", "WORKLOADS", "PODS", "NAMESPACES", "RELEASES", "TENANTS", "DESCRIPTION"},
+		Wide:   1,
+	}
+	if !r.showsReleases() {
+		list.Wide = 3
+	}
+
+	for i := range r.Classes {
+		c := &r.Classes[i]
+		list.Rows = append(list.Rows, c.row(r.clusterCells(c)))
+	}
+	return list
+}
+
+// namespaceListing returns the table of the classes as one namespace sees them.
+func (r *Report) namespaceListing() output.Listing {
+	showsFree := !r.seen.unread[state.Pod] && !r.seen.unread[state.Node] // a column of unknowns does not help a tenant
+
+	list := output.Listing{Header: []string{"NAME", "ALLOWED", "SELECTOR", "NODES", "WORKLOADS", "PODS"}, Summary: r.namespaceSummary()}
+	if showsFree {
+		list.Header = append(list.Header, "FREE")
+	}
+	list.Header = append(list.Header, "DESCRIPTION")
+	if !slices.ContainsFunc(r.Classes, func(c Class) bool { return c.Description != "" }) {
+		list.Wide = 1
+	}
+
+	for i := range r.Classes {
+		c := &r.Classes[i]
+		workloads, pods := c.usageCounts()
+		cells := []string{c.Name, c.Here.allowedText(), cmp.Or(c.selector(), "-"), c.nodeCount(), workloads, pods}
+		if showsFree {
+			cells = append(cells, c.Here.freeText())
+		}
+		cells = append(cells, cmp.Or(c.Description, "-"))
+
+		var notes []string
+		if len(c.Releases) > 0 {
+			notes = append(notes, "releases: "+strings.Join(c.Releases, ", "))
+		}
+		list.Rows = append(list.Rows, c.row(cells, notes...))
+	}
+	return list
+}
+
+// row returns the table row of a class. Its optional fields and then the extra notes are printed below it.
+func (c *Class) row(cells []string, extraNotes ...string) output.Row {
+	notes := output.MapSlice(c.optionalFields(), func(f field) string { return strings.ToLower(f.name) + ": " + f.text })
+	return output.Row{
+		Cells: cells,
+		Note:  strings.Join(append(notes, extraNotes...), "\n  "),
+		Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name),
+	}
+}
+
 // showsReleases reports whether HelmReleases or Tenants use a class, or may do so. A cluster without
 // Flux and Cozystack needs no columns for them.
-func (l *Report) showsReleases() bool {
-	return l.seen.unread[state.HelmRelease] || l.seen.unread[state.Tenant] ||
-		slices.ContainsFunc(l.Classes, func(c Class) bool { return len(c.Releases)+len(c.Tenants) > 0 })
+func (r *Report) showsReleases() bool {
+	return r.seen.unread[state.HelmRelease] || r.seen.unread[state.Tenant] ||
+		slices.ContainsFunc(r.Classes, func(c Class) bool { return len(c.Releases)+len(c.Tenants) > 0 })
 }
 
 // usageCaveat returns a sentence if the class's usage is incomplete, and otherwise "".
@@ -80,7 +116,7 @@ func (c *Class) usageCounts() (workloads, pods string) {
 	return strconv.Itoa(len(c.Usage.Workloads)), strconv.Itoa(c.Usage.Pods)
 }
 
-func (l *Report) clusterCells(c *Class) []string {
+func (r *Report) clusterCells(c *Class) []string {
 	name := c.Name
 	if c.Default {
 		name += " (default)"
@@ -88,26 +124,23 @@ func (l *Report) clusterCells(c *Class) []string {
 	workloads, pods := c.usageCounts()
 	return []string{
 		name, cmp.Or(c.selector(), "-"), string(c.Action), c.nodeCount(), workloads, pods,
-		l.seen.valueOrUnknown(state.Namespace, strconv.Itoa(len(c.Namespaces))), l.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))),
-		l.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants))), cmp.Or(c.Description, "-"),
+		r.seen.valueOrUnknown(state.Namespace, strconv.Itoa(len(c.Namespaces))),
+		r.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))),
+		r.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants))),
+		cmp.Or(c.Description, "-"),
 	}
 }
 
-// namespaceCells describes a class as one namespace sees it.
-func (l *Report) namespaceCells(c *Class) []string {
-	workloads, pods := c.usageCounts()
-	return []string{c.Name, c.Here.allowedText(), cmp.Or(c.selector(), "-"), c.nodeCount(), workloads, pods, c.Here.freeText(), cmp.Or(c.Description, "-")}
-}
-
 // namespaceSummary says what is enforced in the namespace, and how a workload gets a class there.
-func (l *Report) namespaceSummary() string {
-	n := l.Namespace
+func (r *Report) namespaceSummary() string {
+	n := r.Namespace
 	var lines []string
 	if text := n.NotEnforced(); text != "" {
 		lines = append(lines, strings.ToUpper(text[:1])+text[1:])
 	} else {
 		lines = append(lines, fmt.Sprintf("Namespace %s is in deny mode.", n.Name))
 	}
+
 	switch {
 	case !n.Governed():
 	case n.Inject:
@@ -139,8 +172,11 @@ func (c *Class) nodeCount() string {
 	return strconv.Itoa(int(c.NodeCounts.Matching))
 }
 
-// optionalFields returns the name and text of each property that only some classes have.
-func (c *Class) optionalFields() [][2]string {
+// field is a property of a class, formatted for the terminal.
+type field struct{ name, text string }
+
+// optionalFields returns the properties that only some classes have.
+func (c *Class) optionalFields() []field {
 	var reserved string
 	if c.Exclusive != nil {
 		reserved = "by taint " + strings.Join(output.MapSlice(c.Exclusive.Taints, v1alpha1.ExclusiveTaint.String), ", ") + ", for "
@@ -152,6 +188,7 @@ func (c *Class) optionalFields() [][2]string {
 			reserved += fmt.Sprintf("; a taint is missing on %s", output.Plural(int(c.NodeCounts.Untainted), "node"))
 		}
 	}
+
 	preferred := output.MapSlice(c.Preferred, func(term v1alpha1.PreferredNodeSelectorTerm) string {
 		return fmt.Sprintf("%s (weight %d)", term.Text(), term.Weight)
 	})
@@ -162,8 +199,14 @@ func (c *Class) optionalFields() [][2]string {
 		}
 		return fmt.Sprintf("over %s (%s, %s)", s.TopologyKey, limits, cmp.Or(s.WhenUnsatisfiable, corev1.DoNotSchedule))
 	})
-	fields := [][2]string{{"Invalid", c.Invalid}, {"Reserved", reserved}, {"Prefers", strings.Join(preferred, ", ")}, {"Spreads", strings.Join(spread, ", ")}}
-	return slices.DeleteFunc(fields, func(field [2]string) bool { return field[1] == "" })
+
+	fields := []field{
+		{"Invalid", c.Invalid},
+		{"Reserved", reserved},
+		{"Prefers", strings.Join(preferred, ", ")},
+		{"Spreads", strings.Join(spread, ", ")},
+	}
+	return slices.DeleteFunc(fields, func(f field) bool { return f.text == "" })
 }
 
 // Listing returns the class as a table with one row.
@@ -177,6 +220,7 @@ func (c *Detail) Text(width int) string {
 	if c.seen.unread[state.Node] {
 		nodes = c.nodeCount()
 	}
+
 	workloads, pods := c.usageCounts()
 	if c.Usage != nil {
 		workloads = countAndList(output.MapSlice(c.Usage.Workloads, func(u audit.ClassUser) string {
@@ -187,22 +231,33 @@ func (c *Detail) Text(width int) string {
 	if c.Default {
 		isDefault = "yes, of the cluster"
 	}
-	fields := slices.Concat(
-		[][2]string{{"Name", c.Name}, {"Default", isDefault}, {"Description", c.Description}, {"Selector", c.selector()}, {"Action", string(c.Action)}},
-		c.optionalFields(),
-		[][2]string{{"Nodes", nodes}, {"Workloads", workloads}, {"Pods", pods}, {"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))}},
-	)
-	if c.namespace == nil {
-		fields = append(fields, [2]string{"Tenants", c.seen.valueOrUnknown(state.Tenant, countAndList(c.Tenants))},
-			[2]string{"Namespaces", c.seen.valueOrUnknown(state.Namespace, countAndList(c.Namespaces))})
-	} else {
-		fields = append(fields, [2]string{"Allowed", c.Here.allowedText()})
+
+	fields := []field{
+		{"Name", c.Name},
+		{"Default", isDefault},
+		{"Description", c.Description},
+		{"Selector", c.selector()},
+		{"Action", string(c.Action)},
 	}
+	fields = append(fields, c.optionalFields()...)
+	fields = append(fields,
+		field{"Nodes", nodes},
+		field{"Workloads", workloads},
+		field{"Pods", pods},
+		field{"Releases", c.seen.valueOrUnknown(state.HelmRelease, countAndList(c.Releases))})
+	if c.namespace == nil {
+		fields = append(fields,
+			field{"Tenants", c.seen.valueOrUnknown(state.Tenant, countAndList(c.Tenants))},
+			field{"Namespaces", c.seen.valueOrUnknown(state.Namespace, countAndList(c.Namespaces))})
+	} else {
+		fields = append(fields, field{"Allowed", c.Here.allowedText()})
+	}
+
 	const column = 13
 	var b strings.Builder
-	for _, field := range fields {
-		if field[1] != "" {
-			b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, field[0]+":", field[1]), width, column))
+	for _, f := range fields {
+		if f.text != "" {
+			b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, f.name+":", f.text), width, column))
 		}
 	}
 	return b.String() + output.Listing{Summary: c.Listing().Summary, Notes: c.Notes}.Text(width)

@@ -95,7 +95,8 @@ func (s *coverage) markUnread(kind schema.GroupKind, notes ...string) {
 	if s.unread == nil {
 		s.unread = map[schema.GroupKind]bool{}
 	}
-	s.unread[kind], s.notes = true, append(s.notes, notes...)
+	s.unread[kind] = true
+	s.notes = append(s.notes, notes...)
 }
 
 // unreadKinds returns the sorted names of the kinds that were not read.

@@ -35,6 +35,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	load := loadCluster
 	if len(src.Files) > 0 {
 		load = loadSnapshot
@@ -43,14 +44,15 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	object, read := in.object, in.state
-	all := slices.DeleteFunc(state.Objects[*corev1.Pod](read, state.Pod), func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
+
+	all := slices.DeleteFunc(state.Objects[*corev1.Pod](in.state, state.Pod), func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
 	objectPods, err := in.podsOf(all)
 	if err != nil {
 		return nil, err
 	}
-	report := &Report{Object: lineagecmd.NameOf(object), Pods: len(objectPods), Dependents: []Dependent{}}
-	report.findDependents(read.Placement(), all, objectPods, scheduler)
+
+	report := &Report{Object: lineagecmd.NameOf(in.object), Pods: len(objectPods), Dependents: []Dependent{}}
+	report.findDependents(in.state.Placement(), all, objectPods, scheduler)
 	return report, nil
 }
 
@@ -71,20 +73,25 @@ func loadCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) 
 	if err != nil {
 		return nil, err
 	}
+
 	in := &input{object: found.Object}
-	if in.state, err = src.Load(ctx, state.Options{Whole: []schema.GroupKind{state.Pod}}, state.Placing()...); err != nil {
+	in.state, err = src.Load(ctx, state.Options{Whole: []schema.GroupKind{state.Pod}}, state.Placing()...)
+	if err != nil {
 		return nil, err
 	}
+
 	reads, err := cluster.NewLineageReader(nil)
 	if err != nil {
 		return nil, err
 	}
 	in.trace = func(from *lineage.Object) *lineagecmd.Report { return lineagecmd.Trace(ctx, reads, from) }
+
 	if in.object.GroupKind != state.Node && in.object.GroupKind != state.Pod {
-		var unlisted []error
-		if in.namespaces, unlisted = lineagecmd.TargetNamespaces(ctx, cluster, reads, in.object); len(unlisted) > 0 {
+		namespaces, unlisted := lineagecmd.TargetNamespaces(ctx, cluster, reads, in.object)
+		if len(unlisted) > 0 {
 			return nil, unlisted[0]
 		}
+		in.namespaces = namespaces
 	}
 	return in, nil
 }
@@ -101,6 +108,7 @@ func loadSnapshot(ctx context.Context, src *source.Source, ref source.ObjectRef)
 	if err != nil {
 		return nil, err
 	}
+
 	in := &input{object: found.Object, namespaces: []string{found.Object.Namespace}}
 	for _, release := range snapshot.State.Releases().All() {
 		in.namespaces = append(in.namespaces, release.Release.TargetNamespace)
@@ -141,15 +149,16 @@ func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 
 // findDependents adds each Pod whose required affinity matches one of objectPods, and previews it
 // with objectPods removed.
-func (d *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1.Pod, scheduler *placement.Scheduler) {
+func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1.Pod, scheduler *placement.Scheduler) {
 	node := ""
-	if d.Object.Kind == state.Node.Kind && d.Object.Group == "" {
-		node = d.Object.Name
+	if r.Object.Kind == state.Node.Kind && r.Object.Group == "" {
+		node = r.Object.Name
 	}
-	gone := make([]types.NamespacedName, len(objectPods), len(objectPods)+1)
+	gone := make([]types.NamespacedName, len(objectPods), len(objectPods)+1) // the last slot is for the dependent Pod
 	for i, pod := range objectPods {
 		gone[i] = client.ObjectKeyFromObject(pod)
 	}
+
 	for _, pod := range all {
 		if slices.Contains(objectPods, pod) {
 			continue
@@ -158,9 +167,10 @@ func (d *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1
 		unscheduled.Spec.NodeName = ""
 		request, err := placement.FromPod(unscheduled)
 		if err != nil { // kube-scheduler could not place this Pod either
-			d.Notes = append(d.Notes, "not evaluated: "+err.Error())
+			r.Notes = append(r.Notes, "not evaluated: "+err.Error())
 			continue
 		}
+
 		var requires []string
 		for _, other := range objectPods {
 			requires = append(requires, s.Requires(request, other)...)
@@ -169,10 +179,19 @@ func (d *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1
 			continue
 		}
 		slices.Sort(requires)
+
+		// Preview the Pod as if it were scheduled again without the object's Pods.
 		drained := s.Drain(node, append(gone, client.ObjectKeyFromObject(pod)))
 		drained.Scheduler = scheduler
-		p := drained.Preview(request, placement.Options{})
-		d.Dependents = append(d.Dependents, Dependent{Namespace: pod.Namespace, Pod: pod.Name, Node: pod.Spec.NodeName,
-			Requires: slices.Compact(requires), Without: p.Verdict, Why: p.Reasons(), Unknown: p.Unknown()})
+		preview := drained.Preview(request, placement.Options{})
+		r.Dependents = append(r.Dependents, Dependent{
+			Namespace: pod.Namespace,
+			Pod:       pod.Name,
+			Node:      pod.Spec.NodeName,
+			Requires:  slices.Compact(requires),
+			Without:   preview.Verdict,
+			Why:       preview.Reasons(),
+			Unknown:   preview.Unknown(),
+		})
 	}
 }

@@ -10,19 +10,25 @@ import (
 )
 
 // Text lists the dependent Pods, with reasons for those that might not be scheduled again.
-func (d *Report) Text(width int) string { return d.Listing().Text(width) }
+func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing returns one row for each dependent Pod.
-func (d *Report) Listing() output.Listing {
-	of := fmt.Sprintf("the %d scheduled Pod(s) of %s %s", d.Pods, d.Object.Kind, d.Object.Name)
+func (r *Report) Listing() output.Listing {
+	subject := fmt.Sprintf("the %d scheduled Pod(s) of %s %s", r.Pods, r.Object.Kind, r.Object.Name)
 	list := output.Listing{
-		Header: []string{"POD", "NODE", "REQUIRES", "COMING BACK", "NODES RULED OUT"}, Wide: 1,
-		Title: "If " + of + " were gone:", Empty: "No Pod depends on " + of + ".", Notes: d.Notes,
+		Header: []string{"POD", "NODE", "REQUIRES", "COMING BACK", "NODES RULED OUT"},
+		Wide:   1,
+		Title:  "If " + subject + " were gone:",
+		Empty:  "No Pod depends on " + subject + ".",
+		Notes:  r.Notes,
 	}
-	for i := range d.Dependents {
-		p := &d.Dependents[i]
-		row := output.Row{Names: output.Names("", "Pod", p.Pod),
-			Cells: []string{p.Namespace + "/" + p.Pod, p.Node, strings.Join(p.Requires, ", "), string(p.Without), cmp.Or(strings.Join(p.Why, "; "), "-")}}
+
+	for i := range r.Dependents {
+		p := &r.Dependents[i]
+		row := output.Row{
+			Names: output.Names("", "Pod", p.Pod),
+			Cells: []string{p.Namespace + "/" + p.Pod, p.Node, strings.Join(p.Requires, ", "), string(p.Without), cmp.Or(strings.Join(p.Why, "; "), "-")},
+		}
 		if p.Without != placement.Fits {
 			row.Note = strings.Join(append(p.Why, p.Unknown...), "\n  ")
 		}

@@ -64,10 +64,11 @@ func (o *command) run(cmd *cobra.Command, object source.ObjectRef) error {
 	if err := o.Format.Write(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}
+
 	switch {
 	case report.Outcome == "Unknown":
 		return exit.Unavailable(errors.New("could not determine the lineage: " + report.Why))
-	case report.Outcome != "Resolved" && report.top == "":
+	case report.Outcome != "Resolved" && !report.IsPlain():
 		return exit.Error{Code: exit.CodeNegative}
 	}
 	return nil

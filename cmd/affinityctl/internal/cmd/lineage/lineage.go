@@ -49,6 +49,7 @@ func findInFiles(src *source.Source, ref source.ObjectRef) (*lineage.Object, lin
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var found *lineage.Object
 	for i := range documents {
 		object := documents[i].Object

@@ -21,6 +21,7 @@ func (r *Report) headline() string {
 	if r.top != "" {
 		return "Top-level object: " + r.top
 	}
+
 	var ends []string
 	for i, release := range r.Releases {
 		end := "HelmRelease " + release
@@ -31,6 +32,7 @@ func (r *Report) headline() string {
 		}
 		ends = append(ends, end)
 	}
+
 	text := r.Outcome
 	if len(ends) > 0 {
 		text += ": " + strings.Join(ends, ", ")
@@ -81,7 +83,8 @@ func groupByHop(branches [][]Hop, depth int) [][][]Hop {
 		}
 		at := slices.IndexFunc(groups, func(group [][]Hop) bool { return group[0][depth] == branch[depth] })
 		if at < 0 {
-			at, groups = len(groups), append(groups, nil)
+			at = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[at] = append(groups[at], branch)
 	}
@@ -90,10 +93,14 @@ func groupByHop(branches [][]Hop, depth int) [][][]Hop {
 
 func (t *treePrinter) printHop(branch []Hop, depth int, prefix string) {
 	hop := branch[depth]
+
+	// A namespace is shown for the first object, for a release, and where it changes.
 	name := hop.Name
-	if hop.Namespace != "" && (depth == 0 || hop.Namespace != branch[depth-1].Namespace || hop.Kind == "HelmRelease") {
+	showsNamespace := depth == 0 || hop.Kind == "HelmRelease" || hop.Namespace != branch[depth-1].Namespace
+	if hop.Namespace != "" && showsNamespace {
 		name = hop.Namespace + "/" + hop.Name
 	}
+
 	text := prefix + hop.Kind + " " + name
 	if how := describeVia(hop.Via); how != "" {
 		text += "  (" + how + ")"

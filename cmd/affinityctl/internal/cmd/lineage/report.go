@@ -54,21 +54,25 @@ func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
 		r.Outcome = "Resolved"
 		r.addResolved(o)
 	case lineage.Ambiguous:
-		r.Outcome, r.Why = "Ambiguous", "the owners lead to different releases, and the classes of all of them apply"
+		r.Outcome = "Ambiguous"
+		r.Why = "the owners lead to different releases, and the classes of all of them apply"
 		for _, branch := range o.Branches {
 			r.addResolved(branch)
 		}
 	case lineage.Unmanaged:
-		r.Outcome, r.Why = "Unmanaged", o.Top.String()+": "+string(o.Why)
+		r.Outcome = "Unmanaged"
+		r.Why = o.Top.String() + ": " + string(o.Why)
 		if o.Why == lineage.WhyNoOwner {
 			r.top = o.Top.String()
 		}
 		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain, true)})
 	case lineage.Broken:
-		r.Outcome, r.Why = "Broken", string(o.Why)
+		r.Outcome = "Broken"
+		r.Why = string(o.Why)
 		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain, false), unreadHop(o.Hop))})
 	case lineage.Unknown:
-		r.Outcome, r.Why = "Unknown", o.Err.Error()
+		r.Outcome = "Unknown"
+		r.Why = o.Err.Error()
 		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain, false), unreadHop(o.Hop))})
 	}
 	return r
@@ -95,19 +99,29 @@ func inheritedClass(found lineage.Resolved) string {
 
 // newHops converts a chain. complete is false if it ends at an owner that was not read.
 func newHops(chain []lineage.Hop, complete bool) []Hop {
-	found := make([]Hop, 0, len(chain)+1)
-	top := slices.IndexFunc(chain, func(hop lineage.Hop) bool { return hop.Object.Release != nil }) - 1
-	if top < -1 && complete {
+	// The top-level owner is the last object below the first release, or else the end of a complete chain.
+	top := -1
+	if firstRelease := slices.IndexFunc(chain, func(hop lineage.Hop) bool { return hop.Object.Release != nil }); firstRelease >= 0 {
+		top = firstRelease - 1
+	} else if complete {
 		top = len(chain) - 1
 	}
+
+	found := make([]Hop, 0, len(chain)+1)
 	for i, hop := range chain {
 		next := Hop{ObjectName: NameOf(hop.Object), Via: string(hop.Via), Found: true}
-		if i == top || i == 0 && hop.Object.GroupKind == state.Pod {
+		isPod := i == 0 && hop.Object.GroupKind == state.Pod
+		if isPod || i == top {
 			next.Class = lineage.ClassName(hop.Object.Annotations[policy.ClassAnnotation])
 		}
 		if hop.Object.Release != nil && lineage.IsApplication(hop.Object) {
 			labels := hop.Object.Labels
-			next.Application = ObjectName{labels[lineage.LabelApplicationGroup], labels[lineage.LabelApplicationKind], hop.Object.Namespace, labels[lineage.LabelApplicationName]}
+			next.Application = ObjectName{
+				Group:     labels[lineage.LabelApplicationGroup],
+				Kind:      labels[lineage.LabelApplicationKind],
+				Namespace: hop.Object.Namespace,
+				Name:      labels[lineage.LabelApplicationName],
+			}
 		}
 		found = append(found, next)
 	}

@@ -29,13 +29,16 @@ func PassesThrough(found *Report, object *lineage.Object) bool {
 // the target namespaces of the object and of its descendant releases. If unlisted is not empty, some
 // releases could not be listed and the result may be incomplete.
 func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineagecluster.Reader, object *lineage.Object) (namespaces []string, unlisted []error) {
+	trace := func(from *lineage.Object) *Report { return Trace(ctx, reader, from) }
+
 	namespaces = []string{object.Namespace}
-	for i := 0; i < len(namespaces); i++ {
+	for i := 0; i < len(namespaces); i++ { // the list grows in the loop
 		st := state.New(state.Options{Extent: state.PoliciesOnly})
-		if err := cmp.Or(c.List(ctx, st, namespaces[i], state.HelmRelease), source.RequireKinds(st, namespaces[i], state.HelmRelease)); err != nil {
+		listErr := c.List(ctx, st, namespaces[i], state.HelmRelease)
+		if err := cmp.Or(listErr, source.RequireKinds(st, namespaces[i], state.HelmRelease)); err != nil {
 			unlisted = append(unlisted, err)
 		}
-		namespaces = AppendTargets(namespaces, st.Releases().All(), object, func(from *lineage.Object) *Report { return Trace(ctx, reader, from) })
+		namespaces = AppendTargets(namespaces, st.Releases().All(), object, trace)
 	}
 	return namespaces, unlisted
 }
@@ -43,11 +46,17 @@ func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineageclu
 // AppendTargets appends the new target namespaces of an object, and of the releases that may belong to it.
 func AppendTargets(namespaces []string, releases []*lineage.Object, object *lineage.Object, trace func(*lineage.Object) *Report) []string {
 	for _, release := range append(slices.Clip(releases), object) {
-		if release.Release == nil || release.Release.TargetNamespace == "" || release.Release.Remote || slices.Contains(namespaces, release.Release.TargetNamespace) {
+		if release.Release == nil || release.Release.Remote {
 			continue
 		}
-		if chain := trace(release); PassesThrough(chain, object) || chain.Outcome == "Unknown" {
-			namespaces = append(namespaces, release.Release.TargetNamespace)
+		target := release.Release.TargetNamespace
+		if target == "" || slices.Contains(namespaces, target) {
+			continue
+		}
+
+		chain := trace(release)
+		if PassesThrough(chain, object) || chain.Outcome == "Unknown" {
+			namespaces = append(namespaces, target)
 		}
 	}
 	return namespaces

@@ -82,13 +82,18 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	if o.watch && len(o.Files) > 0 {
 		return errors.New("--watch cannot be used with --snapshot")
 	}
+
 	found, notes, err := o.report(cmd, args)
-	if err == nil {
-		err = o.Print(cmd, found, len(notes) > 0)
-	}
-	if err != nil || !o.watch {
+	if err != nil {
 		return err
 	}
+	if err := o.Print(cmd, found, len(notes) > 0); err != nil {
+		return err
+	}
+	if !o.watch {
+		return nil
+	}
+
 	ticker := time.NewTicker(o.interval)
 	defer ticker.Stop()
 	for {
@@ -107,16 +112,17 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 // watching, because the user may be restarting a control plane node.
 func (o *command) refresh(cmd *cobra.Command, args []string) error {
 	found, _, err := o.report(cmd, args)
-	var end exit.Error
+	var exitErr exit.Error
 	switch {
 	case cmd.Context().Err() != nil:
 		return nil
-	case errors.As(err, &end) && end.Code == exit.CodeUnavailable:
+	case errors.As(err, &exitErr) && exitErr.Code == exit.CodeUnavailable:
 		output.Error(cmd.ErrOrStderr(), err)
 		return nil
 	case err != nil:
 		return err
 	}
+
 	between := "\n"
 	if o.Format.Format == output.YAML {
 		between = "---\n"

@@ -29,21 +29,23 @@ type Filter struct {
 	SortBy   string // "name" (the default), or a resource to list the fullest nodes first
 }
 
-// Filter returns a report with the matching nodes. It does not modify l.
-func (l *Report) Filter(f Filter) (*Report, error) {
+// Filter returns a report with the matching nodes. It does not modify r.
+func (r *Report) Filter(f Filter) (*Report, error) {
 	selector, err := apilabels.Parse(f.Selector)
 	if err != nil {
 		return nil, fmt.Errorf("--selector %q: %w", f.Selector, err)
 	}
-	class, taint, by := f.Class, f.Taint, cmp.Or(f.SortBy, "name")
-	chosen := &Report{Nodes: make([]Node, 0, len(l.Nodes)), Notes: l.Notes}
-	for _, n := range l.Nodes {
-		tainted := taint == "" || slices.ContainsFunc(n.Taints, func(t string) bool { return taintMatches(t, taint) })
-		if tainted && (class == "" || slices.Contains(n.Classes, class)) && selector.Matches(apilabels.Set(n.Labels)) {
+
+	chosen := &Report{Nodes: make([]Node, 0, len(r.Nodes)), Notes: r.Notes}
+	for _, n := range r.Nodes {
+		hasTaint := f.Taint == "" || slices.ContainsFunc(n.Taints, func(t string) bool { return taintMatches(t, f.Taint) })
+		hasClass := f.Class == "" || slices.Contains(n.Classes, f.Class)
+		if hasTaint && hasClass && selector.Matches(apilabels.Set(n.Labels)) {
 			chosen.Nodes = append(chosen.Nodes, n)
 		}
 	}
-	if err := chosen.sort(by); err != nil {
+
+	if err := chosen.sort(cmp.Or(f.SortBy, "name")); err != nil {
 		return nil, err
 	}
 	return chosen, nil
@@ -53,20 +55,22 @@ func (l *Report) Filter(f Filter) (*Report, error) {
 func taintMatches(taint, filter string) bool {
 	key, effect, _ := strings.Cut(taint, ":")
 	wantKey, wantEffect, _ := strings.Cut(filter, ":")
-	return (key == wantKey || strings.HasPrefix(key, wantKey+"=")) && (wantEffect == "" || wantEffect == effect)
+	matchesKey := key == wantKey || strings.HasPrefix(key, wantKey+"=")
+	matchesEffect := wantEffect == "" || wantEffect == effect
+	return matchesKey && matchesEffect
 }
 
 // sort orders the nodes by name, or by the utilization of a resource in descending order.
-func (l *Report) sort(by string) error {
-	if by == "name" || len(l.Nodes) == 0 {
+func (r *Report) sort(by string) error {
+	if by == "name" || len(r.Nodes) == 0 {
 		return nil // already sorted by name
 	}
-	if l.Nodes[0].Usage == nil {
+	if r.Nodes[0].Usage == nil {
 		return fmt.Errorf("--sort-by %s requires --requests and Pods to read", by)
 	}
-	if !slices.ContainsFunc(l.Nodes, func(n Node) bool { return n.Usage.Allocatable[by] != "" }) {
+	if !slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Usage.Allocatable[by] != "" }) {
 		return fmt.Errorf("--sort-by %s: no node has this resource", by)
 	}
-	slices.SortStableFunc(l.Nodes, func(a, b Node) int { return cmp.Compare(b.Usage.utilization(by), a.Usage.utilization(by)) })
+	slices.SortStableFunc(r.Nodes, func(a, b Node) int { return cmp.Compare(b.Usage.utilization(by), a.Usage.utilization(by)) })
 	return nil
 }

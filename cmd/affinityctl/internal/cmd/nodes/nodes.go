@@ -42,32 +42,40 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	if err != nil {
 		return nil, err
 	}
+
 	name := source.TrimKind(o.Name, "node", "nodes", "no")
 	at := slices.IndexFunc(all.Nodes, func(n Node) bool { return n.Name == name })
 	if at < 0 {
 		return nil, fmt.Errorf("node %q not found", name)
 	}
+
 	node := state.Objects[*corev1.Node](read, state.Node)[at].DeepCopy()
 	node.APIVersion, node.Kind = "v1", "Node" // items of a typed list do not have these
-	return &Detail{node, new(all.Nodes[at]), all.Notes}, nil
+	return &Detail{Node: node, item: new(all.Nodes[at]), notes: all.Notes}, nil
 }
 
+// missingKindNotes has the end of the note for each kind that a snapshot may lack.
 var missingKindNotes = map[schema.GroupKind]string{
-	state.Node: "Nodes: nodes cannot be listed", state.AffinityClass: "AffinityClasses: the classes of each node are unknown", state.Pod: "Pods: requested resources are unknown",
+	state.Node:          "Nodes: nodes cannot be listed",
+	state.AffinityClass: "AffinityClasses: the classes of each node are unknown",
+	state.Pod:           "Pods: requested resources are unknown",
 }
 
 // load describes all nodes, in the same order as the returned State has them.
 func (o *Options) load(ctx context.Context, src *source.Source) (*Report, *state.State, error) {
-	options, kinds := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Node}}, []schema.GroupKind{state.Node, state.AffinityClass}
+	options := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Node}}
+	kinds := []schema.GroupKind{state.Node, state.AffinityClass}
 	requests := nodeRequests{}
 	if o.Requests {
-		options.Extent, options.Observe.Object = state.TagsOnly, requests.observe
+		options.Extent = state.TagsOnly
+		options.Observe.Object = requests.observe
 		kinds = append(kinds, state.Pod)
 	}
 	read, err := src.Load(ctx, options, kinds...)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	found := &Report{Nodes: describeNodes(read)}
 	for _, kind := range kinds {
 		if source.UnreadError(read, kind) != nil {
@@ -83,7 +91,8 @@ func (o *Options) load(ctx context.Context, src *source.Source) (*Report, *state
 // describeNodes describes every node, sorted by name. s must hold complete Nodes. An invalid class
 // matches no node.
 func describeNodes(s *state.State) []Node {
-	nodes, classes := state.Objects[*corev1.Node](s, state.Node), s.Policy().Names()
+	nodes := state.Objects[*corev1.Node](s, state.Node)
+	classes := s.Policy().Names()
 	found := make([]Node, 0, len(nodes))
 	for _, node := range nodes {
 		n := describeNode(node)
@@ -98,11 +107,19 @@ func describeNodes(s *state.State) []Node {
 }
 
 func describeNode(node *corev1.Node) Node {
-	n := Node{Name: node.Name, Ready: string(corev1.ConditionUnknown), Schedulable: !node.Spec.Unschedulable,
-		Taints: []string{}, Addresses: []string{}, Classes: []string{}, Labels: node.Labels}
+	n := Node{
+		Name:        node.Name,
+		Ready:       string(corev1.ConditionUnknown),
+		Schedulable: !node.Spec.Unschedulable,
+		Taints:      []string{},
+		Addresses:   []string{},
+		Classes:     []string{},
+		Labels:      node.Labels,
+	}
 	if n.Labels == nil {
 		n.Labels = map[string]string{}
 	}
+
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {
 			n.Ready = string(c.Status)

@@ -15,16 +15,17 @@ import (
 )
 
 // Text formats the nodes as a table.
-func (l *Report) Text(width int) string { return l.Listing().Text(width) }
+func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing returns one row for each node.
-func (l *Report) Listing() output.Listing {
-	list := output.Listing{Header: []string{"NAME", "READY", "SCHEDULABLE", "TAINTS", "ADDRESSES", "CLASSES"}, Wide: 1, Empty: "No nodes found.", Notes: l.Notes}
-	if len(l.Nodes) > 0 && l.Nodes[0].Usage != nil {
+func (r *Report) Listing() output.Listing {
+	list := output.Listing{Header: []string{"NAME", "READY", "SCHEDULABLE", "TAINTS", "ADDRESSES", "CLASSES"}, Wide: 1, Empty: "No nodes found.", Notes: r.Notes}
+	if len(r.Nodes) > 0 && r.Nodes[0].Usage != nil {
 		list.Header = append(list.Header, usageHeader()...)
 	}
 	list.Header = append(list.Header, "LABELS")
-	for _, n := range l.Nodes {
+
+	for _, n := range r.Nodes {
 		cells := []string{n.Name, n.Ready, strconv.FormatBool(n.Schedulable), output.JoinOrDash(n.Taints), output.JoinOrDash(n.Addresses), output.JoinOrDash(n.Classes)}
 		if n.Usage != nil {
 			cells = append(cells, n.Usage.cells()...)
@@ -41,14 +42,21 @@ func (n *Detail) Listing() output.Listing {
 
 // Text formats the node's scheduling properties, one per line.
 func (n *Detail) Text(width int) string {
+	fields := []struct{ name, text string }{
+		{"Name", n.Name},
+		{"Ready", n.item.Ready},
+		{"Schedulable", strconv.FormatBool(n.item.Schedulable)},
+		{"Taints", output.JoinOrDash(n.item.Taints)},
+		{"Addresses", output.JoinOrDash(n.item.Addresses)},
+		{"Classes", output.JoinOrDash(n.item.Classes)},
+		{"Allocatable", formatResources(n.Status.Allocatable)},
+		{"Labels", apilabels.Set(n.Labels).String()},
+	}
+
+	const column = 13
 	var b strings.Builder
-	for _, line := range [][2]string{
-		{"Name", n.Name}, {"Ready", n.item.Ready}, {"Schedulable", strconv.FormatBool(n.item.Schedulable)},
-		{"Taints", output.JoinOrDash(n.item.Taints)}, {"Addresses", output.JoinOrDash(n.item.Addresses)}, {"Classes", output.JoinOrDash(n.item.Classes)},
-		{"Allocatable", formatResources(n.Status.Allocatable)}, {"Labels", apilabels.Set(n.Labels).String()},
-	} {
-		const column = 13
-		b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, line[0]+":", cmp.Or(line[1], "-")), width, column))
+	for _, field := range fields {
+		b.WriteString(output.Wrap(fmt.Sprintf("%-*s%s", column, field.name+":", cmp.Or(field.text, "-")), width, column))
 	}
 	return b.String() + output.Notes(n.notes, width)
 }

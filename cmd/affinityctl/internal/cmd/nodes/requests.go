@@ -15,9 +15,13 @@ type nodeRequests map[string]placement.Amounts
 // observe adds the requests of a scheduled, unfinished Pod and ignores other objects.
 func (r nodeRequests) observe(kind schema.GroupKind, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
-	if kind != state.Pod || !ok || pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+	if kind != state.Pod || !ok || pod.Spec.NodeName == "" {
 		return
 	}
+	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+		return
+	}
+
 	sum := r[pod.Spec.NodeName]
 	if sum == nil {
 		sum = placement.Amounts{}
@@ -35,8 +39,10 @@ func (r nodeRequests) setUsage(s *state.State, nodes []Node) {
 		u := &Usage{Allocatable: map[string]string{}, Requested: map[string]string{}, allocatable: placement.Allocatable(node), requested: r[node.Name]}
 		u.allocatable[corev1.ResourcePods] = node.Status.Allocatable.Pods().Value()
 		for name, amount := range u.allocatable {
-			capacity, requested := placement.Quantity(name, amount), placement.Quantity(name, u.requested[name])
-			u.Allocatable[string(name)], u.Requested[string(name)] = capacity.String(), requested.String()
+			allocatable := placement.Quantity(name, amount)
+			requested := placement.Quantity(name, u.requested[name])
+			u.Allocatable[string(name)] = allocatable.String()
+			u.Requested[string(name)] = requested.String()
 		}
 		nodes[i].Usage = u
 	}

@@ -35,20 +35,11 @@ type Options struct {
 // Run reads the placement records. A user who may not read the server's ConfigMaps gets the reduced
 // records that the server publishes for the namespace.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	var cluster *source.Cluster
-	var namespace string
-	var err error
-	if len(src.Files) == 0 {
-		if cluster, err = src.Connect(); err == nil {
-			namespace, err = cluster.TargetNamespace(ctx, o.AllNamespaces)
-		}
-	} else if !o.AllNamespaces {
-		namespace = *src.Namespace
-	}
+	cluster, namespace, err := o.connect(ctx, src)
 	if err != nil {
 		return nil, err
 	}
-	found := &Report{Records: []placement.Record{}, Outcomes: map[placement.Outcome]int{}}
+
 	var others []string // releases that have records but do not match o.Release
 	wanted := func(r *placement.Record) bool {
 		switch {
@@ -60,19 +51,26 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		}
 		return true
 	}
-	var stored int
+
+	found := &Report{Records: []placement.Record{}, Outcomes: map[placement.Outcome]int{}}
+	var stored int // zero if the server stores no records at all
 	if cluster == nil {
 		stored, err = found.readFiles(src, o.ServerNamespace, wanted)
 	} else {
 		stored, err = found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
 	}
 	slices.SortStableFunc(found.Records, func(a, b placement.Record) int { return strings.Compare(a.At, b.At) })
+
+	// Fall back to the reduced records. Without any, the first error says what permission is missing.
 	if apierrors.IsForbidden(err) && namespace != "" {
-		if published, publishedErr := cluster.PlacementRecords(ctx, namespace); publishedErr == nil && len(published) > 0 {
-			stored, err = len(published), nil
+		published, publishedErr := cluster.PlacementRecords(ctx, namespace)
+		if publishedErr == nil && len(published) > 0 {
 			found.add(published, wanted)
+			stored = len(published)
+			err = nil
 		}
 	}
+
 	switch {
 	case err != nil:
 		return nil, err
@@ -83,6 +81,23 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, fmt.Errorf("no records for release %q; there are records for: %s", o.Release, strings.Join(slices.Compact(others), ", "))
 	}
 	return found, nil
+}
+
+// connect returns the cluster, which is nil for a snapshot, and the namespace to report, which is empty for all.
+func (o *Options) connect(ctx context.Context, src *source.Source) (*source.Cluster, string, error) {
+	if len(src.Files) > 0 {
+		if o.AllNamespaces {
+			return nil, "", nil
+		}
+		return nil, *src.Namespace, nil
+	}
+
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, "", err
+	}
+	namespace, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
+	return cluster, namespace, err
 }
 
 // readRecords adds the wanted records from the server's ConfigMaps, and returns the number of
@@ -96,6 +111,7 @@ func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, serve
 		objects++
 		return p.addConfigMap(configMap, wanted)
 	}, client.InNamespace(server), client.MatchingLabels{placement.RecordsLabel: "true"})
+
 	switch {
 	case apierrors.IsForbidden(err):
 		return 0, exit.Unavailable(fmt.Errorf("you may not read the records, because they name nodes; ask the platform admin for access (%w)", err))
@@ -111,22 +127,31 @@ func (p *Report) readFiles(src *source.Source, server string, wanted func(*place
 		if d.Object.GroupKind != audit.ConfigMap || d.Object.Namespace != server {
 			return nil
 		}
+
 		configMap := &corev1.ConfigMap{}
-		if err := json.Unmarshal(d.JSON, configMap); err != nil || configMap.Labels[placement.RecordsLabel] != "true" {
+		if err := json.Unmarshal(d.JSON, configMap); err != nil {
 			return err
 		}
+		if configMap.Labels[placement.RecordsLabel] != "true" {
+			return nil
+		}
+
 		objects++
 		return p.addConfigMap(configMap, wanted)
 	})
 	return objects, err
 }
 
+// addConfigMap adds the wanted records of one ConfigMap, which has one JSON record per line. After an
+// error it adds no more records, but it reports the errors of all lines.
 func (p *Report) addConfigMap(configMap *corev1.ConfigMap, wanted func(*placement.Record) bool) error {
 	lost, err := strconv.Atoi(configMap.Annotations[placement.LostAnnotation])
 	p.Lost += lost
+
 	for line := range strings.Lines(configMap.Data[placement.RecordsKey]) {
 		var r placement.Record
-		if err = errors.Join(err, json.Unmarshal([]byte(line), &r)); err == nil {
+		err = errors.Join(err, json.Unmarshal([]byte(line), &r))
+		if err == nil {
 			p.add([]placement.Record{r}, wanted)
 		}
 	}

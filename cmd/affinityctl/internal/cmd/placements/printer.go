@@ -18,12 +18,16 @@ func (p *Report) Listing() output.Listing {
 		Header: []string{"POD", "NODE", "AFFINITY", "CANDIDATES", "ODDS", "AGE", "RELEASE", "CLASS", "BOUND"}, Wide: 3,
 		Empty: "No matching records found.",
 	}
+
 	for i := range p.Records {
 		r := &p.Records[i]
-		candidates, odds := fmt.Sprintf("%d of %d", r.Candidates, r.Nodes), fmt.Sprintf("%.0f%%", 100*r.Odds)
+		candidates := fmt.Sprintf("%d of %d", r.Candidates, r.Nodes)
+		odds := fmt.Sprintf("%.0f%%", 100*r.Odds)
 		if r.Nodes == 0 { // reduced records have no node counts
-			candidates, odds = "-", "-"
+			candidates = "-"
+			odds = "-"
 		}
+
 		row := output.Row{Note: r.Why, Names: output.Names("", "Pod", r.Pod), Cells: []string{
 			r.Namespace + "/" + r.Pod, r.Node, string(r.Outcome), candidates, odds, output.Age(r.At), cmp.Or(r.Release, "-"), cmp.Or(r.Class, "-"), r.At}}
 		if r.Outside {
@@ -31,6 +35,7 @@ func (p *Report) Listing() output.Listing {
 		}
 		list.Rows = append(list.Rows, row)
 	}
+
 	if len(list.Rows) > 0 {
 		list.Summary = p.outcomeSummary()
 	}
@@ -46,7 +51,8 @@ func (p *Report) outcomeSummary() string {
 	texts := []string{fmt.Sprintf("%d Pods, %d with binary affinity", len(p.Records), asked)}
 	for _, outcome := range placement.Outcomes() {
 		if count := p.Outcomes[outcome]; count > 0 && outcome != placement.NotAsked {
-			texts = append(texts, fmt.Sprintf("%s %d%%", outcome, (200*count+asked)/(2*asked)))
+			percent := (200*count + asked) / (2 * asked) // rounded to the nearest integer
+			texts = append(texts, fmt.Sprintf("%s %d%%", outcome, percent))
 		}
 	}
 	return strings.Join(texts, "; ")

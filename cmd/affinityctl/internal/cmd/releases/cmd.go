@@ -81,6 +81,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	o.Name = name
+
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if apierrors.IsForbidden(err) && *o.Namespace == "" {
 		return exit.Unavailable(fmt.Errorf("%w; select your namespace with -n", err))
@@ -88,6 +89,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	report.namesOnlyReleases = cmd.CalledAs() == formerName
 	return o.Print(cmd, report, report.incomplete)
 }

@@ -20,9 +20,15 @@ func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 func (r *Report) Listing() output.Listing {
 	listing := output.Listing{
 		Header: []string{"NAMESPACE", "NAME", "APPLICATION", "CLASS", "VERDICT", "PODS", "STATE", "DENIED", "OUTSIDE", "PROBLEMS", "SOURCE"},
-		Wide:   4, Title: r.headline(), Empty: "No workloads found.", Notes: r.Notes,
+		Wide:   4,
+		Title:  r.headline(),
+		Empty:  "No workloads found.",
+		Notes:  r.Notes,
 	}
-	groups, parts := r.workloadsByGroup(), map[audit.Object][]string{}
+
+	// A named release gets one row. The parts of the other entries are printed below their workloads.
+	groups := r.workloadsByGroup()
+	parts := map[audit.Object][]string{}
 	for i := range r.Releases {
 		one := &r.Releases[i]
 		if one.Name != "" && !r.byWorkload {
@@ -33,6 +39,7 @@ func (r *Report) Listing() output.Listing {
 			parts[p.Workload] = append(parts[p.Workload], p.line())
 		}
 	}
+
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.Release != "" && !r.byWorkload {
@@ -44,6 +51,8 @@ func (r *Report) Listing() output.Listing {
 		}
 		listing.Rows = append(listing.Rows, row)
 	}
+
+	// Sort by namespace.
 	slices.SortStableFunc(listing.Rows, func(a, b output.Row) int { return cmp.Compare(a.Cells[0], b.Cells[0]) })
 	return listing
 }
@@ -65,45 +74,74 @@ func (w *Workload) pointRows(prefix string) []output.Row {
 	})
 }
 
+// row returns the row of a workload. parts has a line for each Pod or template that is listed below it.
 func (w *Workload) row(parts []string) output.Row {
-	var counts Release
+	var counts Release // counts the verdicts in the same way as for a release
 	for _, s := range w.standings {
 		counts.add(s)
 	}
-	return output.Row{More: w.pointRows(""), Note: strings.Join(slices.Concat(parts, counts.countLines()), "\n  "), Cells: []string{
-		w.Object.Namespace, strings.ToLower(w.Object.Kind) + "/" + w.Object.Name, cmp.Or(w.DeployedBy.String(), "-"), output.JoinOrDash(w.Classes), string(w.Verdict),
-		strconv.Itoa(w.Pods), string(w.State), strconv.Itoa(counts.Denied), strconv.Itoa(w.Outside), strconv.Itoa(len(w.Points)), cmp.Or(w.ClassSource, "-"),
-	}}
+
+	return output.Row{
+		Cells: []string{
+			w.Object.Namespace,
+			strings.ToLower(w.Object.Kind) + "/" + w.Object.Name,
+			cmp.Or(w.DeployedBy.String(), "-"),
+			output.JoinOrDash(w.Classes),
+			string(w.Verdict),
+			strconv.Itoa(w.Pods),
+			string(w.State),
+			strconv.Itoa(counts.Denied),
+			strconv.Itoa(w.Outside),
+			strconv.Itoa(len(w.Points)),
+			cmp.Or(w.ClassSource, "-"),
+		},
+		Note: strings.Join(slices.Concat(parts, counts.countLines()), "\n  "),
+		More: w.pointRows(""),
+	}
 }
 
+// row returns the row of a release, which also covers its workloads.
 func (r *Release) row(workloads []Workload) output.Row {
-	var lines, states []string
+	var lines []string
 	if r.Underived != "" {
 		lines = append(lines, "class not received: "+r.Underived)
 	}
 	for _, other := range r.OtherClasses {
 		lines = append(lines, fmt.Sprintf("class %s from %s: %s", other.Class, other.Source, output.Plural(other.Pods, "Pod")))
 	}
-	causes := output.MapSlice(r.Findings(nil), func(f ObjectFinding) output.Row {
-		return output.Row{Note: fmt.Sprintf("%s: %s %s: %s", f.Reason, f.Object.Kind, f.Object.Name, f.Problem), Fixes: f.Fixes}
-	})
-	for _, w := range workloads {
-		causes = append(causes, w.pointRows(w.Object.Kind+" "+w.Object.Name+": ")...)
-	}
 	for i := range r.Parts {
 		lines = append(lines, r.Parts[i].line())
 	}
-	for i := range workloads {
-		if state := string(workloads[i].State); !slices.Contains(states, state) {
-			states = append(states, state)
+	lines = append(lines, r.countLines()...)
+
+	causes := output.MapSlice(r.Findings(nil), func(f ObjectFinding) output.Row {
+		return output.Row{Note: fmt.Sprintf("%s: %s %s: %s", f.Reason, f.Object.Kind, f.Object.Name, f.Problem), Fixes: f.Fixes}
+	})
+	var states []string
+	for _, w := range workloads {
+		causes = append(causes, w.pointRows(w.Object.Kind+" "+w.Object.Name+": ")...)
+		if !slices.Contains(states, string(w.State)) {
+			states = append(states, string(w.State))
 		}
 	}
+
 	return output.Row{
-		Names: output.Names(lineage.HelmRelease.Group, lineage.HelmRelease.Kind, r.Name), Note: strings.Join(append(lines, r.countLines()...), "\n  "),
-		More: causes, Cells: []string{
-			r.Namespace, r.Name, cmp.Or(r.Application, "-"), cmp.Or(r.Class, "-"), cmp.Or(string(r.Verdict), "-"), strconv.Itoa(r.Pods), output.JoinOrDash(states),
-			strconv.Itoa(r.Denied), strconv.Itoa(r.Outside), strconv.Itoa(len(causes)), cmp.Or(string(r.Source), "-"),
+		Cells: []string{
+			r.Namespace,
+			r.Name,
+			cmp.Or(r.Application, "-"),
+			cmp.Or(r.Class, "-"),
+			cmp.Or(string(r.Verdict), "-"),
+			strconv.Itoa(r.Pods),
+			output.JoinOrDash(states),
+			strconv.Itoa(r.Denied),
+			strconv.Itoa(r.Outside),
+			strconv.Itoa(len(causes)),
+			cmp.Or(string(r.Source), "-"),
 		},
+		Names: output.Names(lineage.HelmRelease.Group, lineage.HelmRelease.Kind, r.Name),
+		Note:  strings.Join(lines, "\n  "),
+		More:  causes,
 	}
 }
 

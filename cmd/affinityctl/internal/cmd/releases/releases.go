@@ -30,17 +30,21 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
+
+	// A workload is looked for in all namespaces, but a release only in one.
 	name := releaseName(o.Name)
 	namespace := *src.Namespace
 	var workload source.ObjectRef
 	if namesWorkload(o.Name) {
-		var err error
-		if workload, err = source.ParseObjectRef(name); err != nil {
+		ref, err := source.ParseObjectRef(name)
+		if err != nil {
 			return nil, err
 		}
+		workload = ref
 	} else if name != "" && namespace == "" {
 		namespace = metav1.NamespaceDefault
 	}
+
 	loaded, scan, err := src.Scan(ctx, source.InventoryOptions{Namespace: &namespace})
 	if err != nil {
 		return nil, err
@@ -51,12 +55,15 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if name == "" {
 		return all.Filter(o.Filter)
 	}
+
 	trace := func(s *audit.Standing) *lineagecmd.Report {
 		return lineagecmd.NewReport(loaded.Lineage(ctx, loaded.Evaluator, s))
 	}
 	if namesWorkload(o.Name) {
 		return all.workloadDetail(workload, trace)
 	}
+
+	// The entry for NoRelease has an empty name.
 	found, ok := all.detail(all.Namespace, strings.TrimPrefix(name, NoRelease), trace)
 	if !ok && name == NoRelease {
 		return nil, fmt.Errorf("namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)

@@ -2,8 +2,6 @@ package releases
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,7 +10,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -87,38 +84,43 @@ type Part struct {
 
 // newReport groups the evaluated Pods and templates by release.
 func newReport(scanner *audit.Scanner, scan *audit.Scan) *Report {
-	at, found := map[groupKey]*Release{}, []*Release{}
-	entry := func(k groupKey) *Release {
-		if at[k] == nil {
-			at[k] = &Release{Namespace: k.namespace, Name: k.name}
-			found = append(found, at[k])
+	byKey := map[groupKey]*Release{}
+	var found []*Release
+	entry := func(key groupKey) *Release {
+		if byKey[key] == nil {
+			byKey[key] = &Release{Namespace: key.namespace, Name: key.name}
+			found = append(found, byKey[key])
 		}
-		return at[k]
+		return byKey[key]
 	}
+
 	for _, release := range scanner.Releases() {
 		entry(groupKey{release.Namespace, release.Name}).describe(scanner.State(), release)
 	}
-	for _, one := range scan.Standings {
-		k := groupKey{namespace: one.Object.Namespace}
-		if one.Release != nil {
-			k = groupKey{one.Release.Namespace, one.Release.Name}
+	for _, standing := range scan.Standings {
+		key := groupKey{namespace: standing.Object.Namespace}
+		if standing.Release != nil {
+			key = groupKey{standing.Release.Namespace, standing.Release.Name}
 		}
-		entry(k).add(one)
+		entry(key).add(standing)
 	}
 	for _, problem := range scan.Problems {
-		k := groupOf(problem.Release(), problem.Objects[0].Namespace)
-		entry(k).Problems = append(entry(k).Problems, problem)
+		release := entry(groupOf(problem.Release(), problem.Objects[0].Namespace))
+		release.Problems = append(release.Problems, problem)
 	}
+
 	r := &Report{Releases: []Release{}}
 	for _, err := range scan.Unread {
 		r.Notes = append(r.Notes, err.Error())
 	}
+
 	for _, release := range found {
 		r.Releases = append(r.Releases, *release)
 	}
 	slices.SortFunc(r.Releases, func(a, b Release) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
+
 	for _, record := range scan.Workloads {
 		if len(record.Standings) > 0 {
 			r.Workloads = append(r.Workloads, newWorkload(record, scanner.PodsUnread()))
@@ -158,14 +160,17 @@ type ObjectFinding struct {
 	Object audit.Object
 }
 
-// Findings returns the findings about the release itself, and then those of the given workloads.
+// Findings returns the findings about the release itself, and then those of the given workloads that
+// have other reasons.
 func (r *Release) Findings(workloads []Workload) (found []ObjectFinding) {
 	own := map[review.Reason]bool{}
 	for _, p := range r.Problems {
 		if p.Workload == (audit.Object{}) {
-			found, own[p.Reason] = append(found, ObjectFinding{Finding{p.Reason, p.Severity, p.Advice}, p.Objects[0]}), true
+			found = append(found, ObjectFinding{Finding{p.Reason, p.Severity, p.Advice}, p.Objects[0]})
+			own[p.Reason] = true
 		}
 	}
+
 	for i := range workloads {
 		for _, f := range workloads[i].Findings {
 			if !own[f.Reason] {
@@ -176,10 +181,15 @@ func (r *Release) Findings(workloads []Workload) (found []ObjectFinding) {
 	return found
 }
 
+// describe fills in what the HelmRelease itself shows: its class and its application.
 func (r *Release) describe(s *state.State, release *lineage.Object) {
 	class := policy.OfRelease(release)
-	r.Class, r.Source = class.Class, class.Source
-	if kind, name := release.Labels[lineage.LabelApplicationKind], release.Labels[lineage.LabelApplicationName]; kind != "" && name != "" {
+	r.Class = class.Class
+	r.Source = class.Source
+
+	kind := release.Labels[lineage.LabelApplicationKind]
+	name := release.Labels[lineage.LabelApplicationName]
+	if kind != "" && name != "" {
 		r.Application = kind + " " + name
 	}
 	if policy.Underived(release) {
@@ -199,19 +209,24 @@ func isSpared(s *audit.Standing) bool {
 	return s.Verdict == review.Allowed && (s.Message != "" || s.Reason == review.Exempt)
 }
 
+// add counts a Pod or template in the release.
 func (r *Release) add(s *audit.Standing) {
-	if s.Path == "" {
+	isPod := s.Path == ""
+	if isPod {
 		r.Pods++
 	}
-	if s.Source != "" {
+
+	if s.Source != "" { // its class is not the release's own
 		at := slices.IndexFunc(r.OtherClasses, func(c OtherClass) bool { return c.Class == s.Class && c.Source == s.Source })
 		if at < 0 {
-			at, r.OtherClasses = len(r.OtherClasses), append(r.OtherClasses, OtherClass{Class: s.Class, Source: s.Source})
+			at = len(r.OtherClasses)
+			r.OtherClasses = append(r.OtherClasses, OtherClass{Class: s.Class, Source: s.Source})
 		}
-		if s.Path == "" {
+		if isPod {
 			r.OtherClasses[at].Pods++
 		}
 	}
+
 	switch s.Verdict {
 	case review.Denied:
 		r.Denied++
@@ -242,104 +257,18 @@ func isIncomplete(scan *audit.Scan, podsUnread bool) bool {
 }
 
 func newPart(s *audit.Standing) Part {
-	return Part{Object: s.Object, Path: s.Path, Node: s.Node, Class: s.Class, Verdict: s.Verdict, Reason: s.Reason, Outside: s.Outside, Message: s.Message,
-		Workload: s.Workload.Object, ClassSource: s.Source, Injected: s.Injected, Outdated: s.Outdated}
-}
-
-// usesClass reports whether the release, or one of its Pods or templates, has a class.
-func (r *Release) usesClass(class string) bool {
-	return r.Class == class || slices.ContainsFunc(r.OtherClasses, func(c OtherClass) bool { return slices.Contains(strings.Split(c.Class, ","), class) })
-}
-
-// Filter selects releases and workloads. An empty field matches all.
-type Filter struct {
-	Class   string
-	Verdict string
-	Node    string // also lists each release's Pods on this node
-}
-
-// Validate checks the verdict.
-func (f Filter) Validate() error {
-	if f.Verdict != "" && !slices.Contains(verdictOrder, review.Kind(f.Verdict)) {
-		return fmt.Errorf("--verdict %q is not one of %v", f.Verdict, verdictOrder)
+	return Part{
+		Object:      s.Object,
+		Path:        s.Path,
+		Node:        s.Node,
+		Class:       s.Class,
+		Verdict:     s.Verdict,
+		Reason:      s.Reason,
+		Outside:     s.Outside,
+		Message:     s.Message,
+		Workload:    s.Workload.Object,
+		ClassSource: s.Source,
+		Injected:    s.Injected,
+		Outdated:    s.Outdated,
 	}
-	return nil
-}
-
-// Filter returns a report with the matching releases and workloads. It does not modify r.
-func (r *Report) Filter(f Filter) (*Report, error) {
-	class, verdict, node := f.Class, review.Kind(f.Verdict), f.Node
-	if err := f.Validate(); err != nil {
-		return nil, err
-	}
-	chosen := *r
-	chosen.Workloads = slices.DeleteFunc(slices.Clone(r.Workloads), func(w Workload) bool { return !w.Matches(f) })
-	chosen.Releases = make([]Release, 0, len(r.Releases))
-	for _, release := range r.Releases { // release is a copy, so appending parts does not modify r
-		if class != "" && !release.usesClass(class) || verdict != "" && release.Verdict != verdict {
-			continue
-		}
-		if node != "" {
-			for _, s := range release.standings {
-				if s.Node == node {
-					release.Parts = append(release.Parts, newPart(s))
-				}
-			}
-		}
-		if node == "" || len(release.Parts) > 0 {
-			chosen.Releases = append(chosen.Releases, release)
-		}
-	}
-	return &chosen, nil
-}
-
-// detail returns a report for one release, listing each part with the lineage that trace returns. It
-// returns false if the release does not exist.
-func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lineagecmd.Report) (*Report, bool) {
-	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
-	if at < 0 && name != "" { // it may deploy into this namespace from another one
-		at = slices.IndexFunc(r.Releases, func(one Release) bool { return one.Name == name })
-	}
-	if at < 0 {
-		return nil, false
-	}
-	one := r.Releases[at]
-	one.Parts = tracedParts(one.standings, trace)
-	return &Report{Namespace: r.Namespace, Releases: []Release{one}, Workloads: r.workloadsByGroup()[groupKey{one.Namespace, name}], Notes: r.Notes, incomplete: r.incomplete}, true
-}
-
-// workloadDetail returns a report for the workloads that are, or control, the object ref: one for each
-// namespace that has such an object. Their releases list only the parts of those workloads.
-func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*audit.Standing) *lineagecmd.Report) (*Report, error) {
-	found := &Report{Namespace: r.Namespace, Notes: r.Notes, incomplete: r.incomplete, byWorkload: true}
-	groups := r.workloadsByGroup()
-	for _, release := range r.Releases {
-		for _, w := range groups[groupKey{release.Namespace, release.Name}] {
-			if !w.includes(ref) {
-				continue
-			}
-			found.Workloads = append(found.Workloads, w)
-			release.Parts = append(release.Parts, tracedParts(w.standings, trace)...)
-		}
-		if len(release.Parts) > 0 {
-			found.Releases = append(found.Releases, release)
-		}
-	}
-	if len(found.Workloads) > 0 {
-		return found, nil
-	}
-	where := "any namespace"
-	if r.Namespace != "" {
-		where = "namespace " + r.Namespace
-	}
-	return nil, errors.New(strings.Join(append([]string{fmt.Sprintf("workload %s not found in %s", ref, where)}, r.Notes...), "; "))
-}
-
-func tracedParts(standings []*audit.Standing, trace func(*audit.Standing) *lineagecmd.Report) (parts []Part) {
-	for _, s := range standings {
-		part := newPart(s)
-		part.Lineage = trace(s)
-		parts = append(parts, part)
-	}
-	return parts
 }

@@ -80,11 +80,20 @@ func VerdictOf(record *audit.WorkloadRecord) (verdict review.Kind) {
 }
 
 func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
-	seen := record.Observed
-	w := Workload{Object: record.Object, Classes: record.Classes, Pods: seen.Pods, Missing: seen.Missing, Outcome: record.Outcome, standings: record.Standings}
-	w.Verdict = VerdictOf(record)
-	w.Unschedulable = seen.Unschedulable
-	w.Conclusion = record.Conclusion
+	w := Workload{
+		Object:        record.Object,
+		Classes:       record.Classes,
+		Pods:          record.Observed.Pods,
+		Missing:       record.Observed.Missing,
+		Unschedulable: record.Observed.Unschedulable,
+		Verdict:       VerdictOf(record),
+		Conclusion:    record.Conclusion,
+		Outcome:       record.Outcome,
+		standings:     record.Standings,
+	}
+	for _, f := range record.Findings {
+		w.Findings = append(w.Findings, Finding{f.Reason, f.Severity, f.Advice})
+	}
 	if conclusion.NeedsEntry(record) {
 		w.Points = conclusion.Points(record)
 	}
@@ -94,41 +103,48 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 	} else if record.Owner != nil {
 		w.DeployedBy = lineage.DeployerOf(record.Owner.Labels, record.Owner.Annotations)
 	}
+
 	for _, s := range record.Standings {
-		w.ClassSource, w.Spared = cmp.Or(w.ClassSource, s.Source), w.Spared || isSpared(s)
-		if s.Path == "" && s.Node == "" {
+		w.ClassSource = cmp.Or(w.ClassSource, s.Source)
+		if isSpared(s) {
+			w.Spared = true
+		}
+		if s.Path == "" && s.Node == "" { // a Pod without a node
 			w.Pending++
 		}
 		if s.Outside {
 			w.Outside++
 		}
 	}
-	switch {
-	case w.Conclusion.Result == audit.ResultDenied && seen.Missing+seen.Gated > 0:
-		w.State = Blocked
-	case w.Pending > seen.Gated:
-		w.State = Pending
-	case seen.Gated > 0:
-		w.State = Gated
-	case seen.Missing > 0:
-		w.State = MissingPods
-	case podsUnread:
-		w.State = StateUnknown
-	case seen.Pods > 0:
-		w.State = Scheduled
-	default:
-		w.State = NoPods
-	}
-	for _, f := range record.Findings {
-		w.Findings = append(w.Findings, Finding{f.Reason, f.Severity, f.Advice})
-	}
+	w.State = stateOf(record, w.Pending, podsUnread)
 	return w
+}
+
+// stateOf returns the state of a workload. withoutNode counts its Pods without a node, gated or not.
+func stateOf(record *audit.WorkloadRecord, withoutNode int, podsUnread bool) State {
+	seen := record.Observed
+	switch {
+	case record.Conclusion.Result == audit.ResultDenied && seen.Missing+seen.Gated > 0:
+		return Blocked
+	case withoutNode > seen.Gated:
+		return Pending
+	case seen.Gated > 0:
+		return Gated
+	case seen.Missing > 0:
+		return MissingPods
+	case podsUnread:
+		return StateUnknown
+	case seen.Pods > 0:
+		return Scheduled
+	}
+	return NoPods
 }
 
 // Matches reports whether the workload passes a filter.
 func (w *Workload) Matches(f Filter) bool {
-	return (f.Class == "" || slices.Contains(w.Classes, f.Class)) && (f.Verdict == "" || f.Verdict == string(w.Verdict)) &&
-		(f.Node == "" || len(w.PodsOn(f.Node)) > 0)
+	hasClass := f.Class == "" || slices.Contains(w.Classes, f.Class)
+	hasVerdict := f.Verdict == "" || f.Verdict == string(w.Verdict)
+	return hasClass && hasVerdict && (f.Node == "" || len(w.PodsOn(f.Node)) > 0)
 }
 
 // PodsOn returns the workload's Pods on a node.

@@ -11,17 +11,19 @@ import (
 
 // Text prints a line for each changed review. Identical lines are printed once, with a count.
 func (r *Report) Text(width int) string {
-	var b strings.Builder
 	times := map[string]int{}
 	var lines []string
 	for i := range r.Changed {
 		c := &r.Changed[i]
 		line := fmt.Sprintf("Pod %s/%s: %s, now %s: %s", c.Namespace, c.Pod, formatVerdict(&c.Then), formatVerdict(&c.Now),
 			cmp.Or(c.Now.Message, strings.Join(c.Now.Warnings, "; "), "no violations"))
-		if times[line]++; times[line] == 1 {
+		times[line]++
+		if times[line] == 1 {
 			lines = append(lines, line)
 		}
 	}
+
+	var b strings.Builder
 	for _, line := range lines {
 		b.WriteString(output.Wrap(fmt.Sprintf("%d× %s", times[line], line), width, 2))
 	}

@@ -33,6 +33,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	report := &Report{Changed: []ChangedReview{}}
 	for _, file := range o.Recordings {
 		if err := report.replayFile(ctx, file, override); err != nil {
@@ -50,6 +51,7 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 	if len(o.With) == 0 {
 		return func(recorded *policy.Snapshot) *policy.Snapshot { return recorded }, nil
 	}
+
 	st := state.New(state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption}})
 	loader := files.NewLoader(st)
 	if err := src.FileReader("").Each(o.With, loader.Add); err != nil {
@@ -58,11 +60,14 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 	if err := source.PrintWarnings(src.Stderr, loader.Findings); err != nil {
 		return nil, err
 	}
-	classes, exemptions := state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass), state.Objects[*v1alpha1.AffinityExemption](st, state.AffinityExemption)
+
+	classes := state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass)
+	exemptions := state.Objects[*v1alpha1.AffinityExemption](st, state.AffinityExemption)
 	tenants := st.Policy().TenantNamespaces()
 	if len(classes)+len(exemptions)+len(tenants) == 0 {
 		return nil, errors.New("the --with files contain no AffinityClass, AffinityExemption or Tenant")
 	}
+
 	return func(recorded *policy.Snapshot) *policy.Snapshot {
 		for _, class := range classes {
 			recorded = recorded.Without(class.Name).With(class)
@@ -78,7 +83,8 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 	}, nil
 }
 
-// replayFile replays the reviews in one file and adds them to the report.
+// replayFile replays the reviews in one file and adds them to the report. The file has one JSON object
+// per line. A line with a basis sets the policy for the reviews from that line on.
 func (r *Report) replayFile(ctx context.Context, file string, override func(*policy.Snapshot) *policy.Snapshot) error {
 	opened, err := os.Open(file)
 	if err != nil {
@@ -89,12 +95,15 @@ func (r *Report) replayFile(ctx context.Context, file string, override func(*pol
 	if err != nil {
 		return err
 	}
+
 	var snapshot *policy.Snapshot
 	var options review.Options
 	lines := json.NewDecoder(text)
 	for at := 1; ; at++ {
 		var line review.Line
-		switch err := lines.Decode(&line); {
+
+		err := lines.Decode(&line)
+		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, io.ErrUnexpectedEOF) && snapshot != nil: // the server was killed in the middle of a line
@@ -104,16 +113,20 @@ func (r *Report) replayFile(ctx context.Context, file string, override func(*pol
 			return fmt.Errorf("not a file written by the server's --record-reviews: line %d: %w", at, err)
 		case err != nil:
 			return fmt.Errorf("line %d: %w", at, err)
-		case line.Basis != nil && line.Basis.Policy != nil:
-			snapshot, options = override(line.Basis.Policy.Snapshot()), line.Basis.Options()
-		case line.Review == nil || snapshot == nil:
+		}
+
+		setsPolicy := line.Basis != nil && line.Basis.Policy != nil
+		if setsPolicy {
+			snapshot = override(line.Basis.Policy.Snapshot())
+			options = line.Basis.Options()
+		} else if line.Review == nil || snapshot == nil {
 			return fmt.Errorf("line %d: not a review recorded by the affinity webhook", at)
 		}
+
 		r.Lost += line.Lost
-		if line.Review == nil {
-			continue
+		if line.Review != nil {
+			r.replayReview(ctx, line.Review, snapshot, options)
 		}
-		r.replayReview(ctx, line.Review, snapshot, options)
 	}
 }
 

@@ -46,9 +46,15 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 	own, _ := st.Policy().Namespace(name)
 	tenancy := st.Policy().Tenancy(name)
 	n := Namespace{
-		Name: name, Mode: string(own.Mode), Inject: own.Inject, Tenant: tenancy.Tenant,
-		Restricted: tenancy.Restricted, Allowed: output.NonNil(tenancy.Allowed), Default: tenancy.Default,
+		Name:       name,
+		Mode:       string(own.Mode),
+		Inject:     own.Inject,
+		Tenant:     tenancy.Tenant,
+		Restricted: tenancy.Restricted,
+		Allowed:    output.NonNil(tenancy.Allowed),
+		Default:    tenancy.Default,
 	}
+
 	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	switch {
 	case !found && st.Unread(name, state.Namespace) != nil:
@@ -56,11 +62,15 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 	case n.Mode == "":
 		n.Mode = NotGoverned
 	}
-	mayHaveTenant := tenantv1.Path(name) != nil || found && audit.OfTenant(object)
+
+	mayHaveTenant := tenantv1.Path(name) != nil || (found && audit.OfTenant(object))
 	n.TenantsUnread = mayHaveTenant && st.UnreadTenants(name) != nil
+
 	for _, exemption := range st.Policy().Exemptions() {
 		spec := exemption.Spec()
-		if (len(spec.Namespaces) == 0 || slices.Contains(spec.Namespaces, name)) && (spec.Expires == nil || spec.Expires.After(time.Now())) {
+		coversNamespace := len(spec.Namespaces) == 0 || slices.Contains(spec.Namespaces, name)
+		isUnexpired := spec.Expires == nil || spec.Expires.After(time.Now())
+		if coversNamespace && isUnexpired {
 			n.Exemptions = append(n.Exemptions, exemption.Name())
 		}
 	}

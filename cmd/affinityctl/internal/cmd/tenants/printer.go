@@ -2,7 +2,6 @@ package tenants
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,46 +12,67 @@ import (
 const annotationSource = "annotation"
 
 // Text formats the Tenants as a table, indented by depth.
-func (l *Report) Text(width int) string { return l.Listing().Text(width) }
+func (r *Report) Text(width int) string { return r.Listing().Text(width) }
 
 // Listing returns one row for each Tenant, and for each other namespace that has class settings.
-func (l *Report) Listing() output.Listing {
+func (r *Report) Listing() output.Listing {
 	list := output.Listing{
-		Header: []string{"NAMESPACE", "MODE", "CLASSES", "DECIDED BY", "DEFAULT", "INJECT", "TENANT"}, Wide: 1,
-		Empty: "No Tenants found, and no namespace has an allow-list, a default class or injection.", Notes: slices.Concat(l.Warnings, l.Notes),
+		Header: []string{"NAMESPACE", "MODE", "CLASSES", "DECIDED BY", "DEFAULT", "INJECT", "TENANT"},
+		Wide:   1,
+		Empty:  "No Tenants found, and no namespace has an allow-list, a default class or injection.",
+		Notes:  slices.Concat(r.Warnings, r.Notes),
 	}
-	if len(l.Notes) > 0 {
+	if len(r.Notes) > 0 { // something was not read
 		list.Empty = "No Tenants found."
 	}
-	add := func(n *Namespace, depth int, decidedBy []string, byDefault, tenant string) {
-		list.Rows = append(list.Rows, output.Row{Names: output.Names("", "Namespace", n.Name), Cells: []string{
-			strings.Repeat("  ", depth) + n.Name, n.Mode, n.AllowedText(), output.JoinOrDash(decidedBy), cmp.Or(byDefault, "-"), n.InjectText(), tenant}})
+
+	for i := range r.Tenants {
+		list.Rows = append(list.Rows, r.Tenants[i].row())
 	}
-	for _, t := range l.Tenants {
-		byDefault, decidedBy := t.Default, t.AllowedFrom
-		switch {
-		case t.DefaultByAnnotation:
-			byDefault += " (from " + annotationSource + ")"
-		case t.DefaultFrom != "" && t.DefaultFrom != t.Namespace:
-			byDefault += fmt.Sprintf(" (from %s)", t.DefaultFrom)
-		}
-		if t.RestrictedByAnnotation {
-			decidedBy = append(slices.Clip(decidedBy), annotationSource)
-		}
-		add(&Namespace{Name: t.Namespace, Mode: t.Mode, Inject: t.Inject, Restricted: t.Restricted, Allowed: t.Allowed}, t.Depth, decidedBy, byDefault, t.Name)
-	}
-	for i := range l.Namespaces {
-		n := &l.Namespaces[i]
-		var decidedBy []string
-		switch {
-		case l.onlyOwn && n.Restricted:
-			decidedBy = []string{"unknown"}
-		case n.Tenant && n.Restricted && len(n.Allowed) == 0:
-			decidedBy = []string{"missing Tenant"}
-		case n.Restricted:
-			decidedBy = []string{annotationSource}
-		}
-		add(n, 0, decidedBy, n.Default, "-")
+	for i := range r.Namespaces {
+		list.Rows = append(list.Rows, r.namespaceRow(&r.Namespaces[i]))
 	}
 	return list
+}
+
+func (t *Tenant) row() output.Row {
+	decidedBy := slices.Clone(t.AllowedFrom)
+	if t.RestrictedByAnnotation {
+		decidedBy = append(decidedBy, annotationSource)
+	}
+
+	defaultClass := t.Default
+	switch {
+	case t.DefaultByAnnotation:
+		defaultClass += " (from " + annotationSource + ")"
+	case t.DefaultFrom != "" && t.DefaultFrom != t.Namespace:
+		defaultClass += " (from " + t.DefaultFrom + ")"
+	}
+
+	n := &Namespace{Mode: t.Mode, Inject: t.Inject, Restricted: t.Restricted, Allowed: t.Allowed}
+	indent := strings.Repeat("  ", t.Depth)
+	return output.Row{
+		Names: output.Names("", "Namespace", t.Namespace),
+		Cells: []string{indent + t.Namespace, n.Mode, n.AllowedText(), output.JoinOrDash(decidedBy), cmp.Or(defaultClass, "-"), n.InjectText(), t.Name},
+	}
+}
+
+// namespaceRow returns the row of a namespace that has no Tenant of its own.
+func (r *Report) namespaceRow(n *Namespace) output.Row {
+	var decidedBy string
+	switch {
+	case !n.Restricted:
+		decidedBy = "-"
+	case r.onlyOwn:
+		decidedBy = "unknown"
+	case n.Tenant && len(n.Allowed) == 0:
+		decidedBy = "missing Tenant"
+	default:
+		decidedBy = annotationSource
+	}
+
+	return output.Row{
+		Names: output.Names("", "Namespace", n.Name),
+		Cells: []string{n.Name, n.Mode, n.AllowedText(), decidedBy, cmp.Or(n.Default, "-"), n.InjectText(), "-"},
+	}
 }

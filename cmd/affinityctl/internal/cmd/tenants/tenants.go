@@ -30,6 +30,7 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
+
 	tenantKind := cmp.Or(src.Rules.Tenants, state.FromTenants).Kind().GroupKind()
 	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: []schema.GroupKind{state.Namespace}}
 	read, err := src.LoadPartial(ctx, options, tenantKind, state.AffinityClass, state.Namespace)
@@ -39,6 +40,7 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	found := &Report{Tenants: describeTenants(read)}
 	for _, object := range state.Objects[*corev1.Namespace](read, state.Namespace) {
 		_, hasTenant := read.Policy().TenantOf(object.Name)
@@ -47,6 +49,7 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 		}
 	}
 	found.warnAboutEnforcement()
+
 	for _, kind := range []schema.GroupKind{tenantKind, state.AffinityClass} {
 		if missing := source.UnreadError(read, kind); errors.Is(missing, state.ErrNotInFiles) {
 			found.Notes = append(found.Notes, "not read: "+missing.Error())
@@ -65,76 +68,99 @@ func describeOwnNamespace(ctx context.Context, src *source.Source) *Report {
 	if err != nil {
 		return nil
 	}
+
 	read := state.New(state.Options{
 		Extent: state.PoliciesOnly, Tentative: true, Whole: []schema.GroupKind{state.Namespace},
 		Scope: src.Rules.Scope, Tenants: src.Rules.Tenants,
 	})
-	if err = cluster.List(ctx, read, "", state.AffinityClass); err == nil {
-		err = cluster.LoadNamespace(ctx, read, cluster.Namespace)
+	if err := cluster.List(ctx, read, "", state.AffinityClass); err != nil {
+		return nil
 	}
+	if err := cluster.LoadNamespace(ctx, read, cluster.Namespace); err != nil {
+		return nil
+	}
+
 	own := DescribeNamespace(read, cluster.Namespace)
-	if err != nil || own.PolicyUnknown() || read.Unread("", state.AffinityClass) != nil {
+	if own.PolicyUnknown() || read.Unread("", state.AffinityClass) != nil {
 		return nil
 	}
 	return &Report{Tenants: []Tenant{}, Namespaces: []Namespace{own}, onlyOwn: true}
 }
 
 // warnAboutEnforcement names the namespaces whose allow-list or default class denies no Pod.
-func (l *Report) warnAboutEnforcement() {
+func (r *Report) warnAboutEnforcement() {
 	byMode := map[string][]string{}
-	for _, t := range l.Tenants {
+	for _, t := range r.Tenants {
 		if t.Restricted || t.Default != "" {
 			byMode[t.Mode] = append(byMode[t.Mode], t.Namespace)
 		}
 	}
-	for _, n := range l.Namespaces {
+	for _, n := range r.Namespaces {
 		byMode[n.Mode] = append(byMode[n.Mode], n.Name)
 	}
-	const fix = "; run affinityctl adopt NAMESPACE --apply"
-	for _, each := range []struct {
-		format string
-		names  []string
-	}{
-		{"nothing is enforced in namespaces that are not governed: %s" + fix, byMode[NotGoverned]},
-		{"nothing is enforced in namespaces in audit or warn mode: %s" + fix, slices.Concat(byMode[string(policy.Audit)], byMode[string(policy.Warn)])},
-		{"could not determine whether anything is enforced in namespaces that were not read: %s", byMode[ModeUnknown]},
-	} {
-		if len(each.names) > 0 {
-			l.Warnings = append(l.Warnings, fmt.Sprintf(each.format, output.JoinShort(each.names)))
+
+	warn := func(format string, namespaces []string) {
+		if len(namespaces) > 0 {
+			r.Warnings = append(r.Warnings, fmt.Sprintf(format, output.JoinShort(namespaces)))
 		}
 	}
+	const fix = "; run affinityctl adopt NAMESPACE --apply"
+	warn("nothing is enforced in namespaces that are not governed: %s"+fix, byMode[NotGoverned])
+	warn("nothing is enforced in namespaces in audit or warn mode: %s"+fix, slices.Concat(byMode[string(policy.Audit)], byMode[string(policy.Warn)]))
+	warn("could not determine whether anything is enforced in namespaces that were not read: %s", byMode[ModeUnknown])
 }
 
 // describeTenants describes every Tenant, in tree order.
 func describeTenants(read *state.State) []Tenant {
-	found, policies := []Tenant{}, read.Policy()
-	for _, namespace := range policies.TenantNamespaces() {
-		tenancy := policies.Tenancy(namespace)
-		own, _ := policies.TenantOf(namespace)
-		t := Tenant{Namespace: namespace, Name: own.Namespace + "/" + own.Name, Restricted: tenancy.Restricted,
-			Allowed: append([]string{}, tenancy.Allowed...), AllowedFrom: []string{}, Default: tenancy.Default, Missing: tenancy.Missing}
-		settings := DescribeNamespace(read, namespace)
-		t.Mode, t.Inject = settings.Mode, settings.Inject
-		t.RestrictedByAnnotation, t.DefaultByAnnotation = tenancy.RestrictedByNamespace, tenancy.DefaultByNamespace
-		path := tenantv1.Path(namespace)
-		t.Depth = max(0, len(path)-1)
-		for _, above := range path {
-			tenant, ok := policies.TenantOf(above)
-			settings, _ := policies.Namespace(above)
-			if ok && tenant.Allowed != nil || above != namespace && settings.Restricted && settings.Mode != "" {
-				t.AllowedFrom = append(t.AllowedFrom, above)
-			}
-			if ok && !t.DefaultByAnnotation && !tenancy.DefaultByCluster && tenant.Default != "" && tenant.Default == tenancy.Default {
-				t.DefaultFrom = above // the nearest Tenant is last in the path, and wins
-			}
-		}
-		t.Fence = fenceText(tenancy)
-		found = append(found, t)
+	found := []Tenant{}
+	for _, namespace := range read.Policy().TenantNamespaces() {
+		found = append(found, describeTenant(read, namespace))
 	}
 	slices.SortFunc(found, func(a, b Tenant) int {
 		return slices.Compare(tenantv1.Path(a.Namespace), tenantv1.Path(b.Namespace))
 	})
 	return found
+}
+
+// describeTenant describes the Tenant that governs a namespace.
+func describeTenant(read *state.State, namespace string) Tenant {
+	policies := read.Policy()
+	tenancy := policies.Tenancy(namespace)
+	own, _ := policies.TenantOf(namespace)
+	settings := DescribeNamespace(read, namespace)
+	path := tenantv1.Path(namespace)
+	t := Tenant{
+		Namespace:              namespace,
+		Name:                   own.Namespace + "/" + own.Name,
+		Depth:                  max(0, len(path)-1),
+		Restricted:             tenancy.Restricted,
+		Allowed:                append([]string{}, tenancy.Allowed...),
+		AllowedFrom:            []string{},
+		Default:                tenancy.Default,
+		Missing:                tenancy.Missing,
+		Fence:                  fenceText(tenancy),
+		Mode:                   settings.Mode,
+		Inject:                 settings.Inject,
+		RestrictedByAnnotation: tenancy.RestrictedByNamespace,
+		DefaultByAnnotation:    tenancy.DefaultByNamespace,
+	}
+
+	// Find where the settings come from, walking from the root Tenant down to this one.
+	defaultByTenant := tenancy.Default != "" && !tenancy.DefaultByNamespace && !tenancy.DefaultByCluster
+	for _, above := range path {
+		tenant, exists := policies.TenantOf(above)
+		annotations, _ := policies.Namespace(above)
+
+		tenantRestricts := exists && tenant.Allowed != nil
+		ancestorRestricts := above != namespace && annotations.Restricted && annotations.Mode != ""
+		if tenantRestricts || ancestorRestricts {
+			t.AllowedFrom = append(t.AllowedFrom, above)
+		}
+		if defaultByTenant && exists && tenant.Default == tenancy.Default {
+			t.DefaultFrom = above // the nearest Tenant is last in the path, and wins
+		}
+	}
+	return t
 }
 
 // fenceText describes where Pods without a class may run.

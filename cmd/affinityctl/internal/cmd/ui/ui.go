@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -18,7 +19,6 @@ import (
 	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
-	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/ui"
@@ -34,10 +34,14 @@ type Options struct {
 
 // Run serves the web UI until ctx is cancelled. It prints the address to stdout once it is ready.
 func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) error {
+	if err := o.validate(src); err != nil {
+		return err
+	}
 	subject, err := o.describeSource(src)
 	if err != nil {
 		return err
 	}
+
 	listener, err := net.Listen("tcp", net.JoinHostPort(o.Address, strconv.Itoa(o.Port)))
 	if errors.Is(err, syscall.EADDRINUSE) {
 		err = fmt.Errorf("port %d is in use: choose another with --port, or omit the flag to use a free port", o.Port)
@@ -46,29 +50,48 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 		return err
 	}
 	defer listener.Close()
+
 	fmt.Fprintf(src.Stderr, "Reading %s.\n", subject)
 	logError := newErrorLogger(src.Stderr)
 	backend := ui.NewSourceBackend(src, o.BehindProxy, logError)
 	if err := backend.Load(ctx); err != nil || ctx.Err() != nil {
 		return err
 	}
+
 	address := listener.Addr().String()
-	config := ui.Config{Backend: backend, Subject: subject, Namespace: *src.Namespace, Static: len(src.Files) > 0, Hosts: o.Hosts, LogError: logError}
+	config := ui.Config{
+		Backend:   backend,
+		Subject:   subject,
+		Namespace: *src.Namespace,
+		Static:    len(src.Files) > 0,
+		Hosts:     o.Hosts,
+		LogError:  logError,
+	}
 	banner := fmt.Sprintf("The web UI is listening on %s and uses the bearer token of each request.\n", address)
 	if !o.BehindProxy {
+		// The UI has the user's credentials, so only a browser that has this URL may use it.
 		_, port, _ := net.SplitHostPort(address)
-		config.Token, config.Hosts = rand.Text(), []string{address, "localhost:" + port}
+		config.Token = rand.Text()
+		config.Hosts = []string{address, "localhost:" + port}
 		query := "token=" + config.Token
 		if config.Namespace != "" {
 			query += "&namespace=" + url.QueryEscape(config.Namespace)
 		}
 		banner = fmt.Sprintf("Open the web UI at\n  http://%s/?%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", address, query)
 	}
+
 	handler := ui.New(config)
 	ui.Prefetch(ctx, handler)
 	fmt.Fprint(stdout, banner)
-	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
-		MaxHeaderBytes: 64 << 10, ErrorLog: log.New(io.Discard, "", 0)}
+
+	server := &http.Server{
+		Handler:           handler,
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       time.Minute,
+		IdleTimeout:       2 * time.Minute,
+		MaxHeaderBytes:    64 << 10,
+		ErrorLog:          log.New(io.Discard, "", 0),
+	}
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err
@@ -76,47 +99,53 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 	return nil
 }
 
-// describeSource validates the options and returns the name of the cluster or files, for the page
-// header.
-func (o *Options) describeSource(src *source.Source) (string, error) {
-	host := net.ParseIP(o.Address)
-	switch {
-	case !o.BehindProxy && (host == nil || !host.IsLoopback()):
-		return "", fmt.Errorf("--address %s: the web UI uses your credentials, so it must listen on a loopback address unless --behind-proxy is set", o.Address)
-	case o.BehindProxy && *src.APIServer == "":
-		return "", errors.New("--behind-proxy needs --server: the kubeconfig is not read, so that its credentials are never used for a request")
-	case o.BehindProxy && !strings.HasPrefix(*src.APIServer, "https://"):
-		return "", errors.New("--behind-proxy needs a --server with https://: bearer tokens are sent only over TLS")
-	case o.BehindProxy && len(src.Files) > 0:
-		return "", errors.New("--behind-proxy cannot be used with --snapshot: without an API server to verify tokens, anyone could read the snapshot")
-	case slices.Contains(src.Files, "-"):
-		return "", errors.New("--snapshot cannot read standard input; specify a file")
-	case len(src.Files) > 0:
-		names := make([]string, len(src.Files))
-		for i, file := range src.Files {
-			names[i] = filepath.Base(file)
+// validate rejects the options with which the UI would expose credentials or data, or could not work.
+func (o *Options) validate(src *source.Source) error {
+	if o.BehindProxy {
+		switch {
+		case *src.APIServer == "":
+			return errors.New("--behind-proxy needs --server: the kubeconfig is not read, so that its credentials are never used for a request")
+		case !strings.HasPrefix(*src.APIServer, "https://"):
+			return errors.New("--behind-proxy needs a --server with https://: bearer tokens are sent only over TLS")
+		case len(src.Files) > 0:
+			return errors.New("--behind-proxy cannot be used with --snapshot: without an API server to verify tokens, anyone could read the snapshot")
 		}
-		return strings.Join(names, ", "), files.CheckStdinOnce(src.Files...)
-	case o.BehindProxy:
+		return nil
+	}
+
+	if host := net.ParseIP(o.Address); host == nil || !host.IsLoopback() {
+		return fmt.Errorf("--address %s: the web UI uses your credentials, so it must listen on a loopback address unless --behind-proxy is set", o.Address)
+	}
+	if slices.Contains(src.Files, "-") {
+		return errors.New("--snapshot cannot read standard input; specify a file")
+	}
+	return nil
+}
+
+// describeSource returns the name of the cluster or files, for the page header.
+func (o *Options) describeSource(src *source.Source) (string, error) {
+	if len(src.Files) > 0 {
+		return strings.Join(output.MapSlice(src.Files, filepath.Base), ", "), nil
+	}
+	if o.BehindProxy {
 		return *src.APIServer, nil
 	}
+
 	cluster, err := src.Connect()
 	if err != nil {
 		return "", err
 	}
-	if raw, err := src.ToRawKubeConfigLoader().RawConfig(); err == nil && *src.Context == "" && raw.CurrentContext != "" {
-		return raw.CurrentContext, nil
+	currentContext := ""
+	if raw, err := src.ToRawKubeConfigLoader().RawConfig(); err == nil {
+		currentContext = raw.CurrentContext
 	}
-	if *src.Context != "" {
-		return *src.Context, nil
-	}
-	return cluster.Config.Host, nil
+	return cmp.Or(*src.Context, currentContext, cluster.Config.Host), nil
 }
 
 // newErrorLogger returns a function that prints errors and skips consecutive duplicates. An empty
 // message resets it.
 func newErrorLogger(w io.Writer) func(string) {
-	previous := make(chan string, 1)
+	previous := make(chan string, 1) // holds the last message, and also serializes the callers
 	previous <- ""
 	return func(message string) {
 		last := <-previous

@@ -29,7 +29,10 @@ type Options struct {
 // Run reports the version of this program and, if there is a kubeconfig, that of the server.
 func Run(ctx context.Context, src *source.Source, o Options) *Report {
 	report := &Report{Client: Client()}
-	if raw, err := src.ToRawKubeConfigLoader().RawConfig(); !o.ClientOnly && (err != nil || len(raw.Clusters) > 0) {
+
+	raw, err := src.ToRawKubeConfigLoader().RawConfig()
+	hasKubeconfig := err != nil || len(raw.Clusters) > 0 // the lookup reports a broken one
+	if hasKubeconfig && !o.ClientOnly {
 		report.Server, report.ServerErr = o.serverVersion(ctx, src)
 	}
 	return report
@@ -42,6 +45,7 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 	if src.Settings != nil && src.Settings.Namespace == o.ServerNamespace {
 		return src.Settings.Version, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	cluster, err := src.Connect()
@@ -52,6 +56,7 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 	if err != nil {
 		return "", err
 	}
+
 	found, err := clients.AppsV1().Deployments(o.ServerNamespace).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=affinity-webhook"})
 	switch {
 	case err != nil:
@@ -59,12 +64,14 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 	case len(found.Items) == 0:
 		return "", fmt.Errorf("no affinity-webhook in namespace %s", o.ServerNamespace)
 	}
+
 	served := found.Items[0].Labels["app.kubernetes.io/version"]
 	if served == "" {
 		return "", errors.New("the Deployment has no app.kubernetes.io/version label")
 	}
 	for _, container := range found.Items[0].Spec.Template.Spec.Containers {
-		if image, _, _ := strings.Cut(container.Image, "@"); strings.HasSuffix(image, ":"+served) || strings.HasSuffix(image, ":v"+served) {
+		image, _, _ := strings.Cut(container.Image, "@")
+		if strings.HasSuffix(image, ":"+served) || strings.HasSuffix(image, ":v"+served) {
 			return "v" + strings.TrimPrefix(served, "v"), nil
 		}
 	}
@@ -85,6 +92,7 @@ func formatBuildInfo(info *debug.BuildInfo) string {
 	for _, setting := range info.Settings {
 		settings[setting.Key] = setting.Value
 	}
+
 	text := cmp.Or(info.Main.Version, "unknown")
 	if commit := settings["vcs.revision"]; commit != "" {
 		text += ", commit " + commit

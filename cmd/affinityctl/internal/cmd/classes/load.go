@@ -1,0 +1,140 @@
+package classes
+
+import (
+	"context"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// This file reads the cluster or the snapshot, and records which kinds could not be read.
+
+// loadFiles reads a snapshot, and marks the kinds that it lacks as unread.
+func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
+	options := source.InventoryOptions{Hypothetical: true}
+	if forNamespace {
+		s.namespace = *src.Namespace
+		options.Whole = []schema.GroupKind{state.Pod} // for the free capacity
+	}
+	inventory, err := src.LoadInventory(ctx, options)
+	if err != nil {
+		return nil, nil, err
+	}
+	inventory.ListedIn(s.namespace)
+	read := inventory.State()
+
+	if read.Unread("", state.Namespace) != nil {
+		s.markUnread(state.Namespace)
+	}
+	needed := []struct {
+		from schema.GroupKind // the kind in the files
+		kind schema.GroupKind // the kind that the report shows
+		note string
+	}{
+		{state.AffinityClass, state.AffinityClass, "the files have no AffinityClasses: classes cannot be listed"},
+		{state.Node, state.Node, "the files have no Nodes: the nodes of each class are unknown"},
+		{state.HelmRelease, state.HelmRelease, "the files have no HelmReleases: the releases of each class are unknown"},
+		{src.Rules.Tenants.Kind().GroupKind(), state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
+	}
+	for _, each := range needed {
+		// Only its Namespaces can show that a cluster has no Tenants.
+		mayBeOmitted := s.unread[state.Namespace] && read.Held(each.from) == 0
+		if read.Unread("", each.from) != nil || mayBeOmitted {
+			s.markUnread(each.kind, each.note)
+		}
+	}
+	return read, inventory, nil
+}
+
+// loadCluster reads the classes and the workloads from the cluster. It returns no Inventory if the user
+// may not read the Pods, or the policy that gives them their classes.
+func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
+	read, err := s.loadClusterState(ctx, src, forNamespace)
+	if err != nil || read.Held(state.AffinityClass) == 0 {
+		return read, nil, err
+	}
+	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+	if err != nil && !apierrors.IsForbidden(err) {
+		s.notes = append(s.notes, "could not count the workloads: "+err.Error())
+	}
+	return read, inventory, nil
+}
+
+// loadClusterState reads the whole cluster or, if forNamespace is set, the objects relevant to one
+// namespace. AffinityClasses are required. Other forbidden kinds are marked as unread.
+func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, error) {
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, err
+	}
+
+	kinds := []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}
+	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: kinds, Scope: src.Rules.Scope, Tenants: src.Rules.Tenants}
+	if forNamespace {
+		if err := cluster.CheckNamespace(ctx); err != nil {
+			return nil, err
+		}
+		s.namespace = cluster.Namespace
+		kinds = []schema.GroupKind{state.AffinityClass, state.Node, state.Pod} // the Pods give the free capacity
+		options.Whole = append(options.Whole, state.Pod)
+		options.Extent = state.TagsOnly
+	}
+
+	read := state.New(options)
+	if err := cluster.List(ctx, read, "", kinds...); err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	if err := cluster.LoadTenancy(ctx, read, s.namespace); err != nil {
+		return nil, exit.Unavailable(err)
+	}
+
+	source.IgnoreUnserved(read, state.AffinityClass)
+
+	if err := s.markForbiddenKinds(read, forNamespace); err != nil {
+		return nil, err
+	}
+	if differs := source.RulesMismatch(read, ""); differs != nil {
+		s.markUnread(state.Tenant, differs.Error())
+	}
+	return read, nil
+}
+
+// markForbiddenKinds marks the kinds that the user may not read. It fails if a read failed for another
+// reason, or if the AffinityClasses are missing.
+func (s *coverage) markForbiddenKinds(read *state.State, forNamespace bool) error {
+	for _, kind := range []schema.GroupKind{state.AffinityClass, state.Node, state.Pod, state.Namespace, state.HelmRelease, state.Tenant} {
+		missing := read.Unread(s.namespace, kind)
+		switch {
+		case missing == nil:
+			continue
+		case kind == state.AffinityClass || !apierrors.IsForbidden(missing):
+			return exit.Unavailable(missing)
+		case forNamespace && decidesAllowed(read, s.namespace, kind):
+			s.markUnread(kind, "could not determine which classes are allowed: "+missing.Error())
+		case forNamespace || kind == state.Namespace: // the users of one namespace are not expected to read these
+			s.markUnread(kind)
+		default:
+			s.markUnread(kind, "some columns are unknown, because you lack permission: "+missing.Error())
+		}
+	}
+
+	if !forNamespace && len(s.notes) > 0 {
+		s.notes = append(s.notes, "to see the classes of your own namespace, use -n")
+	}
+	return nil
+}
+
+// decidesAllowed reports whether objects of a kind determine which classes a namespace may use.
+func decidesAllowed(read *state.State, namespace string, kind schema.GroupKind) bool {
+	if kind == state.Namespace {
+		return true
+	}
+	n := tenants.DescribeNamespace(read, namespace)
+	isTenantKind := kind == read.Options().Tenants.Kind().GroupKind()
+	return isTenantKind && n.TenantsUnread && n.Mode != tenants.NotGoverned
+}

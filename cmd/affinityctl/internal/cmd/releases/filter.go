@@ -1,0 +1,126 @@
+package releases
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file selects a part of a report: by the filter flags, or by the name of a release or workload.
+
+// Filter selects releases and workloads. An empty field matches all.
+type Filter struct {
+	Class   string
+	Verdict string
+	Node    string // also lists each release's Pods on this node
+}
+
+// Validate checks the verdict.
+func (f Filter) Validate() error {
+	if f.Verdict != "" && !slices.Contains(verdictOrder, review.Kind(f.Verdict)) {
+		return fmt.Errorf("--verdict %q is not one of %v", f.Verdict, verdictOrder)
+	}
+	return nil
+}
+
+// Filter returns a report with the matching releases and workloads. It does not modify r.
+func (r *Report) Filter(f Filter) (*Report, error) {
+	if err := f.Validate(); err != nil {
+		return nil, err
+	}
+
+	chosen := *r
+	chosen.Workloads = slices.DeleteFunc(slices.Clone(r.Workloads), func(w Workload) bool { return !w.Matches(f) })
+	chosen.Releases = make([]Release, 0, len(r.Releases))
+	for _, release := range r.Releases { // release is a copy, so appending parts does not modify r
+		hasClass := f.Class == "" || release.usesClass(f.Class)
+		hasVerdict := f.Verdict == "" || release.Verdict == review.Kind(f.Verdict)
+		if !hasClass || !hasVerdict {
+			continue
+		}
+
+		if f.Node != "" {
+			for _, s := range release.standings {
+				if s.Node == f.Node {
+					release.Parts = append(release.Parts, newPart(s))
+				}
+			}
+			if len(release.Parts) == 0 {
+				continue
+			}
+		}
+		chosen.Releases = append(chosen.Releases, release)
+	}
+	return &chosen, nil
+}
+
+// usesClass reports whether the release, or one of its Pods or templates, has a class.
+func (r *Release) usesClass(class string) bool {
+	return r.Class == class || slices.ContainsFunc(r.OtherClasses, func(c OtherClass) bool { return slices.Contains(strings.Split(c.Class, ","), class) })
+}
+
+// detail returns a report for one release, listing each part with the lineage that trace returns. It
+// returns false if the release does not exist.
+func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lineagecmd.Report) (*Report, bool) {
+	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
+	if at < 0 && name != "" { // it may deploy into this namespace from another one
+		at = slices.IndexFunc(r.Releases, func(one Release) bool { return one.Name == name })
+	}
+	if at < 0 {
+		return nil, false
+	}
+
+	one := r.Releases[at]
+	one.Parts = tracedParts(one.standings, trace)
+	return &Report{
+		Namespace:  r.Namespace,
+		Releases:   []Release{one},
+		Workloads:  r.workloadsByGroup()[groupKey{one.Namespace, name}],
+		Notes:      r.Notes,
+		incomplete: r.incomplete,
+	}, true
+}
+
+// workloadDetail returns a report for the workloads that are, or control, the object ref: one for each
+// namespace that has such an object. Their releases list only the parts of those workloads.
+func (r *Report) workloadDetail(ref source.ObjectRef, trace func(*audit.Standing) *lineagecmd.Report) (*Report, error) {
+	found := &Report{Namespace: r.Namespace, Notes: r.Notes, incomplete: r.incomplete, byWorkload: true}
+	groups := r.workloadsByGroup()
+	for _, release := range r.Releases {
+		for _, w := range groups[groupKey{release.Namespace, release.Name}] {
+			if !w.includes(ref) {
+				continue
+			}
+			found.Workloads = append(found.Workloads, w)
+			release.Parts = append(release.Parts, tracedParts(w.standings, trace)...)
+		}
+		if len(release.Parts) > 0 {
+			found.Releases = append(found.Releases, release)
+		}
+	}
+	if len(found.Workloads) > 0 {
+		return found, nil
+	}
+
+	where := "any namespace"
+	if r.Namespace != "" {
+		where = "namespace " + r.Namespace
+	}
+	notFound := fmt.Sprintf("workload %s not found in %s", ref, where)
+	return nil, errors.New(strings.Join(append([]string{notFound}, r.Notes...), "; "))
+}
+
+func tracedParts(standings []*audit.Standing, trace func(*audit.Standing) *lineagecmd.Report) (parts []Part) {
+	for _, s := range standings {
+		part := newPart(s)
+		part.Lineage = trace(s)
+		parts = append(parts, part)
+	}
+	return parts
+}
