@@ -44,6 +44,7 @@ func (s *server) accessQuery() query {
 	return query{Request: newRequest("access", readAccess, accessOptions{Preferred: s.Namespace}), live: true}
 }
 
+// readAccess lists all namespaces. For a user who may not read them all, it looks for one that the user may read.
 func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*access, error) {
 	st, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Namespace}}, state.Namespace)
 	if err != nil {
@@ -53,6 +54,7 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	if len(src.Files) > 0 {
 		return all, nil
 	}
+
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
@@ -63,6 +65,8 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	if !apierrors.IsForbidden(source.UnreadError(st, state.Namespace)) && !apierrors.IsForbidden(listPods("")) {
 		return all, nil
 	}
+
+	// Try the namespaces that the flags, the kubeconfig and the user's identity suggest.
 	candidates := []string{o.Preferred}
 	if *src.KubeConfig != os.DevNull { // behind a proxy, there is no context that belongs to the user
 		candidates = append(candidates, cluster.Namespace)
@@ -100,7 +104,7 @@ var tenantGroupPattern = regexp.MustCompile(`^(.+?)(-view|-use|-admin|-super-adm
 // namespacesOf returns the namespaces that an identity suggests: that of a ServiceAccount, and those
 // of the tenants that its groups are named after.
 func namespacesOf(user *authenticationv1.UserInfo) (found []string) {
-	if namespace, _, is := affinityclass.ServiceAccount(user.Username); is {
+	if namespace, _, isServiceAccount := affinityclass.ServiceAccount(user.Username); isServiceAccount {
 		found = append(found, namespace)
 	}
 	for _, group := range user.Groups {

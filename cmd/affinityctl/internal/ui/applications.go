@@ -55,8 +55,12 @@ func (r workloadRow) Classes() []string {
 	return splitClasses(r.Release.Class)
 }
 
+// releaseSources describes each source of a release's class.
 var releaseSources = map[policy.Source]string{
-	policy.Explicit: "the release", policy.Taken: "the release's valuesFrom", policy.Default: "the default class", policy.Parent: "the parent release",
+	policy.Explicit: "the release",
+	policy.Taken:    "the release's valuesFrom",
+	policy.Default:  "the default class",
+	policy.Parent:   "the parent release",
 }
 
 // ClassSource says where the classes come from.
@@ -74,28 +78,43 @@ func (r workloadRow) ClassSource() string {
 // hasName reports whether match accepts the name of the workload, of one of its Pods, or of what
 // deployed it.
 func (r workloadRow) hasName(match func(string) bool) bool {
-	if w := r.Workload; w != nil && (match(w.Object.Namespace+"/"+w.Object.Name) || match(kindAndName(w.Object)) || match(w.DeployedBy.String()) || w.HasPart(match)) {
-		return true
+	var names []string
+	if w := r.Workload; w != nil {
+		if w.HasPart(match) {
+			return true
+		}
+		names = append(names, w.Object.Namespace+"/"+w.Object.Name, kindAndName(w.Object), w.DeployedBy.String())
 	}
-	return r.Release != nil && (match(r.Release.Namespace+"/"+r.Release.Name) || match(r.Release.Application))
+	if r.Release != nil {
+		names = append(names, r.Release.Namespace+"/"+r.Release.Name, r.Release.Application)
+	}
+	return slices.ContainsFunc(names, match)
 }
 
 // workloadRows returns the workloads of an unfiltered report that match f, and then the matching
 // releases that have no workload.
 func workloadRows(report *releases.Report, f releases.Filter) (rows []workloadRow) {
-	byName, hasWorkload := map[string]*releases.Release{}, map[*releases.Release]bool{}
+	byName := map[string]*releases.Release{}
 	for i := range report.Releases {
 		r := &report.Releases[i]
 		byName[r.Namespace+"/"+r.Name] = r
 	}
+
+	hasWorkload := map[*releases.Release]bool{}
 	for i := range report.Workloads {
 		w := &report.Workloads[i]
-		if hasWorkload[byName[w.Release]] = true; w.Matches(f) {
-			rows = append(rows, workloadRow{w, byName[w.Release]})
+		release := byName[w.Release]
+		hasWorkload[release] = true
+		if w.Matches(f) {
+			rows = append(rows, workloadRow{Workload: w, Release: release})
 		}
 	}
+
+	// A release without workloads has no verdict and no node, so it can match only by its class.
 	for i := range report.Releases {
-		if r := &report.Releases[i]; r.Name != "" && !hasWorkload[r] && (f == releases.Filter{} || f == releases.Filter{Class: r.Class}) {
+		r := &report.Releases[i]
+		matches := f == releases.Filter{} || f == releases.Filter{Class: r.Class}
+		if r.Name != "" && !hasWorkload[r] && matches {
 			rows = append(rows, workloadRow{Release: r})
 		}
 	}
@@ -134,7 +153,10 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, matches, classes := applicationsView{Notes: whole.Notes, Verdicts: verdicts}, req.search(), map[string]bool{}
+	v := applicationsView{Notes: whole.Notes, Verdicts: verdicts}
+
+	// The filter offers every class that is in use, and the selected one.
+	classes := map[string]bool{}
 	for _, row := range workloadRows(&whole, releases.Filter{}) {
 		for _, name := range row.Classes() {
 			classes[name] = true
@@ -143,6 +165,9 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 	if selected := req.FormValue("class"); selected != "" {
 		classes[selected] = true
 	}
+	v.Classes = sortedKeys(classes)
+
+	matches := req.search()
 	v.Rows = slices.DeleteFunc(workloadRows(&whole, releaseFilter(req.Request)), func(row workloadRow) bool { return !row.hasName(matches) })
 	for _, row := range v.Rows {
 		if row.Workload != nil {
@@ -151,7 +176,6 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 		}
 	}
 	v.Rows, v.pages = paginate(req, v.Rows)
-	v.Classes = sortedKeys(classes)
 	return &v, nil
 }
 
@@ -181,13 +205,17 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, release := applicationView{Namespace: q.Namespace, Notes: slices.Clone(found.Notes)}, &releases.Release{}
+
+	v := applicationView{Namespace: q.Namespace, Notes: slices.Clone(found.Notes)}
+	release := &releases.Release{}
 	if len(found.Releases) > 0 {
 		release = &found.Releases[0]
 	}
-	if v.Parts = release.Parts; release.Name != "" {
+	v.Parts = release.Parts
+	if release.Name != "" {
 		v.Release = release
 	}
+
 	if selected := req.FormValue("workload"); selected != "" {
 		if !v.selectWorkload(found.Workloads, selected) {
 			return nil, &httpError{status: http.StatusNotFound, why: fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace)}
@@ -195,21 +223,34 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 		found.Workloads = []releases.Workload{*v.Workload}
 	}
 	found.Workloads, v.MoreRows = firstRows(found.Workloads, pageSize)
-	v.Rows, v.Findings, v.Graph = workloadRows(&found, releases.Filter{}), release.Findings(found.Workloads), lineageGraph(v.Parts)
+
+	v.Rows = workloadRows(&found, releases.Filter{})
+	v.Findings = release.Findings(found.Workloads)
+	v.Graph = lineageGraph(v.Parts)
+	v.addLatestDenial(req, release.Name)
+	v.Parts, v.pages = paginate(req, v.Parts)
+	return &v, nil
+}
+
+// addLatestDenial adds the most recent denial of the selected workload, or else of the release. The
+// page works without it, so a failure to read the denials is only a note.
+func (v *applicationView) addLatestDenial(req *viewRequest, release string) {
 	recent, err := read[denials.Report](req, denialsQuery(v.Namespace))
+	if err != nil {
+		v.Notes = append(v.Notes, "Could not read recent denials: "+err.Error())
+		return
+	}
 	v.Notes = append(v.Notes, recent.Notes...)
-	if at := slices.IndexFunc(recent.Denials, func(d denials.Denial) bool {
+
+	at := slices.IndexFunc(recent.Denials, func(d denials.Denial) bool {
 		if v.Workload != nil {
 			return slices.Contains(d.Objects, kindAndName(v.Workload.Object))
 		}
-		return d.Release == release.Name
-	}); at >= 0 {
+		return d.Release == release
+	})
+	if at >= 0 {
 		v.Denial = &recent.Denials[at]
-	} else if err != nil {
-		v.Notes = append(v.Notes, "Could not read recent denials: "+err.Error())
 	}
-	v.Parts, v.pages = paginate(req, v.Parts)
-	return &v, nil
 }
 
 // selectWorkload limits the page to the workload that is, or controls, the object KIND/NAME. It
@@ -218,6 +259,7 @@ func (v *applicationView) selectWorkload(all []releases.Workload, selected strin
 	if at := slices.IndexFunc(v.Parts, func(p releases.Part) bool { return strings.EqualFold(kindAndName(p.Object), selected) }); at >= 0 {
 		selected = kindAndName(v.Parts[at].Workload)
 	}
+
 	at := slices.IndexFunc(all, func(w releases.Workload) bool { return strings.EqualFold(kindAndName(w.Object), selected) })
 	if at < 0 {
 		return false

@@ -51,17 +51,22 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	if err := checkInputLimits(request.Stdin); err != nil {
 		return Result{Error: err.Error(), Code: exit.CodeUsage}
 	}
+
 	var messages strings.Builder
 	src := b.sourceFor(user)
-	src.Namespace, src.Stdin, src.Stderr = &request.Namespace, strings.NewReader(request.Stdin), &messages
+	src.Namespace = &request.Namespace
+	src.Stdin = strings.NewReader(request.Stdin)
+	src.Stderr = &messages
 	src.Cache = b.cache
 	src.Cache.Lease = &feed.SnapshotLease{}
+
 	var report output.Report
 	err := b.refreshSettings(ctx, src, request)
 	if err == nil {
 		report, err = request.run(ctx, src)
 	}
 	src.Cache.Lease.Return() // not deferred: a panic may leave the snapshot half modified
+
 	if err != nil {
 		messages.WriteString(output.Visible(err.Error()))
 	}
@@ -69,6 +74,7 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	if apierrors.IsForbidden(err) {
 		result.Forbidden = source.UnavailableResource(err)
 	}
+
 	switch result.Code {
 	case exit.CodeUnavailable:
 		b.logError(result.Error)
@@ -82,10 +88,13 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 // a proxy, none were read at startup. The status reports on the certificate, which is renewed while
 // the UI runs.
 func (b *SourceBackend) refreshSettings(ctx context.Context, src *source.Source, request Request) error {
-	if len(src.Files) > 0 || !b.proxied && request.Command != statusCommand {
+	needsRefresh := b.proxied || request.Command == statusCommand
+	if len(src.Files) > 0 || !needsRefresh {
 		return nil
 	}
-	src.Settings, src.SettingsErr = nil, nil
+
+	src.Settings = nil
+	src.SettingsErr = nil
 	return src.LoadSettings(ctx)
 }
 
@@ -97,6 +106,7 @@ func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, err
 	if err != nil {
 		return "", err
 	}
+
 	user, err := identify(ctx, cluster)
 	switch {
 	case apierrors.IsUnauthorized(err):
@@ -104,7 +114,8 @@ func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, err
 	case err != nil:
 		return "", fmt.Errorf("authenticate the token with the API server: %w", err)
 	}
-	if namespace, _, is := affinityclass.ServiceAccount(user.Username); is {
+
+	if namespace, _, isServiceAccount := affinityclass.ServiceAccount(user.Username); isServiceAccount {
 		return "accounts of " + tenantv1.Top(namespace), nil
 	}
 	return "user " + user.Username, nil
@@ -118,7 +129,9 @@ func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string
 		changed(time.Now(), err)
 		return
 	}
-	shown, notify := map[schema.GroupKind]bool{}, mergeWatches(changed)
+
+	notify := mergeWatches(changed)
+	shown := map[schema.GroupKind]bool{} // the kinds of the view that the shared cache has
 	for _, resource := range resources {
 		groupResource := schema.ParseGroupResource(resource)
 		kind, err := cluster.Kinds.KindFor(groupResource.WithVersion(""))
@@ -142,9 +155,13 @@ func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string
 			})
 		}
 	}
+
 	if b.cache.Mirror != nil {
 		last := b.cache.Mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
-			if err == nil && len(shown) > 0 || shown[kind] { // verdicts depend on more kinds than the view shows
+			// Verdicts depend on more kinds than the view shows, so any change counts. An error counts
+			// only for the view's own kinds.
+			isChange := err == nil && len(shown) > 0
+			if isChange || shown[kind] {
 				notify(kind.String(), time.Now(), err)
 			}
 		})
@@ -161,12 +178,17 @@ func mergeWatches(changed func(time.Time, error)) func(watch string, at time.Tim
 	return func(watch string, at time.Time, err error) {
 		mu.Lock()
 		defer mu.Unlock()
+
 		if at.After(last) {
 			last = at
 		}
-		if lost[watch] = err; err == nil {
+		if err == nil {
 			delete(lost, watch)
+		} else {
+			lost[watch] = err
 		}
+
+		// Always report the same one of several errors, so that the message does not flicker.
 		if len(lost) > 0 {
 			err = lost[slices.Min(slices.Collect(maps.Keys(lost)))]
 		}

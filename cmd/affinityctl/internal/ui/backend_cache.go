@@ -22,38 +22,60 @@ import (
 
 // Load fills the cache that all requests share. Behind a proxy nothing is cached from the cluster,
 // because each user may have different permissions.
-func (b *SourceBackend) Load(ctx context.Context) (err error) {
+func (b *SourceBackend) Load(ctx context.Context) error {
+	var err error
+	switch {
+	case len(b.base.Files) > 0:
+		b.cache.Mirror = b.newObjectCache()
+		err = b.cacheFiles(ctx)
+	case !b.proxied:
+		b.cache.Mirror = b.newObjectCache()
+		err = b.cacheCluster(ctx)
+	}
+	if err != nil {
+		return err
+	}
+
+	// Taking a lease builds the placement snapshot, so that the first request need not.
+	var lease feed.SnapshotLease
+	if lease.Take(b.cache.Mirror) {
+		lease.Return()
+	}
+	return nil
+}
+
+// newObjectCache returns a cache that keeps, of the kinds that a State does not hold, only what the commands
+// need: the Events about denials, the published rules of namespaces, and the Pod templates of workloads.
+func (b *SourceBackend) newObjectCache() *feed.ObjectCache {
 	kinds := audit.KnownKinds()
-	cache := &feed.ObjectCache{Reduce: func(d *manifest.Document) any {
-		if d.Object.GroupKind == source.EventKind && (bytes.Contains(d.JSON, []byte(source.EventSource)) || bytes.Contains(d.JSON, []byte(source.FailedCreate))) {
+	reduce := func(d *manifest.Document) any {
+		if d.Object.GroupKind == source.EventKind && mayReportDenial(d.JSON) {
 			return new(*d)
 		}
 		if rules := source.NamespaceRulesOf(d); rules != nil {
 			return rules
 		}
+
 		templates := kinds.Templates(d)
 		if len(b.base.Files) > 0 && source.KeepsJSON(d.Object.GroupKind) {
 			templates.Owner.JSON = d.JSON // drains and previews need complete templates; from a cluster, they read them themselves
 		}
 		return templates
-	}}
-	switch {
-	case len(b.base.Files) > 0:
-		b.cache.Mirror = cache
-		err = b.cacheFiles(ctx)
-	case !b.proxied:
-		b.cache.Mirror = cache
-		err = b.cacheCluster(ctx)
 	}
-	if first := new(feed.SnapshotLease); err == nil && first.Take(b.cache.Mirror) { // build the placement snapshot before the first request
-		first.Return()
-	}
-	return err
+	return &feed.ObjectCache{Reduce: reduce}
 }
 
+// mayReportDenial reports, without decoding an Event, whether it may come from the server or from a
+// controller that failed to create a Pod.
+func mayReportDenial(event []byte) bool {
+	return bytes.Contains(event, []byte(source.EventSource)) || bytes.Contains(event, []byte(source.FailedCreate))
+}
+
+// cacheFiles reads the snapshot into the cache, and indexes its owners.
 func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 	loader := files.NewLoader(state.New(b.base.Rules))
 	loader.Existing = true
+
 	var releases []manifest.Document
 	err := b.base.FileReader(metav1.NamespaceDefault).Each(b.base.Files, func(d *manifest.Document) error {
 		if d.Object.GroupKind == state.HelmRelease {
@@ -64,6 +86,7 @@ func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 	if err != nil && ctx.Err() == nil {
 		return err
 	}
+
 	b.cache.Owners = manifest.NewIndex(append(cachedOwners(b.cache.Mirror), releases...)...)
 	return source.PrintWarnings(b.base.Stderr, loader.Findings)
 }
@@ -75,6 +98,7 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	kinds := slices.DeleteFunc(source.RunningKinds(), func(kind schema.GroupKind) bool { return state.Lookup(kind) != nil })
 	for _, row := range state.Kinds(state.New(b.base.Rules).Options()) {
 		kinds = append(kinds, row.GroupKind())
@@ -83,10 +107,13 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 	if err != nil {
 		b.logError(err.Error())
 	}
-	b.cache.Mirror.Follow(ctx, cluster.Config, slices.DeleteFunc(served, func(r feed.Resource) bool {
+
+	// Leave out a kind that is served in another version than the one that the State decodes.
+	served = slices.DeleteFunc(served, func(r feed.Resource) bool {
 		row := state.Lookup(r.GroupKind())
 		return row != nil && !row.Preferred && row.Version != r.Version
-	})...)
+	})
+	b.cache.Mirror.Follow(ctx, cluster.Config, served...)
 	return nil
 }
 
@@ -94,20 +121,22 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 // objects of any other kind that appears in an owner reference. It leaves out HelmReleases, of which
 // a walk needs more than the metadata.
 func cachedOwners(cache *feed.ObjectCache) (known []manifest.Document) {
-	named := map[string]bool{}
+	ownerKinds := map[string]bool{}
 	for _, cached := range cache.Files() {
 		var owners []metav1.OwnerReference
-		if t, ok := cached.Reduced.(*audit.Templates); ok {
-			known, owners = append(known, t.Owner), t.Owner.Object.Owners
+		if templates, ok := cached.Reduced.(*audit.Templates); ok {
+			known = append(known, templates.Owner)
+			owners = templates.Owner.Object.Owners
 		} else if cached.Object != nil {
 			owners = cached.Object.GetOwnerReferences()
 		}
 		for i := range owners {
-			named[owners[i].Kind] = true
+			ownerKinds[owners[i].Kind] = true
 		}
 	}
+
 	for _, cached := range cache.Files() {
-		if cached.Object != nil && named[cached.Kind.Kind] && cached.Kind != state.HelmRelease {
+		if cached.Object != nil && ownerKinds[cached.Kind.Kind] && cached.Kind != state.HelmRelease {
 			known = append(known, manifest.Document{Object: lineage.FromMeta(cached.Kind, cached.Object)})
 		}
 	}

@@ -13,7 +13,8 @@ import (
 
 // This file turns verdicts into coloured labels, with the words that the commands print.
 
-// chip is a short coloured label. Kind is its CSS class.
+// chip is a short coloured label. Kind is its CSS class: "kept" is green, "warned" and "denied" have
+// the colours of a warning and an error, and "" has none.
 type chip struct{ Kind, Text string }
 
 // verdicts lists the verdicts in the order of the overview and the filters.
@@ -104,6 +105,7 @@ type messageGroups struct {
 	More   int // objects whose message is left out, because there are more than pageSize groups
 }
 
+// add adds objects to the group that has the same state and advice, or to a new one.
 func (m *messageGroups) add(state chip, advice audit.Advice, objects ...string) {
 	at := slices.IndexFunc(m.Groups, func(g messageGroup) bool {
 		return g.Problem == advice.Problem && slices.Equal(g.Fixes, advice.Fixes) && g.State == state

@@ -36,6 +36,7 @@ func (c *class) SelectorLines() []string {
 	for _, key := range sortedKeys(c.Selector) {
 		selector = append(selector, key+" is "+c.Selector[key])
 	}
+
 	for _, term := range c.Terms {
 		clauses := slices.Clone(selector)
 		for _, e := range term.MatchExpressions {
@@ -46,6 +47,7 @@ func (c *class) SelectorLines() []string {
 		}
 		all = append(all, strings.Join(clauses, " and "))
 	}
+
 	if len(all) == 0 && len(selector) > 0 {
 		all = []string{strings.Join(selector, " and ")}
 	}
@@ -94,14 +96,16 @@ func (c *class) Example() string {
 func resourceBars(list []nodes.Node, include func(*nodes.Node) bool) []bar {
 	extended := map[string]bool{}
 	for i := range list {
-		if n := &list[i]; n.Usage != nil {
-			for name := range n.Usage.Allocatable {
-				if isExtendedResource(name) {
-					extended[name] = true
-				}
+		if list[i].Usage == nil {
+			continue
+		}
+		for name := range list[i].Usage.Allocatable {
+			if isExtendedResource(name) {
+				extended[name] = true
 			}
 		}
 	}
+
 	var bars []bar
 	for _, name := range append([]string{"cpu", "memory"}, sortedKeys(extended)...) {
 		var used, all resource.Quantity
@@ -157,6 +161,7 @@ func fillClasses(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, notes := readNodes(req)
 	v := &classesView{links: req.links(), Namespace: found.Namespace, Notes: slices.Concat(found.Notes, notes)}
 	for _, c := range searchRows(req, found.Classes, func(c *classes.Class) string { return c.Name }) {
@@ -188,9 +193,11 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, notes := readNodes(req)
 	v := &classView{class: newClass(found.Class, all), unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
+
 	running, err := read[releases.Report](req, releasesQuery(q.Namespace))
 	if err != nil {
 		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+err.Error())

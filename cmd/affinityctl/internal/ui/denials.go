@@ -21,20 +21,27 @@ type denialSection struct {
 	Denials []denials.Denial
 }
 
-// denialSectionTitles lists the sections of the page in order. denialSectionOf returns an index.
+// The sections of the page, in order. Each state has its denials first, and then its warnings.
+const (
+	currentSection = 2 * iota
+	unknownSection
+	resolvedSection
+)
+
 var denialSectionTitles = []string{
 	"Current denials", "Current warnings",
 	"Denials that may be current", "Warnings that may be current",
 	"Resolved denials", "Resolved warnings",
 }
 
+// denialSectionOf returns the index of a denial's section in denialSectionTitles.
 func denialSectionOf(d *denials.Denial) int {
-	section := 2
+	section := unknownSection
 	switch d.State {
 	case denials.Current:
-		section = 0
+		section = currentSection
 	case denials.Resolved:
-		section = 4
+		section = resolvedSection
 	}
 	if d.Verdict == review.Warned {
 		section++
@@ -64,17 +71,22 @@ func fillDenials(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, matches := &denialsView{Notes: slices.Clone(found.Notes)}, req.search()
+
+	v := &denialsView{Notes: slices.Clone(found.Notes)}
 	if found.StateError != "" {
 		v.Notes = append(v.Notes, "Could not determine which problems are current: "+found.StateError)
 	}
+
+	matches := req.search()
 	all := slices.DeleteFunc(slices.Clone(found.Denials), func(d denials.Denial) bool {
 		return !matches(d.Namespace+"/"+d.Release) && !slices.ContainsFunc(d.Objects, matches)
 	})
 	slices.SortStableFunc(all, func(a, b denials.Denial) int { return denialSectionOf(&a) - denialSectionOf(&b) })
 	all, v.pages = paginate(req, all)
+
 	for i := range all {
-		if title := denialSectionTitles[denialSectionOf(&all[i])]; i == 0 || v.Sections[len(v.Sections)-1].Title != title {
+		title := denialSectionTitles[denialSectionOf(&all[i])]
+		if i == 0 || v.Sections[len(v.Sections)-1].Title != title {
 			v.Sections = append(v.Sections, denialSection{Title: title})
 		}
 		last := &v.Sections[len(v.Sections)-1]

@@ -52,6 +52,7 @@ func (v *drainView) Answer() string {
 	}
 	uncertain := verdicts[drain.VerdictMayBePlaced]
 	unplaced := len(v.Elsewhere) + len(v.Machines) - verdicts[drain.VerdictPlaced] - uncertain
+
 	switch {
 	case len(v.Problems.Groups) > 0:
 		return fmt.Sprintf("The drain of %s is blocked.", v.Candidate)
@@ -70,16 +71,19 @@ type advice struct{ Note, Action, Link string }
 
 // queryDrain asks for the drain of one node, or for a maintenance plan of several.
 func queryDrain(r *http.Request) (query, error) {
-	names := strings.FieldsFunc(strings.Join(r.Form["node"], ","), func(r rune) bool { return r == ',' || r == ' ' })
-	plan := maintain.Options{Class: r.FormValue("class"), Rolling: r.FormValue("rolling") != ""}
-	var err error
-	if plan.Parallel, err = strconv.Atoi(cmp.Or(r.FormValue("parallel"), "1")); err != nil {
+	parallel, err := strconv.Atoi(cmp.Or(r.FormValue("parallel"), "1"))
+	if err != nil {
 		return query{}, &httpError{status: http.StatusBadRequest, why: fmt.Sprintf("parallel %q is not an integer", r.FormValue("parallel"))}
 	}
+
+	names := strings.FieldsFunc(strings.Join(r.Form["node"], ","), func(r rune) bool { return r == ',' || r == ' ' })
+	plan := maintain.Options{Class: r.FormValue("class"), Rolling: r.FormValue("rolling") != ""}
+	plan.Parallel = parallel
 	plan.PriorityClass = strings.TrimSpace(r.FormValue("priority-class"))
 	if r.FormValue("whole-node") != "" {
 		plan.WholeNode = new(true)
 	}
+
 	q := query{large: true}
 	switch {
 	case plan.Class != "":
@@ -94,10 +98,12 @@ func queryDrain(r *http.Request) (query, error) {
 	return q, nil
 }
 
-func fillDrain(req *viewRequest, q query) (_ any, err error) {
+func fillDrain(req *viewRequest, q query) (any, error) {
 	v := &drainView{links: req.links()}
 	v.deniedWorkloads = sync.OnceValue(func() map[string][]*releases.Workload { return readDeniedWorkloads(req) })
+
 	// This query goes first, because the node list may be served stale while it is refreshed.
+	var err error
 	switch q.Options.(type) {
 	case maintain.Options:
 		v.Plan = &maintain.Report{}
@@ -108,6 +114,7 @@ func fillDrain(req *viewRequest, q query) (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if v.Plan != nil {
 		v.addPlanProblems()
 		v.addNotes(v.Plan.Notes, v.Plan.Suggests)
@@ -115,6 +122,7 @@ func fillDrain(req *viewRequest, q query) (_ any, err error) {
 		v.addDrainProblems()
 		v.addNotes(v.Notes, v.Suggests)
 	}
+
 	all, err := read[nodes.Report](req, nodesQuery())
 	v.setNodes(all.Nodes)
 	return v, err
@@ -141,6 +149,7 @@ func (v *drainView) adviceOn(stop maintain.Stop) audit.Advice {
 			}
 		}
 	}
+
 	// A denial names its Pod, so that name is removed to make the denials of one workload equal.
 	object := stop.Kind + " " + stop.Name
 	return audit.Advice{Problem: strings.NewReplacer(object+": ", "", object+" (", "the Pod (").Replace(stop.Message)}
@@ -159,23 +168,26 @@ func (v *drainView) addDrainProblems() {
 		explained[b.Pod] = true
 		v.addProblem(maintain.Stop{Kind: "Pod", Name: b.Pod, Reason: b.Reason, Message: b.Message})
 	}
-	for _, movers := range []struct {
-		kind string
-		all  []drain.Elsewhere
-	}{{"Pod", v.Elsewhere}, {"Machine", v.Machines}} {
-		for i := range movers.all {
-			if e := &movers.all[i]; e.Node == "" && !explained[e.Pod] {
-				message := "fits on no node" + drain.DescribeAlternatives(e.Possible) + ": " + strings.Join(e.Reasons, "; ")
-				v.addProblem(maintain.Stop{Kind: movers.kind, Name: e.Pod, Reason: drain.ReasonNoPlace, Message: message})
-			}
-		}
-	}
+	v.addUnplaced("Pod", v.Elsewhere, explained)
+	v.addUnplaced("Machine", v.Machines, explained)
+
 	for _, pod := range v.Unmanaged {
 		v.addProblem(maintain.Stop{Kind: "Pod", Name: pod, Reason: "Unmanaged", Message: "it has no controller, so it will not be recreated"})
 	}
 	for i := range v.Budgets {
 		if b := &v.Budgets[i]; b.Stops {
 			v.addProblem(maintain.Stop{Kind: "PodDisruptionBudget", Name: b.Budget, Reason: drain.ReasonBudget, Message: strings.TrimLeft(b.Describe(), ": ")})
+		}
+	}
+}
+
+// addUnplaced adds a problem for each Pod or Machine that fits on no other node, unless it is explained already.
+func (v *drainView) addUnplaced(kind string, moved []drain.Elsewhere, explained map[string]bool) {
+	for i := range moved {
+		e := &moved[i]
+		if e.Node == "" && !explained[e.Pod] {
+			message := "fits on no node" + drain.DescribeAlternatives(e.Possible) + ": " + strings.Join(e.Reasons, "; ")
+			v.addProblem(maintain.Stop{Kind: kind, Name: e.Pod, Reason: drain.ReasonNoPlace, Message: message})
 		}
 	}
 }
@@ -187,6 +199,7 @@ func (v *drainView) addProblem(stop maintain.Stop) {
 		object += " on " + stop.Node
 	}
 	v.Problems.add(chip{"denied", stop.Reason}, v.adviceOn(stop), object)
+
 	offer := advice{"the placeholder may be admitted in another namespace", "Choose a namespace", "#placeholder-namespace"}
 	if stop.Reason == drain.ReasonPlaceholderDenied && !slices.Contains(v.Advice, offer) {
 		v.Advice = append(v.Advice, offer)
@@ -213,11 +226,13 @@ func (v *drainView) addNotes(notes []string, suggests drain.Suggestions) {
 // the drain.
 func (v *drainView) setNodes(all []nodes.Node) {
 	for i := range all {
-		v.Nodes, v.Classes = append(v.Nodes, all[i].Name), append(v.Classes, all[i].Classes...)
+		v.Nodes = append(v.Nodes, all[i].Name)
+		v.Classes = append(v.Classes, all[i].Classes...)
 	}
 	v.Nodes = v.Nodes[:min(len(v.Nodes), maxTiles)] // the user can type any other name
 	slices.Sort(v.Classes)
 	v.Classes = slices.Compact(v.Classes)
+
 	if v.Candidate != "" {
 		v.Before = resourceBars(all, func(n *nodes.Node) bool { return n.Name != v.Candidate })
 		v.After = barsAfterDrain(all, v.Candidate, v.Compare.DrainSized.Requests)
@@ -227,6 +242,7 @@ func (v *drainView) setNodes(all []nodes.Node) {
 // barsAfterDrain returns the resource bars of the remaining nodes, including the requests of the
 // evicted Pods.
 func barsAfterDrain(all []nodes.Node, gone string, leaving map[string]string) []bar {
+	// An extra node without capacity carries the requests of the evicted Pods.
 	arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: leaving}}
 	return resourceBars(append(slices.Clone(all), arrived), func(n *nodes.Node) bool { return n.Name != gone })
 }

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"cmp"
 	"slices"
 
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
@@ -23,6 +22,7 @@ type box struct {
 	Mark             string // the CSS class: kept, warned or denied
 }
 
+// line is a curve between two boxes. Middle is the x coordinate of its control points.
 type line struct{ X1, Y1, X2, Y2, Middle int }
 
 const (
@@ -37,21 +37,27 @@ type tree struct {
 	below []*tree
 }
 
+// child returns the subtree with the kind and name of b, and adds it if there is none.
 func (t *tree) child(b box) *tree {
-	at := slices.IndexFunc(t.below, func(c *tree) bool { return c.Kind == b.Kind && c.Name == b.Name })
-	if at < 0 {
-		at, t.below = len(t.below), append(t.below, &tree{box: b})
+	for _, c := range t.below {
+		if c.Kind == b.Kind && c.Name == b.Name {
+			return c
+		}
 	}
-	return t.below[at]
+	added := &tree{box: b}
+	t.below = append(t.below, added)
+	return added
 }
 
 // lineageGraph lays out the graph from a release to its Pods and their nodes.
 func lineageGraph(parts []releases.Part) graph {
-	root, drawn, g := &tree{}, 0, graph{}
-	makers := podOwners(parts)
+	var g graph
+	root := &tree{}
+	owners := podOwners(parts)
+	drawn := 0
 	for i := range parts {
-		p := &parts[i]
-		if p.Path != "" && makers[[2]string{p.Object.Kind, p.Object.Name}] {
+		part := &parts[i]
+		if part.Path != "" && owners[objectKey{part.Object.Kind, part.Object.Name}] {
 			continue // the template's Pods are drawn instead
 		}
 		if drawn == maxGraphRows {
@@ -59,22 +65,35 @@ func lineageGraph(parts []releases.Part) graph {
 			continue
 		}
 		drawn++
-		at := root
-		branches := branchesOf(p)
-		for _, branch := range branches[:min(1, len(branches))] {
-			for _, h := range slices.Backward(branch.Hops) {
-				at = at.child(box{Kind: h.Kind, Name: h.Name})
-			}
-		}
-		if at.Mark = partChip(p).Kind; p.Path == "" && p.Node == "" && at.Mark != "denied" {
-			at.Mark = "warned"
-		}
-		if p.Node != "" {
-			at.child(box{Kind: "Node", Name: p.Node, Link: path("nodes", p.Node), Mark: map[bool]string{true: "warned"}[p.Outside]})
-		}
+		root.addPart(part)
 	}
+
 	g.place(root, 0, 0)
 	return g
+}
+
+// addPart adds a Pod or template below its chain of owners, and a Pod's node below the Pod.
+func (t *tree) addPart(part *releases.Part) {
+	leaf := t
+	if branches := branchesOf(part); len(branches) > 0 { // of an ambiguous lineage, only the first branch is drawn
+		for _, hop := range slices.Backward(branches[0].Hops) {
+			leaf = leaf.child(box{Kind: hop.Kind, Name: hop.Name})
+		}
+	}
+
+	leaf.Mark = partChip(part).Kind
+	isPendingPod := part.Path == "" && part.Node == ""
+	if isPendingPod && leaf.Mark != "denied" {
+		leaf.Mark = "warned"
+	}
+
+	if part.Node != "" {
+		node := box{Kind: "Node", Name: part.Node, Link: path("nodes", part.Node)}
+		if part.Outside {
+			node.Mark = "warned"
+		}
+		leaf.child(node)
+	}
 }
 
 func branchesOf(p *releases.Part) []lineagecmd.Branch {
@@ -84,39 +103,51 @@ func branchesOf(p *releases.Part) []lineagecmd.Branch {
 	return p.Lineage.Branches
 }
 
-// podOwners returns the objects in the lineage of any Pod, by kind and name.
-func podOwners(parts []releases.Part) map[[2]string]bool {
-	makers := map[[2]string]bool{}
+type objectKey struct{ kind, name string }
+
+// podOwners returns the objects in the lineage of any Pod.
+func podOwners(parts []releases.Part) map[objectKey]bool {
+	owners := map[objectKey]bool{}
 	for i := range parts {
-		for _, b := range branchesOf(&parts[i]) {
-			for _, h := range b.Hops {
-				key := [2]string{h.Kind, h.Name}
-				makers[key] = makers[key] || parts[i].Path == ""
+		if parts[i].Path != "" { // a template
+			continue
+		}
+		for _, branch := range branchesOf(&parts[i]) {
+			for _, hop := range branch.Hops {
+				owners[objectKey{hop.Kind, hop.Name}] = true
 			}
 		}
 	}
-	return makers
+	return owners
 }
 
 // place positions the children of t in the column depth, starting at y, and returns the next free y.
+// Each leaf gets a row of its own, and an owner is centred between its first and last child:
+//
+//	              ┌─ Pod a
+//	ReplicaSet ───┤
+//	              └─ Pod b
 func (g *graph) place(t *tree, depth, y int) int {
-	top := y
 	for _, c := range t.below {
-		c.X, c.W, c.H = depth*(boxWidth+gapX), boxWidth, boxHeight
-		from := y
-		y = max(g.place(c, depth+1, y), from+boxHeight+gapY)
-		c.Y = from
+		c.X = depth * (boxWidth + gapX)
+		c.Y = y
+		c.W, c.H = boxWidth, boxHeight
+
+		y = max(g.place(c, depth+1, y), y+boxHeight+gapY)
 		if len(c.below) > 0 {
 			c.Y = (c.below[0].Y + c.below[len(c.below)-1].Y) / 2
 		}
+
 		g.Boxes = append(g.Boxes, c.box)
-		g.Width, g.Height = max(g.Width, c.X+boxWidth), max(g.Height, c.Y+boxHeight)
+		g.Width = max(g.Width, c.X+boxWidth)
+		g.Height = max(g.Height, c.Y+boxHeight)
+
+		right := c.X + boxWidth
 		for _, next := range c.below {
-			x := c.X + boxWidth
-			g.Lines = append(g.Lines, line{x, c.Y + boxHeight/2, next.X, next.Y + boxHeight/2, x + gapX/2})
+			g.Lines = append(g.Lines, line{X1: right, Y1: c.Y + boxHeight/2, X2: next.X, Y2: next.Y + boxHeight/2, Middle: right + gapX/2})
 		}
 	}
-	return cmp.Or(y, top)
+	return y
 }
 
 // Short returns the name, with its middle elided if it has more than longest characters.

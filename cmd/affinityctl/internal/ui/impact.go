@@ -31,21 +31,23 @@ type impactRow struct {
 
 func newImpactRow(group []*audit.ImpactChange) impactRow {
 	row := impactRow{ImpactChange: group[0]}
-	var others []string
-	pods := 0
-	for i, c := range group {
-		switch {
-		case i == 0:
-		case c.Object.Kind == "Pod":
-			pods++
-		default:
-			others = append(others, c.Object.Kind+" "+c.Object.Name)
-		}
+	for _, c := range group {
 		if c.After.Outside {
 			row.Outside++
 		}
 		if c.After.Mismatch != "" {
 			row.Mismatched++
+		}
+	}
+
+	// The row is about the first object. Of the others, it counts the Pods and names the rest.
+	var others []string
+	pods := 0
+	for _, c := range group[1:] {
+		if c.Object.Kind == "Pod" {
+			pods++
+		} else {
+			others = append(others, c.Object.Kind+" "+c.Object.Name)
 		}
 	}
 	if pods > 0 {
@@ -57,48 +59,65 @@ func newImpactRow(group []*audit.ImpactChange) impactRow {
 
 // changeManifest builds a manifest from the fields of the short form: the kind of change, the
 // object's name, and the new mode or labels.
-func changeManifest(what, of, to string) (string, error) {
-	object := map[string]any{"apiVersion": "v1", "kind": "Node", "metadata": map[string]any{"name": of}}
-	pairs := map[string]any{}
-	for pair := range strings.SplitSeq(to, ",") {
-		key, value, is := strings.Cut(strings.TrimSpace(pair), "=")
-		if gone, ends := strings.CutSuffix(key, "-"); ends && !is {
-			pairs[gone] = nil
-		} else if key != "" {
-			pairs[key] = value
-		}
-	}
+func changeManifest(what, name, to string) (string, error) {
+	metadata := map[string]any{"name": name}
+	object := map[string]any{"apiVersion": "v1", "metadata": metadata}
 	switch what {
 	case "mode":
 		object["kind"] = "Namespace"
-		object["metadata"] = map[string]any{"name": of, "labels": map[string]any{"affinity.cozystack.io/enforce": to}}
+		metadata["labels"] = map[string]any{"affinity.cozystack.io/enforce": to}
 	case "class":
-		object["apiVersion"], object["kind"], object["spec"] = "cozystack.io/v1alpha1", "AffinityClass", map[string]any{"nodeSelector": pairs}
-		object["metadata"] = map[string]any{"name": of, "uid": "stored"} // an object with a UID replaces the stored one
+		object["apiVersion"] = "cozystack.io/v1alpha1"
+		object["kind"] = "AffinityClass"
+		object["spec"] = map[string]any{"nodeSelector": parseLabelChanges(to)}
+		metadata["uid"] = "stored" // an object with a UID replaces the stored one
 	case "label":
-		object["metadata"] = map[string]any{"name": of, "labels": pairs}
+		object["kind"] = "Node"
+		metadata["labels"] = parseLabelChanges(to)
 	default:
 		return "", &httpError{status: http.StatusBadRequest, why: "The change must be mode, class or label, or a manifest."}
 	}
+
 	text, err := json.MarshalIndent(object, "", "  ")
 	return string(text), err
 }
 
+// parseLabelChanges parses a list such as "zone=a,spot-". As in kubectl label, a trailing dash removes
+// a label, which gets the value nil.
+func parseLabelChanges(list string) map[string]any {
+	labels := map[string]any{}
+	for pair := range strings.SplitSeq(list, ",") {
+		key, value, hasValue := strings.Cut(strings.TrimSpace(pair), "=")
+		removed, hasDash := strings.CutSuffix(key, "-")
+		switch {
+		case hasDash && !hasValue:
+			labels[removed] = nil
+		case key != "":
+			labels[key] = value
+		}
+	}
+	return labels
+}
+
 func queryImpact(r *http.Request) (query, error) {
-	manifest, of := r.FormValue("manifest"), strings.TrimSpace(r.FormValue("of"))
-	isShortForm := strings.TrimSpace(manifest) == "" && of != ""
+	manifest := r.FormValue("manifest")
+	name := strings.TrimSpace(r.FormValue("of"))
+	isShortForm := strings.TrimSpace(manifest) == "" && name != ""
 	if isShortForm {
-		var err error
-		if manifest, err = changeManifest(r.FormValue("what"), of, strings.TrimSpace(r.FormValue("to"))); err != nil {
+		built, err := changeManifest(r.FormValue("what"), name, strings.TrimSpace(r.FormValue("to")))
+		if err != nil {
 			return query{}, err
 		}
+		manifest = built
 	}
 	if strings.TrimSpace(manifest) == "" {
 		return query{}, nil
 	}
+
 	options := impact.Options{Changes: []string{"-"}, Delete: r.FormValue("delete") != "", Patch: isShortForm}
 	q := query{Request: newRequest("impact", impact.Run, options), large: true}
-	q.Namespace, q.Stdin = selectedNamespace(r), manifest
+	q.Namespace = selectedNamespace(r)
+	q.Stdin = manifest
 	return q, nil
 }
 
@@ -107,6 +126,7 @@ func fillImpact(req *viewRequest, q query) (any, error) {
 	if !v.Submitted {
 		return v, nil
 	}
+
 	report, err := read[impact.Report](req, q)
 	if err != nil {
 		return nil, err
@@ -123,23 +143,32 @@ func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange)
 		release, namespace, change string
 		workload                   audit.Object
 	}
+
 	index := map[groupKey]int{}
 	for i := range changes {
 		c := &changes[i]
 		key := groupKey{release: c.Release, namespace: c.Object.Namespace, change: c.Headline() + c.Effect}
 		if c.Problem != "" {
+			// Leave out of the key whatever depends on the Pod's node.
 			anyNode := *c
-			anyNode.Before.Outside, anyNode.After.Outside = false, false
+			anyNode.Before.Outside = false
+			anyNode.After.Outside = false
 			anyNode.After.Mismatch = ""
-			key.change, key.workload = anyNode.Headline(), cmp.Or(c.Workload, c.Object)
+			key.change = anyNode.Headline()
+			key.workload = cmp.Or(c.Workload, c.Object)
 		}
+
 		if _, known := index[key]; !known {
-			index[key], groups = len(groups), append(groups, nil)
+			index[key] = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[index[key]] = append(groups[index[key]], c)
 	}
+
+	// Only a template has a path.
+	templatesFirst := func(a, b *audit.ImpactChange) int { return cmp.Compare(min(len(b.Path), 1), min(len(a.Path), 1)) }
 	for _, group := range groups {
-		slices.SortStableFunc(group, func(a, b *audit.ImpactChange) int { return min(len(b.Path), 1) - min(len(a.Path), 1) })
+		slices.SortStableFunc(group, templatesFirst)
 	}
 	return groups
 }

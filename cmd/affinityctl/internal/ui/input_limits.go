@@ -24,12 +24,14 @@ func checkInputLimits(text string) error {
 	if bounded.YAMLValues([]byte(text)) > maxInputValues {
 		return fmt.Errorf("the manifest may expand to more than %d values: use the command line instead", maxInputValues)
 	}
+
 	size := 0
 	for d, err := range manifest.NewReader("standard input", strings.NewReader(text), manifest.SplitConcatenated()).All() {
 		if err != nil {
 			return err
 		}
-		if size += len(d.JSON); size > maxInputBytes {
+		size += len(d.JSON)
+		if size > maxInputBytes {
 			return fmt.Errorf("the manifest expands to more than %d bytes: use the command line instead", maxInputBytes)
 		}
 		if expensive := findExpensiveQuantity(d.JSON); expensive != "" {
@@ -42,7 +44,8 @@ func checkInputLimits(text string) error {
 // findExpensiveQuantity returns the first JSON value that satisfies bounded.IsExpensiveQuantity, or
 // "".
 func findExpensiveQuantity(object []byte) string {
-	for values := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)); ; {
+	values := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	for {
 		value, err := values.ReadToken()
 		if err != nil {
 			return ""

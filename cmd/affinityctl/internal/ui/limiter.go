@@ -15,14 +15,16 @@ const (
 // limiter limits concurrent commands in total and per user, so that one user's slow requests do not
 // block other users.
 type limiter struct {
-	all chan struct{}
+	all chan struct{} // holds one token for each running command
+
 	mu  sync.Mutex
 	own map[string]*queue // by quota key, for users with pending requests
 }
 
+// queue holds the requests of one user.
 type queue struct {
-	slots chan struct{}
-	open  int // running and waiting requests
+	slots chan struct{} // holds one token for each running request
+	open  int           // running and waiting requests
 }
 
 func newLimiter() *limiter {
@@ -34,11 +36,13 @@ func newLimiter() *limiter {
 func (l *limiter) enter(user User) (*queue, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	own := l.own[user.QuotaKey]
 	if own == nil {
 		own = &queue{slots: make(chan struct{}, maxRunningPerUser)}
 		l.own[user.QuotaKey] = own
 	}
+
 	if own.open == maxPendingPerUser {
 		return nil, &httpError{status: http.StatusTooManyRequests, why: fmt.Sprintf("You have %d requests in progress. Wait for one to finish.", maxPendingPerUser)}
 	}
@@ -52,17 +56,20 @@ func (l *limiter) wait(own *queue) {
 	l.all <- struct{}{}
 }
 
+// leave frees the slots that wait took, and removes the request.
 func (l *limiter) leave(user User, own *queue) {
 	<-l.all
 	<-own.slots
 	l.forget(user, own)
 }
 
-// forget removes a request that never called wait.
+// forget removes a request that holds no slots.
 func (l *limiter) forget(user User, own *queue) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if own.open--; own.open == 0 {
+
+	own.open--
+	if own.open == 0 {
 		delete(l.own, user.QuotaKey)
 	}
 }

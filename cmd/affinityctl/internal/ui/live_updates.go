@@ -52,6 +52,7 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
+
 	signal := &watchSignal{pending: make(chan struct{}, 1)}
 	signal.notify(time.Time{}, nil) // the browser may be showing an older version
 	if req.access.Limited {
@@ -59,26 +60,30 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 	} else {
 		go req.Backend.Watch(req.Context(), req.user, req.view.watch, signal.notify)
 	}
+
 	req.since = time.Unix(0, 0)   // accept any cached result; the watch reports later changes
 	_, _, _ = req.renderContent() // learn how long a refresh takes, which sets the first cooldown
-	beat, last := time.NewTicker(heartbeatInterval), update{}
-	defer beat.Stop()
+
+	heartbeat := time.NewTicker(heartbeatInterval)
+	defer heartbeat.Stop()
+	var last update
 	for {
-		var now update
+		next := last
 		select {
 		case <-req.Context().Done():
 			return
-		case <-beat.C:
-			if now = last; last.Lost != "" {
-				now = req.refresh(signal, time.Now()) // retry a failed refresh even without a change
+		case <-heartbeat.C:
+			if last.Lost != "" { // retry a failed refresh even without a change
+				next = req.refresh(signal, time.Now())
 			}
 		case <-signal.pending:
-			now = req.refresh(signal, time.Time{})
+			next = req.refresh(signal, time.Time{})
 		}
-		if err := sendUpdate(w, now, now == last); err != nil {
+
+		if err := sendUpdate(w, next, next == last); err != nil {
 			return
 		}
-		last = now
+		last = next
 	}
 }
 
@@ -88,9 +93,13 @@ func (req *viewRequest) refresh(signal *watchSignal, since time.Time) update {
 	if err := req.waitForCooldown(signal); err != nil {
 		return update{At: req.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
+
 	shown := req.at
 	req.since = slices.MaxFunc([]time.Time{since, *signal.changed.Load()}, time.Time.Compare)
-	req.began, req.took, req.at = time.Now(), 0, time.Now()
+	req.began = time.Now()
+	req.at = time.Now() // the queries lower this to the start of the oldest result
+	req.took = 0
+
 	_, content, err := req.renderContent()
 	if err != nil {
 		req.at = shown
@@ -102,7 +111,10 @@ func (req *viewRequest) refresh(signal *watchSignal, since time.Time) update {
 // waitForCooldown waits for a time that grows with the duration of the last refresh, even a failed
 // one. It returns an error immediately if a watch fails or the browser disconnects.
 func (req *viewRequest) waitForCooldown(signal *watchSignal) error {
-	cooledDown := time.After(max(debounceInterval, time.Until(cmp.Or(req.began, req.at).Add(req.took+cooldown(req.user, req.took)))))
+	lastRefreshEnd := cmp.Or(req.began, req.at).Add(req.took)
+	remaining := time.Until(lastRefreshEnd.Add(cooldown(req.user, req.took)))
+	cooledDown := time.After(max(debounceInterval, remaining))
+
 	for {
 		if lost := *signal.lost.Load(); lost != nil {
 			return lost
@@ -117,15 +129,21 @@ func (req *viewRequest) waitForCooldown(signal *watchSignal) error {
 	}
 }
 
-func sendUpdate(w http.ResponseWriter, n update, same bool) error {
-	text, err := json.Marshal(n)
-	if err == nil && same {
+// sendUpdate writes a server-sent event. For an unchanged view it writes only a comment, which keeps
+// the connection alive.
+func sendUpdate(w http.ResponseWriter, u update, unchanged bool) error {
+	text, err := json.Marshal(u)
+	if err != nil {
+		return err
+	}
+
+	if unchanged {
 		_, err = fmt.Fprint(w, ":\n\n")
-	} else if err == nil {
+	} else {
 		_, err = fmt.Fprintf(w, "data: %s\n\n", text)
 	}
-	if err == nil {
-		err = http.NewResponseController(w).Flush()
+	if err != nil {
+		return err
 	}
-	return err
+	return http.NewResponseController(w).Flush()
 }

@@ -27,29 +27,28 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, findings, blocked := &namespacesView{}, map[string][]status.Finding{}, map[string]int{}
-	for _, c := range report.Checks {
-		for _, f := range c.Findings {
-			switch {
-			case f.Object != nil && f.Object.Kind == state.Namespace.Kind:
-				findings[f.Object.Name] = append(findings[f.Object.Name], f)
-			case c.Name == "namespaces" && f.Result == status.Unknown, c.Name == "server" && !evaluated(&report):
-				f.Message = c.Name + ": " + f.Message
-				v.Unread = append(v.Unread, f)
-			}
-		}
-	}
+
+	v := &namespacesView{}
+	var findings map[string][]status.Finding
+	findings, v.Unread = namespaceFindings(&report)
+	blocked := map[string]int{}
 	for i := range report.Blocked {
 		blocked[report.Blocked[i].Object.Namespace]++
 	}
-	listed, matches := map[string]bool{}, req.search()
+
+	matches := req.search()
+	listed := map[string]bool{}
 	for _, n := range report.Namespaces {
-		if listed[n.Name] = true; matches(n.Name) {
-			v.Rows = append(v.Rows, namespaceRow{n, blocked[n.Name], findings[n.Name]})
+		listed[n.Name] = true
+		if matches(n.Name) {
+			v.Rows = append(v.Rows, namespaceRow{Namespace: n, Blocked: blocked[n.Name], Findings: findings[n.Name]})
 		}
 	}
 	v.Rows, v.pages = paginate(req, v.Rows)
-	if report.Namespace == "" && evaluated(&report) && len(v.Unread) == 0 {
+
+	// Only a complete report shows that the other namespaces are not governed.
+	isComplete := report.Namespace == "" && evaluated(&report) && len(v.Unread) == 0
+	if isComplete {
 		for _, name := range req.access.Namespaces {
 			if !listed[name] && matches(name) {
 				v.Others = append(v.Others, name)
@@ -58,4 +57,22 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 		v.Others, v.MoreOthers = firstRows(v.Others, pageSize)
 	}
 	return v, nil
+}
+
+// namespaceFindings returns the findings about each Namespace, and those that say why the report
+// may lack namespaces.
+func namespaceFindings(report *status.Report) (byNamespace map[string][]status.Finding, unread []status.Finding) {
+	byNamespace = map[string][]status.Finding{}
+	for _, c := range report.Checks {
+		for _, f := range c.Findings {
+			switch {
+			case f.Object != nil && f.Object.Kind == state.Namespace.Kind:
+				byNamespace[f.Object.Name] = append(byNamespace[f.Object.Name], f)
+			case c.Name == "namespaces" && f.Result == status.Unknown, c.Name == "server" && !evaluated(report):
+				f.Message = c.Name + ": " + f.Message
+				unread = append(unread, f)
+			}
+		}
+	}
+	return byNamespace, unread
 }

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -20,14 +19,18 @@ func nodeBars(n *nodes.Node) []bar {
 	if n.Usage == nil {
 		return nil
 	}
-	bars := []bar{}
-	for _, name := range []string{"cpu", "memory", "pods"} {
+
+	always := []string{"cpu", "memory", "pods"}
+	var bars []bar
+	for _, name := range always {
 		bars = append(bars, newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name]))
 	}
-	for _, name := range slices.Sorted(maps.Keys(n.Usage.Requested)) {
-		more := newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name])
-		if (more.Percent > 0 || isExtendedResource(name) && more.Has != "0") && !slices.ContainsFunc(bars, func(b bar) bool { return b.Name == name }) {
-			bars = append(bars, more)
+
+	for _, name := range sortedKeys(n.Usage.Requested) {
+		other := newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name])
+		isOffered := isExtendedResource(name) && other.Has != "0"
+		if !slices.Contains(always, name) && (other.Percent > 0 || isOffered) {
+			bars = append(bars, other)
 		}
 	}
 	return bars
@@ -53,12 +56,13 @@ func (b bar) Full() string {
 // Width returns the drawn width in percent.
 func (b bar) Width() int { return min(b.Percent, 100) }
 
+// newBar returns the bar of a resource. used and has are quantities.
 func newBar(name, used, has string) bar {
 	b := bar{Name: name, Used: formatQuantity(name, used), Has: formatQuantity(name, has)}
-	of, err := resource.ParseQuantity(cmp.Or(has, "0"))
-	is, wrong := resource.ParseQuantity(cmp.Or(used, "0"))
-	if err == nil && wrong == nil && of.Sign() > 0 {
-		b.Percent = int(100*is.AsApproximateFloat64()/of.AsApproximateFloat64() + 0.5)
+	allocatable, allocatableErr := resource.ParseQuantity(cmp.Or(has, "0"))
+	requested, requestedErr := resource.ParseQuantity(cmp.Or(used, "0"))
+	if allocatableErr == nil && requestedErr == nil && allocatable.Sign() > 0 {
+		b.Percent = int(100*requested.AsApproximateFloat64()/allocatable.AsApproximateFloat64() + 0.5)
 	}
 	return b
 }
@@ -69,10 +73,14 @@ func formatQuantity(name, text string) string {
 	if err != nil {
 		return text
 	}
-	value, unit := quantity.AsApproximateFloat64(), ""
+
+	value := quantity.AsApproximateFloat64()
+	unit := ""
 	if name == "memory" || name == "ephemeral-storage" {
-		value, unit = value/(1<<30), "Gi"
+		value /= 1 << 30
+		unit = "Gi"
 	}
+
 	digits := 1
 	if value >= 10 || value == float64(int(value)) {
 		digits = 0
@@ -119,9 +127,13 @@ func fillNodes(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v := nodesView{Report: found, Sorts: []string{"cpu", "memory", "pods"}}
 	v.Nodes, v.pages = paginate(req, searchRows(req, found.Nodes, func(n *nodes.Node) string { return n.Name }))
-	classes, taints := map[string]bool{}, map[string]bool{}
+
+	// The form offers the classes and taints of all nodes, whatever the filter.
+	classes := map[string]bool{}
+	taints := map[string]bool{}
 	for _, n := range whole.Nodes {
 		for _, name := range n.Classes {
 			classes[name] = true
@@ -130,7 +142,8 @@ func fillNodes(req *viewRequest, q query) (any, error) {
 			taints[taint] = true
 		}
 	}
-	v.Classes, v.Taints = slices.Sorted(maps.Keys(classes)), slices.Sorted(maps.Keys(taints))
+	v.Classes = sortedKeys(classes)
+	v.Taints = sortedKeys(taints)
 	return &v, nil
 }
 
@@ -148,11 +161,12 @@ func queryNode(r *http.Request) (query, error) {
 }
 
 func fillNode(req *viewRequest, q query) (any, error) {
-	v := nodeView{links: req.links()}
-	var err error
-	if v.Detail, err = read[nodes.Detail](req, q); err != nil {
+	detail, err := read[nodes.Detail](req, q)
+	if err != nil {
 		return nil, err
 	}
+	v := nodeView{links: req.links(), Detail: detail}
+
 	name := req.PathValue("name")
 	all, err := read[nodes.Report](req, nodesQuery())
 	if err != nil {
@@ -161,8 +175,11 @@ func fillNode(req *viewRequest, q query) (any, error) {
 	if at := slices.IndexFunc(all.Nodes, func(n nodes.Node) bool { return n.Name == name }); at >= 0 {
 		v.Node = all.Nodes[at]
 	}
-	on, err := read[releases.Report](req, releasesQuery(""))
-	if v.Rows, v.Notes = workloadRows(&on, releases.Filter{Node: name}), on.Notes; err != nil {
+
+	running, err := read[releases.Report](req, releasesQuery(""))
+	v.Rows = workloadRows(&running, releases.Filter{Node: name})
+	v.Notes = running.Notes
+	if err != nil {
 		v.Notes = []string{"Could not read the Pods on this node: " + err.Error()}
 	}
 	return &v, nil

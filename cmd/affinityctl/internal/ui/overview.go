@@ -74,6 +74,7 @@ func fillOverview(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	v := &overviewView{Report: report, links: req.links(), Evaluated: evaluated(&report)}
 	v.setCounts()
 	v.setFindings()
@@ -114,6 +115,7 @@ func (v *overviewView) setFindings() {
 	for i := range v.Blocked {
 		blocked[key{v.Blocked[i].Object, string(v.Blocked[i].Reason)}] = true
 	}
+
 	byResult := map[status.Result][]status.Finding{}
 	for _, c := range v.Checks {
 		for _, f := range c.Findings {
@@ -146,10 +148,13 @@ func (v *overviewView) setMap(all []nodes.Node) {
 			byClass[name] = append(byClass[name], all[i])
 		}
 	}
+
+	isRestricted := v.Namespace != "" && len(v.Namespaces) == 1 && v.Namespaces[0].Restricted
 	for _, c := range v.Classes {
-		if v.Namespace != "" && len(v.Namespaces) == 1 && v.Namespaces[0].Restricted && !slices.Contains(v.Namespaces[0].Allowed, c.Name) {
+		if isRestricted && !slices.Contains(v.Namespaces[0].Allowed, c.Name) {
 			continue
 		}
+
 		card := classCard{class: newClass(c, byClass[c.Name])}
 		tiles := output.MapSlice(byClass[c.Name], newNodeTile)
 		if len(tiles) > maxClassTiles {

@@ -32,7 +32,8 @@ func previewChip(i *preview.Item) chip {
 // previewFixes lists the single changes that would make the Pod fit, each with the nodes that it
 // would open.
 func previewFixes(i *preview.Item) []string {
-	nodes, order := map[string][]string{}, []string{}
+	nodes := map[string][]string{} // by fix
+	var order []string
 	for _, row := range i.Matrix {
 		if row.Fix == "" {
 			continue
@@ -42,6 +43,7 @@ func previewFixes(i *preview.Item) []string {
 		}
 		nodes[row.Fix] = append(nodes[row.Fix], row.Node)
 	}
+
 	var lines []string
 	for _, fix := range order[:min(len(order), maxFixes)] {
 		few := nodes[fix][:min(len(nodes[fix]), 3)]
@@ -93,8 +95,10 @@ type previewCard struct {
 // Cards returns the results to show above the table.
 func (v *previewView) Cards() (cards []previewCard) {
 	for i := range v.Items {
-		item, last := &v.Items[i], len(cards)-1
-		if last >= 0 && item.Rejected != "" && item.Problem != "" && item.Problem == cards[last].Problem && slices.Equal(item.Fixes, cards[last].Fixes) {
+		item := &v.Items[i]
+		last := len(cards) - 1
+		isDenied := item.Rejected != "" && item.Problem != ""
+		if isDenied && last >= 0 && item.Problem == cards[last].Problem && slices.Equal(item.Fixes, cards[last].Fixes) {
 			cards[last].Others++
 		} else {
 			cards = append(cards, previewCard{Item: item})
@@ -115,8 +119,11 @@ const maxPreviewEvaluations = 100_000
 // queryPreview asks where a manifest, or an existing Pod or Machine, could be scheduled.
 func queryPreview(r *http.Request) (query, error) {
 	options := preview.Options{Explain: true, Profile: string(placement.KubeScheduler), MaxEvaluations: maxPreviewEvaluations}
+	manifest := r.FormValue("manifest")
+	object := strings.TrimSpace(r.FormValue("object"))
+
 	var stdin string
-	switch manifest, object := r.FormValue("manifest"), strings.TrimSpace(r.FormValue("object")); {
+	switch {
 	case object != "":
 		ref, err := source.ParseObjectRef(object)
 		if err != nil {
@@ -124,10 +131,12 @@ func queryPreview(r *http.Request) (query, error) {
 		}
 		options.Object = &ref
 	case strings.TrimSpace(manifest) != "":
-		options.Manifests, stdin = []string{"-"}, manifest
+		options.Manifests = []string{"-"}
+		stdin = manifest
 	default:
 		return query{}, nil
 	}
+
 	if text := r.FormValue("replicas"); text != "" {
 		replicas, err := strconv.Atoi(text)
 		if err != nil {
@@ -135,8 +144,10 @@ func queryPreview(r *http.Request) (query, error) {
 		}
 		options.Replicas = &replicas
 	}
+
 	q := query{Request: newRequest("preview", preview.Run, options), large: true}
-	q.Namespace, q.Stdin = selectedNamespace(r), stdin
+	q.Namespace = selectedNamespace(r)
+	q.Stdin = stdin
 	return q, nil
 }
 
@@ -145,71 +156,97 @@ func fillPreview(req *viewRequest, q query) (any, error) {
 	if !v.Submitted {
 		return v, nil
 	}
-	var err error
-	if v.Report, err = read[preview.Report](req, q); err != nil {
+
+	report, err := read[preview.Report](req, q)
+	if err != nil {
 		return nil, err
 	}
+	v.Report = report
 	v.Items = slices.DeleteFunc(slices.Clone(v.Items), func(item preview.Item) bool { return item.IsWorkload }) // their conclusions have cards
-	columns := v.Items[:min(len(v.Items), maxColumns)]
-	v.More = len(v.Items) - len(columns)
+
+	// The table has a column for each Pod and a row for each node.
+	var columns []preview.Item
+	columns, v.More = firstRows(v.Items, maxColumns)
 	v.Rows, v.pages = paginate(req, rankedRows(columns))
+	for n := range v.Rows {
+		v.Rows[n].Cells = make([]cell, len(columns))
+	}
 	for i := range columns {
-		fillColumn(&columns[i], v.Rows, i, len(columns))
+		fillColumn(&columns[i], v.Rows, i)
 	}
 	return v, nil
 }
 
+// winnerRank outweighs any sum of scores, so that the nodes that would be chosen come first.
+const winnerRank = 1 << 32
+
 // rankedRows returns a row without cells for each node, with the best nodes first.
 func rankedRows(items []preview.Item) (rows []nodeRow) {
-	at := map[string]int{}
+	index := map[string]int{} // in rows, by node
 	for i := range items {
-		for _, row := range items[i].Matrix {
-			if _, known := at[row.Node]; !known {
-				at[row.Node], rows = len(rows), append(rows, nodeRow{Node: row.Node})
+		item := &items[i]
+		for _, row := range item.Matrix {
+			if _, known := index[row.Node]; !known {
+				index[row.Node] = len(rows)
+				rows = append(rows, nodeRow{Node: row.Node})
 			}
 		}
-		for _, c := range items[i].Candidates {
-			if n, known := at[c.Node]; known {
-				rows[n].rank += 1 + c.Score
+
+		for _, candidate := range item.Candidates {
+			if n, known := index[candidate.Node]; known {
+				rows[n].rank += 1 + candidate.Score // a score of 0 is still better than not fitting
 			}
 		}
-		if n, known := at[items[i].Winner]; known {
-			rows[n].rank += 1 << 32
+		if n, known := index[item.Winner]; known {
+			rows[n].rank += winnerRank
 		}
 	}
+
 	slices.SortStableFunc(rows, func(a, b nodeRow) int { return cmp.Compare(b.rank, a.rank) })
 	return rows
 }
 
 // fillColumn fills in one Pod's cell in each of the rows.
-func fillColumn(i *preview.Item, rows []nodeRow, column, columns int) {
-	cells := map[string]*cell{}
+func fillColumn(item *preview.Item, rows []nodeRow, column int) {
+	cells := map[string]*cell{} // by node; only those on this page
 	for n := range rows {
-		if column == 0 {
-			rows[n].Cells = make([]cell, columns)
-		}
 		cells[rows[n].Node] = &rows[n].Cells[column]
 	}
-	for _, row := range i.Matrix {
-		if c := cells[row.Node]; c != nil {
-			*c = cell{Pod: i.Object.Name, Kind: "no", Fix: row.Fix, Number: column + 1}
-			for _, stage := range sortedKeys(row.Reasons) {
-				c.Text, c.Why = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " ")), append(c.Why, row.Reasons[stage])
-			}
+
+	// Start with every node ruled out, for the reasons that it has.
+	for _, row := range item.Matrix {
+		c := cells[row.Node]
+		if c == nil {
+			continue
+		}
+		*c = cell{Pod: item.Object.Name, Kind: "no", Fix: row.Fix, Number: column + 1}
+		for _, stage := range sortedKeys(row.Reasons) {
+			c.Text = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " "))
+			c.Why = append(c.Why, row.Reasons[stage])
 		}
 	}
+
+	// Mark the candidates, with a heat from 1 for the worst score to 5 for the best.
 	worst, best := int64(math.MaxInt64), int64(math.MinInt64)
-	for _, fits := range i.Candidates {
-		worst, best = min(worst, fits.Score), max(best, fits.Score)
+	for _, candidate := range item.Candidates {
+		worst = min(worst, candidate.Score)
+		best = max(best, candidate.Score)
 	}
-	for _, fits := range i.Candidates {
-		if c := cells[fits.Node]; c != nil {
-			c.Kind, c.Text, c.Heat = "fits", strconv.FormatInt(fits.Score, 10), 5-int(4*(best-fits.Score)/max(best-worst, 1))
+	for _, candidate := range item.Candidates {
+		if c := cells[candidate.Node]; c != nil {
+			c.Kind = "fits"
+			c.Text = strconv.FormatInt(candidate.Score, 10)
+			c.Heat = 5 - int(4*(best-candidate.Score)/max(best-worst, 1))
 		}
 	}
-	if c := cells[i.Winner]; c != nil && i.Running {
-		*c = cell{Kind: "running", Text: "keeps running"}
-	} else if c != nil {
-		c.Kind = "winner"
+
+	winner := cells[item.Winner]
+	if winner == nil {
+		return
+	}
+	if item.Running {
+		*winner = cell{Kind: "running", Text: "keeps running"}
+	} else {
+		winner.Kind = "winner"
 	}
 }

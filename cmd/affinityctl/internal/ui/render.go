@@ -26,12 +26,36 @@ var assets embed.FS
 // templates parses the templates on first use, so that other commands start without that cost.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
-		"bars": nodeBars, "timestamp": timestamp, "fixes": previewFixes, "plural": output.Plural, "age": output.Age,
-		"splitNotes": splitNotes, "explainForbidden": explainForbidden, "splitClasses": splitClasses,
-		"applicationPath": applicationPath, "workloadPath": workloadPath, "stateChip": stateChip, "workloadChips": workloadChips, "conclusionChip": conclusionChip, "findingChip": findingChip,
-		"resultChip": resultChip, "denialChip": denialChip, "shortSource": shortSource,
-		"releaseChips": releaseChips, "partChip": partChip, "standChip": standChip, "placeChip": placeChip, "previewChip": previewChip,
+		// Text.
+		"age":              output.Age,
+		"bars":             nodeBars,
+		"explainForbidden": explainForbidden,
+		"fixes":            previewFixes,
+		"join":             strings.Join,
+		"plural":           output.Plural,
+		"shortSource":      shortSource,
+		"splitClasses":     splitClasses,
+		"splitNotes":       splitNotes,
+		"timestamp":        timestamp,
+
+		// Links.
+		"applicationPath": applicationPath,
+		"path":            path,
+		"workloadPath":    workloadPath,
+
+		// Chips.
+		"chip":           func(kind, text string) chip { return chip{kind, text} },
+		"conclusionChip": conclusionChip,
+		"denialChip":     denialChip,
+		"findingChip":    findingChip,
+		"partChip":       partChip,
+		"placeChip":      placeChip,
+		"previewChip":    previewChip,
+		"releaseChips":   releaseChips,
+		"resultChip":     resultChip,
+		"standChip":      standChip,
+		"stateChip":      stateChip,
+		"workloadChips":  workloadChips,
 	}).ParseFS(assets, "assets/*.html"))
 })
 
@@ -58,6 +82,7 @@ func render(name string, data any) (template.HTML, error) {
 
 var seed = maphash.MakeSeed()
 
+// contentHash returns a short hash by which the browser recognizes content that it shows already.
 func contentHash(content template.HTML) string {
 	return hex.EncodeToString(strconv.AppendUint(nil, maphash.String(seed, string(content)), 36))
 }
@@ -85,8 +110,10 @@ const maxNamespaceChoices = 1000
 
 // NamespaceChoices returns the options of the namespace picker, or nil if the user must type a name.
 func (l links) NamespaceChoices() []string {
-	all, selected := l.access.Namespaces, l.Has("namespace")
-	if len(all) > maxNamespaceChoices || selected != "" && !slices.Contains(all, selected) {
+	all := l.access.Namespaces
+	selected := l.Has("namespace")
+	isUnlisted := selected != "" && !slices.Contains(all, selected)
+	if len(all) > maxNamespaceChoices || isUnlisted {
 		return nil
 	}
 	return all
@@ -132,11 +159,13 @@ func (p pages) After() int {
 }
 
 // paginate returns the rows of the page that the URL selects.
-func paginate[T any](l *viewRequest, all []T) ([]T, pages) {
+func paginate[T any](req *viewRequest, all []T) ([]T, pages) {
 	last := max(1, (len(all)+pageSize-1)/pageSize)
-	at, _ := strconv.Atoi(l.URL.Query().Get("page"))
-	at = min(max(at, 1), last)
-	return all[(at-1)*pageSize : min(at*pageSize, len(all))], pages{l.links(), at, last, len(all)}
+	page, _ := strconv.Atoi(req.URL.Query().Get("page")) // an invalid number selects the first page
+	page = min(max(page, 1), last)
+
+	rows := all[(page-1)*pageSize : min(page*pageSize, len(all))]
+	return rows, pages{links: req.links(), Page: page, Last: last, Count: len(all)}
 }
 
 // timestamp formats a time as the API does.

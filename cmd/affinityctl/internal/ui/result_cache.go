@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -40,11 +39,17 @@ const (
 
 func newResultCache(config Config) *resultCache {
 	large := maxLargeResults
-	if config.Token == "" {
+	if config.Token == "" { // behind a proxy, there are several users
 		large = maxRunning
 	}
-	return &resultCache{backend: config.Backend, static: config.Static, limiter: newLimiter(),
-		inFlight: map[digest]*cachedResult{}, small: newLRUCache[*cachedResult](maxResults), large: newLRUCache[*cachedResult](large)}
+	return &resultCache{
+		backend:  config.Backend,
+		static:   config.Static,
+		limiter:  newLimiter(),
+		inFlight: map[digest]*cachedResult{},
+		small:    newLRUCache[*cachedResult](maxResults),
+		large:    newLRUCache[*cachedResult](large),
+	}
 }
 
 // get returns the result of a query that started after since. If since is zero, any fresh result
@@ -55,23 +60,12 @@ func (c *resultCache) get(ctx context.Context, user User, q query, since time.Ti
 	if err != nil {
 		return nil, err
 	}
-	key := sha256.Sum256(text)
-	c.mu.Lock()
-	result := c.find(key)
-	if result == nil || !c.static && result.isStale(user, since, q.live) {
-		own, err := c.limiter.enter(user)
-		if err != nil {
-			c.mu.Unlock()
-			return nil, err
-		}
-		result = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: result.lastFinished()}
-		c.inFlight[key] = result
-		go c.run(key, result, own, user, q)
+
+	result, err := c.findOrStart(sha256.Sum256(text), user, q, since)
+	if err != nil {
+		return nil, err
 	}
-	if last := result.lastFinished(); q.live && since.IsZero() && last != nil && last.isSlow() && time.Since(last.began) < maxResultAge {
-		result = last
-	}
-	c.mu.Unlock()
+
 	select {
 	case <-result.done:
 		return result, nil
@@ -80,44 +74,55 @@ func (c *resultCache) get(ctx context.Context, user User, q query, since time.Ti
 	}
 }
 
+// findOrStart returns the run to wait for, and starts one if the cache has none that is fresh enough.
+func (c *resultCache) findOrStart(key digest, user User, q query, since time.Time) (*cachedResult, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	result := c.find(key)
+	isFresh := result != nil && (c.static || !result.isStale(user, since, q.live))
+	if !isFresh {
+		own, err := c.limiter.enter(user)
+		if err != nil {
+			return nil, err
+		}
+		result = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: result.lastFinished()}
+		c.inFlight[key] = result
+		go c.run(key, result, own, user, q)
+	}
+
+	// A live view refreshes itself, so it need not wait for a slow query.
+	last := result.lastFinished()
+	acceptsOlder := q.live && since.IsZero()
+	if acceptsOlder && last != nil && last.isSlow() && time.Since(last.began) < maxResultAge {
+		return last, nil
+	}
+	return result, nil
+}
+
 // run executes a query and stores its result. It continues after the requester disconnects, so that
 // the next request can use the result.
 func (c *resultCache) run(key digest, result *cachedResult, own *queue, user User, q query) {
 	c.limiter.wait(own)
 	ctx, stop := context.WithTimeout(context.Background(), runTimeout)
 	defer stop()
+
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
 			result.Result = Result{Error: fmt.Sprintf("internal error in affinityctl %s: %v", q.Command, panicValue), Code: exit.CodeUnavailable}
 		}
 		result.ended = time.Now()
+
 		c.mu.Lock()
 		result.previous = nil
 		close(result.done)
 		c.store(key, result, user, q)
 		c.mu.Unlock()
+
 		c.limiter.leave(user, own)
 	}()
+
 	result.Result = c.backend.Run(ctx, user, q.Request)
-}
-
-// httpError is an error with an HTTP status and a message for the user.
-type httpError struct {
-	status int
-	why    string
-	// forbidden is the resource that the user may not read, if that is the cause.
-	forbidden string
-}
-
-func (f *httpError) Error() string { return f.why }
-
-// statusOf returns the HTTP status for an error.
-func statusOf(err error) int {
-	var f *httpError
-	if errors.As(err, &f) {
-		return f.status
-	}
-	return http.StatusServiceUnavailable
 }
 
 type digest = [sha256.Size]byte
@@ -136,8 +141,8 @@ func newLRUCache[V any](size int) *lruCache[V] {
 // find returns the latest running or finished result for a key, or nil. The caller must hold mu.
 func (c *resultCache) find(key digest) *cachedResult {
 	large, _ := c.large.Get(key)
-	other, _ := c.small.Get(key)
-	return cmp.Or(c.inFlight[key], large, other)
+	small, _ := c.small.Get(key)
+	return cmp.Or(c.inFlight[key], large, small)
 }
 
 // store caches a result, unless a newer run of the query has started. A result for a bearer token is
@@ -146,6 +151,7 @@ func (c *resultCache) store(key digest, result *cachedResult, user User, q query
 	if c.inFlight[key] != result {
 		return
 	}
+
 	delete(c.inFlight, key)
 	c.remove(key)
 	if q.large && result.Report != nil {
@@ -153,17 +159,21 @@ func (c *resultCache) store(key digest, result *cachedResult, user User, q query
 	} else {
 		c.small.Add(key, result)
 	}
-	if ended := result.ended; user.Token != "" { // the timer must not keep the result alive
+
+	if user.Token != "" {
+		ended := result.ended // a copy, because the timer must not keep the result alive
 		time.AfterFunc(maxResultAge, func() { c.expire(key, ended) })
 	}
 }
 
+// expire removes the result that ended at the given time, unless a newer one has replaced it.
 func (c *resultCache) expire(key digest, ended time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	large, _ := c.large.Peek(key)
-	other, _ := c.small.Peek(key)
-	if result := cmp.Or(large, other); result != nil && result.ended.Equal(ended) {
+	small, _ := c.small.Peek(key)
+	if result := cmp.Or(large, small); result != nil && result.ended.Equal(ended) {
 		c.remove(key)
 	}
 }
@@ -196,6 +206,7 @@ func (r *cachedResult) filteredReport(q query) (output.Report, error) {
 		}
 		return nil, &httpError{status: status, why: r.Error, forbidden: r.Forbidden}
 	}
+
 	if q.filter == nil {
 		return r.Report, nil
 	}
@@ -230,6 +241,7 @@ func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
 	if !since.IsZero() {
 		return r.began.Before(since)
 	}
+
 	select {
 	case <-r.done:
 		freshFor := cooldown(user, r.took())

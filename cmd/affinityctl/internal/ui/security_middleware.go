@@ -32,29 +32,46 @@ type userKey struct{}
 // scripts or styles.
 const contentPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
+// securityHeaders are set on every response.
+var securityHeaders = map[string]string{
+	"Cache-Control":                "no-store",
+	"Content-Security-Policy":      contentPolicy,
+	"Cross-Origin-Opener-Policy":   "same-origin",
+	"Cross-Origin-Resource-Policy": "same-origin",
+	"Referrer-Policy":              "same-origin", // with no-referrer, browsers send "Origin: null" for our own forms
+	"X-Content-Type-Options":       "nosniff",
+}
+
 func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	for name, value := range map[string]string{
-		"Content-Security-Policy": contentPolicy, "X-Content-Type-Options": "nosniff", "Referrer-Policy": "same-origin", // with no-referrer, browsers send "Origin: null" for our own forms
-		"Cross-Origin-Resource-Policy": "same-origin", "Cross-Origin-Opener-Policy": "same-origin", "Cache-Control": "no-store",
-	} {
+	for name, value := range securityHeaders {
 		w.Header().Set(name, value)
 	}
-	defer func() {
-		panicValue := recover()
-		if err, ok := panicValue.(error); panicValue != nil && (!ok || !errors.Is(err, http.ErrAbortHandler)) {
-			g.LogError(fmt.Sprintf("panic while serving %s: %v", r.URL.Path, panicValue))
-			g.page.writeError(w, r, http.StatusInternalServerError, "This view failed with an internal error. See the output of affinityctl ui for details. Other views still work.")
-		}
-	}()
+	defer g.recoverPanic(w, r)
+
 	if status, why := g.checkOrigin(r); why != "" {
 		g.page.writeError(w, r, status, why)
 		return
 	}
+
 	r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 	user, ok := g.authenticate(w, r)
 	if ok {
 		g.next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), userKey{}, user)))
 	}
+}
+
+// recoverPanic turns a panic into an error page. It must be deferred directly.
+func (g *guard) recoverPanic(w http.ResponseWriter, r *http.Request) {
+	panicValue := recover()
+	if panicValue == nil {
+		return
+	}
+	if err, isError := panicValue.(error); isError && errors.Is(err, http.ErrAbortHandler) {
+		return
+	}
+
+	g.LogError(fmt.Sprintf("panic while serving %s: %v", r.URL.Path, panicValue))
+	g.page.writeError(w, r, http.StatusInternalServerError, "This view failed with an internal error. See the output of affinityctl ui for details. Other views still work.")
 }
 
 // checkOrigin returns a status and a message if a request has an unexpected Host header, as in DNS
@@ -83,14 +100,22 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (User, bool
 		}
 		return user, err == nil
 	}
-	query, name := r.URL.Query(), "affinityctl-"+r.Host[strings.LastIndex(r.Host, ":")+1:] // cookies are shared between ports, so the name includes the port
+
+	// Cookies are shared between ports, so the name includes the port.
+	port := r.Host[strings.LastIndex(r.Host, ":")+1:]
+	cookieName := "affinityctl-" + port
+
+	// The first request has the token in its URL. Move it into a cookie, and redirect to the URL without it.
+	query := r.URL.Query()
 	if given := query.Get("token"); given != "" && g.matchesToken(given) {
-		http.SetCookie(w, &http.Cookie{Name: name, Value: given, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
+		http.SetCookie(w, &http.Cookie{Name: cookieName, Value: given, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
 		query.Del("token")
-		http.Redirect(w, r, (&url.URL{Path: "/" + strings.TrimLeft(r.URL.Path, "/"), RawQuery: query.Encode()}).String(), http.StatusSeeOther)
+		target := url.URL{Path: "/" + strings.TrimLeft(r.URL.Path, "/"), RawQuery: query.Encode()} // "//" would name another host
+		http.Redirect(w, r, target.String(), http.StatusSeeOther)
 		return User{}, false
 	}
-	if cookie, err := r.Cookie(name); err == nil && g.matchesToken(cookie.Value) {
+
+	if cookie, err := r.Cookie(cookieName); err == nil && g.matchesToken(cookie.Value) {
 		return User{}, true
 	}
 	g.page.writeError(w, r, http.StatusUnauthorized, "The access token is missing or wrong. Open the URL that affinityctl ui printed. The token changes on every start.")
@@ -104,19 +129,21 @@ func (g *guard) authenticateBearer(r *http.Request) (User, error) {
 	if !ok || token == "" {
 		return User{}, &httpError{status: http.StatusUnauthorized, why: "The request has no bearer token. The proxy must forward the user's token."}
 	}
+
 	sum := sha256.Sum256([]byte(token))
 	if quotaKey, known := g.quotaKeys.Get(sum); known {
 		return User{token, quotaKey}, nil
 	}
-	switch quotaKey, err := g.Backend.QuotaKey(r.Context(), token); {
-	case err != nil:
+
+	quotaKey, err := g.Backend.QuotaKey(r.Context(), token)
+	if err != nil {
 		return User{}, &httpError{status: http.StatusBadGateway, why: err.Error()}
-	case quotaKey == "":
-		return User{}, &httpError{status: http.StatusUnauthorized, why: "The API server rejected your token. Log in again."}
-	default:
-		g.quotaKeys.Add(sum, quotaKey)
-		return User{token, quotaKey}, nil
 	}
+	if quotaKey == "" {
+		return User{}, &httpError{status: http.StatusUnauthorized, why: "The API server rejected your token. Log in again."}
+	}
+	g.quotaKeys.Add(sum, quotaKey)
+	return User{token, quotaKey}, nil
 }
 
 func (g *guard) matchesToken(token string) bool {

@@ -20,6 +20,11 @@ func queryTenants(*http.Request) (query, error) {
 
 func fillTenants(req *viewRequest, q query) (any, error) {
 	found, err := read[tenants.Report](req, q)
+	if err != nil {
+		return nil, err
+	}
+
+	// Indent the Tenants relative to the highest one.
 	top := maxTenantDepth
 	for _, t := range found.Tenants {
 		top = min(top, t.Depth)
@@ -28,9 +33,10 @@ func fillTenants(req *viewRequest, q query) (any, error) {
 	for i := range found.Tenants {
 		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, maxTenantDepth)
 	}
+
 	v := &tenantsView{Report: found}
 	v.Tenants, v.pages = paginate(req, searchRows(req, found.Tenants, func(t *tenants.Tenant) string { return t.Namespace }))
-	return v, err
+	return v, nil
 }
 
 const maxTenantDepth = 6 // the deepest indentation in page.css

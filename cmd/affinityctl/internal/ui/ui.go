@@ -70,7 +70,8 @@ type server struct {
 
 // New returns the handler of the web UI.
 func New(config Config) http.Handler {
-	p := &server{config, newResultCache(config), newLimiter(), newLimiter()}
+	p := &server{Config: config, results: newResultCache(config), streams: newLimiter(), requests: newLimiter()}
+
 	mux := http.NewServeMux()
 	mux.Handle("GET /assets/", http.FileServerFS(assets))
 	for i := range views {

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 )
 
-// zones is an SVG map of the cluster that shows each node as a tile, grouped by zone.
+// zones is an SVG map of the cluster that shows each node as a tile, grouped by zone. Sizes are in pixels.
 type zones struct {
 	Width, Height int
 	Zones         []zone
@@ -30,47 +30,68 @@ type tile struct {
 func (t tile) NameLine() int { return t.Y + 16 }
 
 const (
-	zoneLabel        = "topology.kubernetes.io/zone"
-	zoneHead         = 22
-	mapWidth         = 960
-	tileGap          = 6
+	zoneLabel = "topology.kubernetes.io/zone"
+
+	mapWidth   = 960
+	zoneHead   = 22 // height of a zone's label
+	tileHeight = 24
+	tileGap    = 6
+
 	maxLabelledTiles = 60  // above this, tiles have no names
 	maxTiles         = 600 // above this, only counts are shown
-	tileHeight       = 24
+	labelledPerRow   = 6
+	characterWidth   = 8
 )
 
 func sortedKeys[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }
 
 // zoneMap lays out the nodes by zone, and highlights those for which highlight returns true.
 func zoneMap(all []nodes.Node, highlight func(*nodes.Node) bool) zones {
-	by := map[string][]*nodes.Node{}
+	byZone := map[string][]*nodes.Node{}
 	for i := range all {
 		name := cmp.Or(all[i].Labels[zoneLabel], "no zone")
-		by[name] = append(by[name], &all[i])
+		byZone[name] = append(byZone[name], &all[i])
 	}
-	side := tileHeight
-	if len(all) <= maxLabelledTiles {
-		side = (mapWidth+tileGap)/6 - tileGap
+
+	// The tiles of a small cluster are wide enough for a name. Otherwise they are squares.
+	showsNames := len(all) <= maxLabelledTiles
+	tileWidth := tileHeight
+	if showsNames {
+		tileWidth = (mapWidth+tileGap)/labelledPerRow - tileGap
 	}
-	found, row := zones{Width: mapWidth}, (mapWidth+tileGap)/(side+tileGap)
-	for _, name := range sortedKeys(by) {
-		z := zone{Name: name, Y: found.Height + 14, All: len(by[name])}
-		for i, n := range by[name] {
-			t := tile{box: box{X: i % row * (side + tileGap), Y: found.Height + zoneHead + i/row*(tileHeight+tileGap), W: side, H: tileHeight, Name: n.Name, Link: path("nodes", n.Name)}}
+	perRow := (mapWidth + tileGap) / (tileWidth + tileGap)
+
+	found := zones{Width: mapWidth}
+	for _, name := range sortedKeys(byZone) {
+		top := found.Height
+		z := zone{Name: name, Y: top + 14, All: len(byZone[name])}
+		for i, n := range byZone[name] {
+			row, column := i/perRow, i%perRow
+			t := tile{box: box{
+				X:    column * (tileWidth + tileGap),
+				Y:    top + zoneHead + row*(tileHeight+tileGap),
+				W:    tileWidth,
+				H:    tileHeight,
+				Name: n.Name,
+				Link: path("nodes", n.Name),
+			}}
 			if highlight(n) {
 				t.Mark = "in"
 				z.In++
 			}
-			if side > tileHeight {
-				t.Text = t.Short(side / 8)
+			if showsNames {
+				t.Text = t.Short(tileWidth / characterWidth)
 			}
 			if len(all) <= maxTiles {
 				z.Tiles = append(z.Tiles, t)
 			}
 		}
-		found.Height += zoneHead + (len(z.Tiles)+row-1)/row*(tileHeight+tileGap) + 2*tileGap
+
+		rows := (len(z.Tiles) + perRow - 1) / perRow
+		found.Height += zoneHead + rows*(tileHeight+tileGap) + 2*tileGap
 		found.Zones = append(found.Zones, z)
 	}
-	found.Height -= 3 * tileGap
+
+	found.Height -= 3 * tileGap // the gaps below the last row and the last zone
 	return found
 }

@@ -1,0 +1,25 @@
+package ui
+
+import (
+	"errors"
+	"net/http"
+)
+
+// httpError is an error with an HTTP status and a message for the user.
+type httpError struct {
+	status int
+	why    string
+	// forbidden is the resource that the user may not read, if that is the cause.
+	forbidden string
+}
+
+func (f *httpError) Error() string { return f.why }
+
+// statusOf returns the HTTP status for an error.
+func statusOf(err error) int {
+	var f *httpError
+	if errors.As(err, &f) {
+		return f.status
+	}
+	return http.StatusServiceUnavailable
+}

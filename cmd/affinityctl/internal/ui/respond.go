@@ -1,0 +1,257 @@
+package ui
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"html/template"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// This file writes the responses: pages, JSON and errors.
+
+// maxURLLength is a query length that common proxies accept.
+const maxURLLength = 6000
+
+// serve responds to a request for a view with JSON, an event stream or an HTML page, as its Accept header asks.
+func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
+	req := s.newViewRequest(r, v)
+	accepts := r.Header.Get("Accept")
+	wantsStream := strings.Contains(accepts, "text/event-stream")
+	wantsJSON := !wantsStream && strings.Contains(accepts, "application/json") && !strings.Contains(accepts, "text/html")
+
+	counted := s.requests
+	if wantsStream {
+		counted = s.streams
+	}
+	own, err := counted.enter(req.user)
+	if err != nil {
+		s.writeError(w, r, statusOf(err), err.Error())
+		return
+	}
+	defer counted.forget(req.user, own)
+
+	if err := r.ParseForm(); err != nil {
+		s.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
+		return
+	}
+	if wantsJSON {
+		req.writeJSON(w)
+		return
+	}
+
+	if v.namespaced {
+		req.readAccess()
+	}
+	if wantsStream {
+		req.streamUpdates(w)
+		return
+	}
+
+	// Turn a short POST into a GET, so that the result can be bookmarked.
+	if submitted := r.PostForm.Encode(); r.Method == http.MethodPost && len(submitted) < maxURLLength {
+		http.Redirect(w, r, r.URL.Path+"?"+submitted, http.StatusSeeOther)
+		return
+	}
+
+	if req.access.Limited && selectedNamespace(r) == "" && r.Method == http.MethodGet {
+		req.chooseNamespace(w)
+		return
+	}
+
+	form, body, err := req.renderContent()
+	if err != nil {
+		req.writeFormError(w, err)
+		return
+	}
+	s.write(w, http.StatusOK, req.frame(form, body))
+}
+
+// renderContent runs the view's queries and renders its form and its refreshable content.
+func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
+	q, err := req.view.query(req.Request)
+	if err != nil {
+		return "", "", err
+	}
+
+	req.warnings = nil
+	data, err := req.view.fill(req, q)
+	if err != nil {
+		return "", "", err
+	}
+
+	form, formErr := render(req.view.template+"-form", data)
+	warnings, warningsErr := render("notes", req.warnings)
+	body, err = render(req.view.template, data)
+	return form, warnings + body, errors.Join(formErr, warningsErr, err)
+}
+
+// frame is the data of the page layout that surrounds every view.
+type frame struct {
+	Title, Of, At string
+	Views         []menuItem
+	Sum           string // hash of Content, to detect changes
+	Live          bool
+	Form, Content template.HTML // already rendered and escaped
+}
+
+type menuItem struct {
+	Name, Path string
+	Current    bool
+}
+
+func (req *viewRequest) frame(form, body template.HTML) frame {
+	title := req.view.title
+	if name := cmp.Or(req.URL.Query().Get("workload"), req.PathValue("name")); name != "" && name != releases.NoRelease {
+		title = name
+	}
+
+	namespace := strings.TrimSpace(req.FormValue("namespace"))
+	if req.access.Limited { // otherwise opening one application would narrow all other views
+		namespace = selectedNamespace(req.Request)
+	}
+
+	return frame{
+		Title:   title,
+		Of:      req.Subject,
+		At:      req.at.Format(time.TimeOnly),
+		Views:   menuItems(req.URL.Path, namespace),
+		Sum:     contentHash(body),
+		Live:    !req.Static && len(req.view.watch) > 0,
+		Form:    form,
+		Content: body,
+	}
+}
+
+// menuItems returns the navigation menu, and marks the item for the current path. Every link keeps
+// the selected namespace, so that a visit to a view without namespaces does not lose it.
+func menuItems(at, namespace string) []menuItem {
+	var items []menuItem
+	for i := range views {
+		if views[i].menu == "" {
+			continue
+		}
+		path := strings.TrimSuffix(views[i].path, "{$}")
+		items = append(items, menuItem{
+			Name:    views[i].menu,
+			Path:    withNamespace(path, namespace),
+			Current: at == path || strings.HasPrefix(at, path+"/"),
+		})
+	}
+	return items
+}
+
+// submittedForm is the data of a view's form after its query has failed. Each list of options holds
+// only the submitted value, because the others come from the query.
+type submittedForm struct {
+	links
+	Submitted                               bool
+	Namespace                               string
+	Classes, Taints, Sorts, Verdicts, Nodes []string
+}
+
+// writeFormError responds with the view's form as it was submitted, and the error below it.
+func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
+	l := req.links()
+	chosen := func(name string) []string { return strings.Fields(l.Has(name)) }
+	form, formErr := render(req.view.template+"-form", submittedForm{
+		links: l, Classes: chosen("class"), Taints: chosen("taint"), Sorts: chosen("sort"), Verdicts: chosen("verdict"),
+	})
+	body, err := render("form-error", newFault(failure))
+
+	hasForm := form != "" && formErr == nil && err == nil
+	wantsHTML := strings.Contains(req.Header.Get("Accept"), "text/html")
+	if !hasForm || !wantsHTML || len(req.Form) == 0 {
+		req.writeFault(w, req.Request, statusOf(failure), newFault(failure))
+		return
+	}
+
+	page := req.frame(form, body)
+	page.Live = false
+	req.write(w, statusOf(failure), page)
+}
+
+// chooseNamespace sends a user who may not read all namespaces to their own, or asks for its name.
+func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
+	if req.access.Home != "" {
+		at := *req.URL
+		at.Path = at.EscapedPath()
+		http.Redirect(w, req.Request, links{at: &at}.With("namespace", req.access.Home), http.StatusSeeOther)
+		return
+	}
+
+	body, err := render("choose-namespace", req.links())
+	if err != nil {
+		req.writeError(w, req.Request, http.StatusInternalServerError, err.Error())
+		return
+	}
+	req.write(w, http.StatusOK, frame{Title: "Choose a namespace", Of: req.Subject, Views: menuItems(req.URL.Path, ""), Content: body})
+}
+
+// writeJSON responds with the same JSON that the command prints with -o json.
+func (req *viewRequest) writeJSON(w http.ResponseWriter) {
+	q, err := req.view.query(req.Request)
+	var report output.Report
+	if err == nil {
+		report, err = req.report(q)
+	}
+	if err != nil {
+		http.Error(w, err.Error(), statusOf(err))
+		return
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+	if err := output.Object(w, output.JSON, report); err != nil {
+		req.LogError("write the response: " + err.Error())
+	}
+}
+
+// fault is the data of an error message.
+type fault struct {
+	Message     string
+	Explanation string // of the missing RBAC permission, if that is the cause
+}
+
+func newFault(err error) fault {
+	f := fault{Message: err.Error()}
+	failure, ok := errors.AsType[*httpError](err)
+	if ok && failure.forbidden != "" {
+		f.Explanation = explainResources(failure.forbidden)
+	}
+	return f
+}
+
+func (s *server) writeError(w http.ResponseWriter, r *http.Request, status int, why string) {
+	s.writeFault(w, r, status, fault{Message: why})
+}
+
+// writeFault responds with an error page, or with plain text if the client does not accept HTML.
+func (s *server) writeFault(w http.ResponseWriter, r *http.Request, status int, f fault) {
+	if !strings.Contains(r.Header.Get("Accept"), "text/html") {
+		http.Error(w, f.Message, status)
+		return
+	}
+	body, err := render("fault", f)
+	if err != nil {
+		http.Error(w, f.Message, status)
+		return
+	}
+	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menuItems(r.URL.Path, ""), Content: body})
+}
+
+func (s *server) write(w http.ResponseWriter, status int, f frame) {
+	var text bytes.Buffer
+	if err := templates().ExecuteTemplate(&text, "frame", f); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = io.WriteString(w, output.Visible(text.String())) // fails only if the browser has disconnected
+}
