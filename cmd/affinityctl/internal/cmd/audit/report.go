@@ -9,7 +9,7 @@ import (
 // Report is the result of the audit command.
 type Report struct {
 	*audit.Report
-	// Conclusions has the scan's conclusion about each workload.
+	// Conclusions says of each workload whether it is all right.
 	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
 }
 

@@ -12,7 +12,7 @@ import (
 
 // Report is the result of a preview, with one item per Pod or Machine.
 type Report struct {
-	// Conclusions has the scan's conclusion about each existing workload in the manifests, once they are applied.
+	// Conclusions says of each existing workload in the manifests whether it is all right once they are applied.
 	Conclusions []conclusion.Workload   `json:"conclusions,omitempty"`
 	Records     []*audit.WorkloadRecord `json:"-"` // of the Conclusions
 

@@ -21,7 +21,7 @@ type Report struct {
 	Server    *Server `json:"server,omitempty"`    // omitted if no server was found
 	Checks    []Check `json:"checks"`
 
-	// Conclusions holds the scan's conclusion about each workload.
+	// Conclusions says of each workload whether it is all right.
 	Conclusions []conclusion.Workload   `json:"conclusions,omitempty"`
 	Records     []*audit.WorkloadRecord `json:"-"` // of the Conclusions
 

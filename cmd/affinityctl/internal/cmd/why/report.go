@@ -19,7 +19,7 @@ import (
 
 // Report has an item for each Pod or Pod template that was evaluated.
 type Report struct {
-	// Conclusions has the scan's conclusion about the workload of each item.
+	// Conclusions says of the workload of each item whether it is all right.
 	Conclusions []conclusion.Workload `json:"conclusions,omitempty"`
 
 	Items []Item   `json:"items"`
