@@ -35,7 +35,9 @@ type Unclear struct {
 	Fields   []string // the paths at which the results differ
 }
 
-// Merge returns the JSON of a stored object after a manifest is applied to it.
+// Merge returns the JSON of a stored object after a manifest is applied to it. If several distinct results
+// are possible, it adds the object to m.Unclear and returns the one that m.Variant selects, or the last one
+// if there are not that many.
 func (m *Merger) Merge(storedJSON []byte, d *manifest.Document) ([]byte, error) {
 	_, results, err := m.mergeAll(storedJSON, d)
 	if err != nil {
@@ -81,9 +83,13 @@ func (m *Merger) mergeAll(storedJSON []byte, d *manifest.Document) (stored *obje
 	return stored, results, nil
 }
 
-// possibleResults returns at least one result, and the most likely one first.
+// possibleResults returns at least one result, and the most likely one first. The stored object shows how it
+// was applied before: kubectl's client-side apply leaves the last-applied annotation, and server-side apply
+// and Helm leave managedFields. That decides which of the omitted fields are removed.
 func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
-	if file.GetUID() != "" { // kubectl has printed the whole object, as for label --dry-run
+	// A handwritten manifest has no UID. A file with one is a whole object that kubectl printed, as for
+	// kubectl label --dry-run, so it replaces the stored object.
+	if file.GetUID() != "" {
 		return []*object{file}, nil
 	}
 
@@ -107,7 +113,9 @@ func (m *Merger) possibleResults(stored, file *object) ([]*object, error) {
 	managers, unrelated := findManagers(stored, file)
 	var results []*object
 	if len(managers) == 0 && lastApplied == "" {
-		// The manifest is new, which is more likely, or has lost all the fields that its manager owns.
+		// No manager owns any field of the manifest. Most likely nobody has applied it before, and it
+		// removes nothing. But it may also come from one of the unrelated managers, and omit every
+		// field that this manager owns.
 		results = []*object{byClient}
 		managers = unrelated
 	}

@@ -14,6 +14,11 @@ import (
 
 // This file runs "affinityctl adopt", which turns on AffinityClass enforcement in running
 // namespaces.
+//
+// A namespace goes through these steps: ungoverned, audit, warn, deny. Run works in rounds. Each round
+// assesses all namespaces, sets the labels of at most one step in each, and waits for the HelmReleases that
+// the step upgrades. In a Report, Mode is the current mode and is empty for an ungoverned namespace. Next
+// is the mode of the next step, and is empty if there is none or if it is not safe.
 
 // Options say how namespaces are adopted.
 type Options struct {
@@ -121,6 +126,7 @@ func (o *Options) assess(ctx context.Context, src *source.Source, cluster *sourc
 		return nil, err
 	}
 	for _, report := range reports {
+		// The order matters: planInjection reads Next, and postponeMoves may cancel both decisions.
 		report.Next = report.nextMode(deniedInAuditMode[report.namespace()])
 		if o.Inject {
 			report.planInjection()
@@ -180,6 +186,7 @@ func (o *Options) findDeniedInAuditMode(ctx context.Context, src *source.Source,
 // has no nodes or cannot reach its volume.
 func (r *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 	switch {
+	// Ends lists the exemptions that the first enforce label would end.
 	case len(r.Ends) > 0:
 		return ""
 	case r.Mode == "" && !deniedInAuditMode && !r.mayStrandPods():
@@ -192,7 +199,8 @@ func (r *Report) nextMode(deniedInAuditMode bool) policy.Mode {
 	return ""
 }
 
-// precedesFence reports whether the only step left is the enforce label deny.
+// precedesFence reports whether the only step left is the enforce label deny, which makes the allowed classes
+// a fence. A namespace that is in deny mode only through platformNamespaces.all still lacks that label.
 func (r *Report) precedesFence() bool {
 	return r.Mode == policy.Warn || (r.Mode == policy.Deny && r.unlabelled)
 }
@@ -209,6 +217,7 @@ func postponeMoves(reports []*Report) {
 	}
 
 	for _, report := range reports {
+		// The step to audit mode is the one that first delivers the classes to the charts.
 		movesPods := report.Next == policy.Audit || report.startsInjection()
 		if movesPods && len(stuck) > 0 {
 			report.BlockedBy = stuck

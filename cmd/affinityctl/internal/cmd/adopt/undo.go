@@ -70,7 +70,7 @@ func Undo(ctx context.Context, src *source.Source, o Options, namespaces []*core
 		return nil, errors.Join(append(errs, err)...)
 	}
 
-	// 3. Carry out those that are left.
+	// 3. Carry out the plans. One that was refused changes nothing, and only reports why.
 	var reports []*UndoReport
 	for _, plan := range plans {
 		if err := o.carryOut(ctx, fork(src), c, plan); err != nil {
@@ -94,6 +94,7 @@ func fork(src *source.Source) *source.Source {
 func planUngoverning(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*undoPlan, error) {
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.EnforceLabel)
+	// rest has the settings that the namespace would have without its enforce label.
 	rest, governed := src.Rules.Scope.Read(namespace.Name, others)
 	if rest.Unlabelled {
 		return nil, fmt.Errorf("platformNamespaces.all governs namespace %s in %s mode even without the label %s; to go back to that, remove the label; to stop governing it, %s",
@@ -143,6 +144,8 @@ func planStoppingInjection(ctx context.Context, src *source.Source, _ client.Cli
 		}
 	}
 
+	// Remove the inject label, which a nil value does. If the chart would then turn injection on, set the
+	// label to "false" instead.
 	var value *string
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.InjectLabel)
@@ -158,6 +161,7 @@ func planStoppingInjection(ctx context.Context, src *source.Source, _ client.Cli
 func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Client, plan *undoPlan) error {
 	name := plan.namespace.Name
 	report := plan.report
+	// The plan was refused. Replace its report with one that has only the reasons, so that it lists no changes.
 	if report.failed() {
 		plan.report = &UndoReport{Namespace: name, Releases: []UndoneRelease{}, Blocking: report.Blocking, Stranded: report.Stranded, injectionOnly: o.Inject}
 		return nil
@@ -184,6 +188,8 @@ func (o *Options) carryOut(ctx context.Context, src *source.Source, c client.Cli
 }
 
 // ungovern removes the labels of a namespace, the derived fields of its releases, and its annotations.
+// The labels must go first: while the namespace is governed, the webhook derives the fields again on
+// every update of a release.
 func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 	name := plan.namespace.Name
 	report := plan.report
@@ -204,7 +210,9 @@ func ungovern(ctx context.Context, c client.Client, plan *undoPlan) error {
 	for i, release := range report.Releases {
 		err := undoRelease(ctx, c, client.ObjectKey{Namespace: name, Name: release.Name})
 		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
-			// Restore the labels. Without them the namespace has the platform's mode, which may be stricter.
+			// The webhook is still called without the labels, so the chart's platformNamespaces governs the
+			// namespace, in a mode that may be stricter than before. No release has been changed yet, so
+			// restoring the labels puts the namespace back as it was.
 			err = errors.Join(err, setLabels(ctx, c, name, plan.presentLabels()))
 		}
 		if err != nil {
@@ -248,8 +256,8 @@ func checkNoWebhookSelects(ctx context.Context, c client.Client, namespace strin
 	return nil
 }
 
-// onlyDenials reduces the audit of a namespace without injection to its denials. refuseHarmfulPlans reports the
-// Pods that the change would leave Pending.
+// onlyDenials reduces the audit of a namespace without injection to its denials. It edits the report in
+// place. refuseHarmfulPlans reports the Pods that the change would leave Pending.
 func onlyDenials(report *audit.Report) *audit.Report {
 	report.Summary.Problems = nil
 	report.ProblemCounts = nil

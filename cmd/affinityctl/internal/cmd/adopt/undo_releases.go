@@ -91,8 +91,9 @@ func undoRelease(ctx context.Context, c client.Client, key client.ObjectKey) err
 }
 
 // removeDerived removes from a release what the server derived, and restores the user's own values
-// where a delivery had changed them. A release without the class-source annotation was never
-// derived, so its class label and its _scheduling value are the user's.
+// where a delivery had changed them. It edits the object in memory and returns what it removed, so callers
+// also use it on a copy to find out whether a release has derived fields. A release without the
+// class-source annotation was never derived, so its class label and its _scheduling value are the user's.
 func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 	undone := UndoneRelease{Name: release.GetName()}
 	labels := release.GetLabels()
@@ -107,6 +108,8 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 		class, _, _ := unstructured.NestedString(spec, "values", delivery.SchedulingKey, "affinityClass")
 		chosen, _ := delivery.Config{}.For("", annotations) // a malformed annotation does not opt out
 		optedOut := chosen.Form == delivery.None
+		// The _scheduling value counts as the server's only if it names the derived class, and the release has
+		// not opted out of delivery.
 		if class != "" && class == labels[policy.ClassLabel] && !optedOut {
 			form.Form = delivery.Scheduling
 		}

@@ -21,6 +21,9 @@ import (
 
 // This file finds the Pods and Kairon Machines (virtual machines) that run on a node outside their
 // AffinityClass.
+// It combines two checks. The scheduler model finds the objects that no longer match the labels of their
+// node, or do not tolerate one of its NoExecute taints. The ordinary audit finds the Pods whose node is not
+// in their class.
 
 // scheduledObject is a Pod or Machine that is assigned to a node.
 type scheduledObject struct {

@@ -83,8 +83,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 // maxPasses limits how often the charts of the releases are rendered.
 const maxPasses = 4
 
-// checkUntilStable repeats checkClass if a later release changes how an earlier one is rendered. It may
-// define an API, or use a chart of the same name from another repository.
+// checkUntilStable runs checkClass, and repeats it if a later release changes how an earlier one is rendered.
+// The later release may define an API that the earlier chart looks for, or use a chart of the same name
+// from another repository. The result is that of the last pass.
 func (r *run) checkUntilStable(ctx context.Context, class string) (report *check.Report, err error) {
 	kinds := r.inputs.Kinds
 	table := kinds.Custom
@@ -92,6 +93,7 @@ func (r *run) checkUntilStable(ctx context.Context, class string) (report *check
 		kinds.Custom = table // drop the kinds that the charts of the previous pass defined
 		report, err = r.checkClass(ctx, class)
 
+		// Each EndPass also resets its flag for the next pass, so call both before testing either.
 		newAPIs := kinds.APIs.EndPass()
 		ambiguousChart := r.inputs.checkout.EndPass()
 		if !newAPIs && !ambiguousChart {
@@ -140,6 +142,8 @@ func (r *run) checkClass(ctx context.Context, class string) (*check.Report, erro
 
 // checkItems adds the results of the items, followed by those of their releases' charts.
 func (r *run) checkItems(ctx context.Context, in *check.Input, report *check.Report) error {
+	// Check the releases first, although they are reported last. checkReleases moves the releases that it
+	// renders from in.Items to the context, so that check.Run does not evaluate them again.
 	releases, err := r.checkReleases(ctx, in)
 	if err != nil {
 		return err

@@ -20,8 +20,19 @@ import (
 )
 
 // This file reads and renders everything that is checked, apart from the charts of HelmReleases.
+// Run uses it in this order:
+//
+//  1. readInputs reads the context files and the manifests. The directory walk skips kustomizations and
+//     charts, and records them in inputs.skipped.
+//  2. expand, which readInputs calls last, renders those and whatever else the manifests deploy.
+//  3. After the evaluation, reportSources reports what was not read or rendered.
+//
+// In this file a "source" is a kustomization or chart (gitops.Source), or something that deploys files,
+// such as an Argo CD Application. The parameter src is unrelated: it holds the command's input flags.
 
-// inputs is everything that was read for a check.
+// inputs is everything that was read for a check. The embedded Input has the objects to evaluate (Items)
+// and those that only inform the verdicts (Context). The embedded Expansion is nil until expand has run.
+// It supplies Sources, OtherClusters, Undeployed, Warnings, Notes, HasUsed and HasLeftOut.
 type inputs struct {
 	check.Input
 	*gitops.Expansion
@@ -52,7 +63,9 @@ func (o *Options) readInputs(ctx context.Context, src *source.Source) (*inputs, 
 		checkout:       checkout.New(dirs, o.ChartDirs),
 		kustomizations: slices.Clone(o.Kustomizations),
 	}
-	in.Kinds.KeepValues = len(o.ChartDirs)+len(dirs) > 0 // only then can anything be rendered
+
+	// ConfigMaps may hold the values of a HelmRelease, so keep them if there is a directory to render from.
+	in.Kinds.KeepValues = len(o.ChartDirs)+len(dirs) > 0
 
 	reader := src.FileReader(*src.Namespace)
 	if err := in.readContext(reader, o); err != nil {
@@ -90,6 +103,7 @@ func (in *inputs) readContext(reader files.Source, o *Options) error {
 		}
 		in.Context = append(in.Context, documents...)
 	}
+	// Given is the part of Context that describes the cluster as it is. Copy it now, because Context grows later.
 	in.Given = slices.Clone(in.Context)
 
 	in.lookups, err = reader.Read(o.LookupFiles)
@@ -104,7 +118,8 @@ func (in *inputs) readContext(reader files.Source, o *Options) error {
 	return nil
 }
 
-// expand renders the kustomizations, charts, Applications and Flux Kustomizations of the input.
+// expand renders the kustomizations, charts, Applications and Flux Kustomizations of the input. It sets
+// in.Expansion and edits in.Input: rendered objects replace the items that were read from the same files.
 func (in *inputs) expand(o *Options, src *source.Source) (err error) {
 	options := gitops.Options{
 		Renderer: argocd.Renderer{
@@ -126,6 +141,7 @@ func (in *inputs) expand(o *Options, src *source.Source) (err error) {
 	}
 
 	// The directory walk skipped the kustomizations and charts, so that they are rendered here.
+	// The chart of --chart is left out, because checkChart renders it.
 	for _, entry := range in.skipped {
 		if entry.Reason == files.SkippedKustomization {
 			options.Kustomizations = append(options.Kustomizations, entry.Path)
@@ -139,16 +155,18 @@ func (in *inputs) expand(o *Options, src *source.Source) (err error) {
 	return err
 }
 
-// isEmpty reports whether there is nothing to report on.
+// isEmpty reports whether there is nothing to report on. A kustomization or chart with an error gets a
+// result even if it produced no objects, so the input is then not empty.
 func (in *inputs) isEmpty() bool {
-	hasFinding := slices.ContainsFunc(in.Sources, func(s gitops.Source) bool { return s.Err != nil })
-	return len(in.Items)+len(in.OtherClusters)+len(in.badFiles) == 0 && !hasFinding
+	hasFailedSource := slices.ContainsFunc(in.Sources, func(s gitops.Source) bool { return s.Err != nil })
+	return len(in.Items)+len(in.OtherClusters)+len(in.badFiles) == 0 && !hasFailedSource
 }
 
 // reportSources adds the results for the kustomizations, charts and files that were not evaluated in
 // full, and notes for the other skipped entries.
 func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
-	// A chart that nothing seemed to deploy may since have been rendered for a nested release.
+	// expand may have found nothing that deploys a chart, and the evaluation may then have rendered that chart
+	// for a nested release. Its entry in Sources is out of date in that case, so leave it out.
 	for _, s := range in.Sources {
 		isSameChart := func(chart string) bool { return sameFile(chart, s.Object.Name) }
 		isRendered := s.Object.Kind == check.ChartKind && slices.ContainsFunc(renderedCharts, isSameChart)
@@ -157,7 +175,9 @@ func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
 		}
 	}
 
-	// A file that a source uses or leaves out is reported through that source.
+	// Report the files that could not be read, with two exceptions. A file that a source deploys (HasUsed) is
+	// evaluated through that source. A file that its include, exclude or ignore rules drop (HasLeftOut) is
+	// not meant to be deployed.
 	irregular, unread := in.splitSkipped()
 	for _, file := range slices.Concat(in.badFiles, irregular) {
 		if !in.HasUsed(file.path) && !in.HasLeftOut(file.path) {
@@ -178,6 +198,7 @@ func (in *inputs) reportSources(report *check.Report, renderedCharts []string) {
 // result, and the others, which get a note.
 func (in *inputs) splitSkipped() (irregular []badFile, unread []files.Skipped) {
 	for _, entry := range in.skipped {
+		// Skipped kustomizations and charts were passed to expand, so they do not count as unread.
 		isSource := entry.Reason == files.SkippedKustomization || entry.Reason == files.SkippedChart
 		if isSource || in.HasUsed(entry.Path) {
 			continue

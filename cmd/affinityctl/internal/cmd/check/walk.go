@@ -66,9 +66,11 @@ func (in *inputs) readBootstrapFiles(reader files.Source) {
 		}
 	}
 
-	// A file that is read here no longer counts as skipped.
+	// The callback reads each candidate file. If the file starts a deployment, the callback adds its objects
+	// to in.Items and removes it from in.skipped.
 	in.skipped = slices.DeleteFunc(in.skipped, func(entry files.Skipped) bool {
 		isUnlisted := entry.Reason == files.SkippedKustomized && !listed.Has(kustomize.Resolve(entry.Path))
+		// Confine rejects a special file, or a symbolic link that leaves the given directories.
 		if !isUnlisted || in.checkout.Confine(entry.Path) != nil {
 			return false
 		}

@@ -141,6 +141,7 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 	}
 
 	c.Action = compiled.Action()
+	// Several classes can be marked as the default, but only the first, which is the newest, has an effect.
 	c.Default = slices.Index(s.Policy().DefaultClasses(), class.Name) == 0
 
 	// Without the Nodes, fall back to the counts in the status if they are up to date.
@@ -199,6 +200,7 @@ func describeForNamespace(read *state.State, namespace *tenants.Namespace, found
 		c.Here = &NamespaceView{Allowed: "no", Default: !namespace.PolicyUnknown() && tenancy.Default == c.Name, Free: freeCapacity(read, c, reserved)}
 		c.Releases = slices.DeleteFunc(c.Releases, func(name string) bool { return !strings.HasPrefix(name, namespace.Name+"/") })
 
+		// An exclusive class must also entitle the namespace to its nodes.
 		switch {
 		case namespace.PolicyUnknown():
 			c.Here.Allowed = unknown

@@ -13,6 +13,8 @@ import (
 )
 
 // This file reads the cluster or the snapshot, and records which kinds could not be read.
+// Both loaders record that in their receiver. An unread kind is shown as unknown in the report, and
+// markUnread with a note also makes the command exit with status 1.
 
 // loadFiles reads a snapshot, and marks the kinds that it lacks as unread.
 func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespace bool) (*state.State, *source.Inventory, error) {
@@ -42,7 +44,9 @@ func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespa
 		{src.Rules.Tenants.Kind().GroupKind(), state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
 	}
 	for _, each := range needed {
-		// Only its Namespaces can show that a cluster has no Tenants.
+		// Files without objects of a kind can mean that the cluster has none, or that they were not exported.
+		// For example, only the Namespaces can show that a cluster has no Tenants. If those are missing too,
+		// assume that the kind was left out.
 		mayBeOmitted := s.unread[state.Namespace] && read.Held(each.from) == 0
 		if read.Unread("", each.from) != nil || mayBeOmitted {
 			s.markUnread(each.kind, each.note)
@@ -59,6 +63,7 @@ func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNames
 		return read, nil, err
 	}
 	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{Hypothetical: true})
+	// The classes can be listed without their workloads, so this error does not stop the report.
 	if err != nil && !apierrors.IsForbidden(err) {
 		s.notes = append(s.notes, "could not count the workloads: "+err.Error())
 	}
@@ -93,11 +98,13 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, for
 		return nil, exit.Unavailable(err)
 	}
 
+	// A cluster without the CRD has no classes, which is not a failed read.
 	source.IgnoreUnserved(read, state.AffinityClass)
 
 	if err := s.markForbiddenKinds(read, forNamespace); err != nil {
 		return nil, err
 	}
+	// If the server is stricter than the policy that was read here, the Tenants of a class cannot be trusted.
 	if differs := source.RulesMismatch(read, ""); differs != nil {
 		s.markUnread(state.Tenant, differs.Error())
 	}

@@ -70,8 +70,9 @@ func (p *presentVerdicts) stateOf(d *Denial) State {
 	return Resolved
 }
 
-// objectState evaluates the workload that an Event is about. The Pods of a custom resource may come
-// from templates that are not known, so its problem is never reported as resolved.
+// objectState evaluates the workload that an Event is about. object has the form KIND/NAME. If the problem
+// is current, objectState also sets d.Advice. The Pods of a custom resource may come from templates that
+// are not known, so its problem is never reported as resolved.
 func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	kind, name, _ := strings.Cut(object, "/")
 	group, hasGroup := d.groups[object]
@@ -95,6 +96,7 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 		case repeats(d, s):
 			d.Advice = s.Advice()
 			return Current
+		// The verdict does not show the problem, but the scan has observed a denial with the same reason.
 		case isChild && d.Verdict == review.Denied && observed != nil && observed.Reason == d.Reason:
 			d.Advice = s.Workload.Advice()
 			return Current
@@ -140,6 +142,8 @@ func (p *presentVerdicts) releaseState(d *Denial) State {
 
 // repeats reports whether the server would record the denial's reason again for s.
 func repeats(d *Denial, s *audit.Standing) bool {
+	// OwnerForbidden can also come from the RBAC permissions of the user who runs this command. That says
+	// nothing about the server, so it counts only if RefusedOwner names a kind that the server may not read.
 	onlyUserIsForbidden := s.Verdict == review.Unknown && s.Reason == review.OwnerForbidden && s.RefusedOwner() == ""
 	return s.Message != "" && string(s.Reason) == d.Reason && !onlyUserIsForbidden
 }

@@ -150,6 +150,7 @@ func (in *input) podsOf(all []*corev1.Pod) ([]*corev1.Pod, error) {
 // findDependents adds each Pod whose required affinity matches one of objectPods, and previews it
 // with objectPods removed.
 func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1.Pod, scheduler *placement.Scheduler) {
+	// If the object is a Node, the previews below also exclude it as a candidate.
 	node := ""
 	if r.Object.Kind == state.Node.Kind && r.Object.Group == "" {
 		node = r.Object.Name
@@ -181,6 +182,7 @@ func (r *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1
 		slices.Sort(requires)
 
 		// Preview the Pod as if it were scheduled again without the object's Pods.
+		// Drain returns a view and does not change s. The Pod itself is removed too, to free its own resources.
 		drained := s.Drain(node, append(gone, client.ObjectKeyFromObject(pod)))
 		drained.Scheduler = scheduler
 		preview := drained.Preview(request, placement.Options{})

@@ -15,6 +15,12 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file prints a drain report. Text shows the order of the sections. Two sets of results appear in it:
+// where the placeholder fits (printHosts), and where the evicted Pods fit without one (printElsewhere).
+//
+// Some sections read r.audit, the surge.Report of the simulation from which the Report was built. Its
+// method Size returns the placeholder of the selected mode, and Absorb lists the nodes that fit it.
+
 // Text formats the report as sentences and a table, wrapped to width.
 func (r *Report) Text(width int) string {
 	// The table must not be wrapped, so the text before it and the text after it are built separately.
@@ -88,6 +94,7 @@ func (r *Report) modeReason() string {
 // printHosts lists the nodes that fit the placeholder, and the evicted Pods that do not fit there.
 func (r *Report) printHosts(b *strings.Builder) {
 	size := r.audit.Size()
+	// There are no nodes to list if no placeholder can be built, or if admission would reject it.
 	if !size.Reserves() || size.Denied != "" {
 		return
 	}
@@ -245,6 +252,7 @@ func FormatQuantities(quantities map[string]string, none string) string {
 func (r *Report) podsFit(pods int) string {
 	verb := "fit"
 	switch {
+	// A Pod that fits nowhere is not among those counted, so a doubt about it does not weaken the verb.
 	case pods > 0 && slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() && !p.Nowhere() }):
 		verb = "may fit"
 	case pods == 1:
@@ -267,6 +275,7 @@ func (r *Report) comparison(width int) string {
 
 func comparisonRow(mode surge.Mode, size *Size) output.Row {
 	requests, nodes, excluded := "refused", "-", "-"
+	// Requests is nil if a placeholder of this size cannot be built.
 	if size.Requests != nil {
 		requests = FormatQuantities(size.Requests, "-")
 		nodes = strconv.Itoa(size.Absorb)
@@ -311,6 +320,7 @@ func (r *Report) printUnreplaced(b *strings.Builder) {
 
 // newNodeHint returns a hint if the Machine would fit on a new node, and "" otherwise.
 func (r *Report) newNodeHint(e *Elsewhere) string {
+	// New.Machines lists the Machines that a new node would reject.
 	if slices.ContainsFunc(r.audit.New.Machines, func(m surge.Refused) bool { return m.Pod.String() == e.Pod }) {
 		return ""
 	}
@@ -369,7 +379,7 @@ func (r *Report) printBudgets(b *strings.Builder, title string, stops bool) {
 		}
 		if title != "" {
 			fmt.Fprintln(b, title)
-			title = ""
+			title = "" // print it once, and only if a budget follows
 		}
 		output.Fprintf(b, "  %s%s\n", budget.Budget, budget.Describe())
 	}
@@ -393,7 +403,9 @@ func (b *Budget) Describe() string {
 	}
 }
 
-// printNarrowing reports which nodes the placeholder loses, or would lose, by requiring each label.
+// printNarrowing reports which nodes the placeholder loses, or would lose, by requiring each label. The
+// labels that an evicted Pod itself requires have BoundBy set, and come first. The others are the user's
+// choice, through --require-same.
 func (r *Report) printNarrowing(b *strings.Builder) {
 	r.printBoundLabels(b)
 
@@ -421,6 +433,7 @@ func (r *Report) printBlockers(b *strings.Builder) {
 	}
 	printFirst(b, blockers, func(p Blocker) string { return p.Pod + ": " + p.Message })
 
+	// Do not list a Pod again that already appears as a blocker.
 	stranded := slices.DeleteFunc(slices.Clone(r.Stranded), func(p Pod) bool {
 		return slices.ContainsFunc(blockers, func(blocker Blocker) bool { return blocker.Pod == p.Pod })
 	})

@@ -69,7 +69,7 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	outcomes := owners.Predict(evicted, replicas)
 	for _, pod := range evicted {
 		if outcomes[pod].Unreplaced != "" {
-			p.Replacements[client.ObjectKeyFromObject(pod)] = nil
+			p.Replacements[client.ObjectKeyFromObject(pod)] = nil // a nil entry means that no Pod replaces it
 			continue
 		}
 		if outcomes[pod].Unmanaged {
@@ -97,7 +97,8 @@ func NewPredictor(ctx context.Context, src *source.Source, read *state.State, sn
 	return p, ctx.Err()
 }
 
-// replace returns the replacement of an evicted Pod, as admission will store it.
+// replace returns the replacement of an evicted Pod, as admission will store it. It records errors and the
+// notes of admission in p, for Notes.
 func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 	pod, unread := p.newPod(evicted)
 	request, err := p.model.Request(pod)
@@ -134,13 +135,16 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 	return request, nil
 }
 
-// newPod returns the Pod that the controller of an evicted Pod sends to the API server. Without a
-// template, that is a copy of the evicted Pod, and unread names the controller if the copy is
-// in doubt.
+// newPod returns the Pod that the controller of an evicted Pod sends to the API server. The evicted Pod must
+// have a controller. newPod returns a copy of the evicted Pod if the controller's template is not available,
+// or if a StatefulSet's partition keeps the Pod at an older revision. If that copy may differ from the real
+// replacement, unread names the template that was not read. Missing and unreadable controllers are recorded
+// in p, for Notes.
 func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
 	original := unscheduledCopy(evicted)
 	if _, governed := p.state.Policy().Namespace(evicted.Namespace); governed {
-		// Admission injects the classes again. In other namespaces nothing is known to, so the copy keeps them.
+		// In a governed namespace, admission injects the current classes again, so remove the old injection.
+		// Elsewhere nothing is known to add those constraints back, so the copy keeps them.
 		original = nextpod.WithoutInjection(original)
 	}
 

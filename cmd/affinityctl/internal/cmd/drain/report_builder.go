@@ -59,6 +59,7 @@ func newReport(a *surge.Report, inputs reportContext) *Report {
 	if a.Placeholder != nil {
 		r.Placeholder = &Placeholder{a.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(a.Placeholder)}
 	}
+	// These two steps read the fields that were set above.
 	r.Absorb = output.MapSlice(r.candidateHosts(), r.newHost)
 	r.addCapacityBlockers()
 	return r
@@ -99,6 +100,7 @@ func (r *Report) candidateHosts() []surge.Host {
 	names := r.audit.Size().Absorb
 	var hosts []surge.Host
 	for _, host := range r.audit.Hosts {
+		// Hosts covers the placeholders of both sizes. Absorb is sorted, and covers only the selected size.
 		if _, ok := slices.BinarySearch(names, host.Node); ok {
 			hosts = append(hosts, host)
 		}
@@ -131,14 +133,15 @@ func refusedPod(r surge.Refused) Pod {
 	}
 }
 
+// newElsewhere converts the predicted destination of an evicted Pod or Machine.
 func newElsewhere(p surge.Place) Elsewhere {
 	e := Elsewhere{Pod: p.Pod.String(), Node: p.Node}
 	switch {
 	case p.Nowhere():
 		e.Verdict = VerdictNowhere
-	case p.Node == "":
+	case p.Node == "": // it might fit if the other Pods were placed differently
 		e.Verdict = VerdictContended
-	case p.Preview.Verdict == placement.MayFit || p.Returns:
+	case p.Preview.Verdict == placement.MayFit || p.Returns: // Returns: it can end up on the drained node again
 		e.Verdict = VerdictMayBePlaced
 	default:
 		e.Verdict = VerdictPlaced
@@ -222,6 +225,7 @@ func assumptions(a *surge.Report) []string {
 	size := a.Size()
 
 	var notes []string
+	// Standing is the node of a placeholder that an earlier run created, and Earlier is its name.
 	if a.Standing != "" {
 		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", a.Earlier, a.Standing))
 	}

@@ -14,9 +14,12 @@ import (
 
 // This file describes what a change does to one workload.
 
-// entry prints the changes of one workload or release.
+// entry prints the changes of one workload or release. Changes has one element for each affected Pod or
+// template, and Worst is the one that the heading describes. Each compares a result before the change with
+// one after it.
 type entry struct{ *conclusion.Affected }
 
+// isRelease reports whether the entry is about a HelmRelease. The change of a release has no Workload.
 func (e *entry) isRelease() bool { return e.Worst.Workload == audit.Object{} }
 
 // onlyMoves reports whether the change does nothing worse than to leave running Pods outside their new class.
@@ -43,9 +46,11 @@ func (e *entry) text(width int) string {
 	return text + output.Fix(c.Fixes, "  ", width)
 }
 
-// heading returns the conclusion. If nothing gets worse, it says what changes.
+// heading returns the conclusion. If nothing gets worse, it says what changes. The first case that applies
+// wins, so harm is reported before an exemption or a move to another class.
 func (e *entry) heading() string {
 	before, after := &e.Worst.Before, &e.Worst.After
+	// The change is not to blame, but the object still has a violation, a Pending Pod or an unknown result.
 	remainsBad := !e.ByPolicy && cmp.Or(after.Message, after.Pending, after.Unknown) != ""
 
 	switch {
@@ -87,7 +92,7 @@ func describeHarmless(before, after *audit.Stand) string {
 	switch {
 	case before.Verdict == review.Denied:
 		return "would no longer be denied"
-	case before.Message != "":
+	case before.Message != "": // it had a violation, but was not denied
 		return "would no longer violate the policy"
 	case before.Pending != "":
 		return "new Pods would no longer stay Pending"
@@ -150,6 +155,7 @@ func labelOfPod(c *audit.ImpactChange) string {
 		return "Pods that are evicted"
 	case c.After.Mismatch != "":
 		return "Pods that no longer match their node"
+	// An exemption allows the two cases below, but does not protect a Pod from a change of its node.
 	case c.After.Reason == review.Exempt:
 		return ""
 	case c.After.Reserved != "":

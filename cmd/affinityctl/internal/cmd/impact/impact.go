@@ -101,6 +101,8 @@ func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, o
 			return nil, err
 		}
 
+		// AssumeGoverned names the Namespaces in the change. So this is true if the selected Namespace is
+		// the only policy object that changes.
 		changesOnlyItsNamespace := len(changed) == 1 && slices.Equal(options.AssumeGoverned, []string{namespace})
 		if !changesOnlyItsNamespace && cluster.MayReadAllNamespaces(ctx) {
 			options.Namespace = new("")
@@ -112,6 +114,7 @@ func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, o
 		return nil, err
 	}
 	in.Only(namespace)
+	// Add a note for each part of the input that could not be read.
 	in.NoteGaps(namespace)
 	return in, nil
 }

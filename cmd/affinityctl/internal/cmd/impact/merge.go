@@ -31,6 +31,7 @@ type merged struct {
 
 // addChange adds the applications and the alternatives of a change to the Scanner, and returns its most likely result.
 func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change) (*merged, error) {
+	// Read the stored objects once. Every variant is merged with the same ones.
 	stored := make([]*manifest.Document, len(c.applications))
 	for i, d := range c.applications {
 		var err error
@@ -60,6 +61,7 @@ func (o *Options) addChange(ctx context.Context, in *source.Inventory, c *change
 	for _, unclear := range likely.unclear {
 		variants = max(variants, unclear.Variants)
 	}
+	// Variant n takes the nth result of every unclear object, or its last one. Other combinations are not tried.
 	for variant := 1; variant < variants; variant++ {
 		why := describeUnclear(likely.unclear, in.Snapshot != nil)
 		other, err := o.merge(ctx, in.State(), c, stored, variant)

@@ -74,7 +74,7 @@ func createdObjects[T client.Object](created []audit.Change) (objects []T) {
 func objectsAfter[T client.Object](ctx context.Context, in *source.Inventory, created []audit.Change, kind schema.GroupKind, namespace string) []T {
 	objects := slices.DeleteFunc(createdObjects[T](created), func(object T) bool { return object.GetNamespace() != namespace })
 
-	// The scan lists the same kinds for the Pods that mount a claim, and reports a failure.
+	// Ignore the error. The scan lists the same kinds for the Pods that mount a claim, and reports it there.
 	_ = in.Evaluator.Objects().List(ctx, kind, namespace, func(d *manifest.Document) error {
 		decoded, _, err := state.Lookup(kind).Decode(d.JSON, namespace)
 		if object, ok := decoded.(T); ok {
@@ -89,6 +89,7 @@ func objectsAfter[T client.Object](ctx context.Context, in *source.Inventory, cr
 func exceededLimit(quota *corev1.ResourceQuota, claim *corev1.PersistentVolumeClaim, earlier []*corev1.PersistentVolumeClaim) corev1.ResourceName {
 	for _, name := range slices.Sorted(maps.Keys(quota.Spec.Hard)) {
 		total := quotaUsage(claim, name)
+		// The claim does not use this resource, so it cannot exceed the limit.
 		if total.IsZero() {
 			continue
 		}
@@ -106,8 +107,10 @@ func exceededLimit(quota *corev1.ResourceQuota, claim *corev1.PersistentVolumeCl
 	return ""
 }
 
-// quotaUsage returns how much of a quota's resource a claim uses. A claim that names no StorageClass gets the default
-// one, so it counts against the limits of every StorageClass.
+// quotaUsage returns how much of a quota's resource a claim uses. A resource is either general, such as
+// "requests.storage", or for one StorageClass, such as "fast.storageclass.storage.k8s.io/requests.storage".
+// A claim that names no StorageClass gets the default one. That is not looked up here, so the claim counts
+// against the limits of every StorageClass.
 func quotaUsage(claim *corev1.PersistentVolumeClaim, name corev1.ResourceName) resource.Quantity {
 	class, limited, isPerClass := strings.Cut(string(name), ".storageclass.storage.k8s.io/")
 	if !isPerClass {

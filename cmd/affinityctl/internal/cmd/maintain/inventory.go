@@ -113,6 +113,7 @@ func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, nam
 
 	// The nodes to maintain, and their placeholders from an earlier run.
 	candidates := map[string]*surge.Candidate{}
+	// Standing maps each such placeholder to its node.
 	q.Standing = map[types.NamespacedName]string{}
 	for _, name := range names {
 		node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: name})

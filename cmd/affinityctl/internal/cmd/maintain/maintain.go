@@ -75,6 +75,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 			mode, _, _ := o.ChooseMode(read, node)
 			return mode
 		},
+		// Told is the planner's progress callback.
 		Told: func(drains int) { progress.Say("%d drains simulated", drains) },
 	}
 	objects.fillQuestion(q, read, nodes.names)
@@ -96,6 +97,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	var rollingNotes []string
+	// Given is the cost of draining in the user's order and cordoning each node only at its turn. If that
+	// leaves fewer Pods unplaced, the waiting nodes have capacity that --rolling would use.
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
 		rollingNotes = []string{"more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance"}
 	}
@@ -111,6 +114,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 func poolLimitNotes(read *state.State, plan *maintenance.Plan) (notes []string, err error) {
 	for i := range plan.Steps {
 		for _, p := range plan.Steps[i].Placeholders {
+			// No new node is needed if an existing one might fit the placeholder, or if admission would reject it.
 			if len(p.Hosts) > 0 || p.Denied != "" {
 				continue
 			}
@@ -163,6 +167,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, progress *output
 	fromSnapshot := len(src.Files) > 0
 	reportProgress := func(n int) { progress.Say("%d objects read", n) }
 
+	// A snapshot is read in a single pass, before the nodes are selected, so keep the Pods of every node.
 	var objects *inventory
 	if fromSnapshot {
 		objects = newInventory(func(string) bool { return true }, reportProgress, source.NewCoverage())

@@ -86,7 +86,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	}
 
 	// Drain the nodes.
-	s.release(plan, false)
+	s.release(plan, false) // these would keep the evicted Pods from using the reserved capacity
 	for _, move := range report.Pods {
 		s.note("%s %s", move.Name, move.destination())
 	}
@@ -101,7 +101,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	for _, machine := range report.Machines {
 		s.note("Machine %s %s: move it yourself before you continue, because kubectl drain does not move Machines", machine.Name, machine.destination())
 	}
-	s.release(plan, true)
+	s.release(plan, true) // these could stay during the drain, because the evicted Pods can preempt them
 
 	// Maintain the nodes, and return them to service.
 	for _, node := range plan.Nodes {
@@ -125,7 +125,7 @@ func (s *script) reserve(p *maintenance.Placeholder, hosts string) error {
 	}
 
 	s.note("placeholder for the Pods of %s%s", p.For, hosts)
-	if p.Stands != "" {
+	if p.Stands != "" { // the node of the placeholder from an earlier run
 		s.delete(p)
 	}
 	s.text.WriteString("printf %s " + quote(string(manifest)) + " | ")

@@ -40,6 +40,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
+	// wanted is the filter for the records. It also collects the releases that it rejects, so that the error
+	// for a misspelled release can list the valid ones.
 	var others []string // releases that have records but do not match o.Release
 	wanted := func(r *placement.Record) bool {
 		switch {

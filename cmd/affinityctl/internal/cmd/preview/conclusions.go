@@ -52,6 +52,7 @@ func (s *previewState) scanStored(ctx context.Context, src *source.Source) []*au
 	if len(isStored) == 0 {
 		return nil
 	}
+	// Only a snapshot has a coverage. Held counts the loaded objects of a kind.
 	if s.coverage != nil && s.Held(state.Namespace) == 0 { // the scan would conclude nothing
 		s.unlisted = append(s.unlisted, "the snapshot has no Namespaces: the rollouts of existing workloads are not checked as in affinityctl impact")
 		return nil
@@ -91,7 +92,9 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 	return change.After, nil
 }
 
-// addConclusions adds the scan's conclusions, and corrects the items that suggest another answer.
+// addConclusions adds the scan's conclusions to the report. If the worst verdict among the items of a
+// workload contradicts the scan, the scan takes precedence. For example, each new Pod may fit although the
+// rollout cannot finish.
 func (r *Report) addConclusions(records []*audit.WorkloadRecord) {
 	for _, record := range records {
 		own := slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.workload != record.Object })

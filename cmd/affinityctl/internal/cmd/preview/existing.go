@@ -63,7 +63,8 @@ func (o *Options) selectExisting() (*existingObjects, error) {
 	return e, nil
 }
 
-// observe is called for each object that is loaded, and keeps those that are selected.
+// observe is called for each object that is loaded, and keeps those that are selected. If none is selected,
+// the preview is about templates or manifests, and observe records only the UIDs of the Pods.
 func (e *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	if kind != state.Pod && kind != state.Machine {
 		return
@@ -158,7 +159,8 @@ func recreate(model *source.PodModel, pod *corev1.Pod, stored *placement.Request
 }
 
 // removeFrom returns a view of the snapshot without the selected objects, which frees their
-// resources.
+// resources. It does not change s. With --elsewhere exactly one object is selected, and the view also
+// marks its node as drained, so that the node is never a candidate.
 func (e *existingObjects) removeFrom(s *placement.Snapshot) *placement.Overlay {
 	var node string
 	var pods, machines []types.NamespacedName

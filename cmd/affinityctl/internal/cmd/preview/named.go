@@ -22,7 +22,8 @@ import (
 // This file finds what KIND/NAME stands for, if it is not a Pod or a Machine.
 
 // findNamed returns the named workload. For another kind, such as a HelmRelease or an operator's
-// resource, it returns the workloads and Pods that belong to the object.
+// resource, it returns the workloads and Pods that belong to the object. If it may have missed some, it
+// sets s.partial, which makes the report incomplete, and adds the reason to s.unlisted.
 func (s *previewState) findNamed(ctx context.Context, ref source.ObjectRef) ([]*manifest.Document, error) {
 	named, err := s.getObject(ctx, ref)
 	if err != nil {

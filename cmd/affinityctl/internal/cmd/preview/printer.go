@@ -23,11 +23,13 @@ func (r *Report) Text(width int) string {
 	shown := map[string]bool{} // rejections, which the Pods of a workload share
 	for i := range r.Items {
 		item := &r.Items[i]
+		// Such an item stands for the scan's conclusion, which the loop above has printed.
 		if item.IsWorkload {
 			continue
 		}
 
 		text := item.text(width)
+		// Only --explain fills Matrix. Without it, print the cause and the fix once for each rejection.
 		if item.Rejected != "" && len(item.Matrix) == 0 && !shown[item.Rejected] {
 			shown[item.Rejected] = true
 			text += output.Wrap("  "+item.Problem, width, 4) + output.Fix(item.Fixes, "  ", width)

@@ -25,8 +25,13 @@ import (
 )
 
 // This file turns the manifests, or the named workload, into placement requests.
+// It works in two passes. readDocuments first adds objects such as claims, Namespaces and quotas to the state,
+// so that a workload sees them even if they follow it in the files. requests then builds the Pods of each
+// workload.
 
-// requests returns one placement request per Pod or Machine of the manifests or the named workload.
+// requests returns one placement request per Pod or Machine of the manifests or the named workload. It also
+// records in s the documents, the workload of each request and everything that it left out. The report's
+// notes and scanStored read those records, so they must run afterwards.
 func (o *Options) requests(ctx context.Context, src *source.Source, s *previewState, overrides *priorityOverrides) ([]*placement.Request, error) {
 	copies := placement.Copies{Nodes: s.Placement().NodeNames(), Replicas: o.Replicas}
 	if o.Replicas != nil && *o.Replicas < 0 {
@@ -37,6 +42,8 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	if err != nil {
 		return nil, err
 	}
+	// A named owner, such as a HelmRelease, can resolve to several workloads or to a bare Pod. There is then
+	// no single replica count for --replicas to override.
 	if o.Replicas != nil && o.Object != nil && (len(documents) > 1 || documents[0].Object.GroupKind == state.Pod) {
 		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
 	}
@@ -46,14 +53,18 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	var all []*placement.Request
 	anyPodSpec := false
 	for _, d := range documents {
+		// Decide how many Pods to build, and how they relate to the running ones. copies is reused for
+		// every document. Without --replicas, a manifest that sets no count keeps the stored one.
 		copies.Most = maxPods(o.MaxEvaluations, len(copies.Nodes), d.JSON)
 		copies.Update = s.update(ctx, d)
 		if o.Replicas == nil {
 			copies.Replicas = s.storedReplicas(ctx, d)
 		}
+		// The sample is a running Pod of the workload. It shows what other webhooks add to a new Pod.
 		sample := s.findSample(ctx, d, copies.Update)
 
-		found, hasPodSpec, err := placementRequests(s.model, d, sample, copies, s.existing.podUIDs.Has(d.Object.UID))
+		isExistingPod := s.existing.podUIDs.Has(d.Object.UID)
+		found, hasPodSpec, err := placementRequests(s.model, d, sample, copies, isExistingPod)
 		if err != nil {
 			return nil, o.withPosition(d, err)
 		}
@@ -61,11 +72,13 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 			s.recordSkipped(d)
 			continue
 		}
+		// Bound applies the limit on Pods to the total so far, and not only to this document.
 		if err := cmp.Or(checkNamespace(d), copies.Bound(len(all)+len(found))); err != nil {
 			return nil, o.withPosition(d, err)
 		}
 
 		anyPodSpec = true
+		// A workload without Pods is scaled to zero. That needs no note if the user passed --replicas 0.
 		if len(found) == 0 && o.Replicas == nil {
 			s.idle = append(s.idle, d.Object.String())
 		}
@@ -104,7 +117,9 @@ func checkNamespace(d *manifest.Document) error {
 	return nil
 }
 
-// recordSkipped records an object without a Pod template, if it may create Pods.
+// recordSkipped records an object without a Pod template, if it may create Pods. An entry in s.unevaluated
+// makes the report incomplete. An entry in s.unknownKinds only adds a note: it is for a custom kind that
+// shows no sign of creating Pods.
 func (s *previewState) recordSkipped(d *manifest.Document) {
 	kind := d.Object.GroupKind
 	switch {
@@ -112,7 +127,8 @@ func (s *previewState) recordSkipped(d *manifest.Document) {
 		s.unevaluated = append(s.unevaluated, d.Object.String())
 	case state.Lookup(kind) != nil, strings.HasSuffix(kind.Group, ".k8s.io"), len(scheme.Scheme.VersionsForGroupKind(kind)) > 0:
 		// This is a known kind that creates no Pods.
-	case scheme.Scheme.IsGroupRegistered(kind.Group): // probably a misspelled workload
+	case scheme.Scheme.IsGroupRegistered(kind.Group):
+		// An unknown kind in a built-in group, such as apps, is probably a misspelled workload.
 		s.unevaluated = append(s.unevaluated, d.Object.String())
 	case !slices.Contains(s.unknownKinds, kind.String()):
 		s.unknownKinds = append(s.unknownKinds, kind.String())
@@ -144,7 +160,8 @@ func (o *Options) readDocuments(ctx context.Context, src *source.Source, s *prev
 	return documents, err
 }
 
-// apply adds an object from the manifests to the state, if it affects the placement of Pods.
+// apply adds an object from the manifests to the in-memory state, if it affects the placement of Pods.
+// Storage objects go to the scheduler model, and the objects that admission reads go to the Pod model.
 func (s *previewState) apply(d *manifest.Document) error {
 	kind := d.Object.GroupKind
 	isStorage := slices.Contains(state.Storage(s.Options()), kind)
@@ -157,18 +174,21 @@ func (s *previewState) apply(d *manifest.Document) error {
 	if err != nil {
 		return err
 	}
-	if isStorage { // a stored object has a status that the manifest lacks, so it is kept
+	if isStorage {
+		// Expect adds the object only if none of that name exists. An existing claim or volume has a
+		// status, which the manifest lacks.
 		s.Placement().Expect(object)
 		return nil
 	}
 
 	// Applying a Namespace keeps what others have set, and applying a quota keeps its usage.
+	// The first lookup asks for a *corev1.Namespace, so it finds nothing for any other kind.
 	if stored, ok := state.Object[*corev1.Namespace](s.State, kind, client.ObjectKey{Name: object.GetName()}); ok {
 		object.SetLabels(labels.Merge(stored.Labels, object.GetLabels()))
 		object.SetAnnotations(labels.Merge(stored.Annotations, object.GetAnnotations()))
 	}
 	if quota, ok := object.(*corev1.ResourceQuota); ok {
-		quota.Status.Hard = nil // the new spec counts
+		quota.Status.Hard = nil // ignore the old limits in an exported manifest, so that spec.hard applies
 		if stored, ok := state.Object[*corev1.ResourceQuota](s.State, kind, client.ObjectKeyFromObject(quota)); ok {
 			quota.Status.Used = stored.Status.Used
 		}

@@ -38,6 +38,7 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 		if r.Namespace != "" && !used[class.Name] && !allowed[class.Name] {
 			continue
 		}
+		// The Nodes could not be read, and the status of the class has no current counts.
 		if class.NodeCounts == nil {
 			counts = append(counts, class.Name)
 			uncounted = append(uncounted, class.Name)
@@ -59,6 +60,7 @@ func (r *Report) checkClasses(st *state.State, evaluator *audit.Evaluator, stand
 	r.checkDefaultClass(&c, st)
 
 	if len(uncounted) > 0 {
+		// Missing permission or a snapshot without Nodes is expected. Any other error is a failed read.
 		result := NotChecked
 		missing := st.Unread("", state.Node)
 		if !apierrors.IsForbidden(missing) && !errors.Is(missing, state.ErrNotInFiles) {
@@ -105,6 +107,7 @@ func poolsOf(st *state.State, name string) []string {
 		return nil
 	}
 
+	// Ask about a Pod that has only the node affinity of the class, and tolerates every taint.
 	pod := &corev1.Pod{Spec: affinityclass.Constraints{Affinity: &affinityclass.Affinity{NodeAffinity: new(class.Scheduling().NodeAffinity)}}.PodSpec()}
 	pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
 	return source.MatchingNodePools(st, pod)

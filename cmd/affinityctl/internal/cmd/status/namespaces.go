@@ -89,8 +89,9 @@ func (c *Check) leadWithFindings() {
 	}
 }
 
-// governFix returns the fix for a namespace that is not in deny mode. If the scan has another command
-// for that, a workload needs injection, and that command is used.
+// governFix returns the fix for a namespace that is not in deny mode. That is normally a plain adopt command.
+// The scan suggests a different command if a workload in the namespace needs injection, and that one then
+// takes precedence.
 func governFix(namespace string, scan *audit.Scan) []review.Fix {
 	plain := review.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "adopt the namespace", Command: "affinityctl adopt " + namespace + " --apply"}
 	for i := range scan.Problems {
@@ -105,6 +106,7 @@ func governFix(namespace string, scan *audit.Scan) []review.Fix {
 
 // missingClassFix says what to do about the name of a class that does not exist.
 func missingClassFix(st *state.State, name string) string {
+	// Allow at most two edits, and fewer than the name has characters, so that a short name does not match anything.
 	if nearest := suggest.Closest(name, st.Policy().Names(), min(len(name)-1, 2)); nearest != "" {
 		return "correct the name to " + nearest + ", if that class was meant"
 	}
@@ -142,6 +144,8 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 			"set its label "+policy.EnforceLabel+" to audit, warn or deny"))
 	}
 
+	// The namespace names a default class, but that is not the default in effect. A missing or unread Tenant
+	// could cause that too, so leave those cases to the switch above.
 	defaultIgnored := own.DefaultClass != "" && !tenancy.DefaultByNamespace
 	if defaultIgnored && !tenancy.Missing && !n.TenantsUnread {
 		found = append(found, namespaceFinding(n, Problem, "DefaultNotAllowed", "has the default class "+own.DefaultClass+", which it may not use",

@@ -87,7 +87,14 @@ func (p *replacementPredictor) predict(ctx context.Context, workload *audit.Work
 	return slices.DeleteFunc(all, func(r replacement) bool { return !r.confirmed && confirmed[r.source] }), nil
 }
 
-// predictPod returns the replacement for one running Pod.
+// predictPod returns the replacement for one running Pod. It works with three versions of the Pod:
+//
+//   - running is the stored Pod without its node.
+//   - original is running without what our webhook injected.
+//   - sent is what the controller would build from its template now.
+//
+// What other webhooks add to sent can be learned only by comparing it with original. If that comparison is
+// not reliable, the result is not confirmed, and has only the changes of built-in admission.
 func (p *replacementPredictor) predictPod(ctx context.Context, standing *audit.Standing) (replacement, error) {
 	request, _ := standing.Review()
 	result := replacement{running: &request.Pod}
@@ -184,6 +191,8 @@ func missingTolerations(of, in *corev1.Pod) []corev1.Toleration {
 	})
 }
 
+// sameScheduling reports whether two Pods have the same nodeSelector, node affinity and tolerations, and
+// spread over the same topology keys.
 func sameScheduling(a, b *corev1.Pod) bool {
 	sameKey := func(a, b corev1.TopologySpreadConstraint) bool { return a.TopologyKey == b.TopologyKey }
 	return labels.Equals(a.Spec.NodeSelector, b.Spec.NodeSelector) &&
@@ -196,6 +205,7 @@ func sameScheduling(a, b *corev1.Pod) bool {
 // a later webhook has dropped the record or changed the injected terms.
 func hidesInjection(standing *audit.Standing, running, original *corev1.Pod) bool {
 	if record := affinityclass.RecordedInjection(running.Annotations); record != nil {
+		// The record lists injected node affinity, but reverting it left the required terms as they were.
 		return record.NodeAffinity != nil && equality.Semantic.DeepEqual(requiredTerms(running), requiredTerms(original))
 	}
 

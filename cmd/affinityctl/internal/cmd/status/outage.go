@@ -30,6 +30,15 @@ import (
 )
 
 // This file reports which workloads failStatic would cover if the server stopped now.
+//
+// With failStatic, admission policies in the API server decide about new Pods while the server is down.
+// They can admit a Pod in two ways, and the leader publishes the data for both in advance:
+//
+//   - Selectors: the Pod's own nodeSelector matches one that is published for its namespace.
+//   - Replay, with failStaticReplay: the Pod matches a decision that is published for its owner.
+//
+// A workload is covered if each of its next Pods would be admitted in one of these ways. Otherwise it
+// "waits": its new Pods are rejected until the server is back.
 
 // outageCheck is the name of the check.
 const outageCheck = "outage"
@@ -83,6 +92,7 @@ type fallback struct {
 }
 
 // checkOutage compares the next Pods of the active workloads in deny mode with what the leader has published.
+// It also fills r.Outage with the result for each of those workloads.
 func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, server *settings.Settings, st *state.State, scan *audit.Scan) Check {
 	installed := readPolicies(ctx, cluster.Reader, server)
 	if installed.missing != "" {
@@ -94,12 +104,14 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 	err := cluster.Reader.Get(ctx, client.ObjectKey{Namespace: server.Namespace, Name: server.Name + "-fail-static"}, configMap)
 	selectorsForbidden := apierrors.IsForbidden(err)
 	published := fallback{policies: st.Policy(), selectors: configMap.Data}
+	// List overwrites err, so a forbidden ConfigMap ends the check only if replay is off.
 	if server.FailStaticReplay && (err == nil || selectorsForbidden) {
 		published.replays, err = decisions.List(ctx, cluster.Reader, r.Namespace)
 	}
 	if err != nil {
 		return outageUnread("what the leader publishes for failStatic", err)
 	}
+	// The installed policies cannot read the compact format, so treat such decisions as not published.
 	if installed.inlineOnly {
 		maps.DeleteFunc(published.replays, func(_ string, spec *decisions.Spec) bool { return spec.Compact != nil })
 	}
@@ -115,7 +127,7 @@ func (r *Report) checkOutage(ctx context.Context, cluster *source.Cluster, serve
 	for _, workload := range active {
 		replacements, err := predictor.predict(ctx, workload)
 		if err != nil {
-			r.Outage = nil
+			r.Outage = nil // do not report a partial list
 			return outageUnread("the controllers of the Pods", err)
 		}
 
@@ -234,7 +246,8 @@ func readPolicies(ctx context.Context, reader client.Reader, server *settings.Se
 	return installed
 }
 
-// whyWorkloadWaits returns why some Pod of a workload could not be replaced, or "".
+// whyWorkloadWaits returns why some Pod of a workload could not be replaced, or "". The first loop
+// finds the reasons that need no replacement Pod. The second checks the replacement of each running Pod.
 func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements []replacement) decisions.Reason {
 	for _, standing := range workload.Standings {
 		request, _ := standing.Review()
@@ -245,6 +258,9 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements
 		case request.Pod.Spec.NodeName != "":
 			return decisions.NodeName
 		case f.selectorsAdmit(corePod(request.Namespace, &request.Pod)): // it needs no replayed decision
+
+		// From here on the template needs a replayed decision. Decisions are made from existing Pods and
+		// stored by the UID of their owner, so there is none for a future Job or for a workload without Pods.
 		case standing.Object.Kind == "CronJob":
 			return newJobs
 		case workload.Observed.Pods == 0:
@@ -260,7 +276,8 @@ func (f *fallback) whyWorkloadWaits(workload *audit.WorkloadRecord, replacements
 	return ""
 }
 
-// whyPodWaits returns why the replacement of a Pod would not be admitted, or "".
+// whyPodWaits returns why the replacement of a Pod would not be admitted, or "". It first rules out the Pods
+// that cannot be covered at all, then tries the selectors, and then the replayed decisions.
 func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason {
 	sample, reason := decisions.NewSample(r.running)
 	if sample == nil {
@@ -287,11 +304,16 @@ func (f *fallback) whyPodWaits(namespace string, r replacement) decisions.Reason
 	case spec.Replays(r.next):
 		return ""
 	}
+
+	// No decision matches the next Pod. Lookup says why the running Pod has no decision either. If it
+	// has one, the two Pods must differ.
 	return cmp.Or(spec.Lookup(sample), nextPodDiffers)
 }
 
 // selectorsAdmit reports whether the fail-static policy would admit a new Pod.
 func (f *fallback) selectorsAdmit(pod *corev1.Pod) bool {
+	// An entry has the form "SELECTOR|SELECTOR;TAINT KEYS;NAMESPACE ANNOTATIONS". If building it again from the
+	// current policy gives another text, the entry is out of date and covers nothing.
 	entry, found := f.selectors[pod.Namespace]
 	selectors, _, _ := strings.Cut(entry, ";")
 	current, _ := f.policies.Namespace(pod.Namespace)
@@ -299,12 +321,16 @@ func (f *fallback) selectorsAdmit(pod *corev1.Pod) bool {
 		return false
 	}
 
+	// The selectors do not cover a Pod that names a release in another namespace, names its own class, or
+	// uses binary affinity.
 	releaseNamespace, namesOne := pod.Labels[lineage.LabelFluxNamespace]
 	namesOtherNamespace := namesOne && releaseNamespace != pod.Namespace
 	if namesOtherNamespace || pod.Annotations[policy.ClassAnnotation] != "" || metav1.HasAnnotation(pod.ObjectMeta, binaryaffinity.Annotation) {
 		return false
 	}
 
+	// The Pod must not tolerate the taint of a class that is reserved for other namespaces. A toleration
+	// without a key matches every taint key.
 	for _, key := range review.ReservedTaintKeys(f.policies, pod.Namespace) {
 		if slices.ContainsFunc(pod.Spec.Tolerations, func(t corev1.Toleration) bool { return t.Key == "" || t.Key == key }) {
 			return false

@@ -129,6 +129,8 @@ func (in *installation) absent() bool {
 	return noSettings && noDeployment && noWebhooks
 }
 
+// notInstalled returns the server check for an installation that lacks the server, the CRDs or both. The
+// caller has already found one of them missing, so hasCRDs implies that the server is absent.
 func notInstalled(in *installation, hasCRDs bool) Check {
 	const reason = "NotInstalled"
 	switch {
@@ -140,6 +142,8 @@ func notInstalled(in *installation, hasCRDs bool) Check {
 	return failedCheck("server", Problem, reason, "not installed", "install the affinity-webhook chart; its prerequisites are checked here")
 }
 
+// server identifies the server by its published settings, or else by its Deployment. It returns nil if
+// neither was found.
 func (in *installation) server() *Server {
 	switch {
 	case in.settings != nil:
@@ -163,7 +167,7 @@ func (in *installation) checkServer(answers bool) Check {
 		c = newCheck(name, NotChecked, "only an admin can see its replicas")
 	case in.deploymentErr != nil:
 		c = failedCheck(name, Unknown, "Unread", "list Deployments: "+in.deploymentErr.Error(), "try again")
-	case in.leads:
+	case in.leads: // it has no Deployment, but is the leader
 		c = newCheck(name, OK, "it runs without a Deployment and holds its Lease in namespace %s", in.namespace)
 	case in.deployment == nil && answers:
 		c = newCheck(name, NotChecked, "it answers, but has no Deployment in namespace %s", in.namespace)
@@ -214,8 +218,9 @@ func (in *installation) checkCertificate() Check {
 	}
 }
 
-// addConfigurationFindings reports a missing or broken webhook configuration. A user who may not
-// list them relies on the dry run.
+// addConfigurationFindings reports a missing or broken webhook configuration in c, which holds the result
+// of the dry run. A user who may not list the configurations relies on that result. If the validating
+// configuration is missing, nothing is enforced, so that problem replaces everything else in c.
 func (in *installation) addConfigurationFindings(c *Check) {
 	const reason = "WebhookNotConfigured"
 	addLeftovers(c, in.leftovers)

@@ -49,6 +49,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
+	// The overall result is that of the worst check. Within each check, list the worst findings first.
 	r.Result = OK
 	for i := range r.Checks {
 		check := &r.Checks[i]
@@ -108,6 +109,8 @@ func (r *Report) checkCluster(ctx context.Context, src *source.Source, namespace
 		policyChecks = policyUnread(err)
 	}
 
+	// Check the webhook before the server, because a successful dry run shows that a server is running even
+	// if its Deployment was not found. The first summary stays only with NoDryRun.
 	webhook := newCheck("webhook", NotChecked, "no dry run was sent; run affinityctl status")
 	switch {
 	case !policyRead:

@@ -22,6 +22,8 @@ import (
 // results has the Result for each severity of the scan.
 var results = map[audit.Severity]Result{audit.SeverityNote: Note, audit.SeverityWarning: Warning, audit.SeverityProblem: Problem}
 
+// checkWorkloads returns the check on the scanned workloads. It also fills the report's Records,
+// Conclusions, Pods, WorkloadsByVerdict and Blocked.
 func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	r.Records = scan.Workloads
 	r.Conclusions = conclusion.List(scan.Workloads)
@@ -46,13 +48,17 @@ func (r *Report) checkWorkloads(scan *audit.Scan, podsUnread bool) Check {
 	return workloads
 }
 
+// countVerdicts fills r.Pods and r.WorkloadsByVerdict. A Standing is the result for one Pod or Pod template.
 func (r *Report) countVerdicts(scan *audit.Scan) {
 	for _, s := range scan.Standings {
-		if s.Path == "" && s.Object.Kind == state.Pod.Kind {
+		isPod := s.Path == "" && s.Object.Kind == state.Pod.Kind // only a template has a path
+		if isPod {
 			r.Pods.Total++
 			r.Pods.Count(s.Verdict)
 		}
-		if s.Outside && s.Reason != "" && s.Reason != review.Exempt {
+
+		isGoverned := s.Reason != ""
+		if s.Outside && isGoverned && s.Reason != review.Exempt {
 			r.Pods.Outside++
 		}
 	}
@@ -65,6 +71,8 @@ func (r *Report) countVerdicts(scan *audit.Scan) {
 	}
 }
 
+// newBlocked describes the workload that a verdict blocks. If the verdict is on a Pod, which has no Path,
+// the entry names the Pod's workload and takes the number of missing Pods from it.
 func newBlocked(s *audit.Standing) Blocked {
 	b := Blocked{Object: s.Object, Class: s.Class, Missing: s.Missing, Reason: s.Reason, Message: s.Message, Advice: s.Advice()}
 	if s.Path == "" { // the template passes, but its Pods do not
@@ -84,6 +92,7 @@ func newBlocked(s *audit.Standing) Blocked {
 func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 	for _, record := range scan.Workloads {
 		for _, f := range record.Findings {
+			// Only a finding about a verdict has a Standing.
 			if f.Standing == nil || f.Severity != audit.SeverityProblem {
 				continue
 			}
@@ -94,7 +103,7 @@ func (r *Report) addBlocked(c *Check, scan *audit.Scan) {
 		}
 	}
 
-	// Workloads that lack Pods come first, however many they lack.
+	// Workloads that lack Pods come first. min reduces the count to 0 or 1, so that they stay sorted by name.
 	slices.SortStableFunc(r.Blocked, func(a, b Blocked) int {
 		return cmp.Or(
 			cmp.Compare(min(b.Missing, 1), min(a.Missing, 1)),
@@ -211,6 +220,7 @@ const maxNamed = 3
 // describeObjects names the first few objects, workloads before their Pods.
 func describeObjects(standings []*audit.Standing) string {
 	standings = slices.Clone(standings)
+	// The Path of a Pod is empty, so the descending order puts the templates first.
 	slices.SortStableFunc(standings, func(a, b *audit.Standing) int { return cmp.Compare(b.Path, a.Path) })
 	return output.Some(output.MapSlice(standings, func(s *audit.Standing) string { return conclusion.Name(s.Object) }), maxNamed)
 }
