@@ -99,6 +99,7 @@ func Reduce(spec *corev1.PodSpec) corev1.PodSpec {
 	reduced := *spec
 	clearIrrelevant(&reduced)
 
+	// Of the security context, only supplementalGroupsPolicy affects scheduling.
 	reduced.SecurityContext = nil
 	if own := spec.SecurityContext; own != nil && own.SupplementalGroupsPolicy != nil {
 		reduced.SecurityContext = &corev1.PodSecurityContext{SupplementalGroupsPolicy: own.SupplementalGroupsPolicy}
@@ -107,6 +108,7 @@ func Reduce(spec *corev1.PodSpec) corev1.PodSpec {
 	reduced.Containers = reduceContainers(spec.Containers)
 	reduced.InitContainers = reduceContainers(spec.InitContainers)
 
+	// Keep the volumes whose source is relevant. The loop variable is a copy, so spec is not changed.
 	reduced.Volumes = nil
 	for _, volume := range spec.Volumes {
 		if clearIrrelevant(&volume.VolumeSource) {

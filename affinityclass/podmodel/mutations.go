@@ -24,7 +24,8 @@ func KeepMutations(pod, running *corev1.Pod, sameTemplate bool, from Source) {
 		spec.PriorityClassName = cmp.Or(spec.PriorityClassName, running.Spec.PriorityClassName)
 	}
 
-	Admit(pod, from) // the caller admits the finished Pod, and gets the result then
+	// The result of Admit is ignored here, because the caller admits the finished Pod again.
+	Admit(pod, from)
 
 	// If PriorityClasses were not read, the running Pod shows the priority of its class.
 	if spec.Priority == nil && spec.PriorityClassName == running.Spec.PriorityClassName {
@@ -32,9 +33,13 @@ func KeepMutations(pod, running *corev1.Pod, sameTemplate bool, from Source) {
 	}
 	pod.Labels = labels.Merge(running.Labels, pod.Labels)
 
-	// The generation counts changes of the spec, such as a resize or an added toleration.
+	// The generation counts changes of the spec, such as a resize or an added toleration. If there were
+	// none and the template is the same, every difference from the template was made by admission.
 	asAdmitted := sameTemplate && running.Generation <= 1
+	// The Vertical Pod Autoscaler sets this annotation on the Pods whose requests it manages.
 	autoscaled := metav1.HasAnnotation(running.ObjectMeta, "vpaObservedContainers")
+
+	// keepSidecars must come first. The later steps expect pod to have every container of running.
 	keepSidecars(spec, &running.Spec)
 	keepRequests(spec, &running.Spec, asAdmitted || autoscaled)
 	keepTolerations(spec, &running.Spec, asAdmitted)

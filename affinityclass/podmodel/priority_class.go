@@ -21,6 +21,9 @@ func applyPriorityClass(pod *corev1.Pod, from Source) error {
 	classes, err := from.PriorityClasses()
 	class := findPriorityClass(classes, spec.PriorityClassName)
 	if class == nil {
+		// err means that the list of classes may be incomplete. A named class that is not in it is then
+		// unknown, not missing. A Pod that names none keeps an unset priority, because there may be a
+		// global default.
 		namesClass := spec.PriorityClassName != ""
 		switch {
 		case namesClass && err != nil:

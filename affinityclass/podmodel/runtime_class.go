@@ -27,6 +27,7 @@ func applyRuntimeClass(pod *corev1.Pod, from Source) error {
 	if class.Overhead != nil {
 		overhead = class.Overhead.PodFixed.DeepCopy()
 	}
+	// A Pod with a UID got its overhead from an earlier admission, not from its author. It is replaced.
 	if pod.UID == "" && len(spec.Overhead) > 0 && !equality.Semantic.DeepEqual(spec.Overhead, overhead) {
 		return errors.New("spec.overhead differs from that of RuntimeClass " + class.Name + "; remove it")
 	}

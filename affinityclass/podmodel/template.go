@@ -9,6 +9,7 @@ import (
 
 // defaulted holds the JSON keys that the API server or kubectl add to a stored Pod template. The
 // value of each is its default, or nil if that depends on other fields.
+// A key matches at any depth of the template. Numbers are float64, as in decoded JSON.
 var defaulted = map[string]any{
 	"restartPolicy": "Always", "dnsPolicy": "ClusterFirst", "schedulerName": corev1.DefaultSchedulerName, "terminationGracePeriodSeconds": 30.0,
 	"terminationMessagePath": corev1.TerminationMessagePathDefault, "terminationMessagePolicy": "File", "protocol": "TCP", "scheme": "HTTP", "path": "/",

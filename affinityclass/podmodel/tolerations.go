@@ -60,6 +60,9 @@ func (p *Plugins) ObservePod(pod *corev1.Pod) {
 
 	tolerations, runtimeClass := Evidence(pod)
 	for _, resource := range extendedResources(&pod.Spec) {
+		// A missing toleration shows that the plugin did not run. One that is present shows that it ran
+		// only if nothing else can have added it: it follows a default toleration, and the Pod has no
+		// RuntimeClass.
 		at := slices.Index(tolerations, resourceToleration(resource))
 		switch {
 		case at < 0:
@@ -120,6 +123,7 @@ func applyResourceTolerations(spec *corev1.PodSpec, plugins Plugins) {
 func (r *Result) AssumeTolerations(pod *corev1.Pod, from Source) {
 	plugins := pluginsOf(from)
 	isKnown := plugins.added != plugins.omitted // there is evidence, and it is consistent
+	// A Pod with a UID has been admitted, so it already has whatever the plugin adds.
 	if pod.UID != "" || isKnown || len(plugins.tainted) == 0 {
 		return
 	}

@@ -27,6 +27,7 @@ func isMarkedDefault(class *v1alpha1.AffinityClass) bool {
 }
 
 // indexDefault updates the list of default classes after the named class has changed.
+// It modifies s, so call it only on a new snapshot.
 func (s *Snapshot) indexDefault(name string) {
 	names := slices.DeleteFunc(slices.Clone(s.DefaultClasses()), func(other string) bool { return other == name })
 	if entry, ok := s.classes.get(name); ok && entry.isDefault && entry.err == nil {
@@ -42,8 +43,9 @@ func (s *Snapshot) indexDefault(name string) {
 func (s *Snapshot) newerFirst(a, b string) int {
 	first, _ := s.classes.get(a)
 	second, _ := s.classes.get(b)
+	// The zero time compares as the oldest but must count as the newest, so reverse the order for it.
 	byAge := second.created.Compare(first.created.Time)
-	if first.created.IsZero() || second.created.IsZero() { // the zero time compares as the oldest
+	if first.created.IsZero() || second.created.IsZero() {
 		byAge = -byAge
 	}
 	return cmp.Or(byAge, strings.Compare(a, b))

@@ -46,6 +46,7 @@ func (s *Snapshot) withGrants(t *Tenancy, namespace string) *Tenancy {
 
 // indexExclusive updates the list of exclusive classes after the named class has changed. A review
 // reads only this list, so other classes add nothing to its cost.
+// It modifies s, so call it only on a new snapshot. It copies the list, which older snapshots share.
 func (s *Snapshot) indexExclusive(name string) {
 	list := s.Exclusive()
 	i, listed := slices.BinarySearchFunc(list, name, func(c *affinityclass.Class, name string) int { return strings.Compare(c.Name(), name) })

@@ -104,6 +104,7 @@ func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 	if own.Restricted {
 		t.Allowed = slices.Clone(t.Allowed) // restrictTo modifies it
 		t.RestrictedByNamespace = true
+		// A tenant cannot write this annotation, so it grants the exclusive classes that it lists.
 		t.SelfRestricted = false
 		t.restrictTo(own.Allowed())
 		t.Fence = s.buildFence(t.Allowed)

@@ -70,6 +70,8 @@ func (d *Derived) Awaited() bool { return d.Class == "" && d.Source == Taken }
 // update asks for it, and then sticks, so an unrelated edit never changes the class.
 func Derive(c Choice) Derived {
 	d := c.selectClass()
+	// A release without a class has no source. The exception is a class that is not known yet, which
+	// Awaited recognizes by its source.
 	if d.Class == "" && !d.Awaited() {
 		d.Source = ""
 	}
@@ -77,7 +79,14 @@ func Derive(c Choice) Derived {
 	return d
 }
 
-// selectClass returns the class and its source. The first case that applies decides.
+// selectClass returns the class and its source. The first case that applies decides:
+//
+//  1. A release for another cluster has no class.
+//  2. A child release inherits its parent's class, whatever it names itself.
+//  3. If an object in valuesFrom is missing, the class that the release names cannot be determined.
+//  4. A class that the release names applies, whether it is in valuesFrom or in the release itself.
+//  5. A class that came from the default is kept, even if the tenant's default has changed.
+//  6. Otherwise the release may get the present default; see takesCurrentDefault.
 func (c *Choice) selectClass() Derived {
 	switch {
 	case c.Remote:
@@ -112,6 +121,7 @@ func (c *Choice) takesCurrentDefault() bool {
 // release keeps its class, so that its Pods keep running.
 func (c *Choice) whileUnresolved() Derived {
 	if c.Before == nil {
+		// An empty class with this source marks the class as not known yet; see Derived.Awaited.
 		return Derived{Source: Taken}
 	}
 
@@ -134,6 +144,7 @@ func previousClasses(c Choice, class string) []string {
 	}
 
 	var list []string
+	// A settled release has no Pods of earlier classes, so its list starts empty.
 	if !c.Settled {
 		list = slices.Clone(c.Before.Previous)
 	}
@@ -153,6 +164,7 @@ func previousClasses(c Choice, class string) []string {
 		return name == class
 	})
 
+	// Drop the oldest entries, except for the first.
 	if extra := len(list) - maxPrevious; extra > 0 {
 		list = slices.Delete(list, 1, 1+extra)
 	}

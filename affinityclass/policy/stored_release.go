@@ -19,7 +19,8 @@ func OfRelease(release *lineage.Object) Derived {
 		return d
 	}
 
-	// The Pods of the derived class may still be running.
+	// The Pods of the derived class may still be running, so it becomes a previous class. Admission
+	// always records a source, so a label without one was not derived and does not count.
 	if d.Class != "" && d.Source != "" && !slices.Contains(d.Previous, d.Class) {
 		d.Previous = append(d.Previous, d.Class)
 	}
@@ -53,6 +54,7 @@ func Underived(release *lineage.Object) bool {
 	if named == "" || d.inherited() {
 		return false
 	}
+	// A matching label without a source was not set by admission.
 	return named != d.Class || d.Source == ""
 }
 
@@ -83,6 +85,7 @@ func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 	}
 
 	d := OfRelease(release)
+	// The class already depends on valuesFrom, whose objects may have changed since.
 	if d.Source == Taken {
 		return true
 	}
@@ -96,6 +99,7 @@ func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 
 // Awaits reports whether admission would now succeed in deriving the class of an underived release:
 // its namespace is governed, and the class is valid, not terminating and allowed there.
+// It is unrelated to Derived.Awaited, which concerns a missing object in valuesFrom.
 func (s *Snapshot) Awaits(release *lineage.Object) bool {
 	_, governed := s.Namespace(release.Namespace)
 	if !governed || !Underived(release) {

@@ -137,6 +137,7 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 
 	// Intersect the Tenants' lists, from the root down. Only the root Tenant is optional.
 	t := &Tenancy{Tenant: true}
+	// The path is empty if the namespace is labelled as a tenant's, but no Tenant can own its name.
 	missing := len(path) == 0
 	var defaults []string
 	for depth, above := range path {
@@ -148,7 +149,9 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 
 		isFirstList := !t.Restricted && tenant.Allowed != nil
 		if isFirstList {
-			// The root and top-level Tenants are stored in the root namespace. A tenant can write the deeper ones.
+			// The topmost list decides who granted the classes, because deeper lists can only narrow it.
+			// The root (depth 0) and top-level Tenants (depth 1) are stored in the root namespace. A
+			// tenant can write the deeper ones, so their lists must not grant exclusive classes.
 			t.SelfRestricted = depth > 1
 		}
 		t.restrictTo(tenant.Allowed)
@@ -183,7 +186,9 @@ func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
 			continue
 		}
 
-		// The annotation of any ancestor but the root grants exclusive classes. The root's changes nothing about that.
+		// The annotation of an ancestor other than the root grants exclusive classes, so it clears
+		// SelfRestricted. The root's annotation must list the classes of every tenant, so it grants none.
+		// It sets SelfRestricted, unless the list of a Tenant has already granted them.
 		alreadyGranted := t.Restricted && !t.SelfRestricted
 		t.SelfRestricted = above == rootNamespace && !alreadyGranted
 		t.RestrictedByAncestor = above

@@ -69,6 +69,7 @@ func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 
 	releases, tenants := c.usage.Of(class.Name)
 	namespaces := c.usage.Namespaces(class.Name)
+	// syncFinalizer updates class in place, so updateStatus starts from the patched object.
 	if err := c.syncFinalizer(ctx, class, releases+tenants+namespaces); err != nil {
 		return ctrlreconcile.Result{}, client.IgnoreNotFound(err)
 	}
@@ -114,6 +115,7 @@ func (c *classReconciler) patchFinalizers(ctx context.Context, class *v1alpha1.A
 
 // updateStatus adds the node counts and the conditions to status, and writes it if it changed. It records
 // an Event if the Ready condition changed, or if the Tainted condition newly reports missing taints.
+// It stores the new status in class.
 func (c *classReconciler) updateStatus(ctx context.Context, class *v1alpha1.AffinityClass, status *v1alpha1.AffinityClassStatus) error {
 	before := class.DeepCopy()
 

@@ -118,4 +118,5 @@ func (q *dryRunQueue) pop() (ctrlreconcile.Request, int) {
 	return req, number
 }
 
+// forget removes a release's ticket. Its entry stays in the tenant's queue until grantNext skips it.
 func (q *dryRunQueue) forget(req ctrlreconcile.Request) { delete(q.tickets, req) }

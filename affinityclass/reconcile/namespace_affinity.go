@@ -88,8 +88,10 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 	}
 
 	// A full sync covers all namespaces. Otherwise only those with new placements can have changed.
+	// A policy snapshot is immutable, so the same pointer means that the policy has not changed.
 	current := v.Policy()
 	fullSync := current != v.syncedPolicy
+	// This call also clears the set of changed namespaces.
 	hasNewPlacements := v.Placements.takeChangedNamespaces()
 
 	var failures []error
@@ -116,8 +118,9 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 	return nil
 }
 
-// loadExisting reads the objects that the previous leader wrote. It selects them by name, because a
-// tenant can create any number with other names.
+// loadExisting fills v.written from the objects that the previous leader wrote, and restores the
+// placement history from their status. It selects them by name, because a tenant can create any
+// number with other names.
 func (v *Views) loadExisting(ctx context.Context) error {
 	list := &v1alpha1.NamespaceAffinityList{}
 	if err := v.Reader.List(ctx, list, client.MatchingFields{"metadata.name": v1alpha1.NamespaceAffinityName}); err != nil {
@@ -157,6 +160,7 @@ func (v *Views) write(ctx context.Context, writer client.Client, namespace strin
 		patch := fmt.Appendf(nil, `[{"op":"add","path":"/status","value":%s}]`, text)
 		err = writer.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch))
 	}
+	// Create the object if it is new, or if someone has deleted it since the last write.
 	if !exists || apierrors.IsNotFound(err) {
 		// Reset the fields that a failed Patch may have changed.
 		object.ResourceVersion = ""

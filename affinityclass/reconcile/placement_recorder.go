@@ -71,6 +71,9 @@ func (p *Placements) Bound(pod *corev1.Pod) {
 		return // this replica is not the leader
 	}
 
+	// Recording blocks the Pod watch, so it has a time budget. workTime holds one token for each
+	// microsecond. The cost is known only afterwards, so it is charged at the end and may leave a debt.
+	// Pods are counted as lost until that debt is repaid.
 	began := time.Now()
 	if len(p.pending) >= maxPendingRecords || p.workTime.TokensAt(began) <= 0 {
 		p.lost++

@@ -17,6 +17,10 @@ import (
 // Adoption finds releases that must go through admission again. Mostly these name a class that was
 // never derived, because they were stored before their namespace was governed or while the webhook
 // was not called. A nil Adoption finds none.
+//
+// To derive a class is to determine it during admission and store it in the release's label. A release
+// is found for one of two reasons. If it is underived, it names a class but lacks that label. If it
+// mayDiffer, admission might now give a different result, and only a dry run can tell.
 type Adoption struct {
 	All func() []*lineage.Object                    // returns all cached releases
 	In  func(namespaces []string) []*lineage.Object // returns the cached releases in the namespaces
@@ -115,6 +119,7 @@ func (c *Children) Namespace(name string) {
 		// The class does not reach the chart through its values if they lack it, or the schema rejects it.
 		notInValues := !release.Release.Given || release.Release.Closed
 		needsInjection := release.Labels[policy.ClassLabel] != "" && notInValues
+		// TakesFrom is not empty if the release may name a class in valuesFrom.
 		if policy.Underived(release) || len(release.Release.TakesFrom) > 0 || needsInjection {
 			found = append(found, nameOf(release))
 		}

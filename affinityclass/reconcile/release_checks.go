@@ -127,6 +127,8 @@ func (c *ReleaseChecks) inputsOf(release *lineage.Object) (checkInputs, bool) {
 	_, seenByAdmission := current.Namespace(release.Namespace)
 	selected, _ := c.Deliveries.Select(deliveryTarget(current, release)) // an invalid form delivers nothing either
 
+	// The class must be delivered through the release, unless it is injected into the Pods or delivery
+	// is turned off. Given is true if the release's values already have the _scheduling key.
 	needsDelivery := !target.Inject && selected.Form != delivery.Pod && selected.Form != delivery.None
 	inputs := checkInputs{
 		uid:         release.UID,
@@ -136,6 +138,8 @@ func (c *ReleaseChecks) inputsOf(release *lineage.Object) (checkInputs, bool) {
 		target:      target,
 		undelivered: needsDelivery && !seenByAdmission && !release.Release.Given,
 	}
+	// The templates are checked only after the release has settled, because an upgrade in progress
+	// may still change them. A missing delivery can be reported at once.
 	return inputs, targetIsGoverned && (inputs.undelivered || release.Release.Settled())
 }
 
@@ -153,6 +157,7 @@ func (r *checkReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 	last := r.last[req]
 	mustRepeat := !last.repeatAt.IsZero() && time.Until(last.repeatAt) <= 0
 	if last.inputs == inputs && !mustRepeat {
+		// If the last check found no problem, repeatAt is zero and the release is not requeued.
 		return ctrlreconcile.Result{RequeueAfter: max(0, time.Until(last.repeatAt))}, nil
 	}
 

@@ -39,6 +39,7 @@ func (c *Children) Changed(before, after *lineage.Object) {
 		return // a deleted release has no class to pass on
 	}
 
+	// A new release counts as changed, so deliveryMayChange is called only if before is not nil.
 	classChanged := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
 	if classChanged || policy.Underived(after) || isUnresolved(after) || deliveryMayChange(before.Release, after.Release) {
 		c.enqueue(0, nameOf(after))

@@ -83,6 +83,7 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 	began := time.Now()
 	changed, dryRunDelay, dryRunErr := r.dryRunTouch(ctx, req, parent)
 	quota.chargeSince(began)
+	// The release is stale if a touch would change it, or if its class can now be derived.
 	stale := slices.Concat(changed, r.adopt.derivable(parent), staleChildren(parent, r.releases.Children(req.Namespace, req.Name)))
 	if len(stale) == 0 && dryRunErr == nil {
 		r.backoff.Forget(req)
@@ -108,9 +109,12 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 		return ctrlreconcile.Result{}, err
 	}
 
-	// Come back to check that the touches worked, and to touch the next batch.
+	// Come back to check that the touches worked, and to touch the next batch. Each call of When
+	// doubles the next backoff. A release with a recheck delay comes back after that delay if it is
+	// shorter, or if nothing else is waiting for a touch.
 	backoff := r.backoff.When(req)
 	recheck := r.adopt.recheckDelay(parent, backoff)
+	// This is an approximation: the one stale release can also be a child.
 	onlyParentIsStale := len(stale) == 1
 	if recheck > 0 && (recheck < backoff || onlyParentIsStale) {
 		return ctrlreconcile.Result{RequeueAfter: recheck}, nil

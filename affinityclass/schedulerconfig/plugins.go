@@ -84,6 +84,8 @@ func choosePlugins(p *placement.SchedulerProfile, raw *configv1.Plugins, path *f
 	if err := validatePreStage(filter, preFilter, path.Child("preFilter")); err != nil {
 		return err
 	}
+	// NodeAffinity's PreFilter can exclude nodes by itself. A profile records only whether a plugin
+	// filters, so it cannot describe one that is on at preFilter and off at filter.
 	if _, enabled := preFilter["NodeAffinity"]; enabled && p.Disabled["NodeAffinity"] {
 		return field.Invalid(path.Child("filter"), "NodeAffinity", "is disabled at filter but still excludes nodes at preFilter; disable it there too")
 	}

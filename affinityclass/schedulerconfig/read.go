@@ -44,6 +44,7 @@ func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 		for i := range documents {
 			d := &documents[i]
 			documentNumber++
+			// An earlier text has held the configuration, or this text holds several objects.
 			if scheduler != nil || len(documents) > 1 {
 				return nil, &manifest.Error{File: d.File, Index: documentNumber, Line: d.Line, Err: errNotSingleDocument}
 			}
@@ -160,6 +161,7 @@ func validatePercentage(percent *int32, path *field.Path) error {
 
 // convertExtenders returns the maximum score of each extender that filters or scores. Extenders are
 // external services, and previews never call them.
+// The keys are display names. An extender that only filters has the score 0.
 func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 	found := map[string]int64{}
 	for i := range all {

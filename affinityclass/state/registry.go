@@ -58,6 +58,7 @@ var registryByKind = sync.OnceValue(func() map[schema.GroupKind]*Kind {
 })
 
 // policyEntries returns the registry entries of the kinds that update the policy snapshot.
+// They omit category, whose zero value is policyKinds.
 func policyEntries() []*Kind {
 	classes := Kind{
 		GroupVersionKind: AffinityClass.WithVersion(v1alpha1.GroupVersion.Version),

@@ -123,8 +123,10 @@ func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
 		return nil
 	}
 
-	// The two steps take different locks, so they can process a batch in parallel. Nodes are an
-	// exception, because deferred nodes must be recorded first.
+	// Storing an object has two steps: record and updatePlacement. They take different locks, so they
+	// can process a batch in parallel. Policy kinds do most of their work in record, and gain nothing.
+	// Nodes must be recorded first: while nodesDeferred is true, updatePlacement skips them, and
+	// placeDeferredNodes later finds only those that record has stored.
 	if len(objects) > 1 && entry.category != policyKinds && kind != Node {
 		placed := make(chan error)
 		go func() { placed <- s.updatePlacement(entry, objects) }()
@@ -254,6 +256,7 @@ func (s *State) Releases() *Releases { return s.releases }
 
 // Placed calls use with the placement snapshot, and blocks updates to it until use returns. use must not
 // retain the snapshot or call the State.
+// If nodes were deferred, the first call of Placed or Placement adds them to the snapshot.
 func (s *State) Placed(use func(*placement.Snapshot)) {
 	s.placeDeferredNodes()
 	s.placementMu.RLock()

@@ -117,6 +117,7 @@ const (
 
 // releaseTenant converts a Tenant's release to a Tenant. Malformed values allow no class, so that
 // an error never lifts a restriction.
+// In the result, a nil Allowed means no restriction, and an empty one allows no class.
 func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
 	name, ok := tenantName(release.GetLabels(), release.GetNamespace(), release.GetName())
 	if !ok {

@@ -161,6 +161,8 @@ func stripPod(options Options, object client.Object) {
 		return
 	}
 
+	// Read these before stripMeta, which drops the owners and the annotations. Evidence returns the
+	// fields from which package podmodel infers whether ExtendedResourceToleration is enabled.
 	owners := stripOwners(pod)
 	tolerations, runtimeClass := podmodel.Evidence(pod)
 	stripMeta(&pod.ObjectMeta)
@@ -200,6 +202,7 @@ func stripPod(options Options, object client.Object) {
 }
 
 // stripPodVolumes keeps the volumes that can affect the scheduling of other Pods.
+// It overwrites the elements of all.
 func stripPodVolumes(all []corev1.Volume) []corev1.Volume {
 	relevant := slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.VolumeAffectsPlacement(&v) })
 	volumes := append([]corev1.Volume(nil), relevant...) // a copy, to release the original array

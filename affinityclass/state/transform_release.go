@@ -64,6 +64,7 @@ func stripRelease(options Options, object client.Object) {
 	release.SetOwnerReferences(extracted.Owners)
 
 	spec, _ := release.Object["spec"].(map[string]any)
+	// Only the release of a Tenant needs the list of allowed classes.
 	if values, ok := spec["values"].(map[string]any); ok && !options.Tenants.Is(extracted) {
 		delete(values, allowedValue)
 	}
@@ -92,6 +93,7 @@ func readyCondition(release *lineage.Release) map[string]any {
 	case release.Ready:
 		return map[string]any{"type": "Ready", "status": "True"}
 	case len(release.RejectedValues) > 0:
+		// Imitate the schema error from which lineage.FromRelease parses the rejected keys.
 		message := "at '': additional properties '" + strings.Join(release.RejectedValues, "', '") + "' not allowed"
 		return map[string]any{"type": "Ready", "message": message}
 	}

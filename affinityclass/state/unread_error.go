@@ -46,6 +46,7 @@ func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	// Record that a read was attempted, even if it failed. A failure is reported through s.unread.
 	if slices.Contains(Admission(), kind) {
 		s.admission.read[admissionScope{kind, namespace}] = true
 	}

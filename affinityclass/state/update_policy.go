@@ -74,6 +74,7 @@ func (s *State) WithNamespace(p *policy.Snapshot, object *corev1.Namespace) *pol
 
 	before, wasListed := p.Namespace(object.Name)
 	unchanged := wasListed == governed && before == settings
+	// In a tentative State, a listed namespace is not necessarily governed, so that comparison does not apply.
 	if unchanged && !s.options.Tentative {
 		return p
 	}

@@ -139,6 +139,7 @@ func (r reach) terms() []corev1.NodeSelectorTerm {
 
 // contradicts reports whether it is proven that no node of the class can reach the volume.
 func (r reach) contradicts(class *affinityclass.Class) bool {
+	// Build a selector for the nodes that match both the volume and the class.
 	both := &corev1.NodeSelector{}
 	for _, volumeTerm := range r.terms() {
 		for _, classTerm := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
@@ -149,7 +150,8 @@ func (r reach) contradicts(class *affinityclass.Class) bool {
 		}
 	}
 
-	// Only an empty set is inside the empty union.
+	// Ask whether those nodes are a subset of the empty set, which Union returns without arguments.
+	// That can be proven only if there are no such nodes.
 	return nodeset.Subset(nodeset.Of(nil, both), nodeset.Union()) == nodeset.Inside{}
 }
 

@@ -67,8 +67,12 @@ func OfDefinition(definition []byte) (Entry, error) {
 	return entry, nil
 }
 
-// roles returns the roles at and below path. The first requiredDepth segments of the path are
-// required by the schema, so every object of the kind has them.
+// roles returns the roles at and below path.
+//
+// requiredDepth equals len(path) if the schema requires every segment of the path, so that every
+// object of the kind has it. It is 0 below an optional field, a list or a map. For example, if spec
+// requires server, the Pods that spec.server describes always exist. Otherwise they exist only in the
+// objects that set spec.server.
 func (n *schemaNode) roles(path []string, requiredDepth int) []Role {
 	if n == nil || len(path) > maxSchemaDepth {
 		return nil
@@ -118,7 +122,6 @@ func (n *schemaNode) role(path []string, requiredDepth int) (Role, bool) {
 
 	// A field that has matchLabels is a label selector, and not the nodeSelector of a Pod.
 	if selector := n.Properties[nodeSelector]; selector != nil && selector.Properties["matchLabels"] == nil {
-
 		role.NodeSelector = []string{nodeSelector}
 	}
 	if affinity := n.Properties["affinity"]; affinity != nil && affinity.Properties["nodeAffinity"] != nil {

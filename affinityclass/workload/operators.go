@@ -14,7 +14,9 @@ const (
 	tolerations  = "tolerations"
 )
 
-// podSpec returns a role whose fields have the same names as in a Pod spec.
+// podSpec returns a role whose fields have the same names as in a Pod spec. at and pod become Role.At
+// and Role.Pod. For example, podSpec("spec.metrics", "exporter") means that the Pods exist if the object
+// has spec.metrics, and that their nodeSelector is at spec.metrics.exporter.nodeSelector.
 func podSpec(at string, pod ...string) Role {
 	return Role{
 		At: at, Pod: pod, NodeSelector: []string{nodeSelector}, NodeAffinity: []string{nodeAffinity}, Tolerations: []string{tolerations},
@@ -42,7 +44,8 @@ func strimzi(at string, pod ...string) Role {
 	return Role{At: at, Pod: pod, NodeAffinity: []string{nodeAffinity}, Tolerations: []string{tolerations}}
 }
 
-// percona returns the role of one component of a PerconaServerMongoDB.
+// percona returns the role of one component of a PerconaServerMongoDB. enabled becomes Role.Enabled, so
+// "" means that the component needs no switch.
 func percona(at, enabled string, pod ...string) Role {
 	role := whileEnabled(at, enabled, pod...)
 	role.NodeAffinity = []string{"affinity.advanced.nodeAffinity"}
@@ -50,7 +53,8 @@ func percona(at, enabled string, pod ...string) Role {
 }
 
 // clickHouse returns an entry for Altinity's operator. It defines named Pod templates, and Pods are
-// unconstrained unless one of those is referenced.
+// unconstrained unless one of those is referenced. The first role covers each template. The second
+// covers the unconstrained Pods, and applies only if the object references no template.
 func clickHouse(group, kind string) Entry {
 	return Entry{Group: group, Kind: kind, Roles: []Role{
 		podSpec("spec.templates.podTemplates[]", "spec"),

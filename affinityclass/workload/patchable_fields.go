@@ -82,7 +82,7 @@ func (r *Role) settable() (Fields, bool) {
 		return Fields{}, false
 	}
 
-	// Of several possible paths, a patch sets the last.
+	// Of several possible paths, a patch sets the last. The earlier ones are optional overrides of it.
 	pod := location{path: r.At}
 	if len(r.Pod) > 0 {
 		pod = pod.child(r.Pod[len(r.Pod)-1])
@@ -99,6 +99,7 @@ func (r *Role) settable() (Fields, bool) {
 		fields.NodeSelector = "" // it is inside a Pod spec override, which has other required fields
 	}
 
+	// A list, a wildcard or a path from the root cannot be used in a patch as it is.
 	allPaths := fields.NodeSelector + fields.NodeAffinity + fields.Tolerations
 	arePlainPaths := !strings.ContainsAny(allPaths, "[*/")
 	return fields, arePlainPaths

@@ -86,6 +86,7 @@ func (t *Table) Described(kind schema.GroupKind) bool { return t.Has(kind) && !t
 
 // Bare reports whether an object of the kind may create Pods even if it matches no role. That is
 // the case when the roles were inferred from a schema.
+// It is unrelated to the field Role.Bare.
 func (t *Table) Bare(kind schema.GroupKind) bool {
 	entry := t.entries[kind]
 	return entry.Shown && len(entry.Roles) > 0
@@ -101,6 +102,10 @@ type Fragments struct {
 
 // Find returns one template for each group of Pods that the object creates, or false if the kind
 // is not in the table. If a value on a path has the wrong type, the error is a *PathError.
+//
+// For example, a role has the At "spec.pools[]" and the NodeSelector "placement". For an object
+// with two pools, Find returns two templates. The nodeSelector of the first is the value of
+// spec.pools[0].placement.
 func (t *Table) Find(kind schema.GroupKind, object []byte) ([]Fragments, bool, error) {
 	entry, ok := t.entries[kind]
 	if !ok {
@@ -188,6 +193,8 @@ func (r *Role) enabledPaths() []string {
 
 // fragments assembles a Pod template from the role's scheduling fields at one location.
 func (r *Role) fragments(root, at location) (Fragments, *PathError) {
+	// The operator has no scheduling fields for these Pods, so the template is empty. All paths point
+	// to Role.Bare, which is the field that messages tell the user to set.
 	if len(r.NodeSelector)+len(r.NodeAffinity) == 0 {
 		path := at.child(r.Bare).path
 		return Fragments{Template: Template{Path: path, JSON: []byte("{}")}, NodeSelector: path, NodeAffinity: path}, nil

@@ -57,6 +57,7 @@ func (p *planner) groupNodes(order []int) [][]int {
 		remaining = remaining[1:]
 
 		for len(group) < p.Parallel && len(remaining) > 0 {
+			// Take the first node that does not slow the group down, or else the first of all.
 			next := slices.IndexFunc(remaining, func(node int) bool { return p.addsNoRounds(group, node) })
 			if next < 0 {
 				next = 0
@@ -77,6 +78,7 @@ func (p *planner) addsNoRounds(group []int, node int) bool {
 }
 
 // evictionRounds returns the rounds needed to drain the nodes together, with their current Pods.
+// A PodDisruptionBudget that allows only some evictions at a time makes a drain take several rounds.
 func (p *planner) evictionRounds(group []int) int {
 	var pods []*v1.Pod
 	for _, node := range group {

@@ -42,6 +42,7 @@ func (b *planBuilder) competingRequests() []*placement.Request {
 // rivalsOf returns the pending Pods that could keep a replacement off one of its hosts: by running
 // there, or through a constraint that covers several nodes.
 func (b *planBuilder) rivalsOf(replacement *placement.Request, hosts []string) []*placement.Request {
+	// With any of these, a Pod on a different node can affect where the replacement fits.
 	crossesNodes := len(replacement.RequiredAffinity)+len(replacement.RequiredAntiAffinity)+len(replacement.Spread)+
 		len(replacement.Volumes)+len(replacement.Claims) > 0
 

@@ -82,6 +82,7 @@ func (b *planBuilder) addPlaceholders(g int, step *Step) error {
 
 	// A placeholder is created before its step. It competes with the pending Pods, the Pods that earlier
 	// steps evicted, and the earlier placeholders of its own step.
+	// evictedSoFar already ends with the Pods of this step, so cut those off.
 	evictedEarlier := b.evictedSoFar[:len(b.evictedSoFar)-len(result.leaving)]
 	rivals := slices.Concat(b.competingRequests(), b.evictedRequests(evictedEarlier))
 
@@ -120,7 +121,8 @@ func (b *planBuilder) addPlaceholders(g int, step *Step) error {
 		}
 		rivals = append(rivals, request)
 
-		// Leave out a placeholder that might not fit if the node's Pods are sure to fit without it.
+		// Keep the placeholder if it is sure to fit, if admission would deny it, or if some Pod of the
+		// node is not sure to find another node. Otherwise it might stay Pending, and no Pod needs it.
 		somePodIsUnsure := slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == node && !place.Sure })
 		if placeholder.Sure || placeholder.Denied != "" || somePodIsUnsure {
 			step.Placeholders = append(step.Placeholders, placeholder)

@@ -26,7 +26,8 @@ type planBuilder struct {
 	pendingHosts []sets.Set[string]
 }
 
-// buildPlan converts the simulation into a Plan. given is the value for Plan.Given.
+// buildPlan converts the simulation into a Plan. given is the cost of draining the nodes in the user's
+// order without a plan, which Plan.Given reports for comparison.
 func (s *simulation) buildPlan(given Cost) (*Plan, error) {
 	b := &planBuilder{simulation: s, cordoned: map[int]bool{}, pendingHosts: make([]sets.Set[string], len(s.Waiting))}
 	for i, node := range s.Nodes {
@@ -78,6 +79,7 @@ func (b *planBuilder) buildPlaces(result *stepResult) []Place {
 	places := make([]Place, len(result.leaving))
 	for i, entry := range result.leaving {
 		e := &b.evicted[entry]
+		// allEvicted ends with the Pods of this step, so this Pod is at evictedEarlier+i. Leave it out.
 		otherEvicted := slices.Concat(allEvicted[:evictedEarlier+i], allEvicted[evictedEarlier+i+1:])
 
 		place := Place{
@@ -98,6 +100,9 @@ func (b *planBuilder) buildPlaces(result *stepResult) []Place {
 			place.EmptyDir = slices.ContainsFunc(e.pod.Spec.Volumes, func(v v1.Volume) bool { return v.EmptyDir != nil })
 		}
 
+		// Node is only the simulation's guess. The place is Sure if the Pod fits somewhere wherever its
+		// rivals go. That is never claimed for a Pod that may come back to a node of the plan (Returns),
+		// or that has no controller to recreate it (Unmanaged).
 		if place.Preview.Verdict == placement.Fits && !place.Returns && !place.Unmanaged {
 			rivals := append(otherEvicted, b.rivalsOf(e.request, place.Hosts)...)
 			place.Sure = b.withoutEvicted.Assured(e.request, rivals)

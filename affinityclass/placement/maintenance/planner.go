@@ -69,6 +69,8 @@ func Make(q *Question) (*Plan, error) {
 
 // findRollingPlan keeps the fewest nodes open that let every Pod fit, and cordons them as early as
 // possible.
+// An open node accepts Pods until it is cordoned; see openNodes. Both searches are binary, so they
+// assume that opening more nodes, or cordoning them later, never makes a Pod stop fitting.
 func (p *planner) findRollingPlan(groups [][]int) *simulation {
 	allFit := func(open openNodes) bool { return p.simulate(groups, open).cost.Unplaced == 0 }
 
@@ -78,6 +80,7 @@ func (p *planner) findRollingPlan(groups [][]int) *simulation {
 }
 
 func newPlanner(q *Question) (*planner, error) {
+	// Work on a copy, so that the caller's Question does not get the detected maintenance taints.
 	marked := *q
 	marked.Placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, q.maintenanceTaints())
 	p := &planner{Question: &marked, replacements: surge.Replacements{}, allocatable: placement.Amounts{}}

@@ -54,6 +54,7 @@ func (p *planner) simulate(groups [][]int, open openNodes) *simulation {
 		result := s.drainGroup(g)
 		s.results = append(s.results, result)
 
+		// Eviction rounds add up over the steps. Reserved is the largest reservation of any one step.
 		s.cost.Rounds += maxRounds(result.holds)
 		reserved := s.totalReservation(group, &result)
 		if p.dominantShare(reserved) > p.dominantShare(s.cost.Reserved) {
@@ -79,6 +80,7 @@ func (p *planner) simulate(groups [][]int, open openNodes) *simulation {
 	return s
 }
 
+// reportProgress counts the simulated drains, and passes the total to the progress callback, Told.
 func (p *planner) reportProgress(nodes int) {
 	p.drainsSimulated += nodes
 	if p.Told != nil {
@@ -88,7 +90,8 @@ func (p *planner) reportProgress(nodes int) {
 
 // drainGroup places the Pods and Machines on the nodes of group g, given the moves so far.
 func (s *simulation) drainGroup(g int) stepResult {
-	// Apply the moves of the earlier steps, and remove the Pods that this step evicts.
+	// Apply the moves of the earlier steps, and remove the Pods that this step evicts. The overlay
+	// starts with every Pod on its original node, so a Pod that has not moved needs no change.
 	o := s.overlayForStep(g)
 	var result stepResult
 	var withoutNode []int
@@ -137,6 +140,7 @@ func (s *simulation) overlayForStep(g int) *placement.Overlay {
 		o.Drain(s.Nodes[node].Node.Name, nil)
 	}
 
+	// Standing holds the placeholders of an earlier run.
 	gone := slices.Collect(maps.Keys(s.Standing))
 	for _, pod := range s.unreplacedOn(slices.Concat(s.groups[:g+1]...)) {
 		key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
@@ -144,6 +148,7 @@ func (s *simulation) overlayForStep(g int) *placement.Overlay {
 			gone = append(gone, key)
 		}
 	}
+	// Without a node name, Drain only removes the Pods.
 	o.Drain("", gone)
 	return o
 }

@@ -118,6 +118,8 @@ func Audit(q *Question) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The steps below fill in the report, and later steps read what earlier ones have stored there.
 	report := a.report
 
 	// Find where the evicted Pods go without a placeholder.
@@ -137,7 +139,7 @@ func Audit(q *Question) (*Report, error) {
 	report.DrainSized.collectUnplaced(report.Hosts)
 	report.WholeNode.collectUnplaced(report.Hosts)
 
-	// Check the nodes that an autoscaler could add.
+	// Check the nodes that an autoscaler could add. A twin is a new node modelled on an existing one.
 	if report.New, err = a.evaluateTwin(a.candidate.Node); err != nil {
 		return nil, err
 	}
@@ -192,6 +194,7 @@ func newAuditor(q *Question) (*auditor, error) {
 
 // newDrainedOverlay returns the cluster after all evictions.
 func (a *auditor) newDrainedOverlay() *placement.Overlay {
+	// Besides the Pods that move, remove an earlier run's placeholder and the Pods that are not replaced.
 	gone := append(slices.Clone(a.report.Leaving), a.report.Earlier)
 	for _, pod := range a.candidate.Pods {
 		if a.Replacements.isNone(pod) {
@@ -218,6 +221,7 @@ func (a *auditor) excludeExistingPlaceholder() {
 }
 
 // evaluateHosts simulates the evicted Pods on every node that fits a placeholder of either size.
+// Size.Absorb lists those nodes.
 func (a *auditor) evaluateHosts() []Host {
 	all := slices.Concat(a.report.DrainSized.Absorb, a.report.WholeNode.Absorb)
 	slices.Sort(all)

@@ -20,7 +20,11 @@ import (
 // It skips labels that identify the candidate itself, and constraints that neither another node nor
 // a new one satisfies. Those would leave the placeholder pending and reserve nothing for the other
 // Pods. The report lists the affected Pods as refused.
+//
+// It stores the constraints in a.placeholder, and records in Report.Bound which Pod needs each label.
+// The Pods are taken in order, so if two of them need different nodes, the first one wins.
 func (a *auditor) constrainPlaceholder() {
+	// The user has turned off the derived constraints.
 	if a.placeholder.Free {
 		return
 	}
@@ -52,9 +56,10 @@ func (a *auditor) constrainPlaceholder() {
 	a.tolerateDestinations()
 }
 
-// tolerateDestinations handles replacements that require other nodes than the candidate's kind, as
-// they do after a class change. The placeholder then also tolerates the taints of each such node
-// that accepts every replacement.
+// tolerateDestinations handles the case in which the derived constraints exclude the candidate, as
+// they do after a class change. The placeholder normally tolerates only the candidate's taints, so it
+// might be unable to use the nodes that it now requires. This function adds to derivedTaints the
+// permanent taints of each such node, provided that every replacement tolerates them too.
 func (a *auditor) tolerateDestinations() {
 	p := &a.placeholder
 	if matchesAnyTerm(a.candidate.Node, p.derivedTerms) || len(p.derivedTerms) == 0 {

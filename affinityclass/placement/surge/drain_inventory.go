@@ -94,6 +94,7 @@ func (s *Survey) AddBudget(budget *policyv1.PodDisruptionBudget) {
 }
 
 // Candidate returns the node to drain and its Pods, or ErrNoNode if the node was not added.
+// Each call returns a new Candidate, whose Pods are in no particular order.
 func (s *Survey) Candidate() (*Candidate, error) {
 	node := s.nodes[s.name]
 	if node == nil {

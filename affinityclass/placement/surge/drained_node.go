@@ -28,7 +28,8 @@ func (c *Candidate) Reschedulable() []*v1.Pod { return c.evicted(true) }
 // namespace and name. They include the per-node Pods of controllers other than apps DaemonSets.
 func (c *Candidate) Unreplaced() []*v1.Pod { return c.evicted(false) }
 
-// evicted returns the Pods that kubectl drain evicts and that do or do not move.
+// evicted returns the Pods that kubectl drain evicts. If moving is true, it returns those whose
+// replacement needs another node, and otherwise the rest.
 func (c *Candidate) evicted(moving bool) []*v1.Pod {
 	var pods []*v1.Pod
 	for _, pod := range c.Pods {

@@ -28,7 +28,8 @@ func jobLosses(name string, job *batchv1.Job, pods []*corev1.Pod) []Loss {
 		return slices.Repeat([]Loss{{Doubt: doubtAbout(name)}}, len(pods))
 	}
 
-	// The exit code cannot be predicted, so try both.
+	// A podFailurePolicy can depend on the exit code, which cannot be predicted. Try both codes, and
+	// report a doubt for each Pod on which the results disagree.
 	losses := evictJobPods(name, job, pods, exitTerminated)
 	ifKilled := evictJobPods(name, job, pods, exitKilled)
 	for i := range losses {
@@ -57,10 +58,12 @@ func evictJobPods(name string, job *batchv1.Job, pods []*corev1.Pod, exitCode in
 		losses[i] = failures.evict(pod, exitCode)
 	}
 
-	// What happens to the whole Job also affects the Pods that it would have replaced.
+	// What happens to the whole Job also affects the Pods that it would have replaced. A Job without
+	// spec.completions is a work queue, which creates no more Pods once one has succeeded.
 	isFinishedWorkQueue := job.Spec.Completions == nil && job.Status.Succeeded > 0
 	for i := range losses {
 		wouldBeReplaced := losses[i].Unreplaced == ""
+		// This Pod fails only its own index, but enough failed indexes fail the whole Job.
 		countsTowardsMaxFailedIndexes := losses[i].Fails && job.Spec.MaxFailedIndexes != nil
 		switch {
 		case failures.jobLoss.Fails && (wouldBeReplaced || countsTowardsMaxFailedIndexes):

@@ -42,6 +42,7 @@ type Exclusion struct {
 }
 
 // evaluateSize sizes the placeholder for a mode and finds the nodes that fit it.
+// If the mode is the requested one, it also stores the placeholder Pod in the report.
 func (a *auditor) evaluateSize(mode Mode) (*Size, error) {
 	size := &Size{Reservation: Reserve(a.candidate, mode)}
 	if !size.Reserves() {

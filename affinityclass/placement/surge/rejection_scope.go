@@ -27,11 +27,13 @@ const (
 func Classify(reason *placement.Reason) Class {
 	switch reason.Stage {
 	case placement.StageVolumeBinding, placement.StageVolumeZone, placement.StageDevices:
+		// A volume or device counts as having a wider scope, unless it is tied to one host.
 		if reason.TopologyKey == v1.LabelHostname {
 			return NodeLevel
 		}
 		return Coarser
 	case placement.StageSpread, placement.StageAffinity, placement.StageAntiAffinity:
+		// Here the default is the opposite: the scope is wider only if the rule names a wider topology.
 		if reason.TopologyKey != "" && reason.TopologyKey != v1.LabelHostname {
 			return Coarser
 		}
@@ -46,6 +48,7 @@ func Classify(reason *placement.Reason) Class {
 
 // Remedy briefly describes what kind of node would fit a rejected Pod. It is based on the results
 // for the other nodes and for a new node.
+// The result does not promise that such a node exists.
 func (r *Report) Remedy(refused *Refused) string {
 	reason := refused.Reason
 	fitsSameType := r.New.Takes(refused.Pod)

@@ -14,6 +14,7 @@ import (
 
 // dedupPod saves memory by making a Pod share its equal fields with the preceding Pod, and returns
 // the Pod's Kin. Pods of one template are adjacent in a list and make up most of a cluster.
+// Adjacent Pods get the same Kin if they differ only in identity, node and status.
 func dedupPod(pod *corev1.Pod, before []*CachedObject) *Kin {
 	if len(before) > 0 {
 		last := before[len(before)-1]

@@ -72,6 +72,7 @@ func (l *SnapshotLease) Return() {
 	if l.from == nil {
 		return
 	}
+	// Keep only the nodes and Pods for the next lease.
 	l.snapshot.placed.Strip()
 	l.from.idleSnapshot.Store(l.snapshot)
 	*l = SnapshotLease{}

@@ -103,6 +103,8 @@ func decodeKnownKind(d *manifest.Document) (client.Object, error) {
 }
 
 // upsert adds an object to a sorted list, or replaces the one with its key.
+// newCachedObject gets the entries up to that position, so that a Pod can share memory with its
+// earlier version or else with the preceding Pod.
 func (c *ObjectCache) upsert(list []*CachedObject, d *manifest.Document, object client.Object) []*CachedObject {
 	i, found := searchKey(list, keyOf(d))
 	if found {

@@ -45,6 +45,7 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 			scope = ""
 		}
 		err := c.loadKind(ctx, into, entry, scope)
+		// A nil error marks the kind as read.
 		into.SetUnread(kind, scope, err)
 
 		if ctx.Err() != nil {

@@ -24,6 +24,7 @@ func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) 
 	if apierrors.IsNotFound(err) {
 		return err
 	}
+	// A nil error marks the object as read.
 	into.SetUnread(state.Namespace, namespace, err)
 
 	tenantsErr := c.getTenants(ctx, into, namespace)
@@ -88,6 +89,8 @@ func (c Cluster) get(ctx context.Context, into *state.State, entry *state.Kind, 
 
 // TenantsOf returns the keys of the Tenants that govern a namespace, from the root down. A Tenant is
 // stored in its parent's namespace, and its name is the last part of the namespace that it governs.
+//
+// For example, for the namespace tenant-a-b the keys are tenant-root/root, tenant-root/a and tenant-a/b.
 func TenantsOf(namespace string) []client.ObjectKey {
 	var keys []client.ObjectKey
 	parent := tenantv1.Root

@@ -115,8 +115,8 @@ func readPage(ctx context.Context, request *rest.Request, visit func([]byte) err
 		return visitErr
 	})
 
-	// Protobuf can store map keys that are not valid UTF-8, and different ones can be served as the
-	// same JSON name.
+	// Allow duplicate names, or one odd object would fail the whole list. The API server stores objects
+	// as protobuf, whose map keys need not be valid UTF-8. It may serve two such keys as the same JSON name.
 	err = json.UnmarshalRead(stream, &page, jsontext.AllowDuplicateNames(true), json.WithUnmarshalers(visitItem))
 	return page.Metadata, cmp.Or(visitErr, err)
 }

@@ -23,6 +23,10 @@ import (
 
 // Places gives reviews access to nodes and scheduled Pods: from the watched State, or from live
 // lists when a review is about to deny.
+//
+// Read, ReadFor and ReadSince use the watched State. ReadFor adds a per-tenant quota to Read, and
+// ReadSince also waits for the watches to catch up with the API server. Live lists the objects from
+// the API server, which is the most expensive.
 type Places struct {
 	state  *state.State
 	watch  *Watch
@@ -197,6 +201,7 @@ func (p *Places) ReadFor(done <-chan struct{}, namespace string, use func(*place
 // are frequent, so the wait is short. In a small cluster a list is cheap. So ReadSince never waits
 // longer than the last live lists took.
 func (p *Places) ReadSince(ctx context.Context, namespace string, use func(*placement.Snapshot)) bool {
+	// If the last lists were fast, or none has run yet, give up so that the caller lists instead.
 	timeout := time.Duration(p.nodeListDuration.Load() + p.podListDuration.Load())
 	if timeout < liveListInterval || !p.watch.HasSynced(Placed()...) {
 		return false

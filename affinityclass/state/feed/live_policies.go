@@ -26,7 +26,14 @@ import (
 // reads them from the API server before a denial.
 
 // Policies gives reviews access to the policy: from the watched State, or from live reads when a
-// review is about to deny, because a denial must not rest on cached data.
+// review is about to deny, because a denial must not rest on cached data. A live read is a request
+// to the API server.
+//
+// Three methods return a policy. From the cheapest to the freshest, they are:
+//
+//   - Watched trusts the watch, even if it does not list the namespace as governed.
+//   - Current reads such a namespace live, because it may have been created a moment ago.
+//   - Live always reads the namespace, and the Tenants, classes and exemptions that apply to it.
 //
 // Concurrent reviews share live reads. Each read is either cluster-wide and rate limited, or
 // charged to the quota of a top-level tenant, however many Tenants and namespaces that tenant has
@@ -118,6 +125,7 @@ func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
 
 // policyWithUnnamedClasses returns the watched policy, completed with the exclusive and default classes if
 // the class watch has not synced.
+// They are "unnamed" because they affect Pods that do not name them.
 func (p *Policies) policyWithUnnamedClasses(ctx context.Context) (*policy.Snapshot, error) {
 	classesSynced := p.hasSynced(state.AffinityClass) // check first, as in Current
 	known, err := p.cachedPolicy()
@@ -153,6 +161,9 @@ func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 // namespace's Tenants, the classes that it allows, the exclusive and default classes, and all exemptions.
 // Only the settings of namespaces other than this one and its ancestors come from the watch. An object
 // that does not exist is left out of the snapshot; any other API error is returned.
+//
+// The lower-case live methods take a time, since. They may share the result of another review's
+// request, but only of one that began after that time.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
 
@@ -169,6 +180,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if err != nil {
 		return nil, err
 	}
+	// The allow-list annotation of an ancestor's Namespace also restricts the tenants below it.
 	if len(tenants) > 0 {
 		for _, above := range ancestorsOf(namespace) {
 			governed, err = p.liveNamespace(ctx, since, above, governed)
@@ -178,7 +190,8 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 		}
 	}
 
-	// The tenancy shows which classes are needed.
+	// The tenancy shows which classes are needed. Only(classes, exemptions, tenants) keeps the
+	// namespaces of a snapshot and replaces everything else, so no cached Tenant is used.
 	tenancy := governed.Only(nil, nil, tenants).Tenancy(namespace)
 	needed := neededClasses(names, tenancy, known)
 	if len(needed) == 0 && !tenancy.Tenant && !tenancy.Restricted {
@@ -243,6 +256,7 @@ func (p *Policies) listClasses(ctx context.Context) ([]v1alpha1.AffinityClass, e
 
 // ReadNode reads the name and labels of a node, within the quota of the namespace that asks. It
 // returns nil if the node does not exist.
+// That includes a name that is not valid for a node, for which it makes no request.
 func (p *Policies) ReadNode(ctx context.Context, namespace, name string) (*corev1.Node, error) {
 	if len(content.IsDNS1123Subdomain(name)) > 0 {
 		return nil, nil

@@ -108,6 +108,7 @@ func (p *Policies) underivedReferrers(ctx context.Context, class string, limit i
 			continue
 		}
 
+		// Only the first limit names can be shown. Later ones are counted from the cache, without a read.
 		if len(names) < limit {
 			live := &unstructured.Unstructured{}
 			live.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
@@ -160,6 +161,7 @@ const releasePageSize = 50
 
 // listTenants lists up to limit Tenants live, or all if limit is 0. A cluster that does not serve
 // the kind has none.
+// An empty namespace means all namespaces.
 func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (listedTenants, error) {
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if p.source() == state.FromReleases {

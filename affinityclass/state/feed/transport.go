@@ -80,7 +80,9 @@ var (
 	objectPath = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
 )
 
-// responseShape returns the fields to keep in the response to a request, or nil to keep all.
+// responseShape returns the fields to keep in the response to a request, or nil to keep all. The first
+// of these applies: the shape in the request's context, the shape for an owner's metadata, and the shape
+// of the resource.
 func (s filterTransport) responseShape(request *http.Request) bounded.Shape {
 	if request.Method != http.MethodGet {
 		return nil

@@ -106,6 +106,7 @@ func watchFrom(ctx context.Context, config *rest.Config, resource Resource, acce
 			Param("allowWatchBookmarks", "true").
 			Param("resourceVersion", options.ResourceVersion).
 			Watch(ctx)
+		// A working watch is a StreamWatcher. Any other type is client-go's empty watch.
 		_, connected := stream.(*watch.StreamWatcher)
 		if err == nil && !connected {
 			err = errConnectionLost // client-go turns EOF and timeouts into an empty watch

@@ -133,6 +133,7 @@ func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runt
 
 // watch opens a watch, or a streamed list that continues as a watch.
 func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+	// The reflector sets SendInitialEvents only when it asks for a streamed list.
 	isList := options.SendInitialEvents != nil
 	if isList {
 		options = s.beginList(options)
@@ -145,6 +146,7 @@ func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (wat
 	var w watch.Interface
 	err = s.retryWhileNotServed(ctx, func() error {
 		if !isList && !s.canResume() {
+			// Events may have been missed, so the State is no longer known to be complete.
 			s.resourceVersion.Store("")
 			return apierrors.NewResourceExpired("the watch cannot be resumed") // makes the reflector list again
 		}

@@ -77,6 +77,8 @@ func (s *watchStore) Add(object any) error {
 		return nil
 	}
 
+	// Notify first. The callback needs the whole Pod, and Cut strips it in place. The callback also
+	// needs the State as it was before the Pod was added.
 	s.notifyIfBound(key, typed)
 	s.kind.Cut(s.options, typed)
 	current, err := s.fingerprint(typed)
@@ -101,6 +103,7 @@ func (s *watchStore) notifyIfBound(key types.NamespacedName, object client.Objec
 		return
 	}
 
+	// Replace clears the version while it loads a list.
 	fromList := s.appliedVersion() == ""
 	isNew := s.known[key].uid != pod.UID // the watch selects only Pods that have a node
 	if isNew && !fromList {
@@ -123,6 +126,7 @@ func (s *watchStore) fingerprint(object client.Object) (fingerprint, error) {
 	if err != nil {
 		return fingerprint{}, fmt.Errorf("encode %s %s: %w", s.kind.Kind, client.ObjectKeyFromObject(object), err)
 	}
+	// The digest 0 is reserved for objects without a hash.
 	return fingerprint{object.GetUID(), max(1, maphash.Bytes(s.seed, text))}, nil
 }
 
@@ -167,8 +171,11 @@ func (s *watchStore) Replace(objects []any, version string) error {
 
 	s.resourceVersion.Store(version)
 	s.recordContact()
+	// A nil reason marks the kind as completely read.
 	s.owner.state.SetUnread(s.kind.GroupKind(), "", nil)
 
+	// A repeated list follows a lost connection, during which etcd may have been restored. Relisted
+	// lets the server drop the objects that it caches without a watch.
 	listedBefore := s.synced.Swap(true)
 	if listedBefore && s.kind.GroupKind() == state.Namespace && s.owner.Relisted != nil {
 		s.owner.Relisted()

@@ -150,6 +150,8 @@ func (w *directoryWalk) walk(dir string) error {
 		return nil
 	}
 
+	// The kustomization file is never read as a manifest. The files beside it are, unless
+	// SkipKustomized is set. Subdirectories are walked in either case.
 	leaveToKustomization := false
 	i := slices.IndexFunc(entries, func(entry os.DirEntry) bool { return !entry.IsDir() && IsKustomizationFile(entry.Name()) })
 	if i >= 0 {
@@ -206,6 +208,8 @@ func (w *directoryWalk) addFile(file string, entry os.DirEntry) {
 		return
 	}
 
+	// A foreign file is YAML or JSON without Kubernetes objects. A file that cannot be checked is
+	// kept, so that its error is reported when it is read.
 	foreign := false
 	err := w.source.openFile(file, func(_ string, text io.Reader) (err error) {
 		foreign, err = manifest.IsForeign(text)

@@ -66,6 +66,7 @@ type scoreTable struct {
 }
 
 // scoreNodes scores the nodes and returns the index of each node's row.
+// It appends each distinct row to t.rows, so it must run before nodeScores.
 func (t *scoreTable) scoreNodes(nodes []*cluster.NodeInfo) []int32 {
 	rowOfNode := make([]int32, len(nodes))
 	indexOfRow := map[scoreRow]int32{}
@@ -106,6 +107,7 @@ func (t *scoreTable) scoreNodes(nodes []*cluster.NodeInfo) []int32 {
 
 // tierColumns returns the node's values for tierColumn and neighboursColumn.
 func (t *scoreTable) tierColumns(n *cluster.NodeInfo) (tier, neighbours int64) {
+	// A sight holds the neighbours that count for a node, and the score that they give it.
 	if sight := t.Neighbours().At(n); sight.InstanceCount > 0 {
 		return sight.Score, 1 + int64(n.Slot)
 	}
@@ -117,6 +119,7 @@ func (t *scoreTable) nodeScores() []NodeScore {
 	scores := make([]NodeScore, len(t.rows))
 	terms := make([]Term, len(t.rows)*len(t.plugins)) // one allocation for the Terms of all rows
 	for i, row := range t.rows {
+		// Give the row an empty slice with room for one Term of each plugin.
 		scores[i].Terms = terms[:0:len(t.plugins)]
 		terms = terms[len(t.plugins):]
 

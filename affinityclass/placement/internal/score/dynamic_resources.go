@@ -19,6 +19,8 @@ func (s *dynamicResources) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 	})
 }
 
+// Score adds points for each request that lists alternatives. The first alternative earns the most, and
+// each later one a point less. The node's allocations are parallel to DeviceClaims.
 func (s *dynamicResources) Score(n *cluster.NodeInfo) int64 {
 	sum := int64(0)
 	for i, devices := range s.Allocations[n] {

@@ -16,6 +16,7 @@ const (
 
 func (s *imageLocality) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	s.maxBytes = maxBytesPerImage * int64(len(c.Pod.Images))
+	// ImageBytes adds each image to the running totals, which stay nil if no node has any of the images.
 	for _, name := range c.Pod.Images {
 		s.bytes = c.ImageBytes(name, s.bytes)
 	}

@@ -43,7 +43,8 @@ func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 		return false
 	}
 
-	// The terms of existing Pods.
+	// The terms of existing Pods that match this Pod. A required affinity term has the weight 0, and
+	// counts with HardPodAffinityWeight instead.
 	c.EachExisting(false, func(p *cluster.Placed, t *podinfo.Term) {
 		add(p, t, cmp.Or(t.Weight, c.Profile.HardPodAffinityWeight))
 	})

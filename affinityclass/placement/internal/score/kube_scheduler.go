@@ -45,6 +45,7 @@ func Unmodelled(c *cluster.Cycle, profile Profile) (names []string, points int64
 	if profile != KubeScheduler {
 		return nil, 0
 	}
+	// The Pod names a scheduler whose configuration is not known.
 	if c.Elsewhere {
 		return []string{"scheduler " + c.Pod.Scheduler}, 0
 	}
@@ -99,6 +100,8 @@ const negligibleOdds = 1e-18
 // For example, the scheduler scores 100 of 200 feasible nodes, and two nodes are best. The sample misses
 // both with the probability 100/200 × 99/199, or about 0.25. So each has odds of about 0.375, and the
 // lower ranks share the remaining 0.25.
+//
+// ranks is parallel to scores, and the result is stored in the Odds of each score.
 func setOdds(scores []NodeScore, ranks, nodesPerRank []int32, sampleSize int) {
 	remaining := 0 // nodes that the loop below has not passed yet
 	for _, nodes := range nodesPerRank {

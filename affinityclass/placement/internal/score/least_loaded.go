@@ -55,6 +55,7 @@ func (s *softTerms) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 			return false
 		}
 
+		// Record the domains that have a matching Pod. For any other domain, d.In returns nil.
 		d := c.Domains(t.TopologyKey)
 		c.EachMatching(t, d.Note)
 		s.weights = append(s.weights, t.Weight)
@@ -103,10 +104,12 @@ func (s *softTaints) Score(n *cluster.NodeInfo) int64 {
 }
 
 // NormalizeScore leaves the scores as they are.
+// It overrides the method of the embedded plugin.
 func (*softTaints) NormalizeScore([]int64) {}
 
 // softNodeAffinity scores preferred node affinity without normalization.
 type softNodeAffinity struct{ nodeAffinity }
 
 // NormalizeScore leaves the scores as they are.
+// It overrides the method of the embedded plugin.
 func (*softNodeAffinity) NormalizeScore([]int64) {}

@@ -91,6 +91,7 @@ func (s *nodeResourcesFit) containerRequests() map[string]int64 {
 // quotient returns a / b. Below 2^52, floating-point division gives the same integer part and is
 // several times faster on many CPUs.
 func quotient(a, b int64) int64 {
+	// One of the numbers is negative, or is at least 2^52.
 	if (a|b)>>52 != 0 {
 		return a / b
 	}

@@ -27,6 +27,7 @@ type spreadState struct {
 }
 
 func (s *podTopologySpread) PreScore(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool {
+	// The argument selects the soft (ScheduleAnyway) constraints.
 	for _, constraint := range c.Constraints(false) {
 		state := &spreadState{SpreadConstraint: constraint, topology: c.Topology(constraint.Key)}
 		s.constraints = append(s.constraints, state)
@@ -47,6 +48,7 @@ func (s *podTopologySpread) PreScore(c *cluster.Cycle, nodes []*cluster.NodeInfo
 		} else {
 			state.counts = c.CountMatching(state.SpreadConstraint, c.Eligible(state.SpreadConstraint, s.keys)).In
 		}
+		// Adding 2 keeps the logarithm positive, even if there are no domains.
 		state.weight = math.Log(float64(state.countDomains(nodes, s.keys) + 2))
 	}
 	return len(s.constraints) > 0
@@ -71,6 +73,9 @@ func (state *spreadState) countDomains(nodes []*cluster.NodeInfo, keys []*cluste
 	return count
 }
 
+// Score returns a penalty, which NormalizeScore reverses. Each matching Pod in the node's domain adds
+// the constraint's weight. Adding maxSkew-1 to every node makes their differences count for less if
+// the constraint tolerates a large skew.
 func (s *podTopologySpread) Score(n *cluster.NodeInfo) int64 {
 	if cluster.LacksAnyKey(n, s.keys) {
 		return Ignored

@@ -97,6 +97,7 @@ func Rank(c *cluster.Cycle, nodes []*cluster.NodeInfo, profile Profile) ([]Candi
 	table := &scoreTable{Cycle: c, plugins: plugins}
 	rowOfNode := table.scoreNodes(nodes)
 	scores := table.nodeScores()
+	// Only LeastLoaded ranks by the binary affinity score first.
 	ranks := computeRanks(scores, profile == LeastLoaded)
 
 	nodesPerRank := make([]int32, slices.Max(ranks)+1)

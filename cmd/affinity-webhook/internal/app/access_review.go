@@ -53,7 +53,7 @@ func (a *accessChecker) MayListCluster(ctx context.Context, user webhook.User) b
 		return allowed
 	}
 
-	// Concurrent requests of one user share the reviews.
+	// Concurrent requests of one user share the reviews. The zero Ticket accepts any call in progress.
 	allowed, err := a.inFlight.Do(ctx, key, cluster.Ticket{}, func(ctx context.Context) (bool, error) {
 		return a.mayListNodesAndPods(ctx, user)
 	})

@@ -82,7 +82,8 @@ func (o *olderReplicas) check(ctx context.Context) bool {
 	return !exist
 }
 
-// isOlderReplica also counts a terminating Pod, because it still answers on open connections.
+// isOlderReplica reports whether a Pod is an unfinished replica of release 0.6.0, which it recognizes by the
+// annotations above. It also counts a terminating Pod, because that still answers on open connections.
 func isOlderReplica(pod corev1.Pod) bool {
 	_, reservesNodes := pod.Annotations[reservesNodesAnnotation]
 	_, prefersDefault := pod.Annotations[prefersDefaultAnnotation]

@@ -107,6 +107,7 @@ func (s *server) onRelease(before, after *lineage.Object) {
 	if after != nil {
 		s.usage.Set(after.Namespace+"/"+after.Name, policy.Refers(after)...)
 	} else {
+		// Setting no classes removes the release from the counts.
 		s.usage.Set(before.Namespace + "/" + before.Name)
 	}
 

@@ -28,8 +28,10 @@ type claimReader struct {
 	acquire func(ctx context.Context, namespace string) (release func(), err error)
 }
 
-// boundVolumes implements review.Options.BoundVolumes. It uses at most half of the request's remaining time, so
-// slow reads relax a Pod's spread and never fail its admission.
+// boundVolumes implements review.Options.BoundVolumes. It returns the volumes of the claims that are bound.
+// A volume or an error relaxes the Pod's spread constraint to ScheduleAnyway, because a volume that is tied
+// to one place could otherwise leave the Pod Pending. An error never fails the Pod's admission. To leave
+// time for the rest of the review, the reads use at most half of the request's remaining time.
 func (c claimReader) boundVolumes(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
 	timeout := volumeReadTimeout
 	if deadline, ok := ctx.Deadline(); ok {

@@ -100,8 +100,9 @@ func (s *server) registerHandlers(config webhook.Config) {
 
 	// These paths exist once for each mode.
 	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {
-		// In deny mode every replica marks Pods, because failStatic can be turned on before the replica is
-		// replaced. In the other modes the mark covers the moment in which a namespace changes its mode.
+		// The mark shows the fail-static admission policies that the server has seen a Pod. In deny mode every
+		// replica marks Pods, because failStatic can be turned on before the replica is replaced. In the other
+		// modes the mark covers the moment in which a namespace changes its mode.
 		marking := config
 		marking.Mark = mode == policy.Deny || o.failStatic.isSet()
 		register("/mutate-pod"+suffix, webhook.MutatePodInMode(marking, mode))

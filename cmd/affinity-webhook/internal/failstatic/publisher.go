@@ -94,8 +94,10 @@ func (p *Publisher) Run(ctx context.Context, log logr.Logger) {
 	wait.UntilWithContext(ctx, t.updateWorkers, time.Second)
 }
 
-// chooseFormat selects the compact format if both installed policies read it. A rollback to the chart
-// of release f84eb808 brings back policies that do not, and takes away the permission to read them.
+// chooseFormat selects the compact format if both installed policies read it, and stores the choice in
+// t.compact. The choice can change while the server runs: a rollback to the chart of release f84eb808
+// brings back policies that do not read that format, and takes away the permission to read the
+// policies. A missing or forbidden policy therefore selects the older format, and is not an error.
 func (t *term) chooseFormat(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, syncInterval)
 	defer cancel()
@@ -175,6 +177,7 @@ func (t *term) watchPods(ctx context.Context) error {
 }
 
 // passToWorker gives the Pod of a watch event to the worker of its namespace, if the Pod can be a sample.
+// A sample holds the scheduling fields that the Pods of one owner share; see samples.go.
 func (t *term) passToWorker(event watch.Event) {
 	pod, isPod := event.Object.(*corev1.Pod)
 	if !isPod {

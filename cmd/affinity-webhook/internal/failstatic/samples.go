@@ -72,6 +72,7 @@ func newEntry(text []byte, now time.Time) *entry {
 	}
 	sample.Devices = review.Devices(text)
 
+	// The default priority is servicePriority. NewSample has rejected a Pod without owners.
 	e := &entry{Sample: sample, firstSeen: now, lastSeen: now}
 	if pod.Spec.RestartPolicy != corev1.RestartPolicyAlways {
 		e.priority = batchPriority
@@ -106,7 +107,9 @@ func (s *sampleSet) add(e *entry) {
 	}
 
 	if known := s.byID[e.ID]; known != nil {
-		// Keep what earlier Pods have shown about the sample.
+		// Keep what earlier Pods have shown about the sample. MayBeTied means that a volume or another
+		// field may tie one of its Pods to a topology domain. An inherited entry comes from no Pod, so
+		// its flag is not kept.
 		if known.MayBeTied && !known.inherited {
 			e.MayBeTied = true
 		}
@@ -115,7 +118,8 @@ func (s *sampleSet) add(e *entry) {
 		}
 		e.firstSeen = known.firstSeen
 
-		// Keep the last decision until it has been made again.
+		// Keep the last decision until it has been made again. decidedAt and ownersReset stay zero, so
+		// the next sync reads the owners and decides again.
 		e.decision = known.decision
 		e.reason = known.reason
 		e.decidedUnder = known.decidedUnder
@@ -150,6 +154,7 @@ func (s *sampleSet) mergeMissing(other *sampleSet) {
 // that no longer have a Pod.
 func (s *sampleSet) mergeList(listed *sampleSet, began time.Time) {
 	for id, e := range s.byID {
+		// The list may lack a Pod that the watch reported after the list began.
 		hasPod := listed.byID[id] != nil || e.lastSeen.After(began)
 		if hasPod {
 			continue
@@ -168,6 +173,7 @@ func (s *sampleSet) mergeList(listed *sampleSet, began time.Time) {
 		}
 	}
 
+	// The list is a fresh count, so forget earlier overflows. merge sets full again if the list overflowed.
 	s.full = false
 	s.merge(listed)
 }
@@ -177,7 +183,9 @@ func (s *sampleSet) remove(e *entry) {
 	s.bytes -= e.Size
 }
 
-// trim drops the entries that exceed a limit, and returns the others by priority and age.
+// trim removes from the set the entries that exceed the size limit or the limit for one owner. It
+// returns the others by priority, and oldest first within a priority. It sets s.full if it removes
+// the entry of an existing Pod.
 func (s *sampleSet) trim() []*entry {
 	sorted := slices.SortedFunc(maps.Values(s.byID), func(a, b *entry) int {
 		return cmp.Or(cmp.Compare(a.priority, b.priority), a.firstSeen.Compare(b.firstSeen), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.ID, b.ID))
@@ -202,7 +210,8 @@ func (s *sampleSet) trim() []*entry {
 	return kept
 }
 
-// spec returns as many decisions as fit into an AffinityReplay.
+// spec trims the set, and returns as many of its decisions as fit into an AffinityReplay. The result
+// is marked Full if the sample of an existing Pod was left out.
 func (s *sampleSet) spec(settings policy.Namespace, compact bool) *decisions.Spec {
 	entries := s.trim()
 	builder := decisions.NewBuilder(decisions.SettingsOf(settings), compact)

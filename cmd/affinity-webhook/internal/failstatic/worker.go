@@ -38,6 +38,13 @@ const (
 
 // worker publishes the decisions of one namespace. It lists Pods in a second goroutine, so that a slow
 // list cannot delay the withdrawal of a decision.
+//
+// A sample holds the scheduling fields that the Pods of one owner share. Samples reach the
+// namespace's AffinityReplay in three steps:
+//
+//  1. The Pod watch (addNewPod and addUpdatedPod) and the periodic list put them into inbox.
+//  2. sync moves them from inbox into set, and decides what the server would do with the next Pod of each.
+//  3. sync writes the decisions, which the admission policies replay while the server is down.
 type worker struct {
 	*term
 	namespace string
@@ -190,6 +197,8 @@ func (w *worker) sync(ctx context.Context) error {
 		w.set.mergeMissing(in.inherited)
 	}
 	w.set.merge(&in.created)
+	// Renewing a known sample makes decide read its owners again. A new Pod does that, but an
+	// update of a Pod only adds a sample that is missing.
 	w.set.mergeMissing(&in.updated)
 
 	entries := w.set.trim()
@@ -218,14 +227,15 @@ func (w *worker) sync(ctx context.Context) error {
 	}
 	settings, _ := policies.Namespace(w.namespace)
 	spec := w.set.spec(settings, compact)
+	// Only a list expires samples, and so frees space for those that were left out.
 	if spec.Full {
 		w.wantsList.Store(true)
 	}
 	return w.store(ctx, spec)
 }
 
-// decide makes the decisions that are missing or old. It reports whether there were any, and whether
-// all owners could be read.
+// decide makes the decisions that are missing or old, and stores them in the entries. decided is true
+// if it attempted any, and complete is true if all owners could be read.
 func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.Snapshot) (decided, complete bool) {
 	ctx, cancel := context.WithTimeout(ctx, syncInterval)
 	defer cancel()
@@ -250,8 +260,9 @@ func (w *worker) decide(ctx context.Context, entries []*entry, policies *policy.
 		decided = true
 		e.decidedAt = now
 
-		// After a failed read, the next sync tries again. Until then the last decision stays if the policy is the
-		// same, because it is still inside the fence.
+		// After a failed read, clearing decidedAt makes the next sync try again. Until then the last
+		// decision stays if the policy is the same, because it still uses only classes that the namespace
+		// allows. If the policy has changed, the decision is withdrawn.
 		if reason == decisions.OwnerUnreadable {
 			complete = false
 			e.decidedAt = time.Time{}

@@ -67,6 +67,7 @@ func (w *Writer) sync(ctx context.Context) error {
 	}
 
 	selectors := w.computeSelectors(ctx, governed, w.State.Releases().All())
+	// Convert each selector to the format that the admission policy reads.
 	for namespace, found := range selectors {
 		selectors[namespace] = review.StaticParameter(policies, namespace, found)
 	}
