@@ -47,6 +47,7 @@ func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unma
 		return unmanaged
 	}
 
+	// The labels do not give the release's name. The application's name stands in for it until the release is found.
 	hop := &Hop{Ref: Ref{GroupKind: HelmRelease, Namespace: object.Namespace, Name: application.Name}, Via: ViaApplicationLabels}
 	ref := hop.Ref
 	ref.Application = application

@@ -24,6 +24,7 @@ func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outco
 
 	ref := Ref{GroupKind: HelmRelease, Namespace: name.Namespace, Name: name.Name}
 	hop := &Hop{Ref: ref, Via: ViaFluxLabel}
+	// Into is only for the Getter, so it is set after the hop has copied ref.
 	ref.Into = object.Namespace
 	read, overLimit := w.readOnce(ctx, &ref)
 	switch {

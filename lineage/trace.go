@@ -188,6 +188,7 @@ func (w *walk) followOwner(ctx context.Context, object *Object, i int, via Via) 
 		return w.broken(hop, BrokenDangling)
 	case read.err != nil:
 		return w.unknown(hop, read.err)
+	// Objects from files may lack a UID, so the UIDs are compared only if both are set.
 	case hop.Ref.UID != "" && read.object.UID != "" && hop.Ref.UID != read.object.UID:
 		return w.broken(hop, BrokenDangling)
 	case hop.Ref.UID == "" && read.object.UID != "" && read.object.Namespace != object.Namespace:
@@ -255,7 +256,9 @@ func (w *walk) unknown(hop *Hop, err error) Outcome {
 }
 
 // reuseOutcome returns the outcome that another branch found for the same object, with the start
-// of each chain replaced by the current path.
+// of each chain replaced by the current path. For example, if the first branch found Pod < A < C < release and
+// this one reaches C through B, the result is Pod < B < C < release. The new chain can be longer than the first,
+// so maxHops is checked again.
 func (w *walk) reuseOutcome(seen *visited, hop *Hop) Outcome {
 	move := func(chain []Hop) []Hop {
 		moved := append(w.chain(), *hop)

@@ -66,6 +66,7 @@ func ValidateTenant(config Config) http.Handler {
 
 		return config.Reviewer.Tenant(ctx, &review.TenantRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun}), nil
 	}
+	// The nil failurePolicy denies a request that cannot be evaluated.
 	return newHandler(&config, nil, newEndpoint(withReporting(&config, tenantResource.Resource, decide)))
 }
 

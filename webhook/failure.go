@@ -96,7 +96,8 @@ func readFailure(uid types.UID, err error) *failure {
 }
 
 // respondToFailure counts a failure and applies the path's failurePolicy. body is as much of
-// the request as was read.
+// the request as was read. If the response has no UID, ServeHTTP sends a plain HTTP error instead of a denial. That
+// also happens for failOpen if the request's UID could not be read, because an AdmissionReview needs it.
 func (h *handler) respondToFailure(f *failure, body []byte) response {
 	h.config.Metrics.failed.WithLabelValues(f.why).Inc()
 

@@ -43,6 +43,7 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		return verdict, nil
 	}
 
+	// withReporting wraps the other two, so the log, the metrics and Events show the verdict as they leave it.
 	decide = withoutSecondReport(&config, mode, decide)
 	decide = withDebugCopyHint(decide)
 	evaluate := withReporting(&config, podResource.Resource, decide)
@@ -133,6 +134,7 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 // drops, so that an unchanged manifest can be applied again. It never denies.
 func RestorePod(config Config) http.Handler {
 	return newHandler(&config, alwaysFailOpen, newEndpoint(func(_ context.Context, req *request[review.Pod]) (response, error) {
+		// isCreateOrUpdate also checks that an update has both objects.
 		if !req.isFor(podResource) || req.Operation != opUpdate || !req.isCreateOrUpdate() {
 			return response{}, errNotPod
 		}

@@ -105,6 +105,7 @@ func previewObject[O any](ctx context.Context, c *Config, body []byte, draft fun
 	}
 
 	d := draft(in.Request.Object)
+	// oldObject is a JSON object for an update, and null or absent for a creation.
 	if old := in.Request.OldObject; old.Kind() == '{' {
 		d.OldWorkload = old
 	}

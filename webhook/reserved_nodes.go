@@ -42,6 +42,7 @@ func ValidateReservedNodesClosed(config Config) http.Handler {
 			return verdictResponse(req.UID, &v), err
 		}
 
+		// Pass the finished verdict through withReporting, which logs, counts and records it.
 		decided := func(context.Context, *request[review.Pod]) (review.Verdict, error) { return v, nil }
 		return withReporting(&config, podResource.Resource, decided)(ctx, req)
 	}))
@@ -81,6 +82,7 @@ func withoutSecondReport(config *Config, mode review.Mode, decide podDecider) po
 			return v, err
 		}
 
+		// The other handler reports the Pod, so return a verdict that causes no warning and no Event.
 		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoClass, Facts: review.Facts{Subject: v.Facts.Subject, DryRun: v.Facts.DryRun}}, nil
 	}
 }

@@ -129,7 +129,8 @@ func warnAboutApplicationVolumes(ctx context.Context, config *Config, req *reque
 }
 
 // checkVolumes runs find within a time limit, records an Event if it found a conflict, and returns
-// the warnings.
+// the warnings. The Event is recorded on facts.Top or facts.Release, so each caller first makes sure that
+// one of them is set.
 func checkVolumes(ctx context.Context, config *Config, facts review.Facts, find func(context.Context, review.VolumeCheck) ([]volume.Conflict, error)) []string {
 	if config.Volumes == nil {
 		return nil

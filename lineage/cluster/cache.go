@@ -39,6 +39,8 @@ func newOwnerCache(size int, ttl time.Duration) *ownerCache {
 	return &ownerCache{ttl: ttl, entries: entries}
 }
 
+// get returns the entry for a reference, and removes it instead if it has expired. A reference without a UID
+// never matches, because a name alone may by now belong to another object.
 func (m *ownerCache) get(ref lineage.Ref) (readResult, bool) {
 	if ref.UID == "" {
 		return readResult{}, false

@@ -91,6 +91,7 @@ func (k *kindResolver) find(ctx context.Context, requester string, kind schema.G
 	}
 
 	if missedAt, ok := k.misses.Get(kind); ok && time.Since(missedAt) < k.missAge {
+		// The error is usually ErrNoKind. nil means that the kind may be served by now, so discovery runs again.
 		if err := k.confirmMissing(ctx, kind); err != nil {
 			return resource{}, err
 		}
@@ -155,6 +156,7 @@ func (k *kindResolver) discover(ctx context.Context) (*discoveryResult, error) {
 	}
 
 	fresh := newDiscoveryResult(lists)
+	// Only the later discoveries have waited until the API server is ready.
 	fresh.complete = !isFirst
 	fresh.keepFailedGroups(k.known.Load(), failed)
 	k.known.Store(fresh)

@@ -61,8 +61,12 @@ func (r *Reader) BeginAsOf(namespace string, asOf Ticket) *Reads {
 	return reads
 }
 
-// Get returns an object from the release cache or the owner cache, or else from the API server.
-// The object is shared and must not be modified.
+// Get returns an object from the first of these sources that has it. The object is shared and must not be modified.
+//
+//  1. A read that began after this review did.
+//  2. The owner cache, for any kind but HelmRelease. See revalidate.
+//  3. The release cache, which a watch keeps current.
+//  4. The API server.
 func (r *Reads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	if err := validateRef(ref); err != nil {
 		return nil, err
@@ -113,6 +117,7 @@ func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, 
 		return time.Since(entry.checked) < topLevelOwnerTTL && !entry.checked.Before(newestBelow)
 	}
 
+	// An owner that has a controller is not top-level, so it is never refreshed.
 	hit := hasController(cached.object) || isCurrent(cached)
 	r.reader.observer.Memo(hit)
 	if hit {
@@ -152,7 +157,8 @@ func isReadFailure(err error) bool {
 	return err != nil && !errors.Is(err, lineage.ErrNotFound)
 }
 
-// noteRead records when an owner that this review uses was read.
+// noteRead advances r.newest to the time when an owner that this review uses was read. A walk goes upwards, so
+// revalidate can then detect a top-level owner whose entry is older than an object below it.
 func (r *Reads) noteRead(read readResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -235,7 +241,8 @@ func (r *Reads) storeFresh(ref lineage.Ref, read readResult) {
 	r.fresh[objectKeyOf(ref)] = read
 }
 
-// readShared reads from the API server, sharing the request with concurrent callers for the same key.
+// readShared reads from the API server, sharing the request with concurrent callers for the same key. It also
+// saves the result for the rest of this review, and evicts a cache entry that the result shows to be obsolete.
 func (r *Reads) readShared(ctx context.Context, ref lineage.Ref, key flightKey, fn func(context.Context) (readResult, error)) (*lineage.Object, error) {
 	var since Ticket
 	if key.live {

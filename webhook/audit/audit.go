@@ -51,6 +51,7 @@ func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources 
 
 // RunOn is like Run for any source of objects, such as a snapshot.
 func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, progress func(pods int)) (*Report, error) {
+	// Read claims and volumes from the same source. Copy the Evaluator, because it belongs to the caller.
 	if a.evaluator.options.Objects == nil {
 		a.evaluator = new(*a.evaluator)
 		a.evaluator.options.Objects = objects
@@ -79,7 +80,8 @@ func (a *Audit) Report(ctx context.Context, scanner *Scanner, namespace string) 
 	return report, nil
 }
 
-// scan scans the objects and releases of the namespaces. A single "" selects all namespaces.
+// scan scans the objects and releases of the namespaces. A single "" selects all namespaces. It overwrites the
+// scanner's limits from ListedIn and Only, and its fields Adopting and RequireClassNodes.
 func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string) (*stages, error) {
 	scanner.Adopting = a.Adopting
 	scanner.RequireClassNodes = a.RequireClassNodes
@@ -98,7 +100,8 @@ func (a *Audit) scan(ctx context.Context, scanner *Scanner, namespaces ...string
 	return scanner.run(ctx, a.evaluator, scanner.inventory, scenario)
 }
 
-// reportOn turns the scan of a namespace, or of all namespaces, into a Report.
+// reportOn turns the scan of a namespace, or of all namespaces, into a Report. It accumulates the counts and
+// entries in a, so each report needs a new Audit.
 func (a *Audit) reportOn(found *stages, findings []*advise.Finding, releases []*lineage.Object, namespace string) *Report {
 	isReported := func(name string) bool { return namespace == "" || name == namespace }
 
@@ -201,6 +204,7 @@ func (a *Audit) needsEntry(found *stages, it *admit.Item, hasDeniedPod bool) boo
 
 	t := it.Templates
 	kind := t.Owner.GroupKind
+	// A ReplicaSet needs no entry if its controller, such as a Deployment, already has one for the missing Pods.
 	if kind == inventory.ReplicaSet && t.Controlled {
 		worst := found.diagnosis.Summaries[it.Workload].Worst
 		isOtherTemplate := worst != nil && worst != it && !worst.IsPod()
@@ -211,7 +215,8 @@ func (a *Audit) needsEntry(found *stages, it *admit.Item, hasDeniedPod bool) boo
 		return true
 	}
 
-	// If a workload has all its Pods, their verdicts are unknown for the same reason as that of its template.
+	// Nothing is missing here, so a built-in workload (one with a Path) has all its Pods. A CronJob may have none.
+	// The verdicts of those Pods are unknown for the same reason as that of the template, so they show the problem.
 	hasAllPods := workload.Path(kind) != "" && kind.Kind != "CronJob"
 	if hasAllPods && v.Kind == review.Unknown && v.Reason != review.RuntimeClassUnread {
 		return false

@@ -111,6 +111,8 @@ func (e *Evaluator) Never(namespace string) bool { return e.core.IsExcluded(name
 // The Pod is evaluated as it would be after injection. An existing Pod is evaluated like its
 // replacement, which does not inherit what was injected earlier. The exception is an existing Pod with
 // scheduling gates: it is evaluated as it is, as the server will when the last gate is removed.
+//
+// Verdict sets fields of the request, such as its Mode, so the caller must copy a request that is shared.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
 	return e.core.Verdict(ctx, request)
 }
@@ -149,7 +151,7 @@ func (e *Evaluator) Asked(document *manifest.Document) ([]*review.Request, error
 	return requests, err
 }
 
-// WithoutTenants returns an Evaluator that ignores Tenants.
+// WithoutTenants returns an Evaluator that ignores Tenants, or nil if e already does.
 func (e *Evaluator) WithoutTenants() *Evaluator {
 	if e.core.Tenantless == nil {
 		return nil
@@ -166,8 +168,9 @@ func (e *Evaluator) Reviewer() *review.Reviewer { return e.core.Reviewer }
 // could not be read, the Reviewer ignores Tenants.
 func (e *Evaluator) Able(namespace string) *review.Reviewer { return e.core.ReviewerFor(namespace) }
 
-// Told calls ask with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
-// not be read, a verdict that admits the object becomes Unknown.
+// Told runs one review: it calls ask with the Reviewer that Able returns, and returns the verdict. If the
+// namespace's Tenants could not be read, a verdict that admits the object becomes Unknown, because a Tenant might
+// deny it. Use Told for a validation, and Able for a mutation, which has no verdict.
 func (e *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
 	return e.core.RunReview(namespace, ask)
 }

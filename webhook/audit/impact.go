@@ -77,8 +77,11 @@ type baseline struct {
 	side      *compare.Side
 }
 
-// Foretell applies the changes to the State and reports the results that differ afterwards. It
-// fails if ctx ends or a change is invalid.
+// Foretell predicts the effect of a change: it applies the changes to the State, and reports the results that
+// differ afterwards. The State stays modified. It fails if ctx ends or a change is invalid.
+//
+// changes holds objects such as classes, Namespaces and Nodes. To include a HelmRelease or a workload, call Apply
+// first. To include another possible version of the change, call AddAlternative after Apply.
 func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
 	// 1. Scan the cluster as it is.
 	before, err := sc.scanBaseline(ctx, evaluator, changes)
@@ -105,9 +108,11 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 			return nil, err
 		}
 
+		// compareWith appends to sc.rejected. If the report has no rejection, this one comes from an alternative.
 		if len(report.Rejected) == 0 && len(sc.rejected) > 0 {
 			sc.Note(other.why + "; in the worse case, " + sc.rejected[0])
 		}
+		// If the alternative lacks a regression of the likely version, that regression is not certain.
 		avoidsRegression := !otherwise.Regressed().Includes(likely)
 		if avoidsRegression && !slices.Contains(report.Caveats, other.why) {
 			report.Caveats = append(report.Caveats, other.why)
@@ -122,6 +127,7 @@ func (sc *Scanner) Foretell(ctx context.Context, evaluator *Evaluator, changes .
 
 // scanBaseline scans the cluster before the changes.
 func (sc *Scanner) scanBaseline(ctx context.Context, evaluator *Evaluator, changes []Change) (*baseline, error) {
+	// All versions of the change share one baseline, so it must cover the nodes and creators of each.
 	possible := changes
 	for _, other := range sc.alternatives {
 		possible = slices.Concat(possible, other.changes)
@@ -203,9 +209,10 @@ func (sc *Scanner) candidateCreators(changes []Change) []string {
 	return slices.Compact(found)
 }
 
-// scanSide scans one side of a change: the cluster before it, or after it. It scans all subjects with the first
-// account as the creator. For each further account, it scans only the subjects whose creator is not known. It also
-// returns the first of those scans.
+// scanSide scans one side of a change: the cluster before it, or after it. An exemption applies only to the users
+// that it names, so a verdict can depend on who creates the Pod. scanSide therefore scans all subjects with the
+// first account as the creator. For each further account, it scans only the subjects whose creator is not known.
+// It also returns the first of those scans.
 func (sc *Scanner) scanSide(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, change inventory.Change, accounts []string) (*compare.Side, *stages, error) {
 	e := evaluator.core
 	scenario := sc.scenario(evaluator)

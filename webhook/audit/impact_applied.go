@@ -51,6 +51,7 @@ func newAppliedObject(kinds inventory.Kinds, stored, applied *manifest.Document)
 // applyWorkloads returns the Inventory in which the applied templates replace the current ones and their Pods.
 func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in *inventory.Inventory, objects []appliedObject) (*inventory.Inventory, error) {
 	for _, a := range objects {
+		// A release has no templates. applyChanges has stored it already.
 		if a.templates == nil {
 			continue
 		}
@@ -74,6 +75,7 @@ func (sc *Scanner) applyWorkloads(ctx context.Context, evaluator *Evaluator, in 
 // injects the class of some DaemonSets and Jobs.
 func (sc *Scanner) admittedTemplates(ctx context.Context, evaluator *Evaluator, a appliedObject) (*inventory.Templates, error) {
 	object := a.applied.Object
+	// The webhook mutates only built-in workloads, which are the kinds that have a Path.
 	if _, governed := evaluator.Mode(object.Namespace); !governed || workload.Path(object.GroupKind) == "" {
 		return a.templates, nil
 	}
@@ -130,6 +132,7 @@ func (sc *Scanner) applyChanges(ctx context.Context, evaluator *Evaluator, chang
 
 	for _, a := range objects {
 		object := a.applied.Object
+		// A workload only has to be visible to owner walks. An object without templates is a release.
 		if a.templates != nil {
 			applied[owners.KeyOf(object)] = a.templates.Owner
 			continue

@@ -34,6 +34,7 @@ func (r *ImpactReport) setChanges(compared *compare.Result) {
 		r.Changes = append(r.Changes, newImpactChange(c))
 	}
 
+	// A prediction inside the server has no After.
 	if r.After != nil {
 		r.copyRegressions()
 	}

@@ -19,7 +19,9 @@ func (d dryRuns) Create(ctx context.Context, pod *corev1.Pod) (*corev1.Pod, erro
 	return d.scanner.DryRun(ctx, pod)
 }
 
-// Template reads the workload again, because the inventory keeps only the fields that affect placement.
+// Template returns the complete Pod template of a workload, or nil if it is to get no dry run. The inventory keeps
+// only the fields that affect placement, so the template comes from the first of these that has the workload: the
+// manifest that ScanObject scans, the objects that a change applies, and the cluster.
 func (d dryRuns) Template(ctx context.Context, object Object) (*corev1.PodTemplateSpec, error) {
 	if d.scenario.Manifest != nil {
 		return templateOf(d.scenario.Manifest.Document)

@@ -56,6 +56,8 @@ func (l *lookups) LoadVolumes(namespace string, claims []string) {
 	}
 }
 
+// OtherNamespaces runs the admit stage on the governed namespaces outside the scan, because their Pods may need
+// the same nodes. It evaluates them as they are now, without the assumptions of the Scenario.
 func (l *lookups) OtherNamespaces() *admit.Result {
 	inOwnModes := l.evaluator.core.WithScenario(inventory.Scenario{})
 	others := l.scanner.inventory.Filter(func(s *inventory.Subject) bool {
@@ -76,6 +78,7 @@ func (l *lookups) BoundVolume(namespace, claim string) (*corev1.PersistentVolume
 
 // RetainedClaims returns the claims that an operator's resource owns, and those of a StatefulSet at any ordinal.
 func (l *lookups) RetainedClaims(t *inventory.Templates) ([]string, error) {
+	// A built-in workload, which is a kind with a Path, retains claims only through claim templates.
 	if len(t.Status.ClaimTemplates) == 0 && workload.Path(t.Owner.GroupKind) != "" {
 		return nil, nil
 	}
@@ -105,6 +108,7 @@ func (l *lookups) Upgrade(release *lineage.Object) inventory.Upgrade {
 	return inventory.ReadUpgrade(release, document)
 }
 
+// HasParent reports whether the owners of a release lead to another release.
 func (l *lookups) HasParent(release *lineage.Object) bool {
 	found, resolved := l.evaluator.Lineage(l.ctx, release).(lineage.Resolved)
 	return resolved && inventory.ReleaseName(found.Release) != inventory.ReleaseName(release)
@@ -127,6 +131,7 @@ type trials struct {
 
 func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Outcome, nodelimit.Limit) {
 	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
+	// The edited Pods would violate the policy, which counts as Pending.
 	if w == nil {
 		return restart.Pending, nodelimit.Limit{}
 	}

@@ -18,6 +18,8 @@ var outcomes = map[diagnose.Outcome]Outcome{
 	diagnose.OutcomeDenied:  OutcomeDenied,
 }
 
+// newScan builds the public result of a scan. It creates the Problems first, then a record for each workload, and
+// then the Standings. setFindings comes last, because it reads all of those.
 func newScan(found *stages) *Scan {
 	s := &Scan{}
 	for _, u := range found.unread() {

@@ -22,6 +22,14 @@ import (
 
 // Scanner holds the Pods and workloads of a cluster or snapshot. Scan evaluates them, and Foretell
 // compares the scans before and after a change. It is not safe for concurrent use.
+//
+// Use a Scanner in this order:
+//
+//  1. Add the objects: a whole namespace with Load, or one object at a time with Add or AddHeld.
+//  2. Record what could not be read, with Note, NoteTaken or Unread. Notes returns those records.
+//  3. Optionally limit the scan. ListedIn selects Pods and workloads, and Only selects HelmReleases. The two differ
+//     because a release can deploy into another namespace than its own.
+//  4. Call Scan, ScanObject or Foretell.
 type Scanner struct {
 	// Adopting treats namespaces as governed, so that their annotations and releases count.
 	Adopting bool
@@ -73,12 +81,13 @@ func NewScanner(s *state.State, kinds *Kinds) *Scanner {
 // State returns the State that the verdicts are based on.
 func (sc *Scanner) State() *state.State { return sc.state }
 
-// Owners returns the added workloads for Once, so that owner walks need not read them again.
+// Owners returns the added workloads. Pass them to the function Once, so that an owner walk finds them in memory
+// instead of reading them from the API server again.
 func (sc *Scanner) Owners() *Owners { return &Owners{known: sc.inventory.Owners} }
 
-// Load adds the Pods and workloads of a namespace, or of all namespaces if it is empty. It takes the
-// kinds that cache watches from there; cache may be nil. A kind that the caller may not list is
-// recorded as unread. Load fails if that applies to Pods and to every built-in workload.
+// Load adds the Pods and workloads of a namespace, or of all namespaces if it is empty. It also calls ListedIn
+// for the namespace. It takes the kinds that cache watches from there; cache may be nil. A kind that the caller
+// may not list is recorded as unread. Load fails if that applies to Pods and to every built-in workload.
 func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.ObjectCache, namespace string) error {
 	sc.ListedIn(namespace)
 
@@ -98,6 +107,7 @@ func (sc *Scanner) Load(ctx context.Context, objects Objects, cache *feed.Object
 		}
 	}
 
+	// There is one error more than there are built-in kinds only if all of those and Pods are forbidden.
 	if len(forbidden) > len(workload.BuiltInKinds()) {
 		return errors.Join(forbidden...)
 	}
@@ -140,7 +150,7 @@ func (sc *Scanner) Add(d *manifest.Document) error {
 
 func (sc *Scanner) addPod(pod Pod) error { return sc.inventory.AddPod(pod.forInventory()) }
 
-// AddHeld is like Add for an object from an ObjectCache that stores workloads as Templates.
+// AddHeld is like Add for a cached object. The ObjectCache must store workloads as Templates.
 func (sc *Scanner) AddHeld(held *feed.CachedObject) error {
 	if templates, ok := held.Reduced.(*Templates); ok {
 		return sc.inventory.AddTemplates(templates.compact)
@@ -173,8 +183,11 @@ func (sc *Scanner) isListed(namespace string) bool {
 	return len(sc.listed) == 0 || slices.Contains(sc.listed, namespace)
 }
 
-// Only limits the scan to the releases of a namespace. Unless ListedIn was called, it also limits it
-// to the objects in that namespace and in the target namespaces of those releases. It ignores "".
+// Only limits the scan to the releases of a namespace, and replaces the limit of an earlier call. "" removes that
+// limit.
+//
+// Unless ListedIn or Load has already limited the Pods and workloads, Only limits those too: to the namespace and
+// to the target namespaces of its releases. The State must therefore hold the releases before the call.
 func (sc *Scanner) Only(namespace string) {
 	if namespace == "" {
 		sc.only = nil
@@ -203,7 +216,7 @@ func (sc *Scanner) Releases() []*lineage.Object {
 // Note records something that could not be read, which makes the report incomplete.
 func (sc *Scanner) Note(unread string) { sc.inventory.NoteUnread("", errors.New(unread)) }
 
-// Unread records each of the kinds that could not be read in the namespace. "" means all namespaces.
+// Unread adds a note for each of the kinds that the State could not read in the namespace. "" means all namespaces.
 func (sc *Scanner) Unread(namespace string, kinds ...schema.GroupKind) {
 	for _, kind := range kinds {
 		if missing := sc.state.Unread(namespace, kind); missing != nil {
@@ -212,9 +225,10 @@ func (sc *Scanner) Unread(namespace string, kinds ...schema.GroupKind) {
 	}
 }
 
-// NoteTaken adds a note for each release in an ungoverned namespace that may name its class through
-// valuesFrom. Those references are resolved only once the namespace is governed.
+// NoteTaken adds a note for each release in an ungoverned namespace that may take its class from spec.valuesFrom.
+// Those references are resolved only once the namespace is governed, so the scan cannot know the class yet.
 func (sc *Scanner) NoteTaken(namespace string) {
+	// Only a governed namespace has a mode.
 	if known, _ := sc.state.Policy().Namespace(namespace); known.Mode != "" {
 		return
 	}

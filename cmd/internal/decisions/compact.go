@@ -101,7 +101,8 @@ func split(d *Decision) parts {
 	return p
 }
 
-// withoutSelectors moves the values that the spread selects into the owner's entry.
+// withoutSelectors moves the values that the spread selects into the owner's entry. A selector such as
+// {workload label: web, pod-template-hash: 5d4f} differs for each owner. Without it, the owners can share one decision.
 func (p parts) withoutSelectors() parts {
 	for key, value := range p.shared.AddSpread[0].LabelSelector.MatchLabels {
 		if key == affinityclass.WorkloadLabel {

@@ -52,6 +52,7 @@ func (d *Decider) Decide(ctx context.Context, namespace string, s *Sample, polic
 		return nil, Denied
 	}
 
+	// Record what the mutation has changed. The injected spread constraints follow the Pod's own.
 	spec := request.Pod.Spec.PodSpec()
 	spec.Tolerations = request.Pod.Spec.Tolerations
 	maps.DeleteFunc(labels, func(key, _ string) bool {

@@ -29,7 +29,8 @@ func (d *Decision) matchesMetadata(pod *corev1.Pod) bool {
 		}
 	}
 
-	// The Pod may lack an application label that the decision adds.
+	// The Pod may lack an application label that the decision adds. Compare the value that the Pod would have after
+	// the decision with the value that the decision expects.
 	for _, key := range applicationLabels {
 		if firstValue(key, pod.Labels, d.AddLabels) != firstValue(key, d.AddLabels, d.Labels) {
 			return false

@@ -197,6 +197,7 @@ func Parse(configMap *corev1.ConfigMap) (*Settings, error) {
 // validate rejects values that this version does not know, because it would decide differently
 // from the server.
 func (s *Settings) validate() error {
+	// Set is the parser of the corresponding flag. Only its error is needed here.
 	if err := new(state.TenantSource).Set(string(s.TenantSource)); err != nil {
 		return fmt.Errorf("tenantSource: %w", err)
 	}

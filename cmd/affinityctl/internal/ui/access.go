@@ -62,6 +62,7 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	listPods := func(namespace string) error {
 		return cluster.Reader.List(ctx, feed.Metadata(corev1.SchemeGroupVersion.WithKind("Pod")), client.InNamespace(namespace), client.Limit(1))
 	}
+	// The user may read everything if neither the Namespaces nor the Pods of all namespaces are forbidden.
 	if !apierrors.IsForbidden(source.UnreadError(st, state.Namespace)) && !apierrors.IsForbidden(listPods("")) {
 		return all, nil
 	}

@@ -212,6 +212,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 		release = &found.Releases[0]
 	}
 	v.Parts = release.Parts
+	// An entry without a name stands for the workloads that have no HelmRelease.
 	if release.Name != "" {
 		v.Release = release
 	}

@@ -75,6 +75,7 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 		result.Forbidden = source.UnavailableResource(err)
 	}
 
+	// Log only failures to read the cluster. After a success (status 0), "" reports that the failure has ended.
 	switch result.Code {
 	case exit.CodeUnavailable:
 		b.logError(result.Error)
@@ -135,6 +136,7 @@ func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string
 	for _, resource := range resources {
 		groupResource := schema.ParseGroupResource(resource)
 		kind, err := cluster.Kinds.KindFor(groupResource.WithVersion(""))
+		// Only whether the cache watches the kind matters, so any namespace will do.
 		_, cached := b.cache.Mirror.List(kind.GroupKind(), metav1.NamespaceDefault)
 		switch {
 		case meta.IsNoMatchError(err): // the kind is not served, so there is nothing to watch

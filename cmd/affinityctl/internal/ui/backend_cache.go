@@ -99,6 +99,7 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 		return err
 	}
 
+	// Watch the kinds that a State needs with these rules, and the kinds of running objects that no State holds.
 	kinds := slices.DeleteFunc(source.RunningKinds(), func(kind schema.GroupKind) bool { return state.Lookup(kind) != nil })
 	for _, row := range state.Kinds(state.New(b.base.Rules).Options()) {
 		kinds = append(kinds, row.GroupKind())

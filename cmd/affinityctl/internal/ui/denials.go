@@ -21,7 +21,8 @@ type denialSection struct {
 	Denials []denials.Denial
 }
 
-// The sections of the page, in order. Each state has its denials first, and then its warnings.
+// The indexes in denialSectionTitles. Each state has two sections: its denials at this index, and its warnings at
+// the next.
 const (
 	currentSection = 2 * iota
 	unknownSection

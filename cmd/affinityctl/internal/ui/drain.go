@@ -139,7 +139,8 @@ func readDeniedWorkloads(req *viewRequest) map[string][]*releases.Workload {
 	return denied
 }
 
-// adviceOn returns the cause of a stop. For a denied Pod it is that of its workload, with the fix.
+// adviceOn returns the cause of a stop, which is an object that blocks the drain. For a denied Pod it returns the
+// problem of the Pod's workload instead, because that has a fix.
 func (v *drainView) adviceOn(stop maintain.Stop) audit.Advice {
 	if stop.Reason == drain.ReasonDenied {
 		namespace, pod, _ := strings.Cut(stop.Name, "/")
@@ -192,7 +193,8 @@ func (v *drainView) addUnplaced(kind string, moved []drain.Elsewhere, explained 
 	}
 }
 
-// addProblem adds an object to the group of its cause.
+// addProblem adds an object to the group of its cause. If the placeholder was denied, it also adds the advice to
+// choose another namespace, once.
 func (v *drainView) addProblem(stop maintain.Stop) {
 	object := stop.Kind + " " + stop.Name
 	if stop.Node != "" {
@@ -206,7 +208,8 @@ func (v *drainView) addProblem(stop maintain.Stop) {
 	}
 }
 
-// addNotes offers the option that a note recommends.
+// addNotes adds each note that recommends an option to Advice, with a link that applies the option. The other notes
+// go to Remarks.
 func (v *drainView) addNotes(notes []string, suggests drain.Suggestions) {
 	for _, note := range notes {
 		switch {

@@ -136,8 +136,9 @@ func fillImpact(req *viewRequest, q query) (any, error) {
 	return v, nil
 }
 
-// groupChanges groups the objects of a workload that change in the same way, whatever their nodes.
-// Workloads without a problem share a group. A template comes before its Pods.
+// groupChanges groups the changes into the rows of the page. The objects of one workload that have a problem share
+// a group if they change in the same way, whatever their nodes. Objects without a problem share a group even across
+// the workloads of a release. Within a group, a template comes before its Pods.
 func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange) {
 	type groupKey struct {
 		release, namespace, change string
@@ -165,7 +166,7 @@ func groupChanges(changes []audit.ImpactChange) (groups [][]*audit.ImpactChange)
 		groups[index[key]] = append(groups[index[key]], c)
 	}
 
-	// Only a template has a path.
+	// Only a template has a path, so min(len(Path), 1) is 1 for a template and 0 for anything else.
 	templatesFirst := func(a, b *audit.ImpactChange) int { return cmp.Compare(min(len(b.Path), 1), min(len(a.Path), 1)) }
 	for _, group := range groups {
 		slices.SortStableFunc(group, templatesFirst)

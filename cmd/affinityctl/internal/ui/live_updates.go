@@ -35,6 +35,7 @@ type watchSignal struct {
 	changed atomic.Pointer[time.Time]
 }
 
+// notify stores the time of the last change, and the error of a failing watch or nil. It then wakes the stream.
 func (s *watchSignal) notify(changed time.Time, lost error) {
 	s.changed.Store(&changed)
 	s.lost.Store(&lost)
@@ -87,8 +88,9 @@ func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
 	}
 }
 
-// refresh renders the view again, from results that are newer than both the last change and since.
-// On failure the update keeps the timestamp of the displayed content.
+// refresh renders the view again, from results that are newer than both the last change and since. It resets the
+// timing fields of req, which the view's queries then update. On failure the update keeps the timestamp of the
+// displayed content.
 func (req *viewRequest) refresh(signal *watchSignal, since time.Time) update {
 	if err := req.waitForCooldown(signal); err != nil {
 		return update{At: req.at.Format(time.TimeOnly), Lost: err.Error()}

@@ -68,6 +68,7 @@ func namespaceFindings(report *status.Report) (byNamespace map[string][]status.F
 			switch {
 			case f.Object != nil && f.Object.Kind == state.Namespace.Kind:
 				byNamespace[f.Object.Name] = append(byNamespace[f.Object.Name], f)
+			// Either the Namespaces could not be read, or the check of the server says why nothing was evaluated.
 			case c.Name == "namespaces" && f.Result == status.Unknown, c.Name == "server" && !evaluated(report):
 				f.Message = c.Name + ": " + f.Message
 				unread = append(unread, f)

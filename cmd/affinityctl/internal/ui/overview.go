@@ -62,13 +62,16 @@ const statusCommand = "status"
 func queryStatus(r *http.Request) (query, error) { return statusQuery(selectedNamespace(r)), nil }
 
 // evaluated reports whether status read the policy and the workloads. It does not if the server is
-// not installed, or if the policy is unreadable.
+// not installed, or if the policy is unreadable. The report has no field for that: the check "workloads" is
+// then absent, or is Unknown without any finding.
 func evaluated(report *status.Report) bool {
 	return slices.ContainsFunc(report.Checks, func(c status.Check) bool {
 		return c.Name == "workloads" && (c.Result != status.Unknown || len(c.Findings) > 0)
 	})
 }
 
+// fillOverview builds the four parts of the page: the counts by verdict, the blocked workloads, the other findings
+// and the map of classes.
 func fillOverview(req *viewRequest, q query) (any, error) {
 	report, err := read[status.Report](req, q)
 	if err != nil {
@@ -77,6 +80,7 @@ func fillOverview(req *viewRequest, q query) (any, error) {
 
 	v := &overviewView{Report: report, links: req.links(), Evaluated: evaluated(&report)}
 	v.setCounts()
+	// setFindings needs the whole list of blocked workloads, so the lists are shortened only afterwards.
 	v.setFindings()
 	v.Blocked, v.MoreBlocked = firstRows(v.Blocked, maxOverviewRows)
 	v.Findings, v.MoreFindings = firstRows(v.Findings, maxOverviewRows)
@@ -93,10 +97,12 @@ func firstRows[T any](all []T, limit int) ([]T, int) {
 	return all[:min(len(all), limit)], max(0, len(all)-limit)
 }
 
+// setCounts adds a chip with the number of workloads for each verdict, and sums them in Workloads.
 func (v *overviewView) setCounts() {
 	for _, verdict := range verdicts {
 		count := verdictCount{verdictChip(verdict, false), v.WorkloadsByVerdict[verdict]}
 		v.Workloads += count.Workloads
+		// The Kind of a chip is its colour. Without one, "0 Denied" does not look like an alarm.
 		if count.Workloads == 0 {
 			count.Kind = ""
 		}
@@ -104,8 +110,9 @@ func (v *overviewView) setCounts() {
 	}
 }
 
-// setFindings lists the findings that need attention, worst first. That includes the notes about workloads
-// that do not run.
+// setFindings lists the findings that need attention, worst first. It leaves out a finding that repeats an entry
+// of Blocked, which has its own table. A note is listed only if its workload does not run, because it may then
+// explain why.
 func (v *overviewView) setFindings() {
 	type key struct {
 		audit.Object
@@ -119,6 +126,8 @@ func (v *overviewView) setFindings() {
 	byResult := map[status.Result][]status.Finding{}
 	for _, c := range v.Checks {
 		for _, f := range c.Findings {
+			// This page does not show the checks. A finding that repeats the summary of its check, such as "none is
+			// governed", makes sense only after that name.
 			if f.Message == c.Summary { // a summary relies on the name of its check
 				f.Problem = c.Name + ": " + f.Problem
 			}
@@ -140,7 +149,8 @@ func (v *overviewView) setFindings() {
 	}
 }
 
-// setMap adds a card for each class. For one restricted namespace, it adds only the allowed classes.
+// setMap adds a card for each class. If the page shows one restricted namespace, it adds only the classes that the
+// namespace allows.
 func (v *overviewView) setMap(all []nodes.Node) {
 	byClass := map[string][]nodes.Node{}
 	for i := range all {
@@ -157,6 +167,7 @@ func (v *overviewView) setMap(all []nodes.Node) {
 
 		card := classCard{class: newClass(c, byClass[c.Name])}
 		tiles := output.MapSlice(byClass[c.Name], newNodeTile)
+		// If some nodes must be left out, keep the fullest. Otherwise keep the order of the list.
 		if len(tiles) > maxClassTiles {
 			slices.SortStableFunc(tiles, func(a, b nodeTile) int { return cmp.Compare(b.Bar.Percent, a.Bar.Percent) })
 		}

@@ -26,6 +26,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	wantsStream := strings.Contains(accepts, "text/event-stream")
 	wantsJSON := !wantsStream && strings.Contains(accepts, "application/json") && !strings.Contains(accepts, "text/html")
 
+	// Limit the open requests of each user. This only counts them: resultCache makes the commands wait for a slot.
 	counted := s.requests
 	if wantsStream {
 		counted = s.streams

@@ -234,9 +234,12 @@ func (r *cachedResult) lastFinished() *cachedResult {
 // progress.
 func (r *cachedResult) isSlow() bool { return r.Report != nil && r.took() > 100*time.Millisecond }
 
-// isStale reports whether the query must run again. Results for a live view stay fresh longer,
-// because its event stream refreshes it after a change, and running the query again would compete
-// for CPU with the browser.
+// isStale reports whether the query must run again. If since is set, a run is stale if it began earlier.
+// Otherwise a run in progress is fresh, and a finished one stays fresh for a time that grows with its duration.
+//
+// That time is longer behind a proxy (the user has a Token), where each run reads from the API server. It is also
+// longer for a live view, because its event stream refreshes it after a change, and running the query again would
+// compete for CPU with the browser.
 func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
 	if !since.IsZero() {
 		return r.began.Before(since)
@@ -254,8 +257,8 @@ func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
 	}
 }
 
-// cooldown returns how long to wait before repeating a query that ran for took. It is shorter for a
-// single user, whose queries read the cache and put no load on the cluster.
+// cooldown returns how long to wait before repeating a query that ran for took. It is shorter for a single user,
+// who has no Token, because those queries read the cache and put no load on the cluster.
 func cooldown(user User, took time.Duration) time.Duration {
 	if user.Token == "" {
 		return max(took, min(freshnessFactor*took, time.Second/2))

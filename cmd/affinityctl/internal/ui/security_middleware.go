@@ -90,8 +90,10 @@ func (g *guard) checkOrigin(r *http.Request) (int, string) {
 	return 0, ""
 }
 
-// authenticate returns the user of a request. If it returns false, it has already written a
-// response.
+// authenticate returns the user of a request. If it returns false, it has already written a response.
+//
+// Behind a proxy, g.Token is empty, and each request carries its user's bearer token. Otherwise there is a single
+// user, the zero User, whose browser must present g.Token.
 func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (User, bool) {
 	if g.Token == "" {
 		user, err := g.authenticateBearer(r)

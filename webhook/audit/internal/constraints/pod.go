@@ -78,8 +78,8 @@ func InjectRevision(pod *corev1.Pod, injection *affinityclass.Injection) {
 	}
 }
 
-// RemoveClass removes the node constraints with which a Pod satisfies a class, and optionally the
-// class's tolerations. It does nothing if the Pod does not satisfy the class.
+// RemoveClass edits a Pod in place. It removes the node constraints with which the Pod satisfies a class and, if
+// tolerations is true, the class's tolerations. It does nothing if the Pod does not satisfy the class.
 func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) {
 	if len(class.Check(affinityclass.ConstraintsOf(&pod.Spec))) > 0 {
 		return
@@ -106,6 +106,7 @@ func RemoveClass(pod *corev1.Pod, class *affinityclass.Class, tolerations bool) 
 	if !tolerations {
 		return
 	}
+	// The injection for an empty Pod lists every toleration of the class. Reverting that part removes them.
 	if all, _ := affinityclass.Inject(&corev1.Pod{}, class); all != nil {
 		onlyTolerations := &affinityclass.Injection{Tolerations: all.Tolerations}
 		onlyTolerations.Revert(pod)

@@ -92,6 +92,7 @@ func Read(owner *lineage.Object, text []byte, controlled bool) (Status, error) {
 	}
 	s.readStrategy(owner, fields)
 
+	// Neither a finished Job nor an old ReplicaSet of a Deployment creates more Pods, so their templates are not read.
 	isOldReplicaSet := owner.Kind == "ReplicaSet" && controlled && s.Idle
 	if s.Finished || isOldReplicaSet {
 		return s, nil
@@ -120,6 +121,7 @@ func (s *Status) countPods(kind string, fields *controllerfields.Fields, control
 
 	case "Deployment":
 		s.Wanted = replicas
+		// Only Pods of the current template count, so a rollout that cannot create its new Pods shows as Missing.
 		s.Missing = replicas - min(status.Replicas, status.UpdatedReplicas)
 		maxSurge := scale(spec.Strategy.RollingUpdate.MaxSurge, "25%", replicas, roundUp)
 		s.AtSurgeLimit = status.Replicas >= replicas+maxSurge

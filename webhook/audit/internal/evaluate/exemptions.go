@@ -18,6 +18,8 @@ import (
 // depends on an unknown creator or on exemptions that could not be read. To find out,
 // checkExemptions repeats the review with each candidate creator.
 func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
+	// 1. If the exemptions could not be read, check whether any exemption at all could admit the Pod. Input files
+	// that contain no exemption count as having none.
 	missing := e.State.Unread("", state.AffinityExemption)
 	mayExist := missing != nil && !errors.Is(missing, state.ErrNotInFiles)
 	if mayExist && exemptsCreator(ctx, e.exemptAllReviewer, request, assumed.AnyUser) {
@@ -28,6 +30,8 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 	if e.Options.Creator != "" { // the review has applied the exemptions of that account
 		return v
 	}
+
+	// 2. For a running workload, the creator can often be inferred.
 	if settled, ok := e.applyRunningExemption(request, v); ok {
 		return settled
 	}
@@ -52,12 +56,14 @@ func withUnknownCreator(v review.Verdict, doubt string) review.Verdict {
 }
 
 // checkInjectionExemptions revises the verdict on a Pod that would be injected, if an exemption covers
-// the creator of a running workload. The server does not inject exempt Pods.
+// the creator of a running workload. The server does not inject exempt Pods, so this function repeats the
+// review as each possible creator, and returns the first verdict that an exemption changes.
 func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	if !e.Options.Running || e.Options.Creator != "" || len(e.State.Policy().Exemptions()) == 0 {
 		return v
 	}
 
+	// The Reviewer takes the Creator of a template for the creator of its Pods only if Maker is set.
 	created := *request
 	if created.Template != nil {
 		created.Maker = podrequest.ControllerKind(request)

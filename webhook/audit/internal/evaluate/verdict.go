@@ -17,12 +17,23 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Verdict returns the verdict on a Pod or template. See audit.Evaluator.Verdict.
+// This file computes the verdict on one Pod or template. Each function in this list calls the next:
+//
+//  1. Verdict is the entry point. Afterwards, it applies the settings for the whole cluster (applyClusterSettings).
+//  2. verdictInMode chooses what to review: the creation of the Pod, or the removal of its scheduling gates.
+//  3. VerdictOnCreation adds the checks that admission does not make, such as that for invalid labels.
+//  4. evaluate calls the Reviewer, which is the code that the server runs.
+//
+// The Reviewer usually reads with the credentials of the user of affinityctl, and those differ from the server's.
+// requestSeenByServer handles a read that only the server is denied, and localVerdict one that fails only here.
+
+// Verdict returns the verdict on a Pod or template. See audit.Evaluator.Verdict. It modifies the request, as
+// evaluate describes, so the caller must copy a request that is shared.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
 	return e.applyClusterSettings(ctx, request, e.verdictInMode(ctx, request))
 }
 
-// RankOf orders verdicts from the best to the worst.
+// RankOf orders verdicts by severity. A worse verdict has a higher rank.
 func RankOf(v *review.Verdict) review.Rank { return review.RankOf(v.Kind, v.Message) }
 
 // verdictInMode returns the verdict in the mode of the request's namespace. For an existing Pod with scheduling
@@ -42,7 +53,8 @@ func (e *Evaluator) verdictInMode(ctx context.Context, request *review.Request) 
 	return e.localVerdict(v)
 }
 
-// VerdictOnCreation returns the verdict on a new Pod, even if it has scheduling gates.
+// VerdictOnCreation returns the verdict on a new Pod, even if it has scheduling gates. Unlike Verdict, it does not
+// call applyClusterSettings.
 func (e *Evaluator) VerdictOnCreation(ctx context.Context, request *review.Request) review.Verdict {
 	v := e.evaluate(ctx, request)
 	if unknown, found := findInvalidLabel(e.State, request, &v); found {
@@ -55,7 +67,8 @@ func (e *Evaluator) VerdictOnCreation(ctx context.Context, request *review.Reque
 		return e.checkInjectionExemptions(ctx, request, v)
 	}
 
-	// An existing Pod may pass only because of an earlier injection, which its replacement would not get.
+	// A new Pod would not be injected. An existing Pod may pass only because of an earlier injection, which its
+	// replacement would then lack. Evaluate it without that injection too, and return the worse verdict.
 	original := podrequest.WithoutPastInjection(request)
 	if original == nil || !v.Admits() {
 		return v
@@ -67,8 +80,10 @@ func (e *Evaluator) VerdictOnCreation(ctx context.Context, request *review.Reque
 	return v
 }
 
-// evaluate completes the request, reviews the creation of its Pod, and applies the exemptions that may cover it.
+// evaluate reviews the creation of the request's Pod, and applies the exemptions that may cover it. It first sets
+// the Mode, BeforeMutation, Now and Creator of the request in place.
 func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) review.Verdict {
+	// If the namespace's Tenants could not be read, start again with the Evaluator that ignores Tenants.
 	evaluate := func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }
 	if v, ok := e.verdictWithoutTenants(request.Namespace, evaluate); ok {
 		return v
@@ -78,6 +93,9 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 	request.BeforeMutation = true
 	request.Now = e.Now
 	request.Creator.Username = e.Options.Creator
+
+	// The inventory gives the creator a group, system:nodes, only if the Pod looks like a mirror Pod. The Reviewer
+	// then skips the Pod. In a restricted namespace, remove the group, so that the Pod is evaluated like any other.
 	if request.Creator.Groups != nil && e.State.Policy().Tenancy(request.Namespace).Restricted {
 		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod
 	}
@@ -86,6 +104,8 @@ func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) revie
 	if v.Kind == review.Denied {
 		return e.checkExemptions(ctx, request, v)
 	}
+
+	// The review had no creator, so it applied no exemption. Infer the creator from the Pod's controller.
 	if e.Options.Creator == "" {
 		v, _ = e.applyRunningExemption(request, v) // exempt Pods get no warning in warn or audit mode either
 	}
@@ -124,9 +144,12 @@ func (e *Evaluator) requestSeenByServer(request *review.Request) *review.Request
 	return sent
 }
 
-// localVerdict makes a verdict report a read that failed with the caller's credentials.
+// localVerdict rewrites a verdict that rests on a failed read. The Reviewer words its verdicts as if the server had
+// made the read, but here the cause is usually the caller's own RBAC permissions. The result is Unknown, and its
+// message is the error. An admission that the server would grant too is kept; see failedLocally.
 func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
-	// Only the verdict on a pinned Pod whose node is not known has this reason without an error.
+	// ClassUnreadable without an error means that the Pod is pinned to a node that the Reviewer does not know.
+	// If the Nodes could not be read, that failure is the cause, so attach it.
 	if v.Reason == review.ClassUnreadable && v.Facts.Err == nil {
 		if unread := e.UnreadNodes(); unread != nil && !errors.Is(unread, state.ErrNotInFiles) {
 			v.Facts.Err = fmt.Errorf("%s: %w", v.Problem, unread)
@@ -142,6 +165,7 @@ func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message = v.Facts.Err.Error()
 		v.Problem = v.Message
+		// The fixes apply only if the server's read fails too. A RefusalError shows that it does.
 		if _, refused := errors.AsType[owners.RefusalError](v.Facts.Err); !refused && !e.InServer {
 			v.Fixes = nil // they assume that the server's read failed
 		}
@@ -151,6 +175,9 @@ func (e *Evaluator) localVerdict(v review.Verdict) review.Verdict {
 
 // failedLocally reports whether a verdict admits a Pod despite a read that failed here but may
 // succeed on the server. The Pod was not evaluated, so the verdict must not be reported as the server's.
+//
+// A forbidden owner does not count if the server would fail in the same way: it is known to lack the permission
+// too (a RefusalError), this code runs inside it, or the cluster does not serve the kind.
 func (e *Evaluator) failedLocally(v *review.Verdict) bool {
 	if v.Kind != review.Warned || v.Facts.Err == nil {
 		return false
@@ -175,7 +202,8 @@ func (e *Evaluator) applyClusterSettings(ctx context.Context, request *review.Re
 		Facts:  review.Facts{Subject: v.Facts.Subject, Release: v.Facts.Release},
 	}
 
-	// 1. platformNamespaces.all governs the namespaces without a label, but skips their node agents.
+	// 1. platformNamespaces.all governs the namespaces without a label, but skips their node agents, which are the
+	// host Pods of DaemonSets. If the scan assumes a mode (e.Mode), it treats the namespace as labelled.
 	if isNodeAgent && e.Settings(request.Namespace).Unlabelled && e.Mode == "" {
 		if v.Reason == review.ContractKept && request.Template != nil {
 			return v // a class that the DaemonSet names still reaches its template

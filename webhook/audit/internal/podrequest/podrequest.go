@@ -31,7 +31,7 @@ const requiredAffinityPath = ".requiredDuringSchedulingIgnoredDuringExecution"
 
 // roleFieldPaths maps the Pod's nodeSelector and node affinity to their paths in the custom
 // resource. If the resource has only one of the two, both map to it, so that a denial names a field
-// that the user can set.
+// that the user can set. A path in role is empty if the resource lacks that field.
 func roleFieldPaths(role *workload.Fragments) map[string]string {
 	selector, affinity := role.NodeSelector, role.NodeAffinity
 	switch {

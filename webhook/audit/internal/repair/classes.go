@@ -31,7 +31,8 @@ func (f *Search) otherClasses() []*affinityclass.Class {
 // stands for more than its nodes show.
 func (f *Search) OtherClass() []fix.Fix { return f.chooseAmong(f.fitting(f.otherClasses()), "") }
 
-// fitting returns those of the first maxTrials classes in which the workload's Pods would run.
+// fitting returns those of the first maxTrials classes in which the workload's Pods would run. It overwrites the
+// slice that it gets.
 func (f *Search) fitting(classes []*affinityclass.Class) []*affinityclass.Class {
 	tried := classes[:min(len(classes), maxTrials)]
 	return slices.DeleteFunc(tried, func(class *affinityclass.Class) bool { return !f.runsIn(class) })
@@ -44,8 +45,8 @@ func (f *Search) isReserved(node *corev1.Node, own ...*affinityclass.Class) bool
 	return slices.ContainsFunc(f.Policy.Exclusive(), func(class *affinityclass.Class) bool { return class.Has(node) && !slices.Contains(own, class) })
 }
 
-// ClassWithResource lists the classes whose nodes have a resource that the Pod's class lacks, although it would
-// not run there now.
+// ClassWithResource lists the classes whose nodes have a resource, such as a GPU, that the Pod's class lacks. It is
+// for a Pod for which OtherClass has found nothing, so it does not check that the resource is free there.
 func (f *Search) ClassWithResource(resource corev1.ResourceName) []fix.Fix {
 	// provides reports whether any of the selected nodes has the resource.
 	provides := func(selects func(*corev1.Node) bool) bool {

@@ -159,6 +159,7 @@ func (f *Search) Tolerate(taint string) []fix.Fix {
 	at := slices.IndexFunc(nodes, func(node *corev1.Node) bool {
 		return constraints.HasTaint(node, taint) && !slices.ContainsFunc(f.untolerated(node), mustNotTolerate)
 	})
+	// A toleration applies to every node with the taint, so it must not open one that is reserved for another class.
 	opensReservedNode := slices.ContainsFunc(f.Nodes, func(node *corev1.Node) bool {
 		return f.Limit.Has(node) && constraints.HasTaint(node, taint) && f.isReserved(node, f.ownClasses()...)
 	})

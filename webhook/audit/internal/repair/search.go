@@ -44,8 +44,10 @@ type Search struct {
 	ThenReplacePending func(fix.Fix) fix.Fix
 }
 
-// ClassOrConstraint resolves a conflict between the Pod's own node constraints and its class. The author chose
-// the constraint, so it outranks a class that is only a default. Reserved nodes are the last resort.
+// ClassOrConstraint resolves a conflict between the Pod's own node constraints and its class. There are two ways:
+// remove a constraint, or choose another class. The author wrote the constraint, so another class comes first if
+// nobody named the present one: it is a default (isDefault), or the Pod has only a fence. An exclusive class is
+// offered only if no removal helps, because its nodes are reserved.
 func (f *Search) ClassOrConstraint(isDefault bool) []fix.Fix {
 	removal := f.removeConstraint()
 	if removal == nil {
@@ -85,6 +87,7 @@ func changedFields(from, to *corev1.Pod) map[string]any {
 			fields[path] = after
 		}
 	}
+	// compareKeys patches a map key by key. It starts by removing every old key, and then takes back those that stay.
 	compareKeys := func(path string, before, after map[string]string) {
 		changes := map[string]any{}
 		for key := range before {

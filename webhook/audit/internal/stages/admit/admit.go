@@ -103,6 +103,7 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 		var shared *Review
 		var effect *Effect
 		var isOutside func(node string) bool
+		// The first Item of the batch is evaluated, and the others reuse its result.
 		for _, it := range r.Items[starts[n]:starts[n+1]] {
 			if shared == nil || messageNamesPod(shared) {
 				subject := withLikelyPin(e.Cluster, r.Inventory, it.Subject)
@@ -154,6 +155,7 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 		// No exemption covers a Pod that is created with scheduling gates. An existing Pod may have lost its
 		// gates, so its template decides.
 		e = e.WithCreator(assumed.AnyUser)
+	// The scan of a change runs once for each possible creator; see Scanner.scanSide in package audit.
 	case e.Change != nil && e.IsCreatorOpen(request) && !e.Options.AssumeNoCreator:
 		e = e.WithCreator(e.Change.Creator)
 		if request.Template != nil && len(request.Pod.Spec.SchedulingGates) == 0 {
@@ -168,6 +170,7 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	}
 
 	found := &Review{Request: request, Verdict: v, Next: v}
+	// For a gated Pod, v is the verdict on removing the gates. Its replacement is a creation, so it needs its own.
 	if podrequest.IsGated(request) && !podrequest.IsScheduledAsIs(request) {
 		found.Next = new(e.VerdictOnCreation(ctx, new(*request)))
 	}
@@ -220,6 +223,7 @@ func admittedTolerations(s *state.State, template *review.Request, needs *corev1
 	podmodel.Admit(pod, s)
 
 	expires := func(t corev1.Toleration) bool { return t.TolerationSeconds != nil }
+	// Admission appends to the list, so the new tolerations follow the template's own.
 	added := slices.DeleteFunc(pod.Spec.Tolerations[len(own):], expires)
 	return append(slices.Clip(own), added...)
 }

@@ -84,7 +84,9 @@ func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *
 // For example, a DaemonSet has Pods on the nodes a and b, and its template now selects b and c. The Pod on a is
 // marked as Deleted, the Pod on b gets a Replacement, and a Pod for c is added to w.DaemonPods.
 func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Workload) {
-	// 1. Index the existing Pods by node. A Pod stands for its own replacement only if it shows the current template.
+	// 1. Index the existing Pods by node. A Pod stands for its own replacement only if it shows the current template:
+	// it is not stale (see linkReplacements), no predicted change replaces its template (Before), and its chart is
+	// not about to get another class. The other Pods get a Replacement in step 3.
 	existing := map[string]*Item{}
 	for _, it := range w.Items {
 		if !it.IsDaemonPod() {
@@ -108,6 +110,7 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 	if len(w.Items) == 0 {
 		return
 	}
+	// Templates come before Pods.
 	template := w.Items[0]
 	isDaemonSet := !template.IsPod() && podrequest.IsDaemonTemplate(template.Request) && !template.Templates.Controlled
 	if !isDaemonSet || !r.ReachesScheduler(template) || len(e.Nodes()) == 0 {
@@ -124,6 +127,7 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Result, w *Wo
 	// template from those that were added to the Pod itself.
 	injected := affinityclass.RecordedInjection(pod.Annotations)
 	hasInjectedTolerations := injected != nil && len(injected.Tolerations) > 0
+	// remaining is the number of Pods that may still be built.
 	remaining := maxDaemonPodBytes / inventory.EstimateSize(&template.Request.Pod, &template.PodDetails)
 	for _, node := range chosen {
 		old := existing[node.Name]

@@ -79,7 +79,8 @@ func (f *family) differs(a, b *corev1.PodSpec) bool {
 	return !f.difference(a, b).IsEmpty() || !f.difference(b, a).IsEmpty()
 }
 
-// dryRun replaces what the running Pods suggest with what the API server does now.
+// dryRun replaces what the running Pods suggest with what the API server does now. It updates the plugins of the
+// template, and may replace its Review.
 func (f *family) dryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) error {
 	// 1. Send the Pod as its controller would.
 	template := f.template
@@ -98,7 +99,9 @@ func (f *family) dryRun(ctx context.Context, e *evaluate.Evaluator, r *Result) e
 		return nil // the controller chooses the nodes without the additions, so only its running Pods show the result
 	}
 
-	// 2. Evaluate the result, if it differs from what was assumed.
+	// 2. Evaluate the result, unless it confirms the assumption of assumeAdditions. It does not if a running Pod
+	// differs from it (stale is the index of that Pod), or if there was no running Pod to learn from. Evaluate it too if
+	// the added constraints violate the class, because assumeAdditions never makes the template's verdict worse.
 	stale := slices.IndexFunc(f.pods, func(it *Item) bool { return f.differs(submitted(it), observed) })
 	found := template.Plugins()
 	if stale >= 0 || len(f.pods) == 0 || found.Violates {

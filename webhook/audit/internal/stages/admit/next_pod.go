@@ -82,7 +82,8 @@ func (r *Result) AdmitNextPod(next Replica, with Variant) (*corev1.Pod, podmodel
 		return from.ExistingPod().DeepCopy(), podmodel.Result{}
 	}
 
-	// Build the Pod as its controller would, and apply built-in admission.
+	// Build the Pod as its controller would, and apply built-in admission. The request is for one of three things:
+	// an existing Pod, the template of a DaemonSet, or (the default case) anything else, usually another template.
 	var pod *corev1.Pod
 	var admission podmodel.Result
 	webhookMutates := from.Governed
@@ -213,7 +214,9 @@ func (r *Result) applyClasses(pod *corev1.Pod, from *Item, with Variant, webhook
 }
 
 // redelivery returns the classes that a Pod's chart has now and will have next, if Flux is yet to
-// render it with another class or with a changed one.
+// render it with another class or with a changed one. For example, while a release changes from class a to b,
+// previous is [a] and next is [b]. The next Pod then loses the constraints of a and gets those of b. Both results
+// are nil if the class does not reach the Pod through its chart.
 func (r *Result) redelivery(from *Item) (previous, next []*affinityclass.Class) {
 	v := from.Review.Next
 	release := v.Facts.Release

@@ -71,6 +71,7 @@ func findFamilies(r *Result) []*family {
 			continue
 		}
 
+		// A template, or a Pod from a file, starts a family.
 		if !it.IsPod() || !it.Request.Stored {
 			f := &family{template: it, bare: it.Review}
 			all = append(all, f)
@@ -80,6 +81,7 @@ func findFamilies(r *Result) []*family {
 			continue
 		}
 
+		// A running Pod joins the family of each controller from whose current template it was built.
 		mayHaveChangedSinceAdmission := it.Generation > 1 || it.Gated
 		if mayHaveChangedSinceAdmission {
 			continue
@@ -128,8 +130,11 @@ func submitted(it *Item) *corev1.PodSpec {
 	return &pod.Spec
 }
 
-// assumeAdditions assumes that the next Pod gets what a running Pod got. That can only improve the verdict of the
-// template, because a Pod that violates its class has its own verdict.
+// assumeAdditions assumes that the next Pod gets what a running Pod got. It records the additions in the plugins of
+// the template, and stops at the first Pod whose additions matter.
+//
+// It replaces the Review of the template only if that makes the template pass. It never makes the verdict worse,
+// because a running Pod that violates its class has its own verdict, which reports the violation.
 func (f *family) assumeAdditions(ctx context.Context, e *evaluate.Evaluator, r *Result) {
 	template := f.template
 	for i, it := range f.pods {

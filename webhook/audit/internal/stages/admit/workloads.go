@@ -22,6 +22,7 @@ func groupByWorkload(r *Result) map[owners.Key]*Workload {
 		key, object, owner := identifyWorkload(r.Inventory, it)
 		w := byKey[key]
 		if w == nil {
+			// Idle stays true only if every Item that add gets is idle.
 			w = &Workload{Object: object, Kind: inventory.KeyOf(object).GroupKind, Owner: owner, Idle: true}
 			byKey[key] = w
 			r.Workloads = append(r.Workloads, w)
@@ -85,8 +86,9 @@ func (w *Workload) add(it *Item) {
 	}
 }
 
-// topOf returns the last owner below the first release of a walk. If the walk could not read that
-// owner's controller, it returns the controller's identity and no object.
+// topOf returns the last owner below the first release of a walk. For the chain Pod, ReplicaSet, Deployment,
+// HelmRelease, that is the Deployment. If the walk could not read that owner's controller, topOf returns the
+// controller's identity and no object.
 func topOf(start *lineage.Object, outcome lineage.Outcome) (inventory.Object, *lineage.Object) {
 	var top inventory.Object // stays zero if start has no owner below its release
 	owner := start

@@ -68,6 +68,7 @@ type Result struct {
 // Run advises on all findings of a Diagnosis.
 func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 	a := newAdviser(d, trials)
+	// This must come first: it fills a.restarts, which the fixes that advise a restart read.
 	a.examineRestarts()
 	r := &Result{
 		ByWorkload: map[*admit.Workload][]*Finding{},
@@ -77,6 +78,8 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Result {
 		verdicts:   a.adviseOnVerdicts(),
 	}
 
+	// Describe each finding. One with a Cause is about Pods that find no node, so a better fix may be found by
+	// simulation. offer then removes the patches that are not known to work.
 	var last []*Finding
 	for _, f := range d.Findings {
 		advice := a.describe(f)
@@ -149,6 +152,7 @@ func (r *Result) indexByWorkload(admitted *admit.Result) {
 
 // find returns the advice of the workload's first finding that has one of the reasons, or nil. It skips the
 // findings about Pending Pods that only have to be replaced, because those are no obstacle to a restart.
+// It returns the direct advice, because the callers pass their result through forScenario themselves.
 func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
 	for _, f := range r.ByWorkload[w] {
 		replacementFits := f.Kind == diagnose.PendingBeforeClass || f.Kind == diagnose.PendingBeforeTolerations
@@ -159,7 +163,7 @@ func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
 	return nil
 }
 
-// GapError describes a check that could not be made.
+// GapError describes a gap, which is a check that the diagnosis could not make because a read failed.
 func GapError(gap diagnose.Gap) error {
 	check := [...]string{
 		diagnose.CheckVolumes:    "bound volumes are outside their class",

@@ -14,6 +14,7 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 		}
 	}
 
+	// The deciding finding is not among those that Run has advised on, so describe it here.
 	switch deciding.Kind {
 	case diagnose.Unschedulable, diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
@@ -30,6 +31,7 @@ func (r *Result) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Advice {
 // describeUnschedulable explains a Pod that finds no node, if the policy is not known to be the cause.
 func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	obstacle := d.Obstacle(it)
+	// The Kind is 0 if the scan has found no obstacle. Only the Pod's status then explains why it is Pending.
 	switch obstacle.Kind {
 	case 0:
 		return newAdvice("the scheduler reports: " + it.Unschedulable)

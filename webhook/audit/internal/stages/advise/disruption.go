@@ -67,6 +67,7 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 	}
 
 	// 2. Would the rollout finish, and leave a Pod running at all times?
+	// stopped is the number of Pods that the rollout may take down at the same time.
 	status := &w.Template().Templates.Status
 	stopped := min(status.Strategy.MaxUnavailable, len(running))
 	stopsAll := stopped > 0 && stopped >= min(len(running), status.Wanted)
@@ -99,6 +100,7 @@ func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 		return "its PodDisruptionBudgets could not be read, so this may stop more Pods than they allow"
 	}
 
+	// Mark the Pods as ready, so that each one counts against its budget.
 	var pods []*corev1.Pod
 	for _, it := range stopped {
 		pod := it.ExistingPod()

@@ -134,7 +134,8 @@ var staleInjectionFormats = map[diagnose.Kind]string{
 var constraintCauses = []restart.CauseKind{restart.CauseSpread, restart.CauseAntiAffinity, restart.CauseResource}
 
 // detailsOf returns what the facts of a finding add to its text: each volume and reserved node, and the
-// scheduler's summary for the last Pod that fails on each constraint.
+// scheduler's summary for the last Pod that fails on each constraint. A finding merges the facts of several Pods,
+// but its text describes only one, f.Fact. The volume or node of that one is therefore left out.
 func detailsOf(f *diagnose.Finding) []string {
 	type constraint struct {
 		kind     restart.CauseKind

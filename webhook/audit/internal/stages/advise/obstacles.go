@@ -23,7 +23,8 @@ func NewObstacles(d *diagnose.Diagnosis, trials Trials) *Obstacles {
 }
 
 // Describe explains why the new Pod of a Pod or template would stay Pending, or else for which autoscaler it would
-// wait. Both results are zero if there is no obstacle.
+// wait. Both results are zero if there is no obstacle. It caches the fixes by cause, so it is not safe for
+// concurrent use.
 func (o *Obstacles) Describe(it *admit.Item) (pending *Advice, waiting string) {
 	obstacle := o.diagnosis.Obstacle(it)
 	switch obstacle.Kind {
@@ -52,6 +53,7 @@ func describeObstacle(f *diagnose.Fact) Advice {
 		return describeCause(f)
 	}
 
+	// The texts of describeCause name the class, except those about rivals, quotas and rollouts.
 	advice := newAdvice("no node fits: " + f.Restart.Failure.Reason.Summary())
 	needsNoClass := len(f.Cause.Rivals) > 0 || f.Cause.Kind == restart.CauseQuota || f.Cause.Kind == restart.CauseRollout
 	if !f.Limit.IsEmpty() || needsNoClass {

@@ -65,6 +65,9 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 
 // offerPatch keeps the patch of a fix only if all Pods of the workload are known to run with it. The fix also gets
 // a command if that stops no running Pod, gives up nothing that somebody chose, and would not be reverted.
+//
+// A change would be reverted if the workload has a Source, such as a chart, from which it is deployed again.
+// patch.pod is nil if the patch leaves the Pod template alone, and only sets the workload's class annotation.
 func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	// 1. Try the patch.
 	edited := w.editable()

@@ -31,6 +31,11 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 		fixes = t.Review.Verdict.Fixes // a running Pod does not show which field pins it to its node
 	}
 
+	// The verdict's best fix decides among three cases, in this order:
+	//
+	//  1. It is neither a taint nor a restart, such as an edit or a grant: offer the verdict's fixes.
+	//  2. Only a taint would keep a new Pod away, and the node lacks it: taint the node.
+	//  3. Otherwise nothing else has to change first: restart the workload.
 	onlyTaintHelps := len(fixes) == 0 || fixes[0].Kind == fix.TaintNodes
 	if !onlyTaintHelps && fixes[0].Kind != fix.Recreate {
 		return w.intruderFixes(fixes)
@@ -77,6 +82,7 @@ func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 		return f
 	}
 
+	// WithDryRun builds the command for f.Object, so the first node goes there and the others are arguments.
 	f.Object = fix.Object{Kind: state.Node.Kind, Name: names[0]}
 	f = fixbuilder.WithDryRun(withCost(f, cost), "taint --overwrite", slices.Concat(names[1:], taints)...)
 	f.Object = fix.Object{} // the fix may be about several nodes

@@ -13,10 +13,12 @@ import (
 
 // This file holds all advice to replace Pods. forScenario postpones a restart that would not move them yet.
 
-// restarts has the cost of restarting each workload for which that may be advised.
+// restarts has the cost of restarting each workload for which that may be advised. An empty cost means that the
+// restart is known to be harmless. A workload without an entry was not examined.
 type restarts map[*admit.Workload]string
 
-// examineRestarts covers the workloads whose Pods are outside their class, or have a finding that a restart resolves.
+// examineRestarts fills a.restarts. It covers the workloads whose Pods are outside their class, or have a finding
+// that a restart resolves.
 func (a *adviser) examineRestarts() {
 	examine := func(w *admit.Workload) {
 		if _, done := a.restarts[w]; w != nil && !done {
@@ -36,7 +38,8 @@ func (a *adviser) examineRestarts() {
 	}
 }
 
-// isAdmittedElsewhere reports whether a Pod passes admission although it is outside its class, or may be.
+// isAdmittedElsewhere reports whether a Pod passes admission although it is outside its class, or may be. An
+// empty Message means that the verdict has no complaint about the Pod.
 func isAdmittedElsewhere(it *admit.Item) bool {
 	return it.Message == "" && it.Governed && (it.Outside || it.Outdated || it.Reason == review.Exempt)
 }
@@ -77,7 +80,8 @@ func (r *Result) explainOutside(it *admit.Item) Advice {
 	return newAdvice(problem, r.restarts.fixFor(targetOf(r.cluster, it)))
 }
 
-// forScenario adapts advice that rests on settings which a namespace does not have yet.
+// forScenario adapts advice that rests on settings which a namespace does not have yet. For example, in the scan
+// for an adoption, "restart it" becomes "adopt the namespace first, and only then restart it", and loses its command.
 func (r *Result) forScenario(namespace string, advice Advice) Advice {
 	turnedOn, injectionIsAssumed := r.cluster.Injection[namespace]
 	if injectionIsAssumed && !turnedOn { // it is still on, so turning it on is no fix

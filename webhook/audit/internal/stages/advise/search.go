@@ -23,18 +23,28 @@ func searchFixes(d *diagnose.Diagnosis, trials Trials, f *diagnose.Fact, fallbac
 	return a.offer(f.Item, a.findFixes(f, fallback))
 }
 
-// findFixes proposes the best changes for a Pod or template that finds no node. If they need a person, fallback
-// follows them.
+// findFixes proposes the changes for a Pod or template that finds no node, the best one first. They come from
+// three sources:
+//
+//   - found has the changes that package repair finds for the cause, such as a toleration or another class.
+//   - leave has the fixes that take a default class away from the workload. It is often empty; see leaveDefault.
+//   - fallback has the caller's general advice for the cause, such as adding a node. Nothing has tried it.
 func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 	leave := a.leaveDefault(f)
+
+	// Only the volumes of an Item without a Workload are checked (see admit.Storage), so there is nothing to edit.
 	if f.Item.Workload == nil {
 		return slices.Concat(leave, fallback)
 	}
+
+	// describeCause proposes an inspection only for a cause that it has no advice on. Add the command for that.
 	if len(fallback) > 0 && fallback[0].Kind == fix.Inspect {
 		return []fix.Fix{previewFix(a.Cluster, f.Item)}
 	}
 
-	// Search only if the simulation can reproduce the failure, and an edit of the constraints could end it.
+	// Search only if the simulation can reproduce the failure, and an edit of the constraints could end it. A
+	// volume outside the class is found without a simulation, so it has no Failure. If an old Pod holds the volume
+	// that a new Pod needs, only the update strategy Recreate helps, and fallback already advises that.
 	cause := f.Cause
 	source := cmp.Or(f.Item.Workload.Template(), f.Item)
 	canSimulate := source.Needs != nil && a.Cluster.UnreadNodes() == nil
@@ -45,10 +55,13 @@ func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 	}
 	found := a.searchByCause(f, source)
 
-	// What the author wrote outranks a default, so neither its constraints nor its data have to go first.
+	// The remaining options may be to remove a constraint that the author wrote, or fallback, such as moving the
+	// data of a volume. Nobody asked for a default class, so leaving that class is offered before either.
 	if len(found) == 0 || found[0].Kind == fix.RemoveConstraint {
 		return slices.Concat(leave, found, fallback)
 	}
+
+	// The user may not want to give up a class or a spread, so keep fallback as the alternative.
 	if needsDecision(found[0].Kind) {
 		return slices.Concat(found, fallback)
 	}
@@ -100,7 +113,9 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 		return nil
 	}
 
-	// Without its default, a Pod must still stay in the allowed classes. The search tries those, except for a release.
+	// A restricted namespace limits a Pod to its allowed classes even without a default, so leaving the default
+	// helps only if another allowed class fits. searchByCause tries those classes itself, unless the default comes
+	// from a release: package repair never changes the class of a release.
 	namespace := f.Item.Object.Namespace
 	ofRelease := !f.Item.Review.Verdict.Facts.DefaultClass
 	tenancy := a.Cluster.State.Policy().Tenancy(namespace)
@@ -111,7 +126,8 @@ func (a *adviser) leaveDefault(f *diagnose.Fact) []fix.Fix {
 	return fixbuilder.LeaveDefault(namespace, ofRelease)
 }
 
-// newSearch describes the workload of a fact. source is the template to change, or else the Pod.
+// newSearch returns the repair.Search for the workload of a fact. source is the template to change, or else the Pod.
+// The Search accepts an edit whose outcome is unknown. offerPatch later keeps its patch only if the Pods would run.
 func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search {
 	c := a.Cluster
 	w := targetOf(c, source)
@@ -138,7 +154,8 @@ func (a *adviser) newSearch(f *diagnose.Fact, source *admit.Item) *repair.Search
 	return search
 }
 
-// allowUnavailable lets a Deployment delete an old Pod before its replacement runs.
+// allowUnavailable returns the fix that lets a Deployment delete an old Pod before its replacement runs. It returns
+// nil if the rollout would stall even then.
 func allowUnavailable(trials Trials, w target) []fix.Fix {
 	if w.Kind != inventory.Deployment || w.Template() == nil || !trials.FitsWithOneUnavailable(w.Workload) {
 		return nil

@@ -15,7 +15,8 @@ func (r *Result) OnItem(it *admit.Item) Advice {
 }
 
 // OnAuditEntry is like OnItem for an audit, which also reports the verdict v in a namespace that is not governed.
-// During an adoption, the last fix of a denied Pod is an exemption.
+// During an adoption, the last fix of a denied Pod is an exemption for its workload. That replaces any exemption
+// among the verdict's alternative fixes.
 func (r *Result) OnAuditEntry(it *admit.Item, v *review.Verdict) Advice {
 	if !it.Governed {
 		return r.forScenario(it.Object.Namespace, OfVerdict(v))
@@ -44,6 +45,7 @@ func (a *adviser) adviseOnVerdicts() map[*admit.Item]Advice {
 		}
 
 		// A Pod gets the advice of its template if both have the same reason, so the Pods of a workload agree.
+		// The templates come first in a.Items, so that advice exists already.
 		template := targetOf(a.Cluster, it).Template()
 		sameAsTemplate := template != nil && template.Message != "" && template.Reason == it.Reason && template.Kind == it.Kind
 		if ofTemplate, advised := all[template]; advised && sameAsTemplate && !it.Gated {
