@@ -46,6 +46,8 @@ type queuedRecording struct {
 // NewReviewLog returns a ReviewLog that writes to file. policy returns the current policy, and basis
 // holds the server settings that a replay needs.
 func NewReviewLog(file string, policy func() *policy.Snapshot, basis review.Basis, log logr.Logger) *ReviewLog {
+	// MaxSize is twice our own limit, so that lumberjack does not rotate first. prepareFile must do that,
+	// because each file has to start with the policy.
 	return &ReviewLog{
 		out:    &lumberjack.Logger{Filename: file, MaxSize: 2 * maxFileBytes >> 20, MaxBackups: maxBackups, Compress: true},
 		policy: policy, basis: basis, log: log, queue: make(chan queuedRecording, maxQueuedRecordings), mustRotate: true,
@@ -55,6 +57,8 @@ func NewReviewLog(file string, policy func() *policy.Snapshot, basis review.Basi
 // Record queues a recording, or counts it as lost if the queue is full. It is called during a
 // review, so it does not block and leaves the encoding to the writer goroutine.
 func (r *ReviewLog) Record(recording *review.Recording) {
+	// Take the count of earlier losses, to write it with this recording, and reserve the recording's bytes.
+	// Both are given back below if the recording cannot be queued.
 	lost := r.lost.Swap(0)
 	queuedBefore := r.queuedBytes.Add(recording.Size) - recording.Size
 	if queuedBefore < maxQueuedBytes {

@@ -13,6 +13,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file prints the result of "affinityctl adopt --undo". Two fields of an UndoReport can refuse the change.
+// Stranded is the predicted harm: the Pods that would be denied or stay Pending afterwards. Blocking is set
+// only with --inject, and is the audit that shows what deny mode would reject without injection.
+
 // Text formats the report for a terminal.
 func (r *UndoReport) Text(width int) string {
 	switch {
@@ -148,7 +152,7 @@ func (r *UndoReport) nextStep() string {
 	switch {
 	case r.Blocking != nil:
 		return "First add the constraints of their class to their templates. Warn mode would admit their Pods without them."
-	case r.Stranded.Stranded(false) == nil:
+	case r.Stranded.Stranded(false) == nil: // no Pod is certain to fail; only preemption or doubt remains
 		return "Fix that first, or go on anyway with --force."
 	}
 	return "First make the workloads listed above independent of the namespace's classes, for example by adding a toleration to their templates."

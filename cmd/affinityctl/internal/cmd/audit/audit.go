@@ -94,6 +94,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, keepPods bool) (
 
 	// An audit needs the policy from a snapshot, and the Pods from a cluster.
 	if in.Snapshot != nil {
+		// A release may take its class from valuesFrom, which is not read from a snapshot. Record that as unread.
 		in.State().SetUnread(audit.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
 		if missing := in.State().Unread(namespace, append(options.Needed, state.AffinityClass, state.Namespace)...); missing != nil {
 			return nil, missing

@@ -98,7 +98,7 @@ func chooseClass(c *chart.Chart, requested, namespaceDefault string) (string, er
 }
 
 // onPlatform calls install with a new simulated platform, which has the lookup source and the platform
-// values of the options.
+// values of the options. It records the charts that were rendered in r.renderedCharts, for reportSources.
 func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.Report, error)) (report *check.Report, err error) {
 	p := &chart.Platform{
 		Input:       in,
@@ -107,7 +107,7 @@ func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.R
 		KubeVersion: r.Chart.KubeVersion,
 		APIVersions: r.Chart.APIVersions,
 	}
-	p.Lookup.Give(r.inputs.lookups)
+	p.Lookup.Give(r.inputs.lookups) // templates can now look up these objects
 	p.Input.Context = append(p.Input.Context, r.inputs.lookups...)
 
 	if r.Live {
@@ -124,6 +124,7 @@ func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.R
 	if err == nil {
 		report, err = install(p)
 	}
+	// If a lookup in the cluster failed, report the cluster as unavailable instead of blaming the chart.
 	if err != nil && p.Lookup.Failed != nil {
 		return nil, exit.Unavailable(err)
 	}

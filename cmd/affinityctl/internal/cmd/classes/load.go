@@ -27,7 +27,7 @@ func (s *coverage) loadFiles(ctx context.Context, src *source.Source, forNamespa
 	if err != nil {
 		return nil, nil, err
 	}
-	inventory.ListedIn(s.namespace)
+	inventory.ListedIn(s.namespace) // count only the Pods and workloads of this namespace; "" sets no limit
 	read := inventory.State()
 
 	if read.Unread("", state.Namespace) != nil {

@@ -30,6 +30,7 @@ func (r *Report) Listing() output.Listing {
 
 	list.Empty = "No AffinityClasses found."
 	list.Notes = r.Notes
+	// All classes have the same caveat, so take it from the first.
 	if len(r.Classes) > 0 {
 		list.Summary = strings.TrimSpace(r.Classes[0].usageCaveat() + "\n" + list.Summary)
 	}
@@ -43,7 +44,7 @@ func (r *Report) clusterListing() output.Listing {
 		Wide:   1,
 	}
 	if !r.showsReleases() {
-		list.Wide = 3
+		list.Wide = 3 // only -o wide shows the last three columns, from RELEASES on
 	}
 
 	for i := range r.Classes {
@@ -63,7 +64,7 @@ func (r *Report) namespaceListing() output.Listing {
 	}
 	list.Header = append(list.Header, "DESCRIPTION")
 	if !slices.ContainsFunc(r.Classes, func(c Class) bool { return c.Description != "" }) {
-		list.Wide = 1
+		list.Wide = 1 // only -o wide shows the empty DESCRIPTION column
 	}
 
 	for i := range r.Classes {

@@ -106,7 +106,8 @@ func (a *autoscaler) raises(pod *corev1.Pod) bool {
 
 		requests := pod.Spec.Containers[at].Resources.Requests
 		for name, target := range recommended.Target {
-			if placement.IsHugeQuantity(&target) || target.Cmp(requests[name]) > 0 { // comparing a huge quantity is very slow
+			// Comparing a huge quantity is very slow, so assume that it is the larger one.
+			if placement.IsHugeQuantity(&target) || target.Cmp(requests[name]) > 0 {
 				return true
 			}
 		}

@@ -79,8 +79,8 @@ func findBlockers(a *surge.Report, unreplaced []Unreplaced) []Blocker {
 	return found
 }
 
-// addCapacityBlockers adds the Pods that fit on no node or may not be evicted, unless they have a blocker
-// that explains it.
+// addCapacityBlockers adds the Pods that fit on no node, unless they have a blocker that explains it. It
+// then adds the Pods whose eviction a PodDisruptionBudget forbids.
 func (r *Report) addCapacityBlockers() {
 	for i := range r.Elsewhere {
 		e := &r.Elsewhere[i]

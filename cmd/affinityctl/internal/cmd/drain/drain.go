@@ -63,6 +63,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	mode, classes, modeNotes := o.ChooseMode(loaded.State, candidate.Node)
 	var limitNotes []string
 	if limit == nil {
+		// The node belongs to a NodePool that could not be read, so its limit is unknown.
 		if candidate.Node.Labels[surge.PoolLabel] != "" && loaded.Unread("", state.NodePool) != nil {
 			inputIsComplete = false
 		}

@@ -88,7 +88,8 @@ func (s *drainState) coverageNotes() ([]string, error) {
 	return append(s.coverage.Notes(s.State), s.missingKindNotes()...), nil
 }
 
-// complete reports whether everything that could block a drain was read.
+// complete reports whether everything that could block a drain was read. Only a snapshot, which has a
+// coverage, can be incomplete here. For a cluster, loadState fails instead.
 func (s *drainState) complete() bool {
 	return s.coverage == nil || len(s.missingKindNotes())+len(s.coverage.NamespaceNotes(s.State)) == 0
 }
@@ -102,6 +103,7 @@ func (s *drainState) missingKindNotes() (notes []string) {
 
 // MissingMachinesNotes returns a note if a snapshot has nodes for Machines but no Machines.
 func MissingMachinesNotes(snapshot *state.State, nodes *surge.Survey) []string {
+	// Hosts reports whether some node has a label of the Machines' API group.
 	if snapshot.Held(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
 		return nil
 	}

@@ -113,6 +113,7 @@ func load(ctx context.Context, src *source.Source, changed []schema.GroupKind, o
 	if err != nil {
 		return nil, err
 	}
+	// Limit the scan's results to the selected namespace, even if all namespaces were read.
 	in.Only(namespace)
 	// Add a note for each part of the input that could not be read.
 	in.NoteGaps(namespace)

@@ -38,6 +38,7 @@ func (o *Options) selectNodes(src *source.Source, read *state.State) (*nodeSelec
 		return nil, err
 	}
 
+	// A plan uncordons each node when its maintenance ends, so --resume takes an uncordoned node as done.
 	selection := &nodeSelection{}
 	for _, node := range found {
 		if o.Resume && !node.Spec.Unschedulable {
@@ -46,6 +47,7 @@ func (o *Options) selectNodes(src *source.Source, read *state.State) (*nodeSelec
 			selection.names = append(selection.names, node.Name)
 		}
 	}
+	// found is never empty, so only --resume can leave no node.
 	if len(selection.names) == 0 {
 		return nil, errors.New("--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it")
 	}

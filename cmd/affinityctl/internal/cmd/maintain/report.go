@@ -101,6 +101,7 @@ func newReport(plan *maintenance.Plan, predictor *drain.Predictor, parallel int,
 	}
 
 	// A rolling plan may evict a Pod twice, and its Job counts both evictions as failures.
+	// FailsByRepeating takes every eviction of the plan. The type Unreplaced only carries the Pod and its node.
 	var moves []drain.Unreplaced
 	for i := range r.Steps {
 		for _, move := range r.Steps[i].Pods {
@@ -197,11 +198,11 @@ func newMove(p maintenance.Place) Move {
 
 func verdictOf(p *maintenance.Place) string {
 	switch {
-	case p.Sure:
+	case p.Sure: // some node fits wherever the other Pods go
 		return drain.VerdictPlaced
 	case p.Node != "":
 		return drain.VerdictMayBePlaced
-	case len(p.Hosts) > 0:
+	case len(p.Hosts) > 0: // it would fit, but other Pods took the capacity
 		return drain.VerdictContended
 	}
 	return drain.VerdictNowhere

@@ -200,6 +200,7 @@ func (r *Release) describe(s *state.State, release *lineage.Object) {
 // verdictOrder lists the verdicts from best to worst.
 var verdictOrder = []review.Kind{review.NotGoverned, review.Allowed, review.Warned, review.Denied, review.Unknown}
 
+// worse returns the worse of two verdicts. One of them may be empty, which counts as the best.
 func worse(a, b review.Kind) review.Kind {
 	return verdictOrder[max(slices.Index(verdictOrder, a), slices.Index(verdictOrder, b))]
 }

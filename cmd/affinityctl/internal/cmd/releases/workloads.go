@@ -121,6 +121,7 @@ func newWorkload(record *audit.WorkloadRecord, podsUnread bool) Workload {
 }
 
 // stateOf returns the state of a workload. withoutNode counts its Pods without a node, gated or not.
+// If several states apply, the first case below wins.
 func stateOf(record *audit.WorkloadRecord, withoutNode int, podsUnread bool) State {
 	seen := record.Observed
 	switch {

@@ -36,6 +36,7 @@ func (c *Check) addClassFinding(result Result, class, reason, problem, advice st
 // tolerating its taints. It skips the namespaces that no label can govern, the server's own, and those in which
 // Kubernetes runs no Pods.
 func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Evaluator, class *affinityclass.Class) {
+	// With reservedNodes.mode deny, the server protects those nodes from namespaces in any mode.
 	if st.Options().Scope.ReservedNodes == policy.Deny {
 		return
 	}
@@ -50,6 +51,7 @@ func (r *Report) checkReservation(c *Check, st *state.State, evaluator *audit.Ev
 			continue
 		}
 
+		// A namespace that is entitled to the class may use its nodes. Never reports an excluded namespace.
 		own, _ := st.Policy().Namespace(name)
 		if own.Mode != policy.Deny && !st.Policy().Tenancy(name).Entitles(class.Name()) && !evaluator.Never(name) {
 			open = append(open, name)
@@ -99,6 +101,7 @@ func checkListedTaints(c *Check, server *settings.Settings, class *affinityclass
 	}
 
 	for _, taint := range class.ExclusiveTaints() {
+		// An entry without a value covers the taint whatever its value is.
 		anyValue := v1alpha1.ExclusiveTaint{Key: taint.Key, Effect: taint.Effect}
 		if slices.Contains(server.ReservedNodes.Taints, taint.String()) || slices.Contains(server.ReservedNodes.Taints, anyValue.String()) {
 			continue

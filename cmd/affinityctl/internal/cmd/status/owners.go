@@ -16,6 +16,9 @@ import (
 )
 
 // This file reports the kinds of owners that the server may not read, and what that means for their Pods.
+// The server finds the class of a Pod by following its owners. If RBAC stops it at some owner, it misses any
+// class that is named there or further up. The user who runs this command may have more permissions, so the
+// command repeats the walk to find out whether anything was missed.
 
 // ownerEffect is what an unreadable owner means for a workload.
 type ownerEffect int
@@ -85,6 +88,7 @@ func findUnreadableKinds(ctx context.Context, in *source.Inventory, scan *audit.
 
 		effect := effectOfUnreadableOwner(ctx, in, s)
 		kind := kinds[name]
+		// Keep only the worst effect of a kind. A worse one starts a new list of namespaces.
 		if effect > kind.effect {
 			kind = unreadableKind{effect: effect}
 		}
@@ -105,6 +109,7 @@ func effectOfUnreadableOwner(ctx context.Context, in *source.Inventory, s *audit
 	}
 
 	outcome := lineage.Trace(ctx, request.Subject(), in.Reads(request.Namespace))
+	// The cases go from the worst effect to the mildest. Lasting means that a retry would fail too.
 	unread, isUnread := outcome.(lineage.Unknown)
 	switch {
 	case namesClass(outcome):
@@ -149,6 +154,7 @@ func namesClass(outcome lineage.Outcome) bool {
 // Pod whose owner is unreadable, so their verdict does not show that.
 func isAdmittedInDenyMode(ctx context.Context, evaluator *audit.Evaluator, request review.Request) bool {
 	request.Mode, request.BeforeMutation = policy.Deny, true
+	// Able returns the Reviewer for the namespace. BeforeMutation makes it evaluate the Pod after injection.
 	verdict := evaluator.Able(request.Namespace).Pod(ctx, &request)
 	return verdict.Admits()
 }

@@ -49,7 +49,8 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 		}
 	}
 
-	// No Pod reached the webhook, but it also warns about a class without nodes.
+	// No Pod reached the webhook. Try an AffinityClass that selects no node instead: the webhook admits it
+	// with a warning, which the client passes to warnings.
 	for range maxProbes {
 		err := writer.Create(ctx, probeClass())
 		if err != nil {
@@ -65,6 +66,7 @@ func (r *Report) probeWebhook(ctx context.Context, cluster *source.Cluster, in *
 
 	// The class was admitted without the warning.
 	switch {
+	// The server warns only if the cluster has nodes, so only then is its silence a failure.
 	case hasNodes(ctx, cluster):
 		return failedCheck("webhook", Problem, "WebhookUnreachable", "it did not answer the dry run of an AffinityClass", fix)
 	case podProbes == 0:
