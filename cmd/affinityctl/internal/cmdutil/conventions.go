@@ -61,6 +61,7 @@ func (f *Flags) addNamespaceConventions(cmd *cobra.Command) {
 	if cmd.Flags().Lookup("namespace").Hidden || cmd.Flags().Lookup(allNamespacesFlag) != nil {
 		return
 	}
+	// The usage line shows whether the command takes an object. If it does not, -A is accepted but has no effect.
 	if !strings.Contains(cmd.Use, "KIND/NAME") {
 		cmd.Flags().BoolP(allNamespacesFlag, "A", false, "no effect: the command always covers all namespaces")
 		return
@@ -75,6 +76,7 @@ func (f *Flags) addNamespaceConventions(cmd *cobra.Command) {
 const allNamespacesFlag = "all-namespaces"
 
 // FlagsOf returns the shared flags of cmd, or nil if it has no connection flags.
+// It finds them through the value of --namespace, which points back to its Flags.
 func FlagsOf(cmd *cobra.Command) *Flags {
 	if flag := cmd.Flags().Lookup("namespace"); flag != nil {
 		if value, ok := flag.Value.(NamespaceFlag); ok {
@@ -96,7 +98,8 @@ func (f *Flags) AddAllNamespacesFlag(cmd *cobra.Command) {
 	})
 }
 
-// runBefore makes cmd call prepare with its arguments before it runs.
+// runBefore makes cmd call prepare with its arguments before it runs. It wraps cmd.RunE, so the function that is
+// added last runs first.
 func runBefore(cmd *cobra.Command, prepare func(args []string) error) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

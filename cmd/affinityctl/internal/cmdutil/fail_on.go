@@ -59,7 +59,8 @@ func (f *FailOn) Selects(all ...audit.Conclusion) bool {
 	return slices.ContainsFunc(all, func(c audit.Conclusion) bool { return f.Has(conclusion.FailOn(c)...) })
 }
 
-// Matches reports whether an audit has a finding of a selected kind.
+// Matches is like Selects for the summary of an audit, which has counts instead of conclusions. Input that could not
+// be read counts as unknown.
 func (f *FailOn) Matches(s *audit.Summary) bool {
 	if s.Unread() && f.Has("unknown") {
 		return true

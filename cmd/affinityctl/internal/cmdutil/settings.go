@@ -24,6 +24,7 @@ func ruleFlags(published *settings.Settings) *pflag.FlagSet {
 	rules := &state.Options{}
 	rules.AddRules(flags)
 	if published != nil {
+		// The function reports which flags the user has set. Here none is, so every published value applies.
 		published.Apply(rules, func(string) bool { return false })
 	}
 	return flags
@@ -43,9 +44,11 @@ func (f *Flags) useServerSettings(cmd *cobra.Command) {
 // contradicts them.
 func (f *Flags) loadSettings(cmd *cobra.Command) error {
 	flags := cmd.Flags()
+	// Record which flags the user has set, so that the server's settings do not replace them.
 	f.Overrides = map[string]bool{}
 	flags.Visit(func(flag *pflag.Flag) { f.Overrides[flag.Name] = true })
 
+	// A command uses the settings if it has one of the flags whose default they supply.
 	usesSettings := flags.Lookup("tenant-source") != nil || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
 	if !usesSettings || !connectsAsUser(flags) {
 		return nil
@@ -72,6 +75,7 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 
 // connectsAsUser reports whether a command with these flags reads a cluster with the user's own
 // credentials.
+// It does not if it has --snapshot, --client or --behind-proxy set, or has a --live flag that is off.
 func connectsAsUser(flags *pflag.FlagSet) bool {
 	is := func(name, value string) bool {
 		flag := flags.Lookup(name)

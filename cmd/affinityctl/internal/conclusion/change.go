@@ -43,8 +43,9 @@ func OfChange(report *audit.ImpactReport) []*Affected {
 	return all
 }
 
-// notCaused returns a conclusion that holds after a change, but not because of it. A release has no conclusion of
-// its own, so it counts as running unless the change makes it worse.
+// notCaused turns a workload's conclusion after a change into a note without fixes. It is the starting value for an
+// Affected, and stays if the change makes nothing worse. An empty Severity means that the workload runs. A release
+// has no conclusion of its own, so it counts as running too.
 func notCaused(c audit.Conclusion) audit.Conclusion {
 	if c.Severity == "" {
 		return audit.Conclusion{Result: audit.ResultRuns}
@@ -56,7 +57,9 @@ func notCaused(c audit.Conclusion) audit.Conclusion {
 func (a *Affected) add(change *audit.ImpactChange) {
 	a.Changes = append(a.Changes, change)
 
-	// A change that makes nothing worse ties with the present conclusion, unless another change has made that worse.
+	// Conclusions returns what the change makes worse, or nil. A change that makes nothing worse takes the present
+	// conclusion, so that it can still win the tie below. It must not win if an earlier change has made the workload
+	// worse (ByPolicy).
 	own := a.Conclusion
 	if caused := change.Conclusions(); caused != nil {
 		own = caused[0]
@@ -64,6 +67,7 @@ func (a *Affected) add(change *audit.ImpactChange) {
 		return
 	}
 
+	// A negative order means that own is worse. In a tie, a template (which has a Path) replaces a Pod.
 	order := own.Compare(a.Conclusion)
 	isFirstTemplate := change.Path != "" && a.Worst.Path == ""
 	if order < 0 || (order == 0 && isFirstTemplate) {

@@ -43,6 +43,7 @@ func rowOf(c audit.Conclusion) row {
 	if IsUnverified(c) {
 		return unverified
 	}
+	// Observed means that the Pods are Pending already, and not only predicted to be.
 	if c.Observed {
 		return pendingNow
 	}
@@ -60,6 +61,8 @@ func Fails(all ...audit.Conclusion) bool {
 }
 
 // FailOn returns the values of --fail-on that select a conclusion.
+// A conclusion that is not a problem is selected only if the policy causes it and it does not keep Pods from
+// running, such as a tolerated violation.
 func FailOn(c audit.Conclusion) []string {
 	found := rowOf(c)
 	isPolicyWarning := c.ByPolicy && !found.isFailure

@@ -106,12 +106,13 @@ func (o *Owners) JobOutcomes(key Key, pods []*corev1.Pod) []surge.Loss {
 	return surge.Losses(pods, &job)
 }
 
-// terminatingOutcome decides whether the replacement of a terminating Pod is still to come, which the zero
-// Loss stands for. If it is, it is added to the active Pods, so that each missing replica counts once.
+// terminatingOutcome decides whether a terminating Pod still has to be replaced. If so, it returns the zero Loss,
+// and counts the replacement in active, so that two terminating Pods do not claim the same missing replica.
+// Otherwise the Loss says why no replacement will come.
 //
-// Source: manageReplicas in replicaset and processReplica in statefulset, both of
-// k8s.io/kubernetes/pkg/controller, v1.37.2. The first replaces a terminating Pod at once. The second reuses
-// the Pod's name, so it waits until the Pod is gone.
+// Source: manageReplicas in replicaset and processReplica in statefulset, both of k8s.io/kubernetes/pkg/controller,
+// v1.37.2. The first replaces a terminating Pod at once. The second reuses the Pod's name, so it waits until the Pod
+// is gone.
 func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int) surge.Loss {
 	notRecreated := surge.Loss{Unreplaced: "it is terminating, and will not be recreated"}
 	alreadyReplaced := surge.Loss{Unreplaced: "it is terminating, and its workload already has all of its replicas"}
@@ -159,6 +160,7 @@ func (o *Owners) findReplicaOwner(key Key) (Key, *Owner, error) {
 	}
 
 	deployment, err := o.decode(deploymentKey)
+	// If the Deployment cannot be read, use the ReplicaSet's own number of replicas.
 	if err != nil && replicaSetWasRead {
 		return key, controller, nil
 	}

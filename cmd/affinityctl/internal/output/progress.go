@@ -114,6 +114,7 @@ func (p *Progress) Say(format string, values ...any) {
 
 // Await makes the default message say what the command is waiting for, until done is called.
 func (p *Progress) Await(what string) (done func()) {
+	// Store a pointer, so that done removes this entry even if another has the same text.
 	p.update(func() { p.awaited = append(p.awaited, &what) })
 	return func() {
 		p.update(func() { p.awaited = slices.DeleteFunc(p.awaited, func(other *string) bool { return other == &what }) })

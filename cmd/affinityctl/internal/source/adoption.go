@@ -54,7 +54,9 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 		return nil, exit.Unavailable(errors.New(in.Notes()[0]))
 	}
 
-	// An error of LoadPlacement makes the result of each restart unknown.
+	// Another governed namespace may have Pods that will move to the same nodes, and its workloads were not read.
+	// Make LoadPlacement fail if there is such a namespace. The scan then reports the result of each restart as
+	// unknown.
 	in.LoadPlacement = func(ctx context.Context) error {
 		if err := in.loadPlacement(ctx); err != nil {
 			return err

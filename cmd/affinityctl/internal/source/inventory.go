@@ -23,6 +23,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file loads the input of a scan. There are three entry points, each built on the next:
+//   - Source.Scan loads the selected namespace, calls NoteGaps and runs the scan.
+//   - Source.LoadInventory only loads. The caller runs the scan.
+//   - Source.OpenInventory loads no namespace of a cluster. The caller then calls LoadPolicy and LoadWorkloads,
+//     in that order, for each namespace that it needs.
+
 // Inventory is the input of a scan: the policy, nodes, Pods and workloads of a cluster or snapshot.
 type Inventory struct {
 	*audit.Scanner
@@ -209,6 +215,8 @@ func (in *Inventory) LoadPolicy(ctx context.Context, namespace string) error {
 
 // LoadWorkloads includes the Pods, workloads and denials of a namespace in the scan.
 func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error {
+	// Add the namespace to those whose Pods and workloads are scanned. A snapshot needs nothing more, because all
+	// its objects were loaded when it was opened.
 	in.ListedIn(namespace)
 	if in.Snapshot != nil {
 		return nil
@@ -268,10 +276,11 @@ func (in *Inventory) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Do
 	return in.Snapshot.GetObject(ref, in.Namespace())
 }
 
-// NoteGaps limits the scan to a namespace, and records the parts of the policy and of the
-// input that could not be read.
+// NoteGaps adds a note to the scan for each part of the policy and of the input that could not be read. For a
+// snapshot, which holds all namespaces, it also limits the scan to the given one.
 func (in *Inventory) NoteGaps(namespace string) {
 	if in.Snapshot == nil {
+		// Unread adds a note for each of these kinds that could not be read.
 		in.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap, audit.NamespaceAffinity)
 		for _, release := range in.State().Releases().Releases([]string{namespace}) {
 			target := release.Release.TargetNamespace
@@ -282,7 +291,9 @@ func (in *Inventory) NoteGaps(namespace string) {
 		return
 	}
 
+	// Limit the scan to the namespace and to the target namespaces of its releases.
 	in.Only(namespace)
+	// Note the releases that may name a class through valuesFrom, which is not read from a snapshot.
 	for _, assumed := range in.options.AssumeGoverned {
 		in.NoteTaken(assumed)
 	}

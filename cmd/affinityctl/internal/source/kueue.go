@@ -28,6 +28,9 @@ type kueueWorkload struct {
 
 // kueueFlavors returns the function for audit.Scanner.KueueFlavors, which lists Kueue's Workloads once for each
 // namespace. The cluster is nil for a snapshot. If the Workloads cannot be read, the finding names no flavor.
+//
+// The function's second result is false only if the namespace has Workloads, but none has a flavor for the members.
+// Kueue is then known not to have chosen their nodes.
 func kueueFlavors(cluster *Cluster) func(context.Context, []audit.Object) ([]string, bool) {
 	byNamespace := map[string][]kueueWorkload{}
 	return func(ctx context.Context, members []audit.Object) ([]string, bool) {

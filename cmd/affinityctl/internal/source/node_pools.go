@@ -74,6 +74,8 @@ func (t *nodeTemplate) suits(pool string, pod *corev1.Pod) bool {
 
 // canMeet reports whether one node could meet both the requirements of a Pod and those of the pool.
 func (t *nodeTemplate) canMeet(wanted, offered []corev1.NodeSelectorRequirement) bool {
+	// A new node has only the labels that the pool mentions and those that Karpenter sets itself. The Pod must not
+	// require any other label.
 	for _, requirement := range wanted {
 		needsLabel := requirement.Operator != corev1.NodeSelectorOpNotIn && requirement.Operator != corev1.NodeSelectorOpDoesNotExist
 		isOffered := slices.ContainsFunc(offered, func(r corev1.NodeSelectorRequirement) bool { return r.Key == requirement.Key })

@@ -66,7 +66,9 @@ func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule
 	return rules, nil
 }
 
-// checkOwnerKind returns an error if the rules do not let the server get objects of a kind.
+// checkOwnerKind returns an error if the server may not get objects of a kind. The kind passes if either the
+// ClusterRoles or the published settings allow it. If neither has any information, the result is the error from
+// listing the roles, which is nil if the user may not list them.
 func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.PolicyRule, error)) error {
 	granted, rulesErr := rules()
 	if len(granted) == 0 && c.settings == nil {

@@ -73,7 +73,8 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
 	return m
 }
 
-// notInSnapshot returns an error if the snapshot has no object of a kind.
+// notInSnapshot returns an error if the snapshot has no object of a kind. Passing its nil result to SetUnread marks
+// the kind as read.
 func notInSnapshot(st *state.State, kind schema.GroupKind) error {
 	if st.Held(kind) > 0 {
 		return nil
@@ -109,6 +110,8 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 	isExistingPod := template == nil && d.Object.UID != ""
 	if !isExistingPod {
 		copies.Admit = func(pod *corev1.Pod) podmodel.Result {
+			// The sample is a running Pod of the workload. Remove what was injected into it, because admit injects
+			// the class again under the present policy.
 			running := nextpod.Sample{Pod: nextpod.WithoutInjection(sample.Pod), SameTemplate: sample.SameTemplate}
 			nextpod.Build(pod, nextpod.Spec{Sample: running}, m.state) // FromObject sets the controller's fields
 			result, denied := m.admit(pod, template)
@@ -166,15 +169,18 @@ func (m *PodModel) note(text string) {
 func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result podmodel.Result, denial *audit.Advice) {
 	namespace, _ := m.state.Policy().Namespace(pod.Namespace)
 
-	// The webhook function stands in for the server. It stays nil if the server would not be called.
+	// The webhook function stands in for the server. It stays nil if the server would not be called. review.Predict
+	// calls it, and it stores the verdict here, so that a denial can be explained afterwards.
 	var verdict review.Verdict
 	var webhook func(*review.Request) review.Verdict
 	switch {
+	// The namespace is governed.
 	case namespace.Mode != "":
 		webhook = func(request *review.Request) review.Verdict {
 			verdict = m.evaluate(request)
 			return verdict
 		}
+	// Whether the namespace is governed is unknown. That is assumed to matter only for a Pod that names a class.
 	case m.lacksNamespace(pod.Namespace):
 		if namesClass(pod, template) {
 			webhook = func(*review.Request) review.Verdict {
@@ -246,7 +252,8 @@ func unknownVerdict(err error) review.Verdict {
 	return review.Verdict{Kind: review.Unknown, Reason: review.ClassUnreadable, Message: err.Error()}
 }
 
-// evaluate returns the webhook's verdict on a Pod in a governed namespace.
+// evaluate returns the verdict that the webhook would give if the Pod's namespace were governed. It loads the policy
+// of the namespace on first use, and records the outcome in m.loaded.
 func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	err, loaded := m.loaded[request.Namespace]
 	if !loaded {
@@ -254,6 +261,8 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 		m.loaded[request.Namespace] = err
 	}
 	if err == nil && request.Template == nil {
+		// Add the affinity terms that the server derives from the binary affinity annotation. This changes the
+		// request.
 		request.Pod, err = audit.Completed(request.Pod)
 	}
 	if err != nil {
@@ -262,7 +271,8 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 
 	verdict := m.evaluator.Verdict(m.ctx, request)
 
-	// A snapshot without classes can only show that a Pod needs none.
+	// A snapshot without AffinityClasses is probably incomplete. If the Pod has a class or a problem, the verdict
+	// may only reflect the missing classes, so it is Unknown.
 	noClasses := notInSnapshot(m.state, state.AffinityClass)
 	if m.cluster == nil && noClasses != nil {
 		if len(verdict.Facts.Classes) > 0 || verdict.Wrong() {

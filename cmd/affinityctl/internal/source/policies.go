@@ -76,6 +76,7 @@ func (l *policyLoader) load(ctx context.Context, namespace string) error {
 		return err
 	}
 
+	// Resolve the valuesFrom of the releases in the requested namespace even if it is not governed.
 	l.valuesFrom.AssumeGoverned = append(l.valuesFrom.AssumeGoverned, namespace)
 	return l.valuesFrom.Resolve(ctx, l.state, namespace)
 }

@@ -70,7 +70,8 @@ func (r ServerRules) Compare(st *state.State) {
 		_, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: published.namespace})
 		ungoverned, unfenced := unrestricted(st, published.namespace)
 		missesMode := ungoverned && known
-		// Without the Namespace, a closed fence may come from labels that were not read.
+		// A closed fence allows no class, because a Tenant is missing. If the Namespace was not read, its labels may
+		// explain that, so the difference does not show that the settings differ.
 		canCompareFence := known || !published.closed
 		missesFence := unfenced && published.restricted && canCompareFence
 		if missesMode || missesFence {
@@ -92,6 +93,7 @@ func (s stricterServerError) Error() string {
 // RulesMismatch returns an error if Compare found the server to be stricter in namespace, or in any
 // namespace if it is "".
 func RulesMismatch(st *state.State, namespace string) error {
+	// Compare stored its result as the reason why NamespaceAffinity is unread.
 	all, _ := errors.AsType[stricterServerError](UnreadError(st, audit.NamespaceAffinity))
 	switch {
 	case slices.Contains(all, namespace):
@@ -110,6 +112,7 @@ func (c *Cluster) compareServerRules(ctx context.Context, st *state.State) error
 	}
 
 	var rules ServerRules
+	// On every return path, compare the rules that were collected so far.
 	defer func() { rules.Compare(st) }()
 
 	if all, watched := c.Mirror.List(audit.NamespaceAffinity, ""); watched {

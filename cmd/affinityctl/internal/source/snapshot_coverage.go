@@ -57,6 +57,7 @@ func (c *Coverage) AddPod(pod *corev1.Pod) {
 
 	c.placesPods = true
 	c.namespaces[pod.Namespace] = true
+	// A Pod that already has a priority does not need its PriorityClass.
 	if pod.Spec.PriorityClassName != "" && pod.Spec.Priority == nil {
 		c.priorityClasses[pod.Spec.PriorityClassName] = true
 	}

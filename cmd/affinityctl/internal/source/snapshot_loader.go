@@ -39,6 +39,8 @@ func (s *Source) LoadSnapshot() (*Snapshot, error) {
 }
 
 func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, error) {
+	// Tentative also keeps the tenant namespaces that are not governed, and Whole keeps complete objects of those
+	// kinds. Only a scan simulates scheduling, so only a scan needs the full extent.
 	rules := s.Rules
 	rules.Tentative = true
 	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
@@ -96,6 +98,7 @@ func (l *snapshotLoader) addDocument(d *manifest.Document) error {
 	if l.keepsDocument(d.Object) {
 		l.snapshot.Objects.Add(d)
 	} else if len(l.metadata) > 0 {
+		// The Pods of one workload are usually adjacent in the files, so compare with the previous object.
 		shareMetadata(d.Object, l.metadata[len(l.metadata)-1].Object)
 	}
 	l.metadata = append(l.metadata, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
@@ -106,7 +109,8 @@ func (l *snapshotLoader) addDocument(d *manifest.Document) error {
 	if l.use != forScan {
 		return l.serverRules.Add(d)
 	}
-	// Unless a Pod is very large, the Scanner takes the decoded object and need not decode it again.
+	// Pass a decoded Pod to the Scanner with AddHeld, which saves decoding it again. A Pod that may exceed the limit
+	// on decoded elements goes through Add, like any other document.
 	if pod, ok := object.(*corev1.Pod); ok && bounded.Values(d.JSON) <= bounded.Elements {
 		return l.snapshot.scanner.AddHeld(&feed.CachedObject{Kind: state.Pod, Object: pod})
 	}

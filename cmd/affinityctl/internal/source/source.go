@@ -284,6 +284,7 @@ func VisitAll(all []*feed.CachedObject, visit func(*feed.CachedObject) error) er
 }
 
 // UnreadError returns the reason why a kind was not read, or nil if it was read.
+// It wraps State.Unread, whose nil pointer would not be a nil error.
 func UnreadError(s *state.State, kind schema.GroupKind) error {
 	if missing := s.Unread("", kind); missing != nil {
 		return missing
@@ -313,8 +314,9 @@ type Cache struct {
 	Lease  *feed.SnapshotLease // held by one request until it finishes
 }
 
-// takePlacement lets a full State reuse the cached placement snapshot, if the lease is available,
-// instead of building its own. It returns the cache to fill the State from.
+// takePlacement lets a full State reuse the cached placement snapshot instead of building its own. If the lease is
+// available, it takes the lease and sets options.Placed, so call it before state.New. It returns the cache to fill
+// the State from. An empty options.Extent stands for a full State.
 func (c Cache) takePlacement(options *state.Options) *feed.ObjectCache {
 	if c.Lease == nil || options.Extent != "" || !c.Lease.Take(c.Mirror) {
 		return c.Mirror

@@ -47,7 +47,12 @@ func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace 
 // namespace cannot read Tenants or AffinityExemptions, and perhaps not the Namespace. They are then
 // reconstructed from the NamespaceAffinity that the server publishes in the namespace, if there is
 // one.
+//
+// It returns an error if the NamespaceAffinity shows that the server restricts the namespace, but the objects that
+// were read do not. The command then runs with other settings than the server, and its verdicts would be too
+// lenient.
 func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespace string) error {
+	// Path reads the Namespace and its chain of Tenants. It records a forbidden read in the State.
 	if err := c.Path(ctx, into, namespace); err != nil {
 		return err
 	}
@@ -130,6 +135,8 @@ func synthesizeTenants(into *state.State, published *v1alpha1.NamespaceAffinity)
 			return err
 		}
 	}
+	// Closed means that a Tenant of the chain is missing, so that no class is allowed. Adding no Tenant reproduces
+	// that. A namespace that is not a tenant's needs none.
 	if status.Closed || !status.Tenant {
 		return nil
 	}
@@ -177,10 +184,12 @@ func synthesizeNamespace(into *state.State, published *v1alpha1.NamespaceAffinit
 
 func tenantSpecFromStatus(published *v1alpha1.NamespaceAffinityStatus) tenantv1.TenantSpec {
 	var spec tenantv1.TenantSpec
+	// The cluster's default must not become the Tenant's, because it applies to fewer Pods.
 	if !published.DefaultByCluster {
 		spec.DefaultAffinityClass = published.DefaultClass
 	}
 	if published.Restricted {
+		// The list must not be nil even if it is empty, because a nil list means no restriction.
 		spec.AllowedAffinityClasses = append([]string{}, published.AllowedClasses...)
 	}
 	return spec

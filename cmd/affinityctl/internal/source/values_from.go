@@ -63,6 +63,7 @@ func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, names
 			continue // Flux would reject this release
 		}
 
+		// Taken returns the class that the sources in valuesFrom name. It reads them through r.Values.
 		class, err := reviewer.Taken(ctx, request)
 		if err != nil {
 			st.SetUnread(audit.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))

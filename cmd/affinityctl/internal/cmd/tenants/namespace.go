@@ -40,8 +40,8 @@ type Namespace struct {
 	TenantsUnread bool `json:"tenantsUnread,omitempty"`
 }
 
-// DescribeNamespace returns the policy of a namespace. The State must be tentative and keep whole
-// Namespaces.
+// DescribeNamespace returns the policy of a namespace. The State must have been created with Options.Tentative, so
+// that it keeps tenant namespaces that are not governed, and with Namespace in Options.Whole.
 func DescribeNamespace(st *state.State, name string) Namespace {
 	own, _ := st.Policy().Namespace(name)
 	tenancy := st.Policy().Tenancy(name)

@@ -152,6 +152,8 @@ func describeTenant(read *state.State, namespace string) Tenant {
 		annotations, _ := policies.Namespace(above)
 
 		tenantRestricts := exists && tenant.Allowed != nil
+		// The annotation of an ancestor counts only if that namespace is governed. The namespace's own annotation is
+		// reported as RestrictedByAnnotation.
 		ancestorRestricts := above != namespace && annotations.Restricted && annotations.Mode != ""
 		if tenantRestricts || ancestorRestricts {
 			t.AllowedFrom = append(t.AllowedFrom, above)

@@ -98,6 +98,7 @@ func (i *Item) scope() string {
 }
 
 // summary explains the verdict in one sentence.
+// A verdict has a Message only if it has a problem to report, so the cases after that one describe admitted Pods.
 func (i *Item) summary() string {
 	switch {
 	case i.Verdict == review.Unknown:

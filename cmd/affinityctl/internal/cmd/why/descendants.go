@@ -24,7 +24,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file turns the scan of a namespace into the items and problems of one object.
+// This file turns the scan of a namespace into the items and problems of one object. There are two entry points:
+// explainNamed for a Pod or workload, and explainDescendants for an object without a Pod template, such as a
+// release.
+//
+// An audit.Standing is the scan's result for one Pod or Pod template. Its Path is empty for a Pod. The set named
+// explained collects the objects that the report is about. addDescendants and addProblems add to it, and addProblems
+// keeps the findings about its members.
 
 // explainNamed explains an existing Pod or workload, and what its template does not show, such as an
 // older ReplicaSet whose Pods are denied. The object has its verdict, so a failure to list is only a note.
@@ -70,8 +76,9 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 	return nil
 }
 
-// useRecordsOf gives the admitted items that were scanned alone the conclusion that the scan of their namespace has
-// for their workload. A denied item, such as an old ReplicaSet, keeps its own.
+// useRecordsOf replaces the workload record of each item that was scanned alone with the record from the scan of its
+// namespace, which includes the workload's other Pods and templates. A denied item, such as an old ReplicaSet, keeps
+// its own record, because the workload as a whole may have no problem.
 func (r *Report) useRecordsOf(scan *audit.Scan) {
 	for n := range r.Items {
 		item := &r.Items[n]
@@ -186,7 +193,8 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 			continue
 		}
 
-		// An object is controlled if its top-level owner has a Pod template that stands for it.
+		// An object is controlled if it is not the top-level owner, and that owner has a Pod template. Standings
+		// lists templates before Pods, so testing the first one is enough.
 		controlled := s.Workload.Object != s.Object && s.Workload.Standings[0].Path != ""
 		switch {
 		case lineagecmd.PassesThrough(chain, ancestor):
@@ -197,6 +205,8 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 			if !controlled || report.showsNewProblem(&item) {
 				report.Items = append(report.Items, item)
 			}
+		// The owners of this object could not be determined. That gets a note only for explainDescendants, which
+		// starts with no named object.
 		case chain.Outcome == "Unknown" && !controlled && len(named) == 0:
 			report.noteUnevaluated(fmt.Sprintf("%s %s/%s, which may belong to it: %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, chain.Why))
 		}
@@ -206,11 +216,14 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 // itemOf converts the result for an existing Pod or template.
 func (e *explainer) itemOf(s *audit.Standing) Item {
 	shared, verdict := s.Review()
-	request := new(*shared) // similar Pods share a request
+	request := new(*shared) // copy it before setting the name, because similar Pods share one request
 	if request.Stored {
 		request.Pod.Metadata.Name = s.Object.Name
 	}
-	if s.Outdated && s.Verdict == review.Allowed && verdict.Kind == review.Denied { // its replacement would be admitted
+
+	// An outdated Pod violates its class, but its replacement would be admitted. Report the scan's verdict for
+	// such a Pod, and not the denial.
+	if s.Outdated && s.Verdict == review.Allowed && verdict.Kind == review.Denied {
 		verdict = &review.Verdict{Kind: s.Verdict, Reason: s.Reason, Facts: verdict.Facts}
 	}
 	object := subjectOf(request)
@@ -313,6 +326,7 @@ func (e *explainer) noteReleaseClass(report *Report, release *lineage.Object) {
 	case class == "":
 		report.Notes = append(report.Notes, release.String()+" names no AffinityClass")
 	case policy.Underived(release):
+		// The release names a class, but the webhook has not processed it. audit.Underived gives the reason.
 		reason, _ := audit.Underived(e.inventory.State(), release)
 		report.Notes = append(report.Notes, fmt.Sprintf("%s names AffinityClass %q but has not received it: %s; its Pods must still satisfy the class", release, class, reason))
 	}

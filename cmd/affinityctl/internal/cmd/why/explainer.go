@@ -75,6 +75,8 @@ func (e *explainer) loadNamespace(report *Report, namespace string) error {
 	// The server has not labelled the releases of an ungoverned namespace, so their classes have to
 	// be read from their values.
 	st := e.inventory.State()
+	// An empty mode means that the namespace is not governed. LoadPolicy marks its ConfigMaps as unread if a release
+	// may name a class in values that were not read.
 	if settings, _ := st.Policy().Namespace(namespace); settings.Mode == "" {
 		missing := st.Unread(namespace, audit.ConfigMap)
 		if e.inventory.Snapshot == nil {
@@ -117,7 +119,8 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 		return e.explainMachine(report, ref, found.JSON)
 	}
 
-	// An object without a Pod template, such as a release, is explained through its descendants.
+	// Asked returns ErrNoPod for an object without a Pod template, such as a release. Such an object is explained
+	// through its descendants.
 	_, err = e.inventory.Evaluator.Asked(found)
 	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
 		return e.explainDescendants(report, found.Object)
@@ -130,6 +133,7 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	}
 
 	if found.Object.GroupKind == state.Pod {
+		// explainNamed has added the Pod's own item first.
 		item := &report.Items[0]
 		item.Scheduling, item.Next = e.describeScheduling(found.JSON)
 		if item.Scheduling == "" {

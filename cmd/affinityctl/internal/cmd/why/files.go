@@ -52,6 +52,9 @@ func (o *Options) readFiles(src *source.Source) ([]manifest.Document, error) {
 }
 
 // explainFiles explains the Pods and workloads among the documents, as they would be after all were applied.
+//
+// A workload is explained from one scan of the cluster with all documents applied. A Pod, or an object that is
+// missing from that scan, is scanned alone.
 func (e *explainer) explainFiles(report *Report, documents []manifest.Document) error {
 	subjects, err := e.loadSubjects(report, documents)
 	if err != nil {
@@ -96,7 +99,8 @@ func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (
 	return change.After, nil
 }
 
-// loadSubjects returns the documents that are Pods or have Pod templates, and loads their namespaces.
+// loadSubjects returns the documents that are Pods or have Pod templates, and loads their namespaces. It adds a note
+// to the report for each other document. Evaluator.Asked tells them apart: it returns ErrNoPod for the others.
 func (e *explainer) loadSubjects(report *Report, documents []manifest.Document) (subjects []*manifest.Document, err error) {
 	for i := range documents {
 		d := &documents[i]

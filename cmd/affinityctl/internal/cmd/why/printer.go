@@ -129,6 +129,7 @@ func (p *printer) entry(e *entry) {
 	// 1. The conclusion about the workload. The notes explain an unverified one if input is missing.
 	c := e.conclusion
 	p.line(e.title() + ": " + conclusion.Phrase(c))
+	// If the cause is this object's own problem, use summary, which may add context to it.
 	cause := c.Problem
 	if cause != "" && cause == e.Problem {
 		cause = e.summary()
@@ -162,6 +163,7 @@ func (p *printer) entry(e *entry) {
 
 	// 4. The other findings, and the details.
 	for _, problem := range e.problems {
+		// Step 1 has covered the problem that decided the conclusion, so print only its details.
 		if problem.Problem == c.Problem {
 			p.problemDetails(problem, e.Record.Object)
 		} else {
@@ -169,6 +171,8 @@ func (p *printer) entry(e *entry) {
 		}
 	}
 	p.parts(e.parts)
+	// Skip the warnings that are printed elsewhere: the last e.repeated ones repeat the verdict, and those in
+	// e.ignored are also problems.
 	for _, warning := range e.Warnings[:len(e.Warnings)-e.repeated] {
 		if !slices.Contains(e.ignored, warning) {
 			p.line("  warning: " + warning)

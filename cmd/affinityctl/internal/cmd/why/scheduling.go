@@ -69,7 +69,10 @@ func (e *explainer) describePending(request *placement.Request) (summary string,
 func (e *explainer) preview(request *placement.Request) (*placement.Preview, error) {
 	st := e.inventory.State()
 	needed := []schema.GroupKind{state.Node}
-	if cluster := e.inventory.Cluster; cluster != nil { // a scan has only the Pods of one namespace
+
+	// The State of a snapshot has everything. That of a cluster may have only the Pods of one namespace, so read
+	// the whole cluster into a new State.
+	if cluster := e.inventory.Cluster; cluster != nil {
 		st = state.New(state.Options{})
 		needed = state.Placing()
 		if err := cluster.List(e.ctx, st, "", append(state.Placing(), state.Storage(st.Options())...)...); err != nil {

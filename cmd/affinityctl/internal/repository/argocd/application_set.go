@@ -80,6 +80,8 @@ func (r *Renderer) ReadGenerated(set *manifest.Document) (applications []manifes
 // FindGenerated returns, for each set, the file with its Applications, or "". applications are those in
 // the files that the user named. Each belongs to the sets that it matches best. If several sets match
 // equally well, each needs a file of its own.
+// For example, if two sets have the same template and the user passes one file, only the first set counts as
+// generated.
 func FindGenerated(sets, applications []*manifest.Document) []string {
 	fileOfSet := make([]string, len(sets))
 	for _, d := range applications {

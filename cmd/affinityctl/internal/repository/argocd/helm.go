@@ -173,8 +173,9 @@ func (r *Renderer) resolveFile(a *application, s *source, root, dir, name string
 	return path, r.Confine(path)
 }
 
-// findRootForFile is like FindRoot for a file that may be missing. It looks only for the first element of the
-// path. That too may be missing if the repository is known to be the checked one.
+// findRootForFile is like FindRoot for a file that may be missing, such as an optional values file. For
+// envs/prod/values.yaml, it looks only for envs. If the repository is known to be the checked one, even envs need
+// not exist.
 func (r *Renderer) findRootForFile(repository checkout.Repository, path string) (string, error) {
 	top, _, _ := strings.Cut(path, "/")
 	root, err := r.FindRoot(repository, top)
@@ -193,5 +194,6 @@ func escapeCommas(value string) string {
 	if strings.HasPrefix(value, "{") && strings.HasSuffix(value, "}") {
 		return value
 	}
+	// The first pair keeps a comma that is already escaped from being escaped again.
 	return strings.NewReplacer(`\,`, `\,`, `,`, `\,`).Replace(value)
 }

@@ -133,7 +133,8 @@ func (c *Chart) Render() ([]Template, error) {
 	if wanted != "" && !chartutil.IsCompatibleRange(wanted, c.capabilities.KubeVersion.String()) {
 		return nil, fmt.Errorf("chart %s requires Kubernetes %s but would be rendered for %s; set --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
 	}
-	// After a call of List, a new API makes all charts render again, so call it only if the chart needs it.
+	// List records that a chart has seen the APIs. If a CRD is found after that, all charts are rendered again; see
+	// CustomAPIs.EndPass. To avoid needless passes, call List only for a chart that reads APIVersions.
 	if c.options.CustomAPIs != nil && c.mentions("APIVersions") {
 		c.capabilities.APIVersions = slices.Concat(c.capabilities.APIVersions, c.options.CustomAPIs.List())
 	}
@@ -159,7 +160,8 @@ func (c *Chart) Render() ([]Template, error) {
 	return templates, nil
 }
 
-// addOwnAPIs records the definitions in crds/ of a chart that did not render, because it may need them.
+// addOwnAPIs records the CRDs in crds/ of a chart that did not render. The chart may have failed because it requires
+// those APIs, and the next pass then renders it with them.
 func (c *Chart) addOwnAPIs() {
 	if c.options.CustomAPIs == nil {
 		return

@@ -36,7 +36,8 @@ func OCIReference(address, version string) Reference {
 
 func (r Reference) String() string { return strings.TrimSpace(r.Name + " " + r.Version) }
 
-// versionRange returns the versions that the reference accepts. A tag has _ in place of +.
+// versionRange returns the versions that the reference accepts. An OCI tag cannot contain +, so Helm writes the
+// version 1.0.0+build as 1.0.0_build. versionRange undoes that.
 func (r Reference) versionRange() string { return strings.ReplaceAll(r.Version, "_", "+") }
 
 // pinnedDir returns the subdirectory of --charts for a digest or a tag such as latest, which the version
@@ -75,15 +76,19 @@ func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, 
 		return "", check.Omit(check.InvalidInput, "it names no chart; if it is a patch, list it in a kustomization or leave it out with --exclude")
 	}
 
+	// Start with the NAME=DIR entry or the best copy. Unless it is a NAME=DIR entry, the steps below may reject or
+	// replace it.
 	found, problem := pickNewest(wanted, findCandidates(c, wanted, fallbacks))
 	_, isNamed := c.NamedChart[wanted.Name]
 	if !isNamed && wanted.Repository != "" {
-		// A copy does not show its repository, so two repositories cannot share it.
+		// A copy does not show which repository it came from. ClaimChart records that this repository uses the copy,
+		// and returns false if another repository uses it too.
 		if found != "" && !c.ClaimChart(found, wanted.address()) {
 			problem = found + " may be the chart of that name from another repository"
 			found = ""
 		}
-		// The download for exactly this reference takes precedence.
+		// The download for exactly this reference takes precedence. Its directory is specific to the version, so the
+		// empty Reference accepts any chart in it.
 		if dir := c.FindDownload(wanted.downloadName()); dir != "" {
 			found, _ = pickNewest(Reference{}, [][]string{c.ListByPrefix(dir, "")})
 		}

@@ -15,6 +15,14 @@ import (
 )
 
 // This file points each violation at the chart template that caused it, and suggests a fix.
+//
+// fixHint uses the first of these that applies:
+//   - contradictionHint: the Pod's own constraints contradict the class.
+//   - deliveryHint: the class does not reach the template.
+//   - includeHint: the template receives the class, but does not render it.
+//
+// A result is Pinned if its Pod belongs to a DaemonSet or a similar per-node kind, or has a nodeName. Injection does
+// not reach such a Pod.
 
 // Trace rewrites the source positions of this chart's results from rendered lines to template lines.
 // For each result with violations it also sets a hint on how to fix the chart. It renders the chart
@@ -49,6 +57,8 @@ func (c *Chart) Trace(templates []Template, results []*check.Result) {
 // addHint sets the FixHint of a result with violations, and makes it the first fix if it is the better one.
 // found is the region of the Pod spec in the rendered template.
 func (c *Chart) addHint(t *Template, r *check.Result, found region) {
+	// Add the scheduling fields that the source of the template has. The rendered text may lack them, for example if
+	// their values are empty.
 	found.values = c.sourceSchedulingFields(t, r.Source.Line, found)
 	found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
 
@@ -182,6 +192,7 @@ func (c *Chart) injectHint(r *check.Result) string {
 // also works inside range and with.
 func (c *Chart) includeHint(r *check.Result, found region) string {
 	where := includePath(r)
+	// If the template lacks the last fields of the path, the user has to add them. Each adds two spaces.
 	indent := found.indent + 2*found.missing
 	if r.Place == nil || !r.Place.Custom {
 		return podSpecHint(where, indent, found)

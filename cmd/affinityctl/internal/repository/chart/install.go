@@ -17,8 +17,11 @@ import (
 // This file installs one release: it renders the chart, and adds each object to the Platform. A nested
 // release leads back to install through addObject and installChild.
 
-// install renders the chart with the release's values and adds each object. ancestors are the
-// directories of the charts that deploy this one.
+// install renders the chart with the release's values and appends each object to p.items.
+//
+// ancestors is the chain that led to this release. It is empty for the release of --chart. Otherwise it starts with
+// the file of the outermost release, or with the directory of --chart, and has one more chart directory for each
+// level of nesting.
 func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Document, ancestors []string) error {
 	spec, err := readSpec(release)
 	if err != nil {
@@ -60,12 +63,14 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 		if err := p.addObject(ctx, &documents[i], append(ancestors, c.options.Dir)); err != nil {
 			return p.withTemplateLine(err)
 		}
+		// Twice lists the duplicate keys. The object's own item is the first one that addObject appended.
 		if duplicates := documents[i].Twice; len(duplicates) > 0 {
 			p.items[at].Omit(check.Omit(check.InvalidInput, "%s is duplicated, so Flux's helm-controller rejects the chart (mapping key already defined)", duplicates[0]))
 		}
 	}
 
-	// 4. Report what may make the objects differ in a cluster.
+	// 4. Report what may make the objects differ in a cluster. addObject attaches the returned error to the
+	// release's item as an omission.
 	incomplete = errors.Join(incomplete, c.findUnknownValue(p.origin.Variables, documents))
 	switch {
 	case len(ancestors) == 1: // the release is from a file
@@ -113,6 +118,8 @@ func (p *Platform) addClosedSchema(closed *closedSchemaError, release *manifest.
 // render returns the objects that the release creates from the chart, with its post renderers and Flux
 // labels applied. For skippedHooks, see releaseSpec.creates.
 func (p *Platform) render(c *Chart, release *manifest.Document, spec *releaseSpec, skippedHooks string) ([]manifest.Document, error) {
+	// The number becomes part of the file name of each template, which tells two renderings of one chart apart.
+	// stripInstallNumber removes it for the report.
 	c.options.number = len(p.rendered)
 	earlierLookups := len(p.Lookup.unknown)
 	templates, err := c.Render()
@@ -159,7 +166,8 @@ func (p *Platform) addObject(ctx context.Context, document *manifest.Document, a
 	if err != nil {
 		return err
 	}
-	at := len(p.items) // installChild appends further items
+	// Remember the index and not a pointer, because installChild appends further items.
+	at := len(p.items)
 	item.MarkRendered()
 	p.items = append(p.items, item)
 	if !verdict.Admits() {
@@ -174,6 +182,7 @@ func (p *Platform) addObject(ctx context.Context, document *manifest.Document, a
 	}
 
 	err = p.installChild(ctx, document, ancestors)
+	// A failed query of the cluster, or a cancellation, is not a problem of this chart, so it ends the check.
 	if p.Lookup.Failed != nil || ctx.Err() != nil {
 		return err
 	}

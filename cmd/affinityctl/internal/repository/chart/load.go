@@ -63,7 +63,8 @@ func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart
 func (o *Options) addDependency(c *helmchart.Chart, wanted Reference, parents []string) error {
 	dir := parents[len(parents)-1]
 
-	// Look in charts/. A package and the chart that the user names are installed as they are, with any version.
+	// Look in charts/. The version of the subchart is not checked if dir is an archive, or if there is no
+	// FindDependency, as for the chart that the user names. Those charts are installed as they are.
 	acceptsAnyVersion := o.FindDependency == nil || !checkout.IsChart(dir)
 	var stale []*helmchart.Chart
 	for _, subchart := range c.Dependencies() {
@@ -73,7 +74,8 @@ func (o *Options) addDependency(c *helmchart.Chart, wanted Reference, parents []
 		if acceptsAnyVersion || wanted.accepts(subchart.Metadata.Version) {
 			return nil
 		}
-		if !isDeclared(c, subchart) { // a chart may depend on two versions of another
+		// A chart may depend on two versions of another. This copy is stale only if it fits none of the dependencies.
+		if !isDeclared(c, subchart) {
 			stale = append(stale, subchart)
 		}
 	}

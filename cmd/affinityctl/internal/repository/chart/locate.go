@@ -20,7 +20,8 @@ type locator struct {
 	fallbacks []string
 }
 
-// Locate returns the options that load the chart of a HelmRelease.
+// Locate returns the options that load the chart of a HelmRelease, and records the chart as used in the checkout.
+// fallbacks are further directories to search; see Find.
 func Locate(c *checkout.Checkout, lookup flux.Lookup, release *manifest.Document, fallbacks ...string) (Options, error) {
 	spec, err := readSpec(release)
 	if err != nil {
@@ -40,14 +41,17 @@ func Locate(c *checkout.Checkout, lookup flux.Lookup, release *manifest.Document
 
 	o.FindDependency = DependenciesIn(c)
 	c.Use(o.Dir)
-	if c.Contains(o.Dir) { // any other chart is one that the user named, or is next to one
+	// Symbolic links must not lead a chart of the checked directory outside it. Any other chart is one that the user
+	// named, or is next to one, so its links are not checked.
+	if c.Contains(o.Dir) {
 		err = c.ConfineTree(o.Dir)
 	}
 	return o, err
 }
 
-// byReference follows a chartRef. The name of the source says nothing about its chart, so it is used
-// only for NAME=DIR, and for the releases of Cozystack applications, whose reference has no kind.
+// byReference follows a chartRef. It normally takes the chart from the source object, because the name of a source
+// says nothing about its chart. It looks for a chart by that name in only two cases: --charts has a NAME=DIR entry
+// for it, or the reference has no kind, as in the release of a Cozystack application.
 func (l locator) byReference(ref flux.Reference, namespace string) (Options, error) {
 	source, err := flux.ReadSource(l.lookup, ref, namespace)
 	if err != nil {

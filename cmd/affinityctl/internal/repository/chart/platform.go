@@ -45,7 +45,8 @@ func (p *Platform) loadInput(ctx context.Context) (err error) {
 	return err
 }
 
-// Check installs the chart with the release and evaluates all resulting objects.
+// Check installs one chart with the given release and evaluates all resulting objects. CheckReleases does the same
+// for releases from files, whose charts it has to find first.
 func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Document) (*check.Report, error) {
 	if err := p.loadInput(ctx); err != nil {
 		return nil, err

@@ -53,6 +53,8 @@ func applyPostRenderers(documents []manifest.Document, renderers []kustomization
 func withPositions(output []*resource.Resource, input []manifest.Document, namespace string) ([]manifest.Document, error) {
 	var documents []manifest.Document
 	for i, object := range output {
+		// Match by index if nothing was deleted, and otherwise by kind and name. An object without a match gets the
+		// position of the first input.
 		original := input[0]
 		if len(output) == len(input) {
 			original = input[i]
@@ -114,8 +116,9 @@ func (k *kustomization) apply(documents []manifest.Document) ([]*resource.Resour
 	return made.Resources(), nil
 }
 
-// postRender applies the post renderers to a chart's objects, and adds the metadata that helm-controller adds.
-// A post renderer adds that metadata too, so the hooks that skip post rendering do not belong to the release.
+// postRender applies the post renderers to a chart's objects, and adds spec.commonMetadata and the Flux labels that
+// name the release. helm-controller adds that metadata in a post renderer of its own. A hook that skips post
+// rendering therefore gets no Flux labels, and does not belong to the release.
 func (s *releaseSpec) postRender(documents []manifest.Document, release *lineage.Object, namespace string) ([]manifest.Document, error) {
 	metadata := s.CommonMetadata
 	metadata.Labels = labels.Merge(metadata.Labels, labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace})
@@ -156,6 +159,7 @@ func (s *releaseSpec) groupForPostRendering(documents []manifest.Document) (toge
 			untouched = append(untouched, d)
 		case s.PostRenderStrategy == "separate" || sharesName:
 			separate = append(separate, d)
+			// This copy has left the main run, so the last object with this name can stay in it.
 			counts[key]--
 		default:
 			together = append(together, d)

@@ -21,6 +21,7 @@ import (
 // Release returns a HelmRelease that installs the chart with the given class and extra annotations. It also
 // records in the Chart that the user wrote no HelmRelease.
 func (c *Chart) Release(class string, annotations map[string]string) (*manifest.Document, error) {
+	// Extra annotations have an effect only on a HelmRelease, so they show that one will install the chart.
 	c.plainHelm = len(annotations) == 0
 	c.runsAllHooks = true
 

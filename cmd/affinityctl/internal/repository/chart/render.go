@@ -15,9 +15,11 @@ import (
 	"helm.sh/helm/v4/pkg/engine"
 )
 
-// render returns the rendered text of each template, keyed by Helm's template name. If mark is set, it
-// is applied to each template's source first. The chart is then reloaded, because Helm modifies a chart
-// while it processes the values.
+// render returns the rendered text of each template, keyed by Helm's template name. Helm modifies a chart while it
+// processes the values, so a call without mark changes c.chart.
+//
+// If mark is set, it is applied to each template's source first. That happens on a newly loaded copy, because
+// c.chart has been rendered before.
 func (c *Chart) render(mark func(name, source string) string) (map[string]string, error) {
 	fresh := c.chart
 	if mark != nil {

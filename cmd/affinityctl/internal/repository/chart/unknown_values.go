@@ -85,6 +85,8 @@ func isPrinted(text string, rendered []manifest.Document) bool {
 }
 
 // compares reports whether a template action has both a comparison and a field or variable named like the key.
+// For the key env, {{ if eq .Values.env "prod" }} is such an action. This is a heuristic on the text of the
+// templates.
 func (c *Chart) compares(key string) bool {
 	reference := regexp.MustCompile(`[.$"]` + regexp.QuoteMeta(strings.ToValidUTF8(key, "")) + `\b`)
 	return slices.ContainsFunc(c.templateTexts(), func(text []byte) bool {

@@ -105,6 +105,8 @@ func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (e
 		}
 	}
 
+	// Compose the values twice: without the class that admission delivered, and with it. The chart is rendered with
+	// the latter.
 	c.userValues, err = composeValues(p.Values, sources, spec.userValues, namespace)
 	if err != nil {
 		return err

@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
+// This file finds a Pod spec in rendered text, and the scheduling fields that its template already has. fix_hints.go
+// uses both to say where to include a cozy-lib helper, and which values to pass to it.
+
 // region is the position of a YAML value in rendered text. Lines count from 1.
 type region struct {
 	from, to int
@@ -76,6 +79,7 @@ var schedulingFields = []string{"nodeSelector", "affinity", "tolerations"}
 
 // ownValues returns a template expression for the values from which the region renders its scheduling
 // fields, and the names of those fields. It returns nothing unless each field renders exactly one value.
+// For example, it returns (dict "nodeSelector" $.Values.nodeSelector) and "nodeSelector".
 func (r *region) ownValues() (expression, fields string) {
 	var names, pairs []string
 	for _, name := range schedulingFields {

@@ -51,6 +51,8 @@ func (c *checker) evaluateResource(ctx context.Context, document *manifest.Docum
 		if err != nil {
 			return nil, err
 		}
+		// Told runs the review. If the namespace's Tenants could not be read, it turns a verdict that admits the
+		// object into Unknown.
 		return new(c.Told(namespace, func(r *review.Reviewer) review.Verdict { return c.evaluateRelease(ctx, r, req) })), nil
 
 	case IsApplication(kind):
@@ -90,6 +92,7 @@ func (c *checker) evaluateRelease(ctx context.Context, reviewer *review.Reviewer
 	if !verdict.Admits() && c.isExcluded(req.Namespace) {
 		return notGoverned(&verdict)
 	}
+	// Warned together with an error means that the release was admitted without being evaluated.
 	if verdict.Kind != review.Warned || verdict.Facts.Err == nil {
 		return verdict
 	}
@@ -145,6 +148,7 @@ func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document
 		return false, err
 	}
 
+	// Able returns the Reviewer for the namespace. CompleteRelease returns the patch of the mutating webhook.
 	patch := c.Able(req.Namespace).CompleteRelease(ctx, req)
 	if len(patch) == 0 {
 		patch = c.awaitValuesPatch(ctx, req)
@@ -182,6 +186,7 @@ func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseReque
 	if derived.Class != "" || derived.Awaited() {
 		return nil
 	}
+	// Taken looks for a class in the sources of spec.valuesFrom. Only its error matters here.
 	if _, err := c.Able(req.Namespace).Taken(ctx, req); err == nil {
 		return nil // every source could be read
 	}
@@ -189,6 +194,7 @@ func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseReque
 	if annotations == nil {
 		annotations = map[string]string{}
 	}
+	// The source "valuesFrom" without a class means that the class is not known yet; see policy.Derived.Awaited.
 	annotations[policy.SourceAnnotation] = string(policy.Taken)
 	return []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}}
 }

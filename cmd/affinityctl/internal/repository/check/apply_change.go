@@ -44,6 +44,7 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 			continue
 		}
 		kind := d.Object.GroupKind
+		// If an earlier document changed the same object, this one applies on top of that result.
 		before := cmp.Or(existingObject(applied, &d), existingObject(s, &d))
 
 		if gone {
@@ -63,6 +64,8 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 			warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
 			continue
 		}
+		// Warn if a Namespace keeps settings that the file omits, and the merger could not determine whether
+		// applying the file would remove them.
 		kept := keptSettings(&d, existingObject(applied, &d))
 		isUnclear := slices.ContainsFunc(merger.Unclear, func(u apply.Unclear) bool { return u.Object == d.Object })
 		if kept != nil && isUnclear {
@@ -130,6 +133,7 @@ func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
 func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (rejected []string, err error) {
 	for _, change := range changes {
 		before, stored := state.Object[client.Object](s, change.Kind, client.ObjectKeyFromObject(change.Object))
+		// Only updates of this project's kinds are validated, because only their CRDs are available offline.
 		if !stored || change.Gone || change.Kind.Group != state.AffinityClass.Group {
 			continue
 		}
@@ -171,7 +175,8 @@ func existingObject(s *state.State, d *manifest.Document) client.Object {
 	return object
 }
 
-// applyDocument merges a document into the existing object, validates the result and loads it.
+// applyDocument merges a document into the existing object, validates the result and loads it. It replaces d.JSON
+// with the merged object. before is nil for a new object.
 func applyDocument(ctx context.Context, loader *files.Loader, merger *apply.Merger, before client.Object, d *manifest.Document) error {
 	if before != nil {
 		stored, err := json.Marshal(before)

@@ -91,6 +91,8 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 		}
 	}
 
+	// Only an allow-list grants an exclusive class, and --class ignores allow-lists. Note that the nodes of such
+	// classes were not checked.
 	if in.Class != "" && slices.ContainsFunc(report.Results, func(r Result) bool { return r.isPod }) {
 		for _, class := range c.state.Policy().Exclusive() {
 			report.addGap(gapExclusive, "AffinityClass "+class.Name())
@@ -99,7 +101,8 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 	return report, nil
 }
 
-// newChecker loads the documents and applies the admission mutations to the releases among them.
+// newChecker loads the documents and applies the admission mutations to the releases among them. It changes those
+// elements of known in place.
 func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*checker, *stateLoader, error) {
 	st, loader, err := in.loadState(known)
 	if err != nil {
@@ -122,6 +125,7 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 		return d.JSON != nil && (d.Object.GroupKind == state.Node || d.Object.GroupKind == state.Pod)
 	})
 	if isSnapshot {
+		// If the snapshot has only one of the two kinds, mark the other as unread, so that it does not look empty.
 		loader.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	}
@@ -159,6 +163,8 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 // loadState builds a State from the classes, exemptions, Tenants, namespaces, releases, nodes
 // and RuntimeClasses among the documents.
 func (in *Input) loadState(known []manifest.Document) (*state.State, *stateLoader, error) {
+	// Keep complete Namespaces and Nodes for later lookups. Tentative also keeps the tenant namespaces that are not
+	// governed yet. Both assignments change the Input.
 	in.Rules.Whole = []schema.GroupKind{state.Namespace, state.Node}
 	in.Rules.Tentative = true
 	st := state.New(in.Rules)

@@ -21,7 +21,8 @@ import (
 
 // This file reports what a check did not cover, so that a success is not taken for more than it is.
 
-// gap is the text of a note. NAMES stands for the objects or kinds that it applies to.
+// gap is the text of a note on something that was not checked. Unlike an Omission, it makes no result Unknown. NAMES
+// stands for the objects or kinds that it applies to; Finish fills them in.
 type gap string
 
 const (
@@ -111,7 +112,8 @@ func categoryOf(object audit.Object) category {
 	return uncounted
 }
 
-// cover records whether an object was evaluated in full. One failure among several calls counts.
+// cover records whether an object was evaluated in full. Once a call has recorded false for an object, later calls
+// cannot change that.
 func (r *Report) cover(object audit.Object, c category, evaluated bool) {
 	r.coverKey(coveredObject{object.Kind, object.Namespace, object.Name, c}, evaluated)
 }
@@ -144,10 +146,12 @@ func (r *Report) AddBadFile(file string, err error) {
 	r.Add(invalidInput(err).Result(audit.Object{Kind: FileKind, Name: file}, source))
 }
 
+// countCoverage fills in r.Coverage from the results and from the earlier calls of cover.
 func (r *Report) countCoverage() {
 	for i := range r.Results {
 		result := &r.Results[i]
 		c := categoryOf(result.Object)
+		// categoryOf does not know custom resources. One that has Pods, or appears to have some, is a workload.
 		if result.isPod || result.Cause == UnknownKind {
 			c = workloads
 		}

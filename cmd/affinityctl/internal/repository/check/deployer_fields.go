@@ -153,7 +153,8 @@ func ValidateSource(d *manifest.Document) error {
 
 const patchTargetFields = "annotationSelector group kind labelSelector name namespace version"
 
-// indexFields returns the use of each field by its path.
+// indexFields returns the use of each field by its path. For example, the row {at: "spec.chart", irrelevant:
+// "metadata"} marks spec and spec.chart as containers, and spec.chart.metadata as irrelevant.
 func indexFields(rows []fieldRow) map[string]fieldUse {
 	uses := map[string]fieldUse{}
 	for _, row := range rows {
@@ -213,7 +214,7 @@ func findUnsupported(uses map[string]fieldUse, path string, value any) (problems
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			field := strings.TrimPrefix(path+"."+name, ".")
 			switch use := uses[field]; {
-			case use == 0 || strings.Contains(name, "."): // a name with a dot could pass for a listed path
+			case use == 0 || strings.Contains(name, "."): // not in the table, or a key such as "chart.spec" that only looks like a listed path
 				problems = append(problems, "unknown field "+field)
 			case use == container:
 				problems = append(problems, findUnsupported(uses, field, value[name])...)

@@ -14,7 +14,13 @@ import (
 )
 
 // This file evaluates one item as an object, and decides what to report if its Pods cannot be evaluated.
-// evaluate_pod.go evaluates the Pods.
+// evaluate_pod.go evaluates the Pods. Start at evaluate.
+//
+// There are two ways to report that something was not evaluated:
+//   - An omission (addOmissions, notChecked) is a result with the verdict Unknown.
+//   - A gap (addGap) is only a note at the end of the report, and changes no verdict.
+//
+// Report.cover is independent of both. It counts an object as evaluated or not evaluated in the summary.
 
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
@@ -31,7 +37,8 @@ type checker struct {
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
 }
 
-// evaluate returns the results of an item, with its warnings and notes.
+// evaluate returns the results of an item, with its warnings and notes. It evaluates the object itself first, and
+// then each of its Pod templates.
 func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	object := item.document.Object
 	c.noteNamespace(object.Namespace)
@@ -46,6 +53,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	switch {
 	case err == nil:
 		c.addObject(ctx, report, item, verdict)
+	// The user did not name this file, so an error in it becomes a result and the check continues.
 	case item.Discovered:
 		report.addOmissions(item, []Omission{*invalidInput(err)})
 	default:
@@ -69,8 +77,11 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 	}
 
 	for _, request := range item.requests {
-		if len(report.Results) > 0 && !report.Results[0].isPod {
-			break // the object is reported as a whole
+		// The report covers only this item, and a result for the object itself is added before any for its Pods.
+		// Such a result, for example an omission, replaces the results of the Pod templates.
+		hasObjectResult := len(report.Results) > 0 && !report.Results[0].isPod
+		if hasObjectResult {
+			break
 		}
 		c.addPod(ctx, report, item, request)
 	}
@@ -79,6 +90,10 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 
 // addObject adds the results for the object itself, as opposed to its Pod templates. The verdict is that
 // of evaluateResource, and may be nil.
+//
+// The order of the cases matters. A verdict that rejects the object comes before its omissions, because the object
+// would deploy nothing. The omissions come before a verdict that admits it, which would hide that some Pods were not
+// checked.
 func (c *checker) addObject(ctx context.Context, report *Report, item *Item, verdict *review.Verdict) {
 	object := item.document.Object
 	switch {
@@ -104,8 +119,8 @@ func (c *checker) addObject(ctx context.Context, report *Report, item *Item, ver
 	}
 }
 
-// isExcluded reports whether the API server never calls the webhook for a namespace, which need not be in
-// the input.
+// isExcluded reports whether the API server never calls the webhook for a namespace. The second test uses only the
+// name, so it also works for a namespace that is not in the input.
 func (c *checker) isExcluded(namespace string) bool {
 	return c.Never(namespace) || c.in.Rules.Scope.Excludes(namespace, nil)
 }
@@ -133,6 +148,8 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 	result := item.result(nil, verdict)
 
 	object := item.document.Object
+	// The missing Pods matter only if a class or an allow-list could apply to them. They run in the target
+	// namespace, which may differ from the namespace of the release.
 	targetNamespace := object.Namespace
 	if object.Release != nil {
 		targetNamespace = cmp.Or(object.Release.TargetNamespace, targetNamespace)
@@ -170,6 +187,8 @@ func (c *checker) addDeployer(report *Report, item *Item) {
 		c.addArgoItem(report, item)
 	}
 
+	// A source that was not followed is an omission for Argo CD. For a Flux Kustomization it is only a gap, unless
+	// the check is strict.
 	omissions := item.omissions
 	if !item.rendered {
 		if isArgo || c.in.Strict {
@@ -196,13 +215,17 @@ func (r *Report) addOmissions(item *Item, omissions []Omission) {
 	}
 }
 
-// addUnknownKind reports a custom resource whose Pod templates are unknown. It is Unknown if it appears
-// to create Pods that could be denied. A Pod without constraints stands in for them.
+// addUnknownKind reports a custom resource whose Pod templates are unknown. Its real Pods cannot be evaluated, so a
+// Pod without constraints stands in for them. The object is Unknown in these cases, and otherwise only a gap:
+//   - It appears to create Pods and selects nodes itself, which injection cannot override.
+//   - It appears to create Pods, and their verdict may depend on the unknown template.
+//   - It has a class annotation or tolerations that would get a Pod denied.
 func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item) {
 	object := item.document.Object
 	sign := item.podField
 	note := gapUnknownKinds
 
+	// A path that is not certain is a weak sign of a workload, such as a field named image or replicas.
 	if sign.certain || sign.path != "" {
 		blankPod := &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}}
 		blank := c.podVerdict(ctx, report, item, blankPod)
@@ -211,6 +234,8 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 		injected := blank.Admits() && blank.Facts.Injection != nil
 		noClassToInject := c.in.Inject && blank.Kind == review.NotGoverned
 		templateMatters := !injected && !noClassToInject
+		// A weak sign counts only if the blank Pod has a problem: a denial, an unknown verdict, or a violation that
+		// the mode tolerates (Wrong).
 		isSuspect := sign.certain || blank.Wrong() || !blank.Admits()
 		mayBeDenied := templateMatters && isSuspect
 		if sign.selectsNodes || mayBeDenied {
@@ -231,7 +256,8 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 	report.addGap(note, object.GroupKind.String())
 }
 
-// installedReleases returns the releases that the Flux labels of the items name.
+// installedReleases returns the releases whose workloads are among the items, according to the Flux labels of those
+// workloads. Such a release needs no rendering.
 func installedReleases(items []Item) map[types.NamespacedName]bool {
 	releases := map[types.NamespacedName]bool{}
 	for i := range items {

@@ -78,6 +78,8 @@ func (c *checker) podVerdict(ctx context.Context, report *Report, item *Item, re
 // something that the input does not show. Otherwise it returns nil.
 func (c *checker) findUncertainty(ctx context.Context, report *Report, item *Item, request *review.Request, verdict *review.Verdict, result *Result) *Result {
 	if verdict.Admits() {
+		// An admitted Pod may still be denied in a cluster: for tolerations that the request does not carry, or by
+		// the rules of a namespace whose name is a variable, such as ${TEAM}.
 		unknown := c.findDeniedTolerations(ctx, report, item, request)
 		if !c.in.hasClassFlag() && strings.ContainsAny(request.Namespace, "${") {
 			unknown = new(item.notChecked("metadata.namespace", &Omission{
@@ -136,6 +138,7 @@ func (c *checker) warnAboutNamespace(report *Report, namespace string, verdict *
 // lacksSoftConstraints reports whether an admitted Pod goes without the preferences or the topology
 // spread of its classes, which the server does not enforce.
 func (c *checker) lacksSoftConstraints(request *review.Request, verdict *review.Verdict) bool {
+	// Only a Pod that satisfies its class without injection can lack them, because injection adds them.
 	if verdict.Reason != review.ContractKept || verdict.Facts.Injection != nil {
 		return false
 	}
@@ -145,6 +148,7 @@ func (c *checker) lacksSoftConstraints(request *review.Request, verdict *review.
 		return false
 	}
 
+	// Build a Pod from the template, as input for Inject.
 	pod := &corev1.Pod{Spec: request.Pod.Spec.PodSpec()}
 	pod.Spec.TopologySpreadConstraints = request.Pod.Spec.TopologySpreadConstraints
 	pod.OwnerReferences = []metav1.OwnerReference{{Kind: template.Owner.Kind, Name: template.Owner.Name, Controller: new(true)}}

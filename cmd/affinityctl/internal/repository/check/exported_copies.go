@@ -45,7 +45,8 @@ func hasSameSpec(a, b []byte) bool {
 	return first != nil && reflect.DeepEqual(first, second)
 }
 
-// storedSpec returns the spec of an object, with its defaults if the kind is one of this project.
+// storedSpec returns the spec of an object, with its defaults if the kind is one of this project. If the defaults
+// cannot be applied, it returns the spec as written, or nil if the text is not valid JSON.
 func storedSpec(text []byte) any {
 	content, err := crd.Default(text)
 	if err != nil && json.Unmarshal(text, &content) != nil {

@@ -88,6 +88,7 @@ func setClassAnnotation(document *manifest.Document, class string) error {
 
 // AsContext returns a copy of the input in which the items have become context, and Class has become
 // ChartClass.
+// Use it for a further run with other items: the earlier items then inform the verdicts, but are not reported again.
 func (in *Input) AsContext() Input {
 	result := *in
 	result.ChartClass = in.Class

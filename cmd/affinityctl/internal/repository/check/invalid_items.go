@@ -63,8 +63,9 @@ func invalidInput(err error) *Omission {
 	return &Omission{Cause: InvalidInput, Detail: output.Line(err.Error()), Fix: "correct the file, or leave it out with --exclude"}
 }
 
-// RejectInvalid invalidates the discovered items that the State would reject. It first completes the items
-// that are also in Given.
+// RejectInvalid marks the discovered items that the State would reject as invalid, so that each becomes one Unknown
+// result. It changes in.Items in place, and first gives them the labels and annotations of their copies in Given. It
+// returns an error only for the context or for a file that the user named.
 func (in *Input) RejectInvalid() error {
 	in.keepGivenMetadata()
 	if !slices.ContainsFunc(in.Items, func(item Item) bool { return item.Discovered }) {

@@ -58,6 +58,7 @@ func NewKinds(custom *workload.Table, strict bool) *Kinds {
 }
 
 // Item reduces a document to an Item. An error gives the position of the invalid object.
+// If the document is a CustomResourceDefinition, Item also records it in k.APIs.
 func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	document = withoutSOPSMetadata(document)
 	k.APIs.Add(document)
@@ -95,6 +96,7 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		return item, nil
 	}
 
+	// Drop the JSON to save memory, unless a release or a Kustomization may read values from it later.
 	keepsValues := k.KeepValues && kind.Kind == "ConfigMap"
 	if !mayNameAClass(document) && !keepsValues {
 		item.document = withoutContent(document)
@@ -132,6 +134,8 @@ func withoutContent(d *manifest.Document) manifest.Document {
 func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document) {
 	kind := document.Object.GroupKind
 	switch {
+	// The Pod templates of this kind were only inferred from its CRD, so finding none does not prove that the object
+	// creates no Pods.
 	case k.Custom.Bare(kind):
 		item.unknownKind = true
 		item.podField = findPodField(document.JSON)
@@ -141,6 +145,7 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 	case k.Custom.Described(kind) || isBuiltIn(kind) || isPodless(kind):
 		// The kind is known, so the object creates no Pods.
 
+	// The group is built in but has no such kind, or the kind resembles one of this project: probably a typo.
 	case isBuiltInGroup(kind.Group) || closestOwnKind(kind) != "":
 		item.Omit(Omit(InvalidInput, "%s", unknownKindMessage(document)))
 
@@ -148,6 +153,8 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 		item.Omit(Omit(InvalidInput, "a kustomization must be built; pass its directory with -k"))
 
 	default:
+		// Nothing says whether the kind creates Pods, so guess from the fields of the object, and then from the
+		// other kinds of its API group.
 		isInTable := k.Custom.Has(kind)
 		item.podField = findPodField(document.JSON)
 		item.unknownKind = item.podField.certain || !isInTable
@@ -159,6 +166,8 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 }
 
 // SamePlacement reports whether two renderings of one object get the same verdicts.
+// It returns false if they differ and one is invalid, or if they install a chart, because any value may then change
+// the Pods.
 func (k *Kinds) SamePlacement(a, b *manifest.Document) bool {
 	if bytes.Equal(a.JSON, b.JSON) {
 		return true
@@ -201,7 +210,8 @@ func IsFluxSource(kind schema.GroupKind) bool {
 	return kind.Group == FluxSourceGroup || kind.Group == FluxGeneratorGroup
 }
 
-// readWorkload reads the fields of ReplicaSets and Rollouts that their Pod template does not show.
+// readWorkload handles two kinds whose Pod template alone is misleading. It removes the requests of an old
+// ReplicaSet, and records the spec.workloadRef of a Rollout that takes its template from another object.
 func (i *Item) readWorkload(document *manifest.Document) {
 	var workload struct {
 		Spec struct {

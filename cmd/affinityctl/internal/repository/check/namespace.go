@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file validates a Namespace as the admission policies of the server's chart do.
+// This file validates a Namespace as the admission policies of the server's chart do. It also adds to the State the
+// Namespaces that a check has to assume, and warns about settings that have no effect.
 
 // NamespaceMalformed is the reason for a Namespace in a file with an invalid name, or an invalid value
 // in one of this project's labels or annotations. In a cluster, the API server rejects it instead.
@@ -111,7 +112,9 @@ func grantExclusiveClass(into *state.State, class string, documents []manifest.D
 
 	for i := range documents {
 		name := documents[i].Object.Namespace
-		if _, governed := into.Policy().Namespace(name); governed || name == "" || tenantv1.Path(name) != nil {
+		_, governed := into.Policy().Namespace(name)
+		isTenantNamespace := tenantv1.Path(name) != nil // its Tenant decides which classes it may use
+		if governed || name == "" || isTenantNamespace {
 			continue
 		}
 
@@ -152,6 +155,8 @@ func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents
 		}
 
 		if invalid := validateNamespace(object); invalid != nil {
+			// The documents start with the context; see allDocuments. A context document gets no result, so it needs
+			// a warning, but only in the first run that has this context.
 			isContext := i < len(c.in.Context)
 			if isContext && !c.in.repeated {
 				report.Warn(invalid.Message)

@@ -42,6 +42,7 @@ func findOSNames(object []byte) (names map[string]string) {
 
 // checkOS denies an admitted Pod whose constraints, after injection, exclude its operating system. If
 // only the nodes in the input rule it out, it warns, because other nodes may be added.
+// It changes the verdict in place.
 func (c *checker) checkOS(item *Item, request *review.Request, verdict *review.Verdict) {
 	path := podSpecPath(request.Template)
 	osName := item.osNames[path]

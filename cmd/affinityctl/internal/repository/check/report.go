@@ -141,13 +141,14 @@ func SourceOf(d *manifest.Document) Source {
 	return Source{File: d.File, Document: d.Index, Line: d.Line, End: d.End}
 }
 
-// PointAtDeployers moves each result in a downloaded file to the nearest object in the repository that
-// deploys it, because a pull request can annotate only its own files.
+// PointAtDeployers moves each result in a downloaded file to the nearest object in the repository that deploys it,
+// because a pull request can annotate only its own files. It also clears the deployers of every result, so a second
+// call has no effect.
 func (r *Report) PointAtDeployers(isDownload func(file string) bool) {
 	for i := range r.Results {
 		result := &r.Results[i]
 		deployers := result.deployers
-		result.deployers = nil // otherwise Merge would keep the same result once for each cluster
+		result.deployers = nil // they differ between clusters, so Merge would not recognize equal results
 		if len(deployers) == 0 || !isDownload(result.Source.File) {
 			continue
 		}

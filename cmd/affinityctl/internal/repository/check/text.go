@@ -85,6 +85,8 @@ func detailsOf(v *review.Verdict) (details []string) {
 	// The last v.Repeated warnings only repeat the message.
 	unrepeated := v.Warnings[:max(0, len(v.Warnings)-v.Repeated)]
 	for _, warning := range unrepeated {
+		// Facts.Ignored lists the warnings about misspelled or ignored keys, which the report has among its own
+		// warnings.
 		if warning != v.Message && !slices.Contains(v.Facts.Ignored, warning) {
 			details = append(details, "warning: "+warning)
 		}

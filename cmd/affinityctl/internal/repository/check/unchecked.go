@@ -31,8 +31,11 @@ type podField struct {
 	why          string // explains a sign that is not a field
 }
 
-// findPodField searches an object for the PodFields, and then for other signs of a workload. It ignores
-// metadata and status.
+// findPodField searches an object for a sign that it creates Pods. It ignores metadata and status. It returns the
+// strongest sign that it finds:
+//   - one of the PodFields, such as containers, which is certain;
+//   - a node constraint in another spelling, such as the argument --node-selector, which is also certain;
+//   - a field that is typical of a workload, such as image, which is not certain.
 func findPodField(object []byte) podField {
 	var fields map[string]any
 	if json.Unmarshal(object, &fields) != nil {

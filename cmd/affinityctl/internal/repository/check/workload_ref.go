@@ -82,6 +82,7 @@ func resolveNodePools(items []Item) {
 		}
 	}
 
+	// Remove the brokers' template only now, because several pools may have to inherit it first.
 	for _, kafka := range withPools {
 		kafka.requests = slices.DeleteFunc(slices.Clone(kafka.requests), isBrokers)
 	}

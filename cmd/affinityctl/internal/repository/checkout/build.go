@@ -46,6 +46,7 @@ func (c *Checkout) BuildAndList(dir, namespace string, o kustomize.Options) ([]m
 		c.builds[key] = b
 	}
 
+	// Record the files for a cached build too, because the caller may have replaced c.Usage since it ran.
 	c.Usage.Used.Insert(b.read...)
 	c.SavedOutput.Insert(b.saved...)
 	return slices.Clone(b.documents), b.read, b.err

@@ -109,6 +109,7 @@ func (c *Checkout) IsDownload(path string) bool {
 		if savedByCommand {
 			return true
 		}
+		// Any other entry belongs to the repository, unless it is outside the checked directories.
 		return len(c.Dirs) > 0 && !c.Contains(path)
 	})
 }

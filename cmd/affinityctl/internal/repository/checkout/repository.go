@@ -14,9 +14,14 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 )
 
-// This file decides whether the repository of a source is the one that is checked, and finds its root.
-// Repositories are compared by name, which is the last element of their URL. If the name of the checked
-// repository is not known, a source counts as local when its path exists in the checkout.
+// This file decides whether the repository of a source is the one that is checked, and finds its root. Repositories
+// are compared by name, which is the last element of their URL. If the name of the checked repository is not known,
+// a source counts as local when its path exists in the checkout.
+//
+// Three methods add to what the Checkout knows, so their order affects later results:
+//   - Claim states that a repository is the checked one.
+//   - Mention concludes the same only if the repository is one of the checkout's Git remotes.
+//   - FindRoot records the root under which it found a path. KnownRoot only reads that record.
 
 // Repository is a Git repository or an OCI artifact.
 type Repository struct {
@@ -120,8 +125,9 @@ func (c *Checkout) FindRoot(r Repository, path string, moreRoots ...string) (str
 		return clone, nil
 	}
 
-	// 2. Rule out the checkout if it stands for something else. Every directory has the root path, so that
-	// path does not show which repository is checked.
+	// 2. Rule out the checkout if it holds another repository or another revision. The path "." exists in every
+	// checkout, so it proves nothing. If the root of another repository was already found here, an unidentified
+	// repository with that path counts as remote.
 	_, isChecked := c.KnownRoot(r)
 	mayBeOtherRoot := hasURL && !isChecked && isRoot(path) && len(c.roots) > 0
 	switch {

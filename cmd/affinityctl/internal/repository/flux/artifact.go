@@ -20,6 +20,10 @@ import (
 )
 
 // This file decides which local files are in the artifact of a source.
+//
+// A file is in the artifact if it passes two tests. It must be selected, by spec.sparseCheckout and by the copy
+// operations of an ArtifactGenerator. It must also not be ignored, by .sourceignore, spec.ignore or the exclusions
+// of those copy operations. Only a file that is selected but ignored is recorded as not deployed.
 
 // Artifact is the local copy of the files of a source.
 type Artifact struct {
@@ -40,6 +44,8 @@ func (s *Source) Open(c *checkout.Checkout, lookup Lookup, wanted, file string) 
 	a := &Artifact{checkout: c, source: s, patterns: map[string][]gitignore.Pattern{}}
 	if s.Kind == externalArtifact {
 		var err error
+		// followGenerator translates the path to one in the source that the generator copies from. It also updates
+		// a.source and a.copies, so the code below uses a.source and not s.
 		wanted, err = a.followGenerator(lookup, wanted)
 		if err != nil {
 			return nil, err

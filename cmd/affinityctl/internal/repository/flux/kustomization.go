@@ -73,6 +73,7 @@ func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace str
 	}
 	c.UseSource(artifact.Dir)
 
+	// leaveOutIgnored also records the ignored files in the checkout as not deployed.
 	generated, err := k.generate(c, artifact.Dir, artifact.leaveOutIgnored())
 	if err != nil {
 		return nil, nil, err
@@ -101,8 +102,9 @@ func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace str
 	return objects, slices.Concat(variables.missing, variables.absent), errors.Join(failed, artifact.Unsupported)
 }
 
-// isNeverApplied reports whether an object tells Flux to skip it. An object that others depend on is kept,
-// because someone has usually applied it by hand.
+// isNeverApplied reports whether an object has a label or annotation that tells Flux to skip it. It returns false
+// for policy objects, Flux sources and Kustomizations even then. Other objects depend on those, and someone has
+// usually applied them by hand.
 func isNeverApplied(object *lineage.Object) bool {
 	if kind := object.GroupKind; check.IsPolicy(kind) || check.IsFluxSource(kind) || kind == check.FluxKustomization {
 		return false

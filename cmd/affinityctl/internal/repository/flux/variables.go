@@ -67,6 +67,7 @@ func (p *postBuild) load(lookup Lookup, namespace string) *variables {
 	}
 
 	v.add(p.Substitute, false)
+	// A missing source counts, because it probably has variables in the cluster.
 	v.enabled = len(v.values)+len(v.missing) > 0 || p.Strategy == "Always"
 	return v
 }
@@ -145,7 +146,9 @@ func (v *variables) expand(text []byte) (substituted string, unknown []string, e
 	return substituted, slices.Compact(unknown), err
 }
 
-// alwaysHasDefault reports whether every use of a variable has the form ${NAME:=default} or a similar one.
+// alwaysHasDefault reports whether every use of a variable has the form ${NAME:=default} or a similar one. The
+// pattern matches a use without a default, such as ${NAME} or ${NAME:0:3}: one in which the name is not followed by
+// =, -, := or :-.
 func alwaysHasDefault(name string, text []byte) bool {
 	return !regexp.MustCompile(`\$\{#?` + regexp.QuoteMeta(name) + `([^\w:=-]|:[^=-])`).Match(text)
 }

@@ -67,6 +67,8 @@ func (e *expander) markApplicationSet(item *check.Item, generated sets.Set[strin
 		return
 	}
 
+	// Mark the set as rendered in both cases. Otherwise the check would add its general omission, that the source
+	// was not followed, to the specific one below.
 	item.MarkRendered()
 	if !generated.Has(setKey(d)) {
 		item.Omit(e.NotGenerated(d))

@@ -91,8 +91,9 @@ func (e *expander) findEntries() (entries []*entry) {
 
 func depthOf(path string) int { return strings.Count(path, string(filepath.Separator)) }
 
-// identify tells the checkout which repositories the deployers in files name, so that the order of the
-// entries does not decide which repository is taken for the checked one.
+// identify records in the checkout the repository and path of each deployer, before anything is rendered. The
+// checkout infers from them which repository URL is the local one. If it learned them during rendering, the result
+// would depend on the order of the entries.
 func (e *expander) identify(entries []*entry) {
 	for _, n := range entries {
 		for _, item := range n.deployers {
@@ -102,7 +103,8 @@ func (e *expander) identify(entries []*entry) {
 				continue
 			}
 
-			// Every repository has the root path, so only another path identifies one.
+			// Open is called only to record the repository. Every repository has the root path, so only another path
+			// can identify one.
 			k, err := flux.Read(d)
 			if err == nil && filepath.Join(".", k.Spec.Path) != "." {
 				_, _ = k.Open(e.Checkout, e.lookups.near(n.key)) // rendering reports the error

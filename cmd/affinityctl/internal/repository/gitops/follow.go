@@ -21,6 +21,7 @@ const (
 
 // follow renders the queued deployers and those that they deploy, and records the charts of the releases.
 func (e *expander) follow(t *tree) {
+	// From here on, the checkout records each file that is read in t.deployed.
 	e.Usage = t.deployed
 	for len(t.queue) > 0 {
 		next := t.queue[0]
@@ -38,6 +39,7 @@ func (e *expander) follow(t *tree) {
 		}
 	}
 
+	// Find the charts last, because any of the deployers may have deployed the source of a release.
 	for _, part := range t.parts {
 		for _, o := range part.objects {
 			if o.Object.GroupKind == lineage.HelmRelease {
@@ -116,6 +118,7 @@ func (e *expander) useChart(release *manifest.Document, lookup flux.Lookup) {
 	if len(e.Charts) == 0 {
 		return
 	}
+	// The chart is loaded only for the side effect: finding a dependency records it as used.
 	if options, err := chart.Locate(e.Checkout, lookup, release); err == nil && e.Contains(options.Dir) {
 		_, _ = chart.Load(options) // installing the release reports the error
 	}

@@ -93,7 +93,9 @@ func Expand(in *check.Input, o Options) (*Expansion, error) {
 		}
 		clusters = mergeTrees(trees)
 
-		// Each call also prepares the next pass, so none may be skipped.
+		// Repeat the pass if a lookup would now find another object, if a CRD appeared after a chart had listed the
+		// available APIs, or if a local chart turned out to match two repositories. Each call also resets its state
+		// for the next pass, so none may be skipped.
 		newObjects := e.lookups.update(trees, clusters, x.usage.Used)
 		newAPIs := e.CustomAPIs.EndPass()
 		ambiguousChart := e.EndPass()
@@ -172,6 +174,7 @@ func (e *expander) describe(x *Expansion, trees []*tree) {
 		if t.entry.kind != deployerFile && !t.notDeployable {
 			x.Sources = append(x.Sources, t.entry.source(t.err))
 		}
+		// t.seen holds the deployers of the tree, and t.parts its objects.
 		if len(t.seen) == 0 && len(t.parts) > 0 {
 			undeployed[t.entry.kind] = append(undeployed[t.entry.kind], t.entry.path)
 		}

@@ -14,7 +14,8 @@ import (
 
 // This file turns the clusters into the inputs of a check.
 
-// distribute removes the items that the trees replace, and makes an input of each cluster.
+// distribute removes the items that the trees replace, and makes an input of each cluster. The input of the first
+// cluster overwrites *e.in, and the others go to x.OtherClusters.
 func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
 	in := e.in
 	generated := e.findGenerated(x, clusters)

@@ -40,6 +40,8 @@ func (e *expander) render(n *entry) (*tree, error) {
 		}
 	case namedKustomization:
 		allowAnyFile := func(string) error { return nil }
+		// An Omission, such as a remote base that is not downloaded, stays in t.err and becomes a result. Any other
+		// error ends the check.
 		documents, t.err = e.Build(n.path, e.Namespace, kustomize.Options{Allow: allowAnyFile})
 		_, needsDownload := errors.AsType[*check.Omission](t.err)
 		if t.err != nil && !needsDownload {
@@ -101,6 +103,7 @@ func (e *expander) renderSelfManaged(n *entry, documents []manifest.Document) *t
 		t := newTree(n)
 		t.queue = []pending{{object: &object{Document: documents[i], origin: check.Origin{Discovered: true}}}}
 		e.follow(t)
+		// Use this tree only if the Kustomization did deploy the entry, and a deployer was among the results.
 		if t.covers(n) && len(t.seen) > 0 {
 			return t
 		}

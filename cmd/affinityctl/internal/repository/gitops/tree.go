@@ -11,8 +11,13 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 )
 
-// This file defines the tree of objects that one entry deploys. A deployer is an object that deploys others:
-// an Application, an ApplicationSet or a Flux Kustomization.
+// This file defines the tree of objects that one entry deploys. An entry is a file or directory at which a
+// deployment may start; see entry.go. A deployer is an object that deploys others: an Application, an ApplicationSet
+// or a Flux Kustomization.
+//
+// For example, the entry apps.yaml has an Application that deploys the directory web to the cluster prod. Its tree
+// has two parts: the default cluster with the Application, and prod with the objects of web. expander.render creates
+// the tree, add queues each deployer, and expander.follow renders the queue.
 
 // object is one deployed object.
 type object struct {
@@ -33,25 +38,27 @@ type tree struct {
 
 	own      sets.Set[string]                 // the files that the entry itself uses
 	deployed *checkout.Usage                  // the files that its deployers use
-	seen     sets.Set[string]                 // its deployers
+	seen     sets.Set[string]                 // the deployerKey of each deployer that was added
 	missing  []string                         // the sources of variables that were not found
-	asked    map[lookupKey]*manifest.Document // the results of its lookups
-	queue    []pending
+	asked    map[lookupKey]*manifest.Document // the first result of each lookup; see lookups.update
+	queue    []pending                        // the deployers that have not been followed yet
 }
 
 // pending is a deployer that has not been followed yet.
 type pending struct {
 	*object
 	cluster string // where the deployer itself is
-	depth   int
+	depth   int    // the number of deployers above it
 }
 
 func newTree(n *entry) *tree {
 	return &tree{entry: n, own: sets.New[string](), deployed: checkout.NewUsage(), seen: sets.New[string](), asked: map[lookupKey]*manifest.Document{}}
 }
 
-// covers reports whether the tree evaluates another entry as it is deployed. A kustomization that the
-// user named is evaluated even if it is the base of another.
+// covers reports whether this tree makes it unnecessary to evaluate the entry n separately. That is so if:
+//   - a deployer of the tree uses n, or its include, exclude or ignore rules leave n out; or
+//   - the tree's own entry uses n, as an overlay uses its base. This does not apply to a kustomization that the
+//     user named, because the user asked for its result.
 func (t *tree) covers(n *entry) bool {
 	if t.deployed.Used.Has(n.key) || t.deployed.LeftOut.Has(n.key) {
 		return true
@@ -59,7 +66,8 @@ func (t *tree) covers(n *entry) bool {
 	return t.own.Has(n.key) && n.kind != namedKustomization
 }
 
-// add adds an object to a cluster, and queues a deployer unless the tree already has it.
+// add adds an object to the tree's part for a destination. It also queues a deployer, unless the deployer has an
+// error. A deployer that the tree already has is dropped, which ends the cycle when a deployer deploys itself.
 func (t *tree) add(o *object, destination string, depth int) {
 	if IsDeployer(&o.Document) && o.err == nil {
 		key := deployerKey(o, destination)
@@ -84,7 +92,8 @@ func deployerKey(o *object, destination string) string {
 	return key
 }
 
-// part returns the tree's objects for a destination. It adds an empty part if there is none.
+// part returns the tree's objects for a destination cluster, where "" is the default cluster. If the tree has no
+// such part yet, part adds an empty one.
 func (t *tree) part(destination string) *cluster {
 	for _, part := range t.parts {
 		if part.destination == destination {

@@ -15,7 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 )
 
-// This file finds the local files on which the output of kustomize build depends.
+// This file finds the local files on which the output of kustomize build depends. Their digest is part of the name
+// of a saved build, so that the build is not used after one of them changes.
 
 // Inputs describes the local input of a kustomization and of its bases.
 type Inputs struct {

@@ -93,7 +93,9 @@ func (b *Builder) BuildWith(dir, namespace string, o Options) ([]manifest.Docume
 	if disk.refused != nil { // kustomize drops or rewords the errors of its file system
 		return nil, errors.Join(disk.refused, disk.remoteErrors())
 	}
-	if err != nil { // it may be due to the objects that were left out
+	if err != nil {
+		// Prefer the remote errors. Removing a remote resource may be why the build failed, for example if a patch
+		// targets it.
 		return nil, cmp.Or(disk.remoteErrors(), fmt.Errorf("build %s: %w", dir, err))
 	}
 

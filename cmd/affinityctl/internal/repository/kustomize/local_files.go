@@ -23,6 +23,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 )
 
+// This file intercepts each file that kustomize reads. ReadFile passes a kustomization file to rewrite, and any
+// other file to prepareResource. The order matters: rewrite records the resources that a kustomization lists, and
+// prepareResource annotates only those files. In this file, "settings" is the decoded content of a kustomization
+// file.
+
 // localFiles is the disk as kustomize sees it. Kustomize has no option to turn off downloads, so remote
 // resources are removed from each kustomization, and any other file that would cause one is withheld.
 type localFiles struct {
@@ -222,6 +227,9 @@ func (f *localFiles) applyOptions(text []byte) (map[string]any, error) {
 
 // useSaved returns a kustomization in dir that reads the saved output of the original one, and then
 // makes the changes that edited has in addition. Without a saved file, it returns edited.
+//
+// For example, if edited adds one patch to the two of the original, the result has the saved file as its only
+// resource, and only the new patch. The saved output already includes the other two.
 func useSaved(saved, dir string, original, edited map[string]any) map[string]any {
 	relative, err := filepath.Rel(dir, Resolve(saved))
 	if saved == "" || err != nil {

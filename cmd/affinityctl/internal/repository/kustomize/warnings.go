@@ -20,6 +20,8 @@ var stderrMu sync.Mutex
 // warningFilter redirects standard error, from the first deprecated field to the end of one build.
 type warningFilter struct{ restore func() }
 
+// startIfDeprecated discards the standard error of the whole process if a kustomization has a deprecated field. It
+// holds stderrMu until stop is called.
 func (w *warningFilter) startIfDeprecated(settings map[string]any) {
 	isDeprecated := func(field string) bool { return slices.Contains(deprecatedFields, strings.ToLower(field)) }
 	if w.restore != nil || !slices.ContainsFunc(slices.Collect(maps.Keys(settings)), isDeprecated) {
