@@ -18,6 +18,7 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 		return reviewReservedNodes(ctx, &r.pods, req, nil)
 	}
 
+	// The validating webhook sees a Pod after all mutating webhooks, unless the caller states otherwise.
 	kind := req.kind()
 	if kind == gather.UnmutatedPod && !req.BeforeMutation {
 		kind = gather.MutatedPod

@@ -20,7 +20,8 @@ const (
 	confirmLive              // read that owner and the policy again, if the mode is deny
 )
 
-// decideUnresolved returns the decision of the outcome, revised if the Pod's owner is unresolved.
+// decideUnresolved returns the decision of the outcome, revised if the Pod's owner is unresolved. The decision is
+// unchanged if there is no Deployers lookup, which lists the releases that could own the Pod.
 func decideUnresolved(reads *gather.Reads, o *advise.Outcome, evaluate evaluator, confirm confirmation) decide.Decision {
 	if !o.Pod.Owners.Unresolved || o.Pod.Lookups.Deployers == nil {
 		return o.Decision
@@ -54,13 +55,14 @@ func admittedUnderAllOwners(reads *gather.Reads, d *gather.Description, evaluate
 			return false, err
 		}
 
+		// Owners with the same key get the same verdict, so only the first of them is evaluated.
 		key := fmt.Sprint(cached.Classes.Names, cached.Classes.Former, cached.Classes.Awaited, len(cached.Owners.Branches) > 0)
 		if admitted[key] || evaluate(cached.WithPolicy(search.Policy)).Decision.Admits() {
 			admitted[key] = true
 			continue
 		}
 
-		// The cache shows that this owner would get the Pod denied.
+		// The cache shows that this owner would get the Pod denied. The cache may be stale, so confirmLive reads again.
 		if confirm == cachedOnly {
 			return false, nil
 		}

@@ -12,9 +12,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file holds the three changes that Reviewer.Update evaluates.
+// This file evaluates the three changes of an existing Pod that matter. Reviewer.Update first calls
+// reviewBinaryChange, if the binary-affinity annotation changes. Unless that denies the update, it then calls either
+// reviewGateRemoval or reviewAddedTolerations, and passes the verdict so far as the argument earlier.
+//
+// req.as returns a copy of the request, so replacing its metadata does not affect the caller.
 
-// reviewBinaryChange validates a new binary-affinity value.
+// reviewBinaryChange validates a new binary-affinity value. It evaluates the old metadata with the new annotations.
 func reviewBinaryChange(reads *gather.Reads, req *Request, old *Pod) Verdict {
 	changed := req.as(gather.BinaryChange)
 	changed.Pod.Metadata = old.Metadata // use the owners from before the update
@@ -25,30 +29,35 @@ func reviewBinaryChange(reads *gather.Reads, req *Request, old *Pod) Verdict {
 	return withDecision(advise.OnBinaryChange(o), o)
 }
 
-// reviewGateRemoval evaluates the Pod like a new one. earlier is the verdict on the rest of the update.
+// reviewGateRemoval evaluates a Pod that loses its last scheduling gate like a new one. A gated Pod is admitted
+// even if it violates its class, so this is the last chance to deny it before it is scheduled.
 func reviewGateRemoval(ctx context.Context, g *gather.Gatherer, req *Request, old *Pod, earlier *Verdict) Verdict {
 	ungated := req.as(gather.GateRemoval)
-	ungated.Pod.Metadata = old.Metadata // ignore owners that are removed in the same update
+	// Use the stored metadata. Otherwise the Pod could escape its class by dropping its owners in the same update.
+	ungated.Pod.Metadata = old.Metadata
 	o := decideRequest(ctx, g, req, ungated, decidePod)
 	v := withDecision(advise.OnPod(o, earlier.Warnings), o)
 	if v.Admits() {
+		// v replaces the earlier verdict. Keep its note of a deprecated value with weights, so that this is still reported.
 		v.Facts.Weighted = earlier.Facts.Weighted
 	}
 	return v
 }
 
 // reviewAddedTolerations returns earlier, the verdict on the rest of the update, unless the tolerations
-// could take the Pod to reserved nodes.
+// could take the Pod to reserved nodes or the policy could not be read. As for a new Pod, a denial from cached
+// data is confirmed with a live read.
 func reviewAddedTolerations(reads *gather.Reads, req *Request, added []corev1.Toleration, earlier *Verdict) Verdict {
 	d := reads.Cached(reads.Owners(req.as(gather.TolerationChange)))
 	decision := decide.AddedTolerations(d, added)
 	if decision.NeedsLiveRead() {
-		action := decision.Action // it is logged even if the live read fails
+		// If the live read fails, the second decision may have no action. Keep the first one for the log and the metrics.
+		action := decision.Action
 		d = reads.Live(d)
 		decision = decide.AddedTolerations(d, added)
 		decision.Action = action
 	}
-	if decision.Reason == Unchanged {
+	if decision.Reason == Unchanged { // the added tolerations reach no reserved node
 		return *earlier
 	}
 

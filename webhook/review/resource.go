@@ -17,6 +17,7 @@ func (r *Reviewer) Resource(ctx context.Context, object *lineage.Object) Verdict
 	// The constraints of the Pods are not known. Assuming injection keeps them out of the advice.
 	pods := r.pods
 	pods.Settings.Inject = true
+	// A Fields map that is not nil marks the template as that of an operator's resource, whose Pod spec is not known.
 	req := &Request{
 		Namespace: object.Namespace, Mode: r.cachedMode(ctx, object.Namespace), BeforeMutation: true,
 		Template: &Template{Owner: object, Path: "spec", Fields: map[string]string{}},

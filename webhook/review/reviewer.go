@@ -18,6 +18,9 @@ import (
 )
 
 // Reviewer evaluates admission requests. It is safe for concurrent use.
+//
+// Pods and templates are validated by Pod, Update and Template, and mutated by Mutate and MutateTemplate. The methods
+// in this file cover the other kinds, and pass the request on to the reviewer of that kind.
 type Reviewer struct {
 	pods     gather.Gatherer
 	releases helmrelease.Reviewer

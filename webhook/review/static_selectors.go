@@ -125,7 +125,8 @@ func findSelectors(ctx context.Context, g *gather.Gatherer, namespace string, re
 		return nil, err.Error()
 	}
 
-	// Describe a Pod of no release and a Pod of each release, and merge the selectors of their classes.
+	// Describe a Pod of no release and a Pod of each release, and merge the selectors of their classes. If two classes
+	// set one key to different values, the later one wins, and firstDenial then finds the Pod that violates the other.
 	reads := g.Begin(ctx, namespace)
 	barePod := reads.Owners(gather.PodOfRelease(namespace, nil)).WithPolicy(policies)
 	pods := []*gather.Description{barePod}

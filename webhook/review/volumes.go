@@ -65,7 +65,8 @@ func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []stri
 }
 
 // Owner is like Claims for the claims that the existing Pods of a release, application or workload
-// mount. The Pods are those in the namespace whose lineage includes the owner.
+// mount. The Pods are those in the namespace whose lineage includes the owner. namespace may differ from that of
+// the owner, as a release's target namespace does. Owner returns an error if it belongs to another tenant.
 func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.Ref, classNames []string) ([]volume.Conflict, error) {
 	policies, err := c.Reviewer.pods.Policies.Current(ctx, owner.Namespace)
 	if err != nil {

@@ -86,7 +86,8 @@ func useClass(class *affinityclass.Class) fix.Fix {
 }
 
 // Suggest puts the nearest usable class first among the fixes of a denial for a missing class. It
-// uses the cached policy, because a live one has only the named classes. d may be nil.
+// uses the cached policy, because a live one has only the named classes. It edits d in place, and keeps only the
+// first of its earlier fixes. d may be nil.
 func Suggest(ctx context.Context, from sources.Policies, namespace string, d *verdict.Denial) *verdict.Denial {
 	if d == nil || d.Missing == "" {
 		return d

@@ -27,7 +27,8 @@ func ExistingClasses(policies *policy.Snapshot, names []string) (found []*affini
 }
 
 // TopmostClass returns the topmost release of the chain that names a class, and that class. Child
-// releases inherit it. The name is empty if the release's class is not known yet.
+// releases inherit it. The name is empty if the release's class is not known yet. The release is nil if none on
+// the chain has a class.
 func TopmostClass(resolved lineage.Resolved) (*lineage.Object, string) {
 	for _, release := range slices.Backward(resolved.Releases()) {
 		if derived := policy.OfRelease(release); derived.Class != "" || derived.Awaited() {

@@ -23,7 +23,7 @@ const MaxNamed = 5
 // Clip truncates text to the maximum length of a warning.
 func Clip(warning string) string { return bounded.Shorten(warning, MaxWarningLength) }
 
-// Quoted truncates user input that a message repeats.
+// Quoted truncates user input that a message repeats. It does not add quotation marks.
 func Quoted(chosen string) string { return bounded.Shorten(chosen, MaxQuotedLength) }
 
 // Printable replaces control characters, because the API server drops a warning that has one.

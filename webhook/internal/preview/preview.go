@@ -133,8 +133,8 @@ func (r *Previewer) previewLines(draft *Draft) []string {
 // addStaleNotice adds a line if the cached data is old. The line comes second, so that the limit on
 // lines never removes it.
 func (r *Previewer) addStaleNotice(lines []string) []string {
-	state, lags := r.State.(sources.Aged)
-	if !lags || state.Age() < staleStateAge {
+	state, hasAge := r.State.(sources.Aged)
+	if !hasAge || state.Age() < staleStateAge {
 		return lines
 	}
 	age := state.Age()
@@ -145,7 +145,8 @@ func (r *Previewer) addStaleNotice(lines []string) []string {
 // bookmark at least every ten minutes.
 const staleStateAge = 15 * time.Minute
 
-// preview places the Pods in the snapshot, and returns the lines that the user may see.
+// preview places the Pods in the snapshot, and returns the lines that the user may see. It shortens d.requests to
+// the Pods that it has evaluated within the limits.
 func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *placement.Scheduler) []string {
 	d.limitToNodes(s.Nodes())
 	options := placement.Options{Limit: maxSteps, Done: draft.Done, Scheduler: scheduler}

@@ -85,7 +85,8 @@ func describeUnmodelled(p *placement.Preview) string {
 	return text.String()
 }
 
-// summary returns the counts that every user may see.
+// summary returns the counts that every user may see. At least one of the previews must be of a new Pod, here and
+// in details.
 func (d *previewPods) summary(previews []*placement.Preview) string {
 	first := previews[slices.IndexFunc(previews, isNew)]
 	text := fmt.Sprintf("%d of %d nodes", len(first.Candidates), first.Total)

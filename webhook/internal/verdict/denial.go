@@ -102,7 +102,7 @@ func CausesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
 
 // Unread completes a denial for a failed read. d.Problem must name what was read, and becomes a sentence. The verdict
 // is Unknown, because nothing was proven. A Forbidden error gets code 403 and its own reason, because retrying does
-// not help.
+// not help. Unread edits d in place, and returns it. fixes are used only for an error that is not Forbidden.
 func (d *Denial) Unread(err error, fixes []fix.Fix, forbidden Reason) *Denial {
 	d.Kind = Unknown
 	d.Err = err

@@ -244,12 +244,14 @@ type Weighted struct {
 }
 
 // Outside returns a function that reports whether a node is outside the Pod's class or its tenant's
-// fence. During a class change, only the fence is checked.
+// fence. During a class change, only the fence is checked. The function returns false if the answer is not known:
+// for a nil node, and for every node if the fence could not be determined.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
 	// If only the Pod's class is unknown, its fence can still be checked.
 	tenancy := policies.Tenancy(namespace)
 	onlyClassIsUnknown := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited
 	fenceIsUnknown := v.Kind == Unknown && (!onlyClassIsUnknown || tenancy.Missing)
+	// A node agent is never sent to the webhook, so neither a class nor the fence applies to it.
 	if v.Reason == NodeAgent || fenceIsUnknown {
 		return func(*corev1.Node) bool { return false }
 	}

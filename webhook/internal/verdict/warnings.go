@@ -20,6 +20,7 @@ func AdmitWithWarning(v Verdict, explanation string) Verdict {
 	v.Message += "; " + explanation
 	v.Problem += "; " + explanation
 
+	// The separate warnings above are the fallback. One is enough if the extended message fits.
 	if len(v.Message) <= message.MaxWarningLength {
 		v.Warnings = []string{message.Printable(v.Message)}
 	}

@@ -108,6 +108,7 @@ func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Den
 
 	d.delivered, d.notes = how.Deliver(submitted, d.scheduling)
 
+	// The class is delivered. Three of the forms need an extra step or a warning.
 	old := req.Old
 	switch how.Form {
 	case delivery.PostRenderer:

@@ -35,7 +35,8 @@ type Request struct {
 	skipped string        // a valuesFrom entry that is not read but might name a class
 }
 
-// classRef returns the class that the release names, directly or through valuesFrom.
+// classRef returns the class that the release names, directly or through valuesFrom. It sees valuesFrom only after
+// readValuesFrom has set req.taken.
 func (req *Request) classRef() classref.Ref {
 	values, _ := req.Object.readValues()
 	ref := req.Object.classRef(&values)
@@ -49,7 +50,8 @@ func (req *Request) classRef() classref.Ref {
 	return ref
 }
 
-// choice returns the inputs from which the class is derived.
+// choice returns the inputs from which the class is derived. Taken says that a named class comes from valuesFrom,
+// and not from the release itself. Anew says that the update asks for the current default.
 func (req *Request) choice(parent *parentage, tenancy *policy.Tenancy) policy.Choice {
 	own, _ := req.Object.readValues()
 	ref := req.classRef()
@@ -84,6 +86,7 @@ func (req *Request) asksDefault() bool {
 	old, _ := req.Old.readValues()
 	updated, _ := req.Object.readValues()
 	removesName := req.Old.classRef(&old).Class != ""
+	// The release names no class at this point, so a key that has appeared can only have an empty value, such as null.
 	addsNull := len(old.AffinityClass) == 0 && len(updated.AffinityClass) > 0
 	return removesName || addsNull
 }

@@ -21,6 +21,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
+// The mutating webhook calls CompleteRelease, and the validating webhook then calls Release. Both run derive, which
+// computes the fields that the release should have. CompleteRelease returns the difference as a patch, and Release
+// checks that no difference is left.
+
 // Reviewer completes and validates HelmReleases, and validates applications.
 type Reviewer struct {
 	Begin      sources.Begin
@@ -105,6 +109,7 @@ func (r *Reviewer) deriveLive(ctx context.Context, req *Request) *derivation {
 	}
 	var valid []string
 	for _, name := range classes {
+		// MalformedName returns what is wrong with a name, so "" means that the name is valid.
 		if policy.MalformedName(name) == "" {
 			valid = append(valid, name)
 		}
@@ -117,7 +122,8 @@ func (r *Reviewer) deriveLive(ctx context.Context, req *Request) *derivation {
 	return r.derive(ctx, req, get, policies)
 }
 
-// derive determines the release's class and delivers it.
+// derive determines the release's class and delivers it. It stores the class from valuesFrom in req, so that a
+// second call does not read those objects again.
 func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter, policies *policy.Snapshot) *derivation {
 	d := &derivation{req: req, tenancy: policies.Tenancy(req.Namespace)}
 
@@ -179,13 +185,14 @@ func (d *derivation) resolveClass(parentClass string, policies *policy.Snapshot)
 		return parentDiffers(&ref, parentClass)
 	}
 
-	// The denials below show the name, which must not come from a Secret unless it is that of a class.
+	// Hidden means that the name comes from a Secret. The denials below would show it, which is safe only if it is
+	// the name of a class.
 	_, err := policies.Class(ref.Class)
 	if ref.Hidden && ref.Class == d.derived.Class && err != nil {
 		return hiddenClass(&ref)
 	}
 
-	// Check the derived class, which may be a default or the parent's.
+	// Check the derived class, which may be a default or the parent's. ref is a copy, and now describes that class.
 	ref.Field = d.classOrigin(&ref)
 	ref.Class = d.derived.Class
 	if denied := classref.CheckAllowed(d.req.Namespace, &ref, policies); denied != nil {
@@ -251,6 +258,7 @@ func (d *derivation) verdict() verdict.Verdict {
 		v = d.req.verdict(verdict.NotGoverned, verdict.NoClass)
 		v.Warnings = d.missingClassWarnings(verdict.Title(v.Facts.Subject))
 		return v
+	// The mutating webhook would still change the release, so it was skipped or saw another policy.
 	case !d.req.ClassOnly && len(d.patch()) > 0:
 		return verdict.Deny(v, &verdict.Denial{Kind: verdict.Unknown, Reason: verdict.ClassUnderived, Code: http.StatusServiceUnavailable,
 			Problem: "it lacks the fields that the mutating webhook derives from its class", Fixes: verdict.Retry()})

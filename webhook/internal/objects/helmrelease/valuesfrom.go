@@ -78,7 +78,8 @@ func (req *Request) usesValuesFrom(parent *parentage) bool {
 }
 
 // readValuesFrom looks for a class in valuesFrom, once per request, and stores the result in req.taken. A source that
-// cannot be read might name a class, so it is a denial if strict is set.
+// cannot be read might name a class, so it is a denial if strict is set. Otherwise req.taken.Unread describes that
+// source, unless a later entry names a class.
 func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *parentage, strict bool) *verdict.Denial {
 	if req.taken != nil || !req.usesValuesFrom(parent) {
 		return nil
@@ -136,7 +137,8 @@ func (r *Reviewer) Taken(ctx context.Context, req *Request) (string, error) {
 }
 
 // readReference returns the class that one valuesFrom entry names, or nil. field describes the entry for
-// messages.
+// messages. A required entry that does not exist is not an error: it gives a Ref with only Unread set, because the
+// object may be created after the release. valuesLeft is the decoding budget of all entries, and is reduced.
 func (r *Reviewer) readReference(ctx context.Context, namespace string, from *ValuesReference, field string, valuesLeft *int) (*classref.Ref, error) {
 	text, err := r.Values.Values(ctx, namespace, *from)
 	switch {

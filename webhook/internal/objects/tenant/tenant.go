@@ -159,6 +159,7 @@ func (req *Request) checkClasses(policies *policy.Snapshot) *verdict.Denial {
 }
 
 // checkExists returns a denial if a class that the request adds to the Tenant is missing, invalid or being deleted.
+// A class that the stored Tenant already names is not checked, so that its deletion does not block other edits.
 func (req *Request) checkExists(ref *classref.Ref, policies *policy.Snapshot) *verdict.Denial {
 	if req.Old != nil {
 		old := &req.Old.Spec

@@ -21,6 +21,17 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
+// This file has one entry point for each kind of request: OnPod, OnTemplate, OnBinaryChange and OnAddedTolerations.
+// They build a verdict from some or all of these steps, in this order:
+//
+//  1. explainFinding writes the message about the placement rules.
+//  2. addNotices adds the warnings that do not depend on the decision, such as one about a misspelled key.
+//  3. explainRequirement adds a warning or a denial for required binary affinity that is not met.
+//  4. explainRuntimeClass revises the result for a RuntimeClass that could not be applied.
+//
+// A finding is what the rules say about a Pod. A waiver is the reason why the Pod is admitted despite its finding,
+// such as an exemption or warn mode.
+
 // Outcome is the result of the earlier stages for one request.
 type Outcome struct {
 	// Pod describes the Pod on which the decision was made.
@@ -42,8 +53,9 @@ type writer struct {
 func newWriter(o *Outcome) *writer {
 	w := &writer{Description: o.Pod, plan: &o.Plan, decision: o.Decision, classes: o.Pod.Classes.Names}
 
-	// A Pod whose class is awaited may be admitted although another of its classes does not exist. That name is
-	// untrusted input, and must not become a metric label.
+	// A class is awaited if the Pod's release does not have its class yet. Such a Pod may be admitted although
+	// another of its classes does not exist. The classes of an admitted Pod become a metric label, and that name is
+	// untrusted input, so it is dropped.
 	if o.Decision.Finding.Reason == verdict.ClassAwaited {
 		w.classes = slices.DeleteFunc(slices.Clone(w.classes), func(name string) bool {
 			_, err := w.Policy.Class(name)
@@ -70,7 +82,10 @@ func OnPod(o *Outcome, earlier []string) verdict.Verdict {
 }
 
 // OnTemplate explains the decision on a workload's template. A template is never rejected, so a denial is
-// repeated in the warnings. firstOfGroup and injectionOff are the results of those methods of gather.Reads.
+// repeated in the warnings.
+//
+// firstOfGroup lists the tags that the template requires and that only its own Pods have, so that its first Pod
+// can never be scheduled. injectionOff is true if injection is known to be off. Both come from gather.Reads.
 func OnTemplate(o *Outcome, firstOfGroup []string, injectionOff bool) verdict.Verdict {
 	w := newWriter(o)
 	v := w.explainFinding()
@@ -113,7 +128,8 @@ func (w *writer) explainFinding() verdict.Verdict {
 
 	// A Pod that is admitted or exempt gets no message.
 	switch {
-	case finding.Reason == verdict.ContractKept:
+	case finding.Reason == verdict.ContractKept: // the Pod satisfies its classes
+		// It may still be unschedulable. A missing toleration is the more specific cause, so it takes precedence.
 		warnings := missingTolerationWarnings(w.Description)
 		if warnings == nil {
 			warnings = noNodeWarnings(w.Description)
@@ -128,7 +144,9 @@ func (w *writer) explainFinding() verdict.Verdict {
 		return v
 	}
 
-	// Any other Pod gets the text of a denial, which its waiver then softens.
+	// Any other Pod gets the text of a denial, which its waiver then softens. AuditAction and StillGated make the
+	// verdict Allowed, which has no HTTP status code, so they clear Code. The other waivers make it Warned, which
+	// keeps the code that the denial would have had.
 	v := w.deny(describeFinding(w.Description, finding))
 	switch w.decision.Waiver {
 	case decide.AuditAction:
@@ -149,7 +167,8 @@ func (w *writer) explainFinding() verdict.Verdict {
 	return v
 }
 
-// explainRequirement adds the explanation of required binary affinity that is not met.
+// explainRequirement adds the explanation of required binary affinity that is not met. If the Pod is admitted
+// anyway, the explanation becomes the first warning of v. Otherwise a denial replaces v, and keeps only its warnings.
 func (w *writer) explainRequirement(v verdict.Verdict) verdict.Verdict {
 	unmet := w.decision.Unmet
 	if unmet == nil {
@@ -181,6 +200,7 @@ func (w *writer) explainRuntimeClass(v verdict.Verdict) verdict.Verdict {
 		warning += ", and its nodeSelector may remove the violation"
 		v.Message += "; " + warning
 		v.Problem += "; " + warning
+		// The verdict was a denial, and has become Unknown because the RuntimeClass could reverse it.
 		if w.decision.Reason == verdict.RuntimeClassUnread {
 			v.Code = http.StatusServiceUnavailable
 		}
@@ -211,11 +231,12 @@ func (w *writer) explainRejectedRuntimeClass(v verdict.Verdict) verdict.Verdict 
 
 	v = verdict.Deny(v, &verdict.Denial{Code: http.StatusForbidden, Problem: "the API server rejects its Pods: " + problem, Fixes: verdict.ByUser(advice)})
 	v.Warnings = []string{message.Clip(message.Printable(v.Message))}
-	v.Repeated = 1
+	v.Repeated = 1 // the only warning repeats the message
 	return v
 }
 
-// repeatInWarnings repeats the verdict's message in its warnings.
+// repeatInWarnings replaces the warnings of v with its message, because the user sees only the warnings of an
+// admitted request. It sets v.Repeated to their number. Call it before any other warning is added.
 func (w *writer) repeatInWarnings(v *verdict.Verdict) {
 	v.Warnings = verdict.MessageWarnings(v)
 	if w.decision.Finding.Reason == verdict.BinaryMalformed {
@@ -225,7 +246,8 @@ func (w *writer) repeatInWarnings(v *verdict.Verdict) {
 	}
 	v.Repeated = len(v.Warnings)
 
-	// A Pod that has an exemption and was not exempted is a gated one.
+	// An exemption that matches always waives the finding, unless the Pod has scheduling gates. This function is not
+	// called for an exempted Pod, so an exemption here means a gated one. Tell the user why it had no effect.
 	exemption := w.decision.Exemption
 	if exemption != nil && len(v.Violations) > 0 {
 		text := fmt.Sprintf("%s: AffinityExemption %q does not cover Pods with scheduling gates: when the last gate is removed, the Pod is evaluated without the exemption",

@@ -29,7 +29,8 @@ func (a *adviser) explain(rule decide.Rule, first affinityclass.Violation) (stri
 		return err != nil || !a.MayUse(class)
 	})
 
-	// The causes that no edit of the Pod's constraints can fix come first.
+	// The first case that matches is the cause. Those that no edit of the Pod's constraints can fix come first. A Pod
+	// that is too large gets general advice, because the cases after it search for an edit, which is expensive.
 	switch {
 	case a.Tenancy.Missing:
 		return classref.MissingTenant, verdict.ByAdmin("restore the Tenant")
@@ -54,7 +55,8 @@ func (a *adviser) explain(rule decide.Rule, first affinityclass.Violation) (stri
 }
 
 // explainPinned is like explain for a Pod that is pinned to a node which it may not use. It reveals
-// nothing about that node, unless it is an untainted reserved one.
+// nothing about that node, unless it is an untainted reserved one. It removes the node's name from a.unpinned,
+// which later calls of isPinned and planEdit depend on.
 func (a *adviser) explainPinned(pinned affinityclass.Violation) (string, []fix.Fix) {
 	if class := untaintedReservation(a.Description); class != nil {
 		return explainUntainted(class)
@@ -83,7 +85,8 @@ func (a *adviser) allowedText() string {
 	return "namespace " + a.Namespace + " allows " + classref.AllowedNames(a.Tenancy)
 }
 
-// explainUnusable explains a class that the namespace may not use.
+// explainUnusable explains a class that the namespace may not use. If the allow-list permits the class, the
+// obstacle is its reservation. Otherwise the allow-list is the obstacle.
 func (a *adviser) explainUnusable(name string) (string, []fix.Fix) {
 	if a.Tenancy.Allows(name) {
 		return fmt.Sprintf("its %s is reserved for other namespaces", a.className(name)), []fix.Fix{classref.Grant(a.Namespace, name)}
@@ -110,6 +113,7 @@ func (a *adviser) explainUnusable(name string) (string, []fix.Fix) {
 
 // explainContradiction explains classes that have no node in common.
 func (a *adviser) explainContradiction() (string, []fix.Fix) {
+	// The common case gets its own message: the release has one class, and the workload names another.
 	first := a.Compiled[0].Name()
 	last := a.Compiled[len(a.Compiled)-1].Name()
 	contradictsRelease := len(a.Compiled) == 2 &&
@@ -138,6 +142,7 @@ func (a *adviser) explainIntrusion(intrusion affinityclass.Violation) (string, [
 		return fmt.Sprintf("its RuntimeClass %s tolerates the taint of %s", runtimeClass, nodes), []fix.Fix{grant}
 	case len(a.devices()) > 0 && !a.hasNodeFor(&edit.after, nil): // only reserved nodes have its devices
 		return fmt.Sprintf("it requests %s and tolerates the taint of %s", message.Quoted(a.devices()[0]), nodes), a.grantOrLeave(intrusion.Class)
+	// No edit helps: the Pod cannot avoid the reserved nodes, or its classes have no others.
 	case edit.blockedBy != nil || a.reserverOfAllNodes() != nil:
 		return "it selects " + nodes, a.grantOrLeave(intrusion.Class)
 	case len(a.Pod.Spec.Claims) > 0: // its data may be on those nodes
@@ -179,6 +184,7 @@ func (a *adviser) explainClasses() (string, []fix.Fix) {
 		return fullEdit.err.Error(), a.editFixes(fullEdit, selector)
 	}
 	injectionSuffices := len(remainingEdit.fields()) == 0
+	// If the author has to edit the Pod anyway, the fix leaves out what injection will add afterwards.
 	needsEditAndInjection := !injectionSuffices && a.getsClassesByInjection()
 	fixes := a.editFixes(a.planEditForNodes(a.Compiled, needsEditAndInjection), selector)
 
@@ -256,6 +262,7 @@ func (a *adviser) describeMissing() string {
 			return fmt.Sprintf("it lacks nodeSelector %s of %s", missing, a.className(class.Name()))
 		}
 	}
+	// The Pod satisfies all its classes, so the violation must be that of a reservation.
 	return "it selects nodes that are reserved for other namespaces"
 }
 
@@ -267,7 +274,8 @@ func (a *adviser) explainConflict(e *podEdit, with string, fixes []fix.Fix) (str
 		return fmt.Sprintf("the %s of its RuntimeClass %s conflicts with %s", conflict, runtimeClass, with), verdict.ByUser("name another RuntimeClass or another class")
 	}
 
-	// Kueue chooses a flavor inside a class that is injected into a built-in workload.
+	// If the class is injected into a built-in workload, Kueue sees it and chooses a flavor inside it. Otherwise
+	// Kueue's flavor may have added the conflicting constraint, which the author cannot remove from the template.
 	kueueSawClass := a.Injects && len(a.Compiled) > 0 && slices.Contains([]string{"", "apps", "batch"}, a.workload.Group)
 	if a.admittedByKueue() && !kueueSawClass {
 		return fmt.Sprintf("Kueue admitted it with %s, which conflicts with %s", conflict, with), []fix.Fix{changeQueue("select nodes that it may use")}

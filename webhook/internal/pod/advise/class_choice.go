@@ -132,7 +132,9 @@ func (a *adviser) leaveDefault(defaultClass string) []fix.Fix {
 	asked := affinityclass.Ask(a.written.Spec.Constraints)
 	usable := a.usableClasses()
 
-	// Naming a class that the Pod satisfies takes no node away from any replica.
+	// A class is compatible if the Pod's constraints allow some of its nodes, and satisfied if they allow no others.
+	// A satisfied class is the best replacement, because naming it takes no node away from any replica. Next comes
+	// opting out of the default, which a namespace with an allow-list is not offered, and last a compatible class.
 	var satisfied, compatible []*affinityclass.Class
 	for _, class := range usable[:min(len(usable), maxComparedClasses)] {
 		if a.isPinned() || asked.Avoids(class) {

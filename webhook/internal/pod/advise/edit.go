@@ -140,6 +140,7 @@ const maxAvoidedClasses = 8
 // avoid extends the edit so that the Pod stays off the nodes of the reserved classes. injection is what the
 // Pod will get in addition to the edit, or nil.
 func (e *podEdit) avoid(reserved []*affinityclass.Class, injection *affinityclass.Injection) {
+	// admitted is the Pod that the validating webhook would see: the edited Pod after injection.
 	admitted := e.after
 	decoded.Edit(&admitted, injection.Apply)
 	asked := affinityclass.Ask(admitted.Spec.Constraints)
@@ -246,7 +247,8 @@ func (e *podEdit) conflict() string {
 	return message.Quoted(strings.Join(parts, " with "))
 }
 
-// planEdit returns the edit after which the Pod satisfies the classes and avoids reserved nodes.
+// planEdit returns the edit after which the Pod satisfies the classes and avoids reserved nodes. It plans from
+// a.unpinned, but compares the result with a.written, so that the edit includes the removal of a node's name.
 func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
 	e := planEdit(a.unpinned, editTarget{classes: classes}, a.Reserved, assumeInjection)
 	e.before = a.written
@@ -254,7 +256,8 @@ func (a *adviser) planEdit(classes []*affinityclass.Class, assumeInjection bool)
 }
 
 // planEditForNodes is like planEdit. If the edit removes a constraint, it also removes those that would still
-// leave the Pod no node in the classes.
+// leave the Pod no node in the classes. The current nodes are not considered if a class scales from zero,
+// because an autoscaler may add one that matches.
 func (a *adviser) planEditForNodes(classes []*affinityclass.Class, assumeInjection bool) *podEdit {
 	target := editTarget{classes: classes}
 	if !slices.ContainsFunc(classes, (*affinityclass.Class).ScalesFromZero) {

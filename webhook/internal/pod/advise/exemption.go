@@ -17,6 +17,8 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	exempt := func(text string) []fix.Fix { return []fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}} }
 
 	switch {
+	// The order of the fixes is the advice: the exemption comes first in the first and the third case, and last for
+	// any other per-node workload.
 	case a.isPerNode() && a.mayPreferExemption(fixes) && a.Pod.Spec.Host: // a node agent
 		return append(exempt("if it must run on these nodes, create an AffinityExemption for its controller, or add its namespace to the chart value excludedNamespaces"), fixes...)
 	case a.isPerNode():

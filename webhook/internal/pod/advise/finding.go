@@ -91,6 +91,7 @@ func describeUnusableClass(d *gather.Description, reason verdict.Reason) *verdic
 		return denied
 	}
 
+	// The name may be a typo of an existing class. Offer that class first, and keep the first of the general fixes.
 	if nearest := classref.Nearest(name, d.Tenancy, d.Caches.Policy); nearest != nil {
 		denied.Fixes = append(newAdviser(d).moveFixes(nearest, name), denied.Fixes[0])
 		return denied

@@ -36,7 +36,8 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 		w.Source = fixbuilder.SourceOf(top, firstRelease(d))
 	}
 
-	// If the workload itself was submitted, the request has the path of its template.
+	// If the workload itself was submitted, the request has the path of its template. Fields is set only for an
+	// operator's resource, which has scheduling fields at paths of its own instead of a Pod template.
 	template := d.Template
 	if template != nil && template.Fields == nil && w.Object == verdict.FixObject(template.Owner) {
 		w.Template = template.Path
@@ -61,6 +62,8 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 		return []fix.Fix{naming}
 	}
 
+	// The Pod's constraints need an edit too. Decide whether to offer the naming, the edit, either one, or both.
+	// Naming a first class has no effect on the constraints if injection would not apply it.
 	edit := a.editFixes(e, class.String())[0]
 	namingHasNoEffect := old == "" && !injects
 	onlyAdds := e.conflict() == "" && !a.isPinned()

@@ -19,7 +19,8 @@ import (
 
 // This file writes the notices: warnings that do not depend on the decision, such as one about deprecated weights.
 
-// addNotices puts the notices before the other warnings of the verdict. earlier is as for OnPod.
+// addNotices puts the notices before the other warnings of the verdict, and records the ignored keys and any
+// deprecated weights in its Facts. For a GateRemoval, earlier holds the warnings about the rest of the update.
 func (w *writer) addNotices(v verdict.Verdict, earlier []string) verdict.Verdict {
 	d := w.Description
 	finding := &w.decision.Finding
@@ -175,7 +176,8 @@ func templateIsValidated(kind schema.GroupKind) bool {
 	return kind.Kind != "ReplicaSet" && kind.Kind != "ReplicationController" && slices.Contains(workload.BuiltInKinds(), kind)
 }
 
-// dedupeKey returns Weighted.Once. It is empty for a Pod that a user created or changed directly.
+// dedupeKey returns the value of Weighted.Once: a key that is equal for all requests whose weights should be
+// reported only once, such as the Pods of one controller. It is empty for a Pod that a user created or changed directly.
 func dedupeKey(r *gather.Request) string {
 	if template := r.Template; template != nil && template.Owner.UID != "" {
 		return fmt.Sprintf("%s at generation %d", template.Owner.UID, template.Generation)

@@ -30,7 +30,7 @@ func setRequiredTerms(p *decoded.Pod, terms []corev1.NodeSelectorTerm) {
 }
 
 // deleteRequirements removes and returns the node affinity requirements that match. Each is passed to matches as a
-// term of its own.
+// term of its own. It edits p, but replaces the terms instead of changing them, so a copy of the Pod is unaffected.
 func deleteRequirements(p *decoded.Pod, matches func(single corev1.NodeSelectorTerm) bool) []corev1.NodeSelectorRequirement {
 	var removed []corev1.NodeSelectorRequirement
 	var terms []corev1.NodeSelectorTerm

@@ -49,6 +49,7 @@ func check(d *gather.Description) Finding {
 		return pinned.finding(d, action)
 	}
 
+	// provenByNode excuses a pinned Pod whose node is usable, where the mutating webhook adds no constraints.
 	if proven || provenByNode(d) {
 		return satisfied(d, class.changing)
 	}

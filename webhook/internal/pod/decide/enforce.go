@@ -45,6 +45,8 @@ func enforce(d *gather.Description, f Finding) Decision {
 	}
 
 	// A Pod that could not be evaluated may have no class to take an action from, so it reports that of the mode.
+	// Milder(Deny) is the mode's own action. The second case is reached only in deny mode, because any other mode
+	// has given the waiver ModeNotEnforced.
 	switch {
 	case decision.Waiver == ModeNotEnforced:
 		decision.Action = d.Mode.Milder(v1alpha1.Deny)
@@ -55,7 +57,8 @@ func enforce(d *gather.Description, f Finding) Decision {
 }
 
 // findWaiver returns the first waiver that applies to a Pod whose finding is Denied or Unknown, or NoWaiver.
-// The decision must already have its Action and its Exemption.
+// The decision must already have its Action and its Exemption. A scheduling gate comes last, because it only
+// postpones a denial: a gated Pod that another waiver admits keeps that waiver.
 func findWaiver(d *gather.Description, decision *Decision) Waiver {
 	f := &decision.Finding
 	switch {

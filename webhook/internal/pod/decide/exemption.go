@@ -39,6 +39,7 @@ func FindExemption(d *gather.Description) *affinityclass.Exemption {
 		if !found {
 			continue
 		}
+		// The derived labels come from the Pod's release, so they are only a guess if its owner is assumed.
 		if d.Owners.Assumed && selectsBy(exemption.Spec().PodSelector, d.DerivedKeys()) {
 			return nil // whether it covers the Pod depends on the owner, which is not known
 		}

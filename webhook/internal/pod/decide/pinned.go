@@ -100,6 +100,7 @@ func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
 		return nil
 	}
 
+	// A Pod that passed the other rules still needs its node checked, except in these two cases.
 	if proven {
 		hasNodeName := d.Pod.Spec.NodeName != ""
 		if hasNodeName && d.Kind == gather.StoredPod && !isOnReservedNode(d) {

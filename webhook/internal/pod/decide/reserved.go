@@ -23,6 +23,8 @@ func checkEntitlement(d *gather.Description, violated []*affinityclass.Class) (v
 			continue // the fence rule reports it
 		}
 
+		// The allow-list permits the name, so only the missing grant can have made the class Forbidden. A release's
+		// class is never Forbidden, and shows up among the violated classes instead.
 		requested := slices.Contains(d.Forbidden, name)
 		ofRelease := slices.ContainsFunc(violated, func(class *affinityclass.Class) bool {
 			return class.Name() == name && !d.MayUse(class)

@@ -47,6 +47,7 @@ func RuntimeClass(d *gather.Description, decision Decision, worstCase *Decision,
 		couldReverse = decision.Kind == verdict.Denied
 	case !decision.Admits():
 		// No RuntimeClass changes the cause of this denial.
+	// The two cases above leave exactly the decisions for which NeedsWorstCase is true, so worstCase is set.
 	case worstCase.Kind == verdict.Denied:
 		decision.RuntimeClass = MayReachReserved
 		couldReverse = true

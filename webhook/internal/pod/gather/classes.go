@@ -54,6 +54,7 @@ func (c Classes) with(name, origin, source string) Classes {
 // decides where the Pod may run.
 func requestedClasses(d *Description) Classes {
 	classes := releaseClasses(d.Owners.Branches)
+	// Settings.Class stands in for the class of a release if the owners were not walked.
 	if d.Settings.Class != "" && d.Owners.Outcome == nil {
 		classes = classes.with(d.Settings.Class, FromRelease, "")
 	}
@@ -141,6 +142,7 @@ func (c Classes) withRecorded(record *affinityclass.Injection) Classes {
 	}
 	names = names[:min(len(names), maxRecordedClasses)]
 
+	// At this point, c holds only the classes of releases.
 	inRelease := len(c.Names) > 0
 	for _, name := range names {
 		var isRequest bool
@@ -169,12 +171,13 @@ func (d *Description) ClassMayBeOutdated() bool {
 		return false
 	}
 
-	// The Pod of a DaemonSet has the record of the current template.
+	// The Pod of a DaemonSet has the record of the current template. If that lists other classes than the cached
+	// DaemonSet gives it, the cache may be stale.
 	if d.IsDaemonSetPod() && d.Record != nil && d.Record.Sources != nil {
 		return !maps.Equal(d.Record.Sources, d.Classes.Origins)
 	}
 
-	// A ReplicaSet has a copy of its Deployment's annotations.
+	// A ReplicaSet has a copy of its Deployment's annotations. If the two differ, one of the cached objects may be stale.
 	return slices.ContainsFunc(d.Owners.Workloads, func(owners []*lineage.Object) bool {
 		isDeployment := len(owners) == 2 && owners[0].Kind == "ReplicaSet" && owners[1].Kind == "Deployment"
 		return isDeployment && owners[0].Annotations[policy.ClassAnnotation] != owners[1].Annotations[policy.ClassAnnotation]

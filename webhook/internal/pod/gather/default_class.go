@@ -34,7 +34,8 @@ const (
 //	a Tenant       required for an injected Pod without a release, and otherwise optional
 //	the cluster    optional
 //
-// Per-node and pinned Pods are the exceptions.
+// There are two exceptions. A per-node Pod gets a required default only if it already selects it, and no optional
+// one. A pinned Pod gets no optional default either.
 func defaultRuleFor(d *Description, tenancy *policy.Tenancy) defaultRule {
 	// A replica of release 0.6.0 denies a Pod that lacks the default, so new Pods keep getting it while one runs.
 	olderReplicaMayDeny := d.Kind == UnmutatedPod && lookup.Enforces(d.Mode) && d.Settings.hasOlderReplicas()

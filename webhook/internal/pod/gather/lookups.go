@@ -43,6 +43,7 @@ func (r *Reads) nodeLookup(source nodeSource) func(string) (*corev1.Node, error)
 
 // readNode returns a node, or nil if it does not exist. A node that is not cached may be new, so it is always read live.
 func (r *Reads) readNode(name string, source nodeSource) (*corev1.Node, error) {
+	// A live read replaces both results of the cache, including the error ErrNoNodes.
 	node, err := r.from.cachedNode(name)
 	needsLive := source == fromAPIServer || node == nil
 	if needsLive && r.from.ReadNode != nil {
@@ -69,6 +70,7 @@ func (r *Reads) volumeLookup(pod *decoded.Pod) func() ([]*corev1.PersistentVolum
 		for _, mounted := range claims {
 			names = append(names, mounted.Claim.Name)
 		}
+		// An empty name stands for a volume that names no claim, or for volumes that were not decoded.
 		if len(names) > decoded.MaxClaims || slices.Contains(names, "") {
 			return nil, errClaimsUnknown
 		}

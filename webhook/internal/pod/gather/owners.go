@@ -57,6 +57,8 @@ func describeOwners(outcome lineage.Outcome, template *decoded.Template) Owners 
 // so it is left out if it is the Pod.
 func belowRelease(chain []lineage.Hop, startsAtWorkload bool) (owners []*lineage.Object) {
 	for i, hop := range chain {
+		// The walk reached this hop through labels, and skipped owners that lead to no release. Bypassed is the
+		// topmost of those, which still counts as an owner of the Pod.
 		if hop.Bypassed != nil {
 			owners = append(owners, hop.Bypassed)
 		}

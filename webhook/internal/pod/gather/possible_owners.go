@@ -71,6 +71,7 @@ func (s *OwnerSearch) Live(owner PossibleOwner) (*Description, error) {
 }
 
 // assume describes the Pod in deny mode as if it belonged to the possible owner. get reads that owner's own owners.
+// If those are unresolved too, assume adds their namespaces to s.namespaces, which extends the loop in All.
 func (s *OwnerSearch) assume(owner PossibleOwner, get lineage.Getter) (*Description, error) {
 	var outcome lineage.Outcome = lineage.Unmanaged{}
 	if owner.release != nil {

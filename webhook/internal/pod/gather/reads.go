@@ -28,6 +28,9 @@ type Gatherer struct {
 }
 
 // Reads makes the reads of one review. It is not safe for concurrent use.
+//
+// A review calls Owners, and passes the result to Cached. If that description leads to a denial, the review passes
+// it to Live, and decides again. SearchOwners is needed only if an owner is missing or unreadable.
 type Reads struct {
 	from      *Gatherer
 	ctx       context.Context

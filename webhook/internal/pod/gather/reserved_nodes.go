@@ -12,7 +12,8 @@ import (
 )
 
 // This file describes a Pod for the rule for reserved nodes alone. The description has no class, no fence
-// and no injection.
+// and no injection. Start with Reservations, which reads no owners. ReservationsWithOwners and LiveReservations
+// each take an earlier description, and return a copy with more or fresher data.
 
 // ownerTimeout limits an owner walk for that rule. The webhook entry that applies it fails open, so a Pod's
 // author must not be able to use up the request's time with slow owners.
@@ -51,6 +52,7 @@ func (r *Reads) withOwners(d *Description, get lineage.Getter) *Description {
 		return new(*d)
 	}
 
+	// A deadline marks an admission request. Other callers have no time limit to protect.
 	ctx := r.ctx
 	if _, isAdmission := ctx.Deadline(); isAdmission {
 		var cancel context.CancelFunc

@@ -76,6 +76,7 @@ func resolveClasses(d *Description) {
 		class, err := d.Policy.Class(name)
 		malformed := policy.MalformedName(name) != ""
 		ofRelease := d.Classes.Origins[name] == FromRelease
+		// A class that cannot be loaded is permitted if the allow-list permits its name, and then becomes Unusable.
 		permitted := d.Tenancy.Allows(name) && (err != nil || d.MayUse(class))
 
 		switch {
@@ -134,6 +135,7 @@ func withClassesAtMutation(d *Description, defaultClass string) map[string][]str
 			before = append(before, name)
 		}
 	}
+	// If the record has none, the Pod had no such class then, and NoneBefore lets it run without one.
 	hasReleaseClass := len(classes.Names) > 0 && classes.Origins[classes.Names[0]] == FromRelease
 	switch {
 	case len(before) > 0:

@@ -28,6 +28,7 @@ func chooseDefault(d *gather.Description) selection {
 
 	// 1. Require the default if the Pod already selects its nodes. Also require the cluster's default of a Pod that
 	// has no constraints, or that may belong to a release with the same class.
+	// Compiled lists an optional default only if the Pod's own constraints already satisfy it.
 	safeToRequire := len(d.Compiled) > 0
 	if !safeToRequire && isClusterDefault {
 		safeToRequire = !hasNodeConstraints(d) || releaseMayHave(d, class.Name())

@@ -45,13 +45,15 @@ func Classes(d *gather.Description) Plan {
 	earlier := earlierInjection(d)
 	plan := replace(d, earlier)
 
-	// Constraints that the manifest of a template sets itself must not be removed. A manifest that may be a copy of an
-	// injected template matters only if that injection changes.
+	// d.Manifest has the fields that a template's author sets. A constraint that is both in the record and in the
+	// manifest belongs to the author, so plan again without removing it. A manifest that MayBeInjected can also include
+	// what an earlier call of the webhook has put back, so it is ignored as long as the plan keeps the same record.
 	if d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod)) {
 		earlier = withoutManifest(earlier, &d.Pod, d.Manifest)
 		plan = replace(d, earlier)
 	}
 
+	// The Pod's controller may select on the workload label, so plan again and keep the label.
 	if changesSelectableLabel(d, &plan.Pod) {
 		return replace(d, withoutLabel(earlier))
 	}
@@ -77,11 +79,13 @@ func replace(d *gather.Description, earlier *affinityclass.Injection) Plan {
 
 	// 3. Compute what they add.
 	added, err := additions(original, selected, recordedPeers(&d.Pod, earlier))
+	// Leave the Pod alone if the node that it is pinned to could not be read, or if injection is off and adds nothing.
 	_, nodeUnread := errors.AsType[*policy.Unread](err)
 	nothingToRecord := !d.Injects && added == nil
 	if nodeUnread || nothingToRecord {
 		return Plan{Pod: d.Pod}
 	}
+	// In warn and audit mode without injection, a pinned Pod gets at most a record of its node.
 	if d.KeepsSchedulingFields() {
 		return recordNode(d)
 	}

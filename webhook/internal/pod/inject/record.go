@@ -34,7 +34,8 @@ func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityc
 	return &record
 }
 
-// sameRecord reports whether two Pods record the same injection, in the second or the third format.
+// sameRecord reports whether two Pods record the same injection, in the second or the third format. It ignores
+// Requirements, which is the only difference between those two formats.
 func sameRecord(a, b *decoded.Pod) bool {
 	inSecondFormat := func(p *decoded.Pod) string {
 		record := affinityclass.RecordedInjection(p.Metadata.Annotations)

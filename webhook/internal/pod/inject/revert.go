@@ -36,8 +36,9 @@ func earlierInjection(d *gather.Description) *affinityclass.Injection {
 		return record
 	}
 
-	// A record of the second format does not say which requirements were added, which is needed if the terms were
-	// edited since. Injecting its classes again gives that information, unless the classes have changed.
+	// A record of an older format says that node affinity was added, but not which requirements. Revert needs
+	// those if the terms were edited since. Injecting its classes again recovers them. If the digest then differs, the
+	// classes have changed, and the record is used as it is.
 	original := decoded.Core(&d.Pod)
 	record.Revert(original)
 	setRequired(original, record.NodeAffinity.Before)
@@ -52,7 +53,7 @@ func earlierInjection(d *gather.Description) *affinityclass.Injection {
 }
 
 // hasRecordOfDaemonSet reports whether the Pod of a DaemonSet still has the record of its template. The Pod's
-// own record names its node, or is of the first format.
+// own record names its node, or is of the first format, which has no Sources. Only a stored Pod can have that format.
 func hasRecordOfDaemonSet(d *gather.Description) bool {
 	isPinnedPod := d.Template == nil && d.IsDaemonSetPod() && d.PinnedNode != ""
 	if !isPinnedPod || d.Record == nil || d.Record.Node != "" {

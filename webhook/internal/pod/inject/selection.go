@@ -29,6 +29,7 @@ func (s selection) additions(d *gather.Description, peers map[string]string) (*a
 	}
 	added, err := additionsWithPeers(d, injected, peers)
 	if err != nil {
+		// The classes cannot be injected, so only the exclusions below can still be added.
 		injected = nil
 	}
 
@@ -63,7 +64,8 @@ func withExclusions(d *gather.Description, added *affinityclass.Injection, injec
 	pod := d.Pod
 	decoded.Edit(&pod, added.Apply)
 
-	// The author asks for a pool by the key of its taint. The tolerations of a default are not such a request.
+	// A toleration that names the key of a reserved taint shows that the author wants those nodes, so they are not
+	// excluded. A wildcard shows no such intent, and nor do the tolerations that an optional default adds.
 	requested := pod.Spec.Tolerations
 	if d.Optional != nil {
 		requested = d.Pod.Spec.Tolerations

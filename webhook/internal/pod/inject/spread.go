@@ -15,7 +15,8 @@ import (
 )
 
 // relaxSpread turns the injected DoNotSchedule constraints into ScheduleAnyway if something else, such as a volume,
-// may tie the Pod to one topology domain. Two hard rules that disagree would leave the Pod Pending.
+// may tie the Pod to one topology domain. Two hard rules that disagree would leave the Pod Pending. It edits
+// injection in place, and records the responsible field in SpreadRelaxedBy.
 func relaxSpread(d *gather.Description, injection *affinityclass.Injection) {
 	isHard := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
 	if injection == nil || !slices.ContainsFunc(injection.TopologySpread, isHard) {

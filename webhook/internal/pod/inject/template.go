@@ -73,12 +73,14 @@ const (
 // stored is nil for a create. The patch is relative to the template.
 func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]patch.Op, TemplateResult) {
 	if plan.Decided {
+		// The plan lists only the classes that it could inject, so a shorter list means that one was left out.
 		if len(plan.Classes) < len(d.Classes.Names) {
 			return keepStored(&d.Pod, stored), Refused
 		}
 		return injectionPatch(d, plan, stored)
 	}
 
+	// There is no plan. If injection applies or may apply, the classes could not be determined.
 	shouldInject := d.Injects && (!d.IsDaemonSetTemplate() || injectsDaemonSet(d))
 	if d.Policy == nil || d.Owners.Unresolved || shouldInject {
 		return keepStored(&d.Pod, stored), Undetermined
@@ -93,7 +95,8 @@ func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]pa
 }
 
 // RecoverRecord gives a submitted template the stored record if it has none, and returns the patch for that.
-// An apply deletes all annotations if its manifest drops the last one, or has an empty annotations key.
+// It also edits submitted in place, so that the later steps see the record. An apply loses the record, together with
+// all other annotations, if its manifest drops the last annotation or has an empty annotations key.
 func RecoverRecord(submitted, stored *decoded.Pod) []patch.Op {
 	_, hasRecord := submitted.Metadata.Annotations[affinityclass.InjectedAnnotation]
 	if hasRecord || affinityclass.RecordedInjection(stored.Metadata.Annotations) == nil {
@@ -153,7 +156,8 @@ func injectsDaemonSet(d *gather.Description) bool {
 }
 
 // ForTemplate keeps the parts of an injection that decide which nodes are eligible. The Pods get the
-// rest, including the tolerations that the API server and the DaemonSet controller also set.
+// rest, including the tolerations that the API server and the DaemonSet controller also set. ForTemplate filters
+// injection.Tolerations in place, so the caller must not use injection afterwards.
 func ForTemplate(injection *affinityclass.Injection) *affinityclass.Injection {
 	if injection == nil {
 		return nil

@@ -9,7 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// This file handles a change that has several possible results.
+// This file handles a change that has several possible results, such as a file that could be applied in more than
+// one way. Each result is scanned. AddDoubts then marks in the reported one what would be worse in another.
 
 // Regressed has the results that a change causes, for each workload and release that has any.
 type Regressed map[inventory.Object]sets.Set[diagnose.Result]
@@ -66,6 +67,7 @@ func (r *Result) AddDoubts(alternative *Result, why string) {
 		}
 
 		marked := listed[key{c.Object, c.Path, c.Creator}]
+		// The object does not change in r, so add a Change whose two sides are equal and that holds only the doubt.
 		if marked == nil {
 			marked = new(*c)
 			marked.After = c.Before

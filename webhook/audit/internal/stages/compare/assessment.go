@@ -115,6 +115,7 @@ func (a *Assessment) equivalent(after *Assessment) bool {
 
 // ChangesClass reports whether an object gets another class, other than by becoming governed.
 func (a *Assessment) ChangesClass(after *Assessment) bool {
+	// The Reason is empty if the webhook is not called for the object. A new object counts as one that had no class.
 	wasEvaluated := a.Reason != "" || a.details().absent
 	return wasEvaluated && after.Reason != "" && a.Class != after.Class
 }

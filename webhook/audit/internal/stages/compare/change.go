@@ -66,7 +66,8 @@ func (c *Change) Regressions() (found []Regression) {
 	return found
 }
 
-// Causes reports whether a result holds after the change, and did not before.
+// Causes reports whether a result holds after the change, and did not before. ResultUnknown is the exception: it
+// also counts if the object could not be evaluated before the change, because the two sides cannot be compared then.
 func (c *Change) Causes(result diagnose.Result) bool {
 	switch result {
 	case diagnose.ResultUnknown:
@@ -74,6 +75,7 @@ func (c *Change) Causes(result diagnose.Result) bool {
 	case diagnose.ResultTolerated: // a warning is worse than a record, and better than a denial
 		return c.After.Has(result) && c.After.rank() > c.Before.rank()
 	case diagnose.ResultForeign, diagnose.ResultOutside:
+		// An exempt Pod may run on any node, so its node is not a regression.
 		if c.After.Reason == review.Exempt {
 			return false
 		}
@@ -134,6 +136,8 @@ func (c *Change) explain(hintsEffect string) {
 		c.Effect = "the class changes its " + changedHints + "; " + hintsEffect
 	}
 
+	// Choose the advice in this order: a Pod that becomes Pending; a running Pod that loses its node, unless the
+	// change also gets it denied; the verdict; preemption; an unknown result.
 	advice := cmp.Or(after.verdict, after.preempts, after.unknown, &advise.Advice{})
 	loss := cmp.Or(c.After.Evicted, c.After.Mismatch)
 	switch {

@@ -46,6 +46,7 @@ func Run(in Input) *Result {
 }
 
 func (r *Result) compareSubject(in *Input, s *inventory.Subject) {
+	// If the change replaces the subject, the earlier scan knows it as s.Before.
 	stored := cmp.Or(s.Before, s)
 	was := in.Before.subjects[stored]
 	is := in.After.subjects[s]
@@ -60,6 +61,7 @@ func (r *Result) compareSubject(in *Input, s *inventory.Subject) {
 	r.add(changes, s.Object, s.Path(), "running Pods stay where they are")
 
 	unread := in.After.unread[s]
+	// Unread volumes are reported only if the object's result changes, or if they did not have to be reported before.
 	mayMatter := len(changes) > 0 || in.Before.unread[stored] == nil
 	if unread != nil && mayMatter {
 		r.Unread = append(r.Unread, advise.GapError(diagnose.Gap{Check: diagnose.CheckVolumes, Err: unread}))
@@ -84,7 +86,8 @@ func (r *Result) compareReleases(in *Input) {
 	}
 }
 
-// add counts one object, and records its changes.
+// add counts one object, and records its changes. It completes each Change in place. hintsEffect is the text that
+// says what follows if only the hints of the object's class change.
 func (r *Result) add(changes []*Change, object inventory.Object, path, hintsEffect string) {
 	r.Compared++
 	for _, c := range changes {
@@ -101,6 +104,7 @@ func (r *Result) add(changes []*Change, object inventory.Object, path, hintsEffe
 func changesByCreator(accounts []string, before, after []Assessment) (found []*Change) {
 	changeFor := func(account int) Change {
 		c := Change{Before: before[min(account, len(before)-1)], After: after[min(account, len(after)-1)]}
+		// If the rollout stalls for the same reason on both sides, make both Pending, so that it is not a regression.
 		stall := c.Before.details().stall
 		if stall != "" && stall == c.After.details().stall { // the change is not the cause
 			c.Before.Pending = c.After.Pending
@@ -108,6 +112,8 @@ func changesByCreator(accounts []string, before, after []Assessment) (found []*C
 		return c
 	}
 
+	// An account that gets the same change as an arbitrary creator needs no entry. Any other account is listed in
+	// Unless, and gets a Change of its own if the change affects it at all.
 	anyone := changeFor(0)
 	for account := 1; account < max(len(before), len(after)); account++ {
 		c := changeFor(account)

@@ -34,8 +34,10 @@ func (s *Side) AddCustom(c *inventory.Cluster, workload inventory.Object, evalua
 	s.custom[workload] = customPolicy{assessment: assessment, mode: c.Settings(workload.Namespace).Mode, limit: limit}
 }
 
-// compareCustom returns the change for a custom workload, or nil if the change does not concern it.
+// compareCustom returns the change for a custom workload, or nil if the change does not concern it. There is no Pod
+// to evaluate, so the result of any Change that it returns is unknown.
 func compareCustom(workload inventory.Object, was, is customPolicy, nodes []inventory.NodeChange) *Change {
+	// A node of its class is deleted or leaves the class, or changes its spec, which holds its taints and its cordon.
 	losesNode := slices.ContainsFunc(nodes, func(node inventory.NodeChange) bool {
 		if node.Before == nil || is.limit.IsEmpty() || !is.limit.Has(node.Before) {
 			return false

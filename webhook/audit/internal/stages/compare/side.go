@@ -59,7 +59,8 @@ func NewSide() *Side {
 // HasPods reports whether a scan has found Pods of a workload.
 func (s *Side) HasPods(workload inventory.Object) bool { return s.hasPods[inventory.KeyOf(workload)] }
 
-// AddScan adds the results for the next creator.
+// AddScan adds the results for the next creator. An exemption can depend on the account that creates a Pod, so each
+// side is scanned once for each account. Call AddScan in the order of Input.Accounts, which Run matches by position.
 func (s *Side) AddScan(scan Scan) {
 	for _, w := range scan.Workloads {
 		s.addWorkload(scan, w)
@@ -78,7 +79,8 @@ func (s *Side) addWorkload(scan Scan, w *admit.Workload) {
 	common := Details{workload: new(w.Object), stall: stallOf(scan, w), failure: failureOf(scan, w)}
 	obstacles := advise.NewObstacles(scan.Diagnosis, scan.Trials)
 
-	// The Pods come first, because a template without an obstacle of its own has that of its first Pod that has one.
+	// Items lists the templates before the Pods, so iterate backwards to visit the Pods first. A template without an
+	// obstacle of its own then takes that of its first Pod that has one, which ofPods holds.
 	ofPods := Details{}
 	shared := &Details{}
 	for _, it := range slices.Backward(w.Items) {
@@ -132,7 +134,8 @@ func failureOf(scan Scan, w *admit.Workload) Regression {
 	return Regression{Result: c.Finding.Result(), Severity: diagnose.Problem, Reason: c.Finding.Reason}
 }
 
-// assessExisting returns the verdict on a Pod or template, and what holds for the Pod where it runs.
+// assessExisting returns the verdict on a Pod or template, and what holds for the Pod where it runs. It also sets
+// the hints and the verdict in details.
 func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Assessment {
 	assessment := Assessment{Verdict: it.Kind, Message: it.Message}
 	if it.Governed {
@@ -153,7 +156,8 @@ func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Asses
 	return assessment
 }
 
-// addRestart adds what would happen to the new Pod of a Pod or template.
+// addRestart adds what would happen to the new Pod of a Pod or template. It edits both assessment and details, and
+// expects details.pending and details.hints to be set already.
 func addRestart(scan Scan, it *admit.Item, assessment *Assessment, details *Details) {
 	result := scan.RestartOf(it)
 	if result.Victims != nil {

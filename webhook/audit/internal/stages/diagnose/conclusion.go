@@ -65,9 +65,11 @@ func conclude(findings []*Finding) Conclusion {
 // outranks reports whether a is more important than b. Pods that cannot run come first, whatever the cause.
 // Otherwise the severity decides, so that a doubt which is only a note does not hide a warning.
 func outranks(a, b *Finding) bool {
+	// Raise the milder outcomes to OutcomeUnknown, so that they tie and only a real failure wins on its outcome.
 	failureOfA := max(a.Result().outcome(), OutcomeUnknown)
 	failureOfB := max(b.Result().outcome(), OutcomeUnknown)
 
+	// A negative order puts a first. The first two comparisons are reversed, because a higher value is more important.
 	order := cmp.Or(
 		cmp.Compare(failureOfB, failureOfA),
 		cmp.Compare(b.Severity, a.Severity),
@@ -108,6 +110,7 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 	result := d.RestartOf(it)
 	obstacle := d.Obstacle(it).Kind
 
+	// A DaemonSet that would select no node even without its class has no Pod that could fail.
 	wantsNoPods := result.Failure != nil && result.Failure.NoDaemonNodes && result.Failure.Blame == restart.BlameOther
 	fits := result.Outcome == restart.Runs && d.UnreadVolumes[it.Object] == nil
 

@@ -40,8 +40,10 @@ func checkDenialEvents(d *Diagnosis) {
 		kind := inventory.KeyOf(object).GroupKind
 		pod := inventory.PodObject(key.Namespace, key.Name)
 		switch {
+		// The Event is on the Pod itself, so it had no owner, and no Pod of that name has been created since.
 		case kind == state.Pod && !exists[pod]:
 			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
+		// The Event is on a custom resource whose Pod template the scan cannot read.
 		case kind.Group != "" && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
 			finding := d.addFinding(Fact{Kind: DeniedUnknownOwner, Event: event}, Group{Namespace: object.Namespace}, object)
 			finding.Workload = object

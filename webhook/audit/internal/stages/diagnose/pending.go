@@ -16,13 +16,17 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/restart"
 )
 
-// This file finds the Pods that are Pending, or would be if they were created again.
+// This file finds the Pods that are Pending, or would be if they were created again. It has three checks:
+// checkRestart reports the result of the simulation, checkClassNodes a class without nodes, and
+// checkUnexplainedPending a Pod that is Pending in the cluster although the simulation does not show why.
 
 // Obstacle returns what keeps the new Pod of a Pod or template from a node, whether or not the policy is the
 // cause. Its Kind is VolumeUnreachable, EmptyClass, AwaitsAutoscaler or NoFit, and zero if there is none.
 func (d *Diagnosis) Obstacle(it *admit.Item) Fact {
 	limit := d.LimitOf(it)
 	result := d.Restarts.Of(it)
+	// An unreachable volume takes precedence over the simulation. d.Stranded is filled by checkVolumes, so Obstacle
+	// is complete only after the Pods and templates have been checked.
 	if conflict := d.Stranded[it.Object]; conflict != nil && !staysOutside(it, result) {
 		return volumeFact(d, it, limit, conflict)
 	}
@@ -111,6 +115,7 @@ func checkFailure(d *Diagnosis, it *admit.Item) {
 		f.Kind = kindOfFailure(it, f.Restart.Failure)
 	}
 
+	// These two kinds tell the user that the class is not the cause. That is wrong if another class would run the Pod.
 	seemsUnrelatedToClass := f.Kind == LacksResource || f.Kind == PendingWithoutClass
 	if seemsUnrelatedToClass && isDownInWrongClass(d, &f) {
 		f.Kind = NoFit
@@ -171,6 +176,7 @@ func kindOfFailure(it *admit.Item, failure *restart.Failure) Kind {
 		return kindOfUnrelatedFailure(it, failure)
 	}
 
+	// The class is the cause. A Pod that is Pending now always gets NoFit; the other cases are predictions.
 	isEmpty := failure.Cause.Kind == restart.CauseNoNode
 	switch {
 	case it.IsUnschedulable():
@@ -193,10 +199,12 @@ func kindOfFailure(it *admit.Item, failure *restart.Failure) Kind {
 func kindOfUnrelatedFailure(it *admit.Item, failure *restart.Failure) Kind {
 	w := it.Workload
 	switch {
+	// The workload has all its Pods now, so the restart that moves it into its class would take it down.
 	case failure.Trigger == restart.Moves && w.Pending+w.Missing == 0:
 		return CannotMove
 	case failure.Trigger == restart.Idle && w.Pods == 0:
 		return CannotStart
+	// The failure is only predicted, and the policy neither causes it nor calls for the restart.
 	case !it.IsUnschedulable():
 		return 0
 	case failure.Cause.Kind == restart.CauseResource:
@@ -292,8 +300,10 @@ func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit
 
 // kindOfStaleInjection reports whether a Pending Pod lacks something that its replacement would get by injection,
 // and returns the Kind of finding for that. The Kind is zero if the difference does not explain the rejection.
+// isStale is then still true, so that the caller does not blame a class which the Pod has not received.
 func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Rejection) (kind Kind, isStale bool) {
 	pod := &it.Request.Pod
+	// past is what was injected into this Pod, and next is what its replacement would get. Either may be nil.
 	past := affinityclass.RecordedInjection(pod.Metadata.Annotations)
 	next := it.Review.Verdict.Facts.Injection
 	if next == nil {

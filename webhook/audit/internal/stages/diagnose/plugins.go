@@ -42,7 +42,8 @@ func checkPlugins(d *Diagnosis) {
 	}
 }
 
-// kindOfPlugins returns the Kind of finding for what other admission plugins do to a workload, or zero.
+// kindOfPlugins returns the Kind of finding for what other admission plugins do to a workload, or zero. The first
+// case that matches wins. IsAssumed is Needed without a confirming dry run, so it must come before Needed.
 func kindOfPlugins(d *Diagnosis, w *admit.Workload) Kind {
 	plugins := w.Plugins()
 	findsNoNode := func(it *admit.Item) bool {

@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file finds the faults of HelmReleases. A Pod or template "leads to" a release if that release is among its
+// owners. CheckPod and CheckTemplate record those links in releaseUsage, so they must run before checkReleases.
+
 // ReleaseFact describes the release of a finding.
 type ReleaseFact struct {
 	*lineage.Object
@@ -59,7 +62,8 @@ func (u releaseUsage) add(c *inventory.Cluster, it *admit.Item) {
 		return
 	}
 
-	// An operator may not link its Pods to its resource, so that alone does not count.
+	// The release counts as reached through a Pod, a built-in workload, or any object that is not admitted. An
+	// admitted resource of an operator does not count, because the operator may not link its Pods to it.
 	name := inventory.ReleaseName(release)
 	if it.IsPod() || workload.Path(it.Templates.Owner.GroupKind) != "" || !v.Admits() {
 		u.reached[name] = true
@@ -134,6 +138,7 @@ func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
 	for _, m := range review.KeyMistakes(release) {
 		d.addFinding(Fact{Kind: ReleaseKeyMistake, Mistake: &m}, group, inventory.ReleaseObject(release))
 	}
+	// The remaining checks concern a class that applies to Pods in this cluster. At most one of them adds a finding.
 	if group.Class == "" || release.Release.Remote || release.Release.Terminating {
 		return
 	}
@@ -190,6 +195,7 @@ func isUnreached(d *Diagnosis, release *lineage.Object) bool {
 
 	mayHavePods := d.releases.reached[inventory.ReleaseName(release)] || mayLackPods(d) || strays.unknown
 	isDeployed := release.Release.Ready && !policy.Underived(release)
+	// No Pod in the namespace lacks a class, and either some have this release's class or that is only a default.
 	needsNoPods := len(strays.classless) == 0 && (strays.classes[derived.Class] || derived.Source == policy.Default)
 	return !mayHavePods && isDeployed && !needsNoPods && !d.Lookups.HasParent(release) // a child's Pods count for its parent
 }

@@ -105,7 +105,8 @@ const (
 
 // rules is the only place that gives a finding its result, reason and severity. Package audit documents the reasons.
 // Without one here, a finding has the reason of its verdict or mistake. Some findings are more severe in an
-// adoption or another change of the policy, because the user is then about to restart the workload.
+// adoption or another change of the policy, because the user is then about to restart the workload. The column
+// inChange has that severity. It also applies to an object from a file, whose Pods have yet to be created.
 var rules = map[Kind]struct {
 	result             Result
 	reason             review.Reason
@@ -192,7 +193,8 @@ const (
 	ReasonKueueFlavor        review.Reason = "KueueFlavor"
 )
 
-// ruleKind returns the Kind whose rule applies to a fact.
+// ruleKind returns the Kind whose rule applies to a fact. A volume that the class cannot reach gets a milder rule
+// if the new Pod is admitted outside the class, because it can then still mount the volume.
 func (f *Fact) ruleKind() Kind {
 	if f.Kind == VolumeUnreachable && staysOutside(f.Item, f.Restart) {
 		return VolumeOutside

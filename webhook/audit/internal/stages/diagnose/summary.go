@@ -79,7 +79,8 @@ func triesToCreatePods(w *admit.Workload) bool {
 	return w.Missing > 0 && !waits
 }
 
-// createFailure returns a controller's message about a Pod that it could not create, or "".
+// createFailure returns a controller's message about a Pod that it could not create, or "". A message in a
+// controller's status takes precedence over one in an Event.
 func createFailure(in *inventory.Inventory, w *admit.Workload) (message string) {
 	for _, t := range w.Controllers {
 		if event := in.Failures.Of(t.Object); event != nil && t.Status.Missing > 0 {
@@ -103,6 +104,8 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 	}
 	isDeniedLater := func(it *admit.Item) bool { return it.IsDenied() && !it.IsFinished() }
 
+	// Take the most urgent denial: one that blocks the workload now, then one that affects an unfinished workload
+	// later, and last one that matters only if a finished workload is created again.
 	s := &Summary{Denied: first(Blocked, blocksWorkload), Tolerated: first(Tolerated, isTolerated)}
 	if s.Denied == nil {
 		s.Denied = cmp.Or(first(DeniedLater, isDeniedLater), first(DeniedIfRecreated, (*admit.Item).IsDenied))
@@ -120,7 +123,8 @@ func blocksWorkload(it *admit.Item) bool {
 	return it.IsDenied() && !it.IsIdle()
 }
 
-// isTolerated reports whether a Pod or template is admitted despite a violation.
+// isTolerated reports whether a Pod or template is admitted despite a violation. An admitted Pod has a Message only
+// if something is wrong with it. A gated Pod does not count, because it is evaluated again before it is scheduled.
 func isTolerated(it *admit.Item) bool {
 	isAdmitted := it.Kind != review.Denied && it.Kind != review.Unknown
 	return isAdmitted && it.Message != "" && it.Reason != review.Gated && it.ForbiddenOwner() == ""
@@ -128,6 +132,7 @@ func isTolerated(it *admit.Item) bool {
 
 // isAdmittedOutside reports whether a Pod runs outside its class although its verdict shows no violation.
 func isAdmittedOutside(it *admit.Item) bool {
-	hasViolation := it.Message != "" && it.Kind != review.Unknown // that has the same fix as the node that it leads to
+	// A violation is reported already, and its fix also moves the Pod into its class.
+	hasViolation := it.Message != "" && it.Kind != review.Unknown
 	return it.Outside && it.Governed && it.Reason != review.Exempt && !hasViolation
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/volumes"
 )
 
-// CheckUnmountedClaims checks the claims of a workload that no Pod uses now.
+// CheckUnmountedClaims checks the claims of a workload that no Pod uses now, such as those that a StatefulSet keeps
+// after a scale-down. Call CheckPod for all Pods first, because it records which claims are in use.
 func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 	limit := d.LimitOf(it)
 	if limit.IsEmpty() {
@@ -39,7 +40,8 @@ func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 	checkVolumes(d, it, limit, slices.Compact(claims))
 }
 
-// checkVolumes finds the claims whose bound volumes cannot be reached from the allowed nodes.
+// checkVolumes finds the claims whose bound volumes cannot be reached from the allowed nodes. Besides adding
+// findings, it records the first such volume in d.Stranded, and a failed read in d.UnreadVolumes.
 func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []string) {
 	// If a node pool can add a node that reaches the volumes of the new Pod, those volumes are not a fault.
 	var reachable []string
@@ -72,7 +74,8 @@ func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []
 // maxTerms limits the product of node affinities, because a tenant chooses the number of volumes.
 const maxTerms = 64
 
-// poolsAtVolumes returns the node pools that could add a node which suits a Pod and reaches all its volumes.
+// poolsAtVolumes returns the node pools that could add a node which suits a Pod and reaches all its volumes. It
+// returns nil if no volume is tied to certain nodes, or if the location of some volume is not known.
 func poolsAtVolumes(d *Diagnosis, pod *corev1.Pod) []string {
 	terms := []corev1.NodeSelectorTerm{{}}
 	if required := constraints.RequiredNodeAffinity(&pod.Spec); required != nil {

@@ -74,6 +74,7 @@ func skewOf(d *Diagnosis, pods []*admit.Item, key string) int {
 	next := d.NextPod(admit.Replica{Of: pods[0]}, admit.WithPolicy)
 	required := nodeaffinity.GetRequiredNodeAffinity(next)
 	for _, node := range d.Cluster.Nodes() {
+		// Start each usable domain at zero, so that a domain without Pods counts as the emptiest.
 		if domain, labelled := node.Labels[key]; labelled && constraints.NodeAccepts(node, next.Spec.Tolerations, required) {
 			counts[domain] = 0
 		}
@@ -133,11 +134,14 @@ func checkInjectedTemplate(d *Diagnosis, w *admit.Workload) {
 // hasOutdatedInjection reports whether injecting the recorded classes again would add something else.
 func hasOutdatedInjection(template *decoded.Pod, classes []*affinityclass.Class) bool {
 	past := affinityclass.RecordedInjection(template.Metadata.Annotations)
+	// isNew is called only after the test of past below. A class that is missing from the record was never injected,
+	// which is not the same as an outdated injection.
 	isNew := func(class *affinityclass.Class) bool { return past.Sources[class.Name()] == "" }
 	if past == nil || len(classes) == 0 || slices.ContainsFunc(classes, isNew) {
 		return false
 	}
 
+	// Undo the recorded injection in a copy, inject the current classes, and compare the result in both directions.
 	stored := decoded.Core(template)
 	next := decoded.Core(template)
 	past.Revert(next)

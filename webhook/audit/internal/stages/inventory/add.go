@@ -24,7 +24,8 @@ func (in *Inventory) NoteUnread(namespace string, err error) {
 	}
 }
 
-// AddEvent adds a denial by the server, or a controller's failure to create a Pod.
+// AddEvent adds a denial by the server, or a controller's failure to create a Pod. It keeps only the latest Event
+// of each of the two types for an object.
 func (in *Inventory) AddEvent(event *corev1.Event) {
 	latest := in.Denials
 	if event.Reason == "FailedCreate" {
@@ -84,6 +85,7 @@ func (in *Inventory) AddCachedPod(whole *corev1.Pod, kin *feed.Kin) error {
 		return nil
 	}
 
+	// in.kin is the group of the previous Pod, which in.last still holds. Overwrite only the fields that differ.
 	if kin != nil && kin == in.kin {
 		in.last.readIdentity(whole)
 		in.addSibling()
@@ -92,6 +94,7 @@ func (in *Inventory) AddCachedPod(whole *corev1.Pod, kin *feed.Kin) error {
 
 	in.kin = nil
 	err := in.AddPod(podFromObject(whole))
+	// Remember the group for the next call. A Pod with required binary affinity needs a verdict of its own.
 	if err == nil && !in.last.requiresNeighbours() {
 		in.kin = kin
 	}
@@ -132,6 +135,7 @@ func (in *Inventory) placePod(s *Subject) {
 	in.Subjects = append(in.Subjects, s)
 
 	if !in.placesPods {
+		// The flag stays set, because the State may no longer be empty once a Pod has been added below.
 		in.placesPods = in.state.Options().Extent != state.Everything || in.state.Held(state.Pod) == 0
 	}
 	if !in.placesPods {

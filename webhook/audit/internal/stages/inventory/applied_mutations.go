@@ -17,7 +17,11 @@ import (
 )
 
 // keepMutations adds to an applied template the constraints that a running Pod has and its stored template lacks.
-// Other mutating webhooks have added those, and are assumed to do the same for the new template.
+// Other mutating webhooks have added those, and are assumed to do the same for the new template. It edits applied
+// in place.
+//
+// For example, the stored template has no nodeSelector, and its running Pod has pool=batch. The applied template
+// then gets pool=batch too, unless it sets pool itself.
 func keepMutations(in *Inventory, applied *Templates) {
 	stored := in.Workloads[applied.Key()]
 	if stored == nil || len(stored.Requests) != 1 {
@@ -27,7 +31,8 @@ func keepMutations(in *Inventory, applied *Templates) {
 		return
 	}
 
-	// Find a running Pod that comes from the stored template, and has not changed since admission.
+	// Find a running Pod that comes from the stored template, and has not changed since admission. The API server
+	// raises a Pod's generation above 1 when its spec changes.
 	pods := in.PodsOf(stored.Object)
 	at := slices.IndexFunc(pods, func(pod *Subject) bool {
 		return pod.Needs != nil && pod.Generation <= 1 && !IsOlder(pod.Request, in.ControllersOf(pod), stored)
@@ -38,6 +43,7 @@ func keepMutations(in *Inventory, applied *Templates) {
 		return
 	}
 
+	// template is the stored spec, running is that of its Pod without our injection, and next is the applied spec.
 	template := &podrequest.Pod(old, stored.Needs).Spec
 	running := &nextpod.WithoutInjection(pods[at].ExistingPod()).Spec
 	next := podrequest.Pod(request, nil).Spec.DeepCopy()

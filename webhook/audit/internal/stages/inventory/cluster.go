@@ -84,6 +84,7 @@ func (c *Cluster) ModeOf(namespace string) (mode policy.Mode, counts bool) {
 // LimitOf returns the nodes to check a Pod against. A release that has received its class applies it
 // even in a namespace that is not governed.
 func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
+	// c.Mode is set if the Scenario assumes a mode. Underived means that the server has not processed the release yet.
 	isUngoverned := c.Mode == "" && !c.IsGoverned(namespace)
 	if isUngoverned && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
 		return nodelimit.Limit{}
@@ -91,7 +92,8 @@ func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
 	return nodelimit.Of(c.State.Policy(), namespace, v)
 }
 
-// LacksNodes reports whether a limit is known to contain no node.
+// LacksNodes reports whether a limit is known to contain no node. That differs from Limit.IsEmpty, which means that
+// nothing limits the Pod.
 func (c *Cluster) LacksNodes(limit nodelimit.Limit) bool {
 	return !limit.IsEmpty() && c.UnreadNodes() == nil && !slices.ContainsFunc(c.Nodes(), limit.Has)
 }

@@ -76,6 +76,7 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 		isUnchanged := reflect.DeepEqual(current.Request.Pod, request.Pod) && reflect.DeepEqual(current.Needs, t.Needs)
 		t.replacesPods = len(t.Requests) == 1 && !isUnchanged // with several roles, it is not known which Pods are replaced
 	}
+	// The existing Pods stay. Keep the stored digest, so that IsBuiltFrom still matches them with this template.
 	if !t.replacesPods {
 		if stored := in.Workloads[t.Key()]; stored != nil {
 			t.Status.Digest = stored.Status.Digest
@@ -86,10 +87,12 @@ func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *I
 	// 2. Give the template what other webhooks add, and put it in the place of each of its Pods.
 	keepMutations(in, t)
 	for i, s := range after.Subjects {
+		// keepMutations may have replaced the request and the needs. This subject is new, so it can be edited in place.
 		if s.Templates == t {
 			s.Request = t.Requests[0]
 			s.Needs = t.Needs
 		}
+		// A Pod's subject is shared with the original Inventory, so it is copied.
 		if s.IsPod() && s.Object.Namespace == t.Owner.Namespace && owns(s) {
 			pod := *s
 			pod.Before = cmp.Or(s.Before, s)

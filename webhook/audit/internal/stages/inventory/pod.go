@@ -211,11 +211,13 @@ func podFromObject(whole *corev1.Pod) Pod {
 		pod.Spec.RuntimeClassName = *name
 	}
 
+	// The node is left out of the spec, so that Pods on different nodes can share a verdict. The review needs it only if
+	// the record of the injection names a node. A text search saves decoding that record for every Pod.
 	mayBePinned := strings.Contains(whole.Annotations[affinityclass.InjectedAnnotation], `"node":`)
 	if mayBePinned {
 		pod.Spec.NodeName = whole.Spec.NodeName // the review compares it with the record
 	}
-	decoded.SetTies(&pod.Spec, &whole.Spec) // they relax an injected spread
+	decoded.SetTies(&pod.Spec, &whole.Spec) // the fields that tie the Pod to nodes relax an injected spread
 	return pod
 }
 
@@ -227,7 +229,7 @@ func (p *Pod) requiresNeighbours() bool {
 }
 
 // creator returns what the Pod itself reveals about its creator. A mirror Pod is owned by its Node
-// and was created by a kubelet.
+// and was created by a kubelet, so its Creator has the kubelets' group. For any other Pod the Creator is zero.
 func (p *Pod) creator() review.Creator {
 	_, mirror := p.Metadata.Annotations[lineage.AnnotationMirrorPod]
 	for _, owner := range p.Metadata.OwnerReferences {
@@ -239,7 +241,7 @@ func (p *Pod) creator() review.Creator {
 }
 
 // isSiblingOf reports whether the Pod differs from another only in identity, node and status.
-// Identity matters for required binary affinity.
+// A Pod with a required binary affinity has no siblings, because its verdict depends on which Pod it is.
 func (p *Pod) isSiblingOf(other *Subject) bool {
 	if !other.IsPod() || other.Failure != nil || p.unread != nil {
 		return false

@@ -55,6 +55,7 @@ func ReadUpgrade(release *lineage.Object, document *manifest.Document) Upgrade {
 		json.Unmarshal(document.JSON, &whole, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)) == nil
 	if !isRead {
 		r := release.Release
+		// Without its conditions, a release counts as failed if Flux has seen its current spec and it is not ready.
 		return Upgrade{Failed: !r.Ready && r.ObservedGeneration == r.Generation}
 	}
 

@@ -40,7 +40,8 @@ func (t *Templates) HasCurrentDaemonPod(pod *Subject) bool {
 
 // IsOlder reports whether a Pod comes from an older revision than the current one of the workload t.
 // If its controllers record no revisions, the Pod is older only if it lacks a constraint of the template:
-// a webhook may have added one, but rarely removes one.
+// a webhook may have added one, but rarely removes one. controllers lists the Pod's controllers from the direct
+// one upwards, such as a ReplicaSet and then its Deployment.
 func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 	origin := nextpod.Unknown
 	if len(controllers) > 1 && controllers[0].Owner.GroupKind == ReplicaSet {

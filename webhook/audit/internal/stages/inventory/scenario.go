@@ -75,7 +75,7 @@ func (s *Scenario) IsUnsaved(workload Object) bool {
 }
 
 // AssumeInjection gives the State's copies of the Scenario's namespaces the inject label, and records for which of
-// them that is a change.
+// them that is a change. It edits st, and replaces s.Injection.
 func (s *Scenario) AssumeInjection(st *state.State, on bool) error {
 	s.Injection = map[string]bool{}
 	for _, name := range s.Namespaces {

@@ -87,7 +87,8 @@ func (s *Subject) Path() string {
 	return s.Request.Template.Path
 }
 
-// ExistingPod returns the fields of a Pod that affect scheduling. It shares memory with the subject.
+// ExistingPod returns the fields of a Pod that affect scheduling. It shares memory with the subject. If a change
+// applies another template, the result is still the Pod as it is stored.
 func (s *Subject) ExistingPod() *corev1.Pod {
 	s = cmp.Or(s.Before, s)
 	pod := podrequest.Pod(s.Request, s.Needs)

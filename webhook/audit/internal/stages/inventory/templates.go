@@ -67,6 +67,7 @@ func (k Kinds) Templates(d *manifest.Document) *Templates {
 		return t
 	}
 
+	// A kind without a known template path is an operator's resource, whose templates are always evaluated.
 	isCustom := workload.Path(owner.GroupKind) == ""
 	needsVerdict := !t.Controlled || t.Status.Missing > 0 || isCustom
 	needsVolumeCheck := len(t.Claims) > 0 && owner.GroupKind != ReplicaSet // an old ReplicaSet names claims that are no longer used
@@ -79,6 +80,7 @@ func (k Kinds) Templates(d *manifest.Document) *Templates {
 	requests, err := k.Requests(&reduced)
 	t.Err = err
 	switch {
+	// Only its claims are checked. One template is enough to find the class that applies to them.
 	case !needsVerdict:
 		t.Storage = cmp.Or(requests...)
 	case err == nil:

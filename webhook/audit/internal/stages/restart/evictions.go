@@ -14,6 +14,7 @@ import (
 
 // checkAfterEvictions simulates the restarts again, after replacing the Pods that a change of Nodes evicts. Those
 // replacements can take nodes or volumes that a rollout needs. A safe result becomes unknown if it no longer holds.
+// results has one entry for each of r.plans, and is edited in place.
 func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 	if !r.planner.isAfterChange() {
 		return
@@ -24,6 +25,7 @@ func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 	evicts := false
 	for i, p := range r.plans {
 		if r.planner.staysInRollouts(p) {
+			// Leave its Pods on their nodes, but keep the entry, so that the indexes still match those of results.
 			inputs[i].Replicas = nil
 			continue
 		}
@@ -34,6 +36,7 @@ func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 				continue
 			}
 
+			// each is a copy, so the plan is unchanged. The interim Pod is not part of the rollout's new revision.
 			each.Revision = ""
 			each.isInterim = true
 			interim, err := r.newRequest(each, admit.WithPolicy)

@@ -103,7 +103,8 @@ func sampleOf(w *admit.Workload) *admit.Item {
 }
 
 // planReplacement returns a plan for the selected Pods of a workload, for those without a node and for
-// the missing ones. Pods whose replacements are denied stay.
+// the missing ones. Pods whose replacements are denied stay. The plan has no replicas if it would create no Pod.
+// revision is the revision of the new Pods, or "" to keep that of the running ones.
 func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects func(*admit.Item) bool, revision string) *plan {
 	own := &plan{workload: w, trigger: trigger, strategy: controller.OneAtATime, optional: trigger == Bystander}
 	for _, it := range w.Items {

@@ -8,20 +8,30 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// pluginDoubt says how another admission plugin may keep the next Pod of a workload from running, or returns "".
+// pluginDoubt returns why another admission plugin may keep the next Pod of a workload from running, or "". Run
+// records the text as a Doubt, which keeps the workload from being reported as one that runs.
+//
+// The scan does not run plugins such as PodNodeSelector. Only a dry run on the API server shows what they do now.
+// Without one, there are two signs of such a plugin: an annotation that configures it on the Namespace, and a
+// constraint that the running Pods have although their template lacks it.
 func pluginDoubt(c *inventory.Cluster, w *admit.Workload) string {
 	plugins := w.Plugins()
+	// The Pod needs a constraint that some plugin added earlier, and no Namespace annotation accounts for it.
 	needsUnexplainedConstraint := plugins.Needed && plugins.Annotation == ""
 
 	var doubt string
 	switch {
+	// A dry run has returned the Pod, so the effect of the plugins is known.
 	case plugins.Confirmed:
 		return ""
+	// One annotation is enough to explain the doubt, so the message names only the first.
 	case len(w.PluginAnnotations) > 0:
 		key := w.PluginAnnotations[0]
 		value := bounded.Shorten(c.Namespace(w.Object.Namespace).Annotations[key], 100)
 		doubt = fmt.Sprintf("another admission plugin may change or reject it, because its Namespace has the annotation %s=%s", key, value)
-	case c.Change != nil && needsUnexplainedConstraint && w.Items[0].Governed: // other scans have a finding for this
+	// Other scans report this case as the finding NeedsAssumedConstraint. The prediction of a change compares restart
+	// results, so it needs a doubt. All Items share one namespace, so the first shows whether the webhook is called.
+	case c.Change != nil && needsUnexplainedConstraint && w.Items[0].Governed:
 		doubt = fmt.Sprintf("it needs %s, which its template lacks and another admission plugin may no longer add", plugins.Added)
 	default:
 		return ""

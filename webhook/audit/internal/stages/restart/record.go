@@ -13,11 +13,14 @@ import (
 
 // This file turns the placement engine's result for a plan into the Result of each Pod and template.
 
-// record copies the result of a plan to its Pods and templates.
+// record copies the result of a plan to its Pods and templates. If some Pods or quotas were not read, it first
+// edits result in place, so that a success becomes unknown. A failure still holds, because more Pods only take
+// capacity away. The exception is a Pod affinity, which an unread Pod may satisfy.
 func (r *run) record(p *plan, result *placement.RestartResult) {
 	items := p.items()
 	if unread := r.unreadNeighbours(p.workload.Object.Namespace); unread != nil {
 		result.Unknown = append([]string{unread.Error()}, result.Unknown...)
+		// Reasons has a nil entry for each Pod that fits, so this is the reason of the first Pod that does not.
 		reason := cmp.Or(result.Reasons...)
 		failsOnAffinity := reason != nil && reason.Stage == placement.StageAffinity
 		if failsOnAffinity && slices.ContainsFunc(items, selectsOtherNamespaces) {

@@ -41,6 +41,7 @@ func Run(s Simulator) Results {
 	r.markUnbuildablePods()
 
 	// 2. Plan the restarts, and simulate them.
+	// The plans that a change of Nodes does not concern are simulated apart from the others: see checkOwnConstraints.
 	var unaffected, together []*plan
 	for _, p := range r.planner.planAll() {
 		if r.planner.isUnaffected(p) {
@@ -59,6 +60,7 @@ func Run(s Simulator) Results {
 
 // setOutcomes sets each Outcome that is known. The others stay Unknown.
 func (r *run) setOutcomes() {
+	// All Items that were not simulated share this Result, because their Pods could return to their nodes.
 	stays := &Result{Outcome: Runs, Trigger: NotSimulated}
 	for _, it := range r.Admitted.Items {
 		result := r.results[it]
@@ -67,6 +69,8 @@ func (r *run) setOutcomes() {
 			continue
 		}
 
+		// The Outcome stays Unknown if no new Pod reaches the scheduler, or if another admission plugin rejects the
+		// Pod or may no longer add a constraint that it needs.
 		plugins := it.Workload.Plugins()
 		pluginMayBlock := it.Governed && (plugins.IsAssumed() || plugins.Rejection != nil)
 		if !r.Admitted.ReachesScheduler(it) || pluginMayBlock {
@@ -119,6 +123,7 @@ func (r *run) markUnbuildablePods() {
 		}
 
 		for _, it := range w.Items {
+			// Needs is the Pod spec for the scheduler. Its absence matters only if the Item was read and would be admitted.
 			isUnbuildable := it.Needs == nil && it.Failure == nil && it.Review.Next.Admits()
 			if !isUnbuildable {
 				continue
@@ -127,6 +132,7 @@ func (r *run) markUnbuildablePods() {
 			switch {
 			case it.IsPod():
 				r.setDoubt("the Pod is too large to read", it)
+			// A kind without a known template path is an operator's resource.
 			case workload.Path(it.Templates.Owner.GroupKind) == "" && w.Pods == 0 && it.Injected:
 				r.setDoubt("it has no Pods, and only its operator knows what they need", it)
 			}
@@ -170,7 +176,8 @@ func (r *run) restartTogether(plans []*plan) {
 	}
 	results := r.simulate(r.inputs...)
 
-	// A safe result must also hold if the optional restarts never happen, and after evictions.
+	// A safe result must also hold if the optional restarts never happen, and after evictions. Each of these
+	// checks simulates again, and downgrades entries of results in place.
 	r.checkWithout(r.planner.isOptional, results)
 	if slices.ContainsFunc(r.plans, func(p *plan) bool { return p.trigger == NodesChange }) {
 		r.checkWithout(r.planner.staysInRollouts, results)
@@ -200,7 +207,7 @@ func isSafe(r *placement.RestartResult) bool {
 }
 
 // checkWithout simulates the restarts again without the omitted plans. It corrects the results that are safe only
-// because the omitted restarts free capacity.
+// because the omitted restarts free capacity. results has one entry for each of r.plans, and is edited in place.
 func (r *run) checkWithout(omit func(*plan) bool, results []placement.RestartResult) {
 	var kept []placement.Restart
 	var planIndex []int // for each of kept, its index in r.plans
@@ -221,12 +228,15 @@ func (r *run) checkWithout(omit func(*plan) bool, results []placement.RestartRes
 			continue
 		}
 
+		// The two simulations disagree, so the result is unknown, unless the workload already has Pending Pods. Those
+		// confirm the failure, but say nothing about Pods that get other constraints or are created later.
 		confirmedByPendingPods := p.workload.Pending > 0 && p.trigger != Moves && p.trigger != Idle
 		if !confirmedByPendingPods {
 			result.Unknown = []string{"it may fit only if running Pods of other workloads are replaced too"}
 			continue
 		}
 
+		// The rivals are indexes into kept, and the caller expects indexes into r.plans.
 		for i, rival := range without.Rivals {
 			without.Rivals[i] = planIndex[rival]
 		}

@@ -97,7 +97,8 @@ func (s Simulator) simulate(inputs ...placement.Restart) []placement.RestartResu
 	return s.Admitted.Cluster.State.Placement().Restart(inputs, options)
 }
 
-// inputOf builds the input of the placement engine.
+// inputOf builds the input of the placement engine. As a side effect, it loads the placement snapshot and adds
+// the volumes of the new Pods to it, so it must be called before simulate.
 func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, error) {
 	_ = s.Lookups.LoadPlacement() // unreadNeighbours reports the error
 
@@ -139,7 +140,9 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 	return input, nil
 }
 
-// sharesPod reports whether a replica can reuse request, which was built for another replica.
+// sharesPod reports whether a replica can reuse request, which was built for another replica. The request is nil
+// if the other replica creates no Pod. A Pod with claims, or of a StatefulSet, needs a request of its own,
+// because its labels or the names of its claims may contain the Pod's name.
 func sharesPod(r, other replica, request *placement.Request) bool {
 	if request == nil {
 		return false
@@ -157,7 +160,8 @@ func sharesPod(r, other replica, request *placement.Request) bool {
 		own.Generation == theirs.Generation
 }
 
-// newRequest returns the next Pod of a replica. Its scheduling gates count as removed.
+// newRequest returns the next Pod of a replica. Its scheduling gates count as removed. newRequest also loads
+// the Pod's bound volumes into the placement snapshot.
 func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request, error) {
 	pod, admission := s.Admitted.AdmitNextPod(r.Replica, with)
 	if r.isInterim {
@@ -190,8 +194,13 @@ func (s Simulator) newRequest(r replica, with admit.Variant) (*placement.Request
 }
 
 // blameFor repeats a failed plan without the policy, and then without the class, to find the cause of the failure.
+// The first repetition leaves out what the policy adds to the Pod. The second also leaves out the constraints
+// that the author wrote to satisfy the class. A Displaced plan is blamed on the policy without a repetition,
+// because it fails only when other workloads restart too.
 func (s Simulator) blameFor(p *plan, failed *placement.RestartResult) Blame {
 	p = planner{s.Admitted}.withStayingPods(p)
+	// A variant does better if it succeeds, or if it leaves fewer Pods without a node. Conflicts are compared
+	// in preference to Pending, because they count the Pods that find no node however much capacity is free.
 	doesBetter := func(with admit.Variant) bool {
 		other, err := s.simulateAlone(p, with)
 		switch {

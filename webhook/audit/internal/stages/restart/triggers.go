@@ -72,6 +72,8 @@ func (p planner) planEachWorkload() (plans, leaders, staying []*plan) {
 			}
 		}
 
+		// An optional plan only tests whether the running Pods could be replaced, so the workload still counts as
+		// staying. It is then in both plans and staying, and planFollowers may replace its plan with a rollout.
 		mayStayAfterChange := own.optional && p.isAfterChange()
 		if w.Pods > 0 && (!hasReplicas || mayStayAfterChange) {
 			staying = append(staying, own)
@@ -99,6 +101,7 @@ func (p planner) planFollowers(leaders, staying []*plan) (followers, stillStayin
 				continue
 			}
 
+			// The caller's list of plans may hold the same pointer. planAll drops the plan once it is empty.
 			own.replicas = nil
 			rollout := p.planRollout(own.workload, Follows, everyPod)
 			followers = append(followers, rollout)
@@ -132,12 +135,14 @@ func (p planner) planBystanders(leaders, staying []*plan) (bystanders []*plan) {
 // isAfterChange reports whether this is the scan after a predicted change.
 func (p planner) isAfterChange() bool { return p.Cluster.Change != nil && p.Cluster.Change.Applied }
 
-// isOptional reports whether the Pods of a plan may never be replaced.
+// isOptional reports whether the Pods of a plan may never be replaced. Unlike the field plan.optional, it also
+// considers evictions: a Pod that the change evicts is certain to be replaced.
 func (p planner) isOptional(own *plan) bool {
 	return own.optional && !slices.ContainsFunc(own.replicas, p.isEvicted)
 }
 
-// staysInRollouts reports whether the Pods of a plan may stay even if every affected workload rolls out.
+// staysInRollouts reports whether the Pods of a plan may stay even if every affected workload rolls out. It is
+// narrower than isOptional: it is false for the optional rollout of a workload whose nodes change.
 func (p planner) staysInRollouts(own *plan) bool {
 	return (own.trigger == NeedsNodes || own.trigger == Bystander) && p.isOptional(own)
 }
@@ -145,6 +150,7 @@ func (p planner) staysInRollouts(own *plan) bool {
 // mayChangeNodes reports whether the policy or the predicted change may move the Pods of a plan, so that those with
 // an affinity to them have to follow.
 func (p planner) mayChangeNodes(own *plan) bool {
+	// Before is set if the change alters the Item. For a Pod, that means that an applied template replaces it.
 	isReplacedByChange := func(it *admit.Item) bool { return it.IsPod() && it.Before != nil }
 	if own.trigger == Moves || slices.ContainsFunc(own.workload.Items, isReplacedByChange) {
 		return true
@@ -156,6 +162,8 @@ func everyPod(*admit.Item) bool { return true }
 
 // planWorkload plans for the Pods that a workload has or wants now. The plan has no replicas if they all stay.
 func (p planner) planWorkload(w *admit.Workload) *plan {
+	// A rollout is due if the policy gives any current Pod other constraints, or else if some Pods are of an older
+	// template. The first reason wins, because it replaces all Pods, including the older ones.
 	var compared *admit.Review // similar Pods share a Review, so one comparison is enough
 	hasOlderPods := false
 	for _, it := range w.Items {
@@ -180,6 +188,7 @@ func (p planner) planWorkload(w *admit.Workload) *plan {
 	// No rollout is due. Replace only the Pods that are missing, Pending, or could not return to their nodes.
 	own := p.planReplacement(w, NeedsNodes, p.mayLoseNode, "")
 	own.replaceAtOnce()
+	// A step is certain to happen if it only deletes a Pod, only adds one, or replaces a Pod without a known node.
 	isRequired := func(r replica) bool { return r.Of == nil || r.old == nil || p.Cluster.Node(r.old.Node) == nil }
 	own.optional = !slices.ContainsFunc(own.replicas, isRequired)
 
@@ -206,7 +215,8 @@ func (p planner) mayLoseNode(it *admit.Item) bool {
 		return true
 	}
 
-	// A change of other nodes can also keep the Pod from its own.
+	// A change of other nodes can also keep the Pod from its own. For example, a node in a new zone adds an empty
+	// domain to a required topology spread.
 	spec := &it.Request.Pod.Spec
 	isRequired := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
 	dependsOnTopology := slices.ContainsFunc(spec.TopologySpreadConstraints, isRequired) || len(it.Claims) > 0 || spec.Affinity != nil
