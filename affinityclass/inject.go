@@ -85,10 +85,13 @@ type injector struct {
 }
 
 // implies reports whether every node that matches the selector and these terms is provably in the set.
+// Each call uses up some of in.allowance. False means only that there is no proof.
 func (in *injector) implies(terms *corev1.NodeSelector, set nodeset.Set) bool {
 	return in.allowance.Subset(nodeset.Of(in.selector, terms), set) == nodeset.Inside{}
 }
 
+// matchesNothing reports whether provably no node matches the selector and these terms. The union of no sets
+// is the empty set.
 func (in *injector) matchesNothing(terms *corev1.NodeSelector) bool {
 	return in.implies(terms, nodeset.Union())
 }
@@ -113,6 +116,7 @@ func (in *injector) narrow(class *Class) error {
 		if hasPair || in.implies(in.terms, p.nodes) {
 			continue
 		}
+		// The Pod selects another value for this key, and injection never overwrites one.
 		if found {
 			return contradiction()
 		}
@@ -186,6 +190,8 @@ func (in *injector) narrowTerms(class *Class) (bool, error) {
 }
 
 // needsNarrowing reports whether a Pod term may match a node outside the class.
+// An empty term that the Pod has itself matches no node, so it is left as it is. Adding requirements to it
+// would make it match some.
 func (in *injector) needsNarrowing(term corev1.NodeSelectorTerm, class *Class) bool {
 	if in.terms == nil {
 		return true // the term is the starting point of narrowTerms, and stands for every node
@@ -194,8 +200,9 @@ func (in *injector) needsNarrowing(term corev1.NodeSelectorTerm, class *Class) b
 }
 
 // combine returns the combinations of a Pod term with the class's terms that can match a node. If there is
-// none, it returns one that matches nothing, and false. The Pod's term then stays in the spec, where other
-// webhooks extend it, and it applies again under another class.
+// none, it returns one that matches nothing, and false. Dropping the Pod's term would lose it for
+// good. Kept in this form, it has no effect now, but other webhooks can still extend it, and Revert can
+// restore it if the Pod later gets another class.
 func (in *injector) combine(mine corev1.NodeSelectorTerm, class *Class) ([]corev1.NodeSelectorTerm, bool) {
 	var possible, impossible []corev1.NodeSelectorTerm
 	for _, theirs := range class.selector.NodeSelectorTerms {

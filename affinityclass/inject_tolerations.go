@@ -36,6 +36,7 @@ func (in *injector) tolerate(class *Class) {
 // a Pod is evicted. A wildcard without tolerationSeconds replaces nothing, so that its Pods still leave
 // a failed node.
 func (in *injector) replaceDefaults(wanted corev1.Toleration) {
+	// A toleration that already has the default tolerationSeconds would change nothing.
 	isUnlimitedWildcard := wanted.Key == "" && wanted.TolerationSeconds == nil
 	if isUnlimitedWildcard || hasDefaultSeconds(wanted) {
 		return
@@ -61,6 +62,10 @@ func (in *injector) replaceDefaults(wanted corev1.Toleration) {
 // i-th toleration. In Kubernetes 1.37, the plugin's Admit appends one for not-ready and then one for
 // unreachable, each unless the Pod has its own. A Pod's own toleration with the same value and position
 // looks like the default.
+//
+// For example, in a list that ends with not-ready and unreachable, both for 300 seconds, both count as
+// defaults. If an earlier toleration already covers one of those taints, the plugin would not have added a
+// second one, so that one is the author's.
 func isDefaultToleration(all []corev1.Toleration, i int) bool {
 	const (
 		notReady    = corev1.TaintNodeNotReady

@@ -13,6 +13,16 @@ import (
 
 // This file records which requirements an injection added to a Pod's required node affinity, and removes
 // them again, also after someone else has edited the terms.
+//
+// Injection extends each of the Pod's own terms with each term of the class. The code distinguishes:
+//
+//	own term       a term that the Pod had before injection, in AffinityChange.Before
+//	injected term  an own term plus the added requirements, in AffinityChange.After
+//	entry          the AddedRequirements that records one injected term
+//	current term   a term that the Pod has now, which may be an edited injected term
+//
+// Inject calls addedRequirements to write the entries. Injection.Revert calls revert, which pairs each entry
+// with a current term (locate), and then strips the added requirements from those terms (commonTerm).
 
 // AffinityChange replaces a Pod's required node affinity with a narrower one.
 type AffinityChange struct {
@@ -45,6 +55,8 @@ func (c *AffinityChange) addedRequirements(origins []int) []AddedRequirements {
 	return added
 }
 
+// digestOf returns a short hash of a selector. The record stores it in place of the injected terms, so that
+// revert can detect whether they were edited.
 func digestOf(selector *corev1.NodeSelector) string {
 	text, _ := json.Marshal(selector) // plain data cannot fail
 	sum := sha256.Sum256(text)
@@ -91,8 +103,10 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 		return c.Before
 	}
 	if digestOf(current) == digestOf(c.Before) {
-		return current // an apply has already removed them
+		return current // someone has already restored the Pod's own terms
 	}
+
+	// Leave the affinity as it is if there is none, or if matching it with the record would cost too much.
 	if current == nil || len(current.NodeSelectorTerms) > maxEditedTerms || !c.isSmall() {
 		return current
 	}
@@ -108,7 +122,7 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 
 	// Replace each group of alternatives with the one term that they share, in the position of the first.
 	reverted := slices.Clone(terms)
-	merged := make([]bool, len(terms))
+	merged := make([]bool, len(terms)) // the terms to drop, because the first of their group replaces them
 	for _, entries := range alternatives {
 		own, ok := c.commonTerm(terms, positions, entries)
 		if !ok {
@@ -116,8 +130,11 @@ func (c recordedTerms) revert(current *corev1.NodeSelector) *corev1.NodeSelector
 		}
 
 		first := positions[entries[0]]
-		if isEmptyTerm(own) && !isEmptyTerm(terms[first]) {
-			return nil // without the class, this term allows every node
+		onlyHadAddedRequirements := isEmptyTerm(own) && !isEmptyTerm(terms[first])
+		if onlyHadAddedRequirements {
+			// Without the class, this term allows every node, and terms are ORed. An empty term would match
+			// no node in Kubernetes, so remove the whole required affinity instead.
+			return nil
 		}
 		reverted[first] = own
 		for _, entry := range entries[1:] {
@@ -149,6 +166,10 @@ const notFound = -1
 
 // locatePasses lists the conditions under which locate takes a term for an injected one, strictest first.
 // In every pass, the term must have the added requirements.
+//
+// Several entries can have the same added requirements. With the own terms "disk=ssd" or "gpu" and the class
+// "zone=a", both injected terms contain "zone=a". The strict passes run first so that each entry gets its
+// own term. The loose passes then find the terms that were moved, or whose own requirements were edited.
 var locatePasses = []struct {
 	ownRequirements bool // the term also still has the Pod's own requirements
 	samePosition    bool // the term is where the injection put it
@@ -217,8 +238,8 @@ func (c recordedTerms) commonTerm(terms []corev1.NodeSelectorTerm, positions, en
 	return common, true
 }
 
-// withoutFirst returns a copy of all without one occurrence of each removed requirement. A second one was
-// added by someone else.
+// withoutFirst returns a copy of all without the first occurrence of each removed requirement. Injection
+// adds a requirement only once, so a second occurrence is someone else's and stays.
 func withoutFirst(all, removed []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
 	pending := map[string]int{}
 	for _, r := range removed {

@@ -53,6 +53,8 @@ func (d *Delivery) apply(r Release, class jsontext.Value) (Release, []string) {
 		r.Values = withScheduling(r.Values, class)
 		return r, nil
 	case None, Pod:
+		// These forms put nothing into the values. Remove SchedulingKey only if it still holds what an earlier
+		// delivery wrote there (r.Given), and keep any other value.
 		values := &tree{text: r.Values}
 		current, ok := values.get([]string{SchedulingKey})
 		if ok && !isNull(r.Given) && equalJSON(current, r.Given) {
@@ -127,6 +129,8 @@ func withScheduling(values, class jsontext.Value) jsontext.Value {
 }
 
 // isNodeSelectorOnly reports whether a node selector alone expresses the whole class.
+// The required node affinity repeats each pair of the node selector as one expression. So a single term with
+// exactly that many expressions contains nothing else.
 func isNodeSelectorOnly(class *affinityclass.Scheduling) bool {
 	terms := class.NodeAffinity.Required.NodeSelectorTerms
 	return len(class.NodeSelector) > 0 && len(terms) == 1 &&

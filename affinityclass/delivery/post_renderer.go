@@ -126,6 +126,7 @@ func conditionalPatches(kind schema.GroupKind, condition workload.Condition, con
 
 // mergePatch returns content as a strategic merge patch. Kustomize requires a kind and a name in
 // it, but uses those of the target.
+// mergePatch adds them to content in place.
 func mergePatch(content map[string]any) string {
 	content["apiVersion"] = "v1"
 	content["kind"] = "Any"
@@ -219,7 +220,7 @@ func (r Release) KeepPatches(stored Release) Release {
 	}
 
 	userRenderers := removeGeneratedRenderer(stored.PostRenderers)
-	storedHasGenerated := len(userRenderers) != len(stored.PostRenderers)
+	storedHasGenerated := len(userRenderers) != len(stored.PostRenderers) // removing it shortened the JSON text
 	if storedHasGenerated && equalJSON(userRenderers, removeGeneratedRenderer(r.PostRenderers)) {
 		r.PostRenderers = stored.PostRenderers
 	}

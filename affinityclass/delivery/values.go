@@ -12,6 +12,8 @@ import (
 )
 
 // This file writes an AffinityClass into configured paths of a chart's own Helm values.
+// A placement is one such path with the Part of the class that goes there. It also saves the value that the
+// path had before, and is stored in the record so that the delivery can be undone.
 
 // withValues implements the Values form: it merges the class into the value at each path. If the original
 // values do not fit in the record, it changes nothing, because the delivery could not be undone.
@@ -27,6 +29,7 @@ func (r Release) withValues(places map[string]Part, class *affinityclass.Schedul
 			continue
 		}
 
+		// deliver edits values, and saves the original value in p.Was. r itself changes only after the loop.
 		changed, err := p.deliver(values, class)
 		recordBytes += len(p.Was)
 		if recordBytes > maxRecordBytes || errors.Is(err, errTooLong) {

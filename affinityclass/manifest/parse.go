@@ -14,6 +14,8 @@ import (
 )
 
 // This file parses the text of a manifest into Kubernetes objects.
+// parseValues takes one chunk from the splitter, and converts it to JSON values that remember their lines.
+// textParser.add in reader.go then turns those values into Documents.
 
 // rawValue is a JSON value that holds an object or a List.
 type rawValue struct {
@@ -152,7 +154,7 @@ func parseJSONValues(text []byte, line int) (values []rawValue, errLine int, err
 	for {
 		start := skipSeparators(text, int(decoder.InputOffset()))
 		if start < len(text) && text[start] == '#' {
-			// A comment after a value: the text is YAML.
+			// A comment after a value: the text is YAML. Return no values, so that parseValues tries YAML.
 			return nil, 0, errors.New("not JSON")
 		}
 

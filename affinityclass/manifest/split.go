@@ -22,6 +22,11 @@ const MaxObjectBytes = 16 << 20
 var ErrTooLarge = fmt.Errorf("the object is larger than the limit of %d MiB; the API server accepts at most 3 MiB", MaxObjectBytes>>20)
 
 // splitter splits a YAML stream into documents, and a large List into its items, without parsing them.
+//
+// next collects lines until a document marker. Once a document exceeds listThreshold, next tries to avoid
+// holding all of it. If it is a List, s.list is set and later calls return one item each (split_list.go and
+// split_json_list.go). If it is a sequence of JSON objects, next returns those that are complete. In both
+// cases, the text that was read too far is put back with unread.
 type splitter struct {
 	in     *bufio.Reader // reads from source
 	source *pushbackReader

@@ -62,6 +62,7 @@ func mayConflict(c *cluster.Cycle, rows []filter.Row, other *Request) bool {
 	}
 
 	sharePort := slices.ContainsFunc(c.Pod.Ports, func(p podinfo.HostPort) bool { return slices.ContainsFunc(other.Ports, p.Conflicts) })
+	// Volumes and devices are not compared in detail. Assuming a conflict can only make Assured return false.
 	bothHaveVolumes := len(c.Pod.Volumes) > 0 && len(other.Volumes) > 0
 	bothHaveDevices := len(c.Pod.Claims) > 0 && len(other.Claims) > 0
 	return sharePort || bothHaveVolumes || bothHaveDevices
@@ -110,6 +111,7 @@ func hasRoomInWorstCase(c *cluster.Cycle, nodes []*cluster.NodeInfo, others []*R
 	}
 	slices.Sort(fractions)
 
+	// In the worst case, the conflicts exclude the nodes that are hardest to fill, which are sorted last.
 	costToFillAll := 0.0
 	for _, fraction := range fractions[:len(fractions)-conflicts] {
 		costToFillAll += fraction

@@ -15,7 +15,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
 )
 
-// previewBuilder holds the state needed to compute one Preview.
+// This file computes the Preview of one Pod. buildPreview filters the nodes, and setVerdict then ranks the
+// remaining ones or diagnoses why there are none. annotateBinaryAffinity adds the effect of the Pod's binary
+// affinity annotation. If the step limit is exceeded at any point, the partial results are discarded.
+
+// previewBuilder holds the state needed to compute one Preview. Its methods fill in the embedded Preview.
 type previewBuilder struct {
 	*cluster.Cycle
 	*Preview
@@ -78,7 +82,7 @@ func (m *previewBuilder) setVerdict(feasible []*cluster.NodeInfo) {
 	}
 
 	m.Verdict = Fits
-	if m.Doubtful() {
+	if m.Doubtful() { // the filters could not check everything
 		m.Verdict = MayFit
 	}
 
@@ -255,6 +259,7 @@ func (m *previewBuilder) explainNoChoice() string {
 // findPreferredNonCandidate returns the non-candidate with the best binary affinity score, if it
 // beats every candidate, and the reason why it is not a candidate.
 func (m *previewBuilder) findPreferredNonCandidate() (node, why string) {
+	// A candidate's Tier is its binary affinity score, the same measure as the Score of the other nodes below.
 	best := m.Candidates[0].Tier
 	for i := range m.Candidates {
 		best = max(best, m.Candidates[i].Tier)

@@ -138,10 +138,13 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 	workload, joint := &workloads[i], tallies[i]
 	result := RestartResult{Victims: joint.sortedVictims()}
 
+	// As a check of the model, filter a Pod that already runs. mismatch is the reason if its own node fails.
 	mismatch := sim.checkRunningPod(workload)
 	if mismatch != nil {
 		joint.addUnknown("the model says that its running Pod cannot run on its node: " + mismatch.Summary())
 	}
+
+	// failedInTrial has an entry for every trial, so its length is the number of trials.
 	preemptsOnlySometimes := len(joint.victims) > 0 && len(joint.preemptedInTrial) < len(joint.failedInTrial)
 	if preemptsOnlySometimes {
 		joint.addUnknown("whether it preempts Pods depends on the order in which Pods are scheduled")
@@ -156,6 +159,8 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 	alone := joint
 	if len(workloads) > 1 {
 		alone = sim.runTrials(workloads[i:i+1], withActualLoad)[0]
+		// In the joint trials, the workload may never have got a node. Add the nodes that it gets alone, so
+		// that findRivals sees who else uses them.
 		maps.Copy(joint.used, alone.used)
 	}
 	result.Displaced = alone.isSafe()

@@ -48,6 +48,7 @@ func (t *trial) findDiskWait(request *Request, chosen *cluster.NodeInfo) *diskWa
 		}
 
 		// Even if this trial chose the disk's node, the scheduler may choose any other feasible node.
+		// So the Pod is certain not to wait only if the disk's node is its only feasible one.
 		s := t.newSearch(request)
 		isFeasibleAlternative := func(n *cluster.NodeInfo) bool { return n.Name != diskNode.Name && s.visit(n) }
 		if chosen.Name == diskNode.Name && !slices.ContainsFunc(t.overlay.Order, isFeasibleAlternative) {
@@ -73,6 +74,7 @@ func (t *trial) findHolder(request *Request, claim types.NamespacedName) (*clust
 	}
 
 	c := t.overlay.NewCycle(request, "")
+	// The two indexes are never pruned, so they only say where to look. Mounts shows which Pods are still there.
 	for _, name := range slices.Concat(t.mountedBefore[claim], t.mountedSince[claim]) {
 		node := t.overlay.NodeOf(name)
 		for _, p := range c.Mounts(node) {

@@ -31,6 +31,7 @@ func findRivals(workloads []Restart, tallies []*tally, i int) (rivals []int, cer
 		if j == i || workloads[j].Idle || !overlaps(own.used, other.used) {
 			continue
 		}
+		// The other can have taken the room only if it succeeds in some trial in which workload i fails.
 		if !failsWithout(own, other) {
 			continue
 		}
@@ -65,6 +66,13 @@ func failsWithout(a, b *tally) bool {
 
 // diagnose fills in the Reasons, Pending, Conflicts and Full of a workload whose restart fails. joint is
 // its tally from the restart of all workloads.
+//
+// Unless the other restarts are the cause (Displaced), diagnose simulates the workload alone and removes one
+// obstacle at a time. It distinguishes three causes, in this order:
+//
+//   - a conflict: Pods fail even if all resources are free
+//   - a lack of capacity: Pods fail under the actual load, even if all old Pods are deleted first
+//   - the update strategy: Pods fail only next to the old Pods that the rollout keeps
 func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *RestartResult) {
 	result.Reasons = joint.reasons
 	stage := firstReason(joint.reasons).Stage
@@ -143,6 +151,7 @@ func (sim *restartSimulation) checkRunningPod(workload *Restart) *Reason {
 
 	overlay := sim.options.overlay(sim.snapshot)
 	node := overlay.NodeOf(pod.NodeName)
+	// There is nothing to test against if the node is missing, or reports no capacity.
 	if node == nil || node.Node == nil || node.MaxPods == 0 {
 		return nil
 	}

@@ -2,6 +2,8 @@ package placement
 
 // This file simulates the evictions that precede a restart, for example after a node gets a NoExecute
 // taint. Each evicted Pod gets an interim replacement, which the restart later replaces again.
+// So one replica goes through three Pods: Replica.Old, Replica.Interim and Replica.Request. trial.run calls
+// replaceEvicted for the first change, before it starts the rollouts that make the second.
 
 // interim locates the Pod that has replaced an evicted one.
 type interim struct {

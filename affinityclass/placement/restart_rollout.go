@@ -113,6 +113,8 @@ func (t *trial) step(r *rollout) bool {
 func (t *trial) isStuck(r *rollout) bool { return r.stuckAt == t.changes }
 
 // recordSpentSteps moves the overlay's step count to the rollout, and records whether it exceeds the limit.
+// All rollouts share the overlay's one counter, so step loads the rollout's count into it before working, and
+// this function resets it to zero afterwards.
 func (t *trial) recordSpentSteps(r *rollout) {
 	if t.overlay.Exhausted() {
 		r.exceededLimit = true
@@ -139,13 +141,14 @@ func (t *trial) createPods(r *rollout) {
 		i := r.toCreate[0]
 		request := r.Replicas[i].Request
 		if len(t.overlay.QuotasOf(request)) > 0 {
+			// Pods that share a quota compete for it, so the order matters and runTrials must try several.
 			t.scarce = true
 			r.used["namespace "+request.Object.Namespace] = true
 		}
 
 		r.failures[i] = t.chargeQuotas(request)
 		if r.failures[i] != nil {
-			t.waited = true
+			t.waited = true // the quota may have room once an old Pod is deleted
 			return
 		}
 
@@ -186,6 +189,8 @@ func (t *trial) placeOne(r *rollout) {
 		if node == nil {
 			continue
 		}
+		// The Pod would get a node, but might not start there while its disk is attached elsewhere. Keep it
+		// waiting, so that a later step tries again when the holder of the disk may be gone.
 		if wait := t.findDiskWait(replica.Request, node); wait != nil {
 			r.diskWait = wait
 			r.failures[i] = wait.reason
@@ -207,6 +212,7 @@ func (t *trial) placeOne(r *rollout) {
 
 // deletePods deletes the old Pods that the strategy does not need any more.
 func (t *trial) deletePods(r *rollout) {
+	// The Pods that began to terminate in the previous step are gone now.
 	for _, i := range r.terminating {
 		t.deleteOld(r.Replicas[i].Old)
 	}

@@ -97,6 +97,8 @@ func (t *trial) findNode(replica *Replica) (*cluster.NodeInfo, *search) {
 	o := t.overlay
 	s := t.newSearch(replica.Request)
 
+	// Take the node that the caller suggests, if it fits. The other nodes are then not counted, so assume that
+	// they are scarce. t.scarce tells runTrials that the order of Pods may matter and needs more trials.
 	if preferred := o.NodeOf(replica.Node); preferred != nil && preferred.Node != nil {
 		if s.visit(preferred) {
 			t.scarce = true
@@ -111,6 +113,7 @@ func (t *trial) findNode(replica *Replica) (*cluster.NodeInfo, *search) {
 		visited++
 	}
 	t.work += visited
+	// The order also matters if the Pod has few nodes, or if its Pod affinity makes it depend on other Pods.
 	if len(s.feasible) < manyNodes || len(s.Pod.RequiredAffinity) > 0 {
 		t.scarce = true
 	}
@@ -120,7 +123,7 @@ func (t *trial) findNode(replica *Replica) (*cluster.NodeInfo, *search) {
 		return nil, s
 	case 1:
 		return s.feasible[0], s
-	case manyNodes:
+	case manyNodes: // the search stopped early; see manyNodes
 		t.nextNode += visited
 		return s.feasible[t.draw(manyNodes)], s
 	}
@@ -137,7 +140,7 @@ func (t *trial) findNode(replica *Replica) (*cluster.NodeInfo, *search) {
 // node. It adds the victims, and what the filters could not evaluate, to the workload's tally.
 func (t *trial) schedule(replica *Replica, into *tally) (*cluster.NodeInfo, []*cluster.Placed, *Reason) {
 	node, s := t.findNode(replica)
-	if t.number == 0 {
+	if t.number == 0 { // later trials place the same Pods, so once is enough
 		into.recordUnknowns(s.Cycle, node)
 	}
 	if node != nil {

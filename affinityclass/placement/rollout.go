@@ -35,6 +35,8 @@ func (tracker rolloutTracker) preview(o *cluster.Overlay, r *Request, options Op
 		tracker[r.Rollout] = progress
 	}
 
+	// A running Pod with the new template accounts for this request. A request that admission rejects is
+	// previewed anyway, so that the rejection is reported.
 	if len(progress.current) > 0 && r.Admission.Rejected == "" {
 		running := progress.current[0]
 		progress.current = progress.current[1:]

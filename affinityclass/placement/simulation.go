@@ -13,6 +13,14 @@ import (
 
 // This file simulates changes to a cluster, such as added or removed Pods, and predicts placement
 // after them.
+//
+// Drain, SetNode, RemoveNode and Place only record a change. The other methods are queries, and each replays
+// the changes on a fresh copy, so one query never affects the next. For several pending Pods, the queries are:
+//
+//	Rank      where each Pod goes if they are scheduled one after another
+//	Possible  which nodes one Pod could get in the best case
+//	Assured   whether one Pod gets a node even in the worst case (guaranteed_fit.go)
+//	Together  whether all the Pods fit on one node at once
 
 // Overlay is a set of hypothetical changes to the Pods and nodes of a snapshot. It never modifies
 // the snapshot and is valid until the snapshot changes. Methods that modify the Overlay must not
@@ -225,6 +233,7 @@ func simulateOnNode(o *cluster.Overlay, pods []*simulatedPod, n *cluster.NodeInf
 		accepted = append(accepted, p)
 	}
 
+	// Undo the placements, because the next node reuses the overlay and the state of the plugins.
 	for _, p := range accepted {
 		for _, plugin := range p.dependents {
 			plugin.RemovePod(p.placed)

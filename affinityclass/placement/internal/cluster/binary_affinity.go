@@ -10,6 +10,10 @@ import (
 // This file finds, for each node, the Pods whose tags matter to the binary affinity annotation of
 // the Pod being placed. The annotation requires or prefers a node with, or without, Pods that have
 // certain tags.
+//
+// readNeighbours does all the work, once for each cycle. It skips the Pods whose tags the annotation does not
+// mention (Concern), files the others under their nodes (Meet), and evaluates the annotation for each node
+// (Look). The result for one node is a binaryaffinity.Sight, which At returns.
 
 // Neighbours holds the Pods that are relevant to a request's binary affinity, and the result for
 // each node. It is built once per cycle, at a cost proportional to the tagged Pods in the request's

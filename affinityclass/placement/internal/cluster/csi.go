@@ -43,7 +43,8 @@ func csiDriverName(provisioner string) string {
 	return provisioner
 }
 
-// CSI reports whether Driver is a possible CSI driver name.
+// CSI reports whether Driver is a possible CSI driver name. Driver may be the provisioner of a StorageClass,
+// and a name with a slash, such as "kubernetes.io/no-provisioner", is not valid for a CSI driver.
 func (a *Attached) CSI() bool { return !strings.Contains(a.Driver, "/") }
 
 // Attached returns the CSI volume for an inline disk or a claim. It returns false if no CSI driver
@@ -62,7 +63,7 @@ func (v *StorageView) Attached(of *podinfo.Volume, claim *v1.PersistentVolumeCla
 		return Attached{}, false
 	}
 	pv := v.Volume(claim.Spec.VolumeName)
-	if pv == nil {
+	if pv == nil { // the claim is unbound, or its volume is not in the snapshot
 		return v.attachedByClass(claim, node)
 	}
 
@@ -95,6 +96,7 @@ func (v *StorageView) attachedByClass(claim *v1.PersistentVolumeClaim, node *sto
 	if translator.IsMigratableIntreePluginByName(class.Provisioner) && !isMigrated {
 		return Attached{}, false
 	}
+	// The volume does not exist yet, so make up a handle that is unique to the claim.
 	return Attached{csiDriverName(class.Provisioner), "(of " + claim.Namespace + "/" + claim.Name + ")"}, true
 }
 

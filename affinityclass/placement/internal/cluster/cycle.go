@@ -14,6 +14,10 @@ import (
 
 // Cycle holds the state that plugins share while they evaluate one Pod, like a scheduling
 // cycle in kube-scheduler.
+//
+// A Cycle also collects why its result may be incomplete. Plugins call Unread for a kind of object that they
+// need, and Unsure for a feature that they cannot evaluate. After the plugins have run, the caller reads
+// those records with Lacking and Unmodelled.
 type Cycle struct {
 	*Overlay
 	Pod       *podinfo.PodInfo
@@ -66,6 +70,7 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, termsNamespace string) *Cycle {
 		unmodelled:     map[string]bool{},
 		topologyCache:  map[string]*Topology{},
 	}
+	// A node's Pod total needs no correction unless the request is a Machine or may replace an existing Pod.
 	c.usePodTotal = r.Kind == podinfo.Pod && c.Self == nil && r.Daemon.Set == ""
 	if r.AffinityOfLabels() {
 		c.namelessNode = &v1.Node{}
@@ -88,6 +93,7 @@ func (c *Cycle) Matches(n *NodeInfo) bool {
 		return true
 	}
 
+	// Match against a reused node without a name if possible, which saves an allocation for each node.
 	node := n.Node
 	if c.namelessNode != nil && node != nil {
 		c.namelessNode.Labels = node.Labels
@@ -106,6 +112,8 @@ func (c *Cycle) Others(n *NodeInfo) *Load {
 	return c.sumOthers(n)
 }
 
+// sumOthers is the general case of Others. It adds the node's Machines for a Machine, and subtracts the Pod
+// that the request replaces.
 func (c *Cycle) sumOthers(n *NodeInfo) *Load {
 	self := c.replacedOn(n)
 	switch {
@@ -141,6 +149,7 @@ func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
 
 // replacedOn returns the Pod on n that the request would replace, or nil.
 func (c *Cycle) replacedOn(n *NodeInfo) *Placed {
+	// A DaemonSet replaces its Pod on whichever node n is, unless it surges: both Pods then run at once.
 	if c.Pod.Daemon.Set != "" && !c.Pod.Surges {
 		p := c.daemons.podToReplace(podinfo.Daemon{Namespace: c.Pod.Daemon.Namespace, Set: c.Pod.Daemon.Set, Node: n.Name})
 		if c.isGone(p) {
@@ -220,6 +229,7 @@ func (c *Cycle) Unmodelled() []string {
 	}
 
 	// Whether these features matter depends on the cluster.
+	// A false entry removes the feature, even if the Pod uses it.
 	if slices.Contains(c.Pod.Unmodelled, podinfo.Eviction) {
 		matters[podinfo.Eviction] = c.hasExpiringToleration()
 	}

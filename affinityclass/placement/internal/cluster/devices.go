@@ -65,6 +65,7 @@ func (v *StorageView) WithDevices(claim *resourcev1.ResourceClaim, devices *reso
 }
 
 // Left returns a view in which claims reserved only for the given Pods are deallocated.
+// Call it when those Pods have left their nodes, to free their devices.
 func (v *StorageView) Left(pods []types.NamespacedName) *StorageView {
 	next := v
 	for claim := range allObjects[*resourcev1.ResourceClaim](v) {
@@ -160,10 +161,10 @@ var celCache = sync.OnceValue(func() *cel.Cache { return cel.NewCache(100, cel.F
 func markAllocated(taken *structured.AllocatedState, d resourcev1.DeviceRequestAllocationResult) {
 	id := structured.MakeDeviceID(d.Driver, d.Pool, d.Device)
 	switch {
-	case d.AdminAccess != nil && *d.AdminAccess:
-	case d.ShareID == nil:
+	case d.AdminAccess != nil && *d.AdminAccess: // the device stays free
+	case d.ShareID == nil: // the claim has the whole device
 		taken.AllocatedDevices.Insert(id)
-	default:
+	default: // the claim has a share of the device's capacity
 		taken.AllocatedSharedDeviceIDs.Insert(structured.MakeSharedDeviceID(id, d.ShareID))
 		taken.AggregatedCapacity.Insert(structured.NewDeviceConsumedCapacity(id, d.ConsumedCapacity))
 	}

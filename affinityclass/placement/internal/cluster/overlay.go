@@ -154,6 +154,8 @@ func (o *Overlay) Assumed(r *podinfo.PodInfo) *Placed {
 }
 
 // AddPod adds a Pod's resources, ports and volumes to a node.
+// It sets p.Node. Unlike Place, it does not index the Pod, so the affinity terms and spread constraints of
+// later requests do not see it.
 func (o *Overlay) AddPod(p *Placed, n *NodeInfo) {
 	p.Node = o.mutableNode(n)
 	p.Node.add(p)
@@ -197,6 +199,7 @@ func (o *Overlay) findExisting(r *podinfo.PodInfo) *Placed {
 		return nil
 	}
 
+	// A Pod with the same name and another UID is a different Pod. A Pod from a file may have no UID.
 	matchedByName := r.Daemon.Set == ""
 	uidsDiffer := p.uid != "" && r.UID != "" && p.uid != r.UID
 	if matchedByName && uidsDiffer {
@@ -232,7 +235,7 @@ func (o *Overlay) Drain(nodeName string, pods, machines []types.NamespacedName) 
 	for _, key := range machines {
 		o.evict(o.machines[key])
 	}
-	o.Storage = o.Storage.Left(pods)
+	o.Storage = o.Storage.Left(pods) // free the devices that only these Pods had reserved
 }
 
 // SetNode adds an empty node, replacing any node with the same name. The new node copies the CSI
@@ -245,6 +248,8 @@ func (o *Overlay) SetNode(object *v1.Node, like string) {
 
 // RemoveNode removes a node and everything on it.
 func (o *Overlay) RemoveNode(name string) {
+	// Give the overlay its own index, with an empty topology cache. This happens even if the node does not
+	// exist, and SetNode relies on that to add a node without modifying the snapshot.
 	// Do not copy the free list: its entries belong to the snapshot and would be overwritten.
 	o.nodeIndex = &nodeIndex{slots: maps.Clone(o.slots), Slots: slices.Clone(o.Slots), Order: slices.Clone(o.Order), topologies: &sync.Map{}}
 	n := o.NodeOf(name)
@@ -252,6 +257,8 @@ func (o *Overlay) RemoveNode(name string) {
 		return
 	}
 
+	// Evict the Pods that were placed in the overlay, and then those of the snapshot. The latter point to
+	// the NodeInfo of the snapshot, and n may be a copy of it, so compare the slots.
 	for _, p := range o.added.all {
 		if p.Node == n {
 			o.evict(p)

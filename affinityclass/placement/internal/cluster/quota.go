@@ -45,6 +45,7 @@ func (o *Overlay) QuotasOf(r *podinfo.PodInfo) []*Quota {
 			continue
 		}
 
+		// Kubernetes enforces status.hard. A quota from a file and a MachineQuota have only spec.hard.
 		hard := q.Status.Hard
 		if len(hard) == 0 {
 			hard = q.Spec.Hard
@@ -133,6 +134,7 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 
 // ClaimQuota charges the request's usage, minus own, to its quotas. Pass 1 for times to charge and
 // -1 to release.
+// own is what the quotas already count for the request, such as the result of OwnUsage, or nil.
 func (o *Overlay) ClaimQuota(r *podinfo.PodInfo, times int64, own map[string]int64) {
 	for _, q := range o.QuotasOf(r) {
 		if o.claimed[q.objectKey] == nil {

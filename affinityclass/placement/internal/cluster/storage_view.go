@@ -16,6 +16,7 @@ import (
 
 // This file lets a simulation read and change storage and device objects without modifying the
 // cluster snapshot.
+// A view looks in its own overrides first, and then in the shared objectStore.
 
 // StorageView is an immutable view of the stored objects with some of them replaced. Methods that
 // make a change return a new view.
@@ -144,6 +145,7 @@ func (v *StorageView) Attachments() map[string][]*storagev1.VolumeAttachment {
 }
 
 // Complete sets the default StorageClass on a new claim that names none, as the API server does.
+// It modifies the claim in place.
 // Among several defaults it picks the newest, then the first by name.
 // Source: GetDefaultClass of k8s.io/kubernetes/pkg/volume/util, v1.37.2.
 func (v *StorageView) Complete(claim *v1.PersistentVolumeClaim) {

@@ -9,6 +9,13 @@ import (
 )
 
 // This file finds the scheduled Pods that match a Pod affinity or anti-affinity term.
+// The request is the Pod that is being placed. Terms are matched in two directions:
+//
+//	EachMatching  a term of the request, against the labels of the scheduled Pods
+//	EachExisting  the terms of the scheduled Pods, against the labels of the request
+//
+// Topology spread uses the first direction, through EachSpread. The calls of Spend charge the work to the
+// step limit. Once that is exceeded, the functions may skip Pods, and the caller must discard the result.
 
 // EachMatching calls f for every scheduled Pod that matches one of the request's terms. It skips
 // the request itself, Pods on missing nodes, and those for which Knows is false.
@@ -81,7 +88,7 @@ func (c *Cycle) EachExisting(antiAffinity bool, f func(*Placed, *podinfo.Term)) 
 			if !c.isNeighbour(h.Placed) || !c.Hears(h.Placed) {
 				continue
 			}
-			for range h.times {
+			for range h.times { // a Pod can list the same term more than once
 				f(h.Placed, t.Term)
 			}
 		}
@@ -123,6 +130,7 @@ func (c *Cycle) Eligible(s *podinfo.SpreadConstraint, keys []*Topology) []bool {
 	}
 
 	for _, n := range c.Order {
+		// Each empty case is a reason to leave the node out.
 		switch {
 		case LacksAnyKey(n, keys):
 		case s.HonorAffinity && !c.Matches(n):

@@ -74,7 +74,7 @@ func (f *dynamicResources) classifyClaim(ref podinfo.DeviceClaim) string {
 
 	switch {
 	case claim == nil && f.Unread(kind):
-		return ""
+		return "" // the kind was not loaded, so the claim may exist; Unread marks the result as incomplete
 	case claim == nil && ref.Template != "":
 		return "needs ResourceClaimTemplate " + ref.Template + ", which does not exist"
 	case claim == nil:
@@ -100,6 +100,7 @@ func (f *dynamicResources) classifyClaim(ref podinfo.DeviceClaim) string {
 }
 
 func (f *dynamicResources) Filter(n *cluster.NodeInfo) *Reason {
+	// A simulation may have allocated devices since PreFilter. Every such change replaces f.Storage.
 	if f.view != f.Storage {
 		f.loadClaims()
 	}
@@ -122,6 +123,7 @@ func (f *dynamicResources) Filter(n *cluster.NodeInfo) *Reason {
 	}
 
 	// For the score plugin, record the allocation that each claim has if the Pod runs on this node.
+	// results has one entry for each unallocated claim, in the order of DeviceClaims.
 	allocations := make([]*resourcev1.AllocationResult, len(f.DeviceClaims))
 	for i, claim := range f.DeviceClaims {
 		allocations[i] = claim.Status.Allocation

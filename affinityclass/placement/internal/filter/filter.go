@@ -1,6 +1,10 @@
 // Package filter decides whether a Pod can run on a node. Each plugin is in its own file, is named
 // after its kube-scheduler counterpart, and implements PreFilter and Filter. Plugins are
 // independent of each other. To add one, create a file and add a Row in Plugins.
+//
+// A caller gets a list of plugins from Plugins, WithQuotas or BinaryAffinityPlugins, and uses it in one of two
+// ways. Run evaluates all nodes, and reports what each stage dropped. To evaluate single nodes, call
+// RunPreFilters once, and then FirstFailure for each node.
 package filter
 
 import (
@@ -73,6 +77,8 @@ func Plugins(c *cluster.Cycle) []Row {
 		rows = append(rows, Row{StageRuntime, "", needed})
 	}
 
+	// A Pod that sets spec.nodeName skips the scheduler, so the scheduler's profile does not apply to it.
+	// Neither does an invalid term (Unreadable or Unranked), which makes only the scheduler fail.
 	if c.Pod.BypassesScheduler() {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return onlyScheduler[row.Name] })
 	} else {
@@ -82,6 +88,7 @@ func Plugins(c *cluster.Cycle) []Row {
 		}
 	}
 
+	// A Pod that admission rejects is never created, so that reason goes before all others.
 	if c.Pod.Admission.Rejected != "" {
 		rows = slices.Insert(rows, 0, Row{StageAdmission, "", &admission{}})
 	}
@@ -143,6 +150,7 @@ func CapacityPlugins(c *cluster.Cycle, nodes []*cluster.NodeInfo) []Row {
 }
 
 // RunPreFilters runs PreFilter on each plugin and returns those that apply.
+// It reuses the memory of rows, so the caller must use only the returned slice.
 func RunPreFilters(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo) []Row {
 	return slices.DeleteFunc(rows, func(row Row) bool { return !row.PreFilter(c, nodes) })
 }
@@ -171,6 +179,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) 
 	var stages []Stage
 	remaining := nodes
 	for _, row := range rows {
+		// PreFilter adds the plugin's cost for one node to c.NodeSteps. Charge it, and reset it for the next.
 		applies := row.PreFilter(c, remaining)
 		if !c.Spend(len(remaining) * c.NodeSteps) {
 			return nil, nil
@@ -184,6 +193,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) 
 		if applies {
 			remaining, stage.Dropped = partitionNodes(c, row, remaining)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
+			// Report every node that fails this stage, including those that an earlier stage has dropped.
 			if explain {
 				_, stage.Dropped = partitionNodes(c, row, nodes)
 			}
@@ -217,6 +227,7 @@ func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept 
 		reason.Stage = row.Name
 
 		// The preview retains the text of each distinct reason, which can quote large parts of the Pod.
+		// So charge steps for a long text, except if the node shares its Reason with the previous one.
 		sameAsPrevious := len(dropped) > 0 && dropped[len(dropped)-1].Reason == reason
 		if !sameAsPrevious {
 			c.Spend(max(0, len(reason.Rule)-freeRuleBytes) / 4)

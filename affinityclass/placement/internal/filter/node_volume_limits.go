@@ -26,17 +26,24 @@ func (f *nodeVolumeLimits) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 		return false
 	}
 
-	// Record the kinds that the result depends on, if they were not loaded.
+	// The snapshot may lack some kinds of object. Unread and Driver record such a kind in the cycle, and the
+	// preview then reports that its result is incomplete. The loop runs only for that side effect. It
+	// stops at CSINodes if those are missing, because the filter is then skipped altogether.
+	//
+	// No node is chosen yet. An empty CSINode, unlike nil, makes in-tree volumes count as CSI volumes.
 	wanted := f.requestedVolumes(&storagev1.CSINode{})
 	for volume := range wanted {
 		if !volume.CSI() || c.Unread(cluster.CSINodes) {
 			continue
 		}
-		c.Driver(volume.Driver) // records CSIDrivers
-		if c.Storage.Serves(volume.Driver) {
+		c.Driver(volume.Driver)
+		registeredOnSomeNode := c.Storage.Serves(volume.Driver)
+		if registeredOnSomeNode {
 			c.Unread(cluster.VolumeAttachments)
 		}
 	}
+
+	// The limits are in the CSINodes, so there is nothing to check unless those were loaded.
 	return len(wanted) > 0 && c.Storage.Read(cluster.CSINodes)
 }
 
@@ -47,6 +54,8 @@ func (f *nodeVolumeLimits) Filter(n *cluster.NodeInfo) *Reason {
 		return nil
 	}
 
+	// A CSIDriver can forbid nodes on which it is not installed. This check comes first, because it also
+	// applies to a node that has no CSINode and therefore no limits.
 	for _, name := range slices.Sorted(maps.Keys(countByDriver(wanted))) {
 		driver := f.Storage.Driver(name)
 		mustBeInstalled := driver != nil && ptr.Deref(driver.Spec.PreventPodSchedulingIfMissing, false)
@@ -54,6 +63,7 @@ func (f *nodeVolumeLimits) Filter(n *cluster.NodeInfo) *Reason {
 			return &Reason{Term: name, Rule: "the node has no CSI driver " + name}
 		}
 	}
+
 	if csiNode == nil || !slices.ContainsFunc(csiNode.Spec.Drivers, hasAttachLimit) {
 		return nil
 	}
@@ -62,7 +72,10 @@ func (f *nodeVolumeLimits) Filter(n *cluster.NodeInfo) *Reason {
 	if reason != nil {
 		return reason
 	}
-	wanted = wanted.Difference(attached) // a volume that a Pod on the node uses needs no new attachment
+
+	// A volume that a Pod on the node uses needs no new attachment. Subtract those before addAttachments
+	// extends the set: a wanted volume that only has a VolumeAttachment still counts as a new one.
+	wanted = wanted.Difference(attached)
 	f.addAttachments(attached, n)
 	return checkAttachLimits(countByDriver(wanted), countByDriver(attached), csiNode)
 }
@@ -80,6 +93,8 @@ func countByDriver(volumes sets.Set[cluster.Attached]) map[string]int64 {
 }
 
 // requestedVolumes returns the volumes that the Pod would attach.
+// node is the CSINode. If it is nil, in-tree volumes are left out, because they count only after their
+// translation to CSI.
 func (f *nodeVolumeLimits) requestedVolumes(node *storagev1.CSINode) sets.Set[cluster.Attached] {
 	all := sets.New[cluster.Attached]()
 	for i := range f.Pod.Volumes {
@@ -97,7 +112,7 @@ func (f *nodeVolumeLimits) requestedVolumes(node *storagev1.CSINode) sets.Set[cl
 func (f *nodeVolumeLimits) volumesInUse(n *cluster.NodeInfo, node *storagev1.CSINode) (sets.Set[cluster.Attached], *Reason) {
 	all := sets.New[cluster.Attached]()
 	if f.Idle {
-		return all, nil
+		return all, nil // the cycle treats all resources as free, including attachment slots
 	}
 	for _, p := range f.Mounts(n) {
 		for i := range p.Extra.Volumes {
@@ -116,7 +131,8 @@ func (f *nodeVolumeLimits) volumesInUse(n *cluster.NodeInfo, node *storagev1.CSI
 	return all, nil
 }
 
-// addAttachments adds the volumes that have a VolumeAttachment to the node.
+// addAttachments inserts into attached the volumes that have a VolumeAttachment to the node. Such a volume
+// occupies a slot until it is detached, even if its Pod is gone.
 func (f *nodeVolumeLimits) addAttachments(attached sets.Set[cluster.Attached], n *cluster.NodeInfo) {
 	if f.Idle {
 		return
@@ -142,6 +158,7 @@ func checkAttachLimits(wanted, attached map[string]int64, node *storagev1.CSINod
 		free := int64(*driver.Allocatable.Count) - attached[name]
 		if wanted[name] > free {
 			short := Amount{Resource: "volumes of " + name, Need: wanted[name], Have: free}
+			// Alone marks this shortage as the only obstacle. With several drivers, a later one may be full too.
 			return &Reason{Term: name, Short: []Amount{short}, Alone: len(wanted) == 1}
 		}
 	}

@@ -79,12 +79,14 @@ func (f *podAffinity) Filter(n *cluster.NodeInfo) *Reason {
 }
 
 func (g *affinityGroup) filter(n *cluster.NodeInfo) *Reason {
+	// The node needs every topology key, even if one of the exceptions below applies.
 	for i, d := range g.found {
 		if d.Topology.At(n) == cluster.NoDomain {
 			return missingLabelReason(g.terms[i].TopologyKey)
 		}
 	}
 
+	// No existing neighbour is needed if the Pod is the first of its group, or if a pending Pod may become one.
 	isFirstOfGroup := g.matchesSelf && !slices.ContainsFunc(g.found, (*cluster.Domains).Any)
 	if g.relaxed || isFirstOfGroup {
 		return nil

@@ -40,6 +40,7 @@ func (f *podAntiAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 	}
 
 	if c.Pod.Kind == podinfo.Pod {
+		// Add the required anti-affinity terms of existing Pods that match the request.
 		c.EachExisting(true, func(p *cluster.Placed, t *podinfo.Term) { f.domainsForExistingTerm(t).Note(p) })
 	}
 
@@ -99,6 +100,7 @@ func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 func (f *podAntiAffinity) blockedBy(n *cluster.NodeInfo, p *cluster.Placed, t *antiAffinityTerm) *Reason {
 	reason := t.reason
 	reason.Blocking = p.Key()
+	// Alone is true if no term conflicts on this node with any Pod other than p.
 	reason.Alone = !slices.ContainsFunc(f.terms, func(t antiAffinityTerm) bool { return !t.conflicts.Only(n, p) })
 	return &reason
 }

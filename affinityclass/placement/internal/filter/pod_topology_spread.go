@@ -46,7 +46,7 @@ type skew struct {
 }
 
 func (f *podTopologySpread) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo) bool {
-	hard := c.Constraints(true)
+	hard := c.Constraints(true) // the DoNotSchedule constraints
 	var keys []*cluster.Topology
 	for _, s := range hard {
 		keys = append(keys, c.Topology(s.Key))
@@ -128,9 +128,11 @@ func (f *podTopologySpread) Filter(n *cluster.NodeInfo) *Reason {
 func (state *spreadState) filter(n *cluster.NodeInfo) *Reason {
 	domain := state.At(n)
 	if domain == cluster.NoDomain {
-		return state.missingLabel
+		return state.missingLabel // nil for a Machine, so the node passes
 	}
 
+	// The skew is the count of the node's domain with the request in it, minus the smallest count. For example,
+	// with 2 Pods in zone a and 1 in zone b, the skew is 2 on a node in zone a, and 1 on a node in zone b.
 	result := skew{domain: domain, count: state.In[domain] + state.self, least: state.minimum}
 	if state.machine {
 		result.least = min(result.count, state.minCount(domain))

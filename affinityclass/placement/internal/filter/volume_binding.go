@@ -15,6 +15,11 @@ import (
 // volumeBinding implements kube-scheduler's VolumeBinding filter. The node must have access to the
 // volume of each bound claim. Each unbound claim needs an accessible volume, or a StorageClass that
 // can provision one there.
+//
+// PreFilter sorts the claims into bound and delayed ones. Filter checks the bound ones, and searches storage
+// for the delayed ones (volume_binding_search.go). A missing object is a failure only if its kind was loaded.
+// Otherwise Unread returns true and records the kind, and the claim passes with an incomplete result.
+//
 // Source: VolumeBinding.PreFilter and volumeBinder.FindPodVolumes of its plugin volumebinding, v1.37.2.
 type volumeBinding struct {
 	*cluster.Cycle
@@ -39,7 +44,8 @@ type boundClaim struct {
 }
 
 func (f *volumeBinding) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	if !slices.ContainsFunc(c.Pod.Volumes, func(v podinfo.Volume) bool { return v.Disk == nil }) {
+	isClaim := func(v podinfo.Volume) bool { return v.Disk == nil } // as opposed to an inline disk
+	if !slices.ContainsFunc(c.Pod.Volumes, isClaim) {
 		return false
 	}
 	f.Cycle = c
@@ -155,6 +161,9 @@ func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason
 	if waitsForFirstConsumer(class) && claim.Spec.VolumeName == "" {
 		return f.addDelayedClaim(claim, class)
 	}
+
+	// The claim is bound independently of the scheduler. A new claim will be bound once it is created, to a
+	// volume whose location cannot be predicted. An existing claim that is still unbound blocks the Pod.
 	if isNewClaim(claim) {
 		f.Unsure(UnmodelledImmediateBinding)
 		return nil
@@ -189,6 +198,7 @@ func (f *volumeBinding) addDelayedClaim(claim *v1.PersistentVolumeClaim, class *
 }
 
 func (f *volumeBinding) Filter(n *cluster.NodeInfo) *Reason {
+	// A simulation may have bound claims since PreFilter. Every such change replaces f.Storage.
 	if f.view != f.Storage {
 		f.loadClaims()
 	}
@@ -205,7 +215,7 @@ func (f *volumeBinding) Filter(n *cluster.NodeInfo) *Reason {
 	}
 
 	found, reason := f.findBindings(n)
-	f.Bindings[n] = found
+	f.Bindings[n] = found // for the score plugins
 	return reason
 }
 

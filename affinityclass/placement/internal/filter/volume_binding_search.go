@@ -49,7 +49,7 @@ func (f *volumeBinding) findBindings(n *cluster.NodeInfo) ([]cluster.Binding, *R
 		volumes := f.volumes[volume.GetPersistentVolumeClaimClass(claim)]
 		selectorBytes := claim.Spec.Selector.Size()
 		if !f.Spend(claimSteps + selectorBytes + len(volumes)*(1+selectorBytes/64)) {
-			return nil, nil
+			return nil, nil // the step limit is exceeded, so the caller discards the result
 		}
 
 		pv, err := volume.FindMatchingVolume(claim, volumes, n.Node, taken, true, true)
@@ -81,7 +81,7 @@ func (f *volumeBinding) checkProvisioning(claim *v1.PersistentVolumeClaim, n *cl
 	class := f.Storage.Class(volume.GetPersistentVolumeClaimClass(claim))
 	if class.Provisioner == "" || class.Provisioner == volume.NotSupportedProvisioner {
 		if !f.Storage.Read(cluster.PersistentVolumes) {
-			return nil, nil
+			return nil, nil // volumes were not loaded, so a matching one may exist
 		}
 		return nil, claimReason(claim, "has no matching volume on this node, and StorageClass "+class.Name+" does not provision volumes")
 	}

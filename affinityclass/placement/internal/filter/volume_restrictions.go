@@ -78,6 +78,7 @@ func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volum
 			mounted := &p.Extra.Volumes[i]
 			if mounted.Disk != nil {
 				for _, disk := range disks {
+					// Hears is false if the caller has excluded p's namespace. Spend charges for comparing monitors.
 					if f.Hears(p) && f.Spend(countMonitors(disk)*countMonitors(mounted.Disk)/16) && isVolumeConflict(disk, mounted.Disk) {
 						return &Reason{Rule: "volume " + disk.Name + " is already mounted by a Pod on the node", Blocking: p.Key()}
 					}

@@ -1,5 +1,8 @@
 // Package podinfo parses Pods, workload templates and Kairon Machines into the form that the filter
 // and score plugins need. It does not depend on cluster state.
+//
+// That form is a PodInfo, which the comments also call a request. FromPod builds one from a stored Pod, and
+// FromObject builds those of a manifest that is about to be applied.
 package podinfo
 
 import (
@@ -122,6 +125,7 @@ func (r *PodInfo) WithUnread(what ...string) *PodInfo {
 
 // BypassesScheduler reports whether the request is a new Pod that sets spec.nodeName. Only the
 // kubelet decides whether such a Pod runs.
+// A stored Pod also has a nodeName once it is scheduled, so the Pod must be new and have no UID.
 func (r *PodInfo) BypassesScheduler() bool {
 	return r.Kind == Pod && r.New && r.UID == "" && r.NodeName != ""
 }

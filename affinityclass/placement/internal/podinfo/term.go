@@ -74,6 +74,8 @@ func formatSelector(selector labels.Selector) string {
 }
 
 // Matches reports whether an existing Pod's term matches a Pod with the given namespace and labels.
+// For a term of the Pod that is being placed, use Reaches and the Selector. The two differ only for a
+// namespace whose Namespace object is missing.
 func (t *Term) Matches(in *Namespace, podLabels labels.Labels) bool {
 	coversNamespace := slices.Contains(t.Namespaces, in.Name)
 	if !coversNamespace && t.NamespaceSelector != nil {

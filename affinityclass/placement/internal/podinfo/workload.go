@@ -18,6 +18,14 @@ import (
 )
 
 // This file generates the Pods of a workload, such as a Deployment, from its template.
+// The result is one PodInfo for each Pod, which is also called a request. The steps are:
+//
+//  1. ReadWorkload decodes the object and finds its Pod template.
+//  2. Requests calls prepareTemplate, which applies defaults and admission to the template, once and in place.
+//  3. Requests calls buildRequest for each Pod, which adds what the controller would set on that Pod.
+//
+// FromObject runs all three steps, and also accepts Pods and Machines. AnyNode is an alternative to Requests
+// for a DaemonSet: it builds a single request instead of one for each node.
 
 // Copies controls how many Pods are generated from a workload.
 type Copies struct {
@@ -89,7 +97,8 @@ type job struct {
 	Completions *int `json:"completions"`
 }
 
-// FromObject builds requests from a JSON object. See placement.FromObject.
+// FromObject builds requests from a JSON object. It returns false on an error, and for a kind that has no
+// Pods. See placement.FromObject.
 func FromObject(object []byte, copies Copies) ([]*PodInfo, bool, error) {
 	single := func(r *PodInfo, err error) ([]*PodInfo, bool, error) {
 		if err != nil {
@@ -147,6 +156,7 @@ func ReadWorkload(object []byte) (*Workload, bool, error) {
 		return nil, false, fmt.Errorf("read %s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
 
+	// Fill in what a manifest may omit. The "*" stands for the random suffix of a generated name.
 	w.SetNamespace(w.Metadata.Namespace)
 	w.Metadata.Name = cmp.Or(w.Metadata.Name, w.Metadata.GenerateName+"*")
 	return &w, true, nil
@@ -183,6 +193,7 @@ func (w *Workload) Count() (int, bool) {
 }
 
 // Requests returns one request for each Pod that the workload's controller would create.
+// It modifies the workload's template, so call it only once.
 func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	w.prepareTemplate(copies)
 
@@ -207,7 +218,9 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 
 	requests := make([]*PodInfo, 0, count)
 	for i := range count {
-		// If the Pods differ only in name, copying the first is much cheaper than parsing each.
+		// If the Pods differ only in name, copying the first is much cheaper than parsing each. They differ
+		// in more for a DaemonSet (the node), for a StatefulSet (ordinal labels and volume claims), and if
+		// they have ResourceClaims, which may be named after the Pod.
 		sameAsFirst := i > 0 && isReplicated && w.Kind != "StatefulSet" && len(requests[0].Claims) == 0
 		if sameAsFirst {
 			copied := *requests[0]
@@ -216,6 +229,7 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 			continue
 		}
 
+		// Only a DaemonSet's Pod is tied to a node.
 		node := AnyNode
 		if !isReplicated {
 			node = copies.Nodes[i]
@@ -246,6 +260,8 @@ func (w *Workload) AnyNodeAdmitted(admit AdmitFunc) (*PodInfo, error) {
 func (w *Workload) prepareTemplate(copies Copies) {
 	applyDefaults(&w.template)
 
+	// The revision is a hash of the spec before admission. If the cluster already has a ReplicaSet with this
+	// template, use its revision instead, so that the new Pods get the same labels as the running ones.
 	hash := fnv.New32a()
 	text, _ := json.Marshal(w.template.Spec)
 	_, _ = hash.Write(text)
@@ -262,36 +278,44 @@ func (w *Workload) prepareTemplate(copies Copies) {
 
 // admitTemplate sends the workload's first Pod through admission, and keeps the result as the template of
 // all its Pods.
+// The first Pod is built in w.template itself, and admit edits it in place. buildRequest later calls
+// setControllerFields again for each Pod.
 func (w *Workload) admitTemplate(admit AdmitFunc) {
 	templateVolumes := slices.Clone(w.template.Spec.Volumes)
 	w.template.UID = ""
 	w.setControllerFields(&w.template, 0)
+
+	// Admission adds the node selector and tolerations of a RuntimeClass, but the DaemonSet controller
+	// chooses its nodes without them. So keep the Pod as it is before admission. An error can be ignored
+	// here, because the later calls of buildRequest report it.
 	if w.Kind == "DaemonSet" && w.template.Spec.RuntimeClassName != nil {
-		w.unadmitted, _ = w.buildRequest(0, AnyNode) // building the requests reports an error
+		w.unadmitted, _ = w.buildRequest(0, AnyNode)
 	}
 
-	sent := w.template.DeepCopy()
+	beforeAdmission := w.template.DeepCopy()
 	w.admission = new(admit(&w.template))
 
 	// Injected spread depends on where a Pod's volumes are, so Pods with their own claims are admitted one by one.
-	spreadWasInjected := len(w.template.Spec.TopologySpreadConstraints) > len(sent.Spec.TopologySpreadConstraints)
+	spreadWasInjected := len(w.template.Spec.TopologySpreadConstraints) > len(beforeAdmission.Spec.TopologySpreadConstraints)
 	if spreadWasInjected && len(w.Spec.VolumeClaimTemplates) > 0 {
 		w.spreadOf = func(i int) []v1.TopologySpreadConstraint {
-			pod := sent.DeepCopy()
+			pod := beforeAdmission.DeepCopy()
 			w.setControllerFields(pod, i)
 			admit(pod)
 			return pod.Spec.TopologySpreadConstraints
 		}
 	}
 
-	w.template.Spec.Volumes = templateVolumes // drop the first Pod's claims, which are named after it
+	// setControllerFields has added the volume claims of the first Pod, which are named after that Pod.
+	// Remove them, so that the other Pods get only their own.
+	w.template.Spec.Volumes = templateVolumes
 }
 
 // buildRequest builds the request for the i-th Pod. The node is used only for a DaemonSet.
 func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 	pod := w.template.DeepCopy()
 	w.setControllerFields(pod, i)
-	if w.spreadOf != nil && i > 0 {
+	if w.spreadOf != nil && i > 0 { // the template already has the constraints of the first Pod
 		pod.Spec.TopologySpreadConstraints = w.spreadOf(i)
 	}
 	if w.Kind == "DaemonSet" {
@@ -306,9 +330,13 @@ func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 		return nil, fmt.Errorf("%s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
 
+	// Only a StatefulSet has predictable Pod names. The names for other kinds are made up, and must not be
+	// taken for those of existing Pods.
 	r.Generated = w.Kind != "StatefulSet"
 	w.setClaimTemplates(r)
 	r.setAdmission(w.admission)
+
+	// For default topology spreading, the workload's own selector replaces the one inferred from the Pod.
 	if own := w.spreadSelector(); own != nil {
 		r.Controlled = own
 	}
