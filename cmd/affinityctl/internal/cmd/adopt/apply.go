@@ -78,6 +78,7 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, clust
 		if firstPoll && steps > 0 {
 			fmt.Fprintf(src.Stderr, "waiting until %d releases have their class and are upgraded with it\n", len(names))
 		}
+		// The timeout starts again whenever the number of remaining steps reaches a new low.
 		if firstPoll || steps < fewestSteps {
 			fewestSteps = steps
 			lastProgress = time.Now()

@@ -24,6 +24,7 @@ import (
 // removableAnnotations returns our annotations of a namespace. Those of a tenant's namespace stay, because they
 // also restrict the namespaces of its descendants.
 func removableAnnotations(namespace *corev1.Namespace) map[string]string {
+	// Only the name of a tenant's namespace has a path in the tree of Tenants.
 	if tenantv1.Path(namespace.Name) != nil {
 		return nil
 	}
@@ -90,6 +91,7 @@ func classRemovals(record *audit.WorkloadRecord) (fixes []fix.Fix) {
 
 	annotated := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
 	for _, st := range record.Standings {
+		// Look only at the workload itself, and not at the Pods or other objects that it owns.
 		if st.Object != record.Object {
 			continue
 		}

@@ -67,6 +67,7 @@ func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*a
 	changes := output.MapSlice(plans, func(p *undoPlan) audit.Change {
 		return audit.Change{Kind: state.Namespace, Object: p.changedNamespace()}
 	})
+	// Foretell scans before and after the changes, and reports the differences.
 	report, err := in.Foretell(ctx, in.Evaluator, changes...)
 	if err != nil {
 		return nil, exit.Unavailable(err)
@@ -78,6 +79,7 @@ func predictUndo(ctx context.Context, src *source.Source, plans []*undoPlan) (*a
 	return report, nil
 }
 
+// loadForUndo reads the input for a scan of the namespaces.
 func loadForUndo(ctx context.Context, src *source.Source, namespaces []string) (*source.Inventory, error) {
 	if len(namespaces) == 1 {
 		return src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespaces[0], Hypothetical: true, DryRun: true})
@@ -88,7 +90,7 @@ func loadForUndo(ctx context.Context, src *source.Source, namespaces []string) (
 		return nil, err
 	}
 	for _, namespace := range namespaces {
-		in.ListedIn(namespace)
+		in.ListedIn(namespace) // each call adds a namespace to those that are scanned
 	}
 	return in, nil
 }

@@ -34,7 +34,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 
 	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, indexes: map[denialKey]int{}, listed: map[listedObject]bool{}}
-	var stdin bytes.Buffer // the evaluation reads the files again
+	var stdin bytes.Buffer // a copy of standard input, because the evaluation reads the files again
 	var err error
 	if len(src.Files) > 0 {
 		err = readEvents(src.WithStreams(io.TeeReader(src.Stdin, &stdin), src.Stderr), found)

@@ -72,8 +72,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return report, nil
 }
 
-// toParameters replaces each selector with the namespace's whole entry in the parameter ConfigMap. A
-// namespace without any selector still gets an entry if it must be kept off exclusive nodes.
+// toParameters edits the maps of static in place. It replaces each selector with the namespace's whole entry
+// in the parameter ConfigMap. A namespace without any selector still gets an entry if it must be kept off
+// exclusive nodes.
 func toParameters(static review.Static, policies *policy.Snapshot) {
 	for namespace := range static.Without {
 		if _, fenced := static.Fences[namespace]; !fenced && len(review.ReservedTaintKeys(policies, namespace)) > 0 {

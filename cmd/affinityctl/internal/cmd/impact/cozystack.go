@@ -34,7 +34,9 @@ func storedRelease(ctx context.Context, in *source.Inventory, application *manif
 	return in.Evaluator.Objects().Get(ctx, state.HelmRelease, namespace, release.Name)
 }
 
-// mergeIntoRelease returns the HelmRelease that applying an application gives. stored may be nil.
+// mergeIntoRelease returns the HelmRelease that results from applying an application. stored is the current
+// release, or nil. The function converts the release to an application, merges the manifest into that, and
+// writes the merged spec back as the release's values.
 func mergeIntoRelease(merger *apply.Merger, stored, application *manifest.Document) (*manifest.Document, error) {
 	release := newRelease(application)
 	if stored != nil {

@@ -34,6 +34,7 @@ func (o *Options) splitChange(documents []manifest.Document, tenants state.Tenan
 		isTenant := kind == state.Tenant || tenants.Is(d.Object)
 
 		switch {
+		// Twice lists the duplicate keys. Two kinds mean that two objects were written as one document.
 		case slices.Contains(d.Twice, "kind"):
 			return nil, d.WrapError(fmt.Errorf("%s follows another object; put a line with --- between them", d.Object))
 		case isTenant && d.Defaulted: // kubectl would use the namespace of its current context

@@ -30,8 +30,8 @@ func maxPods(evaluations, nodes int, object []byte) int {
 	return max(1, cmp.Or(evaluations, defaultMaxEvaluations)/costPerPod)
 }
 
-// placementRequests returns the requests for an object, or false if its kind has no Pod spec. A
-// Pod that does not exist is new, even if it was exported with its UID.
+// placementRequests returns the requests for an object, or false if its kind has no Pod spec. exists reports
+// whether a stored Pod has the object's UID. If not, a Pod counts as new, even if it was exported with a UID.
 func placementRequests(model *source.PodModel, d *manifest.Document, sample nextpod.Sample, copies placement.Copies, exists bool) ([]*placement.Request, bool, error) {
 	isPod := d.Object.GroupKind == state.Pod
 	isMachine := d.Object.GroupKind == state.Machine

@@ -51,8 +51,11 @@ func newController(kind string, meta *metav1.ObjectMeta, text []byte) (*controll
 
 	c := &controller{hostNetwork: podSpec.HostNetwork}
 	c.Kind = kind
+	// A controller that has its own controller, such as the ReplicaSet of a Deployment, is assumed to keep
+	// its template. For the others, generation 1 means that the spec has never changed.
 	c.NeverEdited = metav1.GetControllerOfNoCopy(meta) != nil || meta.Generation == 1
 
+	// The revision of a StatefulSet comes from its status, so it is unknown until that catches up with the spec.
 	hasStaleStatus := kind == "StatefulSet" && fields.ObservedGeneration() != meta.Generation
 	if !hasStaleStatus {
 		c.Revision = fields.Revision(meta.Annotations)

@@ -43,6 +43,7 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 				} else if err != nil && !apierrors.IsForbidden(err) {
 					findings = append(findings, Finding{Result: Unknown, Reason: "Unread", Message: "get the fail-static policy binding: " + err.Error(), Fix: "try again"})
 				}
+			// The next two conditions count as leftovers only on a webhook whose failurePolicy is Fail.
 			case condition.Name == "no-binary-affinity" && failsClosed(&webhook):
 				cause = "another platformNamespaces.mode, so Pods with binary affinity are not denied"
 			case condition.Name == "names-no-class" && failsClosed(&webhook):
@@ -62,7 +63,8 @@ func findLeftovers(ctx context.Context, clients kubernetes.Interface, configurat
 	return findings
 }
 
-// isUnused reports whether the chart's values turn the webhook off. Its leftover conditions then have no effect.
+// isUnused reports whether the chart's values turn the webhook off, which the chart marks with the path "/".
+// Its leftover conditions then have no effect.
 func isUnused(webhook *admissionv1.ValidatingWebhook) bool {
 	service := webhook.ClientConfig.Service
 	return service != nil && service.Path != nil && *service.Path == "/"
