@@ -78,6 +78,7 @@ type Report interface{ Text(width int) string }
 
 // Write prints a report as text, JSON or YAML, or in one of the formats of a List. The command must
 // handle any other format itself.
+// For text, wide and name, Write first replaces the newlines in the report's strings, in place.
 func (c *Choice) Write(w io.Writer, report Report) error {
 	if c.Format != Text && c.Format != Wide && c.Format != Name {
 		return Object(w, c.Format, report)

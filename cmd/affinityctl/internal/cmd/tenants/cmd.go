@@ -61,5 +61,6 @@ func (o *command) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	// A note means that the report may be incomplete, so the command exits with status 1.
 	return o.Print(cmd, report, len(report.Notes) > 0)
 }

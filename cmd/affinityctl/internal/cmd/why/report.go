@@ -46,6 +46,7 @@ func (r *Report) addMistakes(st *state.State) {
 	anyExempt := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Reason == review.Exempt })
 
 	for _, p := range source.PolicyMistakes(st) {
+		// A mistake is about either an exemption (ExemptionUnscoped) or a Namespace, which is then its only object.
 		isRelevant := anyExempt
 		if p.Reason != review.ExemptionUnscoped {
 			isRelevant = slices.Contains(namespaces, p.Objects[0].Name)
@@ -219,6 +220,7 @@ func (r *Report) setConclusions() {
 }
 
 // exitCode returns the exit status, which reports whether new Pods would be admitted.
+// A denial takes precedence over a partial report, because the missing input could not undo it.
 func (r *Report) exitCode() int {
 	hasUnknownVerdict := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Verdict == review.Unknown })
 	isDenied := slices.ContainsFunc(r.Conclusions, func(w conclusion.Workload) bool { return w.Result == audit.ResultDenied })

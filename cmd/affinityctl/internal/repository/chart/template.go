@@ -56,6 +56,7 @@ func Objects(o Options, overrides Overrides, namespace string) ([]manifest.Docum
 			})
 		}
 	}
+	// No Flux variables apply here, so this looks only for encrypted values.
 	return all, c.findUnknownValue(nil, all)
 }
 

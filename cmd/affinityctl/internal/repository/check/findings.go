@@ -15,6 +15,8 @@ type finding struct {
 
 // findingOf returns the finding of a result, or false if the result needs no attention.
 func findingOf(r *Result) (finding, bool) {
+	// The reason Gated means that a Pod with a violation is admitted only because it has scheduling gates, so it
+	// still needs attention.
 	passes := r.Verdict == review.Allowed && r.Reason != review.Gated
 	if passes || r.Verdict == review.NotGoverned {
 		return finding{}, false

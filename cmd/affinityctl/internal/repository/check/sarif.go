@@ -146,6 +146,8 @@ func helpPage(r *Result) string {
 	if r.Reason == NotChecked {
 		return "docs/guides/ci.md#what-is-not-checked"
 	}
+	// The anchor of a section is made from the code and the reason. An admitted object (code 0) and an invalid one
+	// (422) get a link to the whole page.
 	if r.Code == 0 || r.Code == http.StatusUnprocessableEntity {
 		return "docs/reference/messages.md"
 	}

@@ -80,7 +80,8 @@ func (a *CustomAPIs) Add(d *manifest.Document) {
 	}
 }
 
-// List returns the APIs that are known so far.
+// List returns the APIs that are known so far. It also records the call, so that EndPass can report an API that was
+// added too late for this caller.
 func (a *CustomAPIs) List() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
