@@ -8,6 +8,10 @@ import (
 
 // This file checks that a Pod can run only on the nodes of an AffinityClass, or of the classes that
 // its tenant may use (the fence), and describes each violation.
+//
+// Ask wraps a Pod in an Asked, whose methods are the checks: Breaks for a class, Leaves for the fence
+// (fence.go), and Intrudes for an exclusive class (exclusive.go). Each call uses up some of the Pod's work
+// limit. A check that reaches the limit is unproven, and counts as a violation.
 
 // Violation describes one way in which a Pod violates a class or a fence.
 type Violation struct {

@@ -45,6 +45,7 @@ func (c *Class) Exclusions() []*Class {
 			return nil
 		}
 
+		// negate reads its node only for Gt and Lt, which were ruled out above, so an empty node will do.
 		var opposites []corev1.NodeSelectorTerm
 		for _, r := range term.MatchExpressions {
 			opposites = append(opposites, corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{negate(r, &corev1.Node{})}})

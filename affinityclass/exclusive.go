@@ -61,12 +61,15 @@ func comparesValue(operator corev1.TolerationOperator) bool {
 
 // Avoids reports whether the Pod's constraints provably match no node of the class.
 func (a *Asked) Avoids(c *Class) bool {
+	// Two different values for one label exclude each other, which needs no proof.
 	for _, p := range c.pairs {
 		if value, ok := a.pod.NodeSelector[p.key]; ok && value != p.value {
 			return true
 		}
 	}
 
+	// Otherwise prove that the Pod's nodes and those of the class have an empty intersection. Only an empty
+	// set is a subset of noNodes.
 	classTerms := c.scheduling.NodeAffinity.Required
 	noNodes := nodeset.Union()
 	isDisjoint := func(own *corev1.NodeSelector) bool {

@@ -45,7 +45,8 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 	}
 
 	v := Violation{Field: f.fieldToSet(), Fence: true}
-	if f.names == "" {
+	allowsNoClass := f.names == ""
+	if allowsNoClass {
 		v.Message = "this namespace allows no AffinityClass, so no node is allowed"
 		return v, true
 	}

@@ -31,7 +31,7 @@ func PinnedNodes(spec *corev1.PodSpec) []string {
 		}
 		i := slices.IndexFunc(term.MatchFields, namesOneNode)
 		if i < 0 {
-			return nil
+			return nil // terms are ORed, so one without a name lets the Pod run on other nodes
 		}
 		names = append(names, term.MatchFields[i].Values[0])
 	}
@@ -48,6 +48,8 @@ func namesOneNode(r corev1.NodeSelectorRequirement) bool {
 // into a Pod that is pinned to the node proves by labels that the Pod avoids c. The result is nil if
 // the node is in c.
 func (c *Class) Complement(node *corev1.Node) *Class {
+	// A node is outside c if it fails every term. So take one requirement that this node fails from each term,
+	// and AND their opposites. For the terms "pool=gpu" or "zone=a", that gives "pool!=gpu and zone!=a".
 	var outside corev1.NodeSelectorTerm
 	for _, term := range c.scheduling.NodeAffinity.Required.NodeSelectorTerms {
 		if isEmptyTerm(term) {

@@ -7,6 +7,9 @@ import (
 
 // This file evaluates a Pod's binary affinity annotation against one node. The annotation requires
 // or prefers a node with, or without, Pods that have certain tags.
+//
+// The entry point is Ask.Look. An Ask holds the annotation's value and the Pod that has it (the Asker). Look
+// takes the Pods on one node (each a Placed), and returns the result for that node (a Sight).
 
 // Ask pairs a binary affinity value with the Pod that requests it.
 type Ask struct {
@@ -36,6 +39,7 @@ func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
 	}
 
 	var sight Sight
+	// firstForbidden starts past the end of the list, which means that no forbidden tag has been found.
 	required := tagMatches{firstForbidden: len(a.Value.RequireWithout)}
 	for p := range pods {
 		if !a.Asker.Neighbour(p) {
@@ -135,6 +139,8 @@ func (m *tagMatches) refusal(v Value) Refusal {
 			return Refusal{Word: RequireWith, Tag: tag}
 		}
 	}
+	// kube-scheduler needs a single Pod that matches all required affinity terms. So the node fails if the tags
+	// are only spread over several neighbours.
 	if len(v.RequireWith) > 0 && !m.oneHasAll {
 		return Refusal{Word: RequireWith}
 	}

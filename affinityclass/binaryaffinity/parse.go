@@ -16,6 +16,10 @@ import (
 
 // This file parses the value of the binary affinity annotation, with which a Pod requires or
 // prefers a node with, or without, Pods that have certain tags.
+// The value is a JSON object in one of two syntaxes:
+//
+//	binary    {"require_with_tag": ["db"], "prefer_without_tag": ["batch"]}
+//	weighted  {"db": 10, "batch": -5}, which is deprecated (parse_weighted.go)
 
 // Size limits of a value. A tag counts once for each keyword that lists it, and a tag with weight
 // zero counts too.
@@ -206,6 +210,8 @@ func parseBinary(members []member, at *field.Path) (value Value, errs field.Erro
 		return value, errs
 	}
 
+	// Look for contradictions before normalize sorts the lists, because the errors cite the indexes as written.
+	// Count the tags afterwards, so that a repeated tag counts once.
 	errs = findContradictions(value, at)
 	value = value.normalize()
 	if count := value.countTags(); count > MaxTags {

@@ -10,6 +10,11 @@ import (
 
 // This file translates the binary affinity annotation (rules about the tags of other Pods on a
 // node) into the Pod affinity terms that kube-scheduler enforces.
+//
+// Each tag becomes one term. For example, require_with_tag db becomes a required Pod affinity term on the
+// hostname that selects the Pods with the label tag.affinity.cozystack.io/db. A Pod may already have some of
+// the terms. Translate returns all that it lacks. Missing and Bound ignore preferences, and split the
+// requirements into those without a term and those with one.
 
 // Terms holds the Pod affinity terms to append to a Pod, grouped by the list they belong in.
 type Terms struct {

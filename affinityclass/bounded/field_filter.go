@@ -15,6 +15,8 @@ import (
 //   - The keys Each and First select the elements of a list.
 //   - A nil Shape keeps a scalar and empties a list or an object.
 //   - A key that ends in a slash selects the first 1,000 keys with that prefix, as used by labels.
+//
+// For example, Shape{"spec": Shape{"replicas": nil}} reduces a Deployment to {"spec":{"replicas":3}}.
 type Shape map[string]Shape
 
 // Shape keys that select list elements: Each selects all of them, and First the first 1,000.
@@ -129,6 +131,7 @@ func (r *shapeFilter) copyFields(s Shape) error {
 		key := name.String()
 		fieldShape, selected := s[key]
 		if !selected && selectedByPrefix < maxSelected {
+			// For "example.com/team", look up "example.com/".
 			prefix := key[:strings.IndexByte(key, '/')+1]
 			fieldShape, selected = s[prefix]
 			if selected {

@@ -51,8 +51,9 @@ func Unmarshal(text []byte, into any, depth int) error {
 		return json.Unmarshal(text, into)
 	}
 
-	// To reject duplicates, the decoder stores the names. If there are too many, decode without that
-	// check, because an exceeded Elements limit is the error to prefer.
+	// To reject duplicates, the decoder stores the field names, which is why Names limits them. If there
+	// are too many, the result is an error either way. Still decode, with the duplicate check turned off,
+	// because the text may exceed Elements as well, and that error takes precedence.
 	tooManyNames := checkNameLimit(text)
 	counter := elementCounter{depth: depth}
 	err := json.Unmarshal(text, into,

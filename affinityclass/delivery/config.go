@@ -13,6 +13,9 @@ import (
 
 // This file defines the server settings for delivery: how an AffinityClass is passed to each Helm
 // chart.
+//
+// Select chooses the delivery for a release. Outdated compares that choice with what the release has
+// received. For and Differs are shorter forms of those two, for callers that have no complete Target.
 
 // Config is the server's delivery configuration, which applies to all releases of a chart.
 type Config struct {
@@ -121,6 +124,7 @@ func (c Config) Select(t Target) (Delivery, error) {
 		d.Form = t.defaultForm()
 	}
 
+	// Each annotation overrides what comes before it: InjectAnnotation, FormAnnotation, ValuesAnnotation.
 	if t.Annotations[InjectAnnotation] == "false" {
 		d = Delivery{Form: None}
 	}
@@ -196,6 +200,8 @@ func (c Config) Outdated(t Target) bool {
 	viaValues := len(have.Places) > 0
 	viaPostRenderer := recorded && !viaValues
 
+	// Each form leaves its own trace: Scheduling the value and no record, Values a record with paths,
+	// PostRenderer a record without paths, and None and Pod nothing. Any other trace is outdated.
 	switch want.Form {
 	case Scheduling:
 		return !hasSchedulingValue || recorded

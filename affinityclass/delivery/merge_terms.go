@@ -21,6 +21,9 @@ const maxTerms = 128
 // mergeTerms ANDs the user's node selector terms with those of the class. Terms are ORed, so the
 // result is their cross product. An empty user term is dropped: it matches no node, but would match
 // some once the class's requirements were added.
+//
+// For example, the user's term "disk=ssd" and the class's terms "zone=a" or "zone=b" give the terms
+// "disk=ssd and zone=a" or "disk=ssd and zone=b".
 func mergeTerms(original jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
 	userTerms, err := parseTerms(original)
 	if err != nil {
@@ -48,6 +51,7 @@ func mergeTerms(original jsontext.Value, class *affinityclass.Scheduling) (jsont
 		}
 	}
 
+	// Keep the user's text if all of its terms are empty, or if they already include the class.
 	if len(merged) == 0 || slices.EqualFunc(merged, userTerms, sameTerm) {
 		return original, nil
 	}

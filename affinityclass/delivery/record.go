@@ -75,12 +75,15 @@ func (r Release) undo() Release {
 	r.Record = ""
 	r.PostRenderers = removeGeneratedRenderer(r.PostRenderers)
 
+	// The record is untrusted. No real class exceeds the limits, and undoing a larger one could be expensive.
 	class, ok := parseClass(before.Class)
 	if !ok || exceedsClassLimits(class) {
 		return r
 	}
 
 	values := &tree{text: r.Values}
+	// Undo in reverse order. The placement that created a shared parent object then comes last, and finds it
+	// empty, so it can remove it.
 	for _, p := range slices.Backward(before.Places) {
 		p.undo(values, class)
 	}

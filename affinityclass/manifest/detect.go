@@ -39,7 +39,7 @@ func IsForeign(in io.Reader) (bool, error) {
 		switch {
 		case errors.Is(err, io.EOF):
 			return hasDocument, nil
-		case errors.Is(err, ErrTooLarge):
+		case errors.Is(err, ErrTooLarge): // it cannot be parsed, so decide by the field names at its start
 			return countObjectFields(anyField, start) < minObjectFields, nil
 		case piece.list != nil: // a large List
 			return false, nil

@@ -21,6 +21,9 @@ import (
 )
 
 // This file finds the line and the cause of an error, where parsers and decoders report neither well.
+// It handles two kinds of error. For a YAML syntax error, diagnoseYAML parses prefixes of the text to find
+// the line, and looks there for common mistakes. For a value of the wrong type, WrapError finds the value in
+// the object's JSON, and then the same path in the original YAML, which has the line numbers.
 
 // maxDiagnosedBytes is the largest text that is parsed again to locate an error.
 const maxDiagnosedBytes = 1 << 20
@@ -74,7 +77,9 @@ func explainLine(line, text []byte) error {
 func firstFailingLine(lines [][]byte, reported int, message string) int {
 	from := 0
 	if strings.Contains(message, "expected ','") || strings.Contains(message, "expected node content") {
-		from = reported // any text that ends inside brackets fails in this way
+		// A prefix that ends inside valid brackets also fails in this way, so the search could stop at an
+		// earlier, correct line. Start at the reported line instead.
+		from = reported
 	}
 
 	// Binary search for the shortest prefix of the text that fails in the same way.

@@ -171,6 +171,7 @@ func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, 
 		return nil, d.WrapError(err)
 	}
 
+	// The name shows that the object has a field, which must follow the inserted comma.
 	if h.APIVersion == "" && h.Kind == "" && h.Metadata.Name != "" {
 		h.APIVersion, h.Kind = kind.ToAPIVersionAndKind()
 		// Insert the two fields after the opening brace.

@@ -71,6 +71,7 @@ func (x *Index) add(object *lineage.Object) {
 // Get returns the referenced object. If several have the same name, it returns the one with the
 // requested UID, or else the last, as if the files had been applied in order.
 func (x *Index) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	// A reference to an Application resolves to the HelmRelease that belongs to it. Any other is looked up by name.
 	var found []*lineage.Object
 	if ref.Application == (lineage.Application{}) {
 		found = x.objects[objectKey{ref.GroupKind, ref.Namespace, ref.Name}]

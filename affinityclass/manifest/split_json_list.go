@@ -10,6 +10,8 @@ import (
 )
 
 // This file splits a large JSON List into its items while reading it, to limit memory use.
+// The splitter calls startJSONList once, and then nextJSON for each item. After the last item, nextJSON
+// returns the envelope, which is the List without its items, and puts back what the decoder has read too far.
 
 // jsonItems streams the items of a JSON List.
 type jsonItems struct {
@@ -118,6 +120,7 @@ func (j *jsonItems) stringField(field string) (text string) {
 
 // next returns the next item and the number of lines before it, or io.EOF after the last item.
 func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
+	// Move the read limit forward, so that MaxObjectBytes applies to each item and not to the whole List.
 	j.lines.limit = j.decoder.InputOffset() + MaxObjectBytes
 	if !j.inside || j.decoder.PeekKind() == ']' {
 		return nil, 0, io.EOF

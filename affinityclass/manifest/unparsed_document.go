@@ -29,7 +29,10 @@ func (r *Reader) NextText() (Text, error) {
 // 1 within this text; see NumberError.
 func (t Text) Documents() ([]Document, error) {
 	p := &textParser{Text: t}
-	if t.afterJSONList { // parse it as if the List before it had not been split off
+
+	// Only JSON may follow JSON without a document marker. An empty List in front stands for the JSON that
+	// was split off: it yields no object, and makes parseValues reject text that is not JSON.
+	if t.afterJSONList {
 		t.text = append([]byte(`{"kind":"List"}`), t.text...)
 	}
 

@@ -36,7 +36,11 @@ func Build(pod *corev1.Pod, spec Spec, admission podmodel.Source) {
 
 // PinToNode changes a Pod as the DaemonSet controller does. The controller replaces the required node affinity,
 // and any toleration that matches one of its own.
+//
+// PinToNode edits spec in place. It first removes what the controller replaces, and then lets MakeDaemonPod
+// add the controller's version.
 func PinToNode(spec *corev1.PodSpec, node string) {
+	// Run MakeDaemonPod on an empty spec to learn which tolerations the controller adds.
 	added := corev1.PodSpec{HostNetwork: spec.HostNetwork}
 	podmodel.MakeDaemonPod(&added, "")
 	spec.Tolerations = slices.DeleteFunc(slices.Clone(spec.Tolerations), func(own corev1.Toleration) bool {

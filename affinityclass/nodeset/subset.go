@@ -30,6 +30,7 @@ func NewAllowance(answers int) Allowance { return Allowance{answers * Budget} }
 // Unproven if the allowance is used up.
 func (a *Allowance) Subset(inner, outer Set) Answer {
 	compiled := outer.Compile().union
+	// Fast path: the nodeSelector of inner alone implies a term of outer. This costs no steps.
 	if inner.union == nil && compiled.literals.contain(inner.labels) {
 		return Inside{}
 	}

@@ -60,7 +60,7 @@ func (v *values) applyGt(n int64) {
 	v.absent = false
 	v.integer = true
 	if n == math.MaxInt64 {
-		v.applyDoesNotExist()
+		v.applyDoesNotExist() // no integer is greater, and n+1 would overflow
 		return
 	}
 	v.low = max(v.low, n+1)

@@ -8,6 +8,9 @@ import (
 
 // This file builds the example node (the witness) that shows that one set of nodes is not a subset
 // of another.
+// It is the last step of the search in search.go, which defines the state. The witness is a node of the inner
+// set that is outside the outer set. An atom is a group of label values that the outer set does not
+// distinguish, so the witness needs one concrete value from an atom for each label.
 
 // recordWitness saves a witness from the current state. The caller has established that the state's
 // node with the fewest labels is outside the outer set, so keys are absent wherever the state allows.

@@ -9,6 +9,13 @@ import (
 
 // This file builds the input of a placement prediction from a Pod or a Kairon Machine (a virtual
 // machine).
+// Choose the constructor by where the Pod comes from:
+//
+//	FromPod          a Pod that the API server has stored
+//	FromPodBounded   the same, if the Pod is untrusted
+//	FromNewPod       a Pod that is not stored yet, and lacks the API server's defaults
+//	FromAdmittedPod  the same, with admission applied
+//	FromObject       the JSON of a Pod, Machine or workload
 
 // Request is a Pod or Machine to place. It is immutable and can be evaluated against any snapshot.
 type Request = podinfo.PodInfo

@@ -11,6 +11,8 @@ import (
 )
 
 // This file indexes the scheduled Pods and Kairon Machines (virtual machines) of each namespace.
+// There are two indexes, so that the replicas of a workload are matched once instead of once each. A
+// labelGroup holds the Pods with equal labels, and a sharedTerm holds those with an equal affinity term.
 
 // namespace holds a namespace's labels and indexes the Pods and Machines scheduled in it.
 type namespace struct {
@@ -45,6 +47,7 @@ type holder struct {
 }
 
 // addHolder records one occurrence of the term in p.
+// A Pod's terms are added together, so if p is already a holder, it is the last one.
 func (t *sharedTerm) addHolder(p *Placed) {
 	if len(t.holders) == 0 || t.holders[len(t.holders)-1].Placed != p {
 		t.holders = append(t.holders, holder{Placed: p})

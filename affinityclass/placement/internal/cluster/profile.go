@@ -151,6 +151,7 @@ func (s *Snapshot) Priority(r *podinfo.PodInfo) int64 {
 		}
 	}
 
+	// The default applies only to a Pod that names no class, and not to one whose class is missing.
 	if r.Pod.Spec.PriorityClassName != "" || defaults == nil {
 		return 0
 	}

@@ -85,6 +85,8 @@ func (c *Cycle) Topology(key string) *Topology {
 		found = c.newTopology(key)
 	}
 
+	// A Pod's author can invent any number of keys, so only the common ones go into the shared cache. The
+	// others are computed in every cycle, and charged to the step limit.
 	isWellKnown := key == v1.LabelHostname || key == v1.LabelTopologyZone || key == v1.LabelTopologyRegion
 	if isWellKnown {
 		c.topologies.Store(key, found)
@@ -99,6 +101,10 @@ func (c *Cycle) Topology(key string) *Topology {
 
 // Domains records, for each domain, the first of a set of Pods by namespace and name. That Pod is
 // the one named in a reason.
+//
+// Pods are recorded in two ways. Note is for the Pods that are already scheduled, and keeps only the first of
+// each domain. Add is for a Pod that a simulation places temporarily, and keeps each one so that Drop can
+// remove it.
 type Domains struct {
 	Topology *Topology
 	pods     []*Placed // by domain, the first Pod that Note recorded

@@ -14,6 +14,8 @@ import (
 
 // This file filters nodes by the binary affinity annotation, with which a Pod requires a node with,
 // or without, Pods that have certain tags.
+// The evaluation is in the embedded cluster.Neighbours: On lists the relevant Pods of each node, Look
+// evaluates the annotation against such a list, and At returns the stored result for a node.
 
 // nodeTags enforces the Pod's binary affinity requirements. The terms for require_with_tag use the
 // hostname label as their topology key, so a node without that label fails.
@@ -42,10 +44,12 @@ func (f *nodeTags) Filter(n *cluster.NodeInfo) *Reason {
 		return f.missingLabel
 	}
 
+	// The zero Refusal means that the node meets every requirement.
 	violation := f.At(n).Refusal
 	if violation == (binaryaffinity.Refusal{}) {
 		return nil
 	}
+	// A pending Pod can bring a missing tag to the node, but cannot take a forbidden one away.
 	if f.relaxed && violation.Word == binaryaffinity.RequireWith {
 		return nil
 	}
@@ -76,10 +80,12 @@ func (f *nodeTags) withBlockingPod(n *cluster.NodeInfo, tag string, reason Reaso
 	return &reason
 }
 
+// Concerns is also called if PreFilter returned false. Neighbours is then nil, and no Pod matters.
 func (f *nodeTags) Concerns(p *cluster.Placed) bool {
 	return f.Neighbours != nil && p.Kind == podinfo.Pod && f.Concern(p.Group.Tags)
 }
 
+// AddPod adds p to the neighbours on its node, and evaluates that node again.
 func (f *nodeTags) AddPod(p *cluster.Placed) {
 	f.Meet(p)
 	f.Sights[p.Node.Slot] = f.Look(f.On[p.Node.Slot])

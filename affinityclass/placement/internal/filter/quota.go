@@ -31,6 +31,8 @@ func OverQuota(c *cluster.Cycle) *Reason {
 			}
 
 			amount := Amount{Resource: limit.Name, Need: requested[limit.Name], Have: limit.Amount}
+			// Subtract what others use, unless the cycle treats all resources as free. A Pod that is already
+			// scheduled is part of q.Used, and must not count against itself.
 			if !c.Idle {
 				amount.Have -= q.Used[limit.Name] - alreadyCharged[limit.Name]
 			}

@@ -15,6 +15,7 @@ func (f *validTerms) PreFilter(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool
 	isDaemon := c.Pod.Daemon != (podinfo.Daemon{})
 	scoresNodeAffinity := len(nodes) > 1 && c.Profile.Weights["NodeAffinity"] > 0 && !isDaemon
 
+	// Unreadable is a term that always fails. Unranked is a preferred term that fails only in scoring.
 	err := c.Pod.Unreadable
 	if err == nil && scoresNodeAffinity {
 		err = c.Pod.Unranked

@@ -60,6 +60,7 @@ func applyDefaults(pod *v1.Pod) {
 	podmodel.DefaultRequests(&pod.Spec)
 	if pod.Spec.HostNetwork {
 		for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+			// c is a copy, but it shares its Ports with the Pod, so this changes the Pod.
 			for i := range c.Ports {
 				c.Ports[i].HostPort = cmp.Or(c.Ports[i].HostPort, c.Ports[i].ContainerPort)
 			}
@@ -73,7 +74,8 @@ func applyDefaults(pod *v1.Pod) {
 // Source: applyMatchLabelKeysAndMismatchLabelKeys of
 // k8s.io/kubernetes/pkg/registry/core/pod, v1.37.2.
 func mergeLabelKeys(pod *v1.Pod) {
-	if pod.UID != "" {
+	isStored := pod.UID != "" // only the API server assigns a UID
+	if isStored {
 		return
 	}
 	for _, t := range rawTerms(pod.Spec.Affinity) {

@@ -27,6 +27,7 @@ func (r *PodInfo) QuotaUsage() map[string]int64 {
 	all := map[string]int64{"pods": 1, "count/pods": 1}
 	for _, n := range r.Requests {
 		all["requests."+n.Name] = n.Amount
+		// A quota may also name cpu, memory, ephemeral-storage and huge pages without the "requests." prefix.
 		if n.Number < FixedResources || strings.HasPrefix(n.Name, v1.ResourceHugePagesPrefix) {
 			all[n.Name] = n.Amount
 		}

@@ -34,6 +34,7 @@ func defaultRequests() v1.ResourceList {
 // Source: CalculateResource of kube-scheduler's framework, v1.37.2.
 func NonZeroRequests(pod *v1.Pod, options helper.PodResourcesOptions) NonZero {
 	hasPodLevelRequests := helper.IsPodLevelRequestsSet(pod)
+	// The simple case does not need the library, which uses much more memory.
 	if !hasPodLevelRequests && !options.UseStatusResources {
 		return ContainerRequests(pod)
 	}

@@ -17,11 +17,12 @@ import (
 func unmodelledFeatures(object *v1.Pod) []string {
 	spec := &object.Spec
 	hasPositivePriority := spec.Priority != nil && *spec.Priority > 0
+	isNew := object.UID == "" // a stored Pod already has the overhead of its RuntimeClass
 	uses := map[string]bool{
 		Allocation:         slices.ContainsFunc(PodRequests(object, Requested()), isDeviceClassResource),
 		"scheduling gates": len(spec.SchedulingGates) > 0,
 		Preemption:         spec.PriorityClassName != "" || hasPositivePriority,
-		runtimeOverhead:    spec.RuntimeClassName != nil && spec.Overhead == nil && object.UID == "",
+		runtimeOverhead:    spec.RuntimeClassName != nil && spec.Overhead == nil && isNew,
 		Eviction:           slices.ContainsFunc(spec.Tolerations, Expires),
 	}
 
