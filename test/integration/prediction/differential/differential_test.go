@@ -121,7 +121,9 @@ func (c *cluster) compare(counts map[string]int, generate func(*namespace, int) 
 			unaffected := was == pending && now == pending && !broken && !w.hasNewPending(before[w])
 			check("the prediction", predictions[i], broken, now == runs || adopting && innocent || !adopting && unaffected)
 			// Until the restart, status also reports what the previous policy did to the Pods.
-			check("status before the restart", statusBefore, broken && ours, innocent && before[w].cause == "")
+			// It may also report a Pod that is still Pending, and that only the restart would give its class.
+			awaitsRestart := was == pending && now == runs && statusBefore.alarms[w.key()].kind == pending
+			check("status before the restart", statusBefore, broken && ours, innocent && before[w].cause == "" && !awaitsRestart)
 			check("status after the restart", statusAfter, ours || !innocent && !w.now.noNodes, innocent)
 
 			// The first step of an adoption is audit mode, which denies nothing.

@@ -71,7 +71,7 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 	status := &w.Template().Templates.Status
 	stopped := min(status.Strategy.MaxUnavailable, len(running))
 	stopsAll := stopped > 0 && stopped >= min(len(running), status.Wanted)
-	isPostponed := awaitsSettings(a.Cluster, w.Object.Namespace) // forScenario then removes the command anyway
+	isPostponed := a.Cluster.AwaitsSettings(w.Object.Namespace) // forScenario then removes the command anyway
 	switch {
 	case status.Partitioned:
 		return "a rollout skips the Pods below its partition, so you would have to delete those one at a time"

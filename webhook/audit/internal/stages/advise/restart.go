@@ -6,7 +6,6 @@ import (
 
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/admit"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/diagnose"
-	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -87,7 +86,7 @@ func (r *Result) forScenario(namespace string, advice Advice) Advice {
 	if injectionIsAssumed && !turnedOn { // it is still on, so turning it on is no fix
 		advice.Fixes = without(advice.Fixes, fix.EnableInjection)
 	}
-	if !awaitsSettings(r.cluster, namespace) {
+	if !r.cluster.AwaitsSettings(namespace) {
 		return advice
 	}
 
@@ -106,13 +105,6 @@ func (r *Result) forScenario(namespace string, advice Advice) Advice {
 		}
 	}
 	return advice
-}
-
-// awaitsSettings reports whether the scan predicts other Pods than a restart would create today.
-func awaitsSettings(c *inventory.Cluster, namespace string) bool {
-	settings := c.Settings(namespace)
-	awaitsAdoption := settings.Mode == "" && (c.Adoption || settings.Inject)
-	return awaitsAdoption || c.Injection[namespace] || c.AssumedSettings || c.Change != nil
 }
 
 // thenReplacePending extends a fix that reaches only new Pods.

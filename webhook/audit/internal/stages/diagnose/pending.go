@@ -319,7 +319,9 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 	switch {
 	case fitsOnlyWithClass && hasOlderInjection:
 		return PendingOlderInjection, true
-	case fitsOnlyWithClass && gainsTolerations:
+	// If injection is only assumed, the Pod could not have had the tolerations. A problem would then block the
+	// very adoption that lets it run.
+	case fitsOnlyWithClass && gainsTolerations && !d.Cluster.AwaitsSettings(it.Object.Namespace):
 		return PendingBeforeTolerations, true
 	case past == nil && len(next.Tolerations) > 0:
 		return PendingWithoutTolerations, true

@@ -57,6 +57,13 @@ func (c *Cluster) Settings(namespace string) policy.Namespace {
 	return settings
 }
 
+// AwaitsSettings reports whether the scan predicts other Pods than a restart would create today.
+func (c *Cluster) AwaitsSettings(namespace string) bool {
+	settings := c.Settings(namespace)
+	awaitsAdoption := settings.Mode == "" && (c.Adoption || settings.Inject)
+	return awaitsAdoption || c.Injection[namespace] || c.AssumedSettings || c.Change != nil
+}
+
 // IsExcluded reports whether a namespace is outside the webhook's scope, so that no label can make it governed.
 func (c *Cluster) IsExcluded(namespace string) bool {
 	object := c.Namespace(namespace)
