@@ -84,8 +84,13 @@ func (c *Checkout) Claim(r Repository) {
 	}
 }
 
-// KnownRoot returns the root of a repository that is known to be the checked one.
+// KnownRoot returns the root of a repository that is known to be the checked one. There is none if only files are
+// checked.
 func (c *Checkout) KnownRoot(r Repository) (string, bool) {
+	if len(c.Dirs) == 0 {
+		return "", false
+	}
+
 	root, found := c.roots[r.name()]
 	if !found && c.ownNames.Has(r.name()) {
 		return c.Dirs[0], true
