@@ -26,6 +26,17 @@ func loadProject(dir string) (*project, error) {
 
 // loadPackages loads packages with their types, and fails if any does not compile.
 func loadPackages(dir string, mode packages.LoadMode, patterns ...string) ([]*packages.Package, error) {
+	loaded, err := loadWithTypes(dir, mode, patterns)
+	if err == nil {
+		return loaded, nil
+	}
+
+	// A newer Go can write export data that our version of go/packages cannot read. Type-checking the
+	// dependencies from source is slower, but needs no export data.
+	return loadWithTypes(dir, mode|packages.NeedImports|packages.NeedDeps, patterns)
+}
+
+func loadWithTypes(dir string, mode packages.LoadMode, patterns []string) ([]*packages.Package, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode | packages.NeedName | packages.NeedTypes}, patterns...)
 	for _, pkg := range loaded {
 		for _, pkgErr := range pkg.Errors {
