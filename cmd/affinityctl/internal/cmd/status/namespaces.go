@@ -18,6 +18,9 @@ import (
 
 // This file checks that the settings of namespaces have their intended effect.
 
+// reasonUnknownMode is the reason for a namespace whose enforce label has an invalid value.
+const reasonUnknownMode = "UnknownMode"
+
 // checkNamespaces checks the settings of the report's namespaces, and counts them by mode.
 func (r *Report) checkNamespaces(st *state.State, evaluator *audit.Evaluator, scan *audit.Scan) Check {
 	if missing := st.Unread(r.Namespace, state.Namespace); missing != nil {
@@ -140,7 +143,7 @@ func namespaceFindings(st *state.State, n *tenants.Namespace, excluded bool, sca
 	}
 
 	if own.Unknown {
-		found = append(found, namespaceFinding(n, Warning, "UnknownMode", "has an invalid mode, which counts as deny",
+		found = append(found, namespaceFinding(n, Warning, reasonUnknownMode, "has an invalid mode, which counts as deny",
 			"set its label "+policy.EnforceLabel+" to audit, warn or deny"))
 	}
 
