@@ -15,11 +15,11 @@ import (
 // after them.
 //
 // Drain, SetNode, RemoveNode and Place only record a change. The other methods are queries, and each replays
-// the changes on a fresh copy, so one query never affects the next. For several pending Pods, the queries are:
+// the changes on a fresh copy, so one query never affects the next. For several pending Pods, this file
+// has these queries:
 //
 //	Rank      where each Pod goes if they are scheduled one after another
 //	Possible  which nodes one Pod could get in the best case
-//	Assured   whether one Pod gets a node even in the worst case (guaranteed_fit.go)
 //	Together  whether all the Pods fit on one node at once
 
 // Overlay is a set of hypothetical changes to the Pods and nodes of a snapshot. It never modifies
