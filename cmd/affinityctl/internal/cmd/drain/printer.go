@@ -252,7 +252,7 @@ func FormatQuantities(quantities map[string]string, none string) string {
 func (r *Report) podsFit(pods int) string {
 	verb := "fit"
 	switch {
-	// A Pod that fits nowhere is not among those counted, so a doubt about it does not weaken the verb.
+	// A Pod that fits nowhere is not among those counted, so a doubt about it does not turn "fit" into "may fit".
 	case pods > 0 && slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() && !p.Nowhere() }):
 		verb = "may fit"
 	case pods == 1:

@@ -153,7 +153,7 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 		item.Omit(Omit(InvalidInput, "a kustomization must be built; pass its directory with -k"))
 
 	default:
-		// Nothing says whether the kind creates Pods, so guess from the fields of the object, and then from the
+		// It is not known whether the kind creates Pods, so guess from the fields of the object, and then from the
 		// other kinds of its API group.
 		isInTable := k.Custom.Has(kind)
 		item.podField = findPodField(document.JSON)
