@@ -144,7 +144,7 @@ func (c *ImpactChange) Sentence() string {
 }
 
 func (c *ImpactChange) newlyPending() string {
-	if c.Before.Pending != "" {
+	if !c.compared().Causes(diagnose.ResultPending) {
 		return ""
 	}
 	return c.After.Pending
@@ -153,9 +153,9 @@ func (c *ImpactChange) newlyPending() string {
 // Headline names the results before and after the change.
 func (c *ImpactChange) Headline() string {
 	before, after := c.Before, c.After
-	if before.Pending != "" && after.Pending != "" { // the change is not the cause
+	if before.Pending != "" && after.Pending != "" { // show it only as a result of the change
 		before.Pending = ""
-		after.Pending = ""
+		after.Pending = c.newlyPending()
 	}
 	text := before.text() + " -> " + after.text()
 

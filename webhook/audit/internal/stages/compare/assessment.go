@@ -46,6 +46,7 @@ type Details struct {
 	hints   classHints
 	doubted doubtedPod // set with unknown
 	absent  bool       // the object is new, or is a release without a class
+	idle    bool       // it is the template of a workload that wants no Pods
 	// stall is why the rollout of its workload fails. Before a change, it is set only for a stall that Pending omits.
 	stall restart.CauseKind
 }

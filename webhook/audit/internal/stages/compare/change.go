@@ -68,12 +68,17 @@ func (c *Change) Regressions() (found []Regression) {
 
 // Causes reports whether a result holds after the change, and did not before. ResultUnknown is the exception: it
 // also counts if the object could not be evaluated before the change, because the two sides cannot be compared then.
+// If the change starts an idle workload, it causes every failure of the new Pods, because no Pod was affected before.
 func (c *Change) Causes(result diagnose.Result) bool {
 	switch result {
 	case diagnose.ResultUnknown:
 		return c.isUnevaluated() || c.addsDoubt()
 	case diagnose.ResultTolerated: // a warning is worse than a record, and better than a denial
 		return c.After.Has(result) && c.After.rank() > c.Before.rank()
+	case diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultPreempts:
+		if c.startsWorkload() {
+			return c.After.Has(result)
+		}
 	case diagnose.ResultForeign, diagnose.ResultOutside:
 		// An exempt Pod may run on any node, so its node is not a regression.
 		if c.After.Reason == review.Exempt {
@@ -82,6 +87,9 @@ func (c *Change) Causes(result diagnose.Result) bool {
 	}
 	return c.After.Has(result) && !c.Before.Has(result)
 }
+
+// startsWorkload reports whether the change resumes a workload, or scales it up from zero.
+func (c *Change) startsWorkload() bool { return c.Before.details().idle && !c.After.details().idle }
 
 // IsWorse reports whether the change is known to make the object's result worse.
 func (c *Change) IsWorse() bool {
@@ -103,6 +111,10 @@ func (c *Change) isUnevaluated() bool {
 // addsDoubt reports whether it is not known if a new Pod is scheduled after the change, and the change
 // may be what decides that.
 func (c *Change) addsDoubt() bool {
+	if c.startsWorkload() {
+		return c.After.Unknown != ""
+	}
+
 	hadSameDoubt := c.Before.Unknown != "" && c.Before.details().doubted == c.After.details().doubted
 	return c.After.Unknown != "" && c.Before.Pending == "" && !hadSameDoubt
 }
@@ -114,7 +126,9 @@ func (c *Change) setDoubt(why string) {
 }
 
 // mayDiffer reports whether the result changes or could not be determined.
-func (c *Change) mayDiffer() bool { return !c.Before.equivalent(&c.After) || c.IsUnknown() }
+func (c *Change) mayDiffer() bool {
+	return !c.Before.equivalent(&c.After) || c.IsWorse() || c.IsUnknown()
+}
 
 // Owner returns the workload of the object, or the object itself if it is a release.
 func (c *Change) Owner() inventory.Object { return cmp.Or(c.Workload, c.Object) }

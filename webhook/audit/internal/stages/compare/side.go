@@ -85,6 +85,7 @@ func (s *Side) addWorkload(scan Scan, w *admit.Workload) {
 	shared := &Details{}
 	for _, it := range slices.Backward(w.Items) {
 		details := common
+		details.idle = it.IsIdle()
 		details.pending, details.waiting = obstacles.Describe(it)
 		if it.IsPod() {
 			ofPods.pending = cmp.Or(details.pending, ofPods.pending)

@@ -1,0 +1,15 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+  namespace: shop
+  annotations: {affinity.cozystack.io/class: dc1}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers: [{name: main, image: "app:1", resources: {requests: {cpu: "100m"}}}]
+      nodeSelector: {zone: dc2}
