@@ -155,7 +155,8 @@ func (r *Result) indexByWorkload(admitted *admit.Result) {
 // It returns the direct advice, because the callers pass their result through forScenario themselves.
 func (r *Result) find(w *admit.Workload, reasons ...review.Reason) *Advice {
 	for _, f := range r.ByWorkload[w] {
-		replacementFits := f.Kind == diagnose.PendingBeforeClass || f.Kind == diagnose.PendingBeforeTolerations
+		replacementFits := f.Kind == diagnose.PendingBeforeClass || f.Kind == diagnose.PendingBeforeTolerations ||
+			f.Kind == diagnose.PendingNarrowerInjection
 		if slices.Contains(reasons, f.Reason) && !replacementFits {
 			return &f.direct
 		}

@@ -52,7 +52,8 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	// A Pod is Pending now.
 	case diagnose.PendingWithoutClass:
 		return newAdvice("Pending, but not because of its class: " + bounded.Shorten(f.Restart.Failure.Reason.Summary(), 256))
-	case diagnose.PendingOlderInjection, diagnose.PendingWithoutTolerations, diagnose.PendingBeforeClass, diagnose.PendingBeforeTolerations:
+	case diagnose.PendingOlderInjection, diagnose.PendingWithoutTolerations, diagnose.PendingBeforeClass,
+		diagnose.PendingBeforeTolerations, diagnose.PendingNarrowerInjection:
 		problem := fmt.Sprintf(staleInjectionFormats[f.Kind], f.Limit)
 		return newAdvice(problem, a.replacePending(targetOf(a.Cluster, it)))
 
@@ -128,6 +129,7 @@ var staleInjectionFormats = map[diagnose.Kind]string{
 	diagnose.PendingWithoutTolerations: "Pending: it lacks the tolerations of %s, which its replacement gets",
 	diagnose.PendingBeforeClass:        "Pending: it was created before %s applied, and its replacement fits",
 	diagnose.PendingBeforeTolerations:  "Pending: it was created before %s got its tolerations",
+	diagnose.PendingNarrowerInjection:  "Pending: it still has the node constraints of an earlier injection, and its replacement fits in %s",
 }
 
 // constraintCauses are the causes for which one Pod is enough to explain a constraint of the whole workload.

@@ -8,6 +8,7 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/nextpod"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/constraints"
 	"github.com/cozystack/affinityclass/webhook/audit/internal/nodelimit"
@@ -298,7 +299,7 @@ func checkUnexplainedPending(d *Diagnosis, it *admit.Item, limit nodelimit.Limit
 	}
 }
 
-// kindOfStaleInjection reports whether a Pending Pod lacks something that its replacement would get by injection,
+// kindOfStaleInjection reports whether the replacement of a Pending Pod would get another injection than the Pod has,
 // and returns the Kind of finding for that. The Kind is zero if the difference does not explain the rejection.
 // isStale is then still true, so that the caller does not blame a class which the Pod has not received.
 func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Rejection) (kind Kind, isStale bool) {
@@ -315,6 +316,7 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 	})
 	hasOlderInjection := past != nil && (gainsTolerations || !slices.Equal(past.Classes, next.Classes))
 	fitsOnlyWithClass := d.Restarts.Of(it).NeedsClass
+	replacementFits := d.Restarts.Of(it).Outcome == restart.Runs
 
 	switch {
 	case fitsOnlyWithClass && hasOlderInjection:
@@ -332,6 +334,23 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 		return 0, true
 	case rejection.ByTaint && gainsTolerations:
 		return PendingBeforeTolerations, true
+	case rejection.ByAffinity && replacementFits && hasNarrowerInjection(d, it):
+		return PendingNarrowerInjection, true
 	}
 	return 0, false
+}
+
+// hasNarrowerInjection reports whether the recorded injection of a Pod excludes a node that both the Pod's own
+// constraints and its current class allow.
+func hasNarrowerInjection(d *Diagnosis, it *admit.Item) bool {
+	pod := it.ExistingPod()
+	withInjection := nodeaffinity.GetRequiredNodeAffinity(pod)
+	withoutInjection := nodeaffinity.GetRequiredNodeAffinity(nextpod.WithoutInjection(pod))
+	limit := d.LimitOf(it)
+
+	return slices.ContainsFunc(d.Cluster.Nodes(), func(node *corev1.Node) bool {
+		matchesNow, _ := withInjection.Match(node) // invalid terms match no node
+		wouldMatch, _ := withoutInjection.Match(node)
+		return limit.Has(node) && wouldMatch && !matchesNow
+	})
 }

@@ -63,6 +63,7 @@ const (
 	PendingWithoutTolerations // it was never injected, and its replacement gets tolerations that it may not need
 	PendingBeforeClass
 	PendingBeforeTolerations // it needs the tolerations that its replacement gets
+	PendingNarrowerInjection // an earlier injection keeps it off nodes of its class, and its replacement fits
 
 	// Events show that Pods were not created.
 	DeniedDespiteTemplate
@@ -145,6 +146,7 @@ var rules = map[Kind]struct {
 	PendingWithoutTolerations: {ResultPending, "PendingAnyway", Note, Note},
 	PendingBeforeClass:        {ResultPending, ReasonPendingInClass, Problem, Problem},
 	PendingBeforeTolerations:  {ResultPending, ReasonPendingInClass, Problem, Problem},
+	PendingNarrowerInjection:  {ResultPending, ReasonPendingInClass, Problem, Problem},
 
 	DeniedDespiteTemplate: {ResultDenied, ReasonPodsDenied, Problem, Problem},
 	DeniedUnknownOwner:    {ResultUnknown, ReasonPodsDenied, Warning, Warning}, // it may have been fixed since
