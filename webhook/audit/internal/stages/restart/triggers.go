@@ -114,10 +114,13 @@ func (p planner) planFollowers(leaders, staying []*plan) (followers, stillStayin
 
 // planBystanders returns a rollout for each staying workload whose namespace the user restarts because of a leader.
 func (p planner) planBystanders(leaders, staying []*plan) (bystanders []*plan) {
+	// Bystanders compete only for free capacity, which the server's own reports do not cover.
+	coversCapacity := !p.Cluster.InServer || p.Cluster.RestartsNamespaces()
+
 	restarted := map[string]bool{} // by namespace
 	for _, leader := range leaders {
-		movesByPolicyChange := leader.trigger == Moves && p.Cluster.RestartsNamespaces()
-		if movesByPolicyChange || leader.trigger == NodesChange {
+		movesByPolicy := leader.trigger == Moves && coversCapacity
+		if movesByPolicy || leader.trigger == NodesChange {
 			restarted[leader.workload.Object.Namespace] = true
 		}
 	}
