@@ -89,8 +89,12 @@ func doubtNeedsFinding(d *Diagnosis, it *admit.Item) bool {
 	if d.Cluster.Adoption {
 		return hasClass || it.Node != ""
 	}
+
+	// A bystander is in doubt only if it would be safe without the other restarts, so it needs no class of its own.
+	isBystander := d.RestartOf(it).Trigger == restart.Bystander
+
 	// Unread Pods are reported once for the whole scan.
-	return hasClass && d.Cluster.State.Unread("", state.Pod) == nil
+	return (hasClass || isBystander) && d.Cluster.State.Unread("", state.Pod) == nil
 }
 
 // neededReservation returns the exclusive class whose exclusion leaves the new Pod of a Pod or template no node,
