@@ -26,11 +26,16 @@ func describeCause(f *diagnose.Fact) Advice {
 		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
 	}
 
+	raiseQuota := fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "raise the quota"}
+	if len(c.Rivals) > 0 {
+		problem := fmt.Sprintf("a ResourceQuota has no room both for it and for %s, which also restarts (%s); the order decides which of them cannot create a Pod", describeObjects(c.Rivals), c.Detail)
+		return newAdvice(problem, raiseQuota)
+	}
+
 	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
 	switch c.Kind {
 	case restart.CauseQuota:
-		return newAdvice(fmt.Sprintf("a ResourceQuota would reject a new Pod (%s)", c.Detail),
-			fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "raise the quota"})
+		return newAdvice(fmt.Sprintf("a ResourceQuota would reject a new Pod (%s)", c.Detail), raiseQuota)
 	case restart.CauseRollout:
 		if c.VolumeInUse {
 			return newAdvice(fmt.Sprintf("its rollout would stall, because an old Pod keeps its volume until a new one is ready (%s)", c.Detail),
