@@ -56,7 +56,11 @@ func describeCause(f *diagnose.Fact) Advice {
 		return newAdvice(fmt.Sprintf("the nodes in %s that suit it are cordoned", limit),
 			fix.Fix{Kind: fix.Uncordon, Actor: fix.Admin, Text: "uncordon one once its maintenance is over"})
 	case restart.CauseVolume:
-		return newAdvice(fmt.Sprintf("no node in %s that suits it can reach its volume (%s)", limit, c.Detail), moveData)
+		problem := fmt.Sprintf("no node in %s that suits it can reach its volume (%s)", limit, c.Detail)
+		if !f.HasPinnedVolume { // a claim is missing or unbound, so there is no data to move
+			return newAdvice(problem)
+		}
+		return newAdvice(problem, moveData)
 	case restart.CauseSpread:
 		return newAdvice(fmt.Sprintf("the nodes in %s cannot satisfy its spread over %s", limit, c.Term),
 			addNodes("add a suitable node to each domain"))

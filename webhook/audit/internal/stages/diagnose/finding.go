@@ -40,6 +40,8 @@ type Fact struct {
 	Observed bool           // the Pod is Pending now, for that Cause
 	Volume   *volume.Conflict
 	Pools    []string // the node pools that may add a node; empty if the class has scalesFromZero
+	// HasPinnedVolume is true if the Cause is a volume, and the Pod has a bound one that only some nodes can reach.
+	HasPinnedVolume bool
 
 	Class   *affinityclass.Class // for which the Pod's node is reserved
 	Err     error                // the failed read that makes a prediction unknown

@@ -37,7 +37,10 @@ func (d *Diagnosis) Obstacle(it *admit.Item) Fact {
 		if scales {
 			return Fact{Kind: AwaitsAutoscaler, Item: it, Limit: limit, Restart: result, Pools: pools}
 		}
-		return Fact{Kind: NoFit, Item: it, Limit: limit, Restart: result, Cause: failure.Cause, Observed: it.IsUnschedulable()}
+
+		f := Fact{Kind: NoFit, Item: it, Limit: limit, Restart: result, Cause: failure.Cause, Observed: it.IsUnschedulable()}
+		f.HasPinnedVolume = failure.Cause.Kind == restart.CauseVolume && hasPinnedVolume(d, failure.Pod)
+		return f
 	}
 
 	// Even without a simulation, no Pod fits in a class that has no nodes.

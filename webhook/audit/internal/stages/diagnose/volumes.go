@@ -71,6 +71,14 @@ func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []
 	noteUnreadVolumes(d, it, unread)
 }
 
+// hasPinnedVolume reports whether a Pod has a bound volume that only some nodes can reach.
+func hasPinnedVolume(d *Diagnosis, pod *corev1.Pod) bool {
+	return slices.ContainsFunc(controller.ClaimsOf(&pod.Spec), func(claim string) bool {
+		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
+		return bound != nil && volumes.IsPinned(bound)
+	})
+}
+
 // maxTerms limits the product of node affinities, because a tenant chooses the number of volumes.
 const maxTerms = 64
 
