@@ -133,7 +133,7 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 		return Unschedulable
 	case it.Kind == review.Unknown:
 		return VerdictUnknown
-	case fits, leavesItToPods:
+	case fits, leavesItToPods, it.Deleted: // a Pod that its DaemonSet deletes has no new Pod
 		return 0
 	}
 	return Unverified
