@@ -142,6 +142,7 @@ func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Asses
 	if it.Governed {
 		assessment = assessVerdict(it.Effect, it.Review.Verdict)
 		assessment.Outside = it.Outside
+		assessment.Injected = assessment.Injected || isInjectedThroughTemplate(scan.Cluster, it)
 		details.hints = s.hintsOf(scan.LimitOf(it))
 
 		reserved := diagnose.ReservedFor(scan.Cluster, it)
@@ -155,6 +156,16 @@ func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Asses
 		details.verdict = new(scan.Advice.OnItem(it))
 	}
 	return assessment
+}
+
+// isInjectedThroughTemplate reports whether an applied DaemonSet replaces a Pod from an injected template. Such a Pod
+// has the verdict of the template, which shows no injection because admission has already added the class.
+func isInjectedThroughTemplate(c *inventory.Cluster, it *admit.Item) bool {
+	isReplacedDaemonPod := it.IsDaemonPod() && it.Before != nil
+	if !isReplacedDaemonPod || !c.Settings(it.Object.Namespace).Inject {
+		return false
+	}
+	return affinityclass.RecordedInjection(it.Request.Pod.Metadata.Annotations) != nil
 }
 
 // addRestart adds what would happen to the new Pod of a Pod or template. It edits both assessment and details, and
