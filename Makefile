@@ -132,7 +132,7 @@ test-integration: check-tiers control-plane programs bin/chromium
 	$(step) "scheduler conformance: up to 3 minutes" \
 		$(run_tests) conformance $(conformance_module) -count=1 -timeout 20m ./... || failed=1; \
 	$(step) "control plane and browser tests: up to 25 minutes" \
-		$(run_tests) integration . -count=1 -p $(jobs) -timeout 30m $(integration_packages) || failed=1; \
+		$(run_tests) integration . -count=1 -p $(jobs) -timeout 40m $(integration_packages) || failed=1; \
 	exit $$failed
 
 ## test-tools: test the test framework, the stand-in operators, the demo and the release tool

@@ -23,6 +23,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
@@ -208,6 +209,10 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 		{values: "platformNamespaces.labelKey=,excludedNamespaces={by-platform}", platformIsOff: true},
 		{values: "previews.enabled=false,server.tenantSource=helmreleases,protectParentTenants=false,gkeAutopilot=true"},
 	}
+	// Each step makes the API server compile every match condition again. An ordinary run takes only the change
+	// whose leftover condition would turn enforcement off.
+	changes = changes[:draws.Size(1, len(changes))]
+
 	s := newSyncer(t)
 	s.user.createEventually(fencedNamespaces)
 	released, err := platform.RenderedChart(t.Context(), releasedChart, []string{defaults, "failStatic=true"}, "webhook/validating.yaml")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
@@ -68,6 +69,9 @@ func injectNewCA(t *testing.T) []byte {
 func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
 	for way, flag := range map[string]string{serverSide: "--server-side=true", clientSide: "--server-side=false"} {
 		t.Run(way, func(t *testing.T) {
+			if way == clientSide {
+				draws.SkipUnlessLong(t, "repeats seven Helm operations with the patches of Helm 3")
+			}
 			u := newInstaller(t)
 			installCertManagerCRDs(t, u)
 			u.install(bundleRenderingChart, flag)

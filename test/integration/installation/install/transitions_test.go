@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
 	"github.com/cozystack/affinityclass/test/framework/platform"
@@ -124,8 +125,10 @@ func TestFailStatic_Transitions(t *testing.T) {
 		checkUnderLoad(t, "on", probes, upgradeWith("--set=failStatic=true"))
 		checkUnderLoad(t, "off", probes, upgradeWith("--set=failStatic=false"))
 		checkUnderLoad(t, "rollback to on", probes, rollBack)
-		checkUnderLoad(t, "rollback to off", probes, rollBack)
-		checkUnderLoad(t, "on again", probes, upgradeWith("--set=failStatic=true"))
+		if draws.Long() {
+			checkUnderLoad(t, "rollback to off", probes, rollBack)
+			checkUnderLoad(t, "on again", probes, upgradeWith("--set=failStatic=true"))
+		}
 
 		// The policy denies every unmarked Pod of these namespaces, because they have injection.
 		leaving := append(podstream.Violating(), podstream.Selecting("platform-b"), podstream.Selecting(podstream.Injecting))
@@ -203,6 +206,7 @@ func TestFailStatic_RejectsUnsafeChanges(t *testing.T) {
 }
 
 func TestCertificates_OldCAIsTrustedUntilItsReplicasAreGone(t *testing.T) {
+	draws.SkipUnlessLong(t, "runs a dozen Helm upgrades, most of them under load")
 	const secretName = platform.Server + "-helm-tls"
 	u := newInstaller(t)
 	installCertManagerCRDs(t, u)
