@@ -270,6 +270,14 @@ func (e *Evaluator) reservedNodesVerdict(ctx context.Context, request *review.Re
 		return e.evaluate(ctx, &sent) // verdictInMode would also try a stored Pod without its injection
 	}
 
+	// The replacement of an existing Pod gets no injection here, so it lacks what the Pod got earlier. A DaemonSet
+	// keeps its injection in its template, and a gated Pod is evaluated as it is.
+	keepsInjection := podrequest.IsDaemonPod(request) || podrequest.IsGated(request)
+	original := podrequest.WithoutPastInjection(&sent)
+	if original != nil && !keepsInjection {
+		sent = *original
+	}
+
 	if !governed && e.Tenantless != nil {
 		e = e.Tenantless // no Tenant grants a class here
 	}

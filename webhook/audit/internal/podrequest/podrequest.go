@@ -103,8 +103,8 @@ func IsGated(request *review.Request) bool {
 }
 
 // WithoutPastInjection returns the request for an existing Pod with its original constraints, or nil
-// if the Pod was never injected. The annotation is not trusted, so a caller may use the result only to
-// make a verdict worse.
+// if the Pod was never injected. A tenant can forge the annotation, so the result only predicts the Pod's
+// replacement. Whether the Pod itself is outside its class or on a reserved node must not depend on it.
 func WithoutPastInjection(request *review.Request) *review.Request {
 	past := affinityclass.RecordedInjection(request.Pod.Metadata.Annotations)
 	if !request.Stored || past == nil {
@@ -127,8 +127,13 @@ func IsDaemonTemplate(request *review.Request) bool {
 	return request.Template != nil && request.Template.Owner.GroupKind == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 }
 
+// IsDaemonPod reports whether a request is for a Pod of a DaemonSet, or for its template.
+func IsDaemonPod(request *review.Request) bool {
+	controller := ControllerKind(request)
+	return controller != nil && *controller == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
+}
+
 // IsNodeAgent reports whether a request is for a host Pod of a DaemonSet, or for its template.
 func IsNodeAgent(request *review.Request) bool {
-	controller := ControllerKind(request)
-	return request.Pod.Spec.Host && controller != nil && *controller == schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
+	return request.Pod.Spec.Host && IsDaemonPod(request)
 }

@@ -172,7 +172,17 @@ func (f *family) reviewAs(ctx context.Context, e *evaluate.Evaluator, r *Result,
 	spec := mutated.Request.Pod.Spec.PodSpec()
 	constraints.CopyNodeConstraints(&spec, pod)
 	mutated.Request.Pod.Spec.Constraints = affinityclass.ConstraintsOf(&spec)
-	mutated.Request.Pod.Spec.Tolerations = spec.Tolerations
+
+	// The template keeps its own tolerations. The Pod can lack one only because its injection record, which a tenant
+	// can forge, claims it. Dropping that toleration would hide a denial for reserved nodes.
+	tolerations := slices.Clone(spec.Tolerations)
+	for _, own := range f.template.Request.Pod.Spec.Tolerations {
+		isKept := slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&own) })
+		if !isKept {
+			tolerations = append(tolerations, own)
+		}
+	}
+	mutated.Request.Pod.Spec.Tolerations = tolerations
 	return reviewSubject(ctx, e, r.Inventory, &mutated)
 }
 
