@@ -65,10 +65,10 @@ func (a *Asked) Breaks(c *Class) []Violation {
 		}
 	}
 
-	if c.terms == nil {
+	if !c.HasTerms() {
 		return violations
 	}
-	if message := check.checkTerms(c); message != "" {
+	if message, ok := check.checkTerms(c); !ok {
 		violations = append(violations, Violation{Class: c.name, Field: NodeAffinityField, Message: message})
 	}
 	return violations
@@ -110,7 +110,7 @@ func (q *classCheck) checkLabel(p *pair) (Violation, bool) {
 	switch {
 	case answer == nodeset.Unproven{}:
 		v.Got = NotImplied
-		v.Seen = unproven
+		v.Seen = unprovenText
 	case found:
 		v.Seen = fmt.Sprintf("found %q", got)
 	case q.asked.pod.mentionsKey(p.key):
@@ -121,18 +121,18 @@ func (q *classCheck) checkLabel(p *pair) (Violation, bool) {
 	return v, false
 }
 
-// unproven ends the message of a violation when the proof reached its work limit.
-const unproven = "but the node affinity is too complex to verify"
+// unprovenText ends the message of a violation when the proof reached its work limit.
+const unprovenText = "but the node affinity is too complex to verify"
 
-// checkTerms returns a message if the Pod may run on a node outside the class's terms, and ""
-// otherwise.
-func (q *classCheck) checkTerms(c *Class) string {
+// checkTerms reports whether every node that the Pod allows matches the class's terms. If not, it also
+// returns the message of the violation.
+func (q *classCheck) checkTerms(c *Class) (message string, ok bool) {
 	switch answer := q.subset(*c.terms).(type) {
 	case nodeset.Inside:
-		return ""
+		return "", true
 	case nodeset.Outside:
-		return fmt.Sprintf("a node with %s would be accepted by the Pod but is outside class %q", answer.Witness, c.name)
+		return fmt.Sprintf("a node with %s would be accepted by the Pod but is outside class %q", answer.Witness, c.name), false
 	default:
-		return fmt.Sprintf("a node of class %q is required, %s", c.name, unproven)
+		return fmt.Sprintf("a node of class %q is required, %s", c.name, unprovenText), false
 	}
 }

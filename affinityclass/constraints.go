@@ -85,6 +85,7 @@ func (c Constraints) preferredNevers() (fatal, harmless []string) {
 		all.NodeSelectorTerms = append(all.NodeSelectorTerms, terms[i].Preference)
 	}
 
+	// Only required terms are combined with the nodeSelector, so none is passed here.
 	for _, never := range nodeset.Nevers(nil, all) {
 		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
 		if isUnparsable(terms[never.Term]) {

@@ -46,7 +46,8 @@ func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, 
 }
 
 // mayTolerate reports whether a toleration tolerates some taint that matches the given one. The
-// numeric operators Lt and Gt count as tolerating any value.
+// numeric operators Lt and Gt count as tolerating any value. An exclusive taint without a value stands for
+// every value of its key, so the value of the toleration does not matter then.
 func mayTolerate(t corev1.Toleration, taint v1alpha1.ExclusiveTaint) bool {
 	matchesEffect := t.Effect == "" || t.Effect == taint.Effect
 	matchesKey := t.Key == "" || t.Key == taint.Key

@@ -57,7 +57,7 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 	case nodeset.Outside:
 		v.Message = fmt.Sprintf("a node with %s would be accepted by the Pod but is in none of the allowed classes: %s", answer.Witness, f.names)
 	default:
-		v.Message = fmt.Sprintf("a node of one of the allowed classes is required (%s), %s", f.names, unproven)
+		v.Message = fmt.Sprintf("a node of one of the allowed classes is required (%s), %s", f.names, unprovenText)
 	}
 	return v, true
 }
@@ -65,7 +65,7 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 // fieldToSet returns the Pod field to name in a violation. A nodeSelector is enough if some class
 // has no terms.
 func (f Fence) fieldToSet() string {
-	if slices.ContainsFunc(f.classes, func(c *Class) bool { return c.terms == nil }) {
+	if slices.ContainsFunc(f.classes, func(c *Class) bool { return !c.HasTerms() }) {
 		return NodeSelectorField
 	}
 	return NodeAffinityField
@@ -82,7 +82,7 @@ func unionOfClasses(classes []*Class) nodeset.Set {
 // satisfiedByNodeSelector reports whether the class has no terms and the Pod's nodeSelector has all
 // its labels.
 func (c *Class) satisfiedByNodeSelector(pod Constraints) bool {
-	if c.terms != nil {
+	if c.HasTerms() {
 		return false
 	}
 	for i := range c.pairs {

@@ -12,6 +12,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
+// This file computes an injection: the scheduling fields to add to a Pod so that it stays inside its classes.
+//
+// For each class, Inject narrows the Pod's nodeSelector and required node affinity (narrow), and adds the
+// class's tolerations (inject_tolerations.go) and preferred terms (prefer). Topology spread comes last
+// (inject_spread.go). The result is an Injection, which the caller applies to the Pod (injection.go).
+
 // MaxInjectedTerms limits the required node affinity terms of a Pod after injection. Each of the
 // Pod's terms is combined with each of the class's, so their number multiplies.
 const MaxInjectedTerms = 64
@@ -124,7 +130,7 @@ func (in *injector) narrow(class *Class) error {
 		in.added.NodeSelector = withPair(in.added.NodeSelector, p.key, p.value)
 	}
 
-	if class.terms != nil && !in.implies(in.terms, *class.terms) {
+	if class.HasTerms() && !in.implies(in.terms, *class.terms) {
 		possible, err := in.narrowTerms(class)
 		if err != nil {
 			return err
@@ -136,7 +142,8 @@ func (in *injector) narrow(class *Class) error {
 
 	// A new pair can contradict the Pod's terms, which nothing above has checked.
 	changed := len(in.selector) != len(selectorBefore) || in.terms != termsBefore
-	if changed && in.terms != nil && in.matchesNothing(in.terms) {
+	hasRequiredAffinity := in.terms != nil
+	if changed && hasRequiredAffinity && in.matchesNothing(in.terms) {
 		return contradiction()
 	}
 	return nil
@@ -175,6 +182,7 @@ func (in *injector) narrowTerms(class *Class) (bool, error) {
 		}
 		origins = append(origins, slices.Repeat([]int{origin}, len(results))...)
 
+		// The limit applies only if injection changes a term. A Pod may bring more terms of its own.
 		if changed && len(narrowed) > MaxInjectedTerms {
 			return false, &InjectionError{Class: class.name, message: fmt.Sprintf(
 				"combining the Pod's %d required node affinity terms with the %d of AffinityClass %q gives more than the limit of %d",
@@ -233,10 +241,14 @@ func (in *injector) combine(mine corev1.NodeSelectorTerm, class *Class) ([]corev
 func (in *injector) termIsInside(term corev1.NodeSelectorTerm, class *Class) bool {
 	contained := slices.ContainsFunc(class.selector.NodeSelectorTerms, func(theirs corev1.NodeSelectorTerm) bool {
 		return !isEmptyTerm(theirs) &&
-			len(appendMissing(term.MatchExpressions, theirs.MatchExpressions)) == len(term.MatchExpressions) &&
-			len(appendMissing(term.MatchFields, theirs.MatchFields)) == len(term.MatchFields)
+			hasAllRequirements(term.MatchExpressions, theirs.MatchExpressions) &&
+			hasAllRequirements(term.MatchFields, theirs.MatchFields)
 	})
 	return contained || in.implies(selectorOf(term), *class.terms)
+}
+
+func hasAllRequirements(own, wanted []corev1.NodeSelectorRequirement) bool {
+	return len(appendMissing(own, wanted)) == len(own)
 }
 
 // prefer adds the class's preferred terms. If the Pod has the same preference, its weight wins.

@@ -14,6 +14,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
+// This file injects the topologySpread of a class into a Pod. A class names only a topology key, such as the
+// zone. A constraint also needs a selector for the Pod's peers, which are the Pods that it spreads with.
+// peerLabels builds that selector from the Pod's controller.
+
 // WorkloadLabel groups the Pods that a class's topologySpread spreads together. Injection derives it
 // from the Pod's controller, unless the Pod already has it.
 const WorkloadLabel = "affinity.cozystack.io/workload"
@@ -45,7 +49,7 @@ func (in *injector) spread(classes []*Class) {
 	}
 	peers := peerLabels(in.pod)
 	if peers == nil {
-		return
+		return // the Pod belongs to no workload, so it has no peers to spread with
 	}
 
 	own := in.pod.Spec.TopologySpreadConstraints
@@ -68,7 +72,9 @@ func (in *injector) spread(classes []*Class) {
 				// A domain whose nodes the Pod does not tolerate must not count as empty.
 				NodeTaintsPolicy: new(corev1.NodeInclusionPolicyHonor),
 			}
-			if wanted.MinDomains > 0 && wanted.WhenUnsatisfiable == corev1.DoNotSchedule && in.allowsWholeClass(class) {
+			// The API server accepts minDomains only together with DoNotSchedule.
+			wantsMinDomains := wanted.MinDomains > 0 && wanted.WhenUnsatisfiable == corev1.DoNotSchedule
+			if wantsMinDomains && in.allowsWholeClass(class) {
 				constraint.MinDomains = new(wanted.MinDomains)
 			}
 			add(constraint)
@@ -115,16 +121,18 @@ func isRecordedSpread(current, recorded corev1.TopologySpreadConstraint) bool {
 
 // peerLabels returns the labels of the Pods that a Pod spreads with, or nil if it belongs to no
 // workload. Each revision of a workload spreads on its own, or the old Pods would skew the result of a
-// rollout. A WorkloadLabel that the author chose joins several workloads, whose revisions differ.
+// rollout. The exception is a WorkloadLabel that the author chose. It can join several workloads, whose
+// revisions differ, so the peers are then selected by that label alone.
 func peerLabels(pod *corev1.Pod) map[string]string {
 	workload, revisionLabel := workloadOf(pod)
+	hasWorkload := workload != ""
 
 	own, labelled := pod.Labels[WorkloadLabel]
-	isDerived := workload != "" && own == workload
+	isDerived := hasWorkload && own == workload // the label has the value that injection would give it
 	if labelled && !isDerived {
 		return map[string]string{WorkloadLabel: own}
 	}
-	if workload == "" {
+	if !hasWorkload {
 		return nil
 	}
 
@@ -170,6 +178,7 @@ func workloadOf(pod *corev1.Pod) (workload, revisionLabel string) {
 
 // ownsReplicas reports whether the Pods of a controller are replicas of one workload.
 func ownsReplicas(controller *metav1.OwnerReference) bool {
+	// Other core kinds can own Pods too, as a Node owns its mirror Pods, but those Pods are not replicas.
 	if controller.APIVersion == "v1" {
 		return controller.Kind == "ReplicationController"
 	}

@@ -7,6 +7,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// This file injects the tolerations of a class into a Pod, and removes them again.
+//
+// Most tolerations are appended. The exception concerns the two default tolerations, for the taints not-ready and
+// unreachable, which the API server adds before it calls a webhook. If the class tolerates one of those
+// taints, injection changes the tolerationSeconds of the default toleration instead.
+
 // defaultTolerationSeconds is the API server's default for --default-not-ready-toleration-seconds and
 // --default-unreachable-toleration-seconds.
 const defaultTolerationSeconds = 300
@@ -43,6 +49,7 @@ func (in *injector) replaceDefaults(wanted corev1.Toleration) {
 	}
 
 	for i, old := range in.pod.Spec.Tolerations {
+		// This is the taint that old tolerates, written as a toleration because coversToleration compares those.
 		taint := corev1.Toleration{Key: old.Key, Effect: old.Effect}
 		if !isDefaultToleration(in.pod.Spec.Tolerations, i) || !coversToleration(wanted, taint) {
 			continue

@@ -8,6 +8,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// This file defines Injection, the scheduling fields that Inject computes for a Pod. Apply adds them to the Pod.
+// Record encodes them as the Pod's record, which is the value of the InjectedAnnotation. RecordedInjection reads
+// that record back, so that Revert can remove the fields again.
+
 // InjectedAnnotation records an Injection on a Pod, as JSON. The Pod's author can write it, so the
 // admission server uses it only as a request for a class, and to undo or restore what it added.
 const InjectedAnnotation = "affinity.cozystack.io/injected"
@@ -151,7 +155,8 @@ func (i *Injection) Revert(pod *corev1.Pod) {
 
 	if i.NodeAffinity != nil {
 		required := &copyNodeAffinity(spec).RequiredDuringSchedulingIgnoredDuringExecution
-		*required = recordedTerms{i.NodeAffinity, i.Requirements}.revert(*required)
+		recorded := recordedTerms{AffinityChange: i.NodeAffinity, added: i.Requirements}
+		*required = recorded.revert(*required)
 		pruneAffinity(spec)
 	}
 	if len(i.Preferred) > 0 {

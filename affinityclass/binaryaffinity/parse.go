@@ -279,6 +279,8 @@ const maxTypos = 3
 // enough.
 func suggestWord(m member) Word {
 	name := strings.ToLower(strings.ReplaceAll(m.name, "-", "_"))
+
+	// RequireWithout is the longest keyword, so a longer name cannot be within maxTypos of any keyword.
 	if len(name) <= len(RequireWithout)+maxTypos {
 		if word := suggest.Closest(name, Words(), maxTypos); word != "" {
 			return word

@@ -37,8 +37,9 @@ func (s Shape) With(fields ...string) Shape {
 // fallbackKey is the key under which Or stores its fallback, as the only key of a Shape.
 const fallbackKey = "[or]"
 
-// Or sets a fallback and returns s. A non-null value whose JSON type differs from that of instead
-// is replaced by instead, so that one malformed object cannot fail the decoding of a whole list.
+// Or sets a fallback, given as JSON text, and returns s. The fallback replaces a non-null value of another JSON
+// type, so that one malformed object cannot fail the decoding of a whole list. For example, with Or("0"),
+// the string "three" becomes 0, and the number 3 stays.
 func (s Shape) Or(instead string) Shape {
 	s[fallbackKey] = Shape{instead: nil}
 	return s

@@ -60,5 +60,6 @@ func IsExpensiveQuantity(text string) bool {
 	}
 
 	exponent := strings.TrimLeft(suffix, "eE+-")
-	return mantissaLength > 0 && len(exponent) >= 5 && strings.Trim(exponent, digits) == ""
+	isAllDigits := strings.Trim(exponent, digits) == ""
+	return mantissaLength > 0 && len(exponent) >= 5 && isAllDigits
 }

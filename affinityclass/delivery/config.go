@@ -15,7 +15,8 @@ import (
 // chart.
 //
 // Select chooses the delivery for a release. Outdated compares that choice with what the release has
-// received. For and Differs are shorter forms of those two, for callers that have no complete Target.
+// received, which the release's record (RecordAnnotation) shows. For and Differs are shorter forms of those
+// two, for callers that have no complete Target. form.go describes the forms of delivery.
 
 // Config is the server's delivery configuration, which applies to all releases of a chart.
 type Config struct {
@@ -88,16 +89,19 @@ func (c Config) lookupChart(chart string) (Delivery, bool) {
 	return Delivery{}, false
 }
 
-// MatchedChart returns the chart's own name if the configuration matches the release only by that
-// name, and "" otherwise. The name must be recorded (see Release.Chart), because Flux clears the
-// release's history whenever it installs the chart again.
+// MatchedChart returns the name of the installed chart if the configuration has an entry for that name, but
+// none for the name in the release's spec. Otherwise it returns "". The two names can differ, because
+// spec.chartRef names a source object, and not the chart in it.
+//
+// The result must be recorded (see Release.Chart). The installed name comes from the release's history, which
+// Flux clears whenever it installs the chart again.
 func (c Config) MatchedChart(t Target) string {
 	_, matchedBySpec := c.lookupChart(t.Chart)
 	if matchedBySpec || len(c.Deliveries) == 0 {
 		return ""
 	}
 
-	// This runs for each Pod, so the record is parsed only if it has a chart.
+	// Without a history, use the recorded name. This runs for each Pod, so the record is parsed only if it has one.
 	name := t.InstalledChart
 	text := t.Annotations[RecordAnnotation]
 	if name == "" && strings.Contains(text, `"chart":`) {
@@ -151,7 +155,7 @@ func (c Config) Select(t Target) (Delivery, error) {
 
 // defaultForm returns the form for a chart that has no configured delivery.
 func (t Target) defaultForm() Form {
-	acceptsScheduling := t.Given && !t.Closed
+	acceptsScheduling := t.Given && !t.Closed // the release has SchedulingKey, and the chart's schema allows it
 	if t.Injected && !acceptsScheduling {
 		return Pod
 	}
@@ -190,7 +194,7 @@ func (c Config) Outdated(t Target) bool {
 	text := t.Annotations[RecordAnnotation]
 	have := readRecord(text)
 	if have.Chart != c.MatchedChart(t) {
-		return true
+		return true // the chart's name has to be added to the record, changed or removed
 	}
 
 	// A record may hold only the chart's name, and then shows no delivery.
@@ -219,7 +223,7 @@ func (r *record) hasExactly(places map[string]Part) bool {
 	matched := 0
 	for _, p := range r.Places {
 		if p.Preferred {
-			continue // a second entry for a path that is already counted
+			continue // an affinity path has an extra entry for its preferred terms
 		}
 		if places[joinPath(p.Path)] != p.Part {
 			return false

@@ -8,7 +8,10 @@ import (
 )
 
 // This file edits a HelmRelease so that its chart receives an AffinityClass. This edit is called
-// delivery.
+// delivery, and a Form is one way to do it (form.go).
+//
+// Deliver first undoes the previous delivery, which the release's record describes (record.go). It then
+// applies the current form, and writes a new record if that form needs one.
 
 // SchedulingKey is the key in spec.values under which the Scheduling form stores the class.
 const SchedulingKey = "_scheduling"
@@ -32,7 +35,9 @@ type Release struct {
 // warnings describe what could not be delivered and which user values were overridden.
 func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) {
 	r, warnings := d.apply(r.undo(), class)
-	if r.Chart == "" {
+
+	mustRecordChart := r.Chart != ""
+	if !mustRecordChart {
 		return r, warnings
 	}
 
@@ -57,7 +62,8 @@ func (d *Delivery) apply(r Release, class jsontext.Value) (Release, []string) {
 		// delivery wrote there (r.Given), and keep any other value.
 		values := &tree{text: r.Values}
 		current, ok := values.get([]string{SchedulingKey})
-		if ok && !isNull(r.Given) && equalJSON(current, r.Given) {
+		holdsDeliveredClass := ok && !isNull(r.Given) && equalJSON(current, r.Given)
+		if holdsDeliveredClass {
 			r.Values = withScheduling(r.Values, nil)
 		}
 		return r, nil

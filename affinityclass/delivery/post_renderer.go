@@ -15,6 +15,10 @@ import (
 
 // This file passes an AffinityClass to a chart through kustomize patches in a post renderer of the
 // HelmRelease.
+//
+// withPostRenderer puts one generated renderer in front of the user's own. buildPatches fills it with a patch for
+// each kind that has scheduling fields. Some patches may apply only if an object has or lacks a field, and
+// conditionalPatches builds those. patchMarker identifies the generated renderer, so that it can be removed again.
 
 // patchMarker starts each generated patch. It is a YAML comment, so kustomize ignores it.
 const patchMarker = "# " + RecordAnnotation + "\n"
@@ -65,7 +69,8 @@ func buildPatches(class *affinityclass.Scheduling) []patch {
 	for _, fields := range settableFields() {
 		next := patch{Target: targetOf(fields.Kind), Patch: mergePatch(classFields(&fields, class))}
 		last := len(patches) - 1
-		if last >= 0 && patches[last].Target.Group == next.Target.Group && patches[last].Patch == next.Patch {
+		sharesLastPatch := last >= 0 && patches[last].Target.Group == next.Target.Group && patches[last].Patch == next.Patch
+		if sharesLastPatch {
 			patches[last].Target.Kind += "|" + next.Target.Kind
 		} else {
 			patches = append(patches, next)
@@ -86,7 +91,9 @@ func buildPatches(class *affinityclass.Scheduling) []patch {
 }
 
 // conditionalPatches returns patches that merge content into the objects of a kind that meet a
-// condition. Kustomize selects objects only by their metadata, so the patches copy the field to a
+// condition, which is that a field is present, or that it is missing.
+//
+// Kustomize selects objects only by their metadata, so the patches copy the field to a
 // temporary annotation, where a missing field becomes "null". A copy fails if the field's parents
 // are missing, so they are first created in a temporary copy of the spec.
 func conditionalPatches(kind schema.GroupKind, condition workload.Condition, content map[string]any) []patch {
@@ -142,7 +149,8 @@ func classFields(fields *workload.Fields, class *affinityclass.Scheduling) map[s
 	}
 
 	affinity := class.NodeAffinity
-	if fields.NodeSelector != "" && isNodeSelectorOnly(class) {
+	kindHasNodeSelector := fields.NodeSelector != ""
+	if kindHasNodeSelector && isNodeSelectorOnly(class) {
 		affinity.Required = nil // the node selector already expresses the whole class
 	}
 	if affinity.Required != nil || len(affinity.Preferred) > 0 {
@@ -215,7 +223,11 @@ func isGeneratedRenderer(element jsontext.Value) bool {
 // generated patches. Those change between versions of the server, and Flux would upgrade the release
 // for that alone.
 func (r Release) KeepPatches(stored Release) Release {
-	if r.Record != stored.Record || bytes.Equal(r.PostRenderers, stored.PostRenderers) || !equalJSON(r.Values, stored.Values) {
+	if bytes.Equal(r.PostRenderers, stored.PostRenderers) {
+		return r
+	}
+	// If the class or the values change, Flux upgrades the release anyway, so it gets the new patches.
+	if r.Record != stored.Record || !equalJSON(r.Values, stored.Values) {
 		return r
 	}
 

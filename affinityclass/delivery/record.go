@@ -50,7 +50,7 @@ func readRecord(annotation string) record {
 // isValid reports whether the recorded paths are distinct and would pass validation.
 func (r *record) isValid() bool {
 	// An affinity can have two entries with one path, so required and preferred ones are checked separately.
-	places := map[string]Part{}
+	required := map[string]Part{} // also holds the node selectors and tolerations
 	preferred := map[string]Part{}
 	for _, p := range r.Places {
 		path := joinPath(p.Path)
@@ -60,13 +60,13 @@ func (r *record) isValid() bool {
 		if p.Preferred {
 			preferred[path] = p.Part
 		} else {
-			places[path] = p.Part
+			required[path] = p.Part
 		}
 	}
 
-	distinct := len(places)+len(preferred) == len(r.Places)
+	distinct := len(required)+len(preferred) == len(r.Places)
 	valid := func(paths map[string]Part) bool { return len(paths) == 0 || validatePaths(paths) == nil }
-	return distinct && valid(places) && valid(preferred)
+	return distinct && valid(required) && valid(preferred)
 }
 
 // undo returns the release as the user wrote it, without any delivered class.
@@ -120,7 +120,8 @@ func (p *placement) undo(values *tree, class *affinityclass.Scheduling) {
 		restored = m.unmerge(current, p.Was, class)
 	}
 
-	if len(restored) == 0 {
+	wasAbsent := len(restored) == 0 // the user had no value here, and has added nothing since
+	if wasAbsent {
 		values.remove(steps, p.Made, p.Null)
 		return
 	}

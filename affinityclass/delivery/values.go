@@ -45,12 +45,14 @@ func (r Release) withValues(places map[string]Part, class *affinityclass.Schedul
 			delivered.Places = append(delivered.Places, p)
 		}
 
-		// Helm merges maps, such as a node selector, but replaces lists.
+		// Helm merges maps, such as a node selector, but replaces lists. So a new list in spec.values hides a list
+		// that spec.valuesFrom may set at the same path.
+		mayHideList := changed && r.Elsewhere && isNull(p.Was)
 		if p.Part == NodeSelector {
 			for _, conflict := range selectorConflicts(p.Was, class) {
 				notes = append(notes, fmt.Sprintf("spec.values.%s: %s", path, conflict))
 			}
-		} else if changed && r.Elsewhere && isNull(p.Was) {
+		} else if mayHideList {
 			notes = append(notes, fmt.Sprintf("spec.values.%s: the delivered list replaces any list that spec.valuesFrom sets at this path; copy your entries to spec.values", path))
 		}
 	}
@@ -106,9 +108,11 @@ func (p *placement) isRedundant(places []placement, class *affinityclass.Schedul
 		return false
 	}
 	return slices.ContainsFunc(places, func(other placement) bool {
-		return other.Part == NodeSelector && slices.Equal(other.Path[:len(other.Path)-1], p.Path[:len(p.Path)-1])
+		return other.Part == NodeSelector && slices.Equal(other.parentPath(), p.parentPath())
 	})
 }
+
+func (p *placement) parentPath() []string { return p.Path[:len(p.Path)-1] }
 
 func (p Part) isAffinity() bool { return p == Affinity || p == NodeAffinity }
 

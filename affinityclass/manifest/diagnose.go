@@ -45,7 +45,8 @@ func diagnoseYAML(text []byte, parseErr error) (int, error) {
 		return at, err
 	}
 
-	// A key that a no-break space follows fails only at the next key, so check the previous line too.
+	// If a no-break space follows the colon of a key, the parser fails only at the next key. So check the previous
+	// line too.
 	for i := max(0, at-1); i <= at; i++ {
 		if bytes.ContainsRune(lines[i], '\u00a0') {
 			return i, errors.New("the line contains a no-break space (U+00A0); use ordinary spaces")
@@ -236,12 +237,15 @@ type tokenMatcher func(at jsontext.Pointer, kind jsontext.Kind, end int64) bool
 // parseTypeError returns the Go type that a JSON decoder wanted, and a matcher for the token that it found
 // instead. The type is nil if err is not a type error of one of the two decoders in use.
 func parseTypeError(err error) (reflect.Type, tokenMatcher) {
+	// This decoder reports a path, which may start below the root of the object. An empty path would match any token.
 	if e, ok := errors.AsType[*json.SemanticError](err); ok && e.JSONPointer != "" {
 		return e.GoType, func(at jsontext.Pointer, kind jsontext.Kind, _ int64) bool {
 			return kind == e.JSONKind && strings.HasSuffix(string(at), string(e.JSONPointer))
 		}
 	}
 
+	// The standard decoder reports an offset, which is valid only if it was given the whole object. The name of the
+	// field guards against another token that happens to end at that offset.
 	if e, ok := errors.AsType[*stdjson.UnmarshalTypeError](err); ok {
 		field := "/" + e.Field[strings.LastIndexByte(e.Field, '.')+1:]
 		return e.Type, func(at jsontext.Pointer, _ jsontext.Kind, end int64) bool {

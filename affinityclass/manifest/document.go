@@ -114,8 +114,8 @@ func decodeHeader(text []byte) (*header, error) {
 	return h, json.Unmarshal(text, h)
 }
 
-// applyHeader validates the header and sets the fields of d that derive from it.
-func (d *Document) applyHeader(h *header, namespace string) error {
+// applyHeader validates the header and sets the fields of d that derive from it. defaultNamespace may be empty.
+func (d *Document) applyHeader(h *header, defaultNamespace string) error {
 	gv, err := schema.ParseGroupVersion(h.APIVersion)
 	switch {
 	case h.APIVersion == "":
@@ -138,8 +138,8 @@ func (d *Document) applyHeader(h *header, namespace string) error {
 		Owners:      h.Metadata.OwnerReferences,
 	}
 
-	if d.Object.Namespace == "" && namespace != "" && !isKnownClusterScoped(d.Object.GroupKind) {
-		d.Object.Namespace = namespace
+	if d.Object.Namespace == "" && defaultNamespace != "" && !isKnownClusterScoped(d.Object.GroupKind) {
+		d.Object.Namespace = defaultNamespace
 		d.Defaulted = true
 	}
 	return d.readRelease()
@@ -171,8 +171,9 @@ func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, 
 		return nil, d.WrapError(err)
 	}
 
-	// The name shows that the object has a field, which must follow the inserted comma.
-	if h.APIVersion == "" && h.Kind == "" && h.Metadata.Name != "" {
+	// Inserting the type into an empty object would leave a trailing comma. An object with a name is not empty.
+	lacksType := h.APIVersion == "" && h.Kind == ""
+	if lacksType && h.Metadata.Name != "" {
 		h.APIVersion, h.Kind = kind.ToAPIVersionAndKind()
 		// Insert the two fields after the opening brace.
 		d.JSON = fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, h.APIVersion, h.Kind, text[1:])

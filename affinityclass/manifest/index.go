@@ -73,7 +73,8 @@ func (x *Index) add(object *lineage.Object) {
 func (x *Index) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	// A reference to an Application resolves to the HelmRelease that belongs to it. Any other is looked up by name.
 	var found []*lineage.Object
-	if ref.Application == (lineage.Application{}) {
+	refersToApplication := ref.Application != (lineage.Application{})
+	if !refersToApplication {
 		found = x.objects[objectKey{ref.GroupKind, ref.Namespace, ref.Name}]
 	} else if release := ref.Application.Release(x.releases[ref.Namespace]); release != nil {
 		return release, nil

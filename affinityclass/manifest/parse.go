@@ -47,7 +47,9 @@ func parseValues(text []byte, line int) (values []rawValue, errLine int, err err
 	}
 
 	// If the text looks like JSON and is not valid YAML either, the JSON parser gives the more precise line.
-	if jsonStart.Match(trimmed) && errLine > 0 {
+	// That parser returns no line when it stops at a YAML comment.
+	hasErrorLine := errLine > 0
+	if jsonStart.Match(trimmed) && hasErrorLine {
 		if _, _, yamlErr := convertYAML(text); yamlErr != nil {
 			return nil, errLine, err
 		}
@@ -88,13 +90,16 @@ var jsonStart = regexp.MustCompile(`^\{\s*"`)
 // A block mapping ends only at a line that is indented less than its first key, at a directive, or at
 // a document marker. If the text has none of those, the converter has read all of it.
 func mayHaveTrailingContent(text, converted []byte) bool {
-	if converted[0] != '{' || hasUnusualLineBreak(text) {
+	// The loop below can check only a mapping, and recognizes only the usual line ends.
+	isMapping := converted[0] == '{'
+	if !isMapping || hasUnusualLineBreak(text) {
 		return true
 	}
 
 	rootIndent := -1 // the indentation of the first key, once it is found
 	for line := range bytes.Lines(text) {
-		if line[0] == '%' || isMarker(line, "...") {
+		isDirective := line[0] == '%'
+		if isDirective || isMarker(line, "...") {
 			return true
 		}
 		content := bytes.TrimLeft(line, " ")
@@ -112,7 +117,7 @@ func mayHaveTrailingContent(text, converted []byte) bool {
 			rootIndent = indent
 		}
 	}
-	return rootIndent < 0
+	return rootIndent < 0 // no key was found, so the layout is unknown
 }
 
 func isASCIILetter(b byte) bool {

@@ -11,6 +11,10 @@ import (
 )
 
 // This file defines Reader, which reads Kubernetes objects from a YAML or JSON stream.
+//
+// The splitter cuts the stream into unparsed Texts (split.go), and parseValues converts each Text to JSON values
+// (parse.go). textParser.add, in this file, turns each value into a Document, or into several if the value is a
+// List. A typed List is one such as PodList, whose items may omit their apiVersion and kind.
 
 // Option changes how a file is read.
 type Option func(*Reader)
@@ -103,7 +107,8 @@ func (p *textParser) add(value rawValue) error {
 		Twice:  value.duplicates,
 		origin: value.origin,
 	}
-	if value.depth == 0 && isApplicationArray(value.json) {
+	isTopLevel := value.depth == 0
+	if isTopLevel && isApplicationArray(value.json) {
 		return p.addItems(document, rawValue{json: value.json, origin: value.origin, line: value.line, depth: 1})
 	}
 	if value.json[0] != '{' {
@@ -134,7 +139,9 @@ func (p *textParser) add(value rawValue) error {
 		})
 	}
 
-	if bytes.IndexByte(h.Items, '{') >= 0 { // items holds an object
+	// kubectl would apply the items instead of this object, although its kind is not a List.
+	itemsHoldObject := bytes.IndexByte(h.Items, '{') >= 0
+	if itemsHoldObject {
 		return document.WrapError(ErrNoList)
 	}
 	if err := document.applyHeader(h, p.namespace); err != nil {
@@ -152,15 +159,16 @@ func (d *Document) readHeader(value rawValue) (*header, error) {
 		return nil, d.WrapError(err)
 	}
 
-	// What a tool prints beside the manifests may parse as a mapping without a kind.
-	if h.Kind == "" && value.kind == "" {
+	// What a tool prints beside the manifests, such as Helm's "Pulled:" line, may parse as a mapping without a kind.
+	isInTypedList := value.kind != ""
+	if h.Kind == "" && !isInTypedList {
 		if offset, cause := findToolOutput(value.origin.text); cause != nil {
 			d.Line = value.origin.line + offset
 			return nil, d.WrapError(explainedError{cause.Error(), ErrNoAPIVersion})
 		}
 	}
 
-	if h.APIVersion == "" && h.Kind == "" && value.kind != "" {
+	if h.APIVersion == "" && h.Kind == "" && isInTypedList {
 		h.APIVersion, h.Kind = value.apiVersion, value.kind
 		if err := d.inheritType(value); err != nil {
 			return nil, err

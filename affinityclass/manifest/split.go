@@ -37,7 +37,7 @@ type splitter struct {
 	concatenated  bool // objects may follow each other without a marker
 
 	list          *streamedList // the List being split, or nil
-	afterJSONList bool          // JSON has been split off and no document marker has followed it yet
+	afterJSONList bool          // a JSON List or JSON values were split off, and no document marker has followed yet
 	size          int           // size of the previous document, as a capacity hint
 }
 
@@ -99,6 +99,7 @@ func (s *splitter) next() (chunk, error) {
 		if len(doc.text)+len(row) > MaxObjectBytes {
 			return chunk{line: cmp.Or(doc.line, s.line)}, ErrTooLarge
 		}
+		// A last line without a line end comes together with io.EOF. It is handled first, and the next read fails again.
 		if err != nil && len(row) == 0 {
 			if doc.hasContent && errors.Is(err, io.EOF) {
 				return s.finish(&doc), nil
@@ -216,7 +217,8 @@ func (s *splitter) splitJSONValues(text []byte, line int) (chunk, bool) {
 	}
 
 	s.unread(text[end:])
-	s.line = line + bytes.Count(text[:end], []byte("\n")) - 1 // the rest of the last line is read as a new line
+	// Subtract 1, because reading the rest of the current line increments s.line again.
+	s.line = line + bytes.Count(text[:end], []byte("\n")) - 1
 	s.afterJSONList = true
 	return chunk{text: text[:end], line: line}, true
 }

@@ -54,7 +54,8 @@ func (n *lineCounter) before(offset int64) int {
 	return n.passed
 }
 
-// startJSONList is startList for JSON input.
+// startJSONList starts splitting a JSON List. text is the part of the stream that has been read so far, and begins
+// at the given line. If it is the beginning of a List, startJSONList puts it back, sets s.list and returns true.
 func (s *splitter) startJSONList(text []byte, line int) bool {
 	// Look at a copy first, so that nothing is consumed from the stream unless this is a List.
 	probe := newJSONItems(bytes.NewReader(text))
@@ -200,7 +201,8 @@ func (s *splitter) closeJSON() (chunk, error) {
 		return s.failJSON(err)
 	}
 
-	s.line = list.line + items.lines.before(items.decoder.InputOffset()) - 1 // the rest of its last line is read as a new line
+	// Subtract 1, because reading the rest of the List's last line increments s.line again.
+	s.line = list.line + items.lines.before(items.decoder.InputOffset()) - 1
 	s.unread(items.decoder.UnreadBuffer())
 	s.list = nil
 	s.afterJSONList = true

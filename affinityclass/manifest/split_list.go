@@ -13,6 +13,8 @@ import (
 )
 
 // This file splits a large YAML List into its items while reading it, to limit memory use.
+// The splitter calls startList once, and then nextItem for each item. After the last item, nextItem returns the
+// envelope, which is the List without its items.
 
 // streamListBytes is the size above which a List is split into items while it is read. A smaller
 // List is parsed whole, so that YAML aliases can refer across items.
@@ -47,6 +49,7 @@ func (s *splitter) startList(text []byte, line int) bool {
 		return s.startJSONList(text, line)
 	}
 
+	// YAML may not follow JSON without a document marker. Leave such text unsplit, so that the parser rejects it.
 	at := itemsLine.FindIndex(text)
 	if at == nil || s.afterJSONList {
 		return false
@@ -80,6 +83,7 @@ func (s *splitter) startList(text []byte, line int) bool {
 }
 
 // setType records the type declared before the items. It returns false if the kind is not a List.
+// A missing kind is accepted, because kubectl prints the kind after the items.
 func (l *streamedList) setType(apiVersion, kind string) bool {
 	item, isList := itemKind(kind)
 	l.apiVersion = apiVersion
@@ -140,11 +144,12 @@ func (s *splitter) nextItem() (chunk, error) {
 		}
 
 		inItem := len(text) > 0
+		pastItems := len(list.tail) > 0
 		switch {
 		case isDocumentMarker(row):
 			s.unreadLine(row)
 			list.ended = true
-		case len(list.tail) > 0 || list.endsItems(row): // a field of the List after its items
+		case pastItems || list.endsItems(row): // a field of the List after its items
 			list.tail = append(list.tail, row...)
 			if inItem {
 				return list.item(text, line), nil

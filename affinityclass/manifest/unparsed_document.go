@@ -51,7 +51,8 @@ func (t Text) Documents() ([]Document, error) {
 		}
 	}
 
-	// An envelope has no items left. If it yields an object, its kind was not a List after all.
+	// An envelope is what remains of a large List after its items were split off. If it yields an object, its kind
+	// was not a List after all.
 	if t.envelope && len(p.found) > 0 {
 		return nil, p.found[0].WrapError(ErrNoList)
 	}

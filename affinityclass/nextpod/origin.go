@@ -31,7 +31,8 @@ type Template struct {
 
 // KeepsRevision reports whether a StatefulSet would create the named Pod again from an older template.
 func (t Template) KeepsRevision(pod string) bool {
-	ordinal, _ := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:]) // only the Pods of a StatefulSet have one
+	// The name of a StatefulSet's Pod ends in its ordinal. For other kinds, Partition is 0, so the result is false.
+	ordinal, _ := strconv.Atoi(pod[strings.LastIndex(pod, "-")+1:])
 	return ordinal < t.Partition
 }
 

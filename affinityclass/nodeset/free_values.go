@@ -5,7 +5,8 @@ import (
 	"strconv"
 )
 
-// This file picks label values that no selector mentions, for use in an example node.
+// This file picks label values that no selector mentions, for use in an example node. Such a value is
+// called free. Each attempt is charged to a meter, which counts the steps that a subset check has left.
 
 // findFreeInteger returns a label value that parses as an integer in [low, high] and for which free
 // is true. It tries canonical forms first, starting at the bound, and then forms with leading
@@ -19,7 +20,8 @@ func findFreeInteger(low, high int64, free func(string) bool, m *meter) (string,
 	// Count away from the bound that a requirement set: up for Gt, and down if there is only Lt.
 	start, end := low, high
 	step := int64(1)
-	if low == 0 && high != math.MaxInt64 {
+	hasOnlyUpperBound := low == 0 && high != math.MaxInt64
+	if hasOnlyUpperBound {
 		start, end = high, low
 		step = -1
 	}

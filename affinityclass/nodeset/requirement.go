@@ -6,7 +6,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// This file parses the requirements of a node selector term.
+// This file parses the requirements of a node selector term. Each becomes a keyRequirement: a label key, and a
+// function that narrows the values allowed for that key. The input is untrusted, so parsing is charged to a
+// meter, which counts the steps that a subset check has left.
 
 // parseRequirements parses a term's requirements by the rules of nodeSelectorRequirementsAsSelector
 // and nodeSelectorRequirementsAsFieldSelector in package nodeaffinity of k8s.io/component-helpers v0.37.
@@ -30,14 +32,14 @@ func parseRequirements(from *corev1.NodeSelectorTerm, m *meter) ([]keyRequiremen
 		if !ok {
 			return nil, false
 		}
-		if requirement.apply != nil {
+		if !requirement.isAlwaysTrue() {
 			parsed = append(parsed, requirement)
 		}
 	}
 	return parsed, true
 }
 
-// parseExpression parses one entry of matchExpressions.
+// parseExpression parses one entry of matchExpressions. It returns false if the entry is invalid or m is exhausted.
 func parseExpression(r *corev1.NodeSelectorRequirement, m *meter) (keyRequirement, bool) {
 	parsed := keyRequirement{key: r.Key}
 	if !m.spend(costParse*len(r.Values)) || !isLabelKey(r.Key) || !allValuesValid(r.Values) {

@@ -6,8 +6,10 @@ import (
 )
 
 // This file searches for a counterexample to a subset check: a node that is in the inner set of
-// nodes but not in the outer set. The package comment has a worked example. The terms are:
+// nodes but not in the outer set. The package comment has a worked example. This file uses
+// these words:
 //
+//	witness        the counterexample
 //	box            one selector term, as the groups of label values (atoms) that it allows for each key
 //	side           the part of a box that is about one key
 //	state          the nodes of the inner term that are still candidates, also as atoms for each key
@@ -21,8 +23,8 @@ import (
 // and is restored on backtracking.
 type search struct {
 	outer *union
-	m     *meter
-	inner term // the term being searched
+	m     *meter // the steps that are left
+	inner term   // the term being searched
 
 	state  []atomSet // one set per key of outer
 	owner  []int32   // per key, the depth that may modify the set in place; other depths copy it first
@@ -109,9 +111,10 @@ func (s *search) propagate(boxes []int32) (open []int32, next int32, alive bool)
 			switch exits {
 			case refuted: // drop the box
 			case 1:
-				s.narrow(exit.key, exit.in)
+				s.removeAtoms(exit.key, exit.in) // a witness must leave the box through its only exit
 				narrowed = true
 			default:
+				// minimalOutside is math.MaxInt, so such a box stays open but never becomes next.
 				open = append(open, b)
 				if exits < fewest {
 					fewest = exits
@@ -177,7 +180,7 @@ func (s *search) branch(b box, open []int32) {
 
 		// Search the nodes that leave the box through this exit.
 		s.depth++
-		s.narrow(exit.key, exit.in)
+		s.removeAtoms(exit.key, exit.in)
 		s.solve(open)
 		s.depth--
 		s.undo(trailLength, labels)
@@ -185,8 +188,8 @@ func (s *search) branch(b box, open []int32) {
 			return
 		}
 
-		// The later exits need only the nodes that do not.
-		s.narrow(exit.key, exit.out)
+		// For the later exits, keep only the nodes that are inside the box on this side.
+		s.removeAtoms(exit.key, exit.out)
 	}
 }
 
@@ -219,8 +222,8 @@ type change struct {
 // shared is the owner of a set that no depth may modify in place.
 const shared = -1
 
-// narrow removes atoms from the state of a key.
-func (s *search) narrow(key int32, removed atomSet) {
+// removeAtoms narrows the state of a key, and counts the key in s.labels if that makes its label required.
+func (s *search) removeAtoms(key int32, removed atomSet) {
 	state := s.state[key]
 	s.m.spend(1 + len(state)/wordsPerStep)
 

@@ -8,6 +8,8 @@ import (
 )
 
 // This file represents one node selector term as the values that it allows for each label key.
+// A Pod's nodeSelector applies to each of its terms. So it is parsed into a term too, called pairs, and merged into
+// each of them. The work is charged to a meter, which counts the steps that a subset check has left.
 
 // nodeNameField is the only node field that matchFields supports.
 const nodeNameField = "metadata.name"
@@ -42,6 +44,9 @@ type keyRequirement struct {
 	key   string
 	apply func(*values)
 }
+
+// isAlwaysTrue reports whether every node meets the requirement. Only parseField returns such a requirement.
+func (r keyRequirement) isAlwaysTrue() bool { return r.apply == nil }
 
 // parseTerm parses a term and combines it with the nodeSelector pairs. It returns false if m is
 // exhausted or the term matches no node, because it is empty, invalid or contradictory.

@@ -6,7 +6,8 @@ import (
 )
 
 // This file compiles a list of alternative node selector terms, so that other sets of nodes can be
-// checked against it. The package comment explains boxes, sides and atoms.
+// checked against it. For each label key, the values that no term distinguishes form one atom. A term then
+// becomes a box, which lists the atoms that it allows for each key. The package comment has an example.
 
 // union is a compiled OR of terms, ready for use as an outer set.
 type union struct {
@@ -110,7 +111,8 @@ func newLiterals(terms []term) literals {
 func literalPairs(t term) (pairs []pair, ok bool) {
 	for i := range t {
 		c := &t[i]
-		if !c.listed || len(c.only) != 1 {
+		allowsOneValue := c.listed && len(c.only) == 1
+		if !allowsOneValue {
 			return nil, false
 		}
 		pairs = append(pairs, pair{c.key, c.only[0]})

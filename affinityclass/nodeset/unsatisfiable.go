@@ -47,7 +47,7 @@ func Nevers(labels map[string]string, selector *corev1.NodeSelector) []Never {
 
 		at, why := explainNever(term, pairs, m)
 		if m.exhausted() {
-			return found
+			return found // parseTerm also fails when the budget runs out, so this term may be satisfiable
 		}
 		found = append(found, Never{i, at, why})
 	}
@@ -72,7 +72,7 @@ func explainNever(from *corev1.NodeSelectorTerm, pairs term, m *meter) (at, why 
 		if !ok {
 			return fmt.Sprintf("matchFields[%d] (%s)", i, formatRequirement(r)), explainInvalidField(r)
 		}
-		if parsed.apply != nil {
+		if !parsed.isAlwaysTrue() {
 			requirements = append(requirements, parsed)
 		}
 	}
@@ -86,6 +86,7 @@ func explainNever(from *corev1.NodeSelectorTerm, pairs term, m *meter) (at, why 
 // explainConflict names the key whose requirements contradict each other or the nodeSelector.
 func explainConflict(requirements []keyRequirement, pairs term, m *meter) string {
 	for _, requirement := range requirements {
+		// Each round scans all requirements, so the loop is quadratic and must be charged to the budget.
 		if !m.spend(len(requirements) / wordsPerStep) {
 			break
 		}

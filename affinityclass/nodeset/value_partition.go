@@ -8,6 +8,9 @@ import (
 
 // This file divides the possible values of a node label into a finite number of groups, so that a
 // subset check needs to try only one value from each group.
+//
+// The check asks whether an inner set of nodes (a Pod's) lies within an outer set (a class's). newUniverse builds
+// the groups once, from the outer set. project then converts a constraint of either set to a bit set of groups.
 
 // universe partitions the possible values of one key into atoms: groups of values that no term of
 // the outer set distinguishes. Every constraint of the outer set is a union of atoms. The atoms are
@@ -80,7 +83,7 @@ func rangeStarts(constraints []*values) []int64 {
 	starts := []int64{0}
 	for _, v := range constraints {
 		if !v.integer {
-			continue
+			continue // the constraint has neither Gt nor Lt
 		}
 		if v.low > 0 {
 			starts = append(starts, v.low)
@@ -203,7 +206,7 @@ func (u *universe) span(low, high int64) (from, to int32) {
 // strings of an atom or none.
 func (u *universe) project(v *values, m *meter) atomSet {
 	if !m.spend(1 + len(u.full)/wordsPerStep) {
-		return u.full
+		return u.full // any set will do, because the search stops once m is exhausted
 	}
 
 	set := newAtomSet(u.size())

@@ -24,7 +24,8 @@ func (s *search) recordWitness() {
 	for i := range s.inner {
 		c := &s.inner[i]
 		_, inOuter := s.outer.index[c.key]
-		if !inOuter && !c.absent {
+		needsValue := !c.absent // absent means that the term allows a node without the key
+		if !inOuter && needsValue {
 			w.set(c.key, s.pickFreeValue(&c.values))
 		}
 	}
@@ -50,8 +51,9 @@ func (s *search) needsKey(u *universe, state atomSet) bool {
 	if u.key != nodeName {
 		return !state.has(absent)
 	}
-	_, limited := s.inner.find(nodeName)
-	return limited || !slices.Equal(state, u.full)
+	_, restrictedByInner := s.inner.find(nodeName)
+	restrictedBySearch := !slices.Equal(state, u.full)
+	return restrictedByInner || restrictedBySearch
 }
 
 func (w *Witness) set(key, value string) {
@@ -99,7 +101,7 @@ func (u *universe) rank(id int32) int {
 		return rankMentioned
 	case a.rangeIndex == none:
 		return rankAnyWord
-	case len(u.starts) > 1:
+	case len(u.starts) > 1: // a bound splits the integers into several ranges
 		return rankNextToBound
 	default:
 		return rankAnyInteger
@@ -138,10 +140,13 @@ func (s *search) pickFreeValue(v *values) string {
 // in the outer set without it.
 func (s *search) shrink(m *meter) {
 	w := s.witness
+
+	// Dropping one label can make another unnecessary, so repeat until nothing changes.
 	for dropped := true; dropped; {
 		dropped = false
 		for _, key := range slices.Sorted(maps.Keys(w.Labels)) {
-			if !s.witnessTerm.valuesFor(key).absent {
+			requiredByInner := !s.witnessTerm.valuesFor(key).absent
+			if requiredByInner {
 				continue
 			}
 

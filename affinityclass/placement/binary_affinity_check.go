@@ -103,7 +103,7 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 func (s *Snapshot) Unfit(r *Request) []*Reason {
 	o := s.NewOverlay(0)
 	n := o.NodeOf(r.NodeName)
-	if n == nil || n.Node == nil {
+	if !isExistingNode(n) {
 		return nil
 	}
 	return filter.Unfit(o.NewCycle(r, ""), n)

@@ -13,7 +13,8 @@ import (
 )
 
 // This file checks whether a Pod is certain to find a node, however the other pending Pods are
-// placed.
+// placed. The Pod to check is called the request. The other pending Pods are the others, and the candidates are
+// the nodes on which the request fits before any of the others is placed.
 
 // Assured reports whether r is certain to find a node, wherever and in whatever order the other
 // requests are placed. It is the worst-case counterpart of Possible. It may return false for a
@@ -74,8 +75,13 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 	spreadSpansNodes := func(s *podinfo.SpreadConstraint) bool { return s.Key != v1.LabelHostname }
 	usesSharedCapacity := func(v podinfo.Volume) bool { return v.Ephemeral }
 
-	return len(c.Pod.RequiredAffinity) > 0 ||
-		len(c.Pod.Claims) > 0 ||
+	// A device may be reachable from many nodes. A Pod that matches a required affinity term can end the exception
+	// for the first Pod of a group, which then rules out every other domain.
+	usesDevices := len(c.Pod.Claims) > 0
+	hasRequiredAffinity := len(c.Pod.RequiredAffinity) > 0
+
+	return hasRequiredAffinity ||
+		usesDevices ||
 		slices.ContainsFunc(c.Pod.Volumes, usesSharedCapacity) ||
 		slices.ContainsFunc(c.Pod.RequiredAntiAffinity, termSpansNodes) ||
 		slices.ContainsFunc(other.RequiredAntiAffinity, termSpansNodes) ||
@@ -85,7 +91,7 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 // hasRoomInWorstCase reports whether some node has room for the request however the others are
 // distributed, even if each of the conflicts also excludes it from one of the nodes with the most room.
 //
-// To fill a node, the others must spend some fraction of their total request for one resource there. They
+// To fill a node, the others must spend some fraction of their total demand for one resource there. They
 // can spend at most 1 for each resource, so the request fits if the fractions add up to more than that.
 //
 // For example, the others request 4 CPUs in total, and each of three nodes is full once they put 3 CPUs
@@ -93,14 +99,14 @@ func mayConflictAcrossNodes(c *cluster.Cycle, other *Request) bool {
 func hasRoomInWorstCase(c *cluster.Cycle, nodes []*cluster.NodeInfo, others []*Request, conflicts int) bool {
 	totals := map[podinfo.Resource]int64{}
 	for _, other := range others {
-		for _, request := range other.Requests {
-			totals[request.Resource] += request.Amount
+		for _, need := range other.Requests {
+			totals[need.Resource] += need.Amount
 		}
 	}
 
 	contestedResources := 1.0 // Pod slots count as one resource
-	for _, request := range c.Pod.Requests {
-		if totals[request.Resource] > 0 {
+	for _, need := range c.Pod.Requests {
+		if totals[need.Resource] > 0 {
 			contestedResources++
 		}
 	}
@@ -119,7 +125,7 @@ func hasRoomInWorstCase(c *cluster.Cycle, nodes []*cluster.NodeInfo, others []*R
 	return costToFillAll > contestedResources
 }
 
-// fractionToFill returns the smallest fraction of the others' total request for any one resource
+// fractionToFill returns the smallest fraction of the others' total demand for any one resource
 // that leaves no room for the request on n. It is infinite if the request fits next to all of them.
 func fractionToFill(c *cluster.Cycle, n *cluster.NodeInfo, totals map[podinfo.Resource]int64, pods int64) float64 {
 	smallest := math.Inf(1)
@@ -134,9 +140,9 @@ func fractionToFill(c *cluster.Cycle, n *cluster.NodeInfo, totals map[podinfo.Re
 	if c.Pod.Kind == podinfo.Pod {
 		consider(n.MaxPods-used.Count-1, pods)
 	}
-	for _, request := range c.Pod.Requests {
-		free := n.Allocatable.Of(request.Resource) - used.Of(request.Resource)
-		consider(free-request.Amount, totals[request.Resource])
+	for _, need := range c.Pod.Requests {
+		free := n.Allocatable.Of(need.Resource) - used.Of(need.Resource)
+		consider(free-need.Amount, totals[need.Resource])
 	}
 	return smallest
 }

@@ -100,6 +100,7 @@ func (p *Preview) Unknown() []string {
 
 // Doubtful reports whether missing information could rule out some or all candidates.
 func (p *Preview) Doubtful() bool {
+	// Preemption does not count, because it can only add candidates.
 	return len(p.Unread) > 0 || slices.ContainsFunc(p.Unmodelled, func(what string) bool { return what != podinfo.Preemption })
 }
 
@@ -162,6 +163,8 @@ func (p *Preview) Aggregate() string {
 
 // groupReasons counts the dropped nodes by the reason of their first failing stage.
 func (p *Preview) groupReasons() []reasonGroup {
+	explained := p.Matrix != nil // with Options.Explain, a node appears in every stage that it fails
+
 	counts := map[string]int{}
 	seen := map[string]bool{}
 	texts := map[*Reason]string{} // nodes share reasons, so format each only once
@@ -170,7 +173,7 @@ func (p *Preview) groupReasons() []reasonGroup {
 			if seen[drop.Node] {
 				continue
 			}
-			if p.Matrix != nil { // without Explain, a node is dropped only once
+			if explained {
 				seen[drop.Node] = true
 			}
 

@@ -20,6 +20,7 @@ import (
 // affinity annotation. If the step limit is exceeded at any point, the partial results are discarded.
 
 // previewBuilder holds the state needed to compute one Preview. Its methods fill in the embedded Preview.
+// The embedded Cycle holds the Pod, the cluster state and the step counter, which limits the work.
 type previewBuilder struct {
 	*cluster.Cycle
 	*Preview
@@ -87,9 +88,10 @@ func (m *previewBuilder) setVerdict(feasible []*cluster.NodeInfo) {
 	}
 
 	m.Candidates, m.Tied = score.Rank(m.Cycle, feasible, m.Preview.Profile)
+	usesOtherScheduler := m.Scheduler != ""
 	switch {
 	case len(m.Candidates) == 0: // the step limit was exceeded
-	case m.Scheduler != "":
+	case usesOtherScheduler:
 		m.Tied = 0 // the other scheduler's ranking is unknown
 	default:
 		m.Winner = m.Candidates[0].Node
@@ -140,7 +142,8 @@ func isOnlyCordoned(reasons []*Reason) bool {
 		return false
 	}
 	const cordonTaint = v1.TaintNodeUnschedulable + ":" + string(v1.TaintEffectNoSchedule)
-	return reasons[1].Term == cordonTaint && reasons[1].Fix() != ""
+	isOnlyTaint := reasons[1].Fix() != "" // the reason for a taint has a fix only if no other taint is untolerated
+	return reasons[1].Term == cordonTaint && isOnlyTaint
 }
 
 // diagnoseNoCandidates chooses between Unsatisfiable and NoCapacity. It runs the filters again as

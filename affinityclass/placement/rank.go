@@ -9,6 +9,7 @@ import (
 )
 
 // This file predicts the placement of several Pods in sequence, with the nodes ranked for each Pod.
+// Each Pod is a Request. The placements go into an overlay, which is a copy-on-write view of the snapshot.
 
 // Rank places the requests one at a time, by descending priority and then in the order given. Each
 // request sees the placements and quota usage of the earlier ones. The previews are returned in
@@ -41,8 +42,10 @@ func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*
 			break
 		}
 
-		if node := p.Assumed(); node != "" && !p.Running {
-			o.Spend(len(requests[i].Labels)) // the labels are copied for each placed Pod
+		// Let the later requests see this Pod. A Pod that keeps running is in the snapshot already.
+		node := p.Assumed()
+		if node != "" && !p.Running {
+			o.Spend(len(requests[i].Labels)) // counts against Options.Limit, because placing a Pod copies its labels
 			assumePlaced(o, requests[i], node)
 		}
 	}

@@ -10,7 +10,8 @@ import (
 )
 
 // This file builds placement records, which describe where a Pod was scheduled and which other
-// nodes it could have used.
+// nodes it could have used. A record also says how the Pod's binary affinity affected the choice. That is
+// an annotation that requires or prefers a node with, or without, Pods that have certain tags.
 
 // Outcome describes how a scheduled Pod's binary affinity affected its placement.
 type Outcome string
@@ -128,10 +129,11 @@ func (p *Preview) binaryOutcome(at int, value *binaryaffinity.Value) (Outcome, s
 		return NotAsked, ""
 	case at < 0:
 		return Untold, "its node was not a candidate in the cached cluster state"
-	case p.AffineNode != "":
+	case p.AffineNode != "": // a node that is not a candidate has the best score
 		return CouldNot, p.AffineNode + " has the best binary affinity score: " + p.InformativeReason
 	}
 
+	// A candidate's Tier is its binary affinity score.
 	best, worst := p.Candidates[0].Tier, p.Candidates[0].Tier
 	for _, c := range p.Candidates {
 		best = max(best, c.Tier)

@@ -119,7 +119,7 @@ func (s *Snapshot) Restart(workloads []Restart, options Options) []RestartResult
 		if onEmptyNodes == nil {
 			onEmptyNodes = sim.runTrials(workloads, withoutOtherPods)
 		}
-		results[i].Exceeds = onEmptyNodes[i].reasons != nil
+		results[i].Exceeds = onEmptyNodes[i].failedInSomeTrial()
 	}
 	return results
 }
@@ -132,8 +132,9 @@ type restartSimulation struct {
 	mountedBefore claimNodes                  // built for the first ReadWriteOnce disk
 }
 
-// conclude turns the tallies of the joint restart into the result of workload i, except for Exceeds. If
-// the workload is not safe, conclude runs further trials to find the cause.
+// conclude returns the result of workload i, except for Exceeds. A tally sums up the trials of one workload, and
+// tallies come from the joint restart, in which all workloads restart together. If the workload is not safe,
+// conclude runs further trials to find the cause. It adds what it learns to tallies[i].
 func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i int) RestartResult {
 	workload, joint := &workloads[i], tallies[i]
 	result := RestartResult{Victims: joint.sortedVictims()}
@@ -150,6 +151,7 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 		joint.addUnknown("whether it preempts Pods depends on the order in which Pods are scheduled")
 	}
 
+	// There is no cause to look for if the restart is safe, or if the step limit cut its trials short.
 	if joint.isSafe() || joint.exceededLimit {
 		result.Unknown = joint.sortedUnknowns()
 		return result
@@ -168,7 +170,7 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 	// Report a failure only if no order avoids it, and the model can be trusted about its reason.
 	var rivals []int
 	certain := allTrue(joint.failedInTrial)
-	if result.Displaced && joint.reasons != nil {
+	if result.Displaced && joint.failedInSomeTrial() {
 		rivals, certain = findRivals(workloads, tallies, i)
 	}
 	if certain {
@@ -178,7 +180,7 @@ func (sim *restartSimulation) conclude(workloads []Restart, tallies []*tally, i 
 		if isConclusive(firstReason(failure.Reasons), mismatch, joint.otherScheduler) {
 			return failure
 		}
-	} else if joint.reasons != nil {
+	} else if joint.failedInSomeTrial() {
 		joint.addUnknown("it depends on the order in which Pods are scheduled: " + firstReason(joint.reasons).Summary())
 	}
 

@@ -13,6 +13,9 @@ import (
 // This file simulates the attach-detach controller in a restart. The scheduler ignores where a ReadWriteOnce
 // disk is attached, so a new Pod can get a node on which it does not start until another Pod has gone.
 // The Pod then has a Multi-Attach error.
+//
+// A trial is one simulated order of events (restart_trial.go). It calls findDiskWait before it places a new Pod,
+// and dismissUncertainDiskWait for each workload at its end.
 
 // claimNodes lists the nodes on which a claim is or was mounted.
 type claimNodes map[types.NamespacedName][]string
@@ -58,7 +61,7 @@ func (t *trial) findDiskWait(request *Request, chosen *cluster.NodeInfo) *diskWa
 		rule := "claim " + claim.String() + " is ReadWriteOnce and attached to node " + diskNode.Name
 		return &diskWait{
 			reason:         &Reason{Stage: "volume_restrictions", Rule: rule, Blocking: holder.Key()},
-			canUseDiskNode: diskNode.Node != nil && s.visit(diskNode),
+			canUseDiskNode: isExistingNode(diskNode) && s.visit(diskNode),
 		}
 	}
 	return nil
@@ -126,7 +129,8 @@ func (w *diskWait) describe() string {
 // workload, and cannot use that Pod's node.
 func (r *rollout) dismissUncertainDiskWait() {
 	wait := r.diskWait
-	if wait == nil || !slices.Contains(r.failures, wait.reason) {
+	stillWaits := wait != nil && slices.Contains(r.failures, wait.reason)
+	if !stillWaits {
 		return
 	}
 

@@ -9,6 +9,8 @@ import (
 )
 
 // This file finds the cause of a restart that fails, and checks whether that cause can be trusted.
+// restartSimulation.conclude calls it after the trials. A trial is one order in which the controllers and the
+// scheduler may act, and a tally sums up the trials of one workload. A stage is one scheduler filter.
 
 var (
 	// capacityStages are the filters that fail for a lack of capacity, and not for a conflict.
@@ -28,6 +30,7 @@ func findRivals(workloads []Restart, tallies []*tally, i int) (rivals []int, cer
 	anyFailedInTrial := slices.Clone(own.failedInTrial)
 
 	for j, other := range tallies {
+		// A rival must get a node, or use a quota, that workload i also uses.
 		if j == i || workloads[j].Idle || !overlaps(own.used, other.used) {
 			continue
 		}
@@ -107,7 +110,7 @@ func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *
 	default:
 		// Only the old Pods that the rollout keeps are in the way. Find out whether it is their resources.
 		rolloutWithRoom := sim.runTrials([]Restart{*workload}, withFreeResources)[0]
-		result.Full = rolloutWithRoom.reasons == nil
+		result.Full = !rolloutWithRoom.failedInSomeTrial()
 	}
 }
 
@@ -151,9 +154,8 @@ func (sim *restartSimulation) checkRunningPod(workload *Restart) *Reason {
 
 	overlay := sim.options.overlay(sim.snapshot)
 	node := overlay.NodeOf(pod.NodeName)
-	// There is nothing to test against if the node is missing, or reports no capacity.
-	if node == nil || node.Node == nil || node.MaxPods == 0 {
-		return nil
+	if !isExistingNode(node) || hasUnknownCapacity(node) {
+		return nil // there is nothing to test against
 	}
 
 	cycle := overlay.NewCycle(pod, "")

@@ -10,6 +10,8 @@ import (
 )
 
 // This file simulates preemption in one trial of a restart. It ignores PodDisruptionBudgets.
+// A trial is one order in which the controllers and the scheduler may act. If a new Pod finds no node, the trial
+// calls findVictims, which changes no placement, and then preempt, which evicts the victims.
 
 // maxPreemptionNodes limits the nodes whose victims are compared.
 const maxPreemptionNodes = 8
@@ -19,14 +21,16 @@ const maxPreemptionNodes = 8
 func (t *trial) mayPreempt(request *Request) bool {
 	policy := request.Pod.Spec.PreemptionPolicy
 	neverPreempts := policy != nil && *policy == v1.PreemptNever
-	if t.load != withActualLoad || neverPreempts || request.BypassesScheduler() {
+	onlyExplainsFailure := t.load != withActualLoad // such a trial assumes free resources or empty nodes
+	if onlyExplainsFailure || neverPreempts || request.BypassesScheduler() {
 		return false
 	}
 	return cluster.HasLowerPriority(t.snapshot.Snapshot, t.overlay.Priority(request))
 }
 
 // findVictims returns a node on which a Pod would fit after preemption, and the Pods to evict there. It
-// returns nil if there is no such node.
+// returns nil if there is no such node. failed is the Pod's search without preemption. Its resolvable nodes are
+// those that failed a filter which an eviction may satisfy.
 // Source: findCandidates of k8s.io/kubernetes/pkg/scheduler/framework/preemption, v1.37.2.
 func (t *trial) findVictims(failed *search) (best *cluster.NodeInfo, victims []*cluster.Placed) {
 	if !t.mayPreempt(failed.Pod) {
@@ -96,7 +100,8 @@ func (t *trial) victimsOn(request *Request, node *cluster.NodeInfo) []*cluster.P
 	return victims
 }
 
-// preempt evicts Pods. If a victim is a new Pod of another rollout, its controller creates it again.
+// preempt evicts Pods. If a victim is a new Pod of another rollout, its controller creates it again, so
+// that replica waits for a node once more.
 func (t *trial) preempt(victims []*cluster.Placed) {
 	for _, pod := range victims {
 		cluster.Evict(t.overlay, pod)

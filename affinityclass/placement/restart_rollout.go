@@ -9,7 +9,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
-// This file simulates the controller of one workload in one trial of a restart.
+// This file simulates the controller of one workload in one trial of a restart. A trial is one order in which the
+// controllers and the scheduler may act (restart_trial.go).
+//
+// The trial calls startRollout once, then step until no rollout makes progress, and finally recordOutcome. Each
+// step runs createPods, placeOne and deletePods. An idle workload gets tryIdle instead of steps.
 
 // rollout is the progress of one workload in one trial. A Pod counts as available as soon as it has a node.
 //
@@ -40,7 +44,7 @@ type rollout struct {
 	diskWait  *diskWait         // the last one that a new Pod has met
 
 	stuckAt int   // the value of trial.changes when the rollout last made no progress
-	spent   int64 // the steps that count against Options.Limit
+	spent   int64 // the work that counts against Options.Limit
 }
 
 // startRollout plans the rollout of a workload, and deletes its old Pods that have no node.
@@ -58,12 +62,12 @@ func (t *trial) startRollout(workload *Restart, into *tally) *rollout {
 	var toReplace []int
 	for i, replica := range workload.Replicas {
 		switch {
-		case !replica.runs() || t.lacksInterim(replica.Old):
+		case !replica.runs() || t.lacksInterim(replica.Old): // missing: it has no node, or lost it in an eviction
 			t.deleteOld(replica.Old)
 			if replica.Request != nil {
 				r.toCreate = append(r.toCreate, i)
 			}
-		case replica.Request == nil:
+		case replica.Request == nil: // surplus: it is deleted without a replacement
 			r.toDelete = append(r.toDelete, i)
 		default:
 			toReplace = append(toReplace, i)
@@ -95,10 +99,10 @@ func (t *trial) step(r *rollout) bool {
 	changesBefore := t.changes
 
 	if !r.exceededLimit && r.available < r.wanted {
-		cluster.SetSpent(t.overlay, r.spent) // each workload has its own step limit
+		cluster.SetSpent(t.overlay, r.spent) // each workload has its own work limit
 		t.createPods(r)
 		t.placeOne(r)
-		t.recordSpentSteps(r)
+		t.recordSpentWork(r)
 	}
 	t.deletePods(r)
 
@@ -112,10 +116,10 @@ func (t *trial) step(r *rollout) bool {
 // isStuck reports whether the rollout's last step made no progress, and nothing has changed since.
 func (t *trial) isStuck(r *rollout) bool { return r.stuckAt == t.changes }
 
-// recordSpentSteps moves the overlay's step count to the rollout, and records whether it exceeds the limit.
+// recordSpentWork moves the overlay's count of work to the rollout, and records whether it exceeds the limit.
 // All rollouts share the overlay's one counter, so step loads the rollout's count into it before working, and
 // this function resets it to zero afterwards.
-func (t *trial) recordSpentSteps(r *rollout) {
+func (t *trial) recordSpentWork(r *rollout) {
 	if t.overlay.Exhausted() {
 		r.exceededLimit = true
 		r.addUnknown(ErrTooMuch.Error())
@@ -225,7 +229,8 @@ func (t *trial) deletePods(r *rollout) {
 		isReplaced := replica.Request != nil
 
 		// A DaemonSet that surges keeps each old Pod until that Pod's own replacement runs.
-		if r.Paired && r.MaxSurge > 0 && isReplaced && r.placed[i] == nil {
+		awaitsReplacement := isReplaced && r.placed[i] == nil
+		if r.Paired && r.MaxSurge > 0 && awaitsReplacement {
 			position++
 			continue
 		}
@@ -261,7 +266,8 @@ func (t *trial) deleteOld(old *Request) {
 
 	o.ClaimQuota(old, -1, nil)
 	cluster.Evict(o, placed)
-	if len(old.Claims) > 0 {
+	usesDevices := len(old.Claims) > 0
+	if usesDevices {
 		o.Storage = o.Storage.Left([]types.NamespacedName{{Namespace: old.Object.Namespace, Name: old.Object.Name}})
 	}
 	t.changes++
@@ -290,14 +296,14 @@ func (t *trial) tryIdle(r *rollout) {
 		r.used[node.Name] = true
 		r.available++
 	}
-	t.recordSpentSteps(r)
+	t.recordSpentWork(r)
 }
 
 // recordOutcome adds the outcome of a finished trial to the workload's tally.
 func (r *rollout) recordOutcome() {
 	failed := r.available < r.wanted && firstReason(r.failures) != nil
 	r.failedInTrial = append(r.failedInTrial, failed)
-	if failed && r.reasons == nil {
+	if failed && !r.failedInSomeTrial() { // keep the reasons of the first trial that fails
 		r.reasons = r.failures
 	}
 }

@@ -11,6 +11,11 @@ import (
 )
 
 // This file simulates the scheduler in one trial of a restart, with the same plugins as a preview.
+// A trial is one order in which the controllers and the scheduler may act (restart_trial.go).
+//
+// schedule is the entry point for one Pod. It calls findNode, which filters and scores the nodes, and falls back to
+// preemption. The caller then commits the result with place. A stage is one filter, and a cycle holds the
+// state of the filters for one Pod.
 
 const (
 	// manyNodes is the number of feasible nodes at which a search stops. With so many, the choice is
@@ -71,8 +76,8 @@ func (s *search) visit(node *cluster.NodeInfo) bool {
 		if failure == nil {
 			continue
 		}
-		if row.Name == StageResources && node.MaxPods == 0 {
-			continue // the node reports no capacity, so its capacity is unknown
+		if row.Name == StageResources && hasUnknownCapacity(node) {
+			continue // assume that the Pod fits; recordUnknowns reports this assumption
 		}
 
 		if i > s.furthest {
@@ -99,11 +104,10 @@ func (t *trial) findNode(replica *Replica) (*cluster.NodeInfo, *search) {
 
 	// Take the node that the caller suggests, if it fits. The other nodes are then not counted, so assume that
 	// they are scarce. t.scarce tells runTrials that the order of Pods may matter and needs more trials.
-	if preferred := o.NodeOf(replica.Node); preferred != nil && preferred.Node != nil {
-		if s.visit(preferred) {
-			t.scarce = true
-			return preferred, s
-		}
+	preferred := o.NodeOf(replica.Node)
+	if isExistingNode(preferred) && s.visit(preferred) {
+		t.scarce = true
+		return preferred, s
 	}
 
 	// Filter the nodes, starting where the last search stopped.
@@ -181,7 +185,7 @@ func (t *tally) recordUnknowns(c *cluster.Cycle, chosen *cluster.NodeInfo) {
 		}
 	}
 
-	if chosen != nil && chosen.MaxPods == 0 && len(c.Pod.Requests) > 0 {
+	if chosen != nil && hasUnknownCapacity(chosen) && len(c.Pod.Requests) > 0 {
 		t.addUnknown("not read: the allocatable resources of some nodes")
 	}
 }
@@ -203,7 +207,8 @@ func (t *trial) placeInTurn(replicas []Replica, waiting []int, ordered bool, rep
 			replica := &replicas[i]
 
 			// If an identical Pod has just failed, skip the search.
-			if lastFailure == nil || lastFailure.Pod != replica.Request {
+			identicalPodFailed := lastFailure != nil && lastFailure.Pod == replica.Request
+			if !identicalPodFailed {
 				node, s := t.findNode(replica)
 				if node != nil {
 					t.place(replica.Request, node)

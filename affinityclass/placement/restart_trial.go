@@ -68,8 +68,11 @@ func newTally() *tally {
 	}
 }
 
+// failedInSomeTrial reports whether at least one trial ended with a Pod that could not be created or placed.
+func (t *tally) failedInSomeTrial() bool { return t.reasons != nil }
+
 // isSafe reports whether every trial placed all Pods without preempting an existing one.
-func (t *tally) isSafe() bool { return t.reasons == nil && len(t.victims) == 0 }
+func (t *tally) isSafe() bool { return !t.failedInSomeTrial() && len(t.victims) == 0 }
 
 func (t *tally) addUnknown(text string) { t.unknowns[text] = true }
 
@@ -106,6 +109,7 @@ func (sim *restartSimulation) runTrials(workloads []Restart, load clusterLoad) [
 		if !t.scarce && !t.waited {
 			break // every Pod had many nodes to choose from, so the order does not matter
 		}
+		// A Pod that had to wait may have lost its room to another workload, and then many more orders matter.
 		if t.waited && load == withActualLoad && len(workloads) > 1 {
 			wanted = contendedTrials
 		}
@@ -216,6 +220,7 @@ func (t *trial) runControllers(rollouts []*rollout) {
 	for progress := true; progress; {
 		progress = false
 		for _, r := range rollouts {
+			// A stuck rollout never misses a turn. Missing one counts as progress, which would prolong the loop.
 			if missTurns && !t.isStuck(r) && t.draw(3) == 0 {
 				progress = true // the controller may still act in the next round
 				continue

@@ -6,7 +6,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
 )
 
-// This file follows a workload's controller while Rank places the workload's Pods.
+// This file follows a workload's controller while Rank places the workload's Pods. Each request is one Pod that
+// the workload should have. A running Pod is current if it has the new template, and old otherwise.
 
 // Update says how a workload relates to the one of the same name in the cluster. See Copies.Update.
 type Update = podinfo.Update
@@ -22,7 +23,10 @@ type rolloutTracker map[*podinfo.Rollout]*rolloutProgress
 
 // preview returns the preview of the next Pod of a workload. A Pod that already has the new template
 // stays where it is. Otherwise the controller first deletes as many old Pods as its strategy allows.
-// A new Pod that is created earlier waits for that, so the order does not change whether it fits.
+// A real controller may create the new Pod first. That Pod then stays Pending until those deletions, so whether
+// it fits is the same.
+//
+// preview updates the workload's progress, and removes the deleted Pods from o.
 func (tracker rolloutTracker) preview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	if r.Rollout == nil {
 		return buildPreview(o, r, options)
@@ -37,13 +41,15 @@ func (tracker rolloutTracker) preview(o *cluster.Overlay, r *Request, options Op
 
 	// A running Pod with the new template accounts for this request. A request that admission rejects is
 	// previewed anyway, so that the rejection is reported.
-	if len(progress.current) > 0 && r.Admission.Rejected == "" {
+	isRejected := r.Admission.Rejected != ""
+	if len(progress.current) > 0 && !isRejected {
 		running := progress.current[0]
 		progress.current = progress.current[1:]
 		progress.available++
 		return previewRunning(o, r, running, options)
 	}
 
+	// Delete old Pods while at least MinAvailable Pods remain.
 	for len(progress.old) > 0 && len(progress.old)+progress.available > r.Rollout.MinAvailable {
 		o.Retire(progress.old[0], r)
 		progress.old = progress.old[1:]

@@ -19,6 +19,14 @@ func NewSnapshot() *Snapshot {
 	return &Snapshot{cluster.NewSnapshot()}
 }
 
+// isExistingNode reports whether n, which may be nil, has a Node object. The snapshot also keeps an entry for a
+// missing node while Pods are still assigned to it.
+func isExistingNode(n *cluster.NodeInfo) bool { return n != nil && n.Node != nil }
+
+// hasUnknownCapacity reports whether a node has no allocatable Pods in its status. The simulation of a restart
+// treats the capacity of such a node as unknown, and not as zero.
+func hasUnknownCapacity(n *cluster.NodeInfo) bool { return n.MaxPods == 0 }
+
 // Resident is a scheduled Pod with its cpu request in millicores and memory request in bytes.
 type Resident = cluster.Resident
 

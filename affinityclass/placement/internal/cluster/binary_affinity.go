@@ -49,7 +49,8 @@ func (c *Cycle) readNeighbours() *Neighbours {
 		Sights: map[int32]binaryaffinity.Sight{},
 	}
 
-	// Collect the tagged Pods of the snapshot.
+	// Collect the tagged Pods of the snapshot. A group holds the Pods with equal labels. Spend charges the work to
+	// the step limit. Once that is exceeded, the caller discards the result, so the loop can stop.
 	for group := range c.NamespaceOf(c.Pod.Object.Namespace).tagged {
 		if !c.Spend(1 + 4*len(group.Tags)) {
 			break
@@ -64,7 +65,7 @@ func (c *Cycle) readNeighbours() *Neighbours {
 		for _, p := range group.members {
 			// Skip the Pod that a DaemonSet's Pod replaces. Its name differs, so Meet would count
 			// it.
-			replaced := c.Pod.Daemon.Set != "" && c.IsSelf(p)
+			replaced := isDaemonPod(c.Pod) && c.IsSelf(p)
 			if !replaced && !c.isGone(p) {
 				found.Meet(p)
 			}
@@ -132,7 +133,7 @@ func (c *Cycle) FirstOfGroup() []string {
 	neighbours := c.Neighbours()
 	return neighbours.ask.FirstOfGroup(c.Pod.Tags, func(tag string) bool {
 		for slot, pods := range neighbours.On {
-			if c.Slots[slot].Node != nil && slices.ContainsFunc(pods, func(p *binaryaffinity.Placed) bool { return p.Bears(tag) }) {
+			if c.Slots[slot].exists() && slices.ContainsFunc(pods, func(p *binaryaffinity.Placed) bool { return p.Bears(tag) }) {
 				return true
 			}
 		}

@@ -17,6 +17,8 @@ import (
 )
 
 // This file tracks the CSI volumes that are attached to each node.
+// Some in-tree volume plugins, such as awsElasticBlockStore, were migrated to CSI drivers. kube-scheduler counts
+// their volumes against the limits of those drivers, so this file also translates such volumes.
 
 // Attached identifies a volume for counting against a CSI driver's per-node limit.
 type Attached struct{ Driver, Handle string }
@@ -67,7 +69,8 @@ func (v *StorageView) Attached(of *podinfo.Volume, claim *v1.PersistentVolumeCla
 		return v.attachedByClass(claim, node)
 	}
 
-	if pv.Spec.CSI == nil && node != nil && VolumePlugin(pv) != "" {
+	needsTranslation := pv.Spec.CSI == nil && node != nil && VolumePlugin(pv) != ""
+	if needsTranslation {
 		return csiIdentity(TranslatedVolume(pv))
 	}
 	return csiIdentity(pv, nil)
@@ -92,6 +95,7 @@ func (v *StorageView) attachedByClass(claim *v1.PersistentVolumeClaim, node *sto
 		return Attached{}, false
 	}
 
+	// No CSI driver counts the volumes of an in-tree provisioner that was not migrated.
 	isMigrated := node != nil && isCSIMigrationOn(class.Provisioner)
 	if translator.IsMigratableIntreePluginByName(class.Provisioner) && !isMigrated {
 		return Attached{}, false
@@ -135,7 +139,7 @@ func FindNodeDriver(node *storagev1.CSINode, driver string) *storagev1.CSINodeDr
 }
 
 // withNode returns a view in which n has copies of the CSINode and the node-local devices of the
-// node named like.
+// node named like. Overlay.SetNode uses it to add a hypothetical node that resembles an existing one.
 func (v *StorageView) withNode(n *v1.Node, like string) *StorageView {
 	var objects []metav1.Object
 	if node := v.Node(like); node != nil {

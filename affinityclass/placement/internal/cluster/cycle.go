@@ -13,7 +13,8 @@ import (
 )
 
 // Cycle holds the state that plugins share while they evaluate one Pod, like a scheduling
-// cycle in kube-scheduler.
+// cycle in kube-scheduler. That Pod is also called the request. It may instead be a Machine, which is a Kairon
+// virtual machine.
 //
 // A Cycle also collects why its result may be incomplete. Plugins call Unread for a kind of object that they
 // need, and Unsure for a feature that they cannot evaluate. After the plugins have run, the caller reads
@@ -71,12 +72,15 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, termsNamespace string) *Cycle {
 		topologyCache:  map[string]*Topology{},
 	}
 	// A node's Pod total needs no correction unless the request is a Machine or may replace an existing Pod.
-	c.usePodTotal = r.Kind == podinfo.Pod && c.Self == nil && r.Daemon.Set == ""
+	c.usePodTotal = r.Kind == podinfo.Pod && c.Self == nil && !isDaemonPod(r)
 	if r.AffinityOfLabels() {
 		c.namelessNode = &v1.Node{}
 	}
 	return c
 }
+
+// isDaemonPod reports whether the request is the Pod of a DaemonSet.
+func isDaemonPod(r *podinfo.PodInfo) bool { return r.Daemon.Set != "" }
 
 // Vacant returns a copy of the cycle that treats all resources as free.
 func (c *Cycle) Vacant() *Cycle {
@@ -150,7 +154,7 @@ func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
 // replacedOn returns the Pod on n that the request would replace, or nil.
 func (c *Cycle) replacedOn(n *NodeInfo) *Placed {
 	// A DaemonSet replaces its Pod on whichever node n is, unless it surges: both Pods then run at once.
-	if c.Pod.Daemon.Set != "" && !c.Pod.Surges {
+	if isDaemonPod(c.Pod) && !c.Pod.Surges {
 		p := c.daemons.podToReplace(podinfo.Daemon{Namespace: c.Pod.Daemon.Namespace, Set: c.Pod.Daemon.Set, Node: n.Name})
 		if c.isGone(p) {
 			return nil
@@ -171,7 +175,8 @@ func (c *Cycle) IsSelf(p *Placed) bool {
 
 	// A DaemonSet's Pod that is not yet pinned to a node stands for the DaemonSet's Pods on all nodes.
 	daemon := c.Pod.Daemon
-	if daemon.Set == "" || daemon.Node != podinfo.AnyNode || p.Extra == nil {
+	standsForAllNodes := isDaemonPod(c.Pod) && daemon.Node == podinfo.AnyNode
+	if !standsForAllNodes || p.Extra == nil { // a DaemonSet's Pod in the snapshot always has Extra
 		return false
 	}
 	return p.Extra.daemon.Namespace == daemon.Namespace && p.Extra.daemon.Set == daemon.Set
@@ -182,11 +187,11 @@ func (c *Cycle) IsSelf(p *Placed) bool {
 // create their Pods.
 // Source: NodeShouldRunDaemonPod of k8s.io/kubernetes/pkg/controller/daemon, v1.37.2.
 func (s *Snapshot) Expected(r *podinfo.PodInfo) bool {
-	if r.Daemon.Set == "" || r.Daemon.Node == podinfo.AnyNode {
+	if !isDaemonPod(r) || r.Daemon.Node == podinfo.AnyNode {
 		return true
 	}
 	n := s.NodeOf(r.Daemon.Node)
-	if n == nil || n.Node == nil {
+	if n == nil || !n.exists() {
 		return false
 	}
 
@@ -245,7 +250,8 @@ func (c *Cycle) Unmodelled() []string {
 // true if the Pod declares a priority. Its value may be unknown, so such a Pod is assumed to preempt.
 func (c *Cycle) mayPreempt(hasPriority bool) bool {
 	r := c.Pod
-	if r.Kind != podinfo.Pod || r.BypassesScheduler() || r.Admission.Rejected != "" {
+	reachesScheduler := r.Kind == podinfo.Pod && !r.BypassesScheduler() && r.Admission.Rejected == ""
+	if !reachesScheduler {
 		return false
 	}
 	if policy := r.Pod.Spec.PreemptionPolicy; policy != nil && *policy == v1.PreemptNever {
@@ -259,7 +265,8 @@ func (c *Cycle) mayPreempt(hasPriority bool) bool {
 func (c *Cycle) mayNeedDevices() bool {
 	return c.Pod.Kind == podinfo.Pod && slices.ContainsFunc(c.Pod.Requests, func(r podinfo.ResourceAmount) bool {
 		has := func(n *NodeInfo) bool { return n.Allocatable.Of(r.Resource) > 0 }
-		return strings.Contains(r.Name, "/") && !slices.ContainsFunc(c.Order, has)
+		isExtended := strings.Contains(r.Name, "/")
+		return isExtended && !slices.ContainsFunc(c.Order, has)
 	})
 }
 

@@ -16,7 +16,8 @@ import (
 	"k8s.io/dynamic-resource-allocation/structured"
 )
 
-// This file looks up the claims and devices of Dynamic Resource Allocation.
+// This file looks up the claims and devices of Dynamic Resource Allocation, and sets up kube-scheduler's
+// device allocator. The objects come from a StorageView, which is immutable: a change returns a new view.
 
 // DeviceClaim returns the ResourceClaim, or nil if it does not exist.
 func (v *StorageView) DeviceClaim(key types.NamespacedName) *resourcev1.ResourceClaim {

@@ -48,5 +48,6 @@ func (l labelSet) Get(key string) string {
 	return value
 }
 
-// LookSteps returns the factor by which these labels multiply a selector's step cost.
+// LookSteps returns the factor by which these labels multiply a selector's cost in steps, the unit of the
+// work limit (see Overlay.Spend). Lookup scans the whole string, so the cost grows with its length.
 func (l labelSet) LookSteps() int { return 2 + len(l)/256 }

@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file stores the nodes of a snapshot. A NodeInfo describes one node, and the nodeIndex finds it by name or
+// by slot. A node's load comes from its Pods and its Machines, which are Kairon virtual machines.
+
 // NodeInfo holds the node fields that plugins read and the total load on the node.
 //
 // Every plugin visits all nodes, and most read only a flag or the slot. Less used fields are behind
@@ -44,6 +47,9 @@ type nodeDetails struct {
 	mounts   []*Placed // Pods with volumes that affect placement
 	images   []*image  // images present on the node
 }
+
+// exists reports whether the cluster has the node. A missing node keeps its entry while Pods are assigned to it.
+func (n *NodeInfo) exists() bool { return n.Node != nil }
 
 func (n *NodeInfo) load(of podinfo.Kind) *Load {
 	if of == podinfo.Machine {
@@ -211,11 +217,11 @@ func (s *nodeIndex) grow() {
 // set adds or updates a node and returns its entry.
 func (s *nodeIndex) set(object *v1.Node) *NodeInfo {
 	n := s.ensureNode(object.Name)
-	if n.Node == nil {
+	if !n.exists() {
 		i, _ := s.find(n.Name)
 		s.Order = slices.Insert(s.Order, i, n)
 	}
-	if n.Node == nil || !maps.Equal(n.Node.Labels, object.Labels) {
+	if !n.exists() || !maps.Equal(n.Node.Labels, object.Labels) {
 		s.topologies.Clear()
 	}
 	n.copyFrom(object)
@@ -225,7 +231,8 @@ func (s *nodeIndex) set(object *v1.Node) *NodeInfo {
 // SetNode adds or updates a node.
 func (s *Snapshot) SetNode(object *v1.Node) {
 	s.generation++
-	s.setImages(s.set(object), object.Status.Images)
+	n := s.set(object)
+	s.setImages(n, object.Status.Images)
 }
 
 // RemoveNode removes a node. Its Pods stay in the snapshot and count again if the node returns.
@@ -249,7 +256,7 @@ func (s *Snapshot) RemoveNode(name string) {
 
 // releaseNodeIfUnused frees the slot of a node that does not exist and has nothing assigned to it.
 func (s *Snapshot) releaseNodeIfUnused(n *NodeInfo) {
-	if n.Node != nil || n.pods.Count+n.machines.Count > 0 {
+	if n.exists() || n.pods.Count+n.machines.Count > 0 {
 		return
 	}
 	delete(s.slots, n.Name)

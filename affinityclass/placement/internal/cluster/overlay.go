@@ -13,6 +13,10 @@ import (
 
 // Overlay is a copy-on-write view of a Snapshot. It never modifies the snapshot and is valid until
 // the snapshot changes.
+//
+// Simulations use it to place and evict Pods, and to add, drain and remove nodes. A request is a Pod or a Machine
+// (a Kairon virtual machine) that is to be placed, and a Placed is one that has a node. The overlay also counts
+// the work of a simulation against a limit; see Spend.
 type Overlay struct {
 	*Snapshot
 	*nodeIndex // shared with the snapshot until a node is modified
@@ -126,8 +130,8 @@ func (o *Overlay) NamespaceOf(name string) *namespace {
 // moves.
 func (o *Overlay) Place(r *podinfo.PodInfo, on string) { PlaceIn(o, r, on) }
 
-// PlaceIn is like Place, and returns the new entry. It is a function because the methods of Overlay are
-// reachable from the public API.
+// PlaceIn is like Place, and returns the new entry. It is a function because a method of Overlay would
+// become part of the public API of package placement.
 func PlaceIn(o *Overlay, r *podinfo.PodInfo, on string) *Placed {
 	o.evict(o.findExisting(r))
 	p := o.Assumed(r)
@@ -186,7 +190,7 @@ func (o *Overlay) findExisting(r *podinfo.PodInfo) *Placed {
 	switch {
 	case r.Surges: // the new Pod runs next to the old one
 		return nil
-	case r.Daemon.Set != "":
+	case isDaemonPod(r):
 		p = o.daemons.podToReplace(r.Daemon)
 	case r.Generated: // the name is made up, so it identifies no existing Pod
 		return nil
@@ -200,7 +204,7 @@ func (o *Overlay) findExisting(r *podinfo.PodInfo) *Placed {
 	}
 
 	// A Pod with the same name and another UID is a different Pod. A Pod from a file may have no UID.
-	matchedByName := r.Daemon.Set == ""
+	matchedByName := !isDaemonPod(r)
 	uidsDiffer := p.uid != "" && r.UID != "" && p.uid != r.UID
 	if matchedByName && uidsDiffer {
 		return nil

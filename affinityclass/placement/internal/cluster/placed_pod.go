@@ -65,6 +65,7 @@ func (p *Placed) Key() types.NamespacedName {
 // ByName compares Pods by namespace and name. It makes the choice among several blocking Pods
 // deterministic.
 func ByName(a, b *Placed) int {
+	// Comparing the pointers first is only faster. Overlay.NamespaceOf can return several entries for one name.
 	if a.Group.In != b.Group.In && a.Group.In.Name != b.Group.In.Name {
 		return cmp.Compare(a.Group.In.Name, b.Group.In.Name)
 	}
@@ -233,7 +234,8 @@ func (d daemonIndex) podToReplace(place podinfo.Daemon) *Placed {
 }
 
 func (d daemonIndex) add(p *Placed) {
-	if p.Extra == nil || p.Extra.daemon == (podinfo.Daemon{}) {
+	ownedByDaemonSet := p.Extra != nil && p.Extra.daemon != (podinfo.Daemon{})
+	if !ownedByDaemonSet {
 		return
 	}
 	at, _ := slices.BinarySearchFunc(d[p.Extra.daemon], p, terminatingLast)

@@ -97,14 +97,14 @@ func (p *Profile) Ignores(resource string) bool {
 
 // Constraints returns the Pod's hard or soft spread constraints. A Pod that has none gets the
 // profile's defaults, with its controller's selector. kube-scheduler also uses the selectors of
-// matching Services, which are not modelled.
+// matching Services, which are not modelled. A hard constraint is one with DoNotSchedule.
 // Source: getConstraints and buildDefaultConstraints of kube-scheduler's plugin podtopologyspread, v1.37.2.
 func (c *Cycle) Constraints(hard bool) []*podinfo.SpreadConstraint {
 	if len(c.Pod.Spread) > 0 || c.Pod.Kind != podinfo.Pod {
 		return selectConstraints(c.Pod.Spread, hard)
 	}
 
-	selector := c.Pod.Controlled
+	selector := c.Pod.Controlled // the selector of the Pod's controller
 	if selector == nil || selector.Empty() {
 		return nil
 	}

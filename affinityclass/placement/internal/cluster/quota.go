@@ -10,6 +10,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file computes the quota usage of a request, which is a Pod or a Machine (a Kairon virtual machine) that is
+// to be placed. A simulation charges and releases usage in its Overlay with ClaimQuota. QuotasOf adds those
+// changes to the usage that the cluster reports.
+
 // Quota holds the hard limits and current usage of one quota.
 type Quota struct {
 	objectKey
@@ -106,6 +110,7 @@ func (o *Overlay) QuotaUsageOf(r *podinfo.PodInfo) map[string]int64 {
 	usage := r.QuotaUsage()
 	for i := range r.Volumes {
 		v := &r.Volumes[i]
+		// If the claims were not loaded, this one may exist and be counted already.
 		fromStatefulSet := v.Template != nil && !v.Ephemeral
 		if !fromStatefulSet || !o.Storage.Read(PersistentVolumeClaims) {
 			continue

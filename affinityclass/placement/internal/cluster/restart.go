@@ -10,7 +10,8 @@ import (
 )
 
 // This file holds the changes to an Overlay that the simulation of a restart needs. They are functions,
-// because the methods of Overlay are reachable from the public API.
+// because methods would become part of the public API of package placement. An Overlay is a copy-on-write view
+// of a Snapshot, and a Placed is a Pod that has a node.
 
 // Scheduled returns the Pod of the snapshot that has the request's name, or nil.
 func Scheduled(s *Snapshot, r *podinfo.PodInfo) *Placed {

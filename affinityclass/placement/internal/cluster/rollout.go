@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file finds and deletes the running Pods of a workload that gets a new template. A podinfo.Rollout selects
+// those Pods, and says which of them already have the new template.
+
 // PodsOf returns the running Pods of a rollout: those that stay, sorted by name, and the old ones in
 // the order of their deletion.
 func (o *Overlay) PodsOf(r *podinfo.Rollout) (current, old []*Placed) {
@@ -43,6 +46,8 @@ func (o *Overlay) PodsOf(r *podinfo.Rollout) (current, old []*Placed) {
 // Deployment are named after their ReplicaSet, whose name ends with the template hash.
 func podNamePrefix(r *podinfo.Rollout, labels labelSet) string {
 	prefix := r.NamePrefix
+
+	// If the workload is such a ReplicaSet itself, its prefix already ends with the hash.
 	if hash, ok := labels.Lookup("pod-template-hash"); ok && !strings.HasSuffix(prefix, "-"+hash+"-") {
 		prefix += hash + "-"
 	}
@@ -55,6 +60,8 @@ func podNamePrefix(r *podinfo.Rollout, labels labelSet) string {
 func sortForDeletion(old, current []*Placed) {
 	slices.SortFunc(old, ByName)
 
+	// Number the Pods of each node from 1, the current ones first, and delete the highest numbers first. With three
+	// old Pods on node a and one on node b, two Pods of node a go before that of node b.
 	podsOnNode := map[*NodeInfo]int{}
 	positionOnNode := map[*Placed]int{}
 	for _, p := range slices.Concat(current, old) {

@@ -62,7 +62,7 @@ func (c *Cycle) eachMatchingIn(ns *namespace, t *podinfo.Term, f func(*Placed)) 
 
 // isNeighbour reports whether a scheduled Pod can affect the request.
 func (c *Cycle) isNeighbour(p *Placed) bool {
-	return !c.isGone(p) && !c.IsSelf(p) && p.Node.Node != nil && c.Knows(p)
+	return !c.isGone(p) && !c.IsSelf(p) && p.Node.exists() && c.Knows(p)
 }
 
 // Knows reports whether the request's terms can match p. Pods match only Pods, and Machines match
@@ -115,7 +115,8 @@ func (c *Cycle) EachExisting(antiAffinity bool, f func(*Placed, *podinfo.Term)) 
 	}
 }
 
-// Hears reports whether p's terms apply to the request. See placement.Options.Heard.
+// Hears reports whether p's terms apply to the request. The caller can restrict them to one namespace, so that a
+// preview reveals no terms of other namespaces. See placement.Options.Heard.
 func (c *Cycle) Hears(p *Placed) bool {
 	return c.termsNamespace == "" || c.termsNamespace == p.Group.In.Name
 }

@@ -41,7 +41,7 @@ func (s *nodeIndex) newTopology(key string) *Topology {
 // At returns the node's domain, or NoDomain.
 func (t *Topology) At(n *NodeInfo) int32 {
 	if int(n.Slot) >= len(t.of) {
-		return NoDomain
+		return NoDomain // the slot is newer than the topology, or the topology is empty
 	}
 	return t.of[n.Slot]
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// This file looks up the volumes that scheduled Pods use.
+// This file looks up the volumes and claims of scheduled Pods (Placed), and those of the request, which is the Pod
+// that a Cycle evaluates.
 
 // Mounts returns the other Pods on a node that have volumes, sorted by namespace and name.
 func (c *Cycle) Mounts(n *NodeInfo) []*Placed {
@@ -65,6 +66,8 @@ func (c *Cycle) Claim(v *podinfo.Volume) *v1.PersistentVolumeClaim {
 		return claim
 	}
 
+	// The claim does not exist. It is created only together with a new Pod, from an ephemeral volume or from the
+	// claim template of a StatefulSet.
 	if !c.Pod.New || v.Template == nil {
 		return nil
 	}

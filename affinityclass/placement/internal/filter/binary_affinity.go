@@ -40,7 +40,9 @@ func (f *nodeTags) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 }
 
 func (f *nodeTags) Filter(n *cluster.NodeInfo) *Reason {
-	if _, ok := n.Node.Labels[v1.LabelHostname]; !ok && len(f.Pod.Binary.RequireWith) > 0 {
+	// Only require_with_tag needs the label. kube-scheduler lets a node without it pass an anti-affinity term.
+	_, hasHostname := n.Node.Labels[v1.LabelHostname]
+	if !hasHostname && len(f.Pod.Binary.RequireWith) > 0 {
 		return f.missingLabel
 	}
 

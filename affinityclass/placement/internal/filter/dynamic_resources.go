@@ -12,6 +12,10 @@ import (
 
 // dynamicResources implements kube-scheduler's DynamicResources filter. The node must have access
 // to the devices of allocated claims, and free devices for unallocated claims.
+//
+// PreFilter sorts the claims into those two groups, and Filter runs the allocator on one node. If the snapshot
+// lacks a kind that the allocator needs, the unallocated claims pass, and the result is marked as incomplete.
+//
 // Source: DynamicResources.PreFilter and Filter of its plugin dynamicresources, v1.37.2.
 type dynamicResources struct {
 	*cluster.Cycle
@@ -31,7 +35,7 @@ func (f *dynamicResources) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 	}
 	f.Cycle = c
 	f.loadClaims()
-	c.NodeSteps += 20 * len(f.waiting)
+	c.NodeSteps += 20 * len(f.waiting) // the allocator's cost for one node, which counts against the work limit
 	return true
 }
 
@@ -58,7 +62,7 @@ func (f *dynamicResources) loadClaims() {
 		}
 	}
 	if allRead {
-		f.allocate = f.Storage.Allocator(f.Idle)
+		f.allocate = f.Storage.Allocator(f.Idle) // an Idle cycle treats all devices as free
 	}
 }
 

@@ -5,6 +5,9 @@
 // A caller gets a list of plugins from Plugins, WithQuotas or BinaryAffinityPlugins, and uses it in one of two
 // ways. Run evaluates all nodes, and reports what each stage dropped. To evaluate single nodes, call
 // RunPreFilters once, and then FirstFailure for each node.
+//
+// The Pod that is being placed is also called the request. A stage is one filter, under the name that reports
+// use. The work is counted in steps, which Spend charges to a limit (see cluster.Overlay.Spend).
 package filter
 
 import (
@@ -70,20 +73,22 @@ func Plugins(c *cluster.Cycle) []Row {
 	}
 
 	// The kubelet's checks come last, so that they see the nodes that the scheduler may choose.
-	if c.Pod.Pod != nil && c.Pod.Pod.Spec.OS != nil {
+	object := c.Pod.Pod // the API object that the request was built from
+	if object != nil && object.Spec.OS != nil {
 		rows = append(rows, Row{StageOS, "", &nodeOS{}})
 	}
-	if needed := runtimeFeaturesOf(c.Pod.Pod); needed != (runtimeFeatures{}) {
+	if needed := runtimeFeaturesOf(object); needed != (runtimeFeatures{}) {
 		rows = append(rows, Row{StageRuntime, "", needed})
 	}
 
 	// A Pod that sets spec.nodeName skips the scheduler, so the scheduler's profile does not apply to it.
-	// Neither does an invalid term (Unreadable or Unranked), which makes only the scheduler fail.
+	// Neither does an invalid term, which makes only the scheduler fail.
+	hasInvalidTerm := c.Pod.Unreadable != nil || c.Pod.Unranked != nil
 	if c.Pod.BypassesScheduler() {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return onlyScheduler[row.Name] })
 	} else {
 		rows = slices.DeleteFunc(rows, func(row Row) bool { return c.Profile.Disabled[row.SchedulerName] })
-		if c.Pod.Unreadable != nil || c.Pod.Unranked != nil {
+		if hasInvalidTerm {
 			rows = append(rows, Row{"readable", "", &validTerms{}})
 		}
 	}
@@ -267,7 +272,7 @@ func FirstFailure(rows []Row, n *cluster.NodeInfo) *Reason {
 // Unfit returns the reasons why a Pod no longer fits the node it runs on: labels that no longer
 // match, and untolerated NoExecute taints.
 func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
-	// Only NoExecute taints affect a running Pod.
+	// Only NoExecute taints affect a running Pod. Without tolerations, Untolerated returns all of those.
 	node := n.Clone()
 	node.Taints = podinfo.Untolerated(n.Taints, nil, v1.TaintEffectNoExecute)
 

@@ -84,12 +84,13 @@ type cpuPinning struct {
 
 func (f *cpuPinning) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.Cycle = c
-	f.labelled = c.Pod.Pinned > 0 && anyNodeHas(c, pinnableLabel)
-	return c.Pod.Pinned > 0
+	pinsCPUs := c.Pod.Pinned > 0
+	f.labelled = pinsCPUs && anyNodeHas(c, pinnableLabel)
+	return pinsCPUs
 }
 
 func (f *cpuPinning) Filter(n *cluster.NodeInfo) *Reason {
-	pinnable := n.Allocatable.Of(podinfo.ResourceOf("cpu")) / 1000
+	pinnable := n.Allocatable.Of(podinfo.ResourceOf("cpu")) / 1000 // from millicores
 	if f.labelled {
 		pinnable = countCPUs(n.Node.Labels[pinnableLabel])
 	}

@@ -72,6 +72,7 @@ func topologyKeyOf(s *v1.NodeSelector) string {
 // AccessSelectors returns the selectors that a node similar to like must match to access the Pod's
 // bound volumes and allocated devices. It ignores unbound and unallocated claims.
 func AccessSelectors(c *cluster.Cycle, like *cluster.NodeInfo) []*v1.NodeSelector {
+	// Run PreFilter of the three plugins that build access rules, only to collect those rules.
 	var all []*accessRule
 	if f := (&volumeBinding{}); f.PreFilter(c, nil) {
 		all = f.accessRulesOn(like)

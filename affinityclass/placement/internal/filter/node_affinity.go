@@ -37,6 +37,7 @@ func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 }
 
 func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
+	// The scheduler's profile can add a node affinity to every Pod, but not to one that sets spec.nodeName.
 	if added := f.Profile.AddedAffinity; added != nil && !f.Pod.BypassesScheduler() && !added.Match(n.Node) {
 		return f.added
 	}
@@ -44,6 +45,7 @@ func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
 		return nil
 	}
 
+	// The node fails. Find out which nodeSelector keys are at fault, for the reason.
 	var mismatch selectorMismatch
 	for _, key := range f.keys {
 		if value, ok := n.Node.Labels[key]; ok && value == f.Pod.NodeSelector[key] {

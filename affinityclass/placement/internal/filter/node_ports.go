@@ -18,12 +18,12 @@ func (f *nodePorts) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 
 func (f *nodePorts) Filter(n *cluster.NodeInfo) *Reason {
 	if !f.Spend(len(f.Pod.Ports) * n.PortsInUse()) {
-		return nil
+		return nil // the work limit is exceeded, so the caller discards the result
 	}
 
 	var reason *Reason
 	for _, port := range f.Pod.Ports {
-		holders := slices.DeleteFunc(n.PortHolders(port), f.IsSelf)
+		holders := slices.DeleteFunc(n.PortHolders(port), f.IsSelf) // a Pod that this one replaces frees its ports
 		if len(holders) == 0 {
 			continue
 		}

@@ -32,7 +32,7 @@ func (f *nodeResourcesFit) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 		if c.Profile.Ignores(request.Name) {
 			continue
 		}
-		isExtended := request.Number == podinfo.FixedResources
+		isExtended := request.Number == podinfo.FixedResources // anything but cpu, memory and ephemeral-storage
 		f.requests = append(f.requests, resourceRequest{ResourceAmount: request, devices: isExtended && c.Storage.DeviceResource(request.Name)})
 	}
 	return true
@@ -54,7 +54,9 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 			short = append(short, Amount{Resource: r.Name, Need: r.Amount, Have: free})
 		}
 	}
-	if freeSlots := n.MaxPods - used.Count; f.Pod.Kind == podinfo.Pod && freeSlots < 1 {
+
+	needsPodSlot := f.Pod.Kind == podinfo.Pod // a Kairon Machine (a virtual machine) takes none
+	if freeSlots := n.MaxPods - used.Count; needsPodSlot && freeSlots < 1 {
 		short = append(short, Amount{Resource: string(v1.ResourcePods), Need: 1, Have: freeSlots})
 	}
 	if len(short) == 0 {

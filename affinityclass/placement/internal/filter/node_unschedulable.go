@@ -8,7 +8,7 @@ import (
 )
 
 // nodeUnschedulable implements kube-scheduler's NodeUnschedulable filter. It drops cordoned nodes
-// unless the Pod tolerates the unschedulable taint.
+// unless the Pod tolerates the unschedulable taint. For a Kairon Machine (a virtual machine), no toleration helps.
 // Source: NodeUnschedulable.Filter of its plugin nodeunschedulable, v1.37.2.
 type nodeUnschedulable struct{ reason *Reason }
 

@@ -10,7 +10,10 @@ import (
 )
 
 // This file filters nodes by the topology spread constraints of a Pod or a Kairon Machine (a
-// virtual machine).
+// virtual machine). The one that is being placed is called the request.
+//
+// PreFilter counts the matching Pods in each domain, and Filter computes the skew for one node. Simulations that
+// place several Pods update the counts with AddPod and RemovePod, or assume the best case with Relax.
 
 // podTopologySpread enforces DoNotSchedule spread constraints. The domains come from all nodes that
 // have every topology key and satisfy the constraint's policies, whether or not they are
@@ -135,6 +138,7 @@ func (state *spreadState) filter(n *cluster.NodeInfo) *Reason {
 	// with 2 Pods in zone a and 1 in zone b, the skew is 2 on a node in zone a, and 1 on a node in zone b.
 	result := skew{domain: domain, count: state.In[domain] + state.self, least: state.minimum}
 	if state.machine {
+		// Kairon compares with the smallest other domain. If there is none, or it is larger, the skew is 0.
 		result.least = min(result.count, state.minCount(domain))
 	}
 	if result.count-result.least <= state.MaxSkew+state.pendingHelpers {

@@ -88,7 +88,7 @@ func (r *Reason) Summary() string {
 // String returns the full reason, including node-specific details.
 func (r *Reason) String() string {
 	text := r.Summary() + r.Detail
-	for _, more := range r.Short[min(1, len(r.Short)):] {
+	for _, more := range r.Short[min(1, len(r.Short)):] { // the summary has the first shortage
 		text += "; " + more.String()
 	}
 	if r.Blocking.Name != "" {
@@ -100,8 +100,10 @@ func (r *Reason) String() string {
 // Fix returns the single change that would pass this stage, or "" if there is none.
 func (r *Reason) Fix() string {
 	switch {
-	case r.Mend != "" || !r.Alone:
+	case r.Mend != "":
 		return r.Mend
+	case !r.Alone: // there are several obstacles
+		return ""
 	case len(r.Short) > 0:
 		return r.Short[0].Short() + " short"
 	default:

@@ -6,7 +6,8 @@ import (
 )
 
 // Reserve binds the Pod's pending volume and device claims on the given node, so that later
-// requests see them as taken.
+// Pods see them as taken. It records the bindings by replacing o.Storage. The node is not checked, so a claim
+// that cannot be satisfied there stays pending.
 // Source: VolumeBinding.Reserve and DynamicResources.Reserve of kube-scheduler's plugins, v1.37.2.
 func Reserve(o *cluster.Overlay, r *podinfo.PodInfo, node *cluster.NodeInfo) {
 	if r.Kind == podinfo.Machine || len(r.Volumes)+len(r.Claims) == 0 {
@@ -18,13 +19,15 @@ func Reserve(o *cluster.Overlay, r *podinfo.PodInfo, node *cluster.NodeInfo) {
 	if volumes.PreFilter(c, nil) {
 		bindings, _ := volumes.findBindings(node)
 		for _, b := range bindings {
-			if b.Volume == nil {
+			needsProvisioning := b.Volume == nil
+			if needsProvisioning {
 				b.Volume = o.Storage.Provisioned(b.Claim, node.Node)
 			}
 			o.Storage = o.Storage.With(b.Claim, b.Volume)
 		}
 	}
 
+	// PreFilter sets allocate only if some claim is unallocated and the objects that describe devices were loaded.
 	devices := &dynamicResources{}
 	if devices.PreFilter(c, nil) && devices.allocate != nil {
 		allocations, _ := devices.allocate(node.Node, devices.waiting)

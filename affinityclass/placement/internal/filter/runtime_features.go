@@ -50,8 +50,12 @@ func (f runtimeFeatures) Filter(n *cluster.NodeInfo) *Reason {
 		return lacks("supplementalGroupsPolicy: Strict")
 	}
 	for _, handler := range status.RuntimeHandlers {
+		isDefaultHandler := handler.Name == ""
+		if !isDefaultHandler || handler.Features == nil {
+			continue
+		}
+
 		switch {
-		case handler.Name != "" || handler.Features == nil: // the default handler has no name
 		case f.userNamespaces && !ptr.Deref(handler.Features.UserNamespaces, false):
 			return lacks("hostUsers: false")
 		case f.recursiveReadOnly && !ptr.Deref(handler.Features.RecursiveReadOnlyMounts, false):

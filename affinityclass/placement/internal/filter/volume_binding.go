@@ -51,6 +51,7 @@ func (f *volumeBinding) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool 
 	f.Cycle = c
 	f.loadClaims()
 
+	// Add the cost of filtering one node, which counts against the work limit.
 	for _, volumes := range f.volumes {
 		c.NodeSteps += 4 * len(volumes)
 	}
@@ -83,6 +84,7 @@ func (f *volumeBinding) classifyClaim(v *podinfo.Volume) *Reason {
 		return &Reason{Rule: "claim " + name + " does not exist", Mend: "create claim " + name}
 	}
 
+	// A StatefulSet reuses the claim of an earlier Pod. An ephemeral claim is never reused.
 	if isNewClaim(claim) && !v.Ephemeral {
 		f.Unread(cluster.PersistentVolumeClaims) // the claim may already exist and be bound
 	}
@@ -131,11 +133,12 @@ func (f *volumeBinding) addBoundClaim(claim *v1.PersistentVolumeClaim) *Reason {
 	}
 	b := boundClaim{plugin: cluster.VolumePlugin(pv), plain: accessRuleOf(pv)}
 	b.migrated = b.plain
-	if b.plugin != "" {
+	isMigratable := b.plugin != ""
+	if isMigratable {
 		if translated, err := cluster.TranslatedVolume(pv); err == nil {
 			b.migrated = accessRuleOf(translated)
 		}
-		f.Unread(cluster.CSINodes)
+		f.Unread(cluster.CSINodes) // they say which nodes have migrated the plugin
 	}
 	f.bound = append(f.bound, b)
 	return nil
@@ -158,7 +161,9 @@ func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason
 		}
 	}
 
-	if waitsForFirstConsumer(class) && claim.Spec.VolumeName == "" {
+	// A claim that names its volume does not wait for the scheduler, whatever its StorageClass says.
+	namesVolume := claim.Spec.VolumeName != ""
+	if waitsForFirstConsumer(class) && !namesVolume {
 		return f.addDelayedClaim(claim, class)
 	}
 
@@ -179,6 +184,7 @@ func waitsForFirstConsumer(class *storagev1.StorageClass) bool {
 // addDelayedClaim records a claim that is bound when the scheduler picks a node. It returns a reason if
 // the scheduler never does.
 func (f *volumeBinding) addDelayedClaim(claim *v1.PersistentVolumeClaim, class *storagev1.StorageClass) *Reason {
+	// A claim that already has a selected node no longer needs the scheduler.
 	if f.Pod.BypassesScheduler() && !metav1.HasAnnotation(claim.ObjectMeta, volume.AnnSelectedNode) {
 		reason := claimReason(claim, "waits for the scheduler, which does not see a Pod with spec.nodeName")
 		reason.Mend = "select the node with a nodeSelector instead of spec.nodeName"

@@ -15,7 +15,8 @@ import (
 )
 
 // This file is the part of the VolumeBinding filter that finds storage on one node for unbound claims: an
-// existing volume, or a StorageClass that can provision one.
+// existing volume, or a StorageClass that can provision one. These claims use WaitForFirstConsumer, and are
+// called delayed. Spend charges the work, counted in steps, to a limit.
 
 // claimSteps is the base cost of one claim on one node. The claim's selector is parsed again for
 // each node, which adds one step per byte.
@@ -110,12 +111,13 @@ func (f *volumeBinding) findCapacity(claim *v1.PersistentVolumeClaim, class *sto
 		if c.MaximumVolumeSize != nil {
 			maxSize = c.MaximumVolumeSize
 		}
-		if maxSize == nil || maxSize.Value() < size.Value() || c.NodeTopology == nil {
+		isLargeEnough := maxSize != nil && maxSize.Value() >= size.Value()
+		if !isLargeEnough || c.NodeTopology == nil { // without a topology, no node can reach the storage
 			continue
 		}
 
 		if !f.Spend(c.NodeTopology.Size()) {
-			return nil, nil
+			return nil, nil // the step limit is exceeded
 		}
 		if nodes, err := metav1.LabelSelectorAsSelector(c.NodeTopology); err == nil && nodes.Matches(labels.Set(n.Node.Labels)) {
 			return c, nil

@@ -43,6 +43,7 @@ func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) 
 // It chooses among such Pods by name, because the order of slots depends on how the snapshot was filled.
 func (f *volumeRestrictions) findClaimInUse() *Reason {
 	var first *Reason
+	// Slots holds all nodes, including missing ones that still have Pods. An unused slot is nil.
 	for _, n := range f.Slots {
 		if n == nil || !f.Spend(1) {
 			continue
@@ -71,15 +72,18 @@ func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volum
 	namespace := f.Pod.Object.Namespace
 	for _, p := range f.Mounts(n) {
 		if !f.Spend(len(p.Extra.Volumes) * (len(disks) + len(f.exclusiveClaims))) {
-			return nil
+			return nil // the work limit is exceeded, so the caller discards the result
 		}
 
 		for i := range p.Extra.Volumes {
 			mounted := &p.Extra.Volumes[i]
 			if mounted.Disk != nil {
+				if !f.Hears(p) {
+					continue // the caller has excluded p's namespace, so that a preview reveals nothing about it
+				}
 				for _, disk := range disks {
-					// Hears is false if the caller has excluded p's namespace. Spend charges for comparing monitors.
-					if f.Hears(p) && f.Spend(countMonitors(disk)*countMonitors(mounted.Disk)/16) && isVolumeConflict(disk, mounted.Disk) {
+					withinLimit := f.Spend(countMonitors(disk) * countMonitors(mounted.Disk) / 16)
+					if withinLimit && isVolumeConflict(disk, mounted.Disk) {
 						return &Reason{Rule: "volume " + disk.Name + " is already mounted by a Pod on the node", Blocking: p.Key()}
 					}
 				}

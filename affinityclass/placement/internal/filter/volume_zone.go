@@ -30,8 +30,9 @@ func (f *volumeZone) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	for i := range c.Pod.Volumes {
 		v := &c.Pod.Volumes[i]
 		claim := c.Claim(v)
+		// VolumeBinding reports a missing claim. kube-scheduler's VolumeZone ignores ephemeral volumes.
 		if claim == nil || v.Ephemeral {
-			continue // VolumeBinding reports a missing claim
+			continue
 		}
 		pv := c.Storage.Volume(claim.Spec.VolumeName)
 		if pv == nil {

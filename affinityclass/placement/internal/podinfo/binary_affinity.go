@@ -16,14 +16,16 @@ import (
 // terms are evaluated as binary affinity and must not be evaluated again as ordinary terms.
 func (r *PodInfo) isBinaryTranslation(t rawTerm) bool {
 	required, preferred := binaryaffinity.RequireWith, binaryaffinity.PreferWith
-	if !t.near {
+	isAntiAffinity := !t.near
+	if isAntiAffinity {
 		required, preferred = binaryaffinity.RequireWithout, binaryaffinity.PreferWithout
 	}
 
-	if t.weight == 0 {
+	isRequired := t.weight == 0
+	if isRequired {
 		return r.Binary.Own(required, t.PodAffinityTerm)
 	}
-	absoluteWeight := int32(max(t.weight, -t.weight))
+	absoluteWeight := int32(max(t.weight, -t.weight)) // a rawTerm negates the weight of an anti-affinity term
 	return r.Binary.OwnPreferred(preferred, &v1.WeightedPodAffinityTerm{Weight: absoluteWeight, PodAffinityTerm: *t.PodAffinityTerm})
 }
 

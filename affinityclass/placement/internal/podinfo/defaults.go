@@ -36,8 +36,9 @@ func FromNewPod(pod *v1.Pod, admit AdmitFunc) (*PodInfo, error) {
 	return r, nil
 }
 
-// setAdmission records the result of admission, if it was modelled. The result replaces the guesses
-// that unmodelledFeatures makes from the names of classes.
+// setAdmission records the result of admission, if it was modelled. Before admission, a Pod has only the names
+// of its PriorityClass and RuntimeClass, so unmodelledFeatures has listed preemption and overhead as unknown.
+// setAdmission removes the entries that admission has settled.
 func (r *PodInfo) setAdmission(result *podmodel.Result) {
 	if result == nil {
 		return

@@ -50,7 +50,7 @@ func nodeTerms(pod *v1.Pod) (required []v1.NodeSelectorTerm, preferred []v1.Pref
 // matcher collects their errors again for each node.
 func (r *PodInfo) countSteps() {
 	required, preferred := nodeTerms(r.Pod)
-	r.requireSteps = len(r.AffinityText) / 16
+	r.requireSteps = len(r.AffinityText) / 16 // the length of the formatted terms estimates their size
 	if _, err := nodeaffinity.NewNodeSelector(&v1.NodeSelector{NodeSelectorTerms: required}); err != nil {
 		r.requireSteps = 4 * len(r.AffinityText)
 	}
@@ -68,7 +68,8 @@ const DropSteps = 40
 // FilterSteps returns the cost of filtering one node. A reason stores every insufficient resource,
 // so an unusual number of requests is also charged for its memory.
 func (r *PodInfo) FilterSteps() int {
-	resources := 2*len(r.Requests) + 14*max(0, len(r.Requests)-2*FixedResources)
+	const usualRequests = 2 * FixedResources
+	resources := 2*len(r.Requests) + 14*max(0, len(r.Requests)-usualRequests)
 	return nodeSteps + len(r.NodeSelector) + r.requireSteps + len(r.Tolerations) + resources + 4*len(r.Ports)
 }
 

@@ -49,7 +49,7 @@ func (w *Workload) spreadSelector() labels.Selector {
 		if json.Unmarshal(w.Spec.Selector, &set) == nil {
 			return labels.SelectorFromSet(set)
 		}
-	case "ReplicaSet", "StatefulSet":
+	case "ReplicaSet", "StatefulSet": // not Deployment: its Pods spread by the selector of their ReplicaSet
 		var raw metav1.LabelSelector
 		if json.Unmarshal(w.Spec.Selector, &raw) == nil {
 			if selector, err := metav1.LabelSelectorAsSelector(&raw); err == nil {

@@ -13,7 +13,13 @@ import (
 
 // This file computes how much a Pod or a Kairon Machine (a virtual machine) counts against a quota.
 
-// QuotaUsage returns the request's usage by quota resource name.
+// isCPUOrMemory reports whether the resource is cpu or memory, which have the two lowest numbers.
+func (r Resource) isCPUOrMemory() bool { return r.Number <= memory }
+
+// isFixed reports whether the resource is cpu, memory or ephemeral-storage.
+func (r Resource) isFixed() bool { return r.Number < FixedResources }
+
+// QuotaUsage returns the usage of the Pod or Machine by quota resource name.
 // Source: for a Pod, podComputeUsageHelper of k8s.io/kubernetes/pkg/quota/v1/evaluator/core, v1.37.2.
 func (r *PodInfo) QuotaUsage() map[string]int64 {
 	if r.Kind == Machine {
@@ -28,12 +34,12 @@ func (r *PodInfo) QuotaUsage() map[string]int64 {
 	for _, n := range r.Requests {
 		all["requests."+n.Name] = n.Amount
 		// A quota may also name cpu, memory, ephemeral-storage and huge pages without the "requests." prefix.
-		if n.Number < FixedResources || strings.HasPrefix(n.Name, v1.ResourceHugePagesPrefix) {
+		if n.isFixed() || strings.HasPrefix(n.Name, v1.ResourceHugePagesPrefix) {
 			all[n.Name] = n.Amount
 		}
 	}
 	for _, n := range r.Limits {
-		if n.Number < FixedResources { // quotas ignore the limits of huge pages and extended resources
+		if n.isFixed() { // quotas ignore the limits of huge pages and extended resources
 			all["limits."+n.Name] = n.Amount
 		}
 	}
@@ -51,8 +57,7 @@ func (r *PodInfo) UnstatedFor(quotaName string) string {
 	}
 
 	name, isLimit := strings.CutPrefix(strings.TrimPrefix(quotaName, "requests."), "limits.")
-	isCPUOrMemory := ResourceOf(name).Number <= memory
-	if !isCPUOrMemory || resource.IsPodLevelResourcesSet(r.Pod) {
+	if !ResourceOf(name).isCPUOrMemory() || resource.IsPodLevelResourcesSet(r.Pod) {
 		return ""
 	}
 
@@ -82,7 +87,7 @@ func (r *PodInfo) InScopes(quota *v1.ResourceQuotaSpec) bool {
 // inScope reports whether the Pod matches one scope.
 // Source: podMatchesScopeFunc of k8s.io/kubernetes/pkg/quota/v1/evaluator/core, v1.37.2.
 func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
-	terminating := r.Pod.Spec.ActiveDeadlineSeconds != nil
+	terminating := r.Pod.Spec.ActiveDeadlineSeconds != nil // for a quota, this means a deadline and not a deletion
 	bestEffort := !slices.ContainsFunc(slices.Concat(r.Requests, r.Limits), affectsQOS)
 
 	switch scope.ScopeName {
@@ -106,7 +111,7 @@ func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
 // affectsQOS reports whether a request or limit takes a Pod out of the BestEffort class. Only cpu
 // and memory do.
 // Source: ComputePodQOS of k8s.io/kubernetes/pkg/apis/core/v1/helper/qos, v1.37.2.
-func affectsQOS(n ResourceAmount) bool { return n.Number <= memory && n.Amount > 0 }
+func affectsQOS(n ResourceAmount) bool { return n.isCPUOrMemory() && n.Amount > 0 }
 
 // crossesNamespaces reports whether any Pod affinity term sets namespaces or namespaceSelector.
 func crossesNamespaces(pod *v1.Pod) bool {
@@ -121,7 +126,7 @@ func matchesPriorityClass(scope *v1.ScopedResourceSelectorRequirement, class str
 		return !slices.Contains(scope.Values, class)
 	case v1.ScopeSelectorOpDoesNotExist:
 		return class == ""
-	default:
+	default: // Exists
 		return class != ""
 	}
 }

@@ -50,8 +50,9 @@ type strategies struct {
 	} `json:"spec"`
 }
 
-// rollout returns the Rollout of a workload with this many Pods. It returns nil for the kinds whose
-// Pods are replaced by name or by node, or not at all.
+// rollout returns the Rollout of a workload with this many Pods. It returns nil if update is nil, which means
+// that the running Pods are to be ignored. It also returns nil for other kinds than the four below. For example,
+// a StatefulSet replaces its Pods by name, and a DaemonSet by node, which needs no Rollout.
 func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
 	if update == nil {
 		return nil, nil
@@ -61,7 +62,7 @@ func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
 	r := &Rollout{Namespace: w.template.Namespace, NamePrefix: w.Metadata.Name + "-", Current: labels.Everything()}
 	switch w.Kind {
 	case "ReplicaSet", "ReplicationController":
-		r.Selector = w.spreadSelector()
+		r.Selector = w.spreadSelector() // for these kinds, it is spec.selector
 
 	case "Job":
 		r.Selector = labels.SelectorFromSet(labels.Set{"batch.kubernetes.io/job-name": w.Metadata.Name})
@@ -69,7 +70,8 @@ func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
 	case "Deployment":
 		r.Selector = w.deploymentPodSelector()
 		r.Current = labels.Nothing()
-		if update.Revision != "" {
+		hasReplicaSet := update.Revision != "" // a ReplicaSet with this template exists
+		if hasReplicaSet {
 			r.Current = labels.SelectorFromSet(labels.Set{appsv1.DefaultDeploymentUniqueLabelKey: update.Revision})
 		}
 
@@ -77,7 +79,7 @@ func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: spec.strategy.rollingUpdate.%w", w.Kind, w.Metadata.Name, err)
 		}
-		placeAllAtOnce := update.Unchanged && update.Revision == ""
+		placeAllAtOnce := update.Unchanged && !hasReplicaSet
 		if !placeAllAtOnce {
 			r.MinAvailable = replicas - unavailable
 		}
@@ -130,7 +132,8 @@ func (s *updateStrategy) maxUnavailable(replicas int) (int, error) {
 // surges reports whether a DaemonSet starts each new Pod before it deletes the old one.
 func (w *Workload) surges(update *Update) bool {
 	strategy := &w.strategies.Spec.UpdateStrategy
-	if w.Kind != "DaemonSet" || update == nil || update.Unchanged || strategy.Type == string(appsv1.OnDeleteDaemonSetStrategyType) {
+	getsNewTemplate := update != nil && !update.Unchanged
+	if w.Kind != "DaemonSet" || !getsNewTemplate || strategy.Type == string(appsv1.OnDeleteDaemonSetStrategyType) {
 		return false
 	}
 

@@ -34,13 +34,14 @@ func defaultRequests() v1.ResourceList {
 // Source: CalculateResource of kube-scheduler's framework, v1.37.2.
 func NonZeroRequests(pod *v1.Pod, options helper.PodResourcesOptions) NonZero {
 	hasPodLevelRequests := helper.IsPodLevelRequestsSet(pod)
-	// The simple case does not need the library, which uses much more memory.
+	// The simple case does not need helper.PodRequests, which uses much more memory.
 	if !hasPodLevelRequests && !options.UseStatusResources {
 		return ContainerRequests(pod)
 	}
 
 	defaults := defaultRequests()
 	if hasPodLevelRequests {
+		// This first pass, without defaults, finds the resources that the Pod or a container requests.
 		for name := range helper.PodRequests(pod, options) {
 			delete(defaults, name)
 		}
@@ -150,6 +151,7 @@ func podImages(pod *v1.Pod) []string {
 // normalizeImageName appends ":latest" to a name without a tag.
 // Source: normalizedImageName of kube-scheduler's plugin imagelocality, v1.37.2.
 func normalizeImageName(name string) string {
+	// A colon before the last slash belongs to the port of the registry.
 	if strings.LastIndex(name, ":") <= strings.LastIndex(name, "/") {
 		return name + ":latest"
 	}

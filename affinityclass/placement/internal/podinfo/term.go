@@ -13,6 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
+// This file compiles Pod affinity and anti-affinity terms. rawTerms flattens a Pod's four lists of terms into one,
+// and compileTerm parses the selectors of each. A request is the Pod that is being placed.
+
 // Term is a compiled Pod affinity or anti-affinity term.
 type Term struct {
 	TopologyKey string
@@ -166,7 +169,10 @@ func compileTerms(all []rawTerm, inNamespace string) ([]*Term, error) {
 
 // compilePodTerms fills RequiredAffinity, RequiredAntiAffinity, Preferred and PlacedTerms.
 func (r *PodInfo) compilePodTerms(object *v1.Pod) error {
-	own, err := compileTerms(slices.DeleteFunc(rawTerms(object.Spec.Affinity), r.isBinaryTranslation), object.Namespace)
+	// Leave out the terms that admission has added for the binary affinity annotation, which has its own filter.
+	// They come back in PlacedTerms, because they affect later Pods like any other term.
+	written := slices.DeleteFunc(rawTerms(object.Spec.Affinity), r.isBinaryTranslation)
+	own, err := compileTerms(written, object.Namespace)
 	if err != nil {
 		return err
 	}

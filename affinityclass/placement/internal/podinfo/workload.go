@@ -282,7 +282,7 @@ func (w *Workload) prepareTemplate(copies Copies) {
 // setControllerFields again for each Pod.
 func (w *Workload) admitTemplate(admit AdmitFunc) {
 	templateVolumes := slices.Clone(w.template.Spec.Volumes)
-	w.template.UID = ""
+	w.template.UID = "" // a Pod with a UID would count as one that is already stored
 	w.setControllerFields(&w.template, 0)
 
 	// Admission adds the node selector and tolerations of a RuntimeClass, but the DaemonSet controller
