@@ -36,13 +36,13 @@ func decidePod(reads *gather.Reads, req *gather.Request, evaluate evaluator) *ad
 	}
 
 	// 2. Walk the owners, from caches where possible, and validate the binary-affinity annotation.
-	owned := reads.Owners(req)
-	if decision, denied := decide.BinaryValue(owned); denied {
-		return &advise.Outcome{Pod: owned, Decision: decision}
+	withOwners := reads.Owners(req)
+	if decision, denied := decide.BinaryValue(withOwners); denied {
+		return &advise.Outcome{Pod: withOwners, Decision: decision}
 	}
 
 	// 3. Apply the rules under the cached policy.
-	cached := reads.Cached(owned)
+	cached := reads.Cached(withOwners)
 	o := evaluate(cached)
 
 	// 4. A denial never rests on a cache: read everything from the API server, and apply the rules again.
@@ -123,12 +123,12 @@ func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 
 // decideTemplate is steps 2, 3 and 5 of decidePod, without confirming a denial live.
 func decideTemplate(reads *gather.Reads, req *gather.Request, evaluate evaluator) *advise.Outcome {
-	owned := reads.Owners(req)
-	if decision, denied := decide.BinaryValue(owned); denied {
-		return &advise.Outcome{Pod: owned, Decision: decision}
+	withOwners := reads.Owners(req)
+	if decision, denied := decide.BinaryValue(withOwners); denied {
+		return &advise.Outcome{Pod: withOwners, Decision: decision}
 	}
 
-	o := evaluate(reads.Cached(owned))
+	o := evaluate(reads.Cached(withOwners))
 	o.Decision = decideUnresolved(reads, o, evaluate, cachedOnly)
 	return o
 }

@@ -26,8 +26,10 @@ func decideUnresolved(reads *gather.Reads, o *advise.Outcome, evaluate evaluator
 	if !o.Pod.Owners.Unresolved || o.Pod.Lookups.Deployers == nil {
 		return o.Decision
 	}
+
+	// With a policy, the first evaluation has already simulated any injection into o.Pod, which must not happen again.
 	if o.Pod.Policy != nil {
-		evaluate = asSubmitted // any injection has been simulated already
+		evaluate = asSubmitted
 	}
 	if !lookup.Enforces(o.Pod.Mode) {
 		confirm = cachedOnly

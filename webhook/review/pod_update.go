@@ -24,8 +24,8 @@ func reviewBinaryChange(reads *gather.Reads, req *Request, old *Pod) Verdict {
 	changed.Pod.Metadata = old.Metadata // use the owners from before the update
 	changed.Pod.Metadata.Annotations = req.Pod.Metadata.Annotations
 
-	owned := reads.Owners(changed)
-	o := &advise.Outcome{Pod: owned, Decision: decide.BinaryChange(owned)}
+	withOwners := reads.Owners(changed)
+	o := &advise.Outcome{Pod: withOwners, Decision: decide.BinaryChange(withOwners)}
 	return withDecision(advise.OnBinaryChange(o), o)
 }
 

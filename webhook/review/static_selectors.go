@@ -19,7 +19,9 @@ import (
 )
 
 // This file supports fail-static mode, in which an admission policy checks node selectors while the
-// server is unavailable.
+// server is unavailable. It has two parts. Mark tells that policy which Pods the server has seen. computeStatic finds,
+// for each namespace, the nodeSelectors that the policy may accept. A namespace is restricted if it has an allow-list,
+// and its fence is the nodes of the classes in that list.
 
 // StaticMark is the annotation that the mutating webhook sets on a new Pod. With failStatic, an
 // admission policy validates the Pods that lack it. Forging it gains nothing, because a Pod that has
@@ -80,7 +82,8 @@ func computeStatic(ctx context.Context, g *gather.Gatherer, namespaces []string,
 		if injectsAny(ctx, g, namespace, deployed[namespace]) {
 			why = "injection is on, so its Pods need the mutating webhook"
 		}
-		if why == "" {
+		selectorsSuffice := why == ""
+		if selectorsSuffice {
 			s.Selectors[namespace] = strings.Join(selectors, "|")
 			continue
 		}

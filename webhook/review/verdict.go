@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file exports the result of a review. Package verdict documents the fields and methods.
+// This file exports the result of a review. Package verdict documents the fields and methods, and what each reason means.
 
 // Kind is the outcome of a review.
 type Kind = verdict.Kind

@@ -40,7 +40,8 @@ func SourceOf(object, release *lineage.Object) string {
 		return ", in Git (Flux manages it)"
 	}
 
-	// Helm manages the object. Its HelmRelease may in turn come from Git.
+	// Helm manages the object. Its HelmRelease may in turn come from Git, which is then named too. If Helm also manages
+	// the HelmRelease, the clause is not repeated.
 	const chart = ", through its Helm chart"
 	if ofRelease := SourceOf(release, nil); ofRelease != chart {
 		return chart + ofRelease
@@ -121,6 +122,7 @@ func (w Workload) ChooseClass(naming fix.Fix, names []string) fix.Fix {
 	const annotations = "metadata.annotations"
 	object := naming.Object
 	place := naming.Field
+	// For the field spec.template.metadata.annotations, template is "spec.template.". For the object's own, it is empty.
 	if template, isAnnotation := strings.CutSuffix(naming.Field, annotations); isAnnotation {
 		place = "the annotation " + policy.ClassAnnotation
 		if template != "" {

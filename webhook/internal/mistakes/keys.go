@@ -25,7 +25,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file finds labels and annotations under affinity.cozystack.io/ that have no effect.
+// This file finds labels and annotations under affinity.cozystack.io/ that have no effect. The table ownKeys says
+// where each key is read. Keys and PodKeys call keyedMetadata.mistakes, which finds the other keys with ignores, and
+// describes each with mistake. For example, the annotation affinity.cozystack.io/clas on a Deployment gets the fix to
+// replace it with affinity.cozystack.io/class.
 
 const keyPrefix = "affinity.cozystack.io/"
 
@@ -145,6 +148,7 @@ func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 
 		for _, name := range ignored[:min(len(ignored), MaxPerObject-len(found))] {
 			mistake := m.mistake(typ, name)
+			// Edit is the short text for a warning. Only Fix also says which tool manages the object.
 			mistake.Edit = cmp.Or(mistake.Edit, mistake.Fix.Text)
 			mistake.Fix.Text += fixbuilder.SourceOf(m.object, nil)
 			found = append(found, mistake)
@@ -163,7 +167,8 @@ func (m *keyedMetadata) ignores(typ keyType, name string) bool {
 	}
 
 	return !slices.ContainsFunc(ownKeys, func(key ownKey) bool {
-		// Charts give all their objects the same labels, and operators pass their resource's metadata on to Pods.
+		// A key for Pods is no mistake on another object in two cases: charts give all their objects the same labels, and
+		// operators pass their resource's metadata on to Pods.
 		passedOn := key.on == onPod && (typ == labelKey || m.holder == onOther)
 		return key.name == name && key.typ == typ && (key.isReadOn(m.holder) || passedOn)
 	})

@@ -24,13 +24,13 @@ type Previewer struct {
 	// Predict applies admission and injection to a Pod of the draft's workload.
 	Predict func(draft *Draft, template *decoded.Template, pod *corev1.Pod) podmodel.Result
 
-	previews  chan struct{} // one slot per running preview
-	previewed sync.Map      // the tenants that hold a slot
+	slots       chan struct{} // one for each running preview
+	busyTenants sync.Map      // the tenants that hold a slot
 }
 
 // New returns a Previewer with the given fields.
 func New(state sources.State, scheduler *placement.Scheduler, predict func(*Draft, *decoded.Template, *corev1.Pod) podmodel.Result) *Previewer {
-	return &Previewer{State: state, Scheduler: scheduler, Predict: predict, previews: make(chan struct{}, maxConcurrentPreviews)}
+	return &Previewer{State: state, Scheduler: scheduler, Predict: predict, slots: make(chan struct{}, maxConcurrentPreviews)}
 }
 
 // Draft is a Pod or workload from a server-side dry run, for which a placement preview is wanted.
@@ -88,14 +88,14 @@ func (r *Previewer) previewLines(draft *Draft) []string {
 
 	// Take the tenant's only slot, and then a shared one. A preview never waits for a slot.
 	tenant := tenantv1.Top(draft.Namespace)
-	_, isRunning := r.previewed.LoadOrStore(tenant, nil)
+	_, isRunning := r.busyTenants.LoadOrStore(tenant, nil)
 	if isRunning {
 		return []string{busy}
 	}
-	defer r.previewed.Delete(tenant)
+	defer r.busyTenants.Delete(tenant)
 	select {
-	case r.previews <- struct{}{}:
-		defer func() { <-r.previews }()
+	case r.slots <- struct{}{}:
+		defer func() { <-r.slots }()
 	default:
 		return []string{busy}
 	}

@@ -20,6 +20,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
 )
 
+// A review is the evaluation of one admission request. The comments in this file use these terms:
+//
+//   - A class is an AffinityClass: a set of nodes on which a Pod must stay.
+//   - A release is a Flux HelmRelease. Its Pods get its class.
+//   - The fence of a namespace is the nodes of all classes in its allow-list. Every Pod must stay inside it.
+//   - The mode of a namespace is deny, warn or audit.
+//   - Binary affinity is an annotation that places a Pod near, or away from, Pods with a given tag.
+
 // Kind is the outcome of a review.
 type Kind string
 
@@ -41,52 +49,52 @@ type Reason = policy.Reason
 // instead of Denied or Unknown, except for the reasons about its binary affinity. The three owner
 // reasons are also Warned in deny mode if no owner could change the verdict.
 const (
-	MirrorPod       Reason = "MirrorPod"       // NotGoverned
+	MirrorPod       Reason = "MirrorPod"       // NotGoverned: a node's mirror of a static Pod
 	NodeAgent       Reason = "NodeAgent"       // NotGoverned: the API server does not send it to the webhook
-	NoRelease       Reason = "NoRelease"       // NotGoverned
-	NoClass         Reason = "NoClass"         // NotGoverned
+	NoRelease       Reason = "NoRelease"       // NotGoverned: a Pod with neither a release nor a class
+	NoClass         Reason = "NoClass"         // NotGoverned: no class applies
 	Unchanged       Reason = "Unchanged"       // NotGoverned: the update changes nothing relevant
-	ContractKept    Reason = "ContractKept"    // Allowed
-	ContractBroken  Reason = "ContractBroken"  // Denied 403, Warned, or Allowed in audit
-	Exempt          Reason = "Exempt"          // Allowed
+	ContractKept    Reason = "ContractKept"    // Allowed: satisfies its classes
+	ContractBroken  Reason = "ContractBroken"  // Denied 403, Warned, or Allowed in audit: could run outside its class
+	Exempt          Reason = "Exempt"          // Allowed: an AffinityExemption covers it
 	Gated           Reason = "Gated"           // Allowed: evaluated when the last gate is removed
 	ClassChanging   Reason = "ClassChanging"   // Allowed: satisfies the release's previous class during a change
 	FenceKept       Reason = "FenceKept"       // Allowed: has no class, and is inside the fence
-	FenceBroken     Reason = "FenceBroken"     // Denied 403, Warned, or Allowed in audit
+	FenceBroken     Reason = "FenceBroken"     // Denied 403, Warned, or Allowed in audit: could run outside the fence
 	ClassReserved   Reason = "ClassReserved"   // Denied 403, Warned, or Allowed in audit: could run on an exclusive class's nodes
-	ClassInvalid    Reason = "ClassInvalid"    // Denied 403
-	ClassNotAllowed Reason = "ClassNotAllowed" // Denied 403: a release, an application or a Tenant
+	ClassInvalid    Reason = "ClassInvalid"    // Denied 403: the class exists, but has no valid selector
+	ClassNotAllowed Reason = "ClassNotAllowed" // Denied 403: a release, application or Tenant names a class outside the allow-list
 	ClassOfParent   Reason = "ClassOfParent"   // Denied 403: a child release names a different class than its parent
-	ClassDerived    Reason = "ClassDerived"    // Allowed: a release that has its derived fields
-	ClassUnderived  Reason = "ClassUnderived"  // Unknown 503: a release that lacks its derived fields
+	ClassDerived    Reason = "ClassDerived"    // Allowed: a release has the fields that the mutating webhook derives from its class
+	ClassUnderived  Reason = "ClassUnderived"  // Unknown 503: a release lacks those fields
 	ClassAwaited    Reason = "ClassAwaited"    // Unknown 503: a Pod of a release whose class is not known yet
-	ClassPermitted  Reason = "ClassPermitted"  // Allowed: an application
-	ClassMalformed  Reason = "ClassMalformed"  // Denied 400
+	ClassPermitted  Reason = "ClassPermitted"  // Allowed: an application may use the class that it names
+	ClassMalformed  Reason = "ClassMalformed"  // Denied 400: an invalid class name or delivery setting
 	ClassNotFound   Reason = "ClassNotFound"   // Denied 409 for a Pod, else 403
-	ClassesConflict Reason = "ClassesConflict" // Denied 409, Warned, or Allowed in audit
+	ClassesConflict Reason = "ClassesConflict" // Denied 409, Warned, or Allowed in audit: its classes have no node in common
 	ClassWellFormed Reason = "ClassWellFormed" // Allowed: an AffinityClass
 	ClassUnused     Reason = "ClassUnused"     // Allowed: the deletion of an AffinityClass
 	ClassInUse      Reason = "ClassInUse"      // Denied 409: the deletion of an AffinityClass
 	TenantSound     Reason = "TenantSound"     // Allowed: a Tenant
-	TenantMalformed Reason = "TenantMalformed" // Denied 400
+	TenantMalformed Reason = "TenantMalformed" // Denied 400: its name maps to no namespace
 	TenantInUse     Reason = "TenantInUse"     // Denied 403: the deletion of a Tenant with children
-	OwnerBroken     Reason = "OwnerBroken"     // Denied 409 for a Pod, else 403
-	OwnerForbidden  Reason = "OwnerForbidden"  // Unknown 403
-	OwnerUnreadable Reason = "OwnerUnreadable" // Unknown 503
-	BinaryMalformed Reason = "BinaryMalformed" // Denied 400
+	OwnerBroken     Reason = "OwnerBroken"     // Denied 409 for a Pod, else 403: a missing owner, or an invalid chain of owners
+	OwnerForbidden  Reason = "OwnerForbidden"  // Unknown 403: an owner cannot be read, and a retry does not help
+	OwnerUnreadable Reason = "OwnerUnreadable" // Unknown 503: an owner cannot be read now
+	BinaryMalformed Reason = "BinaryMalformed" // Denied 400: an invalid binary-affinity annotation
 	BinaryLost      Reason = "BinaryLost"      // Unknown 503: a Pod lacks the terms for its binary affinity
 	BinaryChanged   Reason = "BinaryChanged"   // Allowed: an update of a Pod's binary affinity
 	// The next three concern required binary affinity.
-	RequireUnsatisfied   Reason = "RequireUnsatisfied"   // Denied 409
-	NeighboursForbidden  Reason = "NeighboursForbidden"  // Unknown 403
-	NeighboursUnreadable Reason = "NeighboursUnreadable" // Unknown 503
+	RequireUnsatisfied   Reason = "RequireUnsatisfied"   // Denied 409: the required tags leave the Pod no node
+	NeighboursForbidden  Reason = "NeighboursForbidden"  // Unknown 403: the webhook may not read the nodes or Pods
+	NeighboursUnreadable Reason = "NeighboursUnreadable" // Unknown 503: the check failed for another reason
 
 	RuntimeClassUnread Reason = "RuntimeClassUnread" // Unknown 503: a template whose RuntimeClass could change the verdict
 
 	ValuesUnreadable Reason = "ValuesUnreadable" // Unknown 503 or 403: valuesFrom might name a class
 
-	ClassForbidden  Reason = "ClassForbidden"  // Unknown 403
-	ClassUnreadable Reason = "ClassUnreadable" // Unknown 503
+	ClassForbidden  Reason = "ClassForbidden"  // Unknown 403: the webhook may not read a class, Tenant, release or node
+	ClassUnreadable Reason = "ClassUnreadable" // Unknown 503: such an object cannot be read now
 )
 
 // Verdict is the result of a review.
@@ -127,7 +135,7 @@ type Facts struct {
 	Sources map[string]string
 	// DefaultClass is true if the Pod has a default class, because neither it nor its release has another.
 	DefaultClass bool
-	// Injection is what would be injected into a Pod that is evaluated BeforeMutation, or nil.
+	// Injection is what the mutating webhook would add to a Pod that has not passed it yet, or nil.
 	// InjectionPatch is the same as a patch of the Pod.
 	Injection      *affinityclass.Injection
 	InjectionPatch []patch.Op
@@ -139,7 +147,7 @@ type Facts struct {
 	Mistakes []Mistake
 	// Weighted is set if a deprecated binary-affinity value with weights was accepted.
 	Weighted *Weighted
-	Hops     int
+	Hops     int // the number of owners on the chain above the object
 	DryRun   bool
 	// ReservedNodesOnly is set if the verdict comes from the rule for reserved nodes alone, which also
 	// applies in namespaces that are not governed.
@@ -247,7 +255,9 @@ type Weighted struct {
 // fence. During a class change, only the fence is checked. The function returns false if the answer is not known:
 // for a nil node, and for every node if the fence could not be determined.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
-	// If only the Pod's class is unknown, its fence can still be checked.
+	// An Unknown verdict has one of two causes. If an owner or a release's class could not be determined, only the Pod's
+	// class is unknown. The fence depends on the namespace alone, so it can still be checked, unless the namespace's
+	// Tenant is missing. After any other failure, the fence is not trusted either.
 	tenancy := policies.Tenancy(namespace)
 	onlyClassIsUnknown := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited
 	fenceIsUnknown := v.Kind == Unknown && (!onlyClassIsUnknown || tenancy.Missing)
@@ -256,12 +266,13 @@ func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*cor
 		return func(*corev1.Node) bool { return false }
 	}
 
-	var allowed, own []*affinityclass.Class
+	// A node must be in at least one class of the fence, and in every class of the Pod.
+	var fenceClasses, podClasses []*affinityclass.Class
 	if tenancy.Restricted {
-		allowed = lookup.ExistingClasses(policies, tenancy.Allowed)
+		fenceClasses = lookup.ExistingClasses(policies, tenancy.Allowed)
 	}
-	if v.Reason != ClassChanging {
-		own = lookup.ExistingClasses(policies, v.Facts.Classes)
+	if v.Reason != ClassChanging { // during a change, the Pod may still run in its previous class
+		podClasses = lookup.ExistingClasses(policies, v.Facts.Classes)
 	}
 
 	return func(node *corev1.Node) bool {
@@ -270,7 +281,7 @@ func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*cor
 		}
 		has := func(class *affinityclass.Class) bool { return class.Has(node) }
 		lacks := func(class *affinityclass.Class) bool { return !class.Has(node) }
-		outsideFence := tenancy.Restricted && !slices.ContainsFunc(allowed, has)
-		return outsideFence || slices.ContainsFunc(own, lacks)
+		outsideFence := tenancy.Restricted && !slices.ContainsFunc(fenceClasses, has)
+		return outsideFence || slices.ContainsFunc(podClasses, lacks)
 	}
 }

@@ -15,7 +15,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file passes a release's class to its chart. Package delivery defines the forms in which that can be done.
+// This file passes a release's class to its chart, which is called delivery. Package delivery defines the forms in
+// which that can be done: through the value _scheduling, through other values, through a post-renderer, or by
+// injection into the Pods. The record is an annotation that lists what was delivered, so that it can be undone.
+// Start reading at derivation.deliver, which Reviewer.derive calls once the class is known.
 
 // deliveryTarget returns the facts that select the delivery. injected says that injection is on in the release's
 // target namespace.
@@ -33,6 +36,7 @@ func (req *Request) deliveryTarget(injected bool) delivery.Target {
 		return target
 	}
 
+	// Given says that the values contain _scheduling. The stored values count too.
 	stored, _ := req.Old.readValues()
 	if !patch.IsEmpty(stored.Scheduling) {
 		target.Given = true
@@ -112,12 +116,15 @@ func (d *derivation) deliver(config delivery.Config, injected bool) *verdict.Den
 	old := req.Old
 	switch how.Form {
 	case delivery.PostRenderer:
+		// The generated patches differ between versions of the server, and Flux would upgrade the release for that alone.
+		// Keep the stored ones, unless the release has failed.
 		if old != nil && !old.failed() {
 			d.delivered = d.delivered.KeepPatches(delivery.Release{
 				Values: old.Spec.Values, PostRenderers: old.Spec.PostRenderers, Record: old.Metadata.Annotations[delivery.RecordAnnotation],
 			})
 		}
 	case delivery.Scheduling:
+		// Closed means that the chart's values schema has rejected the key _scheduling.
 		if hasClass && req.Object.object("").Release.Closed {
 			d.notes = append(d.notes, delivery.ClosedSchemaAdvice)
 		}

@@ -15,6 +15,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
+// A release can name its class in spec.values, in an annotation, or in an object that spec.valuesFrom refers to. The
+// mutating webhook derives further fields from that class: a label, annotations and the values for the chart. This
+// file reads what a request names, and whether an update changes that or the derived fields.
+
 // Request is a create or update of a HelmRelease. Old is nil for a create.
 type Request struct {
 	Namespace   string
@@ -31,17 +35,17 @@ type Request struct {
 	// InstalledChart is the chart name in the status.history of Old, if it has one.
 	InstalledChart string
 
-	taken   *classref.Ref // the class from valuesFrom; nil until it is read
-	skipped string        // a valuesFrom entry that is not read but might name a class
+	valuesFromClass *classref.Ref // the class from valuesFrom; nil until it is read
+	skippedEntry    string        // a valuesFrom entry that is not read but might name a class
 }
 
 // classRef returns the class that the release names, directly or through valuesFrom. It sees valuesFrom only after
-// readValuesFrom has set req.taken.
+// readValuesFrom has set req.valuesFromClass.
 func (req *Request) classRef() classref.Ref {
 	values, _ := req.Object.readValues()
 	ref := req.Object.classRef(&values)
-	if ref.IsEmpty() && req.taken != nil {
-		return *req.taken
+	if ref.IsEmpty() && req.valuesFromClass != nil {
+		return *req.valuesFromClass
 	}
 
 	if req.ClassOrigin != "" {

@@ -132,6 +132,7 @@ func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter,
 	d.denial = parent.denial
 	if d.denial == nil {
 		namespace, _ := policies.Namespace(req.Namespace)
+		// Only deny mode rejects a release because an object in its valuesFrom cannot be read.
 		strict := lookup.Enforces(namespace.Mode) && lookup.Enforces(req.Mode)
 		d.denial = r.readValuesFrom(ctx, req, &parent, strict)
 	}
@@ -151,7 +152,8 @@ func (r *Reviewer) derive(ctx context.Context, req *Request, get lineage.Getter,
 	}
 
 	// 4. Leave a release outside a tenant alone if it has no class from us, and has never had one.
-	d.untouched = !d.tenancy.Tenant && d.derived.Source == "" && !req.hasOurAnnotations() && d.labelIsAllowed()
+	getsClass := d.derived.Source != "" // also true for a class in valuesFrom that is not known yet
+	d.untouched = !d.tenancy.Tenant && !getsClass && !req.hasOurAnnotations() && d.labelIsAllowed()
 	if d.untouched || req.ClassOnly {
 		return d
 	}

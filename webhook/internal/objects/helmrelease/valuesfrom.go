@@ -20,7 +20,8 @@ import (
 )
 
 // This file finds the AffinityClass that a HelmRelease names in a ConfigMap or Secret through
-// spec.valuesFrom.
+// spec.valuesFrom. Start reading at readValuesFrom. It calls readReference for each entry, which reads the object
+// and passes its text to findClassInValues.
 
 // ErrNoValues is returned if a valuesFrom object, or its key, does not exist.
 var ErrNoValues = errors.New("there is no such key")
@@ -77,11 +78,11 @@ func (req *Request) usesValuesFrom(parent *parentage) bool {
 	return len(own.AffinityClass) == 0 && !annotated && ref.IsEmpty()
 }
 
-// readValuesFrom looks for a class in valuesFrom, once per request, and stores the result in req.taken. A source that
-// cannot be read might name a class, so it is a denial if strict is set. Otherwise req.taken.Unread describes that
-// source, unless a later entry names a class.
+// readValuesFrom looks for a class in valuesFrom, once per request, and stores the result in req.valuesFromClass.
+// An object that cannot be read might name a class, so it is a denial if strict is set. Otherwise the Unread field
+// of the result describes that object, unless a later entry names a class.
 func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *parentage, strict bool) *verdict.Denial {
-	if req.taken != nil || !req.usesValuesFrom(parent) {
+	if req.valuesFromClass != nil || !req.usesValuesFrom(parent) {
 		return nil
 	}
 
@@ -92,7 +93,7 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 	}
 
 	// A later entry overrides an earlier one.
-	taken := &classref.Ref{}
+	valuesFromClass := &classref.Ref{}
 	valuesLeft := maxValues
 	for i := range references {
 		from := &references[i]
@@ -101,7 +102,7 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 		}
 
 		field := fmt.Sprintf("spec.valuesFrom[%d], %s %s/%s", i, from.Kind, req.Namespace, from.Name)
-		if !slices.Contains(r.Deliveries.Reads(), from.Kind) {
+		if !slices.Contains(r.Deliveries.Reads(), from.Kind) { // the server is not configured to read this kind
 			req.noteSkipped(from, field)
 			continue
 		}
@@ -111,13 +112,13 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *Request, parent *par
 		case err != nil && strict:
 			return valuesUnread(field, err)
 		case err != nil:
-			taken = &classref.Ref{Unread: field + " could not be read"}
+			valuesFromClass = &classref.Ref{Unread: field + " could not be read"}
 		case ref != nil:
-			taken = ref
+			valuesFromClass = ref
 		}
 	}
 
-	req.taken = taken
+	req.valuesFromClass = valuesFromClass
 	return nil
 }
 
@@ -128,12 +129,12 @@ func (r *Reviewer) Taken(ctx context.Context, req *Request) (string, error) {
 		return "", fmt.Errorf("%s: %w", d.Problem, d.Err)
 	}
 	switch {
-	case req.taken == nil:
+	case req.valuesFromClass == nil:
 		return "", nil
-	case req.taken.Unread != "":
-		return "", errors.New(req.taken.Unread)
+	case req.valuesFromClass.Unread != "":
+		return "", errors.New(req.valuesFromClass.Unread)
 	}
-	return req.taken.Class, nil
+	return req.valuesFromClass.Class, nil
 }
 
 // readReference returns the class that one valuesFrom entry names, or nil. field describes the entry for
@@ -185,7 +186,7 @@ func trimQuotes(text []byte) []byte {
 // noteSkipped records an entry that is not read but might name a class.
 func (req *Request) noteSkipped(from *ValuesReference, field string) {
 	if from.Name != platformValues {
-		req.skipped = field
+		req.skippedEntry = field
 	}
 }
 
@@ -239,20 +240,20 @@ func (d *derivation) missingClassWarnings(title string) []string {
 	req := d.req
 	warn := func(text string) []string { return []string{message.Clip(title + ": " + text)} }
 
-	if req.taken != nil && req.taken.Unread != "" {
+	if req.valuesFromClass != nil && req.valuesFromClass.Unread != "" {
 		effect := "the release keeps its current class, if any"
 		if d.derived.Awaited() {
 			effect = "deny mode rejects the release's Pods"
 		}
-		return warn(message.Quoted(req.taken.Unread) + ", and may name the AffinityClass: until it can be read, " + effect)
+		return warn(message.Quoted(req.valuesFromClass.Unread) + ", and may name the AffinityClass: until it can be read, " + effect)
 	}
 	if d.derived.Class != "" {
 		return nil
 	}
 
 	// A skipped entry is reported only when valuesFrom is written.
-	if req.skipped != "" && (req.Old == nil || !patch.SameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)) {
-		return warn(message.Quoted(req.skipped) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice)
+	if req.skippedEntry != "" && (req.Old == nil || !patch.SameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)) {
+		return warn(message.Quoted(req.skippedEntry) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice)
 	}
 	if d.tenancy.Restricted && !req.Object.remote() && req.Object.derived().Class == "" {
 		return warn("the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + classref.ValuesField)

@@ -18,7 +18,8 @@ import (
 )
 
 // This file holds what the advice needs to know about a Pod: who wrote which of its fields, what controls it, and
-// whether injection reaches it.
+// whether injection reaches it. Injection is the mutating webhook adding a class's constraints to a Pod, and d.Record
+// lists what it has added. The Pod is a workload's template if d.Template is set.
 
 // adviser chooses the cause and the fixes for a Pod that has a problem.
 type adviser struct {
@@ -47,12 +48,14 @@ func newAdviser(d *gather.Description) *adviser {
 	if d.Injects {
 		decoded.Edit(&a.written, d.Record.Revert)
 	}
-	if d.Template == nil || d.Defaulted {
+	isPod := d.Template == nil
+	hasAutomaticTolerations := isPod || d.Defaulted
+	if hasAutomaticTolerations {
 		a.written.Spec.Tolerations = slices.DeleteFunc(slices.Clone(a.written.Spec.Tolerations), a.isAutomatic)
 	}
-	if d.Template == nil && a.isPerNode() {
+	if isPod && a.isPerNode() {
 		setRequiredTerms(&a.written, nil) // the controller has replaced them with the name of a node
-		if !a.isDaemonSet() {
+		if !a.isDaemonSet() {             // another per-node controller may set spec.nodeName instead
 			a.written.Spec.NodeName = ""
 		}
 	}
@@ -95,7 +98,8 @@ func (a *adviser) isPerNode() bool {
 		return true
 	}
 
-	isCustom := strings.Contains(controller.Group, ".")
+	// The DaemonSet controller writes one node affinity term, which matches only the field metadata.name.
+	isCustom := strings.Contains(controller.Group, ".") // the group of a CRD always has a dot
 	terms := requiredTerms(&a.Pod)
 	pinsByField := len(terms) == 1 && len(terms[0].MatchExpressions) == 0 && a.PinnedNode != "" && a.Pod.Spec.NodeName == ""
 	return isCustom && pinsByField

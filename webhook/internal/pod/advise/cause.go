@@ -18,7 +18,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file chooses the one cause that the denial of a Pod names, and orders its fixes.
+// This file chooses the one cause that the denial of a Pod names, and orders its fixes. describeViolated calls
+// explain, explainPinned or explainAddedToleration. Each explain function returns the text of the cause, and the
+// fixes with the best one first.
+//
+// a.Compiled are the Pod's classes. a.Tenancy has the allow-list of its namespace, whose classes form the fence. An
+// intrusion is a toleration that could take the Pod to nodes which are reserved for other namespaces. A per-node
+// workload, such as a DaemonSet, runs one Pod on each node that it selects.
 
 // explain returns the cause of a Pod's violations, and the fixes. first is the most important violation,
 // and rule is its rule.
@@ -232,6 +238,8 @@ func (a *adviser) explainMissedInjection(class *affinityclass.Class, edits []fix
 
 // withAutomaticFix adds delivery or injection to the edits of a Pod in a namespace where injection is off.
 func (a *adviser) withAutomaticFix(edits []fix.Fix) []fix.Fix {
+	// Turning on injection alone may not help these: a DaemonSet gets only a class that it names, an existing Pod is not
+	// injected again, and Settings.Class is a class that the caller imposes on every Pod.
 	if a.isDaemonSet() || a.Kind == gather.GateRemoval || a.Settings.Class != "" {
 		return edits
 	}
@@ -253,7 +261,8 @@ func (a *adviser) describeMissing() string {
 	for _, class := range a.Compiled {
 		missing := labels.Set{}
 		for _, violation := range asked.Breaks(class) {
-			if violation.Key == "" {
+			isAboutAffinity := violation.Key == "" // the other violations name a nodeSelector key
+			if isAboutAffinity {
 				return fmt.Sprintf("it lacks the node affinity of %s (%s)", a.className(class.Name()), message.Quoted(class.String()))
 			}
 			missing[violation.Key] = violation.Want
@@ -281,6 +290,7 @@ func (a *adviser) explainConflict(e *podEdit, with string, fixes []fix.Fix) (str
 		return fmt.Sprintf("Kueue admitted it with %s, which conflicts with %s", conflict, with), []fix.Fix{changeQueue("select nodes that it may use")}
 	}
 
+	// With injection off, nothing removes what an earlier injection left in a manifest that was copied from a Pod.
 	if !a.Injects && a.Record != nil && sharesPair(e.removedPairs, a.Record.NodeSelector) {
 		conflict += ", copied from an earlier injection,"
 	}

@@ -45,14 +45,15 @@ func (a *adviser) editFixes(e *podEdit, selector string) []fix.Fix {
 	if len(fields) == 0 {
 		return []fix.Fix{a.workload.Edit(fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "select only nodes that it may use"}, nil)}
 	}
-	if a.Template != nil && a.Template.Fields != nil {
+	isOperatorResource := a.Template != nil && a.Template.Fields != nil
+	if isOperatorResource {
 		return []fix.Fix{a.editOperatorResource(e, fields, selector)}
 	}
 
 	// The Pod of a per-node controller does not show the node affinity of its template, which a patch would replace.
 	_, changesAffinity := fields[affinityclass.NodeAffinityField]
 	if changesAffinity && a.isPerNode() && a.Template == nil {
-		fields = nil
+		fields = nil // so the fix gets no patch
 	}
 	f := a.workload.Edit(a.describeEdit(e, selector, a.workload.Path), fields)
 

@@ -33,7 +33,9 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 func (a *adviser) mayPreferExemption(others []fix.Fix) bool {
 	isNeverExempt := a.Kind == gather.GateRemoval || a.Kind == gather.TolerationChange || len(a.Pod.Spec.SchedulingGates) > 0
 	// An author who names a class wants the Pod only on its nodes.
-	canFollowOwnClass := a.namesOwnClass() && len(a.Classes.Names) > 0 && len(others) > 0 && others[0].Actor == fix.User
+	userCanFix := len(others) > 0 && others[0].Actor == fix.User
+	canFollowOwnClass := a.namesOwnClass() && len(a.Classes.Names) > 0 && userCanFix
+	// If the namespace's Tenant is missing, the fix is to restore it.
 	return !isNeverExempt && !canFollowOwnClass && !a.Tenancy.Missing
 }
 

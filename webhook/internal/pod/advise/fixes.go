@@ -28,7 +28,8 @@ func editedWorkload(d *gather.Description) fixbuilder.Workload {
 		top = owners[0]
 	}
 
-	w := fixbuilder.Workload{Object: verdict.FixObject(top), Template: workload.Path(top.GroupKind), Unsaved: top.UID == ""}
+	isUnsaved := top.UID == "" // only an object in a cluster has a UID
+	w := fixbuilder.Workload{Object: verdict.FixObject(top), Template: workload.Path(top.GroupKind), Unsaved: isUnsaved}
 	if workload.IsPerNodeKind(top.GroupKind) {
 		w.Template = "spec.template"
 	}
@@ -52,7 +53,7 @@ func firstRelease(d *gather.Description) *lineage.Object { return cmp.Or(visible
 // may have to name the class, to edit the Pod's constraints, or both.
 func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	naming := a.nameClass(class, old)
-	if a.isLarge() {
+	if a.isLarge() { // it has too many constraints to search for an edit
 		return []fix.Fix{naming}
 	}
 
@@ -65,7 +66,8 @@ func (a *adviser) moveFixes(class *affinityclass.Class, old string) []fix.Fix {
 	// The Pod's constraints need an edit too. Decide whether to offer the naming, the edit, either one, or both.
 	// Naming a first class has no effect on the constraints if injection would not apply it.
 	edit := a.editFixes(e, class.String())[0]
-	namingHasNoEffect := old == "" && !injects
+	isFirstClass := old == ""
+	namingHasNoEffect := isFirstClass && !injects
 	onlyAdds := e.conflict() == "" && !a.isPinned()
 	switch {
 	case namingHasNoEffect && a.isOfApplication() && onlyAdds:
@@ -97,6 +99,7 @@ func (a *adviser) nameClass(class *affinityclass.Class, old string) fix.Fix {
 	// A first class is best named on the release, if there is one. A DaemonSet gets only a class that it names itself.
 	isFirstClass := old == "" && !a.isDaemonSet()
 	namedByRelease := origin == gather.FromRelease || isFirstClass
+	hasRelease := len(a.Owners.Branches) > 0
 
 	switch {
 	case origin == gather.FromDefault && a.Tenancy.DefaultByNamespace:
@@ -105,7 +108,7 @@ func (a *adviser) nameClass(class *affinityclass.Class, old string) fix.Fix {
 			Object: fix.Object{Kind: decoded.NamespaceKind.Kind, Name: a.Namespace}, Field: "metadata.annotations",
 		}
 		return fixbuilder.WithDryRun(f, "annotate --overwrite", policy.DefaultClassAnnotation+"="+class.Name())
-	case len(a.Owners.Branches) > 0 && namedByRelease:
+	case hasRelease && namedByRelease:
 		return a.nameClassOfRelease(class.Name())
 	case origin == gather.FromRelease: // the class comes from Settings.Class, and there is no release
 		return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fmt.Sprintf("use class %q", class.Name())}
@@ -157,7 +160,8 @@ func (a *adviser) editorOf(release *lineage.Object) fix.Actor {
 // deliverToPods returns the fix that turns on injection for the Pod's release, if it has one and the
 // server supports that.
 func (a *adviser) deliverToPods() (fix.Fix, bool) {
-	if len(a.Owners.Branches) == 0 || a.Settings.NoPodDelivery {
+	hasRelease := len(a.Owners.Branches) > 0
+	if !hasRelease || a.Settings.NoPodDelivery {
 		return fix.Fix{}, false
 	}
 

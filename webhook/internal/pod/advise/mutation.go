@@ -34,7 +34,7 @@ func TemplateWarnings(d *gather.Description, plan *inject.Plan, result inject.Te
 	case inject.Replaced:
 		text = "the constraints of its previous class were removed from spec.template" + applyAgain
 	case inject.Refused:
-		if d.Record == nil {
+		if d.Record == nil { // the template has no earlier injection to keep
 			return nil // validation warns about the violation
 		}
 		cause := "its namespace may not use it"

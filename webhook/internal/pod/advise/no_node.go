@@ -66,7 +66,8 @@ func (m *nodeMatcher) match(node *corev1.Node) mismatch {
 func noNodeWarnings(d *gather.Description) []string {
 	// Nobody reads the warnings that a controller gets, and its Pods are most of the requests.
 	isFromController := d.Kind == gather.MutatedPod && d.Controller() != nil && !d.DryRun
-	if d.Caches.Nodes == nil || d.PinnedNode != "" || isFromController {
+	isPinned := d.PinnedNode != "" // it names its node, which the rules have checked
+	if d.Caches.Nodes == nil || isPinned || isFromController {
 		return nil
 	}
 
@@ -146,7 +147,8 @@ func matcherFor(d *gather.Description) *nodeMatcher {
 func missingTolerationWarnings(d *gather.Description) []string {
 	template := d.Template
 	hasTolerations := func(class *affinityclass.Class) bool { return len(class.Scheduling().Tolerations) > 0 }
-	if template == nil || template.Fields != nil || !slices.ContainsFunc(d.Compiled, hasTolerations) {
+	isBuiltInTemplate := template != nil && template.Fields == nil
+	if !isBuiltInTemplate || !slices.ContainsFunc(d.Compiled, hasTolerations) {
 		return nil
 	}
 

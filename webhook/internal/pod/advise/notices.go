@@ -17,7 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
-// This file writes the notices: warnings that do not depend on the decision, such as one about deprecated weights.
+// This file writes the notices: warnings that do not depend on the decision. There are three kinds: a label or
+// annotation that has no effect, a node affinity term that matches no node, and a binary-affinity annotation in the
+// deprecated form with weights. A GateRemoval is the update that removes a Pod's last scheduling gate.
 
 // addNotices puts the notices before the other warnings of the verdict, and records the ignored keys and any
 // deprecated weights in its Facts. For a GateRemoval, earlier holds the warnings about the rest of the update.
@@ -28,6 +30,7 @@ func (w *writer) addNotices(v verdict.Verdict, earlier []string) verdict.Verdict
 
 	// A rejected request gets only the notices about ignored keys, because a misspelled key may be the cause.
 	admitted := finding.Kind == verdict.Allowed || finding.Kind == verdict.NotGoverned || w.decision.Waiver != decide.NoWaiver
+	// A violation in a workload's template only causes warnings, so its author gets all notices too.
 	storedAnyway := d.Template != nil && finding.Reason != verdict.BinaryMalformed
 	if !admitted && !storedAnyway {
 		v.Warnings = slices.Concat(v.Facts.Ignored, v.Warnings)
@@ -120,11 +123,12 @@ const classChangeWarning = "the new class applies at once: until the rollout end
 // changesClassAtOnce reports whether an update changes the class annotation of a workload. Where nothing is
 // injected, the new class also applies to Pods that are recreated from the previous template.
 func (w *writer) changesClassAtOnce() bool {
-	if w.Template == nil || w.Template.OldAnnotations == nil {
+	isWorkloadUpdate := w.Template != nil && w.Template.OldAnnotations != nil
+	if !isWorkloadUpdate {
 		return false
 	}
 	changed := w.Template.OldAnnotations[policy.ClassAnnotation] != w.Template.Owner.Annotations[policy.ClassAnnotation]
-	applies := len(w.classes) > 0 && w.AnnotatedClass() == ""
+	applies := len(w.classes) > 0 && w.AnnotatedClass() == "" // an annotation in the template would take precedence
 	return changed && applies && lookup.Enforces(w.Mode)
 }
 

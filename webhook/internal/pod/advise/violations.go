@@ -106,25 +106,27 @@ func describeViolations(d *gather.Description, violations []decide.Violation) (d
 	return described
 }
 
-// describeWrongNode depends only on the Pod and the policy, so it does not reveal whether the node exists.
+// describeWrongNode describes a Pod that is pinned to a node which it may not use. The text depends only on the Pod
+// and the policy, so it does not reveal whether the node exists.
 func describeWrongNode(d *gather.Description) affinityclass.Violation {
 	which := "node " + message.Quoted(d.PinnedNode) + ", which"
 	if d.IsDaemonSetPod() { // one message for all nodes, so that their Events are aggregated
 		which = "a node that"
 	}
-	return affinityclass.Violation{Fence: d.Tenancy.Restricted, Field: pinningField(d), Message: fmt.Sprintf("it is pinned to %s is %s", which, closedNodes(d))}
+	return affinityclass.Violation{Fence: d.Tenancy.Restricted, Field: pinningField(d), Message: fmt.Sprintf("it is pinned to %s is %s", which, describeUnusableNodes(d))}
 }
 
 // pinningField returns the field that pins the Pod to its node.
 func pinningField(d *gather.Description) string {
+	// On a stored Pod, spec.nodeName may come from the scheduler.
 	if d.Pod.Spec.NodeName == "" || d.Kind == gather.StoredPod {
 		return affinityclass.NodeAffinityField
 	}
 	return decoded.NodeNameField
 }
 
-// closedNodes describes the nodes that the Pod may not use.
-func closedNodes(d *gather.Description) string {
+// describeUnusableNodes describes the nodes that the Pod may not use.
+func describeUnusableNodes(d *gather.Description) string {
 	var ways []string
 	for _, class := range d.Compiled {
 		ways = append(ways, fmt.Sprintf("outside class %q", class.Name()))

@@ -24,7 +24,10 @@ func FindExemption(d *gather.Description) *affinityclass.Exemption {
 
 	creation := affinityclass.Creation{Namespace: d.Namespace, Controller: d.Controller(), Labels: d.ExemptionLabels()}
 	creators := []string{d.Creator.Username}
-	if d.Template != nil && d.Maker == nil {
+	// For a template, d.Creator is the user who applies the workload. Only if Maker is set has the caller already
+	// replaced that user with the creator of the Pods.
+	needsPodCreator := d.Template != nil && d.Maker == nil
+	if needsPodCreator {
 		// Only the controller creates the Pods of a built-in workload, not the user who applies it.
 		creation.Controller = new(podController(d.Template.Owner.GroupKind))
 		controllerUsers := lookup.Creators(*creation.Controller)

@@ -71,13 +71,17 @@ func NodeMatters(d *gather.Description) bool {
 // violatesOnAnyNode reports whether another rule has found a violation that no node can remove.
 func violatesOnAnyNode(d *gather.Description) bool {
 	claimsToBeMirror := d.MarkedAsMirror() && d.Tenancy.Restricted
-	return len(d.Forbidden) > 0 || claimsToBeMirror
+	namesForbiddenClass := len(d.Forbidden) > 0
+	return namesForbiddenClass || claimsToBeMirror
 }
+
+// isPinned reports whether the Pod's author has limited it to one node.
+func isPinned(d *gather.Description) bool { return d.PinnedNode != "" }
 
 // provenByNode reports whether a pinned Pod lacks only the constraints that the mutating webhook would add in deny
 // mode. In warn and audit mode without injection it adds none, so the Pod's node decides.
 func provenByNode(d *gather.Description) bool {
-	if !d.KeepsSchedulingFields() || d.PinnedNode == "" || violatesOnAnyNode(d) {
+	if !d.KeepsSchedulingFields() || !isPinned(d) || violatesOnAnyNode(d) {
 		return false
 	}
 
@@ -96,7 +100,7 @@ type wrongNode struct {
 // checkPinnedNode applies the rule. It returns nil if the Pod may use its node, or if the result of the other rules
 // stands whatever the node is. proven says that the Pod passed those rules.
 func checkPinnedNode(d *gather.Description, proven bool) *wrongNode {
-	if d.PinnedNode == "" || !NodeMatters(d) || violatesOnAnyNode(d) {
+	if !isPinned(d) || !NodeMatters(d) || violatesOnAnyNode(d) {
 		return nil
 	}
 

@@ -30,7 +30,8 @@ func checkReservedNodes(d *gather.Description, tolerations []corev1.Toleration) 
 	isUpdate := d.Kind == gather.TolerationChange
 
 	// The API server sends only the Pods that could get past a taint. Skip the others here too, so that the CLI agrees.
-	bypassesScheduler := d.PinnedNode != "" && d.Pod.Spec.NodeName != "" && !isUpdate
+	// spec.nodeName counts only if the Pod's author set it, which isPinned shows.
+	bypassesScheduler := isPinned(d) && d.Pod.Spec.NodeName != "" && !isUpdate
 	isUnusual := func(t corev1.Toleration) bool { return !slices.Contains(usualTaints, t.Key) }
 	if !bypassesScheduler && !slices.ContainsFunc(tolerations, isUnusual) {
 		return staysOff
@@ -50,10 +51,10 @@ func checkReservedNodes(d *gather.Description, tolerations []corev1.Toleration) 
 	}
 
 	// A pinned Pod can reach only its own node, whatever it tolerates.
-	if d.PinnedNode != "" {
+	if isPinned(d) {
 		node, err := d.Lookups.Node(d.PinnedNode)
 		fit := FitNode(d, node, nil)
-		if fit.Open {
+		if fit.Open { // the node is not reserved for other namespaces
 			return staysOff
 		}
 		if err != nil || !isUpdate { // for an update, the added toleration is reported below

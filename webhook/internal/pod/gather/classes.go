@@ -13,7 +13,8 @@ import (
 )
 
 // This file finds the names of the classes that a Pod's releases, annotations and injection record ask for.
-// Mutation and validation use the same result.
+// Mutation and validation use the same result. The injection record is the annotation that lists what the mutating
+// webhook has added to a Pod. Start reading at requestedClasses, which Describe calls.
 
 // Where a class comes from, as the injection record stores it.
 const (
@@ -55,7 +56,7 @@ func (c Classes) with(name, origin, source string) Classes {
 func requestedClasses(d *Description) Classes {
 	classes := releaseClasses(d.Owners.Branches)
 	// Settings.Class stands in for the class of a release if the owners were not walked.
-	if d.Settings.Class != "" && d.Owners.Outcome == nil {
+	if d.Settings.imposesClass() && d.Owners.Outcome == nil {
 		classes = classes.with(d.Settings.Class, FromRelease, "")
 	}
 
@@ -117,7 +118,8 @@ func previousClasses(release *lineage.Object, class string) (previous []string) 
 
 	// The release should have the class, but its label still has the old one.
 	inherits := derived.Source == policy.Parent
-	namesClass := derived.Source != "" && policy.OfRelease(release).Class == class
+	wasDerived := derived.Source != "" // admission always records a source, so a label without one does not count
+	namesClass := wasDerived && policy.OfRelease(release).Class == class
 	labelIsOutdated := derived.Class != class && policy.MalformedName(derived.Class) == ""
 	if (inherits || namesClass) && labelIsOutdated {
 		previous = append(previous, derived.Class)

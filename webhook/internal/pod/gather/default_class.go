@@ -37,7 +37,8 @@ const (
 // There are two exceptions. A per-node Pod gets a required default only if it already selects it, and no optional
 // one. A pinned Pod gets no optional default either.
 func defaultRuleFor(d *Description, tenancy *policy.Tenancy) defaultRule {
-	// A replica of release 0.6.0 denies a Pod that lacks the default, so new Pods keep getting it while one runs.
+	// Version 0.6.0 of the server denies a Pod that lacks the default. During an upgrade, such a replica may validate
+	// the Pod that this one mutates, so new Pods keep getting the default while one runs.
 	olderReplicaMayDeny := d.Kind == UnmutatedPod && lookup.Enforces(d.Mode) && d.Settings.hasOlderReplicas()
 	if tenancy.Default == "" {
 		return noDefault
@@ -45,7 +46,8 @@ func defaultRuleFor(d *Description, tenancy *policy.Tenancy) defaultRule {
 
 	isPerNode := d.isPerNode()
 	isTenantDefault := !tenancy.DefaultByNamespace && !tenancy.DefaultByCluster
-	requiredByTenant := isTenantDefault && d.Injects && len(d.Owners.Branches) == 0
+	hasRelease := len(d.Owners.Branches) > 0
+	requiredByTenant := isTenantDefault && d.Injects && !hasRelease
 	if tenancy.DefaultByNamespace || requiredByTenant {
 		// A default must not take a node agent off any of its nodes.
 		if isPerNode && !olderReplicaMayDeny && !selectsDefault(d, tenancy) {
@@ -55,7 +57,8 @@ func defaultRuleFor(d *Description, tenancy *policy.Tenancy) defaultRule {
 	}
 
 	// An optional default takes effect only through injection, and only if the Pod's node is still open to choice.
-	if !d.Injects || isPerNode || d.PinnedNode != "" {
+	isPinned := d.PinnedNode != ""
+	if !d.Injects || isPerNode || isPinned {
 		return noDefault
 	}
 	if tenancy.DefaultByCluster && olderReplicaMayDeny {

@@ -59,6 +59,10 @@ type Settings struct {
 
 func (s *Settings) hasOlderReplicas() bool { return s.OlderReplicas != nil && s.OlderReplicas() }
 
+// imposesClass reports whether the caller applies one class to every Pod, in place of the classes of its releases.
+// Owners are then not walked, and no allow-list or reservation applies.
+func (s *Settings) imposesClass() bool { return s.Class != "" }
+
 // Lookups are the reads that most reviews do not need. They are made on first use, and not repeated.
 type Lookups struct {
 	// Node returns the node of a pinned Pod, or nil if it does not exist.
@@ -120,7 +124,7 @@ func (d *Description) WithPod(pod decoded.Pod, record *affinityclass.Injection) 
 
 // MayUse reports whether the Pod's namespace may use a class. An exclusive class must be granted to it by name.
 func (d *Description) MayUse(class *affinityclass.Class) bool {
-	if d.Settings.Class != "" {
+	if d.Settings.imposesClass() {
 		return true
 	}
 	exclusive := len(class.ExclusiveTaints()) > 0
@@ -167,6 +171,7 @@ func pinnedNode(d *Description) string {
 		return spec.NodeName
 	}
 
+	// The node affinity of a DaemonSet's template selects where Pods are created, so it pins nothing.
 	hasNodeAffinity := spec.Affinity != nil && spec.Affinity.NodeAffinity != nil
 	if !hasNodeAffinity || d.IsDaemonSetTemplate() {
 		return ""

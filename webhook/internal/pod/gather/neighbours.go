@@ -28,7 +28,7 @@ func (r *Reads) Neighbours(d *Description) (*Neighbours, error) {
 	if r.from.State == nil || required.Empty() {
 		return nil, nil
 	}
-	if r.from.RecordedNeighbours != nil {
+	if r.from.RecordedNeighbours != nil { // a recorded review is being replayed
 		return r.from.RecordedNeighbours, nil
 	}
 

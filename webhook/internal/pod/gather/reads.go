@@ -97,7 +97,7 @@ func (r *Reads) describe(req *Request, get lineage.Getter) *Description {
 	}
 
 	var outcome lineage.Outcome
-	if r.from.Settings.Class == "" {
+	if !r.from.Settings.imposesClass() {
 		outcome = lineage.Trace(r.ctx, req.Subject(), get)
 	}
 

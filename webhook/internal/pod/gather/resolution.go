@@ -43,11 +43,11 @@ func resolveClasses(d *Description) {
 	// 1. Find what the namespace may use.
 	d.Injects = injectionIsOn(d, d.Policy)
 	tenancy := d.Policy.Tenancy(d.Namespace)
-	if d.Settings.Class == "" {
+	if d.Settings.imposesClass() {
+		d.Tenancy = &policy.Tenancy{} // no allow-list is consulted
+	} else {
 		d.Tenancy = tenancy
 		d.Reserved = reservedClasses(d.Policy, tenancy)
-	} else {
-		d.Tenancy = &policy.Tenancy{} // no allow-list is consulted
 	}
 	if d.Kind == TolerationChange {
 		return // no class applies
@@ -124,6 +124,8 @@ func reservedClasses(policies *policy.Snapshot, tenancy *policy.Tenancy) (reserv
 // the same class in an annotation. A release's class is never replaced.
 func withClassesAtMutation(d *Description, defaultClass string) map[string][]string {
 	classes := &d.Classes
+	// The record is the annotation that lists what was injected, and its Sources are the classes at that time. A class
+	// in the Pod's own annotation needs no allowance, because it does not depend on any cache.
 	if d.Record == nil || d.Record.Sources == nil || d.AnnotatedClass() != "" {
 		return classes.Former
 	}

@@ -11,8 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file decides whether a Pod requires its optional default, or only prefers it. The rule reads no nodes and
-// no volumes, so the server, the CLI and replay agree.
+// This file decides whether a Pod requires its optional default, or only prefers it. An optional default is a default
+// class of the cluster or of a Tenant that validation does not require. The rule reads no nodes and no volumes, so
+// the server, the CLI and replay agree.
 
 // chooseDefault returns what to inject into a Pod that has an optional default, and no earlier injection. There are
 // four choices: to require the default, to prefer it, to prefer it and exclude reserved nodes, or to leave it out.
@@ -101,7 +102,7 @@ func hasNodeConstraints(d *gather.Description) bool {
 // releaseMayHave reports whether a Pod with an unresolved owner may belong to a release with the class.
 // Validation then requires that class.
 func releaseMayHave(d *gather.Description, class string) bool {
-	if d.Lookups.Deployers == nil {
+	if d.Lookups.Deployers == nil { // it is set only if an owner is missing or unreadable
 		return false
 	}
 	releases, _ := d.Lookups.Deployers() // after an error, the Pod is not injected at all

@@ -18,6 +18,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/verdict"
 )
 
+// Start reading at Classes, which chooses what to remove from the Pod and calls reinject for the rest.
+//
+// The record is an annotation that lists what was injected. A Pod is pinned if it names its one node, in spec.nodeName
+// or in its node affinity. An optional default is a default class that validation does not require.
+
 // Plan is what the mutating webhook does to the scheduling fields of a Pod or template.
 type Plan struct {
 	// Decided is false if the Pod is left alone: injection is off, the Pod is exempt, or its classes are
@@ -39,29 +44,29 @@ func Classes(d *gather.Description) Plan {
 		return Plan{Pod: d.Pod}
 	}
 	if !d.Injects {
-		return replace(d, nil)
+		return reinject(d, nil)
 	}
 
 	earlier := earlierInjection(d)
-	plan := replace(d, earlier)
+	plan := reinject(d, earlier)
 
 	// d.Manifest has the fields that a template's author sets. A constraint that is both in the record and in the
 	// manifest belongs to the author, so plan again without removing it. A manifest that MayBeInjected can also include
 	// what an earlier call of the webhook has put back, so it is ignored as long as the plan keeps the same record.
 	if d.Manifest != nil && (!d.Manifest.MayBeInjected || !sameRecord(&d.Pod, &plan.Pod)) {
-		earlier = withoutManifest(earlier, &d.Pod, d.Manifest)
-		plan = replace(d, earlier)
+		earlier = keepManifestFields(earlier, &d.Pod, d.Manifest)
+		plan = reinject(d, earlier)
 	}
 
 	// The Pod's controller may select on the workload label, so plan again and keep the label.
 	if changesSelectableLabel(d, &plan.Pod) {
-		return replace(d, withoutLabel(earlier))
+		return reinject(d, keepWorkloadLabel(earlier))
 	}
 	return plan
 }
 
-// replace removes an injection, which may be nil, and adds the Pod's classes.
-func replace(d *gather.Description, earlier *affinityclass.Injection) Plan {
+// reinject removes an injection, which may be nil, and adds the Pod's classes.
+func reinject(d *gather.Description, earlier *affinityclass.Injection) Plan {
 	// 1. Get the Pod as its author wrote it.
 	original := d
 	if earlier != nil {
@@ -111,7 +116,7 @@ func replace(d *gather.Description, earlier *affinityclass.Injection) Plan {
 func leavesAlone(d *gather.Description) bool {
 	switch {
 	case d.Policy == nil, d.Unusable != nil, d.Classes.Awaited:
-		return true // its classes are not known
+		return true // the policy was not read, a class is missing or invalid, or its release has no class yet
 	case !d.Injects && (d.PinnedNode == "" || d.Kind == gather.TemplateWrite):
 		return true // without injection, only a pinned Pod gets constraints
 	case d.IsDaemonSetTemplate() && !injectsDaemonSet(d), d.IsPerNodeTemplate():
@@ -127,6 +132,7 @@ func leavesAlone(d *gather.Description) bool {
 // releaseMayReplaceDefault reports whether a Pod with an unresolved owner has only a default class, and may
 // belong to a release that has another.
 func releaseMayReplaceDefault(d *gather.Description) bool {
+	// Deployers lists the releases that could own the Pod. It is set only if an owner is missing or unreadable.
 	if d.Lookups.Deployers == nil || d.AnnotatedClass() != "" {
 		return false
 	}
@@ -140,9 +146,9 @@ func releaseMayReplaceDefault(d *gather.Description) bool {
 		return true
 	}
 	return slices.ContainsFunc(releases, func(release *lineage.Object) bool {
-		own := policy.OfRelease(release)
-		hasOtherClass := own.Class != "" && !slices.Contains(classes, own.Class)
-		mayDiffer := own.Awaited() || hasOtherClass
+		derived := policy.OfRelease(release)
+		hasOtherClass := derived.Class != "" && !slices.Contains(classes, derived.Class)
+		mayDiffer := derived.Awaited() || hasOtherClass
 		return mayDiffer && !lookup.OfAnotherTenant(release, d.Namespace, d.Policy)
 	})
 }

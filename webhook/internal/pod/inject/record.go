@@ -18,7 +18,8 @@ import (
 func newRecord(d *gather.Description, added *affinityclass.Injection) *affinityclass.Injection {
 	// A Pod with an owner gets a record even without a class, because the owner may get one before the Pod is validated.
 	isOwnedPod := d.Template == nil && len(d.Pod.Metadata.OwnerReferences) > 0
-	// A stored Pod does not show that its author set spec.nodeName, so a scan would expect it to have the default.
+	// A Pod with spec.nodeName gets no optional default class. Once it is stored, only the record shows that its author
+	// set that field, and not the scheduler. Without a record, a scan would expect the Pod to have the default.
 	skipsDefault := d.Template == nil && d.Pod.Spec.NodeName != "" && d.Tenancy.Default != ""
 	if added == nil && len(d.Classes.Names) == 0 && !isOwnedPod && !skipsDefault {
 		return nil

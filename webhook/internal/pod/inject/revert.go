@@ -11,39 +11,56 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// This file decides what is removed from a Pod before its classes are injected again. For example, a Pod is copied
-// from one of class "a", and now names class "b":
+// This file decides what is removed from a Pod before its classes are injected again. An injected Pod has a record:
+// an annotation that lists what was added to it. For example, a Pod is copied from one of class "a", and now names
+// class "b":
 //
 //	submitted  nodeSelector: {disk: ssd, zone: a}   record: nodeSelector {zone: a}
 //	reverted   nodeSelector: {disk: ssd}
 //	injected   nodeSelector: {disk: ssd, zone: b}   record: nodeSelector {zone: b}
 //
-// Injection.Revert removes what a record lists. The functions here first take out of the record whatever must stay.
+// Injection.Revert removes everything that a record lists, but some of that must stay on the Pod. The functions here
+// therefore return a copy of the record without those parts. Classes, in plan.go, starts with earlierInjection. It then
+// applies keepManifestFields and keepWorkloadLabel where they are needed.
+//
+// Older servers wrote other formats of the record. The first lacks Sources, and the first two lack Requirements.
 
-// earlierInjection returns the part of the Pod's record that may be removed, or nil.
+// earlierInjection returns the part of the Pod's record that may be removed. It returns nil if the Pod has no record.
 func earlierInjection(d *gather.Description) *affinityclass.Injection {
 	record := d.Record
+	if record == nil {
+		return nil
+	}
+
 	if hasRecordOfDaemonSet(d) {
-		// The controller has replaced the terms with the name of a node, which it chose with these tolerations.
+		// The DaemonSet controller has replaced the injected node affinity with the name of one node, so there is none to
+		// remove. The tolerations must stay, because the controller relied on them when it chose that node.
 		removable := *record
 		removable.NodeAffinity = nil
 		removable.Tolerations = nil
 		return &removable
 	}
 
-	lacksRequirements := record != nil && record.NodeAffinity != nil && record.Requirements == nil
-	if !lacksRequirements {
-		return record
+	lacksRequirements := record.NodeAffinity != nil && record.Requirements == nil
+	if lacksRequirements {
+		return withRecoveredRequirements(d, record)
 	}
+	return record
+}
 
-	// A record of an older format says that node affinity was added, but not which requirements. Revert needs
-	// those if the terms were edited since. Injecting its classes again recovers them. If the digest then differs, the
-	// classes have changed, and the record is used as it is.
+// withRecoveredRequirements completes a record of an older format, which says that node affinity was added, but not
+// which requirements. Revert needs those if the Pod's node affinity was edited after the injection. The record is
+// returned as it is if they cannot be recovered.
+func withRecoveredRequirements(d *gather.Description, record *affinityclass.Injection) *affinityclass.Injection {
+	// Rebuild the Pod as it was before the injection, and inject the recorded classes again.
 	original := decoded.Core(&d.Pod)
 	record.Revert(original)
 	setRequired(original, record.NodeAffinity.Before)
 	again, _ := affinityclass.Inject(original, lookup.ExistingClasses(d.Policy, record.Classes)...) // nil on error
-	if again == nil || again.NodeAffinity == nil || again.NodeAffinity.Digest != record.NodeAffinity.Digest {
+
+	// The digest identifies the injected node affinity. It differs if a class has changed since the first injection.
+	isSameInjection := again != nil && again.NodeAffinity != nil && again.NodeAffinity.Digest == record.NodeAffinity.Digest
+	if !isSameInjection {
 		return record
 	}
 
@@ -52,19 +69,25 @@ func earlierInjection(d *gather.Description) *affinityclass.Injection {
 	return &completed
 }
 
-// hasRecordOfDaemonSet reports whether the Pod of a DaemonSet still has the record of its template. The Pod's
-// own record names its node, or is of the first format, which has no Sources. Only a stored Pod can have that format.
+// hasRecordOfDaemonSet reports whether the record of a DaemonSet's Pod was copied from the DaemonSet's template, and
+// not written for the Pod itself. d.Record must not be nil.
 func hasRecordOfDaemonSet(d *gather.Description) bool {
-	isPinnedPod := d.Template == nil && d.IsDaemonSetPod() && d.PinnedNode != ""
-	if !isPinnedPod || d.Record == nil || d.Record.Node != "" {
+	isTemplate := d.Template != nil
+	isPinned := d.PinnedNode != ""
+	if isTemplate || !d.IsDaemonSetPod() || !isPinned {
 		return false
 	}
-	return d.Kind != gather.StoredPod || d.Record.Sources != nil
+
+	// A record that was written for the Pod names the Pod's node, except in the first format. The server no longer
+	// writes that format, so only a Pod that is already stored can have such a record of its own.
+	namesNode := d.Record.Node != ""
+	isStoredInFirstFormat := d.Kind == gather.StoredPod && d.Record.Sources == nil
+	return !namesNode && !isStoredInFirstFormat
 }
 
-// changesSelectableLabel reports whether a new Pod would lose a workload label on which its controller may
-// select. That happens if the template was copied from an injected Pod. A controller that does not see its
-// Pods creates more without end.
+// changesSelectableLabel reports whether the planned Pod loses or changes its workload label, although its controller
+// may select on that label. Injection adds the label for topology spread. A template that was copied from an injected
+// Pod has it too, and may have it in its selector. A controller that does not see its Pods creates more without end.
 func changesSelectableLabel(d *gather.Description, planned *decoded.Pod) bool {
 	hasController := d.Template != nil || d.Controller() != nil
 	if !hasController || d.Kind == gather.StoredPod {
@@ -74,8 +97,8 @@ func changesSelectableLabel(d *gather.Description, planned *decoded.Pod) bool {
 	return labelled && planned.Metadata.Labels[affinityclass.WorkloadLabel] != value
 }
 
-// withoutLabel returns an injection whose removal keeps the workload label.
-func withoutLabel(record *affinityclass.Injection) *affinityclass.Injection {
+// keepWorkloadLabel returns a copy of the record that leaves the workload label on the Pod when it is reverted.
+func keepWorkloadLabel(record *affinityclass.Injection) *affinityclass.Injection {
 	if record == nil {
 		return nil
 	}
@@ -84,31 +107,35 @@ func withoutLabel(record *affinityclass.Injection) *affinityclass.Injection {
 	return &rest
 }
 
-// withoutManifest returns the part of an earlier injection that the manifest of a template does not set itself.
-func withoutManifest(record *affinityclass.Injection, submitted *decoded.Pod, manifest *decoded.Manifest) *affinityclass.Injection {
+// keepManifestFields returns a copy of the record that leaves the fields of the manifest on a template when it is
+// reverted. The manifest is what the template's author applied. If the author sets a constraint that was once
+// injected, that constraint now belongs to the author.
+func keepManifestFields(record *affinityclass.Injection, submitted *decoded.Pod, manifest *decoded.Manifest) *affinityclass.Injection {
 	if record == nil || manifest == nil {
 		return record
 	}
 
-	ours := *record
-	ours.NodeSelector = map[string]string{}
-	for key, value := range record.NodeSelector {
-		if own, set := manifest.NodeSelector[key]; !set || own != value {
-			ours.NodeSelector[key] = value
+	removable := *record
+	removable.NodeSelector = map[string]string{}
+	for key, injected := range record.NodeSelector {
+		written, inManifest := manifest.NodeSelector[key]
+		if !inManifest || written != injected {
+			removable.NodeSelector[key] = injected
 		}
 	}
-	ours.Tolerations = slices.DeleteFunc(slices.Clone(record.Tolerations), func(added corev1.Toleration) bool {
-		return slices.ContainsFunc(manifest.Tolerations, func(own corev1.Toleration) bool { return own.MatchToleration(&added) })
+	removable.Tolerations = slices.DeleteFunc(slices.Clone(record.Tolerations), func(injected corev1.Toleration) bool {
+		return slices.ContainsFunc(manifest.Tolerations, func(written corev1.Toleration) bool { return written.MatchToleration(&injected) })
 	})
 
-	// Keep the node affinity if it is that of the manifest, or if reverting it would remove one of the manifest's
-	// requirements.
+	// The template keeps its whole node affinity if that equals the manifest's, or if reverting the record would remove
+	// one of the manifest's requirements. extends(a, b) reports whether a has the requirements of b.
 	reverted := *submitted
 	decoded.Edit(&reverted, record.Revert)
-	own := decoded.Required(&decoded.Pod{Spec: manifest.Spec})
-	losesOwn := extends(decoded.Required(submitted), own) && !extends(decoded.Required(&reverted), own)
-	if losesOwn || decoded.SameTerms(decoded.Required(submitted), own) {
-		ours.NodeAffinity = nil
+	submittedTerms := decoded.Required(submitted)
+	manifestTerms := decoded.Required(&decoded.Pod{Spec: manifest.Spec})
+	losesRequirement := extends(submittedTerms, manifestTerms) && !extends(decoded.Required(&reverted), manifestTerms)
+	if losesRequirement || decoded.SameTerms(submittedTerms, manifestTerms) {
+		removable.NodeAffinity = nil
 	}
-	return &ours
+	return &removable
 }

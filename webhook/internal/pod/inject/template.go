@@ -15,8 +15,11 @@ import (
 )
 
 // This file injects a class into the two kinds of template from which nodes are chosen before any Pod
-// exists: that of a DaemonSet which names a class, and that of a Job which Kueue manages. The record is
-// kept in the template, so a rollback restores both together.
+// exists: that of a DaemonSet which names a class, and that of a Job which Kueue manages. The record, which is the
+// annotation that lists what was injected, is kept in the template, so a rollback restores both together.
+//
+// review.Reviewer.MutateTemplate calls these functions. "submitted" is the template in the admission request, and
+// "stored" is the one that the API server has.
 
 // WritesTemplate reports whether classes are injected into the template of a workload.
 func WritesTemplate(owner *lineage.Object) bool {
@@ -90,7 +93,7 @@ func TemplatePatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]pa
 	if d.Record == nil {
 		return nil, Injected
 	}
-	removable := withoutManifest(earlierInjection(d), &d.Pod, d.Manifest)
+	removable := keepManifestFields(earlierInjection(d), &d.Pod, d.Manifest)
 	return removalPatch(&d.Pod, removable), Removed
 }
 
@@ -128,8 +131,10 @@ func injectionPatch(d *gather.Description, plan *Plan, stored *decoded.Pod) ([]p
 	}
 	ops := schedulingPatch(&d.Pod, &result)
 
+	// Without the manifest, it is not known whether the author also sets the constraints that were just removed.
 	changesClass := stored != nil && d.Record != nil && !maps.Equal(d.Record.Sources, d.Classes.Origins)
-	if changesClass && d.Manifest == nil {
+	manifestIsKnown := d.Manifest != nil
+	if changesClass && !manifestIsKnown {
 		return ops, Replaced
 	}
 	return ops, Injected
@@ -142,7 +147,7 @@ func Remove(template *decoded.Pod) []patch.Op {
 
 func removalPatch(template *decoded.Pod, injection *affinityclass.Injection) []patch.Op {
 	original := *template
-	decoded.Edit(&original, withoutLabel(injection).Revert)
+	decoded.Edit(&original, keepWorkloadLabel(injection).Revert)
 	setRecord(&original, nil)
 	return schedulingPatch(template, &original)
 }

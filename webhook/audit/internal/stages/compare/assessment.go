@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// The effect of a change is predicted with two scans, one before and one after it. side.go reduces each scan to one
+// Assessment for each object, and change.go compares the two with the methods in this file.
+
 // Assessment is what one scan concludes about a Pod, template or release. It becomes an audit.Stand in a report.
 type Assessment struct {
 	Verdict  review.Kind
@@ -42,12 +45,13 @@ type Details struct {
 	// The advice on the Message, Pending, Preempts and Unknown of the Assessment. Each may be nil.
 	verdict, pending, preempts, unknown *advise.Advice
 
-	waiting string // for which autoscaler its new Pod would wait
-	hints   classHints
+	waiting string     // for which autoscaler its new Pod would wait
+	hints   classHints // the tolerations, preferred nodes and topology spread of its classes
 	doubted doubtedPod // set with unknown
 	absent  bool       // the object is new, or is a release without a class
 	idle    bool       // it is the template of a workload that wants no Pods
-	// stall is why the rollout of its workload fails. Before a change, it is set only for a stall that Pending omits.
+	// stall is why the rollout of its workload fails if Nodes change. In the scan before the change, it is set if the
+	// rollout fails already. That scan does not report such a rollout as Pending.
 	stall restart.CauseKind
 }
 
@@ -110,7 +114,9 @@ func (a *Assessment) equivalent(after *Assessment) bool {
 	sameReason := a.rank() == review.Clean || a.Reason == after.Reason
 	sameVerdict := a.rank() == after.rank() && sameReason && a.Injected == after.Injected
 	sameClass := !a.ChangesClass(after) && a.changedHints(after) == "" && a.Reserved == after.Reserved
-	sameRestart := (was.waiting == "") == (is.waiting == "") && was.doubted == is.doubted
+	waitedForAutoscaler := was.waiting != ""
+	waitsForAutoscaler := is.waiting != ""
+	sameRestart := waitedForAutoscaler == waitsForAutoscaler && was.doubted == is.doubted
 	return sameVerdict && sameClass && sameRestart
 }
 
@@ -118,7 +124,8 @@ func (a *Assessment) equivalent(after *Assessment) bool {
 func (a *Assessment) ChangesClass(after *Assessment) bool {
 	// The Reason is empty if the webhook is not called for the object. A new object counts as one that had no class.
 	wasEvaluated := a.Reason != "" || a.details().absent
-	return wasEvaluated && after.Reason != "" && a.Class != after.Class
+	isEvaluated := after.Reason != ""
+	return wasEvaluated && isEvaluated && a.Class != after.Class
 }
 
 // changedHints names the classHints that change in an object's class, or returns "".

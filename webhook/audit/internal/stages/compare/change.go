@@ -111,12 +111,15 @@ func (c *Change) isUnevaluated() bool {
 // addsDoubt reports whether it is not known if a new Pod is scheduled after the change, and the change
 // may be what decides that.
 func (c *Change) addsDoubt() bool {
+	hasDoubt := c.After.Unknown != ""
 	if c.startsWorkload() {
-		return c.After.Unknown != ""
+		return hasDoubt
 	}
 
+	// The change cannot make things worse for a Pod that would be Pending already, or whose simulation stays the same.
+	wasPending := c.Before.Pending != ""
 	hadSameDoubt := c.Before.Unknown != "" && c.Before.details().doubted == c.After.details().doubted
-	return c.After.Unknown != "" && c.Before.Pending == "" && !hadSameDoubt
+	return hasDoubt && !wasPending && !hadSameDoubt
 }
 
 func (c *Change) setDoubt(why string) {
@@ -134,7 +137,7 @@ func (c *Change) mayDiffer() bool {
 func (c *Change) Owner() inventory.Object { return cmp.Or(c.Workload, c.Object) }
 
 // explain sets the Workload, the Release, the Effect, and the Advice on the worst problem. hintsEffect says what
-// follows if only the hints of the object's class change.
+// follows if the object's class changes only its hints: its tolerations, preferred nodes or topology spread.
 func (c *Change) explain(hintsEffect string) {
 	before, after := c.Before.details(), c.After.details()
 	c.Release = inventory.ReleaseName(cmp.Or(c.After.Release, c.Before.Release))
@@ -143,8 +146,9 @@ func (c *Change) explain(hintsEffect string) {
 	}
 
 	changedHints := c.Before.changedHints(&c.After)
+	startsWaitingForAutoscaler := before.waiting == "" && after.waiting != ""
 	switch {
-	case before.waiting == "" && after.waiting != "":
+	case startsWaitingForAutoscaler:
 		c.Effect = after.waiting
 	case changedHints != "":
 		c.Effect = "the class changes its " + changedHints + "; " + hintsEffect

@@ -29,7 +29,8 @@ func describeLoss(c *inventory.Cluster, it *admit.Item) (evicted, mismatch strin
 	const notRecreated = ", and no controller recreates the Pod"
 	isBare := podrequest.ControllerKind(it.Request) == nil
 	before, after := c.Change.Nodes[at].Before, c.Node(it.Node)
-	if after == nil {
+	nodeIsDeleted := after == nil
+	if nodeIsDeleted {
 		if isBare {
 			return "node " + it.Node + " is deleted" + notRecreated, ""
 		}
@@ -40,7 +41,10 @@ func describeLoss(c *inventory.Cluster, it *admit.Item) (evicted, mismatch strin
 	if evicted != "" && isBare {
 		evicted += notRecreated
 	}
-	if it.Before != nil { // an applied template replaces the Pod
+
+	// If the change also applies a new template, the Pod is replaced, and its old constraints no longer matter.
+	isReplacedByChange := it.Before != nil
+	if isReplacedByChange {
 		return evicted, ""
 	}
 	return evicted, describeMismatch(it, before, after)

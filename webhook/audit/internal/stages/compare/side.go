@@ -20,6 +20,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file builds one side of a comparison: the state before a change, or the state after it. The caller creates a
+// Side with NewSide, adds its scans, releases and custom workloads, and passes both sides to Run. Each object is
+// reduced to an Assessment. An admit.Item is an existing Pod or a Pod template, and its creator is the account that
+// would create the Pod.
+
 // Scan holds the results of the earlier stages for one creator.
 type Scan struct {
 	*diagnose.Diagnosis
@@ -68,6 +73,7 @@ func (s *Side) AddScan(scan Scan) {
 		if w.Pods > 0 {
 			s.hasPods[inventory.KeyOf(w.Object)] = true
 		}
+		// A release is underived if the server has not processed it yet, so its chart has not received its class.
 		if w.Release != nil && !policy.Underived(w.Release) {
 			s.Delivered[inventory.ReleaseName(w.Release)] = scan.Cluster.ClassOfRelease(w.Release)
 		}
@@ -146,7 +152,8 @@ func (s *Side) assessExisting(scan Scan, it *admit.Item, details *Details) Asses
 		details.hints = s.hintsOf(scan.LimitOf(it))
 
 		reserved := diagnose.ReservedFor(scan.Cluster, it)
-		if reserved != nil && it.Before == nil { // an applied template replaces the Pod
+		isReplacedByChange := it.Before != nil // the Pod then leaves its node anyway
+		if reserved != nil && !isReplacedByChange {
 			assessment.Reserved = reserved.Name()
 		}
 	}
@@ -191,7 +198,7 @@ func addRestart(scan Scan, it *admit.Item, assessment *Assessment, details *Deta
 func doubtedPodOf(scan Scan, it *admit.Item, class string, hints classHints) doubtedPod {
 	change := scan.Cluster.Change
 	onChangedNodes := len(change.Nodes) > 0 && change.Applied
-	if it.Replacement == nil {
+	if it.Replacement == nil { // no new Pod can be built, so its class stands in for its spec
 		return doubtedPod{onChangedNodes: onChangedNodes, class: class, hints: hints}
 	}
 

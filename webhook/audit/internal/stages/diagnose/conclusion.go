@@ -11,6 +11,10 @@ import (
 )
 
 // This file decides whether a workload is all right. Every report prints that decision.
+//
+// It has two parts. predictWorkload runs first, and says what would happen to the workload's new Pods, whether or not
+// the policy is the cause. concludeAll runs last, and picks the most important of that prediction and the findings
+// of all checks. An admit.Item is an existing Pod or a Pod template.
 
 // Conclusion is the answer for one workload.
 type Conclusion struct {
@@ -88,7 +92,7 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 	item = w.Items[0]
 	for _, it := range w.Items {
 		kind := predict(d, it)
-		if kind == 0 {
+		if kind == nothingInTheWay {
 			continue
 		}
 
@@ -104,8 +108,11 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 	return worst, item
 }
 
+// nothingInTheWay is the prediction that needs no finding: the new Pod would run, or there is none.
+const nothingInTheWay = 0
+
 // predict says what the earlier stages show about the new Pod of a Pod or template, whether or not the policy is
-// the cause. It returns zero only if nothing stands in the way of that Pod.
+// the cause. The first case that matches wins, and a Pod that is not shown to run is Unverified.
 func predict(d *Diagnosis, it *admit.Item) Kind {
 	result := d.RestartOf(it)
 	obstacle := d.Obstacle(it).Kind
@@ -122,11 +129,11 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 	case it.IsManagedElsewhere():
 		return Unverified
 	case it.IsFinished():
-		return 0
+		return nothingInTheWay
 	case it.IsDenied():
 		return DeniedLater
 	case wantsNoPods:
-		return 0
+		return nothingInTheWay
 	case obstacle == AwaitsAutoscaler:
 		return AwaitsAutoscaler
 	case obstacle == NoFit || obstacle == VolumeUnreachable || it.IsUnschedulable():
@@ -134,7 +141,7 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 	case it.Kind == review.Unknown:
 		return VerdictUnknown
 	case fits, leavesItToPods, it.Deleted: // a Pod that its DaemonSet deletes has no new Pod
-		return 0
+		return nothingInTheWay
 	}
 	return Unverified
 }

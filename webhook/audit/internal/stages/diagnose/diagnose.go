@@ -127,8 +127,8 @@ func (d *Diagnosis) IsStranded(it *admit.Item) bool {
 	return it.IsPod() && d.Stranded[it.Object] != nil
 }
 
-// RestartOf returns a copy of the restart result of a Pod or template. It clears a Doubt that this kind of scan
-// does not report.
+// RestartOf returns a copy of the restart result of a Pod or template. The server's own reports list only faults, so
+// for them it clears the Doubt, unless the workload is a DaemonSet with too many Pods to evaluate.
 func (d *Diagnosis) RestartOf(it *admit.Item) restart.Result {
 	result := d.Restarts.Of(it)
 	if d.Cluster.InServer && !it.Workload.TooManyDaemonPods {

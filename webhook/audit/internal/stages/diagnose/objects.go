@@ -16,7 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file checks one existing Pod or template.
+// This file checks one existing Pod or template, which is an admit.Item. Run calls CheckPod for every Pod, and then
+// CheckTemplate for every template. The limit of an Item is the set of nodes that the policy allows it. An empty
+// limit means that nothing limits the Pod.
 
 // CheckPod finds the faults of an existing Pod. It also records the Pod's release, owner and claims for later checks.
 func CheckPod(d *Diagnosis, it *admit.Item) {
@@ -61,6 +63,8 @@ func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 
 	v := it.Review.Verdict
 	isScheduled := it.Node != ""
+	// A Pod that predates its class lacks constraints that its replacement will get. It runs now, but its replacement
+	// needs a node in the class. RequireClassNodes asks for that check for every running Pod.
 	predatesClass := admit.PredatesInjection(d.Cluster, &it.Request.Pod, v)
 	if isScheduled && (d.Cluster.RequireClassNodes || predatesClass) {
 		checkClassNodes(d, it, limit)
@@ -97,7 +101,7 @@ func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 func CheckTemplate(d *Diagnosis, it *admit.Item) {
 	c := d.Cluster
 	owner := it.Templates.Owner
-	if !it.Templates.Controlled {
+	if !it.Templates.Controlled { // only the class annotation of a top-level owner counts
 		CheckIgnored(d, it, owner.Annotations)
 	}
 	if c.IsExcluded(owner.Namespace) {

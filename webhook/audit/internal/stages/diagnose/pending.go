@@ -20,6 +20,10 @@ import (
 // This file finds the Pods that are Pending, or would be if they were created again. It has three checks:
 // checkRestart reports the result of the simulation, checkClassNodes a class without nodes, and
 // checkUnexplainedPending a Pod that is Pending in the cluster although the simulation does not show why.
+//
+// An admit.Item is an existing Pod or a Pod template. Its limit is the set of nodes that the policy allows it. An
+// empty limit means that nothing limits the Pod, and not that it has no nodes. A Doubt says why the simulation has no
+// result. Injection is the mutating webhook adding a class's constraints to a Pod.
 
 // Obstacle returns what keeps the new Pod of a Pod or template from a node, whether or not the policy is the
 // cause. Its Kind is VolumeUnreachable, EmptyClass, AwaitsAutoscaler or NoFit, and zero if there is none.
@@ -68,6 +72,7 @@ func checkRestart(d *Diagnosis, it *admit.Item) {
 		d.add(Fact{Kind: NeedsReserved, Item: it, Restart: result, Class: class})
 	}
 
+	// An adoption restarts whole namespaces, so it can cause preemption through a Pod without a class too.
 	if result.Victims != nil && (hasClass || d.Cluster.Adoption) {
 		d.add(Fact{Kind: Preempts, Item: it, Restart: result})
 	}
@@ -90,7 +95,8 @@ func doubtNeedsFinding(d *Diagnosis, it *admit.Item) bool {
 
 	hasClass := !d.LimitOf(it).IsEmpty()
 	if d.Cluster.Adoption {
-		return hasClass || it.Node != ""
+		isRunning := it.Node != "" // the adoption restarts it, even if it has no class
+		return hasClass || isRunning
 	}
 
 	// A bystander is in doubt only if it would be safe without the other restarts, so it needs no class of its own.
@@ -146,8 +152,9 @@ func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
 		return false
 	}
 
-	own := d.NextPod(admit.Replica{Of: f.Item}, admit.WithoutClass)
-	requests := resourcehelpers.PodRequests(own, resourcehelpers.PodResourcesOptions{})
+	// Inject each class in turn into the Pod without its present class, and look for a node that suits the result.
+	classless := d.NextPod(admit.Replica{Of: f.Item}, admit.WithoutClass)
+	requests := resourcehelpers.PodRequests(classless, resourcehelpers.PodResourcesOptions{})
 	policies := d.Cluster.State.Policy()
 	return slices.ContainsFunc(policies.Names(), func(name string) bool {
 		class, err := policies.Class(name)
@@ -155,7 +162,7 @@ func isDownInWrongClass(d *Diagnosis, f *Fact) bool {
 			return false
 		}
 
-		pod := own.DeepCopy()
+		pod := classless.DeepCopy()
 		injection, err := affinityclass.Inject(pod, class)
 		if err != nil {
 			return false
@@ -185,15 +192,17 @@ func kindOfFailure(it *admit.Item, failure *restart.Failure) Kind {
 	}
 
 	// The class is the cause. A Pod that is Pending now always gets NoFit; the other cases are predictions.
-	isEmpty := failure.Cause.Kind == restart.CauseNoNode
+	// BlameConstraint means that the Pod's author selects the class's nodes, so the policy adds nothing that fails.
+	classHasNoNodes := failure.Cause.Kind == restart.CauseNoNode
+	isRunning := it.Node != ""
 	switch {
 	case it.IsUnschedulable():
 		return NoFit
-	case isEmpty && failure.Blame == restart.BlameConstraint:
+	case classHasNoNodes && failure.Blame == restart.BlameConstraint:
 		return 0
-	case isEmpty && it.Node != "":
+	case classHasNoNodes && isRunning:
 		return EmptyClassWhileRunning
-	case isEmpty:
+	case classHasNoNodes:
 		return EmptyClass
 	case failure.Blame == restart.BlameConstraint:
 		return OwnConstraints
@@ -332,6 +341,7 @@ func kindOfStaleInjection(d *Diagnosis, it *admit.Item, rejection restart.Reject
 	// very adoption that lets it run.
 	case fitsOnlyWithClass && gainsTolerations && !d.Cluster.AwaitsSettings(it.Object.Namespace):
 		return PendingBeforeTolerations, true
+	// The Pod was never injected, and its replacement would get tolerations.
 	case past == nil && len(next.Tolerations) > 0:
 		return PendingWithoutTolerations, true
 	case admit.PredatesInjection(d.Cluster, pod, it.Review.Verdict):

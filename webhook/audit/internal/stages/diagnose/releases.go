@@ -65,7 +65,8 @@ func (u releaseUsage) add(c *inventory.Cluster, it *admit.Item) {
 	// The release counts as reached through a Pod, a built-in workload, or any object that is not admitted. An
 	// admitted resource of an operator does not count, because the operator may not link its Pods to it.
 	name := inventory.ReleaseName(release)
-	if it.IsPod() || workload.Path(it.Templates.Owner.GroupKind) != "" || !v.Admits() {
+	isOperatorResource := !it.IsPod() && workload.Path(it.Templates.Owner.GroupKind) == ""
+	if !isOperatorResource || !v.Admits() {
 		u.reached[name] = true
 	}
 
@@ -139,7 +140,8 @@ func CheckRelease(d *Diagnosis, release *lineage.Object, targetScanned bool) {
 		d.addFinding(Fact{Kind: ReleaseKeyMistake, Mistake: &m}, group, inventory.ReleaseObject(release))
 	}
 	// The remaining checks concern a class that applies to Pods in this cluster. At most one of them adds a finding.
-	if group.Class == "" || release.Release.Remote || release.Release.Terminating {
+	hasClass := group.Class != ""
+	if !hasClass || release.Release.Remote || release.Release.Terminating {
 		return
 	}
 
@@ -194,6 +196,7 @@ func isUnreached(d *Diagnosis, release *lineage.Object) bool {
 	derived := policy.OfRelease(release)
 
 	mayHavePods := d.releases.reached[inventory.ReleaseName(release)] || mayLackPods(d) || strays.unknown
+	// Underived means that the server has not processed the release yet.
 	isDeployed := release.Release.Ready && !policy.Underived(release)
 	// No Pod in the namespace lacks a class, and either some have this release's class or that is only a default.
 	needsNoPods := len(strays.classless) == 0 && (strays.classes[derived.Class] || derived.Source == policy.Default)

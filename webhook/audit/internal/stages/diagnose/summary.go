@@ -68,6 +68,8 @@ func checkMissingPods(d *Diagnosis, w *admit.Workload, s *Summary) {
 func triesToCreatePods(w *admit.Workload) bool {
 	waits := false
 	for _, t := range w.Controllers {
+		// A controller at its maxSurge limit creates no Pod until the rollout proceeds. It only waits, unless it reports
+		// that a creation has failed.
 		switch {
 		case t.Status.Missing == 0:
 		case t.Status.AtSurgeLimit && t.Status.CreateFailure == "":
@@ -118,7 +120,9 @@ func summarizeVerdicts(d *Diagnosis, w *admit.Workload) *Summary {
 // for an idle template, or for a running Pod that no known controller would replace.
 func blocksWorkload(it *admit.Item) bool {
 	if it.IsPod() && !it.Gated {
-		return it.IsDenied() && it.ForbiddenOwner() == "" && it.Workload.Object != it.Object
+		// Nothing replaces a bare Pod. If the kind of its owner may not be read, that owner is not a known controller.
+		isBare := it.Workload.Object == it.Object
+		return it.IsDenied() && it.ForbiddenOwner() == "" && !isBare
 	}
 	return it.IsDenied() && !it.IsIdle()
 }

@@ -26,7 +26,8 @@ func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 	}
 
 	retained, err := d.Lookups.RetainedClaims(it.Templates)
-	// A workload that has Pods is checked through them, so a snapshot need not include its claims.
+	// A workload that has Pods is checked through them, so a snapshot need not include its claims, and an error is
+	// not reported. The exception is an adoption in which the user lacks the RBAC permissions to list the claims.
 	hasPods := d.withPods[admit.TopKey(it.Review.Verdict)] || d.withPods[it.Templates.Key()]
 	isForbiddenInAdoption := d.Cluster.Adoption && apierrors.IsForbidden(err)
 	if !hasPods || isForbiddenInAdoption {

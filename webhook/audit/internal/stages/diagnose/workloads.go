@@ -31,6 +31,7 @@ type Spread struct {
 // checkSpread reports a workload whose Pods run inside their class, but predate its topology spread and
 // exceed its maxSkew. Pods with volumes are left out, because a restart would not move them.
 func checkSpread(d *Diagnosis, w *admit.Workload) {
+	// Collect the running Pods. One that is outside its class, has volumes or cannot be replaced ends the check.
 	var pods []*admit.Item
 	for _, it := range w.Items {
 		if it.Outside || len(it.Claims) > 0 || d.Restarts.Of(it).Outcome == restart.Pending {
@@ -134,10 +135,13 @@ func checkInjectedTemplate(d *Diagnosis, w *admit.Workload) {
 // hasOutdatedInjection reports whether injecting the recorded classes again would add something else.
 func hasOutdatedInjection(template *decoded.Pod, classes []*affinityclass.Class) bool {
 	past := affinityclass.RecordedInjection(template.Metadata.Annotations)
-	// isNew is called only after the test of past below. A class that is missing from the record was never injected,
-	// which is not the same as an outdated injection.
+	if past == nil || len(classes) == 0 {
+		return false
+	}
+
+	// A class that is missing from the record was never injected, which is not the same as an outdated injection.
 	isNew := func(class *affinityclass.Class) bool { return past.Sources[class.Name()] == "" }
-	if past == nil || len(classes) == 0 || slices.ContainsFunc(classes, isNew) {
+	if slices.ContainsFunc(classes, isNew) {
 		return false
 	}
 

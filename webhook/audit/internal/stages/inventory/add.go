@@ -17,6 +17,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file fills an Inventory with Events, workloads and Pods. Each Pod and each Pod template becomes a Subject.
+//
+// The Pods of one workload usually arrive one after another, and differ only in identity, node and status. Such
+// siblings share one request, so that they are stored and evaluated once. To detect them, the Inventory keeps the Pod
+// that was added last in in.last. AddPod and AddCachedPod set that field, and addSibling and placePod read it.
+
 // NoteUnread records something that could not be read, unless the same message is already recorded.
 func (in *Inventory) NoteUnread(namespace string, err error) {
 	if !slices.ContainsFunc(in.Unread, func(u Unread) bool { return u.Err.Error() == err.Error() }) {
@@ -49,7 +55,7 @@ func (in *Inventory) AddWorkload(d *manifest.Document) error {
 
 // AddTemplates adds a workload, which may be shared with a cache.
 func (in *Inventory) AddTemplates(t *Templates) error {
-	in.kin = nil
+	in.kin = nil // the next Pod does not directly follow a sibling
 	owner := t.Owner
 	if known := in.Workloads[t.Key()]; known != nil && owner.UID != "" && known.Owner.UID == owner.UID {
 		return nil // it was listed twice
@@ -146,7 +152,7 @@ func (in *Inventory) placePod(s *Subject) {
 	if in.last.resizing != nil {
 		placed.Status = *in.last.resizing
 	}
-	if s.Needs == nil {
+	if s.Needs == nil { // the Pod was too large to decode in full, so its requests are not known
 		placed.Labels = labels.Merge(placed.Labels, labels.Set{placement.PartlyRead: ""})
 	}
 	if tolerations, _ := podmodel.Evidence(placed); tolerations != nil {

@@ -23,6 +23,7 @@ import (
 // For example, the stored template has no nodeSelector, and its running Pod has pool=batch. The applied template
 // then gets pool=batch too, unless it sets pool itself.
 func keepMutations(in *Inventory, applied *Templates) {
+	// Only a built-in workload qualifies: it has one template, and its Needs hold the rest of the Pod spec.
 	stored := in.Workloads[applied.Key()]
 	if stored == nil || len(stored.Requests) != 1 {
 		return

@@ -57,10 +57,16 @@ func (c *Cluster) Settings(namespace string) policy.Namespace {
 	return settings
 }
 
-// AwaitsSettings reports whether the scan predicts other Pods than a restart would create today.
+// assumesMode reports whether the Scenario replaces the mode of every namespace.
+func (c *Cluster) assumesMode() bool { return c.Mode != "" }
+
+// AwaitsSettings reports whether the scan assumes settings that are not in effect yet, so that it predicts other Pods
+// than a restart would create today.
 func (c *Cluster) AwaitsSettings(namespace string) bool {
 	settings := c.Settings(namespace)
-	awaitsAdoption := settings.Mode == "" && (c.Adoption || settings.Inject)
+	// The inject label has no effect until the namespace is governed.
+	isUngoverned := settings.Mode == ""
+	awaitsAdoption := isUngoverned && (c.Adoption || settings.Inject)
 	return awaitsAdoption || c.Injection[namespace] || c.AssumedSettings || c.Change != nil
 }
 
@@ -72,7 +78,8 @@ func (c *Cluster) IsExcluded(namespace string) bool {
 
 // IsGoverned reports whether a namespace is governed now, or is being adopted.
 func (c *Cluster) IsGoverned(namespace string) bool {
-	if c.Settings(namespace).Mode != "" {
+	hasMode := c.Settings(namespace).Mode != ""
+	if hasMode {
 		return true
 	}
 	return c.Adoption && !c.IsExcluded(namespace)
@@ -81,18 +88,20 @@ func (c *Cluster) IsGoverned(namespace string) bool {
 // ModeOf returns the mode in which a namespace is evaluated, and whether its verdicts count. An ungoverned
 // namespace is evaluated in deny mode, to show what governing it would do.
 func (c *Cluster) ModeOf(namespace string) (mode policy.Mode, counts bool) {
-	if c.Mode != "" {
+	if c.assumesMode() {
 		return c.Mode, !c.IsExcluded(namespace)
 	}
-	own := c.Settings(namespace).Mode
-	return cmp.Or(own, policy.Deny), own != ""
+
+	actual := c.Settings(namespace).Mode
+	isGoverned := actual != ""
+	return cmp.Or(actual, policy.Deny), isGoverned
 }
 
 // LimitOf returns the nodes to check a Pod against. A release that has received its class applies it
 // even in a namespace that is not governed.
 func (c *Cluster) LimitOf(namespace string, v *review.Verdict) nodelimit.Limit {
-	// c.Mode is set if the Scenario assumes a mode. Underived means that the server has not processed the release yet.
-	isUngoverned := c.Mode == "" && !c.IsGoverned(namespace)
+	// Underived means that the server has not processed the release yet.
+	isUngoverned := !c.assumesMode() && !c.IsGoverned(namespace)
 	if isUngoverned && (v.Facts.Release == nil || policy.Underived(v.Facts.Release)) {
 		return nodelimit.Limit{}
 	}

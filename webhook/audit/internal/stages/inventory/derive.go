@@ -40,6 +40,7 @@ func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) 
 		return &alone, nil
 	}
 
+	// Evaluate the workload on its own, even if it has a controller, and do not count its Pods as missing.
 	t := in.Kinds.Templates(d)
 	t.Controlled = false
 	t.Status.Missing = 0
@@ -50,7 +51,7 @@ func (in *Inventory) WithOnly(d *manifest.Document, requests []*review.Request) 
 }
 
 // WithApplied returns the Inventory after a workload is applied. If its template changes, that also replaces
-// the Pods for which owns returns true.
+// the Pods for which owns returns true. Each replaced subject keeps its stored version in Before.
 func (in *Inventory) WithApplied(applied Templates, owns func(*Subject) bool) *Inventory {
 	t := &applied
 	after := *in

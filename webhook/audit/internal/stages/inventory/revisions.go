@@ -24,7 +24,8 @@ func (t *Templates) KeepsRevision(pod string) bool {
 
 // originOf reports whether a Pod comes from the current template of t, its direct controller.
 func (t *Templates) originOf(pod *review.Request) nextpod.Origin {
-	if workload.Path(t.Owner.GroupKind) == "" {
+	isBuiltIn := workload.Path(t.Owner.GroupKind) != ""
+	if !isBuiltIn {
 		return nextpod.Unknown
 	}
 
@@ -53,6 +54,7 @@ func IsOlder(pod *review.Request, controllers []*Templates, t *Templates) bool {
 		return origin == nextpod.Older
 	}
 
+	// No revision is known. Remove the Pod's injection, if it has one, and look for a template whose constraints it has.
 	have := &cmp.Or(podrequest.WithoutPastInjection(pod), pod).Pod
 	return !slices.ContainsFunc(t.Requests, func(template *review.Request) bool {
 		required := decoded.Required(&template.Pod)
@@ -70,10 +72,13 @@ func IsBuiltFrom(pod *Subject, controllers []*Templates) bool {
 
 	direct, top := controllers[0], controllers[len(controllers)-1]
 	kind := direct.Owner.GroupKind
-	if kind == DaemonSet || top.replacesPods { // a DaemonSet's Pod shows the constraints for one node only
+	// A DaemonSet's Pod shows the constraints for one node only. replacesPods means that a predicted change applies a
+	// new template, from which no Pod exists yet.
+	if kind == DaemonSet || top.replacesPods {
 		return false
 	}
 
+	// The direct controller must be the top one, or have a copy of its template, as a Deployment's current ReplicaSet does.
 	copiesTop := kind != StatefulSet && direct.Status.Digest == top.Status.Digest
 	return (direct == top || copiesTop) && direct.originOf(pod.Request) == nextpod.Current
 }

@@ -112,7 +112,9 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 		object = new(*object)
 		object.Name = name
 	}
-	if workload.Path(object.GroupKind) != "" {
+
+	isBuiltIn := workload.Path(object.GroupKind) != ""
+	if isBuiltIn {
 		request, err := review.NewTemplate(object.Namespace, object.Group, document.JSON)
 		if err == nil {
 			request.Template.Owner = object // share the object instead of keeping an equal copy
@@ -120,6 +122,7 @@ func (k Kinds) Requests(document *manifest.Document) ([]*review.Request, error) 
 		return []*review.Request{request}, err
 	}
 
+	// A custom resource has a role for each group of Pods that it configures separately.
 	roles, _, err := k.Custom.Find(object.GroupKind, document.JSON)
 	if err != nil {
 		return nil, err

@@ -76,6 +76,8 @@ var causeByStage = map[string]CauseKind{
 // causeKindOf classifies the reason why no node fits a new Pod. What the restart as a whole shows takes
 // precedence over the filter that rejected the Pod.
 func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) CauseKind {
+	// Pending and Conflicts count the Pods that find no node even after all old ones are deleted. If there are none,
+	// only the old Pods are in the way, unless the restart is Displaced: it then fails because of other workloads.
 	fitsWithoutOldPods := !result.Displaced && result.Pending+result.Conflicts == 0
 	switch {
 	case !slices.ContainsFunc(c.Nodes(), limit.Has):

@@ -32,12 +32,12 @@ func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 
 		inputs[i].Replicas = slices.Clone(inputs[i].Replicas)
 		for at, each := range p.replicas {
-			if each.Of == nil || !r.planner.isEvicted(each) {
+			if !each.createsPod() || !r.planner.isEvicted(each) {
 				continue
 			}
 
 			// each is a copy, so the plan is unchanged. The interim Pod is not part of the rollout's new revision.
-			each.Revision = ""
+			each.Revision = keepRevision
 			each.isInterim = true
 			interim, err := r.newRequest(each, admit.WithPolicy)
 			if err != nil {
@@ -60,6 +60,7 @@ func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 
 // doubtsAfterEvictions returns why a restart may not be safe, given its result with the interim Pods.
 func doubtsAfterEvictions(after *placement.RestartResult) []string {
+	// Reasons has a nil entry for each Pod that fits, so this is the reason of the first Pod that does not.
 	if reason := cmp.Or(after.Reasons...); reason != nil {
 		return []string{"it may find no node once the evicted Pods are replaced: " + reason.Summary()}
 	}

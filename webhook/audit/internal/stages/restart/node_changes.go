@@ -23,6 +23,7 @@ func (p planner) changesNodes() bool {
 // isUnaffected reports whether a change of Nodes gives the Pods of a plan no reason to move, either because it has
 // not happened yet or because it concerns other nodes.
 func (p planner) isUnaffected(own *plan) bool {
+	// Any other trigger, and any Pod that is certain to be replaced, is a reason to move whatever the change does.
 	if !p.changesNodes() || own.trigger != NeedsNodes || !p.isOptional(own) {
 		return false
 	}
@@ -48,7 +49,8 @@ func (p planner) nodesChangeFor(w *admit.Workload) bool {
 		after := cmp.Or(node.After, &corev1.Node{})
 		changesDomain := slices.ContainsFunc(keys, func(key string) bool { return before.Labels[key] != after.Labels[key] })
 		changesCapacity := accepts(node.After) && !equality.Semantic.DeepEqual(before.Status.Allocatable, after.Status.Allocatable)
-		return accepts(node.Before) != accepts(node.After) || changesDomain || changesCapacity
+		changesEligibility := accepts(node.Before) != accepts(node.After)
+		return changesEligibility || changesDomain || changesCapacity
 	})
 }
 

@@ -14,7 +14,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// This file decides which Pods a restart deletes and creates, and in which order.
+// This file decides which Pods a restart deletes and creates, and in which order. The result is a plan, with one
+// step, called a replica, for each Pod. triggers.go chooses the workloads and asks for their plans, and simulator.go
+// turns a plan into input for the placement engine. Start reading at planReplacement, which planRollout calls too.
+//
+// An admit.Item is an existing Pod or a Pod template. A revision identifies one version of a workload's template,
+// as the label pod-template-hash does.
 //
 // For example, the StatefulSet db wants four Pods. db-0 and db-1 run, db-2 is Pending, and db-3 does not exist.
 // The plan for its rollout has four replicas, in the order in which the controller handles them:
@@ -29,8 +34,12 @@ import (
 // maxMissingReplicas limits the Pods that are built for one workload, because a tenant chooses their number.
 const maxMissingReplicas = 1000
 
-// restartedRevision is the revision of the Pods that a rollout creates.
-const restartedRevision = "restarted"
+const (
+	// restartedRevision is the revision of the Pods that a rollout creates.
+	restartedRevision = "restarted"
+	// keepRevision gives new Pods the revision of the running ones.
+	keepRevision = ""
+)
 
 // replica is one step of a plan: it deletes an old Pod, creates a new one, or does both.
 type replica struct {
@@ -39,6 +48,9 @@ type replica struct {
 	// isInterim is true if the Pod replaces an evicted one until the next rollout.
 	isInterim bool
 }
+
+// createsPod reports whether the replica has a new Pod. Otherwise it only deletes the old one.
+func (r replica) createsPod() bool { return r.Of != nil }
 
 // oldPodRuns reports whether the replica has an existing Pod that is on a node.
 func (r replica) oldPodRuns() bool { return r.old != nil && r.old.Node != "" }
@@ -49,7 +61,8 @@ type plan struct {
 	trigger  Trigger
 	replicas []replica
 	strategy controller.Strategy
-	// optional is true if its Pods run, and neither a controller nor the advice of this scan replaces them.
+	// optional is true if the restart may never happen: the Pods run, no controller is about to replace them, and
+	// the scan does not tell the user to restart them.
 	optional bool
 }
 
@@ -64,24 +77,27 @@ func (p *plan) items() (all []*admit.Item) {
 		all = append(all, t)
 	}
 	for _, r := range p.replicas {
-		if r.Of != nil && r.Of.IsPod() {
+		if r.createsPod() && r.Of.IsPod() {
 			all = append(all, r.Of)
 		}
 	}
 	return all
 }
 
-// planRollout plans a rollout that replaces the selected Pods. If it leaves some of the current revision,
-// the new Pods join that revision.
+// planRollout plans a rollout that replaces the selected Pods. It only chooses the revision of the new Pods, and
+// leaves the rest to planReplacement.
 func (p planner) planRollout(w *admit.Workload, trigger Trigger, selects func(*admit.Item) bool) *plan {
-	if !w.RollsOut() {
-		return p.planReplacement(w, trigger, selects, "")
+	if !w.RollsOut() { // kubectl rollout restart does not replace its Pods
+		return p.planReplacement(w, trigger, selects, keepRevision)
 	}
 
+	// A full restart starts a new revision. A rollout that is under way leaves the Pods of the current revision
+	// alone, and its new Pods join them.
 	revision := restartedRevision
-	keepsSome := slices.ContainsFunc(w.Items, func(it *admit.Item) bool { return it.IsPod() && !selects(it) })
-	if current := sampleOf(w); keepsSome && !current.IsOlder() {
-		labels := current.Request.Pod.Metadata.Labels
+	keepsSomePods := slices.ContainsFunc(w.Items, func(it *admit.Item) bool { return it.IsPod() && !selects(it) })
+	sample := sampleOf(w) // not nil if keepsSomePods is true
+	if keepsSomePods && !sample.IsOlder() {
+		labels := sample.Request.Pod.Metadata.Labels
 		revision = cmp.Or(labels[appsv1.DefaultDeploymentUniqueLabelKey], labels[appsv1.ControllerRevisionHashLabelKey])
 	}
 	return p.planReplacement(w, trigger, selects, revision)
@@ -104,35 +120,42 @@ func sampleOf(w *admit.Workload) *admit.Item {
 
 // planReplacement returns a plan for the selected Pods of a workload, for those without a node and for
 // the missing ones. Pods whose replacements are denied stay. The plan has no replicas if it would create no Pod.
-// revision is the revision of the new Pods, or "" to keep that of the running ones.
+// revision is the revision of the new Pods, or keepRevision.
 func (p planner) planReplacement(w *admit.Workload, trigger Trigger, selects func(*admit.Item) bool, revision string) *plan {
-	own := &plan{workload: w, trigger: trigger, strategy: controller.OneAtATime, optional: trigger == Bystander}
+	// A bystander has no reason of its own to restart. It restarts only if the user restarts its whole namespace.
+	result := &plan{workload: w, trigger: trigger, strategy: controller.OneAtATime, optional: trigger == Bystander}
+
+	// 1. Add a replica for each existing Pod that is deleted or replaced.
 	for _, it := range w.Items {
+		needsNode := it.Node == ""
 		switch {
-		case it.Deleted:
-			own.replicas = append(own.replicas, replica{old: it.Subject})
-		case it.IsPod() && p.ReachesScheduler(it) && (it.Node == "" || selects(it)):
+		case it.Deleted: // its DaemonSet deletes it, and creates no replacement
+			result.replicas = append(result.replicas, replica{old: it.Subject})
+		case it.IsPod() && p.ReachesScheduler(it) && (needsNode || selects(it)):
 			next := admit.Replica{Of: it, Name: it.Object.Name, Revision: revision}
-			own.replicas = append(own.replicas, replica{Replica: next, old: it.Subject})
+			result.replicas = append(result.replicas, replica{Replica: next, old: it.Subject})
 		}
 	}
-	slices.SortStableFunc(own.replicas, runningFirst)
+	slices.SortStableFunc(result.replicas, runningFirst)
 
+	// 2. Match the number of Pods that the controller wants. A CronJob wants Pods only later, which planIdle covers.
 	if template := w.Template(); template != nil {
-		own.strategy = template.Templates.Status.Strategy
+		result.strategy = template.Templates.Status.Strategy
 		if p.ReachesScheduler(template) && w.Kind != inventory.CronJob {
-			own.adjustToWanted(template, revision)
+			result.adjustToWanted(template, revision)
 		}
 	}
 
-	createsPods := slices.ContainsFunc(own.replicas, func(r replica) bool { return r.Of != nil })
-	if !createsPods {
-		own.replicas = nil
+	// 3. A plan that only deletes Pods has nothing to simulate.
+	if !slices.ContainsFunc(result.replicas, replica.createsPod) {
+		result.replicas = nil
 	}
+
+	// 4. A StatefulSet handles its Pods in a fixed order, which replaces that of step 1.
 	if w.Kind == inventory.StatefulSet {
-		slices.SortStableFunc(own.replicas, byStatefulSetOrder)
+		slices.SortStableFunc(result.replicas, byStatefulSetOrder)
 	}
-	return own
+	return result
 }
 
 // runningFirst sorts running Pods before the others, so that a lack of capacity affects those that are Pending
@@ -147,10 +170,10 @@ func runningFirst(a, b replica) int {
 	return 1
 }
 
-// byStatefulSetOrder sorts missing Pods by ascending ordinal, and then running ones by descending ordinal.
+// byStatefulSetOrder sorts Pending and missing Pods by ascending ordinal, and then running ones by descending ordinal.
 func byStatefulSetOrder(a, b replica) int {
 	if order := runningFirst(a, b); order != 0 {
-		return -order
+		return -order // the running Pods come last
 	}
 
 	// The names differ only in the ordinal, so the shorter name has the lower one.
@@ -161,8 +184,9 @@ func byStatefulSetOrder(a, b replica) int {
 	return ascending
 }
 
-// adjustToWanted adds the Pods that a workload lacks. During a rollout or a scale-down it has more than it
-// wants, and the surplus Pods get no replacement.
+// adjustToWanted edits the plan so that the workload ends with the number of Pods that its controller wants. It adds
+// a replica for each missing Pod. During a rollout or a scale-down the workload has too many Pods instead, and the
+// surplus ones get no replacement.
 func (p *plan) adjustToWanted(template *admit.Item, revision string) {
 	w := p.workload
 	status := &template.Templates.Status
@@ -171,6 +195,7 @@ func (p *plan) adjustToWanted(template *admit.Item, revision string) {
 		p.replicas = append(p.replicas, replica{Replica: admit.Replica{Of: of, Name: name, Revision: revision, Sample: sample}})
 	}
 
+	// For a DaemonSet, package admit has already built the missing Pods, each for one node.
 	for _, built := range w.DaemonPods {
 		add(built, template.Object.Name+"-"+built.Node)
 	}
@@ -199,7 +224,8 @@ func (p *plan) adjustToWanted(template *admit.Item, revision string) {
 func (p *plan) dropSurplus(template *admit.Item, surplus int) {
 	for i := 0; surplus > 0 && i < len(p.replicas); i++ {
 		r := &p.replicas[i]
-		if r.Of != nil && r.Of.Node != "" && mayBeSurplus(r, template) {
+		replacesRunningPod := r.createsPod() && r.Of.Node != ""
+		if replacesRunningPod && mayBeSurplus(r, template) {
 			r.Of = nil
 			surplus--
 		}
@@ -211,8 +237,10 @@ func mayBeSurplus(r *replica, template *admit.Item) bool {
 	status := &template.Templates.Status
 	switch template.Workload.Kind {
 	case inventory.Deployment:
+		// A Deployment scales down its old ReplicaSets. In a full restart, every existing Pod belongs to one.
 		return r.Of.IsOlder() || r.Revision == restartedRevision
 	case inventory.StatefulSet:
+		// A StatefulSet deletes the Pods with the highest ordinals.
 		kept := max(1, status.Wanted) // one Pod stands for a workload that is scaled to zero
 		ordinal, err := strconv.Atoi(strings.TrimPrefix(r.Name, template.Object.Name+"-"))
 		return err == nil && ordinal >= status.FirstOrdinal+kept
@@ -220,22 +248,24 @@ func mayBeSurplus(r *replica, template *admit.Item) bool {
 	return false
 }
 
-// withStayingPods returns a plan that also replaces the Pods which the given one leaves on their nodes.
-// Without the class they would run elsewhere, and might take the capacity that the others need there.
+// withStayingPods extends a plan that replaces only some Pods of a workload to all of them. Simulator.blameFor uses
+// the result to test whether a failed restart would succeed without the class. Without the class, the Pods that now
+// stay on their nodes would run elsewhere too, and might take the capacity that the failed Pods need there.
 func (p planner) withStayingPods(part *plan) *plan {
 	if part.trigger == Idle {
 		return part
 	}
 
 	whole := p.planReplacement(part.workload, NeedsNodes, everyPod, restartedRevision)
-	if len(whole.replicas) <= len(part.replicas) {
+	if len(whole.replicas) <= len(part.replicas) { // no Pod stays
 		return part
 	}
 	whole.replaceAtOnce()
 	return whole
 }
 
-// planIdle returns the plan for one Pod of a template.
+// planIdle returns the plan for a workload that wants Pods only later, such as a CronJob. It creates one Pod from
+// the template, which stands for all of them.
 func planIdle(template *admit.Item) *plan {
 	one := admit.Replica{Of: template, Name: template.Object.Name, Revision: restartedRevision, Sample: sampleOf(template.Workload)}
 	if t := template.Templates; t != nil {

@@ -28,8 +28,9 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 		}
 	}
 
+	somePodFails := result.Reasons != nil
 	switch {
-	case result.Reasons != nil:
+	case somePodFails:
 		r.recordFailures(p, result)
 	case len(result.Unknown) > 0:
 		r.setDoubt(strings.Join(result.Unknown, "; "), items...)
@@ -37,7 +38,8 @@ func (r *run) record(p *plan, result *placement.RestartResult) {
 
 	// If Pods are Pending now and their replacements fit, find out whether the class makes the difference.
 	needsClass := false
-	if result.Reasons == nil && p.workload.Pending > 0 {
+	if !somePodFails && p.workload.Pending > 0 {
+		// Conflicts counts the Pods that find no node however much capacity is free.
 		without, err := r.simulateAlone(p, admit.WithoutPolicy)
 		needsClass = err == nil && without.Conflicts >= p.workload.Pending
 	}

@@ -187,15 +187,19 @@ func (r *run) restartTogether(plans []*plan) {
 	displaced := r.findDisplaced(r.plans[scanned:], results[scanned:])
 	isUnscanned := func(rival int) bool { return rival >= scanned }
 	for i, result := range results[:scanned] {
+		// Exceeds means that the restarting workloads alone need more resources than the nodes have.
 		if slices.ContainsFunc(result.Rivals, isUnscanned) {
 			result.Exceeds = false // the other namespace may never restart, so an admin can accept the risk
 		}
 
+		// A bystander restarts only because its namespace does. Its result counts only if it is Displaced, which means
+		// that it would succeed if no other workload restarted. Its other faults are not caused by the policy.
 		p := r.plans[i]
-		if p.trigger != Bystander || result.Displaced { // a bystander's own faults are not caused by the policy
+		if p.trigger != Bystander || result.Displaced {
 			r.record(p, &result)
 		}
-		if result.Reasons == nil {
+		allPodsFit := result.Reasons == nil
+		if allPodsFit {
 			r.recordDisplacing(p, displaced)
 		}
 	}

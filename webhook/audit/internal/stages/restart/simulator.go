@@ -17,6 +17,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
+// This file connects plans with the placement engine, which models the scheduler. A plan lists the Pods that the
+// restart of one workload deletes and creates. inputOf converts a plan, and simulate runs the engine. The exported
+// methods let package advise try a fix before it offers that fix.
+//
+// The engine's result has Reasons only if some new Pod finds no node, and Victims only if Pods would be preempted.
+
 // maxSchedulingSteps bounds the work for one workload, because tenants choose the number and size of replicas.
 const maxSchedulingSteps = 200_000_000
 
@@ -117,7 +123,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 		var err error
 		built := &input.Replicas[i]
 		switch {
-		case r.Of == nil: // the old Pod is only deleted
+		case !r.createsPod(): // the old Pod is only deleted
 		case i > 0 && sharesPod(r, p.replicas[i-1], input.Replicas[i-1].Request):
 			built.Request = input.Replicas[i-1].Request
 		default:
@@ -133,7 +139,7 @@ func (s Simulator) inputOf(p *plan, with admit.Variant) (placement.Restart, erro
 				return input, err
 			}
 		}
-		if r.Of != nil && p.workload.Kind == inventory.DaemonSet {
+		if r.createsPod() && p.workload.Kind == inventory.DaemonSet { // each of its Pods is for one node
 			built.Node = r.Of.Node
 		}
 	}
@@ -152,6 +158,7 @@ func sharesPod(r, other replica, request *placement.Request) bool {
 		return false
 	}
 
+	// Equivalent Pods share these pointers, so there is no need to compare the values.
 	own, theirs := r.Of, other.Of
 	return own.Replacement.Review == theirs.Replacement.Review &&
 		own.Request == theirs.Request &&
@@ -224,7 +231,7 @@ func (s Simulator) blameFor(p *plan, failed *placement.RestartResult) Blame {
 }
 
 // unreadNeighbours returns why the State may lack Pods or quotas, or nil. Files without quotas count as
-// having none.
+// having none. It may load the placement snapshot, because a failed load is one such reason.
 func (s Simulator) unreadNeighbours(namespace string) error {
 	read := s.Admitted.Cluster.State
 	if read.Options().Extent != state.Everything {

@@ -13,7 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit/internal/stages/inventory"
 )
 
-// This file decides which workloads are simulated.
+// This file decides which workloads are simulated. Run calls planAll, which returns a plan for each of them: the
+// list of Pods that its restart deletes and creates (see plan.go). "The change" is an edit of Nodes or other objects
+// whose effect is predicted with two scans, one before and one after it.
 
 // Trigger says why a workload is simulated.
 type Trigger int
@@ -63,20 +65,20 @@ func (p planner) planAll() []*plan {
 // and that have no reason of their own to roll out.
 func (p planner) planEachWorkload() (plans, leaders, staying []*plan) {
 	for _, w := range p.Workloads {
-		own := p.planWorkload(w)
-		hasReplicas := len(own.replicas) > 0
+		candidate := p.planWorkload(w)
+		hasReplicas := len(candidate.replicas) > 0
 		if hasReplicas {
-			plans = append(plans, own)
-			if p.mayChangeNodes(own) {
-				leaders = append(leaders, own)
+			plans = append(plans, candidate)
+			if p.mayChangeNodes(candidate) {
+				leaders = append(leaders, candidate)
 			}
 		}
 
 		// An optional plan only tests whether the running Pods could be replaced, so the workload still counts as
 		// staying. It is then in both plans and staying, and planFollowers may replace its plan with a rollout.
-		mayStayAfterChange := own.optional && p.isAfterChange()
+		mayStayAfterChange := candidate.optional && p.isAfterChange()
 		if w.Pods > 0 && (!hasReplicas || mayStayAfterChange) {
-			staying = append(staying, own)
+			staying = append(staying, candidate)
 		}
 
 		if t := w.Template(); t != nil && p.ReachesScheduler(t) && wantsPodsLater(t) {
@@ -95,15 +97,15 @@ func (p planner) planFollowers(leaders, staying []*plan) (followers, stillStayin
 		queue = queue[1:]
 
 		remaining := staying[:0]
-		for _, own := range staying {
-			if own.workload == leader || !hasAffinityTo(own.workload, leader) {
-				remaining = append(remaining, own)
+		for _, candidate := range staying {
+			if candidate.workload == leader || !hasAffinityTo(candidate.workload, leader) {
+				remaining = append(remaining, candidate)
 				continue
 			}
 
 			// The caller's list of plans may hold the same pointer. planAll drops the plan once it is empty.
-			own.replicas = nil
-			rollout := p.planRollout(own.workload, Follows, everyPod)
+			candidate.replicas = nil
+			rollout := p.planRollout(candidate.workload, Follows, everyPod)
 			followers = append(followers, rollout)
 			queue = append(queue, rollout)
 		}
@@ -125,9 +127,9 @@ func (p planner) planBystanders(leaders, staying []*plan) (bystanders []*plan) {
 		}
 	}
 
-	for _, own := range staying {
-		w := own.workload
-		keepsPods := len(own.replicas) == 0 || p.isUnaffected(own)
+	for _, candidate := range staying {
+		w := candidate.workload
+		keepsPods := len(candidate.replicas) == 0 || p.isUnaffected(candidate)
 		if restarted[w.Object.Namespace] && w.RollsOut() && keepsPods {
 			bystanders = append(bystanders, p.planRollout(w, Bystander, everyPod))
 		}
@@ -140,25 +142,25 @@ func (p planner) isAfterChange() bool { return p.Cluster.Change != nil && p.Clus
 
 // isOptional reports whether the Pods of a plan may never be replaced. Unlike the field plan.optional, it also
 // considers evictions: a Pod that the change evicts is certain to be replaced.
-func (p planner) isOptional(own *plan) bool {
-	return own.optional && !slices.ContainsFunc(own.replicas, p.isEvicted)
+func (p planner) isOptional(candidate *plan) bool {
+	return candidate.optional && !slices.ContainsFunc(candidate.replicas, p.isEvicted)
 }
 
 // staysInRollouts reports whether the Pods of a plan may stay even if every affected workload rolls out. It is
 // narrower than isOptional: it is false for the optional rollout of a workload whose nodes change.
-func (p planner) staysInRollouts(own *plan) bool {
-	return (own.trigger == NeedsNodes || own.trigger == Bystander) && p.isOptional(own)
+func (p planner) staysInRollouts(candidate *plan) bool {
+	return (candidate.trigger == NeedsNodes || candidate.trigger == Bystander) && p.isOptional(candidate)
 }
 
 // mayChangeNodes reports whether the policy or the predicted change may move the Pods of a plan, so that those with
 // an affinity to them have to follow.
-func (p planner) mayChangeNodes(own *plan) bool {
+func (p planner) mayChangeNodes(candidate *plan) bool {
 	// Before is set if the change alters the Item. For a Pod, that means that an applied template replaces it.
 	isReplacedByChange := func(it *admit.Item) bool { return it.IsPod() && it.Before != nil }
-	if own.trigger == Moves || slices.ContainsFunc(own.workload.Items, isReplacedByChange) {
+	if candidate.trigger == Moves || slices.ContainsFunc(candidate.workload.Items, isReplacedByChange) {
 		return true
 	}
-	return p.isAfterChange() && p.nodesChangeFor(own.workload)
+	return p.isAfterChange() && p.nodesChangeFor(candidate.workload)
 }
 
 func everyPod(*admit.Item) bool { return true }
@@ -189,18 +191,19 @@ func (p planner) planWorkload(w *admit.Workload) *plan {
 	}
 
 	// No rollout is due. Replace only the Pods that are missing, Pending, or could not return to their nodes.
-	own := p.planReplacement(w, NeedsNodes, p.mayLoseNode, "")
-	own.replaceAtOnce()
+	candidate := p.planReplacement(w, NeedsNodes, p.mayLoseNode, keepRevision)
+	candidate.replaceAtOnce()
 	// A step is certain to happen if it only deletes a Pod, only adds one, or replaces a Pod without a known node.
-	isRequired := func(r replica) bool { return r.Of == nil || r.old == nil || p.Cluster.Node(r.old.Node) == nil }
-	own.optional = !slices.ContainsFunc(own.replicas, isRequired)
+	isRequired := func(r replica) bool { return !r.createsPod() || r.old == nil || p.Cluster.Node(r.old.Node) == nil }
+	candidate.optional = !slices.ContainsFunc(candidate.replicas, isRequired)
 
+	// If the change alters the nodes that the workload can use, test its next full rollout instead.
 	if p.isAfterChange() && p.rollsOutOnChangedNodes(w) {
 		rollout := p.planRollout(w, NodesChange, everyPod)
-		rollout.optional = own.optional
+		rollout.optional = candidate.optional
 		return rollout
 	}
-	return own
+	return candidate
 }
 
 // wantsPodsLater reports whether a template is that of a CronJob, or of a workload that is suspended or
