@@ -8,7 +8,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// This file records, for every field of a PodSpec, whether predictions take it into account.
+// This file records, for every field of a PodSpec, whether predictions take it into account. A
+// prediction says whether and where a Pod would be scheduled. Three functions read the table by reflection:
+// Reduce drops the irrelevant fields, Unmodelled reports the fields that make a prediction unknown, and
+// fillUnset copies the relevant fields from a running Pod.
 
 // fieldUse is what predictions do with a field.
 type fieldUse int
@@ -111,7 +114,8 @@ func Reduce(spec *corev1.PodSpec) corev1.PodSpec {
 	// Keep the volumes whose source is relevant. The loop variable is a copy, so spec is not changed.
 	reduced.Volumes = nil
 	for _, volume := range spec.Volumes {
-		if clearIrrelevant(&volume.VolumeSource) {
+		hasRelevantFields := clearIrrelevant(&volume.VolumeSource)
+		if hasRelevantFields {
 			reduced.Volumes = append(reduced.Volumes, volume)
 		}
 	}
@@ -125,7 +129,8 @@ func reduceContainers(containers []corev1.Container) []corev1.Container {
 		clearIrrelevant(c)
 		c.VolumeMounts = nil
 		for _, mount := range containers[i].VolumeMounts {
-			if clearIrrelevant(&mount) {
+			hasRelevantFields := clearIrrelevant(&mount)
+			if hasRelevantFields {
 				c.VolumeMounts = append(c.VolumeMounts, mount)
 			}
 		}

@@ -51,9 +51,9 @@ func applyLimitRanges(spec *corev1.PodSpec, ranges []*corev1.LimitRange) (notes 
 	return notes
 }
 
-// containerDefaults returns the defaults of a LimitRange. One that comes from a file has not been
-// defaulted itself: its default limit is then its maximum, and its default request is its default
-// limit or else its minimum.
+// containerDefaults returns the default requests and limits of a LimitRange. The API server completes a
+// LimitRange when it stores it, but one from a file is incomplete, so this function does the same. A missing
+// default limit is the maximum. A missing default request is the default limit, or else the minimum.
 func containerDefaults(limitRange *corev1.LimitRange) (defaults corev1.ResourceRequirements) {
 	for i := range limitRange.Spec.Limits {
 		item := &limitRange.Spec.Limits[i]
@@ -77,6 +77,7 @@ func checkLimitRanges(pod *corev1.Pod, ranges []*corev1.LimitRange) error {
 		for _, c := range allContainers(&pod.Spec) {
 			for _, name := range slices.Sorted(maps.Keys(defaults.Limits)) {
 				request, limit := c.Resources.Requests[name], c.Resources.Limits[name]
+				// Blame this LimitRange only if it supplied the limit. checkRequests reports an author's own limit.
 				if request.Cmp(limit) > 0 && limit.Equal(defaults.Limits[name]) {
 					return fmt.Errorf("container %s requests %s %s, more than the default limit %s of LimitRange %s; set its limit",
 						c.Name, &request, name, &limit, limitRange.Name)

@@ -15,11 +15,15 @@ import (
 // do the same again.
 //
 // sameTemplate is true if running was built from the same template. Otherwise a difference may be a
-// change of the template, and only additional containers and missing requests are copied. It applies
-// Admit first, so that today's defaults take precedence. The caller must revert injected classes in
-// running, and pod shares memory with it afterwards.
+// change of the template, and only additional containers and missing requests are copied. KeepMutations
+// applies Admit first, so that today's defaults take precedence.
+//
+// The caller must first remove from running the constraints that this project's webhook injected.
+// Afterwards, pod shares memory with running.
 func KeepMutations(pod, running *corev1.Pod, sameTemplate bool, from Source) {
 	spec := &pod.Spec
+
+	// A webhook may have named the PriorityClass. Copy the name before Admit assigns the global default.
 	if sameTemplate {
 		spec.PriorityClassName = cmp.Or(spec.PriorityClassName, running.Spec.PriorityClassName)
 	}
@@ -63,18 +67,18 @@ func keepSidecars(pod, running *corev1.PodSpec) {
 	pod.Containers = add(pod.Containers, running.Containers)
 }
 
-// keepRequests copies the requests that the template does not set. If larger is true, it also copies
+// keepRequests copies the requests that the template does not set. If takeLarger is true, it also copies
 // those that are larger than the template's.
-func keepRequests(pod, running *corev1.PodSpec, larger bool) {
+func keepRequests(pod, running *corev1.PodSpec, takeLarger bool) {
 	for _, old := range slices.Concat(running.InitContainers, running.Containers) {
 		resources := &findContainer(pod, old.Name).Resources
 		for name, amount := range old.Resources.Requests {
-			own, set := resources.Requests[name]
+			inTemplate, set := resources.Requests[name]
 			if !set {
-				own, set = resources.Limits[name] // the default for a request
+				inTemplate, set = resources.Limits[name] // the default for a request
 			}
-			keepsOwn := set && (!larger || own.Cmp(amount) >= 0)
-			if keepsOwn {
+			templateWins := set && (!takeLarger || inTemplate.Cmp(amount) >= 0)
+			if templateWins {
 				continue
 			}
 
@@ -107,38 +111,39 @@ func findContainer(pod *corev1.PodSpec, name string) *corev1.Container {
 	return nil
 }
 
-// keepConstraints copies the scheduling constraints that the template does not set. If extended is true,
-// it also copies those to which a webhook has added terms.
-func keepConstraints(pod, running *corev1.PodSpec, extended bool) {
+// keepConstraints copies the scheduling constraints that the template does not set. If asAdmitted is true,
+// every difference from the template was made by admission, so it also copies the constraints to which a
+// webhook has added terms.
+func keepConstraints(pod, running *corev1.PodSpec, asAdmitted bool) {
 	if len(running.NodeSelector) > 0 {
 		pod.NodeSelector = labels.Merge(running.NodeSelector, pod.NodeSelector)
 	}
 
-	gainedSpread := extended && len(running.TopologySpreadConstraints) > len(pod.TopologySpreadConstraints)
+	gainedSpread := asAdmitted && len(running.TopologySpreadConstraints) > len(pod.TopologySpreadConstraints)
 	if len(pod.TopologySpreadConstraints) == 0 || gainedSpread {
 		pod.TopologySpreadConstraints = running.TopologySpreadConstraints
 	}
 
 	if running.Affinity != nil {
-		pod.Affinity = mergeAffinity(cmp.Or(pod.Affinity, &corev1.Affinity{}), running.Affinity, extended)
+		pod.Affinity = mergeAffinity(cmp.Or(pod.Affinity, &corev1.Affinity{}), running.Affinity, asAdmitted)
 	}
 }
 
 // mergeAffinity returns the affinity of a template, completed by that of a running Pod as in keepConstraints.
-func mergeAffinity(template, running *corev1.Affinity, extended bool) *corev1.Affinity {
+func mergeAffinity(template, running *corev1.Affinity, asAdmitted bool) *corev1.Affinity {
 	merged := &corev1.Affinity{
 		NodeAffinity:    cmp.Or(template.NodeAffinity, running.NodeAffinity),
 		PodAffinity:     cmp.Or(template.PodAffinity, running.PodAffinity),
 		PodAntiAffinity: cmp.Or(template.PodAntiAffinity, running.PodAntiAffinity),
 	}
-	if !extended {
+	if !asAdmitted {
 		return merged
 	}
 
 	merged.NodeAffinity = cmp.Or(running.NodeAffinity, template.NodeAffinity)
 
-	// Take the running Pod's other terms only if it has more of them. Otherwise they are those of the template,
-	// and may have been narrowed to the running Pod's own revision.
+	// Take the running Pod's inter-Pod terms only if it has more of them. Otherwise they are those of the
+	// template, which the API server may have narrowed to the running Pod's revision through matchLabelKeys.
 	if near := running.PodAffinity; near != nil {
 		if len(near.RequiredDuringSchedulingIgnoredDuringExecution) > len(merged.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) {
 			merged.PodAffinity = near
@@ -176,13 +181,13 @@ func keepOtherFields(pod, running *corev1.PodSpec) {
 }
 
 // keepTolerations copies the tolerations that the template does not have. Users can add tolerations
-// to a running Pod, so unless all is true it copies only those that the ExtendedResourceToleration
+// to a running Pod, so unless asAdmitted is true it copies only those that the ExtendedResourceToleration
 // plugin adds, which are named after a requested resource.
-func keepTolerations(pod, running *corev1.PodSpec, all bool) {
+func keepTolerations(pod, running *corev1.PodSpec, asAdmitted bool) {
 	resources := extendedResources(running)
 	for _, old := range running.Tolerations {
 		known := slices.ContainsFunc(pod.Tolerations, func(t corev1.Toleration) bool { return t.MatchToleration(&old) })
-		if !known && (all || slices.Contains(resources, old.Key)) {
+		if !known && (asAdmitted || slices.Contains(resources, old.Key)) {
 			pod.Tolerations = append(pod.Tolerations, old)
 		}
 	}

@@ -62,17 +62,22 @@ func (r *Result) addUnread(kind, entry string) {
 // errUnread is returned by a step that needs an object that could not be read.
 var errUnread = errors.New("not read")
 
+// wasAdmitted reports whether the API server has stored the Pod, which gives it a UID. A Pod that was built
+// from a template has none.
+func wasAdmitted(pod *corev1.Pod) bool { return pod.UID != "" }
+
 // Admit modifies pod as the API server would on creation. The Pod must have its namespace set.
 //
 // A Pod that has a UID has been admitted before. It stands in for its replacement, so it keeps what
 // it got from objects that cannot be read now.
 func Admit(pod *corev1.Pod, from Source) Result {
 	var result Result
-	// record keeps the first rejection. kind and entry name the object that the step reads, if any.
+	// record stores the error of one step in result. errUnread adds the object that the step reads, which
+	// kind and entry name, to Result.Unread. Any other error rejects the Pod, and the first one is kept.
 	record := func(kind, entry string, err error) {
 		switch {
 		case errors.Is(err, errUnread):
-			if pod.UID == "" {
+			if !wasAdmitted(pod) {
 				result.addUnread(kind, entry)
 			}
 		case err != nil && result.Rejected == "":
@@ -84,7 +89,7 @@ func Admit(pod *corev1.Pod, from Source) Result {
 	DefaultRequests(&pod.Spec)
 	record("", "", checkRequests(&pod.Spec))
 
-	// 2. LimitRanger adds its defaults.
+	// 2. LimitRanger adds its defaults. LimitRanges that would take too long to apply count as unread.
 	ranges, err := from.LimitRanges(pod.Namespace)
 	if err != nil || isTooLarge(&pod.Spec, ranges) {
 		ranges = nil

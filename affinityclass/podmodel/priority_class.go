@@ -14,7 +14,7 @@ var systemPriorities = map[string]int32{"system-cluster-critical": 2_000_000_000
 // plugin/pkg/admission/priority). An unread global default is not reported, because a priority alone rules out no node.
 func applyPriorityClass(pod *corev1.Pod, from Source) error {
 	spec := &pod.Spec
-	if pod.UID != "" && spec.Priority != nil { // it was admitted before
+	if wasAdmitted(pod) && spec.Priority != nil {
 		return nil
 	}
 

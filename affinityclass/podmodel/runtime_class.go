@@ -27,8 +27,9 @@ func applyRuntimeClass(pod *corev1.Pod, from Source) error {
 	if class.Overhead != nil {
 		overhead = class.Overhead.PodFixed.DeepCopy()
 	}
-	// A Pod with a UID got its overhead from an earlier admission, not from its author. It is replaced.
-	if pod.UID == "" && len(spec.Overhead) > 0 && !equality.Semantic.DeepEqual(spec.Overhead, overhead) {
+	// An admitted Pod got its overhead from the earlier admission, so a different value is simply replaced.
+	setByAuthor := !wasAdmitted(pod) && len(spec.Overhead) > 0
+	if setByAuthor && !equality.Semantic.DeepEqual(spec.Overhead, overhead) {
 		return errors.New("spec.overhead differs from that of RuntimeClass " + class.Name + "; remove it")
 	}
 	spec.Overhead = overhead

@@ -45,7 +45,8 @@ func normalizeTemplate(text []byte) (any, error) {
 // isDefault reports whether the API server or kubectl may have added a field with this value.
 func isDefault(key string, value any) bool {
 	usual, known := defaulted[key]
-	return known && (usual == nil || usual == value)
+	anyValueMayBeDefault := usual == nil
+	return known && (anyValueMayBeDefault || usual == value)
 }
 
 // equalButForDefaults compares two decoded JSON values. It ignores the defaults that only stored has.

@@ -15,6 +15,8 @@ import (
 //
 // The second plugin is off by default, and on in several managed clusters. The API server does not
 // publish which plugins it runs, so the model infers that from the Pods that it has admitted.
+// ObservePod and ObserveNode collect the evidence. Admit applies the plugin if it is known to run, and
+// AssumeTolerations handles the case in which there is no evidence, or the evidence conflicts.
 
 // defaultTolerationSeconds is the default of the API server's flags. Another value changes when a
 // Pod is evicted, but not where it can be scheduled.
@@ -49,12 +51,12 @@ type Plugins struct {
 	tainted []string
 }
 
-// ObservePod records the evidence in a Pod. A Pod without a UID has not been admitted and has none.
+// ObservePod records the evidence in a Pod. A Pod that has not been admitted has none.
 //
 // The plugin appends its toleration after the default ones, whereas an author's tolerations come
 // before them. A RuntimeClass appends its own there too.
 func (p *Plugins) ObservePod(pod *corev1.Pod) {
-	if pod.UID == "" {
+	if !wasAdmitted(pod) {
 		return
 	}
 
@@ -103,7 +105,8 @@ func pluginsOf(from Source) Plugins {
 
 // applyResourceTolerations models ExtendedResourceToleration where it is known to run.
 func applyResourceTolerations(spec *corev1.PodSpec, plugins Plugins) {
-	if !plugins.added || plugins.omitted {
+	knownToRun := plugins.added && !plugins.omitted
+	if !knownToRun {
 		return
 	}
 
@@ -123,8 +126,8 @@ func applyResourceTolerations(spec *corev1.PodSpec, plugins Plugins) {
 func (r *Result) AssumeTolerations(pod *corev1.Pod, from Source) {
 	plugins := pluginsOf(from)
 	isKnown := plugins.added != plugins.omitted // there is evidence, and it is consistent
-	// A Pod with a UID has been admitted, so it already has whatever the plugin adds.
-	if pod.UID != "" || isKnown || len(plugins.tainted) == 0 {
+	// An admitted Pod already has whatever the plugin adds. Without a tainted node, the plugin has no effect.
+	if wasAdmitted(pod) || isKnown || len(plugins.tainted) == 0 {
 		return
 	}
 

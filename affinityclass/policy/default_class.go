@@ -54,10 +54,12 @@ func (s *Snapshot) newerFirst(a, b string) int {
 // takesClusterDefault reports whether the cluster has a default class, and the namespace is governed and
 // has not opted out of it.
 func (s *Snapshot) takesClusterDefault(namespace *Namespace) bool {
-	return len(s.DefaultClasses()) > 0 && namespace.Mode != "" && !namespace.NoClusterDefault
+	return len(s.DefaultClasses()) > 0 && namespace.isGoverned() && !namespace.NoClusterDefault
 }
 
-// applyClusterDefault sets the default of a tenancy to that of the cluster, if the tenancy may use it.
+// applyClusterDefault sets the default class in t, which holds the classes that one namespace may use, to
+// that of the cluster. The namespace must be allowed to use the class. If the class is exclusive, which means
+// that it reserves its nodes, the namespace must also be entitled to those nodes.
 func (s *Snapshot) applyClusterDefault(t *Tenancy) {
 	name := s.DefaultClasses()[0]
 	class, _ := s.Class(name) // only valid classes are listed

@@ -47,7 +47,8 @@ func (s *Snapshot) Exemptions() []*affinityclass.Exemption {
 func (s *Snapshot) Exempt(c affinityclass.Creation, now time.Time) (*affinityclass.Exemption, bool) {
 	if namespace, _, ok := affinityclass.ServiceAccount(c.Username); ok {
 		settings, governed := s.Namespace(namespace)
-		if governed && !settings.Unlabelled {
+		governedByLabel := governed && !settings.Unlabelled // as opposed to a cluster-wide setting
+		if governedByLabel {
 			return nil, false
 		}
 	}

@@ -94,8 +94,11 @@ func (s Scope) ModeOf(name string, labels map[string]string) (Mode, bool) {
 	if s.isPlatformNamespace(labels) {
 		return s.PlatformMode, true
 	}
-	return s.AllMode, s.AllMode != ""
+	return s.AllMode, s.governsAll()
 }
+
+// governsAll reports whether a namespace is governed even if no label selects it.
+func (s Scope) governsAll() bool { return s.AllMode != "" }
 
 func (s Scope) isPlatformNamespace(labels map[string]string) bool {
 	value, has := labels[s.PlatformKey]
@@ -125,6 +128,9 @@ type Namespace struct {
 	Unlabelled bool `json:",omitempty"`
 }
 
+// isGoverned reports whether the settings are those of a governed namespace. Only those have a mode.
+func (n Namespace) isGoverned() bool { return n.Mode != "" }
+
 // Read returns the settings in a namespace's labels, and reports whether it is governed.
 // ReadMetadata also reads the annotations.
 func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
@@ -133,7 +139,7 @@ func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
 	return Namespace{
 		Mode:       mode,
 		Tenant:     labels[TenantLabel] == "true",
-		Unknown:    governed && labelled && Mode(value) != mode,
+		Unknown:    governed && labelled && Mode(value) != mode, // ModeOf has replaced an invalid value with Deny
 		Inject:     s.injects(name, labels),
 		Unlabelled: governed && !labelled && !s.isPlatformNamespace(labels),
 	}, governed
@@ -166,6 +172,7 @@ func (s *Snapshot) WithNamespace(name string, namespace Namespace) *Snapshot {
 func (s *Snapshot) copyForNamespace(name string, after Namespace) *Snapshot {
 	before, _ := s.Namespace(name)
 	hasAllowList := before.Restricted || after.Restricted
+	// Only a tenant namespace has descendants, and they inherit only its allow-list.
 	if hasAllowList && tenantv1.Path(name) != nil {
 		return s.withNewVersion()
 	}

@@ -6,6 +6,10 @@ import (
 	"sync/atomic"
 )
 
+// This file reads the class settings on a Namespace object, and combines them with those of its Tenants.
+// The result is a Tenancy: the classes that the namespace may use, and its default class. The nodes of those
+// classes form the namespace's fence, inside which all its Pods must stay.
+
 // The Namespace keys that select classes and turn on injection. An admission policy restricts who
 // may change them.
 const (
@@ -38,7 +42,7 @@ func (s Scope) injects(name string, labels map[string]string) bool {
 		return value == "true"
 	}
 
-	selectedByAll := s.AllMode != "" && !s.Excludes(name, labels)
+	selectedByAll := s.governsAll() && !s.Excludes(name, labels)
 	selected := selectedByAll || s.isPlatformNamespace(labels)
 	return s.PlatformInject && selected
 }
@@ -62,7 +66,7 @@ func (n Namespace) Allowed() []string {
 
 // restrictsDescendants reports whether the namespace's allow-list applies to the tenants below it. A
 // snapshot may hold a namespace that is not governed yet, whose annotations have no effect.
-func (n Namespace) restrictsDescendants() bool { return n.Restricted && n.Mode != "" }
+func (n Namespace) restrictsDescendants() bool { return n.Restricted && n.isGoverned() }
 
 // Classes returns the sorted names of the classes that the namespace's annotations refer to.
 func (n Namespace) Classes() []string {
@@ -90,39 +94,39 @@ type namespaceTenancy struct {
 // Tenants, its own annotations, its ancestors' allow-lists, the exclusive classes that list it and the
 // default class of the cluster. The result is shared and must not be modified.
 func (s *Snapshot) Tenancy(namespace string) *Tenancy {
-	own, governed := s.governed.get(namespace)
-	if !governed || !s.changesTenancy(&own.Namespace) {
+	entry, governed := s.governed.get(namespace)
+	if !governed || !s.changesTenancy(&entry.Namespace) {
 		return s.withGrants(s.tenantsTenancy(namespace), namespace)
 	}
 
-	if cached := own.cached.Load(); cached != nil && cached.validAt == s.version {
+	if cached := entry.cached.Load(); cached != nil && cached.validAt == s.version {
 		return cached.tenancy
 	}
 
 	// Start from what the Tenants allow, and narrow it to the namespace's own allow-list.
 	t := *s.withGrants(s.tenantsTenancy(namespace), namespace)
-	if own.Restricted {
+	if entry.Restricted {
 		t.Allowed = slices.Clone(t.Allowed) // restrictTo modifies it
 		t.RestrictedByNamespace = true
 		// A tenant cannot write this annotation, so it grants the exclusive classes that it lists.
 		t.SelfRestricted = false
-		t.restrictTo(own.Allowed())
+		t.restrictTo(entry.Allowed())
 		t.Fence = s.buildFence(t.Allowed)
 	}
 
 	// The default is the first of these that is allowed: the namespace's, the Tenant's, the cluster's.
 	switch {
-	case own.DefaultClass != "" && t.Allows(own.DefaultClass):
-		t.Default = own.DefaultClass
+	case entry.DefaultClass != "" && t.Allows(entry.DefaultClass):
+		t.Default = entry.DefaultClass
 		t.DefaultByNamespace = true
 	case !t.Allows(t.Default):
-		t.Default = ""
+		t.Default = "" // the namespace's allow-list excludes the Tenant's default
 	}
-	if t.Default == "" && s.takesClusterDefault(&own.Namespace) {
+	if t.Default == "" && s.takesClusterDefault(&entry.Namespace) {
 		s.applyClusterDefault(&t)
 	}
 
-	own.cached.Store(&namespaceTenancy{&t, s.version})
+	entry.cached.Store(&namespaceTenancy{&t, s.version})
 	return &t
 }
 

@@ -7,6 +7,9 @@ import (
 
 // This file determines which AffinityClass applies to a HelmRelease, and tracks the classes that
 // applied before.
+//
+// The admission webhook calls Derive for each write of a release, and stores the result in the release's
+// label and annotations. ReadDerived reads it back. A parent release is one whose chart created this release.
 
 // The annotations that record and control the class of a HelmRelease.
 const (
@@ -99,7 +102,7 @@ func (c *Choice) selectClass() Derived {
 		return Derived{Class: c.Named, Source: Taken}
 	case c.Named != "":
 		return Derived{Class: c.Named, Source: Explicit}
-	case c.Before != nil && c.Before.Source == Default:
+	case !c.isCreation() && c.Before.Source == Default:
 		return Derived{Class: c.Before.Class, Source: Default}
 	case c.takesCurrentDefault():
 		return Derived{Class: c.Default, Source: Default}
@@ -108,23 +111,28 @@ func (c *Choice) selectClass() Derived {
 	}
 }
 
+// isCreation reports whether the release is being created, so that there is no stored version.
+func (c *Choice) isCreation() bool { return c.Before == nil }
+
 // takesCurrentDefault reports whether a release that names no class gets the tenant's present default:
 // on creation, on request, or when its class used to depend on valuesFrom. A child release never does.
 func (c *Choice) takesCurrentDefault() bool {
 	if c.Child {
 		return false
 	}
-	return c.Before == nil || c.Anew || c.Before.Source == Taken
+	return c.isCreation() || c.Anew || c.Before.Source == Taken
 }
 
 // whileUnresolved returns the class to use while an object in valuesFrom is missing. An existing
 // release keeps its class, so that its Pods keep running.
 func (c *Choice) whileUnresolved() Derived {
-	if c.Before == nil {
+	if c.isCreation() {
 		// An empty class with this source marks the class as not known yet; see Derived.Awaited.
 		return Derived{Source: Taken}
 	}
 
+	// Record that the class now depends on valuesFrom, so that the controller keeps checking it. A class from
+	// the default keeps its source, because selectClass needs that to preserve the class later.
 	d := Derived{Class: c.Before.Class, Source: c.Before.Source}
 	if d.Class != "" && d.Source != Default {
 		d.Source = Taken
@@ -139,7 +147,7 @@ const maxPrevious = 8
 // class label changes before the chart is rendered again, and the upgrade may fail, be suspended or
 // roll back. The first entry, the class that was last ready, is always kept.
 func previousClasses(c Choice, class string) []string {
-	if c.Before == nil || c.Remote {
+	if c.isCreation() || c.Remote {
 		return nil
 	}
 
@@ -149,7 +157,8 @@ func previousClasses(c Choice, class string) []string {
 		list = slices.Clone(c.Before.Previous)
 	}
 
-	// If the class changes, add the one that the release is leaving.
+	// If the class changes, add the one that the release is leaving. A class that was not known yet is not
+	// added. Its entry would be NoneBefore, which would wrongly admit Pods that have no class.
 	leaving := c.Before.previousEntry()
 	changed := c.Before.Class != class && !c.Before.Awaited()
 	if changed && !slices.Contains(list, leaving) {

@@ -8,6 +8,10 @@ import (
 )
 
 // This file determines the AffinityClass of a HelmRelease that is already stored in the cluster.
+//
+// A release has two classes, which normally agree. The named class is the one that its author wrote in the
+// values or an annotation. The derived class is the one that the admission webhook computed and stored in
+// ClassLabel. A release is underived if it names a class that the webhook has not yet stored there.
 
 // OfRelease returns the effective class of a stored release and its previous classes. This is
 // normally what admission derived. If the release names a different class, it was stored without
@@ -21,7 +25,8 @@ func OfRelease(release *lineage.Object) Derived {
 
 	// The Pods of the derived class may still be running, so it becomes a previous class. Admission
 	// always records a source, so a label without one was not derived and does not count.
-	if d.Class != "" && d.Source != "" && !slices.Contains(d.Previous, d.Class) {
+	hasDerivedClass := d.Class != "" && d.Source != ""
+	if hasDerivedClass && !slices.Contains(d.Previous, d.Class) {
 		d.Previous = append(d.Previous, d.Class)
 	}
 	d.Class = named
@@ -66,7 +71,7 @@ func isLocalAndActive(release *lineage.Object) bool {
 // Refers returns the classes that a stored release depends on: the one in its label, and the one
 // that it names if that has not been derived yet.
 func Refers(release *lineage.Object) (classes []string) {
-	if class, named := ClassName(release.Labels); named {
+	if class, labelled := ClassName(release.Labels); labelled {
 		classes = append(classes, class)
 	}
 	if Underived(release) && requestedClass(release) != release.Labels[ClassLabel] {
@@ -90,6 +95,7 @@ func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 		return true
 	}
 
+	// Otherwise valuesFrom matters only for a release that has no class.
 	_, annotated := release.Annotations[ClassAnnotation] // an empty annotation opts out of any class
 	if d.Class != "" || annotated {
 		return false

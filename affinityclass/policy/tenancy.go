@@ -9,6 +9,14 @@ import (
 
 // This file computes which AffinityClasses a namespace may use, from its Tenant, that Tenant's
 // ancestors, and the annotations of the ancestors' Namespaces.
+//
+// Tenants form a tree. The path of the namespace tenant-a-b is tenant-root, tenant-a, tenant-a-b. If Tenant a
+// allows the classes x and y, and Tenant b allows y and z, that namespace may use only y.
+//
+// An exclusive class reserves its nodes. An allow-list "grants" such a class if it also entitles the namespace
+// to those nodes. Not every list does; see SelfRestricted.
+//
+// Snapshot.Tenancy calls tenantsTenancy, which caches the result of computeTenancy.
 
 // Tenancy is the combined effect of all Tenants from the root down to a namespace. The zero value
 // describes a namespace that belongs to no tenant and is unrestricted. It is shared and must not be
@@ -67,12 +75,12 @@ type pathEntry struct {
 // tenantsTenancy returns the tenancy of a namespace without its own annotations. It is computed again
 // only after a Tenant or a Namespace on the path, or a class that they allow, has changed.
 func (s *Snapshot) tenantsTenancy(namespace string) *Tenancy {
-	own, ok := s.tenants.get(namespace)
+	tenant, ok := s.tenants.get(namespace)
 	if !ok {
 		return s.computeTenancy(namespace) // without its own Tenant there is no fence to build, so this is cheap
 	}
 
-	cached := own.cached.Load()
+	cached := tenant.cached.Load()
 	if cached != nil && cached.validAt == s.version {
 		return cached.tenancy
 	}
@@ -85,7 +93,7 @@ func (s *Snapshot) tenantsTenancy(namespace string) *Tenancy {
 		current = s.computeCachedTenancy(namespace)
 	}
 	current.validAt = s.version
-	own.cached.Store(&current)
+	tenant.cached.Store(&current)
 	return current.tenancy
 }
 
@@ -147,7 +155,8 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 			continue
 		}
 
-		isFirstList := !t.Restricted && tenant.Allowed != nil
+		hasAllowList := tenant.Allowed != nil
+		isFirstList := hasAllowList && !t.Restricted
 		if isFirstList {
 			// The topmost list decides who granted the classes, because deeper lists can only narrow it.
 			// The root (depth 0) and top-level Tenants (depth 1) are stored in the root namespace. A
@@ -178,7 +187,7 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 }
 
 // restrictByAncestors intersects a tenancy with the annotations of its ancestors' Namespaces, given from
-// the root down. Otherwise a tenant could leave its own annotation by creating a child.
+// the root down. Otherwise a tenant could escape the annotation on its Namespace by creating a child Tenant.
 func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
 	for _, above := range ancestors {
 		settings, _ := s.Namespace(above)
@@ -201,11 +210,9 @@ func (s *Snapshot) restrictByAncestors(t *Tenancy, ancestors []string) {
 // Tenant was deleted from escaping the ancestor's restrictions.
 func (s *Snapshot) isTenantPath(path []string) bool {
 	return slices.ContainsFunc(path, func(namespace string) bool {
-		_, ok := s.tenants.get(namespace)
-		if namespace == rootNamespace && len(path) > 1 {
-			return false
-		}
-		return ok
+		isRootAncestor := namespace == rootNamespace && len(path) > 1
+		_, hasTenant := s.tenants.get(namespace)
+		return hasTenant && !isRootAncestor
 	})
 }
 

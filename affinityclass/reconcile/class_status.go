@@ -99,8 +99,12 @@ func (c *classReconciler) syncFinalizer(ctx context.Context, class *v1alpha1.Aff
 	if !hasFinalizer {
 		return nil
 	}
-	if _, total, err := c.live.Referrers(ctx, class.Name, 1); err != nil || total > 0 {
+	_, liveReferrers, err := c.live.Referrers(ctx, class.Name, 1)
+	if err != nil {
 		return err
+	}
+	if liveReferrers > 0 {
+		return nil // the cached count was stale
 	}
 	controllerutil.RemoveFinalizer(class, InUse)
 	return c.patchFinalizers(ctx, class, before)

@@ -52,22 +52,22 @@ func newDryRunQueue() dryRunQueue {
 // returns how long to wait before calling again.
 func (q *dryRunQueue) acquire(req ctrlreconcile.Request) time.Duration {
 	tenant := tenantv1.Top(req.Namespace)
-	own, queued := q.tickets[req]
+	issued, queued := q.tickets[req]
 	if !queued {
-		own = q.enqueue(tenant, req)
+		issued = q.enqueue(tenant, req)
 	}
 
 	// Grant all the dry runs that the rate limit allows now, to whichever releases are next.
 	for len(q.tenants) > 0 && q.limiter.Allow() {
 		q.grantNext()
 	}
-	if own.granted {
+	if issued.granted {
 		q.forget(req)
 		return 0
 	}
 
 	// Each round serves one release of every waiting tenant.
-	rounds := own.number - q.queues[tenant].served + 1
+	rounds := issued.number - q.queues[tenant].served + 1
 	return time.Duration(rounds*len(q.tenants)) * time.Second / dryRunsPerSecond
 }
 
@@ -79,10 +79,10 @@ func (q *dryRunQueue) enqueue(tenant string, req ctrlreconcile.Request) *ticket 
 		q.tenants = append(q.tenants, tenant)
 	}
 
-	own := &ticket{number: releases.served + len(releases.waiting)}
+	issued := &ticket{number: releases.served + len(releases.waiting)}
 	releases.waiting = append(releases.waiting, req)
-	q.tickets[req] = own
-	return own
+	q.tickets[req] = issued
+	return issued
 }
 
 // grantNext grants the dry run of the next release, if there is one. It skips the entries of releases that
@@ -92,8 +92,8 @@ func (q *dryRunQueue) grantNext() {
 		req, number := q.pop()
 
 		// A ticket with another number means that the release left the queue and rejoined it.
-		if own, queued := q.tickets[req]; queued && own.number == number {
-			own.granted = true
+		if issued, queued := q.tickets[req]; queued && issued.number == number {
+			issued.granted = true
 			return
 		}
 	}

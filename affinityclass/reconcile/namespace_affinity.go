@@ -19,6 +19,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file writes the NamespaceAffinity objects. Run calls sync on a timer. sync computes the status of
+// each governed namespace (one in which classes are enforced) with namespaceStatus, and writes those that
+// differ from the last write. A placement is a record of the node on which a Pod was scheduled.
+
 // Views maintains a NamespaceAffinity object in each governed namespace. It shows the policy that
 // applies there to users who may not read cluster-scoped objects. No decision depends on it. Views
 // is not safe for concurrent use.
@@ -28,8 +32,8 @@ type Views struct {
 	Placements *Placements   // nil if placements are not recorded
 	Every      time.Duration // the interval between syncs
 
-	written      map[string]string // the last written status of each namespace, as JSON
-	syncedPolicy *policy.Snapshot  // the policy of the last successful sync
+	written      map[string]string // the last written status of each namespace, as JSON; nil until loadExisting
+	syncedPolicy *policy.Snapshot  // the policy of the last successful sync; see requireFullSync
 	lastFullSync time.Time         // when all namespaces were last synced
 	limiter      *rate.Limiter
 }
@@ -70,9 +74,12 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 // reset clears the cached statuses, which another leader may have changed.
 func (v *Views) reset() {
 	v.written = nil
-	v.syncedPolicy = nil
+	v.requireFullSync()
 	v.limiter = rate.NewLimiter(writesPerSecond, writesPerSecond)
 }
+
+// requireFullSync makes sync cover all namespaces, as it does after a change of the policy.
+func (v *Views) requireFullSync() { v.syncedPolicy = nil }
 
 // sync writes the statuses that changed since the last sync, and deletes the objects of namespaces
 // that are no longer governed.
@@ -83,7 +90,7 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 		}
 	}
 	if time.Since(v.lastFullSync) > fullSyncInterval {
-		v.syncedPolicy = nil
+		v.requireFullSync()
 		v.lastFullSync = time.Now()
 	}
 
@@ -102,16 +109,16 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 			}
 		}
 	}
-	for namespace, labels := range current.Governed() {
+	for namespace, settings := range current.Governed() {
 		if fullSync || hasNewPlacements[namespace] {
-			status := namespaceStatus(current, namespace, labels)
+			status := namespaceStatus(current, namespace, settings)
 			status.Placements = v.Placements.historyOf(namespace)
 			failures = append(failures, v.write(ctx, writer, namespace, status))
 		}
 	}
 
 	if err := errors.Join(failures...); err != nil {
-		v.syncedPolicy = nil // force a full sync, because the set of changed namespaces was consumed
+		v.requireFullSync() // the set of changed namespaces was cleared above
 		return err
 	}
 	v.syncedPolicy = current
@@ -204,11 +211,11 @@ func mayShowUsername(current *policy.Snapshot, namespace, name string) bool {
 const redactedUsername = "(a user who is not named here)"
 
 // namespaceStatus returns the part of the policy that the users of a namespace may see.
-func namespaceStatus(current *policy.Snapshot, namespace string, labels policy.Namespace) v1alpha1.NamespaceAffinityStatus {
+func namespaceStatus(current *policy.Snapshot, namespace string, settings policy.Namespace) v1alpha1.NamespaceAffinityStatus {
 	tenancy := current.Tenancy(namespace)
 	status := v1alpha1.NamespaceAffinityStatus{
-		Mode:             string(labels.Mode),
-		Inject:           labels.Inject,
+		Mode:             string(settings.Mode),
+		Inject:           settings.Inject,
 		Tenant:           tenancy.Tenant,
 		Closed:           tenancy.Missing,
 		Restricted:       tenancy.Restricted,
@@ -226,11 +233,11 @@ func namespaceStatus(current *policy.Snapshot, namespace string, labels policy.N
 	}
 
 	// Show the annotations that the Namespace has, including those with an empty value.
-	if labels.DefaultClass != "" || labels.NoClusterDefault {
-		status.Annotations[policy.DefaultClassAnnotation] = labels.DefaultClass
+	if settings.DefaultClass != "" || settings.NoClusterDefault {
+		status.Annotations[policy.DefaultClassAnnotation] = settings.DefaultClass
 	}
-	if labels.Restricted {
-		status.Annotations[policy.AllowedClassesAnnotation] = labels.AllowedClasses
+	if settings.Restricted {
+		status.Annotations[policy.AllowedClassesAnnotation] = settings.AllowedClasses
 	}
 	return status
 }
@@ -241,7 +248,8 @@ func visibleExemptions(current *policy.Snapshot, namespace string) []v1alpha1.Na
 	var visible []v1alpha1.NamespaceExemption
 	for _, exemption := range current.Exemptions() {
 		spec := exemption.Spec()
-		if len(spec.Namespaces) > 0 && !slices.Contains(spec.Namespaces, namespace) {
+		appliesHere := len(spec.Namespaces) == 0 || slices.Contains(spec.Namespaces, namespace)
+		if !appliesHere {
 			continue
 		}
 

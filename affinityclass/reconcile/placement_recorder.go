@@ -19,7 +19,8 @@ import (
 )
 
 // This file records the node on which each Pod was scheduled, for namespaces in which
-// AffinityClasses are enforced.
+// AffinityClasses are enforced. Bound builds the records and queues them. Run, in placement_storage.go,
+// turns recording on while this replica is the leader, and writes the queue to ConfigMaps.
 
 // Placements records how each Pod in a governed namespace was scheduled, and stores the records in
 // ConfigMaps. The Pod watch calls Bound before it updates the State; no review waits for it. It is
@@ -100,7 +101,7 @@ func wasScheduled(pod *corev1.Pod) bool {
 	return false
 }
 
-// record builds the record of a Pod, adds it to the history, and returns it as JSON.
+// record builds the record of a Pod, adds it to the history, and returns it as JSON. The caller must hold mu.
 func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second) // this blocks the Pod watch
 	defer cancel()

@@ -29,7 +29,7 @@ const (
 // Run enables recording, and periodically stores new records and deletes expired ones. When ctx
 // ends, it stores the remaining records and returns.
 func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
-	p.setWorkTime(newWorkTimeLimiter())
+	p.setWorkTime(newWorkTimeLimiter()) // Bound records Pods only while it has a time budget
 
 	write := time.NewTicker(p.Every)
 	defer write.Stop()
@@ -40,7 +40,7 @@ func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Log
 		var err error
 		select {
 		case <-ctx.Done():
-			p.setWorkTime(nil)
+			p.setWorkTime(nil) // stop recording
 			flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalFlushTimeout)
 			defer cancel()
 			return p.flush(flushCtx, writer)
@@ -66,7 +66,7 @@ func (p *Placements) setWorkTime(limiter *rate.Limiter) {
 }
 
 // flush stores the pending records in immutable ConfigMaps. Records that cannot be stored stay
-// pending.
+// pending. Each ConfigMap also reports how many Pods were lost, which means that Bound could not record them.
 func (p *Placements) flush(ctx context.Context, writer client.Client) error {
 	for {
 		p.mu.Lock()

@@ -75,7 +75,8 @@ func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration
 	}
 
 	for i := range before.Items {
-		if old := &before.Items[i]; !wanted[old.Namespace] {
+		old := &before.Items[i]
+		if !wanted[old.Namespace] {
 			old.SetGroupVersionKind(policyreport.GroupVersionKind)
 			deleteErr := writer.Delete(ctx, old)
 			firstErr = cmp.Or(firstErr, client.IgnoreNotFound(deleteErr))

@@ -16,11 +16,14 @@ import (
 
 // Adoption finds releases that must go through admission again. Mostly these name a class that was
 // never derived, because they were stored before their namespace was governed or while the webhook
-// was not called. A nil Adoption finds none.
+// was not called. A nil Adoption finds none. The controller in release_resync.go patches the releases
+// that are found.
 //
-// To derive a class is to determine it during admission and store it in the release's label. A release
-// is found for one of two reasons. If it is underived, it names a class but lacks that label. If it
-// mayDiffer, admission might now give a different result, and only a dry run can tell.
+// To derive a class is to determine it during admission and store it in the release's label. To deliver
+// a class is to pass it to the chart by editing the release. A release is found for one of two reasons:
+//
+//   - It is underived: it names a class but lacks that label.
+//   - Admission might now give a different result, and only a dry run can tell; see mayDiffer.
 type Adoption struct {
 	All func() []*lineage.Object                    // returns all cached releases
 	In  func(namespaces []string) []*lineage.Object // returns the cached releases in the namespaces
@@ -84,7 +87,8 @@ func (a *Adoption) mayDiffer(release *lineage.Object) bool {
 	}
 
 	_, governed := a.Policy().Namespace(release.Namespace)
-	return governed && release.Labels[policy.ClassLabel] != "" && a.Deliveries.Outdated(deliveryTarget(a.Policy(), release))
+	hasClassLabel := release.Labels[policy.ClassLabel] != ""
+	return governed && hasClassLabel && a.Deliveries.Outdated(deliveryTarget(a.Policy(), release))
 }
 
 // deliveryTarget returns the facts that select the delivery of a stored release.
@@ -116,11 +120,13 @@ func (c *Children) Namespace(name string) {
 
 	var found []types.NamespacedName
 	for _, release := range releases {
-		// The class does not reach the chart through its values if they lack it, or the schema rejects it.
+		// The class does not reach the chart through its values if they lack the _scheduling key (Given), or
+		// the chart's schema rejects that key (Closed). Such a release depends on whether the namespace's
+		// labels turn on injection, which adds the class to each Pod instead.
 		notInValues := !release.Release.Given || release.Release.Closed
 		needsInjection := release.Labels[policy.ClassLabel] != "" && notInValues
-		// TakesFrom is not empty if the release may name a class in valuesFrom.
-		if policy.Underived(release) || len(release.Release.TakesFrom) > 0 || needsInjection {
+		mayNameClassInValuesFrom := len(release.Release.TakesFrom) > 0
+		if policy.Underived(release) || mayNameClassInValuesFrom || needsInjection {
 			found = append(found, nameOf(release))
 		}
 	}

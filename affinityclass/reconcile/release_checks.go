@@ -18,6 +18,10 @@ import (
 
 // This file records Events on HelmReleases whose class does not reach their Pods. Flux reports such
 // a release as ready, and nothing fails until one of its Pods has to be replaced.
+//
+// A class reaches the Pods either by delivery, in which admission edits the release so that the chart renders
+// the class, or by injection into each new Pod. Admission sees only the releases in governed namespaces, which
+// are those in which classes are enforced. ReleaseChecks enqueues releases, and checkReconciler checks them.
 
 // The reasons of the Events that ReleaseChecks records.
 const (
@@ -128,18 +132,21 @@ func (c *ReleaseChecks) inputsOf(release *lineage.Object) (checkInputs, bool) {
 	selected, _ := c.Deliveries.Select(deliveryTarget(current, release)) // an invalid form delivers nothing either
 
 	// The class must be delivered through the release, unless it is injected into the Pods or delivery
-	// is turned off. Given is true if the release's values already have the _scheduling key.
-	needsDelivery := !target.Inject && selected.Form != delivery.Pod && selected.Form != delivery.None
+	// is turned off. Without admission, that works only if the author has set the _scheduling value.
+	isInjected := target.Inject || selected.Form == delivery.Pod
+	needsDelivery := !isInjected && selected.Form != delivery.None
+	hasSchedulingValue := release.Release.Given
 	inputs := checkInputs{
 		uid:         release.UID,
 		generation:  release.Release.Generation,
 		class:       policy.OfRelease(release).Class,
 		form:        selected.Form,
 		target:      target,
-		undelivered: needsDelivery && !seenByAdmission && !release.Release.Given,
+		undelivered: needsDelivery && !seenByAdmission && !hasSchedulingValue,
 	}
-	// The templates are checked only after the release has settled, because an upgrade in progress
-	// may still change them. A missing delivery can be reported at once.
+
+	// The templates are checked only after the release is Ready at its current generation, because an
+	// upgrade in progress may still change them. A missing delivery can be reported at once.
 	return inputs, targetIsGoverned && (inputs.undelivered || release.Release.Settled())
 }
 
@@ -155,12 +162,14 @@ func (r *checkReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 
 	// Skip the check if nothing has changed, unless it is time to repeat the Event.
 	last := r.last[req]
-	mustRepeat := !last.repeatAt.IsZero() && time.Until(last.repeatAt) <= 0
+	hadProblem := !last.repeatAt.IsZero()
+	mustRepeat := hadProblem && time.Until(last.repeatAt) <= 0
 	if last.inputs == inputs && !mustRepeat {
-		// If the last check found no problem, repeatAt is zero and the release is not requeued.
+		// Without a problem, repeatAt is zero. The delay is then 0, and the release is not requeued.
 		return ctrlreconcile.Result{RequeueAfter: max(0, time.Until(last.repeatAt))}, nil
 	}
 
+	// Each tenant may use only a share of this controller's time.
 	quota := r.quotas.forNamespace(req.Namespace)
 	if quota.exhausted() {
 		return ctrlreconcile.Result{RequeueAfter: minBackoff}, nil
@@ -169,8 +178,10 @@ func (r *checkReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 	reason, message, err := r.findProblem(ctx, release, &inputs)
 	quota.chargeSince(began)
 
+	// A problem is reported even if some other templates could not be evaluated.
+	foundProblem := reason != ""
 	switch {
-	case reason != "":
+	case foundProblem:
 		warnOnRelease(r.recorder, release, reason, message)
 		r.last[req] = checkResult{inputs: inputs, repeatAt: time.Now().Add(repeatInterval)}
 		return ctrlreconcile.Result{RequeueAfter: repeatInterval}, nil

@@ -10,7 +10,8 @@ import (
 )
 
 // This file detects when a child HelmRelease (one that another release deployed) must be updated to
-// inherit its parent's AffinityClass.
+// inherit its parent's AffinityClass. It also detects when a release's own class must be computed again.
+// It only enqueues releases; the reconciler in release_resync.go updates them.
 
 // Releases looks up cached HelmReleases. Children and Parents rely only on Flux labels.
 type Releases interface {
@@ -41,7 +42,7 @@ func (c *Children) Changed(before, after *lineage.Object) {
 
 	// A new release counts as changed, so deliveryMayChange is called only if before is not nil.
 	classChanged := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
-	if classChanged || policy.Underived(after) || isUnresolved(after) || deliveryMayChange(before.Release, after.Release) {
+	if classChanged || hasPendingClass(after) || deliveryMayChange(before.Release, after.Release) {
 		c.enqueue(0, nameOf(after))
 	}
 
@@ -54,7 +55,14 @@ func (c *Children) Changed(before, after *lineage.Object) {
 	}
 }
 
-// deliveryMayChange reports whether a change that admission does not see can select another delivery.
+// hasPendingClass reports whether a release names a class that admission has not applied, or waits for an
+// object in valuesFrom that may name one.
+func hasPendingClass(release *lineage.Object) bool {
+	return policy.Underived(release) || isUnresolved(release)
+}
+
+// deliveryMayChange reports whether a change that admission does not see, such as one of the status, can
+// select another delivery. The delivery is the way in which the class is passed to the chart.
 func deliveryMayChange(before, after *lineage.Release) bool {
 	schemaNowRejectsClass := after.Closed && !before.Closed
 	return before.InstalledChart != after.InstalledChart || before.TargetNamespace != after.TargetNamespace || schemaNowRejectsClass
@@ -90,7 +98,8 @@ func staleChildren(parent *lineage.Object, children []*lineage.Object) []*lineag
 }
 
 // inheritsClass reports whether a child takes its class from the parent. A Flux label counts only
-// if the parent deploys into the child's namespace.
+// if the parent deploys into the child's namespace, because anyone can write that label. A release with
+// application labels is an application of its own, and chooses its own class.
 func inheritsClass(child, parent *lineage.Object) bool {
 	return parent.DeploysInto(child.Namespace) && !lineage.IsApplication(child) &&
 		!child.Release.Remote && !child.Release.Terminating
@@ -99,9 +108,11 @@ func inheritsClass(child, parent *lineage.Object) bool {
 // hasStaleClass reports whether a child's class differs from the parent's. If the parent has no
 // class, the child may have its own, but not an inherited one.
 func hasStaleClass(child, parent *lineage.Object) bool {
-	has, wanted := child.Labels[policy.ClassLabel], parent.Labels[policy.ClassLabel]
-	if wanted == "" {
-		return has != "" && child.Annotations[policy.SourceAnnotation] == string(policy.Parent)
+	childClass := child.Labels[policy.ClassLabel]
+	parentClass := parent.Labels[policy.ClassLabel]
+	if parentClass == "" {
+		isInherited := child.Annotations[policy.SourceAnnotation] == string(policy.Parent)
+		return childClass != "" && isInherited
 	}
-	return has != wanted
+	return childClass != parentClass
 }

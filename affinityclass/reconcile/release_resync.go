@@ -23,6 +23,14 @@ import (
 
 // This file updates HelmReleases whose AffinityClass is out of date. It patches an annotation (a
 // "touch"), so that the admission webhook computes the class again.
+//
+// A release needs a touch in three cases:
+//
+//   - A dry run of the touch shows that admission would change the release.
+//   - It was stored without admission, and the class that it names can now be applied.
+//   - It is a child, which means that another release deployed it, and it lacks that parent's class.
+//
+// Each request checks the named release for the first two cases, and its children for the third.
 
 // The rate limit for touches. Each is a write that goes through admission, and one that changes the
 // release makes Flux upgrade it.
@@ -81,11 +89,14 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 
 	// Find the releases that need a touch: this one, and its children.
 	began := time.Now()
-	changed, dryRunDelay, dryRunErr := r.dryRunTouch(ctx, req, parent)
+	changedByDryRun, dryRunDelay, dryRunErr := r.dryRunTouch(ctx, req, parent)
 	quota.chargeSince(began)
-	// The release is stale if a touch would change it, or if its class can now be derived.
-	stale := slices.Concat(changed, r.adopt.derivable(parent), staleChildren(parent, r.releases.Children(req.Namespace, req.Name)))
+	nowDerivable := r.adopt.derivable(parent) // like changedByDryRun, it holds this release or nothing
+	children := staleChildren(parent, r.releases.Children(req.Namespace, req.Name))
+	stale := slices.Concat(changedByDryRun, nowDerivable, children)
+
 	if len(stale) == 0 && dryRunErr == nil {
+		// Come back when a postponed dry run is due, or else at the next periodic check, if there is one.
 		r.backoff.Forget(req)
 		return ctrlreconcile.Result{RequeueAfter: cmp.Or(dryRunDelay, r.adopt.recheckDelay(parent, underivedInterval))}, nil
 	}
@@ -109,17 +120,23 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 		return ctrlreconcile.Result{}, err
 	}
 
-	// Come back to check that the touches worked, and to touch the next batch. Each call of When
-	// doubles the next backoff. A release with a recheck delay comes back after that delay if it is
-	// shorter, or if nothing else is waiting for a touch.
+	return ctrlreconcile.Result{RequeueAfter: r.delayAfterTouches(req, parent, len(stale))}, nil
+}
+
+// delayAfterTouches returns when to check that the touches worked, and to touch the next batch. That is
+// normally the request's backoff, which each call doubles.
+//
+// Some releases are also checked periodically, such as those that may name a class in valuesFrom. The
+// periodic delay is used instead if it is shorter. It is also used if only one release was stale, because no
+// other release is then waiting for a touch.
+func (r *resyncReconciler) delayAfterTouches(req ctrlreconcile.Request, release *lineage.Object, staleCount int) time.Duration {
 	backoff := r.backoff.When(req)
-	recheck := r.adopt.recheckDelay(parent, backoff)
-	// This is an approximation: the one stale release can also be a child.
-	onlyParentIsStale := len(stale) == 1
-	if recheck > 0 && (recheck < backoff || onlyParentIsStale) {
-		return ctrlreconcile.Result{RequeueAfter: recheck}, nil
+	periodic := r.adopt.recheckDelay(release, backoff)
+	isCheckedPeriodically := periodic > 0
+	if isCheckedPeriodically && (periodic < backoff || staleCount == 1) {
+		return periodic
 	}
-	return ctrlreconcile.Result{RequeueAfter: backoff}, nil
+	return backoff
 }
 
 // touch patches ResolveAnnotation on a release and returns the resulting metadata, which has no UID
@@ -162,7 +179,8 @@ func (r *resyncReconciler) dryRunTouch(ctx context.Context, req ctrlreconcile.Re
 // unchangedByTouch reports whether a touch left the class, its source, the delivery record and the
 // generation unchanged. A deleted release counts as unchanged.
 func unchangedByTouch(release *lineage.Object, touched *metav1.PartialObjectMetadata) bool {
-	if touched.UID == "" {
+	wasDeleted := touched.UID == ""
+	if wasDeleted {
 		return true
 	}
 

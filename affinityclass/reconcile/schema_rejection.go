@@ -31,6 +31,8 @@ func (c *Closed) Changed(before, after *lineage.Object) {
 	}
 }
 
+// hasClosedSchema reports whether a release, which may be nil, has a class and fails because its chart's
+// schema is closed: it rejects keys that it does not list.
 func hasClosedSchema(release *lineage.Object) bool {
 	return release != nil && release.Release.Closed && release.Labels[policy.ClassLabel] != ""
 }

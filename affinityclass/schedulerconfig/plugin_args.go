@@ -119,11 +119,12 @@ func applyFitArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesFit
 	path = path.Child("scoringStrategy")
 	strategy := args.ScoringStrategy
 
-	found, err := convertResources(strategy.Resources, 100, path.Child("resources"))
+	const maxWeight = 100
+	found, err := convertResources(strategy.Resources, maxWeight, path.Child("resources"))
 	if err != nil {
 		return err
 	}
-	if found != nil {
+	if found != nil { // otherwise keep the default resources
 		p.Strategy.Resources = found
 	}
 
@@ -146,9 +147,13 @@ func applyFitArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesFit
 }
 
 func applyBalancedAllocationArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesBalancedAllocationArgs, path *field.Path) error {
-	found, err := convertResources(args.Resources, 1, path.Child("resources"))
-	if err != nil || found == nil {
+	const maxWeight = 1 // this plugin does not weight its resources
+	found, err := convertResources(args.Resources, maxWeight, path.Child("resources"))
+	if err != nil {
 		return err
+	}
+	if found == nil {
+		return nil // keep the default resources
 	}
 
 	for i, r := range found {

@@ -25,6 +25,8 @@ var errNotSingleDocument = errors.New("the file must contain exactly one " + kin
 
 // Read parses a YAML or JSON file that holds one KubeSchedulerConfiguration. Errors include the
 // file, and the line and path of the invalid value.
+//
+// The reader returns the file in chunks, each of which may hold several objects.
 func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 	var scheduler *placement.Scheduler
 	documentNumber := 0
@@ -44,7 +46,7 @@ func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 		for i := range documents {
 			d := &documents[i]
 			documentNumber++
-			// An earlier text has held the configuration, or this text holds several objects.
+			// An earlier chunk has held the configuration, or this chunk holds several objects.
 			if scheduler != nil || len(documents) > 1 {
 				return nil, &manifest.Error{File: d.File, Index: documentNumber, Line: d.Line, Err: errNotSingleDocument}
 			}
@@ -166,13 +168,15 @@ func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 	found := map[string]int64{}
 	for i := range all {
 		e := &all[i]
-		if e.PrioritizeVerb != "" && e.Weight <= 0 {
+		scores := e.PrioritizeVerb != ""
+		filters := e.FilterVerb != ""
+		if scores && e.Weight <= 0 {
 			return nil, field.Invalid(field.NewPath("extenders").Index(i).Child("weight"), e.Weight, "must be at least 1 when prioritizeVerb is set")
 		}
 
-		if e.PrioritizeVerb != "" || e.FilterVerb != "" {
+		if scores || filters {
 			points := int64(0)
-			if e.PrioritizeVerb != "" {
+			if scores {
 				points = e.Weight * placement.MaxNodeScore
 			}
 			found["extender "+e.URLPrefix] += points

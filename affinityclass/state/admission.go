@@ -17,7 +17,8 @@ import (
 )
 
 // This file holds the objects that the API server's admission plugins apply to a new Pod, and makes
-// a State a podmodel.Source.
+// a State a podmodel.Source. Package podmodel uses them to predict how those plugins change a Pod. In this
+// file, "admission" means those built-in plugins, and not this project's webhook.
 
 // The kinds that admission applies, besides PriorityClass.
 var (
@@ -26,7 +27,8 @@ var (
 )
 
 // Admission returns the kinds that admission applies to a new Pod. A State keeps their objects in
-// every Extent. It treats a kind as incomplete until SetUnread marks it as read.
+// every Extent. It treats a kind as incomplete until a loader reports, by calling SetUnread with a nil
+// error, that it has read the kind.
 func Admission() []schema.GroupKind {
 	return []schema.GroupKind{LimitRange, PriorityClass, RuntimeClass}
 }
@@ -124,7 +126,8 @@ func (a *admissionObjects) set(entry *Kind, object client.Object) {
 		a.byScope[scope][object.GetName()] = object
 	case entry.GroupKind() == Namespace:
 		delete(a.annotations, object.GetName())
-		if len(podmodel.DescribeAnnotations(object.GetName(), object.GetAnnotations())) > 0 {
+		hasPluginAnnotations := len(podmodel.DescribeAnnotations(object.GetName(), object.GetAnnotations())) > 0
+		if hasPluginAnnotations {
 			a.annotations[object.GetName()] = object.GetAnnotations()
 		}
 	}
@@ -165,6 +168,7 @@ var errNotListed = errors.New("not listed")
 // listAdmissionObjects returns the known objects of a kind sorted by name, and an error if there may
 // be more.
 func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, namespace string) ([]T, error) {
+	// Assign only a real error, because a nil *Unread would not be a nil error.
 	var err error
 	if unread := s.Unread(namespace, kind); unread != nil {
 		err = unread
@@ -174,7 +178,8 @@ func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, name
 	defer s.mu.RUnlock()
 
 	scope := admissionScope{kind, namespace}
-	listed := s.admission.read[scope] || s.admission.read[admissionScope{kind: kind}]
+	wholeCluster := admissionScope{kind: kind}
+	listed := s.admission.read[scope] || s.admission.read[wholeCluster]
 	if !listed {
 		err = errNotListed
 	}

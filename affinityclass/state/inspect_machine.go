@@ -31,6 +31,7 @@ func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
 		return nil
 	}
 
+	// Narrow text to the JSON at specPath.
 	for field := range strings.SplitSeq(specPath, ".") {
 		var fields map[string]json.RawMessage
 		if json.Unmarshal(text, &fields) != nil {
@@ -45,7 +46,8 @@ func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
 		return nil
 	}
 	findings = slices.DeleteFunc(findings, func(f Finding) bool {
-		mayBeUnmodelled := f.Near == "" && !strings.HasPrefix(f.Path, "placement.")
+		resemblesKnownField := f.Near != ""
+		mayBeUnmodelled := !resemblesKnownField && !strings.HasPrefix(f.Path, "placement.")
 		return f.Problem != UnknownField || mayBeUnmodelled
 	})
 	findings = append(findings, findUnknownValues(spec)...)

@@ -77,7 +77,9 @@ func (k *Kind) ignored(options Options) bool {
 
 // isIn reports whether an Extent includes the kind.
 func (k *Kind) isIn(extent Extent) bool {
-	if k.GroupKind() == RuntimeClass { // unlike the other Admission kinds, it changes the verdict on a template
+	// A RuntimeClass adds a node selector to its Pods, which can decide whether a Pod template satisfies its
+	// class. So it is needed even without previews, unlike the other admissionKinds.
+	if k.GroupKind() == RuntimeClass {
 		return extent != PoliciesOnly
 	}
 

@@ -38,22 +38,36 @@ func ClampQuantities(object any) []Finding {
 	case *unstructured.Unstructured:
 		switch object.GroupVersionKind().GroupKind() {
 		case Machine:
-			node, _, _ := unstructured.NestedString(object.Object, "spec", "nodeName")
-			oversized := map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}}
-			return replaceInvalidSpec(object, findMachineProblem(object), oversized)
+			return sanitizeMachine(object)
 		case MachineQuota:
-			fault := findInvalidQuantity(object, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory")
-			return replaceInvalidSpec(object, fault, map[string]any{"maxMachines": "0"})
+			return sanitizeMachineQuota(object)
 		}
 	}
 	return nil
 }
 
-// replaceInvalidSpec replaces the object's spec and returns a finding, unless fault is empty.
-func replaceInvalidSpec(object *unstructured.Unstructured, fault string, spec map[string]any) []Finding {
+// sanitizeMachine makes an invalid Machine (a Kairon virtual machine) use up its whole node.
+func sanitizeMachine(machine *unstructured.Unstructured) []Finding {
+	fault := findMachineProblem(machine)
 	if fault == "" {
 		return nil
 	}
+	node, _, _ := unstructured.NestedString(machine.Object, "spec", "nodeName")
+	oversized := map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}}
+	return replaceInvalidSpec(machine, fault, oversized)
+}
+
+// sanitizeMachineQuota makes an invalid MachineQuota allow no Machine.
+func sanitizeMachineQuota(quota *unstructured.Unstructured) []Finding {
+	fault := findInvalidQuantity(quota, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory")
+	if fault == "" {
+		return nil
+	}
+	return replaceInvalidSpec(quota, fault, map[string]any{"maxMachines": "0"})
+}
+
+// replaceInvalidSpec replaces the object's spec, and returns a finding that describes the fault.
+func replaceInvalidSpec(object *unstructured.Unstructured, fault string, spec map[string]any) []Finding {
 	object.Object["spec"] = spec
 	return []Finding{{Path: bounded.Shorten(fault, 200), Problem: Illegible}}
 }

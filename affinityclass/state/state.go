@@ -19,6 +19,15 @@ import (
 
 // This file defines State, the in-memory cluster data that admission decisions and placement
 // predictions read.
+//
+// Set and Gone pass each object to the stores that need it:
+//
+//   - The policy snapshot has the classes, exemptions, Tenants and governed namespaces. It is immutable, and
+//     is replaced on each change.
+//   - The release index has the HelmReleases.
+//   - The placement snapshot has the nodes, Pods and other inputs of the scheduler model. It has its own lock.
+//   - admission has the objects that the API server's admission plugins apply to a new Pod.
+//   - whole has the objects themselves, for the kinds in Options.Whole.
 
 // Options configures a State. The zero value reads Tenant objects and keeps all placement data.
 type Options struct {
@@ -127,7 +136,8 @@ func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
 	// can process a batch in parallel. Policy kinds do most of their work in record, and gain nothing.
 	// Nodes must be recorded first: while nodesDeferred is true, updatePlacement skips them, and
 	// placeDeferredNodes later finds only those that record has stored.
-	if len(objects) > 1 && entry.category != policyKinds && kind != Node {
+	inParallel := len(objects) > 1 && entry.category != policyKinds && kind != Node
+	if inParallel {
 		placed := make(chan error)
 		go func() { placed <- s.updatePlacement(entry, objects) }()
 		recordErr := s.record(entry, objects)
@@ -151,7 +161,7 @@ func (s *State) record(entry *Kind, objects []client.Object) error {
 	whole := s.whole[kind]
 	notify := s.options.Observe.Object
 	return entry.forEach(objects, func(object client.Object) error {
-		if whole != nil {
+		if whole != nil { // the kind is in Options.Whole
 			whole[client.ObjectKeyFromObject(object)] = object
 		}
 		s.admission.set(entry, object)
@@ -159,7 +169,7 @@ func (s *State) record(entry *Kind, objects []client.Object) error {
 			notify(kind, object)
 		}
 		if entry.category != policyKinds {
-			return nil
+			return nil // updatePlacement calls entry.set for the other kinds
 		}
 		return entry.set(s, object)
 	})
@@ -173,9 +183,9 @@ func (s *State) updatePlacement(entry *Kind, objects []client.Object) error {
 	case entry.GroupKind() == Namespace && servesPreviews: // the only policy kind that placement needs too
 		set = s.placeNamespace
 	case entry.category == policyKinds:
-		return nil
+		return nil // record has already applied them
 	case entry.category == nodeAndPodKinds && s.prePlaced:
-		return nil
+		return nil // the snapshot from Options.Placed already contains them
 	}
 
 	s.placementMu.Lock()

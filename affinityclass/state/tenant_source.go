@@ -12,6 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file reads Tenants, which limit the classes of a tree of namespaces, either from Tenant objects or
+// from the HelmReleases that represent them. In a policy.Tenant, a nil Allowed adds no restriction, and an
+// empty one allows no class.
+
 // TenantSource is the kind of object that Tenants are read from.
 type TenantSource string
 
@@ -117,7 +121,6 @@ const (
 
 // releaseTenant converts a Tenant's release to a Tenant. Malformed values allow no class, so that
 // an error never lifts a restriction.
-// In the result, a nil Allowed means no restriction, and an empty one allows no class.
 func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
 	name, ok := tenantName(release.GetLabels(), release.GetNamespace(), release.GetName())
 	if !ok {
@@ -169,7 +172,7 @@ func (s *State) SetTenant(tenant *tenantv1.Tenant) error {
 // SetTenantsKnown records that the State has all Tenants of a namespace. That remains true if they
 // are read from HelmReleases, and the namespace's other releases cannot be read.
 func (s *State) SetTenantsKnown(namespace string) {
-	s.SetUnread(s.options.Tenants.Kind().GroupKind(), namespace, nil)
+	s.SetUnread(s.options.Tenants.Kind().GroupKind(), namespace, nil) // a nil reason marks the kind as read
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tenantsKnown = append(s.tenantsKnown, namespace)

@@ -17,7 +17,11 @@ import (
 )
 
 // The strip functions reduce a watched object, in place, to the fields that package placement reads
-// and the resourceVersion that the reflector needs. All of them are idempotent.
+// and the resourceVersion that the reflector needs. All of them are idempotent. Kind.Cut calls them.
+//
+// The Shape functions return allow-lists of JSON fields, which drop data even earlier, before it is decoded.
+// A tag is a Pod label that binary affinity can refer to, in order to place other Pods near that Pod or away
+// from it.
 
 const (
 	maxObjectBytes = 32 << 10 // limit for a stripped tenant object; about 30 times a typical Pod
@@ -77,10 +81,11 @@ func stripNodeConditions(conditions []corev1.NodeCondition) (ready []corev1.Node
 // an owner. A platform's Tenant may have any schema, so a value that is not a list of names is
 // decoded as an empty list, which allows nothing.
 func TenantShape() bounded.Shape {
-	// Or gives the JSON that replaces a value of the wrong type.
+	// Or gives the JSON that replaces a value of the wrong type, and bounded.First selects a list's items.
 	name := bounded.Shape{}.Or(`""`)
 	names := bounded.Shape{bounded.First: name}.Or("[]")
 
+	// An owner needs the same metadata as a HelmRelease, so start from that shape and replace the spec.
 	shape := ReleaseShape()
 	shape["spec"] = bounded.Shape{allowedValue: names, defaultValue: name}.Or(`{"` + allowedValue + `":[]}`)
 	return shape

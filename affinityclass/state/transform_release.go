@@ -11,6 +11,12 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file shrinks a HelmRelease before it is cached. lineage.FromRelease later parses the cached object, so
+// the stripped release must give it the same result as the original.
+//
+// A bounded.Shape is an allow-list of JSON fields. A field whose shape is nil keeps a scalar value, and With
+// adds such fields. The key bounded.First gives the shape of a list's items.
+
 // ReleaseShape returns the fields of a HelmRelease that are decoded and cached. Values can be large
 // or secret, so it includes only those that name a class or configure a Tenant's classes.
 func ReleaseShape() bounded.Shape {
@@ -68,6 +74,7 @@ func stripRelease(options Options, object client.Object) {
 	if values, ok := spec["values"].(map[string]any); ok && !options.Tenants.Is(extracted) {
 		delete(values, allowedValue)
 	}
+	// Of valuesFrom, keep only the kinds of the entries that could set the class.
 	if spec["valuesFrom"] != nil {
 		from := []any{}
 		for _, kind := range extracted.Release.TakesFrom {
@@ -76,6 +83,7 @@ func stripRelease(options Options, object client.Object) {
 		spec["valuesFrom"] = from
 	}
 
+	// Of the status, keep a minimal Ready condition and the name of the installed chart.
 	status, _ := release.Object["status"].(map[string]any)
 	if status["conditions"] != nil {
 		status["conditions"] = []any{readyCondition(extracted.Release)}
@@ -117,7 +125,7 @@ func applyShape(shape bounded.Shape, value any) any {
 		kept := []any{}
 		itemShape := shape[bounded.First]
 		if itemShape == nil {
-			return kept
+			return kept // the shape selects no items
 		}
 		for _, item := range value[:min(len(value), tenantv1.MaxAllowedClasses+1)] {
 			kept = append(kept, applyShape(itemShape, item))

@@ -32,7 +32,8 @@ func stripClaim(c *corev1.PersistentVolumeClaim) {
 	c.Labels = nil
 	c.Status = corev1.PersistentVolumeClaimStatus{Phase: c.Status.Phase}
 
-	// Give an oversized claim a selector that a preview reports as unreadable.
+	// Drop most of an oversized claim's spec. A selector on the key PartlyRead, which is not a valid label
+	// key, marks the claim, so that a preview reports it as unreadable instead of trusting what is left.
 	if tooLarge(c) {
 		unreadable := &metav1.LabelSelector{MatchLabels: map[string]string{placement.PartlyRead: ""}}
 		c.Spec = corev1.PersistentVolumeClaimSpec{VolumeName: c.Spec.VolumeName, StorageClassName: c.Spec.StorageClassName, Selector: unreadable}

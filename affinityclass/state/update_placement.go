@@ -41,7 +41,9 @@ func (s *State) setNode(node *corev1.Node) error {
 	return nil
 }
 
-// placeDeferredNodes adds the deferred nodes to the placement snapshot on first use.
+// placeDeferredNodes adds the nodes to the placement snapshot on its first use. A State that serves no
+// previews rarely needs them there, so setNode skips them until then, and they are only among the objects
+// that Options.Whole keeps.
 func (s *State) placeDeferredNodes() {
 	if !s.nodesDeferred.Load() {
 		return

@@ -74,13 +74,15 @@ func (s *State) WithNamespace(p *policy.Snapshot, object *corev1.Namespace) *pol
 
 	before, wasListed := p.Namespace(object.Name)
 	unchanged := wasListed == governed && before == settings
-	// In a tentative State, a listed namespace is not necessarily governed, so that comparison does not apply.
+	// A tentative State is one that evaluates what would happen if namespaces were governed. It also lists
+	// ungoverned namespaces, so wasListed and governed cannot be compared there.
 	if unchanged && !s.options.Tentative {
 		return p
 	}
 
 	// A tentative State also keeps an ungoverned namespace, if it has any settings.
-	keepUngoverned := s.options.Tentative && settings != policy.Namespace{}
+	hasSettings := settings != policy.Namespace{}
+	keepUngoverned := s.options.Tentative && hasSettings
 	if governed || keepUngoverned {
 		return p.WithNamespace(object.Name, settings)
 	}

@@ -53,7 +53,8 @@ func Check(claim string, volume *corev1.PersistentVolume, nodes []*corev1.Node, 
 		reachableFromOutside = true
 	}
 
-	// If no known node can mount the volume, only a proof from the labels shows a conflict.
+	// No given node of the classes can mount the volume. If another node can, that is a conflict. If none can,
+	// the list of nodes may be incomplete, so only a proof from the labels shows a conflict.
 	if !reachableFromOutside && !slices.ContainsFunc(classes, reach.contradicts) {
 		return Conflict{}, false
 	}
@@ -150,9 +151,11 @@ func (r reach) contradicts(class *affinityclass.Class) bool {
 		}
 	}
 
-	// Ask whether those nodes are a subset of the empty set, which Union returns without arguments.
-	// That can be proven only if there are no such nodes.
-	return nodeset.Subset(nodeset.Of(nil, both), nodeset.Union()) == nodeset.Inside{}
+	// Subset returns Inside if it can prove that the first set is within the second. Only an empty set is
+	// within the empty set.
+	matchingNodes := nodeset.Of(nil, both)
+	emptySet := nodeset.Union()
+	return nodeset.Subset(matchingNodes, emptySet) == nodeset.Inside{}
 }
 
 // maxLocationBytes keeps a Conflict short enough for an admission warning.

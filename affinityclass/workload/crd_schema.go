@@ -9,7 +9,9 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// This file inspects the OpenAPI schema of a CRD to find the fields that control Pod scheduling.
+// This file inspects the OpenAPI schema of a CRD to find the fields that control Pod scheduling. It is
+// for operators that the default table does not know. The result has one Role for each group of Pods, which
+// holds the paths of that group's scheduling fields.
 
 // schemaNode is the subset of an OpenAPI schema that describes an object's structure.
 type schemaNode struct {
@@ -61,7 +63,7 @@ func OfDefinition(definition []byte) (Entry, error) {
 	for _, version := range crd.Spec.Versions {
 		spec := version.Schema.OpenAPIV3Schema.Properties[specPath]
 		if version.Storage && spec != nil {
-			entry.Roles = spec.roles([]string{specPath}, 1)
+			entry.Roles = spec.roles([]string{specPath}, true) // spec always counts as present
 		}
 	}
 	return entry, nil
@@ -69,42 +71,39 @@ func OfDefinition(definition []byte) (Entry, error) {
 
 // roles returns the roles at and below path.
 //
-// requiredDepth equals len(path) if the schema requires every segment of the path, so that every
-// object of the kind has it. It is 0 below an optional field, a list or a map. For example, if spec
-// requires server, the Pods that spec.server describes always exist. Otherwise they exist only in the
-// objects that set spec.server.
-func (n *schemaNode) roles(path []string, requiredDepth int) []Role {
+// pathIsRequired is true if the schema requires every segment of the path, so that every object of the kind
+// has it. It is false below an optional field, a list or a map. For example, if spec requires server, the Pods
+// that spec.server describes always exist. Otherwise they exist only in the objects that set spec.server.
+func (n *schemaNode) roles(path []string, pathIsRequired bool) []Role {
 	if n == nil || len(path) > maxSchemaDepth {
 		return nil
 	}
 	if n.Items != nil {
 		path = slices.Clone(path)
 		path[len(path)-1] += "[]"
-		return n.Items.roles(path, 0)
+		return n.Items.roles(path, false)
 	}
 
 	var found []Role
-	if role, ok := n.role(path, requiredDepth); ok {
+	if role, ok := n.role(path, pathIsRequired); ok {
 		found = append(found, role)
 	}
+	// Many CRDs omit the large schema of a podTemplate. Assume that such a field is an ordinary Pod template.
 	if template := n.Properties[podTemplate]; template != nil && len(template.Properties) == 0 {
-		found = append(found, podSpec(strings.Join(path, "."), podTemplate+".spec")) // many CRDs omit this large schema
+		found = append(found, podSpec(strings.Join(path, "."), podTemplate+".spec"))
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(n.Properties)) {
 		if slices.Contains(podSpecFields[:], name) {
 			continue
 		}
-		childDepth := 0
-		if requiredDepth == len(path) && slices.Contains(n.Required, name) {
-			childDepth = requiredDepth + 1
-		}
+		childIsRequired := pathIsRequired && slices.Contains(n.Required, name)
 		childPath := append(slices.Clone(path), name)
-		found = append(found, n.Properties[name].roles(childPath, childDepth)...)
+		found = append(found, n.Properties[name].roles(childPath, childIsRequired)...)
 	}
 
 	if n.AdditionalProperties != nil {
-		found = append(found, n.AdditionalProperties.roles(append(slices.Clone(path), "*"), 0)...)
+		found = append(found, n.AdditionalProperties.roles(append(slices.Clone(path), "*"), false)...)
 	}
 	return found
 }
@@ -113,9 +112,11 @@ func (n *schemaNode) roles(path []string, requiredDepth int) []Role {
 var podSpecFields = [...]string{"affinity", "containers", "initContainers", "nodeSelector", "tolerations", "topologySpreadConstraints", "volumes"}
 
 // role returns the role of this node if it directly contains scheduling fields.
-func (n *schemaNode) role(path []string, requiredDepth int) (Role, bool) {
+func (n *schemaNode) role(path []string, pathIsRequired bool) (Role, bool) {
+	// The Pods exist if the object has the path At. For a required path below spec they always exist, so At
+	// becomes spec, and Pod holds the rest of the path.
 	role := Role{At: strings.Join(path, ".")}
-	if requiredDepth == len(path) && requiredDepth > 1 { // every object has this path, so the Pods always exist
+	if pathIsRequired && len(path) > 1 {
 		role.At = specPath
 		role.Pod = []string{strings.Join(path[1:], ".")}
 	}
@@ -130,5 +131,5 @@ func (n *schemaNode) role(path []string, requiredDepth int) (Role, bool) {
 	if n.Properties[tolerations] != nil {
 		role.Tolerations = []string{tolerations}
 	}
-	return role, len(role.NodeSelector)+len(role.NodeAffinity) > 0
+	return role, role.hasNodeConstraints()
 }

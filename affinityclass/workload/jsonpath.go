@@ -10,7 +10,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// This file follows field paths in the JSON of an object.
+// This file follows field paths in the JSON of an object. A path is a list of field names joined by dots,
+// such as spec.pools[].template. "[]" after a name selects every element of a list, and "*" selects every field
+// of an object. In firstPresent, a path that starts with "/" is relative to the root of the object.
 
 // location is a JSON value and its path within an object. If the value is nil, it is absent and
 // the path shows where it would be.

@@ -5,7 +5,9 @@ import (
 )
 
 // This file holds the default table of operator custom resources, with the paths of the fields that
-// control the scheduling of their Pods.
+// control the scheduling of their Pods. Each kind has one Role for each group of its Pods; table.go explains
+// the fields of a Role and the syntax of its paths. The functions at the top abbreviate common roles, and
+// operators lists the entries.
 
 // The field names of a Pod spec, which most operators reuse.
 const (

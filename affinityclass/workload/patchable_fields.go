@@ -9,6 +9,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
+// This file lists the scheduling fields that a patch can set in the objects of a kind, when the patch is
+// written without seeing those objects. For an operator's kind, the paths come from its roles in the Table.
+// A Role describes one group of the operator's Pods.
+
 // Fields holds the absolute paths of the scheduling fields of a kind. A path is empty if the kind
 // has no such field.
 type Fields struct {
@@ -50,10 +54,10 @@ type ConditionalFields struct {
 // SettableIf returns the fields that Settable leaves out because they depend on one other field.
 func SettableIf() []ConditionalFields {
 	pool := fieldsOfPodSpec(schema.GroupKind{Group: "kafka.strimzi.io", Kind: "KafkaNodePool"}, "spec.template.pod")
-	pool.NodeSelector = ""
+	pool.NodeSelector = "" // Strimzi has no such field
 	return []ConditionalFields{
 		// A Rollout with a workloadRef must not have a template.
-		{fieldsOfPodSpec(schema.GroupKind{Group: "argoproj.io", Kind: "Rollout"}, "spec.template.spec"), Condition{Path: "spec.workloadRef"}},
+		{fieldsOfPodSpec(schema.GroupKind{Group: "argoproj.io", Kind: "Rollout"}, "spec.template.spec"), Condition{Path: "spec.workloadRef", Present: false}},
 		// Giving a pool a Pod template would replace the one that it inherits from its Kafka.
 		{pool, Condition{Path: "spec.template.pod", Present: true}},
 	}
@@ -78,7 +82,9 @@ func fieldsOfPodSpec(kind schema.GroupKind, path string) Fields {
 
 // settable returns the role's fields if they have the same path in every object of the kind.
 func (r *Role) settable() (Fields, bool) {
-	if r.At != specPath || r.Enabled != "" || len(r.Unless) > 0 || r.Bare != "" {
+	podsAlwaysExist := r.At == specPath && r.Enabled == "" && len(r.Unless) == 0
+	hasNoSchedulingFields := r.Bare != ""
+	if !podsAlwaysExist || hasNoSchedulingFields {
 		return Fields{}, false
 	}
 
@@ -95,8 +101,11 @@ func (r *Role) settable() (Fields, bool) {
 	}
 
 	fields := Fields{NodeSelector: path(r.NodeSelector), NodeAffinity: path(r.NodeAffinity), Tolerations: path(r.Tolerations)}
+
+	// A node selector that is not beside the tolerations is inside a Pod spec override, as in a RabbitmqCluster.
+	// Leave it out, because a patch that created the override would lack its other required fields.
 	if parentPath(fields.NodeSelector) != parentPath(fields.Tolerations) {
-		fields.NodeSelector = "" // it is inside a Pod spec override, which has other required fields
+		fields.NodeSelector = ""
 	}
 
 	// A list, a wildcard or a path from the root cannot be used in a patch as it is.

@@ -19,7 +19,7 @@ var podAnnotationPaths = []string{"metadata.annotations", "podMetadata.annotatio
 // inheritedAnnotationPaths are the places in which operators take annotations for all that they create.
 var inheritedAnnotationPaths = []string{"spec.inheritedMetadata.annotations", "spec.inheritMetadata.annotations"}
 
-// addClassAnnotations adds to each template the class annotation that the object sets for its Pods.
+// addClassAnnotations adds to each template, in place, the class annotation that the object sets for its Pods.
 func addClassAnnotations(templates []Fragments, object []byte) {
 	var content any
 	if !bytes.Contains(object, []byte(classAnnotation)) || json.Unmarshal(object, &content) != nil {
@@ -42,6 +42,7 @@ func addClassAnnotations(templates []Fragments, object []byte) {
 // findClass returns the class that the decoded object sets for the Pods of this role, or "". It looks in the Pod
 // template, then next to the scheduling fields, and last among the annotations that all Pods inherit.
 func (f *Fragments) findClass(content any) string {
+	// If the scheduling fields are in X.spec, then X is a Pod template, which has its own metadata.
 	var paths []string
 	for _, spec := range []string{parentPath(f.NodeSelector), f.Path} {
 		if template, isPodSpec := strings.CutSuffix(spec, ".spec"); isPodSpec {

@@ -10,6 +10,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
+// This file finds the scheduling fields in an operator's custom resource, so that its Pods can be checked
+// before the operator creates them. A Table has an Entry for each kind, and an Entry has a Role for each group
+// of Pods, such as the servers and the exporter of a database. Table.Find follows the paths of each role, and
+// assembles a small Pod template from the values. operators.go has the default entries.
+
 // Entry describes the Pods that an operator creates for one kind of custom resource. An entry
 // without roles declares that the kind creates no Pods.
 type Entry struct {
@@ -171,18 +176,28 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 func (r *Role) createsPods(at location) (bool, *PathError) {
 	for _, path := range r.Unless {
 		others, err := at.findAll(path)
-		if err != nil || len(others) > 0 {
+		if err != nil {
 			return false, err
+		}
+		if len(others) > 0 {
+			return false, nil
 		}
 	}
 	for _, path := range r.enabledPaths() {
 		flags, err := at.findAll(path)
-		if len(flags) == 0 || string(flags[0].value) != "true" {
+		if err != nil {
 			return false, err
+		}
+		isEnabled := len(flags) > 0 && string(flags[0].value) == "true"
+		if !isEnabled {
+			return false, nil
 		}
 	}
 	return true, nil
 }
+
+// hasNodeConstraints reports whether the operator accepts a node selector or a node affinity for these Pods.
+func (r *Role) hasNodeConstraints() bool { return len(r.NodeSelector)+len(r.NodeAffinity) > 0 }
 
 func (r *Role) enabledPaths() []string {
 	if r.Enabled == "" {
@@ -195,7 +210,7 @@ func (r *Role) enabledPaths() []string {
 func (r *Role) fragments(root, at location) (Fragments, *PathError) {
 	// The operator has no scheduling fields for these Pods, so the template is empty. All paths point
 	// to Role.Bare, which is the field that messages tell the user to set.
-	if len(r.NodeSelector)+len(r.NodeAffinity) == 0 {
+	if !r.hasNodeConstraints() {
 		path := at.child(r.Bare).path
 		return Fragments{Template: Template{Path: path, JSON: []byte("{}")}, NodeSelector: path, NodeAffinity: path}, nil
 	}
@@ -242,7 +257,7 @@ func (r *Role) validate() error {
 	if r.At == "" {
 		return fmt.Errorf("at: a path is required; use the object whose presence means that Pods exist, such as spec")
 	}
-	if len(r.NodeSelector)+len(r.NodeAffinity) == 0 && r.Bare == "" {
+	if !r.hasNodeConstraints() && r.Bare == "" {
 		return fmt.Errorf("nodeSelector: one of nodeSelector, nodeAffinity or bare is required")
 	}
 

@@ -38,9 +38,9 @@ func Find(kind schema.GroupKind, object []byte) (Template, bool, error) {
 	}
 
 	fields := strings.Split(at, ".")
-	value, last, problem := findNestedObject(object, fields)
+	value, failedAt, problem := findNestedObject(object, fields)
 	if problem != "" {
-		return Template{}, false, &PathError{Kind: kind, Path: strings.Join(fields[:last+1], "."), What: problem}
+		return Template{}, false, &PathError{Kind: kind, Path: strings.Join(fields[:failedAt+1], "."), What: problem}
 	}
 	return Template{Path: at, JSON: value}, true, nil
 }
@@ -50,10 +50,10 @@ const parentNotObject = "cannot be read: its parent is not an object"
 // findNestedObject returns the object at the path of fields, as a subslice of text. On failure it
 // returns the index of the offending field and a description of the problem. It validates the
 // whole text in one pass.
-func findNestedObject(text []byte, fields []string) (value []byte, last int, problem string) {
+func findNestedObject(text []byte, fields []string) (value []byte, failedAt int, problem string) {
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place
 	for i, field := range fields {
-		last = i
+		failedAt = i
 		problem = seekField(decoder, field)
 		if problem != "" {
 			break
@@ -67,10 +67,11 @@ func findNestedObject(text []byte, fields []string) (value []byte, last int, pro
 		value = text[end-len(read) : end : end]
 	}
 
+	// Invalid JSON anywhere in the text is reported for the first field, and overrides any other problem.
 	if !isValidToEnd(decoder) {
 		return nil, 0, parentNotObject
 	}
-	return value, last, problem
+	return value, failedAt, problem
 }
 
 // isValidToEnd reads the rest of the decoder's input, and reports whether it is valid JSON.

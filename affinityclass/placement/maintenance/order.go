@@ -18,8 +18,9 @@ func (p *planner) sortByRequests(order []int) []int {
 	need := make([]float64, len(p.Nodes))
 	for i, node := range p.Nodes {
 		need[i] = p.dominantShare(surge.Reserve(node, surge.DrainSized).Drain)
-		if _, begun := p.Standing[p.Placeholder.Key(node.Node.Name)]; begun {
-			need[i] = -1 // go first: its existing placeholder holds capacity until then
+		// A placeholder Pod from an earlier run holds capacity until its node is drained, so that node goes first.
+		if _, hasPlaceholder := p.Standing[p.Placeholder.Key(node.Node.Name)]; hasPlaceholder {
+			need[i] = -1
 		}
 	}
 

@@ -10,9 +10,13 @@ import (
 
 // This file finds the pending Pods that can take capacity from the evicted Pods. A Pod that fits on
 // no node stays pending throughout the plan, and must not make the plan uncertain.
+//
+// For each step, buildStep first calls recordPendingHosts. competingRequests and rivalsOf then read its
+// result. A request is a Pod or Machine to be scheduled, and a host is a node that might fit it.
 
-// findPendingHosts adds the nodes that could take each pending Pod during the current step.
-func (b *planBuilder) findPendingHosts() {
+// recordPendingHosts adds to b.pendingHosts the nodes that could take each pending Pod during the current
+// step. The hosts of earlier steps stay in the set, because the Pod may have been scheduled there by now.
+func (b *planBuilder) recordPendingHosts() {
 	others := slices.Concat(b.evictedRequests(b.evictedSoFar), b.Waiting)
 	for i, pending := range b.Waiting {
 		if b.pendingHosts[i] == nil {
@@ -20,8 +24,9 @@ func (b *planBuilder) findPendingHosts() {
 		}
 
 		// Other Pods can make a node feasible only through affinity or spread constraints.
+		dependsOnOtherPods := len(pending.RequiredAffinity)+len(pending.Spread) > 0 || pending.Binary.Requires()
 		var helpers []*placement.Request
-		if len(pending.RequiredAffinity)+len(pending.Spread) > 0 || pending.Binary.Requires() {
+		if dependsOnOtherPods {
 			helpers = others
 		}
 		b.pendingHosts[i].Insert(b.withoutEvicted.Possible(pending, helpers)...)
@@ -50,9 +55,12 @@ func (b *planBuilder) rivalsOf(replacement *placement.Request, hosts []string) [
 	for i, pending := range b.Waiting {
 		possible := b.pendingHosts[i]
 		if possible.Len() == 0 {
-			continue
+			continue // it stays pending, so it takes nothing
 		}
-		if possible.HasAny(hosts...) || crossesNodes || len(pending.RequiredAntiAffinity) > 0 {
+
+		// The pending Pod's own anti-affinity can keep the replacement out of a whole zone.
+		mayRepel := len(pending.RequiredAntiAffinity) > 0
+		if possible.HasAny(hosts...) || crossesNodes || mayRepel {
 			rivals = append(rivals, pending)
 		}
 	}

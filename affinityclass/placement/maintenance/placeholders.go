@@ -10,7 +10,9 @@ import (
 )
 
 // This file adds placeholder Pods to a maintenance plan. A placeholder Pod reserves capacity for
-// the Pods that a drain will evict.
+// the Pods that a drain will evict. Package surge builds it, and calls the node to be drained the
+// candidate. Make calls assumeNodesRestored before it simulates anything, and buildStep calls
+// addPlaceholders for each step of the chosen order.
 
 // assumeNodesRestored changes the snapshot to show the plan's nodes as they will be after
 // maintenance: uncordoned and without temporary taints. It also removes the unschedulable taint
@@ -57,9 +59,9 @@ func (s *simulation) candidateAt(i int, result *stepResult) *surge.Candidate {
 
 	// The Pods that the step evicts from the node. In a rolling plan, some came from other nodes.
 	for position, entry := range result.leaving {
-		pod := s.evicted[entry].pod
-		if pod != nil && result.from[position] == c.Node.Name {
-			moved := *pod
+		e := &s.evicted[entry]
+		if !e.isMachine() && result.from[position] == c.Node.Name {
+			moved := *e.pod
 			moved.Spec.NodeName = c.Node.Name
 			c.Pods = append(c.Pods, &moved)
 		}
@@ -121,10 +123,11 @@ func (b *planBuilder) addPlaceholders(g int, step *Step) error {
 		}
 		rivals = append(rivals, request)
 
-		// Keep the placeholder if it is sure to fit, if admission would deny it, or if some Pod of the
-		// node is not sure to find another node. Otherwise it might stay Pending, and no Pod needs it.
+		// Leave out a placeholder that might stay Pending if every Pod of the node is sure to find another
+		// node without it. One that admission would deny is always listed, so that the plan shows the denial.
+		isDenied := placeholder.Denied != ""
 		somePodIsUnsure := slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == node && !place.Sure })
-		if placeholder.Sure || placeholder.Denied != "" || somePodIsUnsure {
+		if placeholder.Sure || isDenied || somePodIsUnsure {
 			step.Placeholders = append(step.Placeholders, placeholder)
 		}
 	}
@@ -148,7 +151,8 @@ func (p *planner) newSurvey(candidate *surge.Candidate) *surge.Survey {
 func (s *simulation) canBePreempted(placeholder *placement.Request, node string, result *stepResult) bool {
 	for position, entry := range result.leaving {
 		e := &s.evicted[entry]
-		if e.pod != nil && result.from[position] == node && s.Snapshot.Priority(e.request) <= s.Snapshot.Priority(placeholder) {
+		isPodOfNode := !e.isMachine() && result.from[position] == node
+		if isPodOfNode && s.Snapshot.Priority(e.request) <= s.Snapshot.Priority(placeholder) {
 			return false
 		}
 	}

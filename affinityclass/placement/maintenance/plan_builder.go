@@ -13,6 +13,11 @@ import (
 )
 
 // This file converts a simulated sequence of node drains into the steps of a maintenance plan.
+//
+// The simulation guesses one destination for each evicted Pod, but kube-scheduler may choose another. So
+// each step is evaluated again on a cluster from which all Pods evicted so far are removed. Possible then
+// returns the nodes that might fit a Pod, and Assured reports whether one fits wherever its rivals (the
+// other evicted Pods, and the pending ones) go.
 
 // planBuilder converts a simulation into Steps and works out which placements are certain.
 type planBuilder struct {
@@ -55,7 +60,7 @@ func (b *planBuilder) buildStep(g int) (*Step, error) {
 	b.evictedSoFar = append(b.evictedSoFar, result.leaving...)
 	b.withoutEvicted = b.overlayForStep(g)
 	b.removeFromOverlay(b.withoutEvicted, b.evictedSoFar)
-	b.findPendingHosts()
+	b.recordPendingHosts()
 
 	step := &Step{Places: b.buildPlaces(result), Holds: result.holds}
 	for _, i := range b.groups[g] {
@@ -84,7 +89,7 @@ func (b *planBuilder) buildPlaces(result *stepResult) []Place {
 
 		place := Place{
 			Object:  e.NamespacedName,
-			Machine: e.pod == nil,
+			Machine: e.isMachine(),
 			From:    result.from[i],
 			Node:    result.to[i],
 			Hosts:   b.withoutEvicted.Possible(e.request, slices.Concat(otherEvicted, competing)),
@@ -92,10 +97,11 @@ func (b *planBuilder) buildPlaces(result *stepResult) []Place {
 			Preview: result.previews[i],
 			Request: e.request,
 		}
-		if (&surge.Place{Preview: place.Preview}).OverQuota() != nil {
+		quotaRejection := (&surge.Place{Preview: place.Preview}).OverQuota()
+		if quotaRejection != nil {
 			place.Hosts = nil // a quota applies on every node
 		}
-		if e.pod != nil {
+		if !e.isMachine() {
 			place.Unmanaged = metav1.GetControllerOfNoCopy(e.pod) == nil
 			place.EmptyDir = slices.ContainsFunc(e.pod.Spec.Volumes, func(v v1.Volume) bool { return v.EmptyDir != nil })
 		}

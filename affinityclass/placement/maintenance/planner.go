@@ -33,11 +33,14 @@ type evicted struct {
 	from    string // its original node
 }
 
+// isMachine reports whether the entry is a Machine (a Kairon virtual machine) instead of a Pod.
+func (e *evicted) isMachine() bool { return e.pod == nil }
+
 // Make computes a plan. It returns an error if a Pod is invalid or a placeholder cannot be built.
 //
 // It simulates two orders, smallest requests first and the user's order, and picks the cheaper one.
 // If Rolling is set and the first order leaves Pods unplaced, a rolling variant of it replaces the
-// user's order in the comparison.
+// user's order in the comparison. In a rolling plan, some nodes accept Pods before they are drained.
 func Make(q *Question) (*Plan, error) {
 	p, err := newPlanner(q)
 	if err != nil {
@@ -53,8 +56,9 @@ func Make(q *Question) (*Plan, error) {
 	userGroups := p.chunkInOrder(userOrder)
 	sortedGroups := p.groupNodes(p.sortByRequests(userOrder))
 
-	best := p.simulate(sortedGroups, openNodes{})
-	alternative := p.simulate(userGroups, openNodes{})
+	cordonAllFirst := openNodes{}
+	best := p.simulate(sortedGroups, cordonAllFirst)
+	alternative := p.simulate(userGroups, cordonAllFirst)
 	if q.Rolling && best.cost.Unplaced > 0 {
 		alternative = p.findRollingPlan(sortedGroups)
 	}
@@ -63,7 +67,8 @@ func Make(q *Question) (*Plan, error) {
 	}
 
 	// For comparison, simulate the user's order with each node cordoned only when it is drained.
-	unplanned := p.simulate(userGroups, openNodes{count: len(q.Nodes), untilStep: len(q.Nodes)})
+	cordonWhenDrained := openNodes{count: len(q.Nodes), untilStep: len(q.Nodes)}
+	unplanned := p.simulate(userGroups, cordonWhenDrained)
 	return best.buildPlan(unplanned.cost)
 }
 
@@ -96,6 +101,8 @@ func newPlanner(q *Question) (*planner, error) {
 			if err != nil {
 				return nil, err
 			}
+
+			// A placeholder Pod from an earlier run only reserves capacity, and needs no new node.
 			key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
 			if _, isPlaceholder := q.Standing[key]; !isPlaceholder {
 				p.evicted = append(p.evicted, evicted{NamespacedName: key, pod: pod, request: request, from: node.Node.Name})
@@ -107,6 +114,7 @@ func newPlanner(q *Question) (*planner, error) {
 		if machine.Stopped {
 			continue
 		}
+		// Anew returns the Machine as it would be recreated, without a node.
 		key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
 		p.evicted = append(p.evicted, evicted{NamespacedName: key, request: machine.Anew(), from: machine.NodeName})
 	}

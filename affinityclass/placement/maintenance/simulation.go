@@ -11,6 +11,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
+// This file simulates one order of drains, so that Make can compare the costs of several orders. Each
+// step drains one group of nodes. It works on an overlay, which holds hypothetical changes to the cluster
+// snapshot. Nodes are given as indexes of Question.Nodes, and an entry is an index of planner.evicted.
+
+// unplaced is the node name of a Pod or Machine that was evicted and fits nowhere.
+const unplaced = ""
+
 // simulation is the result of simulating one drain order.
 type simulation struct {
 	*planner
@@ -18,7 +25,7 @@ type simulation struct {
 	open   openNodes
 
 	// These slices are parallel to planner.evicted.
-	currentNode []string // empty for a Pod that found no node
+	currentNode []string // a node name, or unplaced
 	moves       []int
 
 	results []stepResult // parallel to groups
@@ -36,9 +43,9 @@ type openNodes struct{ count, untilStep int }
 // stepResult is the outcome of draining one group of nodes.
 type stepResult struct {
 	leaving  []int    // indexes into evicted
-	from, to []string // source and destination nodes; to is empty if nothing fits
+	from, to []string // source and destination nodes; a destination may be unplaced
 	previews []*placement.Preview
-	holds    []surge.Hold
+	holds    []surge.Hold // the PodDisruptionBudgets that block or slow the step
 }
 
 // simulate drains the groups in order, each seeing the results of the earlier ones. A Pod that fits
@@ -64,7 +71,7 @@ func (p *planner) simulate(groups [][]int, open openNodes) *simulation {
 		for i, entry := range result.leaving {
 			s.moves[entry]++
 			s.currentNode[entry] = result.to[i]
-			if result.to[i] == "" {
+			if result.to[i] == unplaced {
 				s.cost.Unplaced++
 			}
 		}
@@ -101,7 +108,7 @@ func (s *simulation) drainGroup(g int) stepResult {
 			result.leaving = append(result.leaving, i)
 			result.from = append(result.from, node)
 			withoutNode = append(withoutNode, i)
-		case node == "":
+		case node == unplaced:
 			withoutNode = append(withoutNode, i)
 		case s.moves[i] > 0:
 			o.Place(s.evicted[i].request, node)
@@ -144,7 +151,9 @@ func (s *simulation) overlayForStep(g int) *placement.Overlay {
 	gone := slices.Collect(maps.Keys(s.Standing))
 	for _, pod := range s.unreplacedOn(slices.Concat(s.groups[:g+1]...)) {
 		key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
-		if _, hasEntry := s.replacements[key]; hasEntry { // a per-node Pod has no entry, and comes back
+		// replacements has a nil entry for a Pod that no controller recreates. A per-node Pod has no
+		// entry. It comes back to its node after the maintenance, so it keeps its capacity.
+		if _, goneForGood := s.replacements[key]; goneForGood {
 			gone = append(gone, key)
 		}
 	}
@@ -161,7 +170,8 @@ func (p *planner) unreplacedOn(nodes []int) (pods []*v1.Pod) {
 	return pods
 }
 
-// cordonedAt returns the nodes that accept no Pods during step g.
+// cordonedAt returns the nodes that accept no Pods during step g: those of the step, and those of later
+// steps that are not open. The nodes of earlier steps are back in service.
 func (s *simulation) cordonedAt(g int) []int {
 	later := slices.Concat(s.groups[g+1:]...)
 	if g < s.open.untilStep {
@@ -174,12 +184,14 @@ func (s *simulation) cordonedAt(g int) []int {
 func (p *planner) removeFromOverlay(o *placement.Overlay, leaving []int) {
 	var pods, machines []types.NamespacedName
 	for _, i := range leaving {
-		if key := p.evicted[i].NamespacedName; p.evicted[i].pod != nil {
-			pods = append(pods, key)
+		e := &p.evicted[i]
+		if e.isMachine() {
+			machines = append(machines, e.NamespacedName)
 		} else {
-			machines = append(machines, key)
+			pods = append(pods, e.NamespacedName)
 		}
 	}
+	// Without a node name, Drain only removes the Pods and Machines.
 	o.Drain("", pods, machines...)
 }
 

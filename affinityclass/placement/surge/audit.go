@@ -14,7 +14,11 @@ import (
 )
 
 // This file checks, before a node is drained, whether the evicted Pods could use the capacity that
-// a placeholder Pod reserves for them.
+// a placeholder Pod reserves for them. Audit is the entry point, and lists the steps in order.
+//
+// The candidate is the node to be drained. The placeholder is an idle Pod that is created before the
+// drain, and a host is an existing node that fits it. A Machine is a Kairon virtual machine. Each evicted
+// Pod or Machine has a placement.Request, which describes its replacement to the scheduler model.
 
 // Question is the input to Audit: a drain to evaluate. Snapshot and Survey must contain the same
 // objects, and the snapshot must not be used concurrently.
@@ -147,6 +151,8 @@ func Audit(q *Question) (*Report, error) {
 		return nil, err
 	}
 
+	// Add the explanations: why occupied nodes fit, which PodDisruptionBudgets block or slow the drain, what
+	// could not be evaluated, and which nodes the placeholder loses through each label that it requires.
 	report.Residuals = a.findResiduals()
 	report.Holds = Holds(a.Survey.budgets, slices.Concat(a.leaving, a.candidate.Unreplaced()))
 	a.collectCaveats()
@@ -178,7 +184,8 @@ func newAuditor(q *Question) (*auditor, error) {
 	a.cordoned.Scheduler = q.Scheduler
 	a.drained = a.newDrainedOverlay()
 
-	// Add the maintenance taints that the user did not list.
+	// Add the maintenance taints that the user did not list. A transient taint, such as that of a cordon,
+	// needs no entry, because the placeholder never tolerates one.
 	for _, key := range Marks([]*v1.Node{candidate.Node}, a.otherNodes(), a.leaving) {
 		if !taints.IsTransient(key) && !slices.Contains(q.Placeholder.Maintenance, key) {
 			a.report.Marks = append(a.report.Marks, key)
@@ -195,9 +202,10 @@ func newAuditor(q *Question) (*auditor, error) {
 // newDrainedOverlay returns the cluster after all evictions.
 func (a *auditor) newDrainedOverlay() *placement.Overlay {
 	// Besides the Pods that move, remove an earlier run's placeholder and the Pods that are not replaced.
+	// If there is no such placeholder, Earlier is empty and matches no Pod.
 	gone := append(slices.Clone(a.report.Leaving), a.report.Earlier)
 	for _, pod := range a.candidate.Pods {
-		if a.Replacements.isNone(pod) {
+		if a.Replacements.isNotReplaced(pod) {
 			gone = append(gone, keyOf(pod))
 		}
 	}
@@ -207,12 +215,13 @@ func (a *auditor) newDrainedOverlay() *placement.Overlay {
 }
 
 // excludeExistingPlaceholder finds the placeholder from an earlier run and leaves it out of the
-// drain. It matches by namespace and name, because anyone can set a label.
+// drain: it records the placeholder in the report, and removes it from a.candidate.Pods. It matches by
+// namespace and name, because anyone can set a label.
 func (a *auditor) excludeExistingPlaceholder() {
 	key := a.Placeholder.Key(a.candidate.Node.Name)
 	node := a.Survey.ownerlessPodNode(key)
 	if node == "" {
-		return
+		return // no earlier run has left a placeholder
 	}
 
 	a.report.Standing = node
@@ -238,7 +247,9 @@ func (a *auditor) evaluateHosts() []Host {
 // numbered as in allEvicted, with the Machines last.
 func (a *auditor) splitRefusals(onNode placement.OnNode) (pods, machines []Refused) {
 	for _, r := range onNode.Refused {
-		if machine := r.Request - len(a.requests); machine >= 0 {
+		isMachine := r.Request >= len(a.requests)
+		if isMachine {
+			machine := r.Request - len(a.requests)
 			machines = append(machines, Refused{a.machines[machine], r.Reason, Classify(r.Reason)})
 		} else {
 			pods = append(pods, Refused{a.report.Leaving[r.Request], r.Reason, Classify(r.Reason)})

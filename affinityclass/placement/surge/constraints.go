@@ -40,7 +40,8 @@ func (a *auditor) constrainPlaceholder() {
 			if len(combined) > maxPlaceholderTerms {
 				continue
 			}
-			if !slices.ContainsFunc(nodes, func(n *v1.Node) bool { return matchesAnyTerm(n, combined) }) {
+			someNodeMatches := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return matchesAnyTerm(n, combined) })
+			if !someNodeMatches {
 				continue
 			}
 
@@ -62,7 +63,9 @@ func (a *auditor) constrainPlaceholder() {
 // permanent taints of each such node, provided that every replacement tolerates them too.
 func (a *auditor) tolerateDestinations() {
 	p := &a.placeholder
-	if matchesAnyTerm(a.candidate.Node, p.derivedTerms) || len(p.derivedTerms) == 0 {
+	isConstrained := len(p.derivedTerms) > 0
+	excludesCandidate := isConstrained && !matchesAnyTerm(a.candidate.Node, p.derivedTerms)
+	if !excludesCandidate {
 		return
 	}
 
@@ -75,6 +78,7 @@ func (a *auditor) tolerateDestinations() {
 			continue
 		}
 
+		// Add the taints that the placeholder does not tolerate yet.
 		for _, taint := range taints {
 			same := func(t v1.Taint) bool { return t.MatchTaint(&taint) && t.Value == taint.Value }
 			if !slices.ContainsFunc(p.derivedTaints, same) && !slices.ContainsFunc(a.candidate.Node.Spec.Taints, same) {
@@ -117,5 +121,7 @@ func (a *auditor) requiredSelectors(pod *v1.Pod, request *placement.Request) []*
 			all = append(all, class)
 		}
 	}
+
+	// Reaching returns the selectors of the Pod's bound volumes and allocated devices.
 	return append(all, a.drained.Reaching(request, a.candidate.Node.Name)...)
 }

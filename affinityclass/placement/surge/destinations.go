@@ -54,14 +54,18 @@ func (p *Place) Class() Class {
 	return Coarser
 }
 
-// placeEvicted places the evicted Pods and Machines on the remaining nodes, one at a time.
+// placeEvicted places the evicted Pods and Machines on the remaining nodes, one at a time. It stores the
+// results in Report.Elsewhere and Report.Machines.
 func (a *auditor) placeEvicted() {
 	names, all := a.allEvicted()
 	places := make([]Place, len(all))
 	for _, preview := range a.drained.Rank(all, placement.Options{}) {
 		place := Place{Pod: names[preview.Index], Node: preview.Assumed(), Preview: preview, Request: all[preview.Index]}
 		place.Returns = Returns(place.Request, a.candidate.Node.Name)
-		if place.Node == "" && place.OverQuota() == nil {
+
+		// A Pod that found no node might still fit if the other Pods were placed differently.
+		foundNoNode := place.Node == ""
+		if foundNoNode && place.OverQuota() == nil {
 			others := slices.Delete(slices.Clone(all), preview.Index, preview.Index+1)
 			place.Possible = a.drained.Possible(all[preview.Index], others)
 		}
@@ -91,7 +95,8 @@ func (r *Report) Stranded() []Refused {
 }
 
 // strandedAmong returns the stranded Pods or the stranded Machines. places holds their destinations, and
-// refusedBy returns those of them that a new node rejects.
+// refusedBy returns those of them that a Twin, which is a hypothetical new node, rejects. It starts from
+// those that a new node of the drained node's type rejects, and drops each that fits somewhere else.
 func (r *Report) strandedAmong(places []Place, refusedBy func(*Twin) []Refused) []Refused {
 	return slices.DeleteFunc(slices.Clone(refusedBy(r.New)), func(refused Refused) bool {
 		fitsNoExistingNode := slices.ContainsFunc(places, func(p Place) bool { return p.Pod == refused.Pod && p.Nowhere() })

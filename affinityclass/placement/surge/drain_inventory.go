@@ -53,20 +53,23 @@ func (s *Survey) AddNode(node *v1.Node) { s.nodes[node.Name] = node }
 // AddPod records a Pod. Unscheduled and finished Pods are ignored.
 func (s *Survey) AddPod(pod *v1.Pod) {
 	r := podRecord{node: pod.Spec.NodeName, nodeLocal: isNodeLocal(pod), ownerless: len(pod.OwnerReferences) == 0}
-	if r.node == s.name {
+	onCandidate := r.node == s.name
+	if onCandidate {
 		r.pod = pod
 	}
 
 	// The snapshot already has all that matters about an ordinary Pod on another node.
-	isOrdinary := r.pod == nil && !r.nodeLocal && !r.ownerless
-	if r.node == "" || isFinished(pod) || isOrdinary {
-		delete(s.pods, keyOf(pod))
+	isOrdinary := !onCandidate && !r.nodeLocal && !r.ownerless
+	isUnscheduled := r.node == ""
+	if isUnscheduled || isFinished(pod) || isOrdinary {
+		delete(s.pods, keyOf(pod)) // an earlier version may have been recorded
 		return
 	}
 	s.pods[keyOf(pod)] = r
 }
 
-// AddMachine records a Machine. A stopped Machine needs no capacity and is ignored.
+// AddMachine records a Machine (a Kairon virtual machine) of the candidate, in the form in which it would
+// be recreated. A stopped Machine needs no capacity and is ignored.
 func (s *Survey) AddMachine(machine *placement.Request) {
 	key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
 	delete(s.machines, key)

@@ -36,7 +36,7 @@ func (c *Candidate) evicted(moving bool) []*v1.Pod {
 		if isFinished(pod) || isMirrorPod(pod) || isDaemonSetPod(pod) {
 			continue
 		}
-		moves := !isPerNodePod(pod) && !c.Replacements.isNone(pod)
+		moves := !isPerNodePod(pod) && !c.Replacements.isNotReplaced(pod)
 		if moves == moving {
 			pods = append(pods, pod)
 		}

@@ -14,6 +14,10 @@ import (
 
 // This file predicts whether a Job survives the eviction of its Pods. The Job controller counts an
 // evicted Pod as a failure, unless spec.podFailurePolicy says otherwise.
+//
+// The result for each Pod is a Loss, which is zero if the Job simply replaces the Pod. Its text fields
+// double as flags: Unreplaced is set if no replacement will be created, and Doubt if that is unknown.
+// Throughout the file, name is the Job's name as shown in those texts, such as "Job shop/import".
 
 const (
 	defaultBackoffLimit = 6
@@ -103,7 +107,8 @@ func newJobFailures(name string, job *batchv1.Job) *jobFailures {
 // evict counts one eviction, and returns the Loss that concerns only this Pod or its index. If the eviction
 // fails the whole Job, evict sets jobLoss.
 func (f *jobFailures) evict(pod *corev1.Pod, exitCode int32) Loss {
-	if pod.DeletionTimestamp != nil && !waitsForFailure(f.job) {
+	alreadyCounted := pod.DeletionTimestamp != nil && !waitsForFailure(f.job)
+	if alreadyCounted {
 		return Loss{Unreplaced: fmt.Sprintf("it is terminating, and %s has already counted it as failed", f.name)}
 	}
 

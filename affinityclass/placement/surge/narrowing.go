@@ -10,7 +10,8 @@ import (
 )
 
 // This file reports which nodes the placeholder Pod loses by requiring a node label. "The candidate" is
-// the node to be drained.
+// the node to be drained. A placeholder requires a label either because the user listed it in
+// Placeholder.Same, or because the evicted Pods need it (Placeholder.derivedTerms).
 
 // Narrowing describes the effect of requiring the placeholder's node to have a label value.
 type Narrowing struct {
@@ -33,7 +34,7 @@ func (n *Narrowing) Price() string {
 // as a suggestion.
 func (a *auditor) evaluateNarrowings() error {
 	if !a.report.Size().Reserves() {
-		return nil
+		return nil // there is no placeholder
 	}
 
 	labels := slices.Concat(a.placeholder.Same, keysOf(a.placeholder.derivedTerms))
@@ -66,10 +67,12 @@ func (a *auditor) evaluateNarrowing(label string) (*Narrowing, error) {
 	with := a.placeholder
 	requirement := []v1.NodeSelectorTerm{termForLabels(node.Labels, label)}
 	derived := filterTerms(with.derivedTerms, func(key string) bool { return key == label })
-	if len(derived) > 0 {
+	requiredByPods := len(derived) > 0
+	requiredByUser := slices.Contains(with.Same, label)
+	if requiredByPods {
 		requirement = derived
 		n.Value = formatValues(derived)
-	} else if !slices.Contains(with.Same, label) {
+	} else if !requiredByUser {
 		n.Required = false
 		with.Same = append(slices.Clone(with.Same), label)
 	}

@@ -32,9 +32,11 @@ const PoolLabel = "karpenter.sh/nodepool"
 
 // evaluateOtherTypes evaluates a new node of each other instance type that exists in the
 // candidate's pool, sorted by type. It does so only if a node like the candidate rejects something.
+// Audit must have stored the result for that node in Report.New.
 func (a *auditor) evaluateOtherTypes() ([]*Twin, error) {
 	pool := a.candidate.Node.Labels[PoolLabel]
-	if pool == "" || len(a.report.New.Refused)+len(a.report.New.Machines) == 0 {
+	sameTypeFitsAll := len(a.report.New.Refused)+len(a.report.New.Machines) == 0
+	if pool == "" || sameTypeFitsAll {
 		return nil, nil
 	}
 
@@ -117,7 +119,7 @@ func (a *auditor) evaluateTwin(like *v1.Node) (*Twin, error) {
 	twin := &Twin{Like: like.Name, Type: like.Labels[v1.LabelInstanceTypeStable]}
 	twin.Refused, twin.Machines = a.splitRefusals(onNode)
 
-	// Together ignores quotas, but they apply on a new node too.
+	// Together ignores quotas, but they apply on a new node too. placeEvicted has already checked them.
 	for i := range a.report.Elsewhere {
 		place := &a.report.Elsewhere[i]
 		if reason := place.OverQuota(); reason != nil && twin.Takes(place.Pod) {

@@ -14,7 +14,7 @@ import (
 )
 
 // This file builds the placeholder Pod, which reserves capacity for the Pods that a drain will
-// evict.
+// evict. "The candidate" is the node to be drained.
 
 // Placeholder holds the user's settings for the placeholder Pod.
 type Placeholder struct {
@@ -126,7 +126,9 @@ func resourceRequirements(requests placement.Amounts) v1.ResourceRequirements {
 	}
 
 	for name := range requests {
-		if strings.Contains(string(name), "/") || strings.HasPrefix(string(name), v1.ResourceHugePagesPrefix) {
+		isExtended := strings.Contains(string(name), "/") // such as nvidia.com/gpu
+		isHugePages := strings.HasPrefix(string(name), v1.ResourceHugePagesPrefix)
+		if isExtended || isHugePages {
 			if all.Limits == nil {
 				all.Limits = v1.ResourceList{}
 			}

@@ -53,6 +53,7 @@ func (r *Report) Remedy(refused *Refused) string {
 	reason := refused.Reason
 	fitsSameType := r.New.Takes(refused.Pod)
 	fitsNewNode := fitsSameType || slices.ContainsFunc(r.Types, func(t *Twin) bool { return t.Takes(refused.Pod) })
+	// refused must be a Pod and not a Machine, because Elsewhere lists only the evicted Pods.
 	at := slices.IndexFunc(r.Elsewhere, func(p Place) bool { return p.Pod == refused.Pod })
 
 	switch {
@@ -72,10 +73,13 @@ func (r *Report) Remedy(refused *Refused) string {
 // describeSuitableHost describes a node that would not fail for this reason.
 func describeSuitableHost(reason *placement.Reason) string {
 	hasBlockingPod := reason.Blocking.Name != ""
+	// StageTags checks binary affinity. If no Pod blocks the node, the node lacks a Pod with a required tag.
 	lacksTaggedPod := reason.Stage == placement.StageTags && !hasBlockingPod
+	lacksTopologyLabel := reason.Lacks != ""
 
 	switch {
-	case reason.Lacks != "": // the node lacks a topology label, which its Pods do not change
+	case lacksTopologyLabel:
+		// Adding or removing Pods would not help, so use the general description below.
 	case reason.Stage == placement.StageAffinity, lacksTaggedPod:
 		return "a host with a matching Pod"
 	case reason.Stage == placement.StageResources:

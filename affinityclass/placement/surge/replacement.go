@@ -42,8 +42,8 @@ func (r Replacements) Request(evicted *v1.Pod) (*placement.Request, error) {
 	return &replacement, nil
 }
 
-// isNone reports whether an evicted Pod has a nil entry, which means that it will not be replaced.
-func (r Replacements) isNone(evicted *v1.Pod) bool {
+// isNotReplaced reports whether an evicted Pod has a nil entry, which means that it will not be replaced.
+func (r Replacements) isNotReplaced(evicted *v1.Pod) bool {
 	replacement, known := r[keyOf(evicted)]
 	return known && replacement == nil
 }

@@ -10,6 +10,10 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
+// This file combines the node selector terms of the evicted Pods into the node affinity of the placeholder
+// Pod. A node matches a list of terms if it meets every requirement of at least one term. For
+// intersectTerms and filterTerms, a nil list matches every node, and an empty list matches none.
+
 // intersectTerms returns the terms that match nodes matched by both a and b, where nil matches
 // every node. It drops a term that is stricter than another, which also removes duplicates.
 //
@@ -17,7 +21,7 @@ import (
 // second and third are stricter than the first, so the result is ssd OR gpu+arm.
 func intersectTerms(a, b []v1.NodeSelectorTerm) []v1.NodeSelectorTerm {
 	if a == nil || b == nil {
-		return slices.Concat(a, b)
+		return slices.Concat(a, b) // one list restricts nothing, so the result is a copy of the other
 	}
 
 	result := []v1.NodeSelectorTerm{}
@@ -60,7 +64,8 @@ func containsRequirement(all []v1.NodeSelectorRequirement, r v1.NodeSelectorRequ
 	return slices.ContainsFunc(all, func(one v1.NodeSelectorRequirement) bool { return equality.Semantic.DeepEqual(one, r) })
 }
 
-// hasAllRequirements reports whether t has every requirement of other.
+// hasAllRequirements reports whether t has every requirement of other, in which case merging other into t
+// adds nothing.
 func hasAllRequirements(t, other *v1.NodeSelectorTerm) bool {
 	return len(mergeRequirements(t.MatchExpressions, other.MatchExpressions)) == len(t.MatchExpressions) &&
 		len(mergeRequirements(t.MatchFields, other.MatchFields)) == len(t.MatchFields)

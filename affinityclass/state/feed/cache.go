@@ -85,7 +85,7 @@ func (c *ObjectCache) List(kind schema.GroupKind, namespace string) ([]*CachedOb
 	if namespace != "" {
 		// The keys of the namespace lie between "namespace/" and the next possible prefix.
 		from, _ := searchKey(list, namespace+"/")
-		to, _ := searchKey(list, namespace+string('/'+1))
+		to, _ := searchKey(list, namespace+string('/'+1)) // the character after the slash
 		list = list[from:to]
 	}
 	return slices.Clone(list), watched
@@ -119,8 +119,8 @@ func searchKey(list []*CachedObject, key string) (int, bool) {
 
 func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Object.Name }
 
-// newCachedObject prepares an object for caching. A Pod shares memory with the last object in
-// before where it can.
+// newCachedObject prepares an object for caching, and changes it in place to save memory. object is nil for
+// a kind that a State does not use. A Pod shares memory with the last object in before where it can.
 func (c *ObjectCache) newCachedObject(d *manifest.Document, object client.Object, before []*CachedObject) *CachedObject {
 	cached := &CachedObject{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: c.serial.Add(1)}
 	switch typed := object.(type) {

@@ -38,10 +38,12 @@ type objectVersion struct {
 	serial uint64
 }
 
+func (l *SnapshotLease) isTaken() bool { return l.from != nil }
+
 // Take acquires the lease. It returns false if this lease is already taken, if the cache is nil, or
 // if the cache does not currently have both nodes and Pods.
 func (l *SnapshotLease) Take(from *ObjectCache) bool {
-	if from == nil || l.from != nil {
+	if from == nil || l.isTaken() {
 		return false
 	}
 
@@ -69,7 +71,7 @@ func (l *SnapshotLease) Take(from *ObjectCache) bool {
 // Return releases the snapshot for reuse, if the lease was taken. The caller must not use Placed or
 // Mirror afterwards.
 func (l *SnapshotLease) Return() {
-	if l.from == nil {
+	if !l.isTaken() {
 		return
 	}
 	// Keep only the nodes and Pods for the next lease.
@@ -92,7 +94,8 @@ func (c *ObjectCache) freeze() *ObjectCache {
 
 // objectsOfKind returns the objects of a kind in a frozen cache, from either files or a cluster.
 func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, bool) {
-	if len(c.files) == 0 {
+	fromCluster := len(c.files) == 0
+	if fromCluster {
 		list, watched := c.lists[kind]
 		return list, watched
 	}
@@ -102,6 +105,9 @@ func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, boo
 // applyDiff updates a snapshot that holds the old versions to the current objects, and returns their
 // versions. It calls remove for each deleted or replaced object, and set for each new version. It walks
 // both lists together, so they must be sorted by key, unless they are equal or old is empty.
+//
+// For example, with keys as letters and serial numbers as digits, old is a1 b2 c3 and current is a1 c4 d5.
+// applyDiff skips a, removes b and c, and sets c and d.
 func applyDiff[T any](old []objectVersion, current []*CachedObject, set func(T), remove func(types.NamespacedName)) []objectVersion {
 	removeVersion := func(version objectVersion) {
 		namespace, name, _ := strings.Cut(version.key, "/")

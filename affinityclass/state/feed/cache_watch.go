@@ -27,6 +27,7 @@ func (c *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources
 	var firstAttempts sync.WaitGroup
 	for _, resource := range resources {
 		firstAttempts.Add(1)
+		// attempted runs after the first list or the first failure, whichever comes first.
 		attempted := sync.OnceFunc(firstAttempts.Done)
 		failed := func(err error) {
 			c.notify(resource.GroupKind(), err)

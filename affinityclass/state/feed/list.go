@@ -18,6 +18,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// This file fills a State from a cluster once, with paginated lists. List is the entry point. For each kind it
+// calls loadKind, which uses list and then Each to read the pages.
+
 // Cluster lists objects from a cluster with the permissions of its Reader. It never writes.
 type Cluster struct {
 	Reader client.Reader
@@ -72,6 +75,8 @@ func withReleaseShape(ctx context.Context, into *state.State, kind schema.GroupK
 	if kind != state.HelmRelease || slices.Contains(into.Options().Whole, kind) {
 		return ctx
 	}
+
+	// A shape is an allow-list of JSON fields. Add three fields to each item of spec.valuesFrom.
 	shape := state.ReleaseShape()
 	shape["spec"]["valuesFrom"][bounded.First].With("name", "valuesKey", "optional") // With modifies the shape
 	return withListShape(ctx, shape)
@@ -98,7 +103,7 @@ func (c Cluster) list(ctx context.Context, entry *state.Kind, namespace string, 
 
 	// Confirm that an optional kind is missing, and not just that its discovery failed.
 	if entry.Optional && meta.IsNoMatchError(err) {
-		err = cmp.Or(checkMapping(c.Mapper, entry), err)
+		err = cmp.Or(checkMapping(c.Mapper, entry), err) // a discovery error replaces the NoMatch error
 		if meta.IsNoMatchError(err) {
 			return nil
 		}

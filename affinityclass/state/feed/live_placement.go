@@ -20,6 +20,10 @@ import (
 
 // This file supplies nodes and scheduled Pods to admission checks (reviews), and lists them from
 // the API server before a denial.
+//
+// The reviews need them for binary affinity, with which a Pod requires a node with, or without, Pods that
+// have a certain label (a tag). A Group lets concurrent reviews share one API call, provided that it began
+// after the time that each passes to Do. Shares are the quotas of the tenants.
 
 // Places gives reviews access to nodes and scheduled Pods: from the watched State, or from live
 // lists when a review is about to deny.
@@ -141,6 +145,7 @@ func listLive[T client.Object](ctx context.Context, reader client.Reader, kind s
 	var found []T
 	options := state.Options{Extent: state.TagsOnly}
 	keep := func(object client.Object) error {
+		// Counts reports whether a State would keep the object, and Cut strips its unused fields in place.
 		if typed, ok := object.(T); ok && entry.Counts(options, object) {
 			entry.Cut(options, object)
 			found = append(found, typed)
@@ -167,8 +172,11 @@ func newSnapshotLimits() *lineagecluster.Shares {
 }
 
 // ReadFor is like Read, but waits for the quota of the namespace's tenant. It also returns false if
-// done is closed first. Updates wait for all readers, and later readers wait for the updates. So
-// each tenant gets one read at a time, followed by a pause as long as the read took.
+// done is closed first.
+//
+// The snapshot has a read-write lock: an update waits for all readers, and later readers wait for the update.
+// One tenant's slow reads could therefore delay everyone. To limit that, each tenant gets one read at a time,
+// followed by a pause as long as the read took.
 func (p *Places) ReadFor(done <-chan struct{}, namespace string, use func(*placement.Snapshot)) bool {
 	leave, err := p.readLimits.Enter(wait.ContextForChannel(done), namespace)
 	if err != nil {
@@ -203,12 +211,14 @@ func (p *Places) ReadFor(done <-chan struct{}, namespace string, use func(*place
 func (p *Places) ReadSince(ctx context.Context, namespace string, use func(*placement.Snapshot)) bool {
 	// If the last lists were fast, or none has run yet, give up so that the caller lists instead.
 	timeout := time.Duration(p.nodeListDuration.Load() + p.podListDuration.Load())
-	if timeout < liveListInterval || !p.watch.HasSynced(Placed()...) {
+	listIsCheap := timeout < liveListInterval
+	if listIsCheap || !p.watch.HasSynced(Placed()...) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
+	// Wait until each watch has reached the API server's current version.
 	now := lineagecluster.Now()
 	wanted := map[schema.GroupKind]string{}
 	for _, kind := range []schema.GroupKind{state.Node, state.Pod} {

@@ -29,6 +29,9 @@ import (
 // review is about to deny, because a denial must not rest on cached data. A live read is a request
 // to the API server.
 //
+// A policy is a snapshot of the classes, exemptions, Tenants and namespace settings. It lists only governed
+// namespaces, which are those in which classes are enforced.
+//
 // Three methods return a policy. From the cheapest to the freshest, they are:
 //
 //   - Watched trusts the watch, even if it does not list the namespace as governed.
@@ -82,8 +85,8 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 // synced it also reads the exclusive and default classes, which apply to Pods that name no class.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	// Check this before taking the snapshot, because one from before the sync may be incomplete.
-	tenantsSynced := p.hasSynced(p.source().Kind().GroupKind())
-	known, err := p.policyWithUnnamedClasses(ctx)
+	tenantsSynced := p.hasSynced(p.tenantSource().Kind().GroupKind())
+	known, err := p.policyWithClusterWideClasses(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +112,7 @@ func (p *Policies) Watched(ctx context.Context, namespace string) (*policy.Snaps
 	if _, governed := p.state.Policy().Namespace(namespace); governed {
 		return p.Current(ctx, namespace)
 	}
-	return p.policyWithUnnamedClasses(ctx)
+	return p.policyWithClusterWideClasses(ctx)
 }
 
 var errNotSynced = errors.New("the watch has not synced yet")
@@ -123,10 +126,10 @@ func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
 	return p.state.Policy(), nil
 }
 
-// policyWithUnnamedClasses returns the watched policy, completed with the exclusive and default classes if
-// the class watch has not synced.
-// They are "unnamed" because they affect Pods that do not name them.
-func (p *Policies) policyWithUnnamedClasses(ctx context.Context) (*policy.Snapshot, error) {
+// policyWithClusterWideClasses returns the watched policy. If the class watch has not synced, it adds the
+// default classes and the exclusive classes (those that reserve their nodes) from a live list. They apply
+// cluster-wide, even to Pods that do not name them, so nothing else would notice that they are missing.
+func (p *Policies) policyWithClusterWideClasses(ctx context.Context) (*policy.Snapshot, error) {
 	classesSynced := p.hasSynced(state.AffinityClass) // check first, as in Current
 	known, err := p.cachedPolicy()
 	if err != nil || classesSynced {
@@ -134,7 +137,8 @@ func (p *Policies) policyWithUnnamedClasses(ctx context.Context) (*policy.Snapsh
 	}
 
 	classes, err := p.liveClasses(ctx, lineagecluster.Now(), nil)
-	if err != nil && !Absent(err) && !meta.IsNoMatchError(err) {
+	crdIsMissing := Absent(err) || meta.IsNoMatchError(err) // there are no classes then
+	if err != nil && !crdIsMissing {
 		return nil, err
 	}
 
@@ -172,30 +176,32 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if err != nil {
 		return nil, err
 	}
-	known, err := p.policyWithUnnamedClasses(ctx)
+	known, err := p.policyWithClusterWideClasses(ctx)
 	if err != nil {
 		return nil, err
 	}
-	governed, err := p.liveNamespace(ctx, since, namespace, known)
+	fresh, err := p.liveNamespace(ctx, since, namespace, known)
 	if err != nil {
 		return nil, err
 	}
 	// The allow-list annotation of an ancestor's Namespace also restricts the tenants below it.
 	if len(tenants) > 0 {
 		for _, above := range ancestorsOf(namespace) {
-			governed, err = p.liveNamespace(ctx, since, above, governed)
+			fresh, err = p.liveNamespace(ctx, since, above, fresh)
 			if err != nil {
 				return nil, err
 			}
 		}
 	}
 
-	// The tenancy shows which classes are needed. Only(classes, exemptions, tenants) keeps the
-	// namespaces of a snapshot and replaces everything else, so no cached Tenant is used.
-	tenancy := governed.Only(nil, nil, tenants).Tenancy(namespace)
+	// The tenancy, which holds the namespace's allowed and default classes, shows which classes are needed.
+	// Only(classes, exemptions, tenants) keeps the namespaces of a snapshot and replaces everything else, so
+	// no cached Tenant is used.
+	tenancy := fresh.Only(nil, nil, tenants).Tenancy(namespace)
 	needed := neededClasses(names, tenancy, known)
-	if len(needed) == 0 && !tenancy.Tenant && !tenancy.Restricted {
-		return governed.Only(nil, nil, tenants), nil // no class or fence applies, so exemptions do not matter
+	nothingToEnforce := len(needed) == 0 && !tenancy.Tenant && !tenancy.Restricted
+	if nothingToEnforce {
+		return fresh.Only(nil, nil, tenants), nil // exemptions do not matter, so they are not read
 	}
 
 	var classes []*v1alpha1.AffinityClass
@@ -209,7 +215,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if err != nil {
 		return nil, err
 	}
-	return governed.Only(classes, exemptions, tenants), nil
+	return fresh.Only(classes, exemptions, tenants), nil
 }
 
 // neededClasses returns the named classes, those that the tenancy refers to and those that are known
@@ -258,7 +264,7 @@ func (p *Policies) listClasses(ctx context.Context) ([]v1alpha1.AffinityClass, e
 // returns nil if the node does not exist.
 // That includes a name that is not valid for a node, for which it makes no request.
 func (p *Policies) ReadNode(ctx context.Context, namespace, name string) (*corev1.Node, error) {
-	if len(content.IsDNS1123Subdomain(name)) > 0 {
+	if nameErrors := content.IsDNS1123Subdomain(name); len(nameErrors) > 0 {
 		return nil, nil
 	}
 
@@ -291,13 +297,14 @@ func (p *Policies) listExemptions(ctx context.Context) ([]v1alpha1.AffinityExemp
 func (p *Policies) liveTenants(ctx context.Context, since lineagecluster.Ticket, namespace string) ([]policy.Tenant, error) {
 	var found []policy.Tenant
 	for _, key := range TenantsOf(namespace) {
-		governs, _ := tenantv1.Namespace(key.Namespace, key.Name)
-		read := lineagecluster.Within(p.tenantLimits, governs, func(ctx context.Context) (client.Object, error) {
+		// Within charges the read to the quota of a namespace, and Do shares it with concurrent reviews.
+		tenantNamespace, _ := tenantv1.Namespace(key.Namespace, key.Name)
+		read := lineagecluster.Within(p.tenantLimits, tenantNamespace, func(ctx context.Context) (client.Object, error) {
 			return p.readTenant(ctx, key)
 		})
 		object, err := p.tenants.Do(ctx, key, since, read)
 
-		releasesNotServed := p.source() == state.FromReleases && meta.IsNoMatchError(err)
+		releasesNotServed := p.tenantSource() == state.FromReleases && meta.IsNoMatchError(err)
 		if Absent(err) || releasesNotServed {
 			continue
 		}
@@ -305,7 +312,7 @@ func (p *Policies) liveTenants(ctx context.Context, since lineagecluster.Ticket,
 			return nil, err
 		}
 
-		if tenant, ok := p.source().Read(object); ok {
+		if tenant, ok := p.tenantSource().Read(object); ok {
 			found = append(found, tenant)
 		}
 	}
@@ -313,15 +320,16 @@ func (p *Policies) liveTenants(ctx context.Context, since lineagecluster.Ticket,
 }
 
 func (p *Policies) readTenant(ctx context.Context, key client.ObjectKey) (client.Object, error) {
-	object := p.source().Kind().New()
-	key.Name = p.source().Name(key.Name)
+	object := p.tenantSource().Kind().New()
+	key.Name = p.tenantSource().Name(key.Name)
 	if err := p.reader.Get(ctx, key, object); err != nil {
 		return nil, fmt.Errorf("read Tenant %s: %w", key, err)
 	}
 	return object, nil
 }
 
-func (p *Policies) source() state.TenantSource { return p.state.Options().Tenants }
+// tenantSource returns where Tenants are read from: Tenant objects, or the HelmReleases that represent them.
+func (p *Policies) tenantSource() state.TenantSource { return p.state.Options().Tenants }
 
 // liveNamespace returns known updated with the current labels of a namespace.
 func (p *Policies) liveNamespace(ctx context.Context, since lineagecluster.Ticket, name string, known *policy.Snapshot) (*policy.Snapshot, error) {

@@ -38,7 +38,7 @@ func (p *Policies) Referrers(ctx context.Context, class string, limit int) (name
 	names = slices.Concat(releases, underived)
 	slices.Sort(names)
 
-	tenants, err := p.listTenants(ctx, "", 0)
+	tenants, err := p.listTenants(ctx, metav1.NamespaceAll, noLimit)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -94,7 +94,7 @@ func (p *Policies) namespaceReferrers(ctx context.Context, class string) ([]stri
 	return names, nil
 }
 
-// underivedReferrers returns the releases that name the class but do not have its label yet. No
+// underivedReferrers returns the releases that name the class, but that admission has not labelled yet. No
 // label selector finds them, so they come from the State. Up to limit of them are confirmed with a
 // live read.
 func (p *Policies) underivedReferrers(ctx context.Context, class string, limit int) ([]string, error) {
@@ -159,31 +159,32 @@ type listedTenants struct {
 // size of their values.
 const releasePageSize = 50
 
-// listTenants lists up to limit Tenants live, or all if limit is 0. A cluster that does not serve
-// the kind has none.
-// An empty namespace means all namespaces.
+// noLimit makes listTenants read all Tenants.
+const noLimit = 0
+
+// listTenants lists up to limit Tenants from the API server. A cluster that does not serve the kind has none.
 func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (listedTenants, error) {
 	options := []client.ListOption{client.InNamespace(namespace)}
-	if p.source() == state.FromReleases {
+	if p.tenantSource() == state.FromReleases {
 		options = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasePageSize))
-		limit = 0 // read all of them, because some may not be Tenants
+		limit = noLimit // some labelled releases may not be Tenants, so the API server cannot count the rest
 	} else {
 		ctx = withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape, "spec": state.TenantShape()["spec"]})
 	}
 
-	list, err := Cluster{}.emptyList(p.source().Kind())
+	list, err := Cluster{}.emptyList(p.tenantSource().Kind())
 	if err != nil {
 		return listedTenants{}, fmt.Errorf("list Tenants: %w", err)
 	}
 
 	var found listedTenants
 	keep := func(object client.Object) error {
-		if tenant, ok := p.source().Read(object); ok {
+		if tenant, ok := p.tenantSource().Read(object); ok {
 			found.read = append(found.read, tenant)
 		}
 		return nil
 	}
-	if limit == 0 {
+	if limit == noLimit {
 		err = Cluster{Reader: p.reader}.Each(ctx, list, keep, options...)
 	} else {
 		listErr := p.reader.List(ctx, list, append(options, client.Limit(limit))...)

@@ -13,6 +13,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// This file filters the API server's JSON responses before client-go decodes them, so that a tenant's huge or
+// deeply nested object cannot exhaust the server's memory.
+//
+// A bounded.Shape is an allow-list of JSON fields. A field whose shape is nil keeps a scalar value, and With
+// adds such fields. The keys bounded.Each and bounded.First give the shape of a list's items.
+
 // DepthLimitTransport is a wrapper for rest.Config.Wrap. It truncates deeply nested JSON in
 // responses (see bounded.Shallow), so that one object cannot break a whole list or watch. Do not
 // write objects read through it back with Update.
@@ -37,7 +43,8 @@ func FieldFilterTransport(next http.RoundTripper) http.RoundTripper {
 // responseShapeFor extends the shape of an object to also match a watch event and a list. It needs two
 // copies of that shape, because With modifies one in place.
 func responseShapeFor(newShape func() bounded.Shape) bounded.Shape {
-	// An object in a watch event may also be the Status of an error, or the bookmark that ends a streamed list.
+	// An object in a watch event may also be the Status of an error, so keep the fields of a Status. It may
+	// also be the bookmark that ends a streamed list, which the reflector recognizes by an annotation.
 	object := newShape().With("code", "reason", "message")
 	object["details"] = bounded.Shape{"retryAfterSeconds": nil, "causes": {bounded.First: {"reason": nil, "message": nil}}}
 	object["metadata"]["annotations"].With(metav1.InitialEventsAnnotationKey)
@@ -94,6 +101,7 @@ func (s filterTransport) responseShape(request *http.Request) bounded.Shape {
 		return requested
 	}
 
+	// The server reads the metadata of a single namespaced object to follow a Pod's owners.
 	metadataOnly := strings.Contains(request.Header.Get("Accept"), "as=PartialObjectMetadata;")
 	if metadataOnly && objectPath.MatchString(path) {
 		return s.owner

@@ -37,7 +37,8 @@ func (v *Volumes) Bound(ctx context.Context, namespace, claim string) (*corev1.P
 	if err != nil {
 		return nil, err
 	}
-	if found == nil || found.Spec.VolumeName == "" {
+	isBound := found != nil && found.Spec.VolumeName != ""
+	if !isBound {
 		return nil, nil
 	}
 

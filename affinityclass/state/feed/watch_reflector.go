@@ -17,7 +17,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// This file runs the reflector of one kind, and makes its list and watch requests.
+// This file runs the reflector of one kind, and makes its list and watch requests. run first waits until the
+// API server serves the kind. It then starts a client-go reflector, which calls list and watch below, and
+// passes their results to the store methods in watch_store.go. A kind is absent if it is optional and the
+// cluster does not serve it.
 
 // retryInterval is how often a kind that is not served is checked again, so that installing a CRD
 // needs no restart. It is also the minimum delay in retryWatch.
@@ -48,7 +51,8 @@ func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool 
 		err := s.checkServed(ctx)
 		if err == nil {
 			s.absent.Store(false)
-			if logged != "" {
+			hadToWait := logged != ""
+			if hadToWait {
 				log.Info("the kind is served now")
 			}
 			return true
@@ -87,7 +91,8 @@ func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool 
 }
 
 // checkServed returns an error if the kind is not served. Before it first reports an optional kind
-// as missing, it confirms that the API server is ready and checks again.
+// as missing, it confirms that the API server is ready and checks again, because an API server that is
+// starting does not serve its CRDs yet.
 func (s *watchStore) checkServed(ctx context.Context) error {
 	err := checkMapping(s.client.RESTMapper(), s.kind)
 	becameAbsent := s.kind.Optional && meta.IsNoMatchError(err) && !s.absent.Load()
@@ -147,7 +152,7 @@ func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (wat
 	err = s.retryWhileNotServed(ctx, func() error {
 		if !isList && !s.canResume() {
 			// Events may have been missed, so the State is no longer known to be complete.
-			s.resourceVersion.Store("")
+			s.forgetVersion()
 			return apierrors.NewResourceExpired("the watch cannot be resumed") // makes the reflector list again
 		}
 

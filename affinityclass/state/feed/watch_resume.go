@@ -48,10 +48,11 @@ func (s *watchStore) recordWatchRequest(options metav1.ListOptions) {
 	}
 }
 
-// beginList returns the options for a list of the most recent data. The reflector asks for data that is
-// not older than its last resourceVersion, for which a restored API server would wait in vain.
+// beginList forgets the applied resourceVersion, and returns the options for a list of the most recent data.
+// By default, the reflector asks for data that is not older than its last resourceVersion. After a restore,
+// the API server would wait in vain for that version.
 func (s *watchStore) beginList(options metav1.ListOptions) metav1.ListOptions {
-	s.resourceVersion.Store("")
+	s.forgetVersion()
 	options.ResourceVersion = ""
 	return options
 }

@@ -48,6 +48,9 @@ type fingerprint struct {
 	digest uint64
 }
 
+// hasDigest reports whether the content was hashed. Without a hash, every update counts as a change.
+func (f fingerprint) hasDigest() bool { return f.digest != 0 }
+
 func newWatchStore(owner *Watch, watcher client.WithWatch, kind *state.Kind) *watchStore {
 	return &watchStore{
 		owner:   owner,
@@ -85,7 +88,7 @@ func (s *watchStore) Add(object any) error {
 	if err != nil {
 		return err
 	}
-	unchanged := current.digest != 0 && s.known[key] == current
+	unchanged := current.hasDigest() && s.known[key] == current
 	if unchanged {
 		return nil
 	}
@@ -151,7 +154,7 @@ func (s *watchStore) Delete(object any) error {
 // Replace loads a complete list and removes the objects that are not in it. Readers may see a
 // partly applied list, but never a partly updated object.
 func (s *watchStore) Replace(objects []any, version string) error {
-	s.resourceVersion.Store("") // the list may be older than the current content
+	s.forgetVersion() // the list may be older than the current content
 
 	if err := s.dropUnlisted(objects); err != nil {
 		return err
@@ -175,7 +178,8 @@ func (s *watchStore) Replace(objects []any, version string) error {
 	s.owner.state.SetUnread(s.kind.GroupKind(), "", nil)
 
 	// A repeated list follows a lost connection, during which etcd may have been restored. Relisted
-	// lets the server drop the objects that it caches without a watch.
+	// lets the server drop the objects that it caches without a watch. One notification is enough, so only
+	// the Namespace watch, which every server has, sends it.
 	listedBefore := s.synced.Swap(true)
 	if listedBefore && s.kind.GroupKind() == state.Namespace && s.owner.Relisted != nil {
 		s.owner.Relisted()
@@ -265,6 +269,10 @@ func (s *watchStore) waitForVersion(ctx context.Context, version string) bool {
 	}
 	return true
 }
+
+// forgetVersion records that the State may lack some changes of the kind. hasVersion is false until the next
+// list or event.
+func (s *watchStore) forgetVersion() { s.resourceVersion.Store("") }
 
 // appliedVersion returns the resourceVersion up to which the State has every change of the kind, or "".
 func (s *watchStore) appliedVersion() string {

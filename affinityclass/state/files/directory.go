@@ -13,7 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-// This file selects the manifests in a directory.
+// This file selects the manifests in a directory that the user names, as with affinityctl's -f flag.
+// listManifests is the entry point. It skips Helm charts and kustomizations, whose raw files are not what would
+// be applied, and records each skipped entry with its reason.
 
 // DirectoryOptions control which entries of a directory are read. They do not apply to a file that is
 // named directly.

@@ -14,7 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Loader decodes manifests and stores them in a State. Create one with NewLoader.
+// Loader decodes manifests and stores them in a State. Create one with NewLoader, call Add for each
+// document, and then call Lacking. A finding is a problem that does not prevent decoding, such as an unknown
+// field.
 type Loader struct {
 	into *state.State
 	// Existing marks the files as a snapshot of a cluster, in which every object must have a name.
@@ -79,6 +81,7 @@ func (l *Loader) Load(d *manifest.Document) (client.Object, error) {
 
 func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	kind := d.Object.GroupKind
+	// Reject a Status, which is an API server error that was saved in place of objects.
 	if err := state.Refusal(kind, d.JSON); err != nil {
 		return nil, err
 	}
@@ -87,7 +90,8 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 		return nil, l.checkIgnoredKind(d)
 	}
 
-	// A HelmRelease is decoded as unstructured, so any version will do.
+	// HelmReleases, and the kinds that are read in a cluster's preferred version, are decoded as
+	// unstructured, so any version will do.
 	acceptsAnyVersion := entry.Preferred || kind == state.HelmRelease
 	if entry.Version != versionOf(d) && !acceptsAnyVersion {
 		return nil, fmt.Errorf("%s in %s is not supported; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
@@ -121,7 +125,8 @@ func (l *Loader) checkIgnoredKind(d *manifest.Document) error {
 	}
 	l.ignored[kind] = true
 
-	if scheme.Scheme.IsGroupRegistered(kind.Group) && !slices.Contains(knownKinds(), kind) {
+	isKubernetesGroup := scheme.Scheme.IsGroupRegistered(kind.Group)
+	if isKubernetesGroup && !slices.Contains(knownKinds(), kind) {
 		return l.recordFindings(d, []state.Finding{{Path: "kind: " + kind.Kind, Problem: state.UnknownValue}})
 	}
 	return nil
@@ -212,7 +217,7 @@ func (l *Loader) Lacking(kinds ...schema.GroupKind) {
 
 	for _, kind := range kinds {
 		completeAsDevice := hasDevices && isDeviceKind(kind)
-		var reason error
+		var reason error // nil marks the kind as read
 		if l.into.Held(kind) == 0 && !completeAsDevice {
 			reason = fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
 		}

@@ -54,6 +54,7 @@ func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) 
 	stop := make(chan struct{})
 	defer close(stop)
 
+	// Each chunk is sent to both channels: to ordered for this goroutine, and to pending for the workers.
 	ordered := make(chan *job[T], jobsPerWorker*runtime.GOMAXPROCS(0))
 	pending := make(chan *job[T], cap(ordered))
 	for range runtime.GOMAXPROCS(0) { // long-lived workers avoid growing a new stack for each chunk

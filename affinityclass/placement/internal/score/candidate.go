@@ -7,7 +7,16 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// This file defines a scored node: one that passed all the filters for the Pod being placed.
+// This file scores the nodes that passed all the filters for the Pod being placed. Rank, in score.go,
+// calls its three steps in this order:
+//
+//  1. scoreNodes collects each node's raw scores as a row of a table. Equal rows are stored once, so
+//     1,000 identical nodes and one tainted node may need only two rows.
+//  2. nodeScores normalizes and weights each row.
+//  3. computeRanks orders the rows.
+//
+// Binary affinity is an annotation with which a Pod prefers nodes with, or without, Pods that have
+// certain tags. It gives each node a separate score, the tier, from the neighbours that count there.
 
 // Candidate is a node that passed every stage, with its score.
 type Candidate struct {
@@ -50,8 +59,9 @@ type scoreRow [firstPluginColumn + maxPlugins]int64
 const (
 	// tierColumn holds the binary affinity score.
 	tierColumn = iota
-	// neighboursColumn holds the node's slot plus 1 if neighbours contributed to that score, and 0
-	// otherwise. Such a node needs its own row, because its NodeScore lists those neighbours.
+	// neighboursColumn holds the node's slot (its index in the snapshot) plus 1 if neighbours contributed
+	// to that score, and 0 otherwise. Such a node needs its own row, because its NodeScore lists those
+	// neighbours.
 	neighboursColumn
 	// firstPluginColumn is followed by the scores of the other plugins.
 	firstPluginColumn
@@ -61,7 +71,7 @@ const (
 // both normalization work and memory in the preview.
 type scoreTable struct {
 	*cluster.Cycle
-	plugins []Row
+	plugins []Row // the weighted plugins; despite the type's name, each is a column of this table
 	rows    []scoreRow
 }
 
@@ -125,7 +135,9 @@ func (t *scoreTable) nodeScores() []NodeScore {
 
 		scores[i].Tier = row[tierColumn]
 		if t.Pod.Binary.Prefers() {
-			sight := t.Neighbours().Sights[int32(row[neighboursColumn]-1)] // slot -1 yields the zero value
+			// A row without neighbours has the slot -1. Sights is a map, and returns an empty sight for it.
+			slot := int32(row[neighboursColumn] - 1)
+			sight := t.Neighbours().Sights[slot]
 			scores[i].Affinity = &Affinity{InstanceCount: sight.InstanceCount, Considered: sight.Considered}
 		}
 	}

@@ -27,14 +27,15 @@ func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 		sums[t.TopologyKey].Add(p.Node, weight)
 	}
 
-	// The Pod's own preferred terms. A required term has the weight 0.
+	// The Pod's own preferred terms.
 	hasPreferences := false
 	for _, t := range c.Pod.PlacedTerms {
-		if t.Weight == 0 {
+		isRequired := t.Weight == 0
+		if isRequired {
 			continue
 		}
 		if c.Exhausted() {
-			return false
+			return false // the preview has exceeded its work limit
 		}
 		hasPreferences = true
 		c.EachMatching(t, func(p *cluster.Placed) { add(p, t, t.Weight) })
@@ -45,7 +46,8 @@ func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 
 	// The terms of existing Pods that match this Pod. A required affinity term has the weight 0, and
 	// counts with HardPodAffinityWeight instead.
-	c.EachExisting(false, func(p *cluster.Placed, t *podinfo.Term) {
+	const requiredAntiAffinity = false // those terms only filter nodes; visit the terms that affect scores
+	c.EachExisting(requiredAntiAffinity, func(p *cluster.Placed, t *podinfo.Term) {
 		add(p, t, cmp.Or(t.Weight, c.Profile.HardPodAffinityWeight))
 	})
 

@@ -3,7 +3,9 @@ package score
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
 // This file scores nodes as the scheduler of Kairon, a virtual machine manager, does. It prefers
-// the least loaded node.
+// the least loaded node. A neighbour is another Machine (a virtual machine) or Pod that is already placed.
+//
+// A PreScore method that finds c.Exhausted() gives up, because the preview has exceeded its work limit.
 
 // leastLoadedPlugins returns Kairon's score plugins. Each has weight 1 because its score is already
 // weighted.
@@ -48,14 +50,16 @@ type softTerms struct {
 
 func (s *softTerms) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	for _, t := range c.Pod.Preferred {
-		if (t.Weight < 0) != (s.sign < 0) {
+		isAntiAffinity := t.Weight < 0
+		wantsAntiAffinity := s.sign < 0
+		if isAntiAffinity != wantsAntiAffinity {
 			continue
 		}
 		if c.Exhausted() {
 			return false
 		}
 
-		// Record the domains that have a matching Pod. For any other domain, d.In returns nil.
+		// Record the domains that have a matching Pod.
 		d := c.Domains(t.TopologyKey)
 		c.EachMatching(t, d.Note)
 		s.weights = append(s.weights, t.Weight)
@@ -67,7 +71,8 @@ func (s *softTerms) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 func (s *softTerms) Score(n *cluster.NodeInfo) int64 {
 	total := int64(0)
 	for i, d := range s.domains {
-		if d.In(n) != nil {
+		domainHasMatch := d.In(n) != nil
+		if domainHasMatch {
 			total += s.weights[i]
 		}
 	}

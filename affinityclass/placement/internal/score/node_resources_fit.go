@@ -23,13 +23,18 @@ type nodeResourcesFit struct {
 func (s *nodeResourcesFit) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	s.Cycle = c
 	s.shape = c.Profile.Strategy.Shape
-	s.least = s.shape == nil && c.Profile.Strategy.Type != "MostAllocated"
+	s.least = !s.usesShape() && c.Profile.Strategy.Type != "MostAllocated"
 	s.resources = scoredResources(c.Profile.Strategy.Resources, s.containerRequests())
 	return true
 }
 
+// usesShape reports whether the strategy is RequestedToCapacityRatio, which maps utilization to a score
+// with a configured curve.
+func (s *nodeResourcesFit) usesShape() bool { return s.shape != nil }
+
+// Score returns the weighted average of the scores of the resources.
 func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
-	others := s.Others(n)
+	others := s.Others(n) // the requests of the other Pods on the node
 
 	var sum, weights int64
 	for i := range s.resources {
@@ -40,7 +45,8 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 		}
 
 		requested := r.request
-		if r.Number < len(others.NonZero) { // cpu and memory, for which a missing request counts as a default
+		isCPUOrMemory := r.Number < len(others.NonZero)
+		if isCPUOrMemory { // NonZero counts a container without a request as a small default
 			requested += others.NonZero[r.Number]
 		} else {
 			requested += others.Of(r.Resource)
@@ -51,11 +57,11 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 			part = capacity - part
 		}
 		score := quotient(part*MaxNodeScore, capacity)
-		if s.shape != nil {
+		if s.usesShape() {
 			score = interpolateShape(s.shape, score)
 		}
 
-		if score > 0 || s.shape == nil { // RequestedToCapacityRatio leaves out a resource that scores 0
+		if score > 0 || !s.usesShape() { // RequestedToCapacityRatio leaves out a resource that scores 0
 			sum += score * r.weight
 			weights += r.weight
 		}
@@ -64,7 +70,7 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 	switch {
 	case weights == 0:
 		return 0
-	case s.shape != nil:
+	case s.usesShape():
 		return int64(math.Round(float64(sum) / float64(weights)))
 	default:
 		return quotient(sum, weights)
@@ -131,9 +137,10 @@ type scoredResource struct {
 func scoredResources(names []cluster.WeightedResource, requests map[string]int64) []scoredResource {
 	var found []scoredResource
 	for _, r := range names {
-		of := podinfo.ResourceOf(r.Name)
-		if of.Number < podinfo.FixedResources || requests[r.Name] != 0 {
-			found = append(found, scoredResource{of, requests[r.Name], r.Weight})
+		resource := podinfo.ResourceOf(r.Name)
+		onEveryNode := resource.Number < podinfo.FixedResources // cpu, memory or ephemeral storage
+		if onEveryNode || requests[r.Name] != 0 {
+			found = append(found, scoredResource{resource, requests[r.Name], r.Weight})
 		}
 	}
 	return found

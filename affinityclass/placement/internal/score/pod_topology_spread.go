@@ -27,20 +27,22 @@ type spreadState struct {
 }
 
 func (s *podTopologySpread) PreScore(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool {
-	// The argument selects the soft (ScheduleAnyway) constraints.
-	for _, constraint := range c.Constraints(false) {
+	// A node normally needs every topology key to be scored. kube-scheduler's built-in default constraints,
+	// on hostname and zone, are the exception, so that they still spread Pods over nodes that have no zone.
+	usesBuiltInDefaults := len(c.Pod.Spread) == 0 && c.Profile.SystemDefaults
+
+	const hard = false // only the ScheduleAnyway constraints affect scores
+	for _, constraint := range c.Constraints(hard) {
 		state := &spreadState{SpreadConstraint: constraint, topology: c.Topology(constraint.Key)}
 		s.constraints = append(s.constraints, state)
-
-		// Only the built-in default constraints allow a node to lack their keys.
-		if len(c.Pod.Spread) > 0 || !c.Profile.SystemDefaults {
+		if !usesBuiltInDefaults {
 			s.keys = append(s.keys, state.topology)
 		}
 	}
 
 	for _, state := range s.constraints {
 		if c.Exhausted() {
-			return false
+			return false // the preview has exceeded its work limit
 		}
 		if state.Key == v1.LabelHostname { // count every Pod on the host, regardless of node inclusion policies
 			state.counts = make([]int64, len(c.Slots))

@@ -25,9 +25,9 @@ func (s *volumeBinding) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 type storageUsage struct{ requested, capacity int64 }
 
 func (s *volumeBinding) Score(n *cluster.NodeInfo) int64 {
-	classes := usageByClass(s.Bindings[n], true)
+	classes := usageByClass(s.Bindings[n], existingVolumes)
 	if len(classes) == 0 {
-		classes = usageByClass(s.Bindings[n], false)
+		classes = usageByClass(s.Bindings[n], provisionedVolumes)
 	}
 	if len(classes) == 0 {
 		return 0
@@ -44,17 +44,24 @@ func (s *volumeBinding) Score(n *cluster.NodeInfo) int64 {
 	return int64(math.Round(float64(sum) / float64(len(classes))))
 }
 
-// usageByClass sums the bindings per StorageClass: those with existing volumes if existing is true,
-// and those with provisioning capacity otherwise.
-func usageByClass(all []cluster.Binding, existing bool) map[string]storageUsage {
+// volumeOrigin is where an unbound claim gets its volume.
+type volumeOrigin int
+
+const (
+	existingVolumes    volumeOrigin = iota // a PersistentVolume that already exists
+	provisionedVolumes                     // a new one, from the CSIStorageCapacity in Binding.Room
+)
+
+// usageByClass sums, per StorageClass, the bindings whose volumes have the given origin.
+func usageByClass(all []cluster.Binding, origin volumeOrigin) map[string]storageUsage {
 	found := map[string]storageUsage{}
 	for _, b := range all {
 		name := volume.GetPersistentVolumeClaimClass(b.Claim)
 		class := found[name]
 		switch {
-		case existing && b.Volume != nil:
+		case origin == existingVolumes && b.Volume != nil:
 			class.capacity += b.Volume.Spec.Capacity.Storage().Value()
-		case !existing && b.Room != nil && b.Room.Capacity != nil:
+		case origin == provisionedVolumes && b.Room != nil && b.Room.Capacity != nil:
 			class.capacity = b.Room.Capacity.Value() // shared by all claims of the class
 		default:
 			continue

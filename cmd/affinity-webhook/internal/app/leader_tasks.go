@@ -20,7 +20,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file sets up the background tasks that only the leader replica runs.
+// This file sets up the background tasks that only the leader replica runs. setUpLeaderTasks prepares them
+// once, and runLeaderTasks starts them each time that this replica wins the election.
+//
+// Besides the controllers of package reconcile, the tasks include those of fail-static. That optional feature
+// lets admission policies in the API server check Pods while this server is down. With replay, the leader also
+// publishes its decisions, which those policies apply to new Pods of the same workloads.
 
 const (
 	// viewsInterval is how often the NamespaceAffinity objects are updated.
@@ -87,7 +92,7 @@ func (s *server) newPublisher() (*failstatic.Publisher, error) {
 
 	options := s.auditor.Options
 	options.Node = s.cachedNode
-	options.Deployers = state.Fixed{State: s.state}
+	options.Deployers = state.Fixed{State: s.state} // Fixed reads only the cache, never the API server
 	return &failstatic.Publisher{
 		Policy:     s.state.Policy,
 		Synced:     s.auditor.Synced,
@@ -145,5 +150,5 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 	if err != nil && ctx.Err() == nil {
 		log.Error(err, "reconcilers stopped; status, finalizers and HelmReleases are not being updated")
 	}
-	<-ctx.Done()
+	<-ctx.Done() // the other tasks keep running until the term ends
 }

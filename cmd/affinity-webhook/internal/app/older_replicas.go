@@ -23,7 +23,8 @@ const (
 const olderReplicasInterval = 2 * time.Second
 
 // olderReplicas tracks whether a replica of release 0.6.0 still runs beside this one. The API server may have
-// one replica mutate a Pod and another validate it, and that release denies a Pod that lacks its default class.
+// one replica mutate a Pod and another validate it. This release may only make a Pod prefer its default class,
+// which a replica of 0.6.0 would deny. So while exist is true, reviews inject the default class as 0.6.0 does.
 type olderReplicas struct {
 	reader    client.Reader
 	namespace string

@@ -23,7 +23,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 )
 
-// This file publishes the server's settings for affinityctl.
+// This file publishes the server's settings in a ConfigMap. affinityctl reads them from there, so that it
+// evaluates Pods as the server does.
 
 const (
 	// settingsInterval is how often the leader checks the settings. The certificate and the server's
@@ -57,7 +58,9 @@ func (s *server) publishSettings(ctx context.Context) {
 	for ctx.Err() == nil {
 		published.CertificateNotAfter, _ = telemetry.CertificateExpiry(s.options.https.CertDir) // zero means unknown
 		published.ReadableKinds, published.ReadableKindsComplete, err = readableKinds(ctx, authorization.SelfSubjectRulesReviews())
-		err = errors.Join(err, storeSettings(ctx, s.live, s.manager.GetClient(), published))
+		// Store the settings even if the server's permissions could not be read.
+		storeErr := storeSettings(ctx, s.live, s.manager.GetClient(), published)
+		err = errors.Join(err, storeErr)
 
 		// Only the first failure in a row is logged, and retried early.
 		wait := settingsInterval

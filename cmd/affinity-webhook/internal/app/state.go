@@ -25,12 +25,14 @@ func (s *server) setUpState() error {
 		return fmt.Errorf("create the watch client: %w", err)
 	}
 
+	// Extent selects how much scheduling data is cached. The objects of the kinds in Whole can be looked up by name.
 	options := s.options.rules
 	options.Extent = state.TagsOnly
 	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace}
 	if s.options.previews {
 		options.Extent = state.Previews
-		// Previews watch claims and volumes anyway. Caching them whole saves the warnings about volumes an API call.
+		// Previews watch claims and volumes anyway. Adding them to Whole lets the warnings about unreachable
+		// volumes use the cache instead of the API server.
 		options.Whole = append(options.Whole, state.PersistentVolumeClaim, state.PersistentVolume)
 	}
 	options.Observe = state.Observer{Object: s.onObject, Gone: s.onGone, Release: s.onRelease, Tenant: s.onTenant}

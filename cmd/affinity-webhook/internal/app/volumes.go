@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file decides whether a Pod's volumes may tie it to one place. The mutating webhook asks before it injects
+// a class's topology spread constraint, which such a Pod might be unable to satisfy.
+
 // volumeReadTimeout limits the reads of one Pod's claims and volumes.
 const volumeReadTimeout = 700 * time.Millisecond
 
@@ -28,10 +31,12 @@ type claimReader struct {
 	acquire func(ctx context.Context, namespace string) (release func(), err error)
 }
 
-// boundVolumes implements review.Options.BoundVolumes. It returns the volumes of the claims that are bound.
-// A volume or an error relaxes the Pod's spread constraint to ScheduleAnyway, because a volume that is tied
-// to one place could otherwise leave the Pod Pending. An error never fails the Pod's admission. To leave
-// time for the rest of the review, the reads use at most half of the request's remaining time.
+// boundVolumes implements review.Options.BoundVolumes. It returns the volumes of the claims that are bound. For
+// an unbound claim whose volume may not follow the Pod, it returns errVolumeMayBeElsewhere.
+//
+// If there is any volume or any error, the caller relaxes the Pod's spread constraint to ScheduleAnyway. An
+// error never fails the Pod's admission. To leave time for the rest of the review, the reads use at most half
+// of the request's remaining time.
 func (c claimReader) boundVolumes(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
 	timeout := volumeReadTimeout
 	if deadline, ok := ctx.Deadline(); ok {

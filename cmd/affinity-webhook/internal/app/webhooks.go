@@ -19,6 +19,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file connects the admission handlers to the server. setUpWebhooks builds the Reviewer, which evaluates
+// every admission request, from the caches and readers that the earlier steps of newServer have created.
+// registerHandlers then maps each URL path to its handler.
+
 // The paths that an aggregated API server for Tenants and applications calls.
 const (
 	validateTenantPath      = "/validate-tenant"
@@ -54,6 +58,8 @@ func (s *server) setUpWebhooks() error {
 	}
 
 	options := s.configuredSettings().ReviewOptions()
+
+	// begin returns the reader of owners for one review. For the review log, it also records what was read.
 	begin := review.Begin(func(namespace string) review.Reads { return s.owners.Begin(namespace) })
 	if o.reviewLogFile != "" {
 		reviewLog := telemetry.NewReviewLog(o.reviewLogFile, s.state.Policy, options.Basis(), config.Log)
@@ -98,11 +104,14 @@ func (s *server) registerHandlers(config webhook.Config) {
 	o := s.options
 	register := s.manager.GetWebhookServer().Register
 
-	// These paths exist once for each mode.
+	// These paths exist once for each enforcement mode. The API server calls the one for the namespace's mode.
 	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {
-		// The mark shows the fail-static admission policies that the server has seen a Pod. In deny mode every
-		// replica marks Pods, because failStatic can be turned on before the replica is replaced. In the other
-		// modes the mark covers the moment in which a namespace changes its mode.
+		// Mark adds an annotation and a label to each Pod that the server has seen. The optional fail-static
+		// admission policies, which stand in while the server is down, validate the Pods that lack the mark.
+		//
+		// In deny mode, Pods are marked even without --fail-static, because an upgrade can install the policies
+		// before it replaces this replica. In the other modes, the mark is for a Pod that is created just as
+		// its namespace switches to deny.
 		marking := config
 		marking.Mark = mode == policy.Deny || o.failStatic.isSet()
 		register("/mutate-pod"+suffix, webhook.MutatePodInMode(marking, mode))
