@@ -57,7 +57,9 @@ func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
 		"class": state.AffinityClass, "release": state.HelmRelease, "node": state.Node,
 	}
 	for name, kind := range kindByFlag {
-		if _, known := cmd.GetFlagCompletionFunc(name); known || cmd.Flags().Lookup(name) == nil {
+		_, hasCompletion := cmd.GetFlagCompletionFunc(name)
+		hasFlag := cmd.Flags().Lookup(name) != nil
+		if hasCompletion || !hasFlag {
 			continue
 		}
 		err := cmd.RegisterFlagCompletionFunc(name, func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -95,7 +97,10 @@ func (f *Flags) listNames(ctx context.Context, kind schema.GroupVersionKind) []s
 
 	var names []string
 	options := []client.ListOption{}
-	if row := state.Lookup(kind.GroupKind()); row == nil || !row.Cluster {
+	// A kind that package state does not know, such as an operator's resource, is assumed to be namespaced.
+	known := state.Lookup(kind.GroupKind())
+	isClusterScoped := known != nil && known.Cluster
+	if !isClusterScoped {
 		options = append(options, client.InNamespace(cluster.Namespace))
 	}
 	err = cluster.Each(ctx, feed.Metadata(kind), func(object client.Object) error {
@@ -118,7 +123,7 @@ func (f *Flags) CompleteNames(kind schema.GroupKind) cobra.CompletionFunc {
 		}
 
 		switch {
-		case len(args) > 0, slices.Contains(files, "-"):
+		case len(args) > 0, slices.Contains(files, "-"): // the name is already given, or reading stdin would block the shell
 			return sortedCompletions(nil)
 		case len(files) == 0:
 			return completeFromCluster(cmd, func(ctx context.Context) []string { return f.listNames(ctx, state.Lookup(kind).GroupVersionKind) })
@@ -148,6 +153,7 @@ func (f *Flags) CompleteObjects(kinds ...string) cobra.CompletionFunc {
 		kinds = []string{"pod/", "deployment/", "statefulset/", "daemonset/", "replicaset/", "job/", "cronjob/", "helmrelease/"}
 	}
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		// Objects are completed only from a cluster, and only for the first argument.
 		if len(args) > 0 || len(f.Files) > 0 {
 			return sortedCompletions(nil)
 		}

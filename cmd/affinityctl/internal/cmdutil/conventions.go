@@ -18,9 +18,9 @@ import (
 
 // This file applies the conventions that all commands share, so that a command need not repeat them.
 
-// ApplyConventions completes the flags of cmd and its subcommands. It adds -A where there is -n,
-// makes the values of enum flags case-insensitive, takes defaults from the server's settings, and
-// checks that the product is installed.
+// ApplyConventions adds the shared behaviour to cmd and its subcommands. It adds -A where there is -n,
+// and makes the values of enum flags case-insensitive. Before a command runs, it then checks that the product is
+// installed, takes defaults from the server's settings, and applies -A, in that order.
 func ApplyConventions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		ApplyConventions(sub)
@@ -44,6 +44,7 @@ func ApplyConventions(cmd *cobra.Command) {
 // checkInstalled warns if cmd reads a cluster that lacks the CRDs. The command still runs, because
 // previews and drains work without them.
 func (f *Flags) checkInstalled(cmd *cobra.Command) error {
+	// With --live, check reads a cluster in addition to its files.
 	readsOnlyFiles := len(f.Files) > 0 && !cmd.Flags().Changed("live")
 	if readsOnlyFiles || !connectsAsUser(cmd.Flags()) {
 		return nil
@@ -58,6 +59,7 @@ func (f *Flags) checkInstalled(cmd *cobra.Command) error {
 
 // addNamespaceConventions adds -A to a command that has -n and has not added -A itself.
 func (f *Flags) addNamespaceConventions(cmd *cobra.Command) {
+	// A command hides -n if it has no use for a namespace, as version does.
 	if cmd.Flags().Lookup("namespace").Hidden || cmd.Flags().Lookup(allNamespacesFlag) != nil {
 		return
 	}

@@ -20,7 +20,8 @@ func (f *Flags) FallBackToContextNamespace(cmd *cobra.Command, kind string, alte
 			return nil
 		}
 
-		cluster, err := f.Fork().Connect() // f would cache its namespace
+		// Connect through a copy, because Connect caches the namespace, which this function may still change.
+		cluster, err := f.Fork().Connect()
 		if err != nil {
 			return err
 		}

@@ -24,13 +24,14 @@ func ruleFlags(published *settings.Settings) *pflag.FlagSet {
 	rules := &state.Options{}
 	rules.AddRules(flags)
 	if published != nil {
-		// The function reports which flags the user has set. Here none is, so every published value applies.
-		published.Apply(rules, func(string) bool { return false })
+		isSetByUser := func(string) bool { return false } // so that every published value applies
+		published.Apply(rules, isSetByUser)
 	}
 	return flags
 }
 
-// useServerSettings makes cmd read the server's settings before it runs.
+// useServerSettings makes cmd read the server's settings before it runs. It also marks the flags of cmd that
+// override them with OverrideAnnotation.
 func (f *Flags) useServerSettings(cmd *cobra.Command) {
 	ruleFlags(nil).VisitAll(func(rule *pflag.Flag) {
 		if flag := cmd.Flags().Lookup(rule.Name); flag != nil {
@@ -56,7 +57,7 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 	if err := f.SourceFor(cmd).LoadSettings(cmd.Context()); err != nil {
 		return err
 	}
-	if f.Settings == nil {
+	if f.Settings == nil { // the server publishes none, or they could not be read
 		return nil
 	}
 

@@ -7,6 +7,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file summarizes the predicted impact of a change, such as an edit of an AffinityClass. The report has an
+// audit.ImpactChange for each Pod, template or release whose result differs. OfChange reduces those to one
+// conclusion for each workload, and ChangeHeadline reduces the conclusions to one sentence.
+
 // Affected is a workload or release that a predicted change affects.
 type Affected struct {
 	// Workload has what the change makes worse. If nothing gets worse, it has the result after the change, which is
@@ -31,7 +35,7 @@ func OfChange(report *audit.ImpactReport) []*Affected {
 		change := &report.Changes[i]
 		object := cmp.Or(change.Workload, change.Object)
 		if byObject[object] == nil {
-			byObject[object] = &Affected{Workload: Workload{object, notCaused(after[object])}, Worst: change}
+			byObject[object] = &Affected{Workload: Workload{object, asNote(after[object])}, Worst: change}
 			all = append(all, byObject[object])
 		}
 		byObject[object].add(change)
@@ -43,35 +47,42 @@ func OfChange(report *audit.ImpactReport) []*Affected {
 	return all
 }
 
-// notCaused turns a workload's conclusion after a change into a note without fixes. It is the starting value for an
-// Affected, and stays if the change makes nothing worse. An empty Severity means that the workload runs. A release
-// has no conclusion of its own, so it counts as running too.
-func notCaused(c audit.Conclusion) audit.Conclusion {
-	if c.Severity == "" {
+// asNote turns a workload's conclusion after a change into a note without fixes. It is the starting value for an
+// Affected, and stays if the change makes nothing worse.
+func asNote(c audit.Conclusion) audit.Conclusion {
+	// A release has only the zero Conclusion, so it counts as running too.
+	runs := c.Severity == ""
+	if runs {
 		return audit.Conclusion{Result: audit.ResultRuns}
 	}
 	return audit.Conclusion{Result: c.Result, Reason: c.Reason, Severity: audit.SeverityNote, Observed: c.Observed, Advice: audit.Advice{Problem: c.Problem}}
 }
 
-// add records the change of a Pod or template, and makes it the worst one if it is.
+// add records the change of a Pod or template. If that is the worst so far, it also updates a.Worst and
+// a.Conclusion.
 func (a *Affected) add(change *audit.ImpactChange) {
 	a.Changes = append(a.Changes, change)
 
-	// Conclusions returns what the change makes worse, or nil. A change that makes nothing worse takes the present
-	// conclusion, so that it can still win the tie below. It must not win if an earlier change has made the workload
-	// worse (ByPolicy).
-	own := a.Conclusion
-	if caused := change.Conclusions(); caused != nil {
-		own = caused[0]
-	} else if a.ByPolicy {
+	regressions := change.Conclusions() // what gets worse for this Pod or template, the worst first
+	hasEarlierRegression := a.ByPolicy
+
+	var candidate audit.Conclusion
+	switch {
+	case regressions != nil:
+		candidate = regressions[0]
+	case hasEarlierRegression:
 		return
+	default:
+		// Nothing has got worse so far. Force a tie, so that a template can still replace a Pod as a.Worst.
+		candidate = a.Conclusion
 	}
 
-	// A negative order means that own is worse. In a tie, a template (which has a Path) replaces a Pod.
-	order := own.Compare(a.Conclusion)
+	// In a tie, a template replaces a Pod. Only a template has a Path.
+	order := candidate.Compare(a.Conclusion)
+	isWorse := order < 0
 	isFirstTemplate := change.Path != "" && a.Worst.Path == ""
-	if order < 0 || (order == 0 && isFirstTemplate) {
-		a.Conclusion = own
+	if isWorse || (order == 0 && isFirstTemplate) {
+		a.Conclusion = candidate
 		a.Worst = change
 	}
 }

@@ -14,7 +14,7 @@ func Of(records []*audit.WorkloadRecord) []audit.Conclusion {
 	return output.MapSlice(records, func(r *audit.WorkloadRecord) audit.Conclusion { return r.Conclusion })
 }
 
-// Points returns the conclusion about a workload, followed by its other findings.
+// Points returns the statements that Entry prints about a workload: its conclusion, followed by its other findings.
 func Points(record *audit.WorkloadRecord) []audit.Conclusion {
 	points := []audit.Conclusion{record.Conclusion}
 	for _, f := range record.Findings {

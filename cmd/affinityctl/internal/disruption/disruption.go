@@ -64,7 +64,8 @@ func DeploymentOf(key Key) (Key, bool) {
 	return key, true
 }
 
-// Predict returns the outcome of evicting all of the Pods.
+// Predict returns the outcome of evicting all of the Pods. The zero Loss means that the Pod's controller creates a
+// replacement. replicas must have observed the Pods of those controllers.
 func (o *Owners) Predict(evicted []*corev1.Pod, replicas *Replicas) map[*corev1.Pod]surge.Loss {
 	outcomes := map[*corev1.Pod]surge.Loss{}
 	podsOfJob := map[Key][]*corev1.Pod{}
@@ -117,6 +118,7 @@ func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int
 	notRecreated := surge.Loss{Unreplaced: "it is terminating, and will not be recreated"}
 	alreadyReplaced := surge.Loss{Unreplaced: "it is terminating, and its workload already has all of its replicas"}
 
+	// Unmanaged means that the Pod has no controller, and Task that it belongs to a Job or a workflow.
 	if loss := lossOf(pod); loss.Unmanaged || loss.Task {
 		return notRecreated
 	}
@@ -124,7 +126,8 @@ func (o *Owners) terminatingOutcome(key Key, pod *corev1.Pod, active map[Key]int
 	key, workload, err := o.findReplicaOwner(key)
 	isStatefulSet := key.GroupKind == statefulSetKind
 	if err != nil {
-		// The number of replicas is unknown. Assume that an active Pod is the replacement.
+		// The number of replicas is unknown. Assume that an active Pod is the replacement, except for a
+		// StatefulSet, which cannot have created one while the old Pod exists.
 		if active[key] > 0 && !isStatefulSet {
 			return alreadyReplaced
 		}

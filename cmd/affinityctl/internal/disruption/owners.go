@@ -97,7 +97,7 @@ func (o *Owners) decode(key Key) (*Owner, error) {
 	if d == nil {
 		return nil, ErrOwnerAbsent
 	}
-	if d.JSON == nil {
+	if d.JSON == nil { // only the metadata was kept
 		return nil, fmt.Errorf("the template of %s %s is not cached", key.Kind, key.NamespacedName)
 	}
 

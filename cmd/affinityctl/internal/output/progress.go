@@ -32,10 +32,10 @@ const (
 // NewProgress returns the progress line of w, the command's standard error. A command needs it only
 // to replace the default message with Say.
 func NewProgress(w io.Writer) *Progress {
-	if s, ok := w.(*stream); ok {
+	if s, ok := w.(*stream); ok { // ShowProgress has wrapped w
 		return s.progress
 	}
-	return &Progress{}
+	return &Progress{} // disabled, because it has no writer
 }
 
 // ProgressSince returns a Progress that writes to w, for a command that started at since.

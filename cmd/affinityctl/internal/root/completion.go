@@ -54,7 +54,7 @@ func registerCompletions(cmd *cobra.Command) error {
 
 	switch {
 	case cmd.ValidArgsFunction != nil: // the command completes its own arguments
-	case flags != nil && cmd.Name() == "workloads":
+	case flags != nil && cmd.Name() == "workloads": // its argument is KIND/NAME, or the name of a HelmRelease
 		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if strings.Contains(prefix, "/") {
 				return flags.CompleteObjects()(cmd, args, prefix)

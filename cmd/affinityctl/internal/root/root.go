@@ -172,8 +172,8 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 
 // pauseProgressForTyping turns off the progress line if the command reads a terminal as its input.
 func pauseProgressForTyping(cmd *cobra.Command, args []string) {
-	// The command reads standard input if an argument or a flag is "-". The command convert counts as reading it in
-	// any case.
+	// The command reads standard input if an argument or a flag is "-". "binary convert" always counts as
+	// reading it.
 	readsStdin := slices.Contains(args, "-") || cmd.Name() == "convert"
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		values := []string{flag.Value.String()}

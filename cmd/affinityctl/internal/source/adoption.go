@@ -18,9 +18,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// LoadForAdoption reads a cluster for a scan of the namespaces in the given mode. It also reads the workloads of
-// the other namespaces, which may have Pods that are yet to move to the same nodes. If it cannot read those and
-// one of them is governed, the scan reports the result of a restart as unknown.
+// LoadForAdoption reads a cluster for "affinityctl adopt", which scans namespaces as if they were governed in the
+// given mode. It also reads the workloads of the other namespaces, whose Pods may need the same nodes when they next
+// restart. If it cannot read those namespaces and one of them is governed, the scan reports the result of a restart
+// as unknown.
 func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespaces []string) (*Inventory, error) {
 	open := func() (*Inventory, error) {
 		return s.OpenInventory(ctx, InventoryOptions{Mode: mode, Hypothetical: true, DryRun: true}, audit.Options{Running: true})
@@ -72,8 +73,9 @@ func (s *Source) LoadForAdoption(ctx context.Context, mode policy.Mode, namespac
 	return in, nil
 }
 
-// loadAllNamespaces reads the policy and the workloads of the whole cluster, and fails if a list fails. It
-// resolves valuesFrom only in the adopted namespaces, because the server has done that in the governed ones.
+// loadAllNamespaces reads the policy and the workloads of the whole cluster, and fails if a list fails. A HelmRelease
+// may name its class in spec.valuesFrom. Those references are resolved only in the adopted namespaces, because the
+// server has done that in the governed ones.
 func (in *Inventory) loadAllNamespaces(ctx context.Context, adopted []string) error {
 	st := in.State()
 	if err := in.Cluster.List(ctx, st, "", state.Namespace); err != nil {

@@ -23,7 +23,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file loads the input of a scan. There are three entry points, each built on the next:
+// This file loads the input of a scan, which predicts what would happen if the Pods of each workload were created
+// again now. The input is a live cluster, or a snapshot of one in files. Data that cannot be read is recorded as
+// "unread" in the State, so that it is not taken for empty.
+//
+// There are three entry points, each built on the next:
 //   - Source.Scan loads the selected namespace, calls NoteGaps and runs the scan.
 //   - Source.LoadInventory only loads. The caller runs the scan.
 //   - Source.OpenInventory loads no namespace of a cluster. The caller then calls LoadPolicy and LoadWorkloads,
@@ -35,7 +39,8 @@ type Inventory struct {
 	Evaluator *audit.Evaluator
 	Cluster   *Cluster  // nil for a snapshot
 	Snapshot  *Snapshot // nil for a cluster
-	// Reads reads owners with the user's own permissions. The Evaluator also applies the server's.
+	// Reads reads owners with the user's own permissions. The Evaluator is stricter: it also treats an owner as
+	// unreadable if the server may not read its kind.
 	Reads review.Begin
 
 	source   *Source
@@ -43,6 +48,9 @@ type Inventory struct {
 	options  InventoryOptions
 	allPods  bool // the Pods of all namespaces were loaded
 }
+
+// isSnapshot reports whether the Inventory reads files instead of a cluster.
+func (in *Inventory) isSnapshot() bool { return in.Snapshot != nil }
 
 // InventoryOptions select what LoadInventory reads.
 type InventoryOptions struct {
@@ -70,12 +78,12 @@ func (s *Source) LoadInventory(ctx context.Context, o InventoryOptions) (*Invent
 	if err != nil {
 		return nil, err
 	}
-	if in.Snapshot != nil {
+	if in.isSnapshot() {
 		return in, nil // opening a snapshot reads all of it
 	}
 
 	namespace := in.Selected()
-	if namespace != "" {
+	if namespace != metav1.NamespaceAll {
 		in.Cluster.Namespace = namespace
 		if err := in.Cluster.CheckNamespace(ctx); err != nil {
 			return nil, err
@@ -151,7 +159,8 @@ func (in *Inventory) openCluster(ctx context.Context, options audit.Options) err
 	in.policies.valuesFrom.AssumeGoverned = slices.Clip(in.options.AssumeGoverned)
 	st := in.policies.state
 
-	// Pools that cannot be read count as absent, which only makes a finding more severe.
+	// A Karpenter NodePool may add a node for a Pending Pod. Pools that cannot be read count as absent, which only
+	// makes a finding more severe.
 	if err := cluster.List(ctx, st, "", state.NodePool); err != nil {
 		return exit.Unavailable(err)
 	}
@@ -162,6 +171,7 @@ func (in *Inventory) openCluster(ctx context.Context, options audit.Options) err
 		in.DryRun = cluster.podDryRun()
 	}
 
+	// The Evaluator uses the server's settings, and checks binary affinity against the nodes and Pods in st.
 	options.Options = cluster.ServerOptions()
 	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	in.Evaluator, in.Reads, err = cluster.newEvaluator(ctx, st, in.Owners(), options)
@@ -203,12 +213,13 @@ func (in *Inventory) loadPlacement(ctx context.Context) error {
 // LoadPolicy reads what determines the verdicts in a namespace. If a release may name a class that was
 // not read, the State marks the namespace's ConfigMaps as unread.
 func (in *Inventory) LoadPolicy(ctx context.Context, namespace string) error {
-	if in.Snapshot == nil {
+	if !in.isSnapshot() {
 		return in.policies.load(ctx, namespace)
 	}
 	if mismatch := RulesMismatch(in.State(), namespace); mismatch != nil {
 		return exit.Unavailable(mismatch)
 	}
+	// UnresolvedClasses returns nil if no class is missing, and SetUnread then marks the kind as read.
 	in.State().SetUnread(audit.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
 	return in.Snapshot.CheckNamespace(namespace)
 }
@@ -218,12 +229,13 @@ func (in *Inventory) LoadWorkloads(ctx context.Context, namespace string) error 
 	// Add the namespace to those whose Pods and workloads are scanned. A snapshot needs nothing more, because all
 	// its objects were loaded when it was opened.
 	in.ListedIn(namespace)
-	if in.Snapshot != nil {
+	if in.isSnapshot() {
 		return nil
 	}
 
+	// Load takes the kinds that the web UI watches from its cache (Mirror), and lists the others.
 	err := in.Load(ctx, trackedPods{in.Cluster.Objects(), in.State()}, in.Cluster.Mirror, namespace)
-	if namespace == "" {
+	if namespace == metav1.NamespaceAll {
 		in.allPods = true
 	}
 	if err != nil || in.options.Hypothetical {
@@ -262,7 +274,7 @@ func (in *Inventory) Selected() string { return *in.options.Namespace }
 
 // Namespace returns the namespace of an object that names none.
 func (in *Inventory) Namespace() string {
-	if in.Snapshot == nil {
+	if !in.isSnapshot() {
 		return in.Cluster.Namespace
 	}
 	return cmp.Or(in.Selected(), metav1.NamespaceDefault)
@@ -270,7 +282,7 @@ func (in *Inventory) Namespace() string {
 
 // GetObject returns an object of the namespace that Namespace returns.
 func (in *Inventory) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Document, error) {
-	if in.Snapshot == nil {
+	if !in.isSnapshot() {
 		return in.Cluster.GetObject(ctx, ref)
 	}
 	return in.Snapshot.GetObject(ref, in.Namespace())
@@ -279,7 +291,7 @@ func (in *Inventory) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Do
 // NoteGaps adds a note to the scan for each part of the policy and of the input that could not be read. For a
 // snapshot, which holds all namespaces, it also limits the scan to the given one.
 func (in *Inventory) NoteGaps(namespace string) {
-	if in.Snapshot == nil {
+	if !in.isSnapshot() {
 		// Unread adds a note for each of these kinds that could not be read.
 		in.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap, audit.NamespaceAffinity)
 		for _, release := range in.State().Releases().Releases([]string{namespace}) {

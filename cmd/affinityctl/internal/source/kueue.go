@@ -14,6 +14,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file reads which ResourceFlavors Kueue has assigned to a workload. A flavor adds its own nodeSelector to the
+// Pods, which may contradict their class, so the scan names the flavor in its finding. The members are the workload
+// and its Pods. A capitalized Workload is Kueue's own object, which records the assignment.
+
 // kueueWorkload holds the fields of Kueue's Workload that name its job and its flavors.
 type kueueWorkload struct {
 	Metadata metav1.ObjectMeta `json:"metadata"`

@@ -19,6 +19,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file finds out which kinds of owners the admission server may read. The server follows a Pod's owners to find
+// its class. The user may have wider RBAC permissions than the server, so without this check the CLI could admit a Pod
+// whose owner the server cannot read.
+
 // ownerKindsSelector selects the ClusterRoles that list the kinds of owners the server may read.
 const ownerKindsSelector = "affinity.cozystack.io/owner-kinds=true"
 
@@ -85,16 +89,16 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	}
 
 	// The published settings also reflect other bindings. They come second, because they lag behind the roles.
-	known := len(granted) > 0
+	isKnownToBeForbidden := len(granted) > 0
 	if c.settings != nil {
 		canGet, published := c.settings.CanGet(served.Resource.GroupResource())
 		if canGet {
 			return nil
 		}
-		known = known || published
+		isKnownToBeForbidden = isKnownToBeForbidden || published
 	}
 
-	if !known {
+	if !isKnownToBeForbidden {
 		return rulesErr
 	}
 	return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)

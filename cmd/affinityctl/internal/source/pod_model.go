@@ -23,35 +23,42 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file prepares Pods for the commands that simulate scheduling, such as preview and drain. Requests and Request
+// are the entry points. Both pass each new Pod to admit, which applies the API server's admission plugins and calls
+// evaluate in place of the webhook. evaluate loads the policy of a namespace when it first needs it.
+//
+// Two kinds of request appear here. A placement.Request is a Pod to schedule, and a review.Request is an admission
+// request for the webhook.
+
 // PodModel builds placement requests for Pods as they would really be created: after the API
-// server's admission plugins and the injection of classes, and with the webhook's verdict. What it
-// cannot read is named in each request's Admission. It is not safe for concurrent use.
+// server's admission plugins and the injection of classes, and with the webhook's verdict. The field Admission of
+// each request names the input that could not be read. It is not safe for concurrent use.
 type PodModel struct {
 	// Owners are the owners in a snapshot. Set it to the result of CollectOwners, so that the files
 	// are not read twice.
 	Owners *SnapshotOwners
 
-	ctx       context.Context
-	source    *Source
-	state     *state.State
-	cluster   *Cluster // nil for a snapshot
-	evaluator *audit.Evaluator
-	loaded    map[string]error // the result of reading the policy of each namespace
-	applied   []appliedObject
-	notes     []string
-	denials   map[*corev1.Pod]*audit.Advice // by the Pod of a request that the webhook denies
+	ctx          context.Context
+	source       *Source
+	state        *state.State
+	cluster      *Cluster // nil for a snapshot
+	evaluator    *audit.Evaluator
+	policyErrors map[string]error // by namespace; an entry is nil if its policy was loaded without error
+	applied      []appliedObject
+	notes        []string
+	denials      map[*corev1.Pod]*audit.Advice // by the Pod of a request that the webhook denies
 }
 
 // NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
 // state.Admission kinds to the State now, and the policy when a governed namespace first needs it.
 func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
 	m := &PodModel{
-		Owners:  &SnapshotOwners{source: s},
-		ctx:     ctx,
-		source:  s,
-		state:   st,
-		loaded:  map[string]error{},
-		denials: map[*corev1.Pod]*audit.Advice{},
+		Owners:       &SnapshotOwners{source: s},
+		ctx:          ctx,
+		source:       s,
+		state:        st,
+		policyErrors: map[string]error{},
+		denials:      map[*corev1.Pod]*audit.Advice{},
 	}
 
 	if len(s.Files) > 0 {
@@ -73,6 +80,9 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
 	return m
 }
 
+// isSnapshot reports whether the model has no connection to a cluster, as when it reads files.
+func (m *PodModel) isSnapshot() bool { return m.cluster == nil }
+
 // notInSnapshot returns an error if the snapshot has no object of a kind. Passing its nil result to SetUnread marks
 // the kind as read.
 func notInSnapshot(st *state.State, kind schema.GroupKind) error {
@@ -92,8 +102,10 @@ type appliedObject struct {
 // precedence over the stored object, even if that is read later.
 func (m *PodModel) Apply(kind schema.GroupKind, object client.Object) error {
 	m.applied = append(m.applied, appliedObject{kind, object})
-	if kind == state.Namespace && m.cluster == nil {
-		m.state.SetUnread(kind, "", nil) // admit reports the Namespaces that are still missing
+	// A snapshot without Namespaces may have the whole kind marked as unread, but this Namespace is now known. Clear
+	// the mark. admit reports each Namespace that is still missing.
+	if kind == state.Namespace && m.isSnapshot() {
+		m.state.SetUnread(kind, "", nil)
 	}
 	return m.state.Set(kind, object)
 }
@@ -168,14 +180,14 @@ func (m *PodModel) note(text string) {
 // admit modifies a new Pod as admission would. denial is nil unless the webhook denies the Pod.
 func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result podmodel.Result, denial *audit.Advice) {
 	namespace, _ := m.state.Policy().Namespace(pod.Namespace)
+	isGoverned := namespace.Mode != ""
 
 	// The webhook function stands in for the server. It stays nil if the server would not be called. review.Predict
 	// calls it, and it stores the verdict here, so that a denial can be explained afterwards.
 	var verdict review.Verdict
 	var webhook func(*review.Request) review.Verdict
 	switch {
-	// The namespace is governed.
-	case namespace.Mode != "":
+	case isGoverned:
 		webhook = func(request *review.Request) review.Verdict {
 			verdict = m.evaluate(request)
 			return verdict
@@ -188,11 +200,12 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result pod
 			}
 		}
 	case m.state.Options().Scope.ReservedNodes != "":
-		// The namespace is not governed, so only the rule for reserved nodes or a failed read counts. Any
-		// other verdict says what governing the namespace would do.
+		// The namespace is not governed, but the server keeps every Pod off reserved nodes. So only that rule or a
+		// failed read counts. Any other verdict says what governing the namespace would do, and is dropped.
 		webhook = func(request *review.Request) review.Verdict {
 			evaluated := m.evaluate(request)
-			if evaluated.Facts.ReservedNodesOnly || m.loaded[pod.Namespace] != nil {
+			isPolicyUnread := m.policyErrors[pod.Namespace] != nil
+			if evaluated.Facts.ReservedNodesOnly || isPolicyUnread {
 				verdict = evaluated
 			}
 			return verdict
@@ -213,8 +226,7 @@ func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) (result pod
 
 // noteMissingInput adds a note for each kind that the admission plugins needed for a Pod, but did not have.
 func (m *PodModel) noteMissingInput(pod *corev1.Pod, result *podmodel.Result) {
-	isSnapshot := m.cluster == nil
-	if isSnapshot && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
+	if m.isSnapshot() && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
 		m.note("the snapshot has no LimitRanges: containers get no default requests")
 	}
 
@@ -224,7 +236,7 @@ func (m *PodModel) noteMissingInput(pod *corev1.Pod, result *podmodel.Result) {
 		if unread == nil || !needed {
 			continue
 		}
-		if isSnapshot {
+		if m.isSnapshot() {
 			m.note(fmt.Sprintf("the snapshot has no %ses: add %s to it", kind.Kind, state.Resource(kind)))
 		} else {
 			m.note(unread.Error())
@@ -232,10 +244,11 @@ func (m *PodModel) noteMissingInput(pod *corev1.Pod, result *podmodel.Result) {
 	}
 }
 
-// lacksNamespace reports whether a snapshot is known to lack a Namespace.
+// lacksNamespace reports whether a snapshot is known to lack a Namespace. That can be known only if the State keeps
+// Namespace objects (Options.Whole), because the lookup otherwise finds none.
 func (m *PodModel) lacksNamespace(name string) bool {
 	_, found := state.Object[*corev1.Namespace](m.state, state.Namespace, client.ObjectKey{Name: name})
-	return m.cluster == nil && !found && slices.Contains(m.state.Options().Whole, state.Namespace)
+	return m.isSnapshot() && !found && slices.Contains(m.state.Options().Whole, state.Namespace)
 }
 
 func lacksRequests(c corev1.Container) bool { return len(c.Resources.Requests) == 0 }
@@ -253,14 +266,15 @@ func unknownVerdict(err error) review.Verdict {
 }
 
 // evaluate returns the verdict that the webhook would give if the Pod's namespace were governed. It loads the policy
-// of the namespace on first use, and records the outcome in m.loaded.
+// of the namespace on first use, and records the outcome in m.policyErrors.
 func (m *PodModel) evaluate(request *review.Request) review.Verdict {
-	err, loaded := m.loaded[request.Namespace]
+	err, loaded := m.policyErrors[request.Namespace]
 	if !loaded {
 		err = m.loadPolicy(request.Namespace)
-		m.loaded[request.Namespace] = err
+		m.policyErrors[request.Namespace] = err
 	}
-	if err == nil && request.Template == nil {
+	isBarePod := request.Template == nil
+	if err == nil && isBarePod {
 		// Add the affinity terms that the server derives from the binary affinity annotation. This changes the
 		// request.
 		request.Pod, err = audit.Completed(request.Pod)
@@ -274,7 +288,7 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	// A snapshot without AffinityClasses is probably incomplete. If the Pod has a class or a problem, the verdict
 	// may only reflect the missing classes, so it is Unknown.
 	noClasses := notInSnapshot(m.state, state.AffinityClass)
-	if m.cluster == nil && noClasses != nil {
+	if m.isSnapshot() && noClasses != nil {
 		if len(verdict.Facts.Classes) > 0 || verdict.Wrong() {
 			return unknownVerdict(noClasses)
 		}
@@ -291,7 +305,7 @@ func (m *PodModel) loadPolicy(namespace string) error {
 		}
 	}
 
-	if m.cluster == nil {
+	if m.isSnapshot() {
 		if settings, _ := m.state.Policy().Namespace(namespace); settings.Tenant {
 			return notInSnapshot(m.state, m.state.Options().Tenants.Kind().GroupKind())
 		}
@@ -301,7 +315,7 @@ func (m *PodModel) loadPolicy(namespace string) error {
 	err := m.cluster.LoadNamespace(m.ctx, m.state, namespace)
 	settings, _ := m.state.Policy().Namespace(namespace)
 	if apierrors.IsNotFound(err) && !settings.Tenant {
-		err = nil // only Apply has added the namespace
+		err = nil // the namespace does not exist yet, and Apply has added it
 	}
 
 	// The read may have replaced objects that were applied.
@@ -311,9 +325,10 @@ func (m *PodModel) loadPolicy(namespace string) error {
 	return err
 }
 
-// boundVolumes implements review.Options.BoundVolumes.
+// boundVolumes implements review.Options.BoundVolumes. For a snapshot that lacks claims or volumes, it returns no
+// error, but only the volumes that it has.
 func (m *PodModel) boundVolumes(_ context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
-	if unread := m.state.Unread(namespace, state.PersistentVolumeClaim, state.PersistentVolume); unread != nil && m.cluster != nil {
+	if unread := m.state.Unread(namespace, state.PersistentVolumeClaim, state.PersistentVolume); unread != nil && !m.isSnapshot() {
 		return nil, unread
 	}
 	return m.state.Placement().BoundVolumes(namespace, claims), nil
@@ -327,7 +342,7 @@ func (m *PodModel) setUpEvaluator() error {
 	options.Nodes = m.state.Placement().NodeObjects
 	options.BoundVolumes = m.boundVolumes
 
-	if m.cluster == nil {
+	if m.isSnapshot() {
 		options.Deployers = state.Fixed{State: m.state}
 		m.evaluator = audit.NewEvaluator(m.state, review.Files(m.Owners), audit.KnownKinds(), options)
 		return nil

@@ -41,6 +41,8 @@ type policyLoader struct {
 func (s *Source) newPolicyLoader(ctx context.Context, cluster *Cluster, extent state.Extent) (*policyLoader, error) {
 	l := &policyLoader{cluster: cluster, valuesFrom: &ValuesFromResolver{Cluster: cluster}}
 
+	// Tentative also keeps the tenant namespaces that are not governed, and Whole keeps complete objects of those
+	// kinds. The observer collects the releases that may name their class in spec.valuesFrom.
 	rules := s.Rules
 	rules.Extent = extent
 	rules.Tentative = true
@@ -68,7 +70,8 @@ func (l *policyLoader) load(ctx context.Context, namespace string) error {
 
 	// A user of one namespace often may not read Tenants. Each Pod's verdict then reports that.
 	unreadTenants := l.state.Unread(namespace, l.state.Options().Tenants.Kind().GroupKind())
-	isTolerated := namespace != "" && isForbidden(unreadTenants)
+	isOneNamespace := namespace != ""
+	isTolerated := isOneNamespace && isForbidden(unreadTenants)
 	if unreadTenants != nil && !isTolerated {
 		return exit.Unavailable(unreadTenants)
 	}
@@ -93,8 +96,8 @@ func (l *policyLoader) loadStrictly(ctx context.Context, namespace string, neede
 	return RequireKinds(l.state, namespace, needed...)
 }
 
-// newEvaluator returns an evaluator that reads from the cluster what st and owners lack, and its source
-// of owners.
+// newEvaluator returns an evaluator that reads from the cluster what st and owners lack. It also returns the
+// evaluator's reader of owners, which caches each read.
 func (c *Cluster) newEvaluator(ctx context.Context, st *state.State, owners *audit.Owners, options audit.Options) (*audit.Evaluator, review.Begin, error) {
 	reader, err := c.NewLineageReader(st.Releases())
 	if err != nil {

@@ -21,6 +21,10 @@ import (
 
 // This file compares the command's flags with the rules that the server enforces in each namespace.
 // That is needed only without the server's settings: for snapshots, and for servers that publish none.
+//
+// The server writes a NamespaceAffinity into each governed namespace, which says whether the namespace has a fence:
+// an allow-list of classes. If the State, which was built with the command's flags, shows that namespace as not
+// governed or as without a fence, the command would be more lenient than the server.
 
 // NamespaceRules is what the server's NamespaceAffinity reports about a governed namespace. It is
 // used to detect that affinityctl runs with weaker settings than the server, for example without
@@ -107,7 +111,7 @@ func RulesMismatch(st *state.State, namespace string) error {
 // compareServerRules compares a State of all namespaces with the server's NamespaceAffinities. If
 // the user may not list them, the command's flags are assumed to be right.
 func (c *Cluster) compareServerRules(ctx context.Context, st *state.State) error {
-	if c.settings != nil {
+	if c.settings != nil { // the command already uses the server's settings
 		return nil
 	}
 

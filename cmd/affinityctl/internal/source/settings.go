@@ -41,15 +41,18 @@ func (s *Source) LoadSettings(ctx context.Context) error {
 	return nil
 }
 
-// AssumesSettings reports whether flags describe other settings for the whole cluster than the server has. If
-// the server's settings are not known, as with a snapshot, --platform-all and --reserved-nodes count as such.
+// AssumesSettings reports whether the user's flags change the cluster-wide settings, so that the results describe a
+// server that is configured differently. If the server's settings are not known, as with a snapshot, it reports
+// whether --platform-all or --reserved-nodes is set.
 func (s *Source) AssumesSettings() bool {
 	if s.Settings == nil {
 		return s.Overrides["platform-all"] || s.Overrides["reserved-nodes"]
 	}
 
+	// Compute the rules as they would be without any flag, and compare.
 	published := s.Rules
-	s.Settings.Apply(&published, func(string) bool { return false })
+	isSetByUser := func(string) bool { return false }
+	s.Settings.Apply(&published, isSetByUser)
 	return !equality.Semantic.DeepEqual(published.Scope, s.Rules.Scope)
 }
 

@@ -24,8 +24,9 @@ import (
 // Snapshot holds the files of a source, for evaluating the Pods and workloads in them.
 type Snapshot struct {
 	State *state.State
-	// Objects holds the documents, in an Inventory without most Pods and workloads. If the files were
-	// already cached, as in the web UI, it holds only claims, volumes and budgets, and Cached holds everything.
+	// Objects holds the documents of the files. The snapshot of an Inventory leaves out most Pods and workloads, to
+	// save memory. If the files were already cached, as in the web UI, Objects holds only claims, volumes and
+	// PodDisruptionBudgets, and Cached holds everything.
 	Objects audit.FileObjects
 	Cached  []*feed.CachedObject
 	// Kinds lists the kinds that verdicts depend on. The State marks those that the files lack as
@@ -39,7 +40,7 @@ type Snapshot struct {
 
 // CheckNamespace fails if the files have Namespaces, but not this one. "" always passes.
 func (s *Snapshot) CheckNamespace(namespace string) error {
-	if namespace == "" || s.State.Held(state.Namespace) == 0 {
+	if namespace == "" || s.State.Held(state.Namespace) == 0 { // Held counts the objects of a kind
 		return nil
 	}
 	if _, found := state.Object[*corev1.Namespace](s.State, state.Namespace, types.NamespacedName{Name: namespace}); !found {
@@ -51,11 +52,15 @@ func (s *Snapshot) CheckNamespace(namespace string) error {
 // UnresolvedClasses returns an error if a namespace is not governed and has a release that may name its
 // class through valuesFrom. Only the server's label would show that class in a snapshot.
 func (s *Snapshot) UnresolvedClasses(namespace string) error {
-	if settings, _ := s.State.Policy().Namespace(namespace); settings.Mode != "" {
+	settings, _ := s.State.Policy().Namespace(namespace)
+	isGoverned := settings.Mode != ""
+	if isGoverned {
 		return nil
 	}
+
 	for _, release := range s.State.Releases().Releases([]string{namespace}) {
-		if len(release.Release.TakesFrom) > 0 && policy.OfRelease(release).Class == "" {
+		hasValuesFrom := len(release.Release.TakesFrom) > 0
+		if hasValuesFrom && policy.OfRelease(release).Class == "" {
 			return fmt.Errorf("%s may name a class through valuesFrom, which is not read from a snapshot", release)
 		}
 	}
@@ -71,9 +76,9 @@ func (s *Snapshot) NewEvaluator(options audit.Options) *audit.Evaluator {
 	return audit.NewEvaluator(s.State, review.Files(s), audit.KnownKinds(), options)
 }
 
-// Get implements lineage.Getter. It reads HelmReleases from the State, so that they reflect a change,
-// and other owners from the files. If the files contain no HelmReleases at all, a release is reported
-// as unread instead of not found.
+// Get implements lineage.Getter. It reads HelmReleases from the State, so that they include a proposed change
+// that was applied to it, and other owners from the files. If the files contain no HelmReleases at all, a release is
+// reported as unread instead of not found.
 func (s *Snapshot) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	if ref.GroupKind != state.HelmRelease {
 		return s.owners.Get(ctx, ref)
@@ -83,7 +88,8 @@ func (s *Snapshot) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, e
 	}
 
 	release, _ := s.State.Releases().Release(ref.Namespace, ref.Name)
-	if ref.Application != (lineage.Application{}) {
+	refersToApplication := ref.Application != (lineage.Application{}) // a Cozystack application stands for its release
+	if refersToApplication {
 		release = ref.Application.Release(s.State.Releases().Releases([]string{ref.Namespace}))
 	}
 	if release != nil && (ref.UID == "" || ref.UID == release.UID) {

@@ -22,7 +22,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file reads the files of a source into a Snapshot.
+// This file reads the files of a source into a Snapshot. Start at loadSnapshot. Each object goes into the State, into
+// the index of owners and, for a scan, to the Scanner. Objects arrive one by one through addDocument, or all at once
+// through addCached if the web UI has already read the files.
+//
+// A kind of which the files have no object is marked as unread, and not taken for empty, because the user may simply
+// not have exported it.
 
 // snapshotUse says what a snapshot is loaded for.
 type snapshotUse int
@@ -61,14 +66,15 @@ func (s *Source) loadSnapshot(o InventoryOptions, use snapshotUse) (*Snapshot, e
 		return nil, err
 	}
 
-	// Mark the kinds that the files lack as unread. RuntimeClass is not among the Kinds, because few templates
-	// need one, and their verdicts report it.
+	// Lacking marks the kinds that the files lack as unread. A scan adds a note for each of snapshot.Kinds that is
+	// unread. RuntimeClass is not among those, because few templates need one, and their verdicts report it.
 	snapshot.Kinds = snapshot.neededKinds(o)
 	l.files.Lacking(slices.Concat(state.Storage(st.Options()), state.Admission(), []schema.GroupKind{state.ResourceQuota})...)
 	l.files.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...)
 	l.serverRules.Compare(st)
 
-	// Index the owners. A hypothetical scan keeps all Pods, because a change could add an object that a Pod owns.
+	// Index the owners. The scan of a proposed change (Hypothetical) keeps all Pods, because the change could add an
+	// object that a Pod owns.
 	if use == forScan && !o.Hypothetical {
 		l.metadata = dropChildlessPods(l.metadata)
 	}
@@ -109,8 +115,9 @@ func (l *snapshotLoader) addDocument(d *manifest.Document) error {
 	if l.use != forScan {
 		return l.serverRules.Add(d)
 	}
-	// Pass a decoded Pod to the Scanner with AddHeld, which saves decoding it again. A Pod that may exceed the limit
-	// on decoded elements goes through Add, like any other document.
+
+	// Pass a decoded Pod to the Scanner with AddHeld, which saves decoding it again. A Pod with too many JSON values
+	// goes through Add, like any other document, so that the Scanner's limit on decoding applies to it.
 	if pod, ok := object.(*corev1.Pod); ok && bounded.Values(d.JSON) <= bounded.Elements {
 		return l.snapshot.scanner.AddHeld(&feed.CachedObject{Kind: state.Pod, Object: pod})
 	}
@@ -144,7 +151,8 @@ func (l *snapshotLoader) addCached(cached []*feed.CachedObject) error {
 	})
 }
 
-// addEvent passes a document to the Scanner if it is an Event that explains missing Pods. d may be nil.
+// addEvent passes a document to the Scanner if it is an Event that explains missing Pods. d may be nil. The scan of
+// a proposed change gets no Events, because they describe the present policy.
 func (l *snapshotLoader) addEvent(d *manifest.Document) error {
 	if l.options.Hypothetical {
 		return nil
@@ -152,7 +160,7 @@ func (l *snapshotLoader) addEvent(d *manifest.Document) error {
 	return visitAnyEvent(d, DenialsTo(l.snapshot.scanner))
 }
 
-// neededKinds returns the value for Kinds.
+// neededKinds returns the kinds that the verdicts on this snapshot depend on. Call it after the files are read.
 func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	kinds := []schema.GroupKind{state.AffinityClass, state.Namespace}
 	if s.mayUseFlux() {
@@ -180,8 +188,9 @@ func (s *Snapshot) addCachedDocument(cached *feed.CachedObject) error {
 	return err
 }
 
-// mayUseFlux reports whether the absence of HelmReleases could be an omission: some object refers to
-// a release, or there are no Pods to tell from. A cluster without Flux has none to include.
+// mayUseFlux reports whether the cluster may have HelmReleases: the files have one, some object refers to one, or
+// the files have no Pods whose labels would show it. Only then does a snapshot without HelmReleases count as
+// incomplete.
 func (s *Snapshot) mayUseFlux() bool {
 	if s.State.Held(state.HelmRelease) > 0 || s.refersToRelease {
 		return true

@@ -19,7 +19,7 @@ import (
 // Only the kinds of KeepsJSON keep their JSON. It is a lineage.Getter.
 type SnapshotOwners struct {
 	source    *Source
-	collected bool
+	collected bool // documents is filled, so the files need not be read again
 	documents []manifest.Document
 	index     *manifest.Index
 }
@@ -35,7 +35,8 @@ func (o *SnapshotOwners) add(d *manifest.Document) {
 	o.collected = true
 
 	kind := d.Object.GroupKind
-	if state.Lookup(kind) != nil && kind != state.HelmRelease && kind != state.Tenant {
+	isStateKind := state.Lookup(kind) != nil
+	if isStateKind && kind != state.HelmRelease && kind != state.Tenant {
 		return
 	}
 
@@ -64,6 +65,7 @@ func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
 		return o.documents, nil
 	}
 
+	// The web UI caches a workload in reduced form: its Pod templates, with the workload itself as their Owner.
 	if cache := o.source.Cache.Mirror; cache != nil {
 		o.collected = true
 		for _, cached := range cache.Files() {

@@ -82,7 +82,8 @@ func (s *Source) Rereadable() (*Source, error) {
 		info, err := os.Stat(name)
 		return err == nil && !info.Mode().IsRegular() && !info.IsDir()
 	}
-	if s.Cache.Mirror != nil || !slices.ContainsFunc(s.Files, isStream) {
+	isCached := s.Cache.Mirror != nil
+	if isCached || !slices.ContainsFunc(s.Files, isStream) {
 		return s, nil
 	}
 
@@ -94,7 +95,7 @@ func (s *Source) Rereadable() (*Source, error) {
 
 // eachDocument calls visit for each object in the Files.
 func (s *Source) eachDocument(visit func(*manifest.Document) error) error {
-	if s.documents == nil {
+	if s.documents == nil { // Rereadable has not kept them in memory
 		return s.FileReader(metav1.NamespaceDefault).Each(s.Files, visit)
 	}
 
@@ -177,7 +178,8 @@ func (s *Source) ReadScheduler(file string) (*placement.Scheduler, error) {
 // in the State.
 func (s *Source) Load(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
 	st, err := s.LoadPartial(ctx, options, kinds...)
-	if err != nil || len(s.Files) > 0 {
+	readsFiles := len(s.Files) > 0
+	if err != nil || readsFiles {
 		return st, err
 	}
 	return st, RequireKinds(st, "", kinds...)
@@ -202,6 +204,7 @@ func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds .
 		return nil, err
 	}
 
+	// A caller that reads Tenants depends on the same settings as the server, so check for a difference.
 	if slices.Contains(kinds, st.Options().Tenants.Kind().GroupKind()) {
 		if err := cluster.compareServerRules(ctx, st); err != nil {
 			return nil, err
@@ -309,16 +312,17 @@ func PrintWarnings(stderr io.Writer, findings []files.LocatedFinding) error {
 
 // Cache holds the objects that the web UI shares between requests. It is empty on the command line.
 type Cache struct {
-	Mirror *feed.ObjectCache
+	Mirror *feed.ObjectCache   // the objects of the cluster or of the files
 	Owners *manifest.Index     // the owners in the files
-	Lease  *feed.SnapshotLease // held by one request until it finishes
+	Lease  *feed.SnapshotLease // gives one request at a time the use of a cached placement snapshot
 }
 
 // takePlacement lets a full State reuse the cached placement snapshot instead of building its own. If the lease is
 // available, it takes the lease and sets options.Placed, so call it before state.New. It returns the cache to fill
-// the State from. An empty options.Extent stands for a full State.
+// the State from.
 func (c Cache) takePlacement(options *state.Options) *feed.ObjectCache {
-	if c.Lease == nil || options.Extent != "" || !c.Lease.Take(c.Mirror) {
+	isFullState := options.Extent == "" // the default extent keeps everything
+	if c.Lease == nil || !isFullState || !c.Lease.Take(c.Mirror) {
 		return c.Mirror
 	}
 	options.Placed = c.Lease.Placed

@@ -21,6 +21,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file reads what decides the allowed classes of a namespace: the Namespace, and its chain of Tenants. An
+// allow-list of classes is also called a fence. If the user may not read those objects, the synthesize functions
+// build equivalent ones from the NamespaceAffinity, a summary that the server publishes in each governed namespace.
+
 // LoadTenancy reads the HelmReleases of a namespace and the Tenants that apply to it, or all of both
 // if namespace is "". When Tenants are read from HelmReleases and that read fails, it does not list
 // the namespace's releases, because a successful list would clear the recorded failure.
@@ -75,11 +79,12 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	}
 	// Only a governed namespace has a NamespaceAffinity.
 	serverIsStricter := serverMayBeStricter && (ungoverned || published.Status.Restricted)
+	// If the Tenants are forbidden, synthesizeTenants below adopts the server's rules, which removes the difference.
 	if serverIsStricter && !tenantsForbidden {
 		return stricterServerError{namespace}
 	}
 
-	// Reconstruct what the user may not read.
+	// Reconstruct what the user may not read. SetUnread with nil marks a kind as read.
 	if namespaceForbidden {
 		if err := synthesizeNamespace(into, published); err != nil {
 			return err
@@ -101,8 +106,9 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	return nil
 }
 
-// unrestricted reports whether the State shows a namespace as not governed, and as a tenant
-// namespace without a fence. A server with other flags may disagree.
+// unrestricted reports two ways in which the State may leave a namespace unrestricted. ungoverned means that it has
+// no mode, and unfenced that it is a tenant's namespace without an allow-list. Each is false if the objects that
+// decide it were not read. A server with other flags may disagree with both.
 func unrestricted(st *state.State, namespace string) (ungoverned, unfenced bool) {
 	settings, _ := st.Policy().Namespace(namespace)
 	ungoverned = settings.Mode == "" && st.Unread(namespace, state.Namespace) == nil

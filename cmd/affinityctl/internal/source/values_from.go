@@ -19,7 +19,8 @@ import (
 )
 
 // ValuesFromResolver reads a HelmRelease's class from the ConfigMaps and Secrets in its
-// spec.valuesFrom. It handles only releases that have no class label yet.
+// spec.valuesFrom. It handles only releases that the server has not labelled with their class yet. Pass Observe to a
+// State while that loads the releases, and call Resolve afterwards.
 type ValuesFromResolver struct {
 	Cluster        *Cluster
 	AssumeGoverned []string // namespaces to treat as governed
@@ -93,10 +94,13 @@ func (r *ValuesFromResolver) needsClass(st *state.State, release *unstructured.U
 	}
 
 	settings, _ := st.Policy().Namespace(known.Namespace)
-	if settings.Mode == "" && !slices.Contains(r.AssumeGoverned, known.Namespace) {
+	isGoverned := settings.Mode != ""
+	if !isGoverned && !slices.Contains(r.AssumeGoverned, known.Namespace) {
 		return false
 	}
 
+	// A release that another release's chart deploys has the Flux labels of that parent. The release of a Cozystack
+	// application does not inherit a class that way.
 	name, isChild := lineage.FluxRelease(known)
 	parent, found := st.Releases().Release(name.Namespace, name.Name)
 	inheritsClass := isChild && !lineage.IsApplication(known) && found && policy.OfRelease(parent).Class != ""

@@ -52,6 +52,7 @@ input is invalid; 4 if the cluster could not be read.`,
 
 func (o *command) run(cmd *cobra.Command) error {
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
+	// A user who may not list Tenants gets a report on the selected namespace instead, unless -A asks for all.
 	if apierrors.IsForbidden(err) && !cmdutil.AllNamespaces(cmd) {
 		if own := describeOwnNamespace(cmd.Context(), o.Source); own != nil {
 			cmdutil.NoteFallback(cmd, own.Namespaces[0].Name)

@@ -43,12 +43,12 @@ type Namespace struct {
 // DescribeNamespace returns the policy of a namespace. The State must have been created with Options.Tentative, so
 // that it keeps tenant namespaces that are not governed, and with Namespace in Options.Whole.
 func DescribeNamespace(st *state.State, name string) Namespace {
-	own, _ := st.Policy().Namespace(name)
+	settings, _ := st.Policy().Namespace(name)
 	tenancy := st.Policy().Tenancy(name)
 	n := Namespace{
 		Name:       name,
-		Mode:       string(own.Mode),
-		Inject:     own.Inject,
+		Mode:       string(settings.Mode),
+		Inject:     settings.Inject,
 		Tenant:     tenancy.Tenant,
 		Restricted: tenancy.Restricted,
 		Allowed:    output.NonNil(tenancy.Allowed),
@@ -59,11 +59,13 @@ func DescribeNamespace(st *state.State, name string) Namespace {
 	switch {
 	case !found && st.Unread(name, state.Namespace) != nil:
 		n.Mode = ModeUnknown
-	case n.Mode == "":
+	case n.Mode == "": // only a governed namespace has a mode
 		n.Mode = NotGoverned
 	}
 
-	mayHaveTenant := tenantv1.Path(name) != nil || (found && audit.OfTenant(object))
+	// Tenants that were not read matter only if the name or the labels of the namespace suggest that it has one.
+	hasTenantName := tenantv1.Path(name) != nil
+	mayHaveTenant := hasTenantName || (found && audit.OfTenant(object))
 	n.TenantsUnread = mayHaveTenant && st.UnreadTenants(name) != nil
 
 	for _, exemption := range st.Policy().Exemptions() {

@@ -59,13 +59,16 @@ func (t *Tenant) row() output.Row {
 
 // namespaceRow returns the row of a namespace that has no Tenant of its own.
 func (r *Report) namespaceRow(n *Namespace) output.Row {
+	// The namespace of a tenant has no Tenant only if that is missing, and then no class is allowed.
+	isTenantMissing := n.Tenant && len(n.Allowed) == 0
+
 	var decidedBy string
 	switch {
 	case !n.Restricted:
 		decidedBy = "-"
-	case r.onlyOwn:
+	case r.onlyOwn: // the user may not list Tenants
 		decidedBy = "unknown"
-	case n.Tenant && len(n.Allowed) == 0:
+	case isTenantMissing:
 		decidedBy = "missing Tenant"
 	default:
 		decidedBy = annotationSource

@@ -31,31 +31,35 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 		return nil, err
 	}
 
+	// The server reads its Tenants either from Tenant objects or from their HelmReleases. Tentative also keeps the
+	// tenant namespaces that are not governed, and Whole keeps the complete Namespaces.
 	tenantKind := cmp.Or(src.Rules.Tenants, state.FromTenants).Kind().GroupKind()
 	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: []schema.GroupKind{state.Namespace}}
-	read, err := src.LoadPartial(ctx, options, tenantKind, state.AffinityClass, state.Namespace)
-	if err == nil && len(src.Files) == 0 {
-		err = source.RequireKinds(read, "", tenantKind, state.AffinityClass)
+	st, err := src.LoadPartial(ctx, options, tenantKind, state.AffinityClass, state.Namespace)
+	// A kind that a cluster does not return is an error. One that the files lack gets a note below.
+	readsCluster := len(src.Files) == 0
+	if err == nil && readsCluster {
+		err = source.RequireKinds(st, "", tenantKind, state.AffinityClass)
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	found := &Report{Tenants: describeTenants(read)}
-	for _, object := range state.Objects[*corev1.Namespace](read, state.Namespace) {
-		_, hasTenant := read.Policy().TenantOf(object.Name)
-		if n := DescribeNamespace(read, object.Name); !hasTenant && n.HasRules() {
+	found := &Report{Tenants: describeTenants(st)}
+	for _, object := range state.Objects[*corev1.Namespace](st, state.Namespace) {
+		_, hasTenant := st.Policy().TenantOf(object.Name)
+		if n := DescribeNamespace(st, object.Name); !hasTenant && n.HasRules() {
 			found.Namespaces = append(found.Namespaces, n)
 		}
 	}
 	found.warnAboutEnforcement()
 
 	for _, kind := range []schema.GroupKind{tenantKind, state.AffinityClass} {
-		if missing := source.UnreadError(read, kind); errors.Is(missing, state.ErrNotInFiles) {
+		if missing := source.UnreadError(st, kind); errors.Is(missing, state.ErrNotInFiles) {
 			found.Notes = append(found.Notes, "not read: "+missing.Error())
 		}
 	}
-	if differs := source.RulesMismatch(read, ""); differs != nil {
+	if differs := source.RulesMismatch(st, ""); differs != nil {
 		found.Notes = append(found.Notes, differs.Error())
 	}
 	return found, nil
@@ -69,19 +73,19 @@ func describeOwnNamespace(ctx context.Context, src *source.Source) *Report {
 		return nil
 	}
 
-	read := state.New(state.Options{
+	st := state.New(state.Options{
 		Extent: state.PoliciesOnly, Tentative: true, Whole: []schema.GroupKind{state.Namespace},
 		Scope: src.Rules.Scope, Tenants: src.Rules.Tenants,
 	})
-	if err := cluster.List(ctx, read, "", state.AffinityClass); err != nil {
+	if err := cluster.List(ctx, st, "", state.AffinityClass); err != nil {
 		return nil
 	}
-	if err := cluster.LoadNamespace(ctx, read, cluster.Namespace); err != nil {
+	if err := cluster.LoadNamespace(ctx, st, cluster.Namespace); err != nil {
 		return nil
 	}
 
-	own := DescribeNamespace(read, cluster.Namespace)
-	if own.PolicyUnknown() || read.Unread("", state.AffinityClass) != nil {
+	own := DescribeNamespace(st, cluster.Namespace)
+	if own.PolicyUnknown() || st.Unread("", state.AffinityClass) != nil {
 		return nil
 	}
 	return &Report{Tenants: []Tenant{}, Namespaces: []Namespace{own}, onlyOwn: true}
@@ -111,10 +115,10 @@ func (r *Report) warnAboutEnforcement() {
 }
 
 // describeTenants describes every Tenant, in tree order.
-func describeTenants(read *state.State) []Tenant {
+func describeTenants(st *state.State) []Tenant {
 	found := []Tenant{}
-	for _, namespace := range read.Policy().TenantNamespaces() {
-		found = append(found, describeTenant(read, namespace))
+	for _, namespace := range st.Policy().TenantNamespaces() {
+		found = append(found, describeTenant(st, namespace))
 	}
 	slices.SortFunc(found, func(a, b Tenant) int {
 		return slices.Compare(tenantv1.Path(a.Namespace), tenantv1.Path(b.Namespace))
@@ -123,15 +127,15 @@ func describeTenants(read *state.State) []Tenant {
 }
 
 // describeTenant describes the Tenant that governs a namespace.
-func describeTenant(read *state.State, namespace string) Tenant {
-	policies := read.Policy()
+func describeTenant(st *state.State, namespace string) Tenant {
+	policies := st.Policy()
 	tenancy := policies.Tenancy(namespace)
-	own, _ := policies.TenantOf(namespace)
-	settings := DescribeNamespace(read, namespace)
+	ownTenant, _ := policies.TenantOf(namespace)
+	settings := DescribeNamespace(st, namespace)
 	path := tenantv1.Path(namespace)
 	t := Tenant{
 		Namespace:              namespace,
-		Name:                   own.Namespace + "/" + own.Name,
+		Name:                   ownTenant.Namespace + "/" + ownTenant.Name,
 		Depth:                  max(0, len(path)-1),
 		Restricted:             tenancy.Restricted,
 		Allowed:                append([]string{}, tenancy.Allowed...),
@@ -154,7 +158,8 @@ func describeTenant(read *state.State, namespace string) Tenant {
 		tenantRestricts := exists && tenant.Allowed != nil
 		// The annotation of an ancestor counts only if that namespace is governed. The namespace's own annotation is
 		// reported as RestrictedByAnnotation.
-		ancestorRestricts := above != namespace && annotations.Restricted && annotations.Mode != ""
+		isGoverned := annotations.Mode != ""
+		ancestorRestricts := above != namespace && annotations.Restricted && isGoverned
 		if tenantRestricts || ancestorRestricts {
 			t.AllowedFrom = append(t.AllowedFrom, above)
 		}

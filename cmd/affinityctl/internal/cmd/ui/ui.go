@@ -54,6 +54,7 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 	fmt.Fprintf(src.Stderr, "Reading %s.\n", subject)
 	logError := newErrorLogger(src.Stderr)
 	backend := ui.NewSourceBackend(src, o.BehindProxy, logError)
+	// If the user interrupts the load and it returns no error, stop with status 0 instead of serving.
 	if err := backend.Load(ctx); err != nil || ctx.Err() != nil {
 		return err
 	}

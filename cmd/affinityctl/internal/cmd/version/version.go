@@ -31,7 +31,8 @@ func Run(ctx context.Context, src *source.Source, o Options) *Report {
 	report := &Report{Client: Client()}
 
 	raw, err := src.ToRawKubeConfigLoader().RawConfig()
-	hasKubeconfig := err != nil || len(raw.Clusters) > 0 // the lookup reports a broken one
+	// A kubeconfig that cannot be loaded counts too, so that serverVersion reports its error.
+	hasKubeconfig := err != nil || len(raw.Clusters) > 0
 	if hasKubeconfig && !o.ClientOnly {
 		report.Server, report.ServerErr = o.serverVersion(ctx, src)
 	}
@@ -65,17 +66,17 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 		return "", fmt.Errorf("no affinity-webhook in namespace %s", o.ServerNamespace)
 	}
 
-	served := found.Items[0].Labels["app.kubernetes.io/version"]
-	if served == "" {
+	chartVersion := found.Items[0].Labels["app.kubernetes.io/version"]
+	if chartVersion == "" {
 		return "", errors.New("the Deployment has no app.kubernetes.io/version label")
 	}
 	for _, container := range found.Items[0].Spec.Template.Spec.Containers {
 		image, _, _ := strings.Cut(container.Image, "@")
-		if strings.HasSuffix(image, ":"+served) || strings.HasSuffix(image, ":v"+served) {
-			return "v" + strings.TrimPrefix(served, "v"), nil
+		if strings.HasSuffix(image, ":"+chartVersion) || strings.HasSuffix(image, ":v"+chartVersion) {
+			return "v" + strings.TrimPrefix(chartVersion, "v"), nil
 		}
 	}
-	return "", fmt.Errorf("it has not published its settings, and its image is not that of chart version %s", served)
+	return "", fmt.Errorf("it has not published its settings, and its image is not that of chart version %s", chartVersion)
 }
 
 // Client returns this program's version from its Go build information.

@@ -11,17 +11,23 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file writes the first lines of an entry: the scan's conclusion, and the present state.
+// This file writes the sentences that printer.go puts into an entry, which is the block of text about one workload
+// or Pod. A conclusion is the scan's result for a whole workload, including whether its Pods would be scheduled. A
+// verdict is the admission server's decision on one Pod or Pod template.
 
-// overview is the first line of a report with several entries.
+// overview returns the first line of a report with several entries. others are the problems that belong to no entry,
+// which are printed at the end.
 func (r *Report) overview(others []*audit.Problem) string {
 	all := output.MapSlice(r.Conclusions, func(w conclusion.Workload) audit.Conclusion { return w.Conclusion })
-	hasMore := r.partial || slices.ContainsFunc(others, isFault)
-	if hasMore && conclusion.Count(all) == "" {
+	hasOtherConcerns := r.partial || slices.ContainsFunc(others, isFault)
+	if hasOtherConcerns && allWouldRun(all) {
 		return "The listed workloads would run, but see the end of this report."
 	}
 	return conclusion.Headline(all) + "."
 }
+
+// allWouldRun reports whether every workload would run. conclusion.Count describes only those that would not.
+func allWouldRun(all []audit.Conclusion) bool { return conclusion.Count(all) == "" }
 
 func isFault(p *audit.Problem) bool { return p.Severity != audit.SeverityNote }
 
@@ -37,7 +43,8 @@ func (e *entry) title() string {
 // state describes an existing Pod, or the Pods of a workload. It returns "" if there are none.
 func (e *entry) state() string {
 	seen := e.observed
-	if e.Path == "" { // a Pod, and not a template
+	isPod := e.Path == "" // only a Pod template has a path
+	if isPod {
 		switch {
 		case e.Outside:
 			return "it is outside its class on node " + e.Node
@@ -79,12 +86,13 @@ func podsAre(count, total int) string {
 	return text + " are"
 }
 
-// scope says why the verdict does not come from the mode of the namespace, or returns "".
-func (i *Item) scope() string {
+// enforcementNote explains why the verdict does not come from the mode of the namespace. It returns "" if the
+// verdict needs no such note.
+func (i *Item) enforcementNote() string {
 	switch namespace := i.Object.Namespace; {
 	case i.ReservedNodes:
 		return fmt.Sprintf("the cluster reserves nodes in every namespace (reservedNodes), so this holds whatever the mode of %s:", namespace)
-	case i.Governed, i.Reason == review.NodeAgent:
+	case i.Governed, i.Reason == review.NodeAgent: // for a node agent, summary says where it is checked
 		return ""
 	case i.namespaceUnread:
 		return fmt.Sprintf("Namespace %s was not read, so it may or may not be governed; in %s mode the result would be:", namespace, i.Mode)

@@ -28,12 +28,17 @@ import (
 // explainNamed for a Pod or workload, and explainDescendants for an object without a Pod template, such as a
 // release.
 //
-// An audit.Standing is the scan's result for one Pod or Pod template. Its Path is empty for a Pod. The set named
-// explained collects the objects that the report is about. addDescendants and addProblems add to it, and addProblems
-// keeps the findings about its members.
+// Both scan whole namespaces, and then pick from the scan:
+//   - The items: an audit.Standing is the scan's result for one Pod or Pod template, and itemOf converts it.
+//   - The problems: the set named explained collects the objects that the report is about. addProblems keeps the
+//     findings about those objects, so it must run after addDescendants has added to the set.
 
-// explainNamed explains an existing Pod or workload, and what its template does not show, such as an
-// older ReplicaSet whose Pods are denied. The object has its verdict, so a failure to list is only a note.
+// isTemplate reports whether a result of the scan is about a Pod template, and not about a Pod.
+func isTemplate(s *audit.Standing) bool { return s.Path != "" }
+
+// explainNamed explains an existing Pod or workload. It also reports the problems that the workload's template does
+// not show, such as an older ReplicaSet whose Pods are denied. A kind that cannot be listed causes only a note,
+// because the named object gets a verdict without it.
 func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 	if err := e.loadNamespace(report, d.Object.Namespace); err != nil {
 		return err
@@ -58,9 +63,10 @@ func (e *explainer) explainNamed(report *Report, d *manifest.Document) error {
 		explained[s.Object] = true
 	}
 
-	// The scan lacks an object that has finished, that its controller stands for, or whose kind could
-	// not be listed. Scan such an object alone.
-	if len(explained) == 0 {
+	// The scan lacks an object that has finished, one that is represented by its controller, and one whose kind
+	// could not be listed. Scan such an object alone.
+	isMissingFromScan := len(explained) == 0
+	if isMissingFromScan {
 		if _, err := e.addItems(report, d); err != nil {
 			return err
 		}
@@ -89,7 +95,8 @@ func (r *Report) useRecordsOf(scan *audit.Scan) {
 	}
 }
 
-// limitDryRuns restricts the scan's dry runs to an object, its owners and the workloads that it owns.
+// limitDryRuns restricts the dry runs of the next scan to an object, its owners and the workloads that it owns. A
+// dry run sends a workload's next Pod to the API server, to see what other admission plugins do to it.
 func (e *explainer) limitDryRuns(named *lineage.Object) {
 	related := map[lineagecmd.ObjectName]bool{lineagecmd.NameOf(named): true}
 	for _, branch := range e.trace(named).Branches {
@@ -133,7 +140,8 @@ func (e *explainer) loadTargets(report *Report, ancestor *lineage.Object) ([]str
 		if err := e.loadNamespace(report, namespaces[i]); err != nil {
 			return nil, err
 		}
-		if e.inventory.Snapshot == nil {
+		readsCluster := e.inventory.Snapshot == nil
+		if readsCluster {
 			e.inventory.Unread(namespaces[i], state.HelmRelease) // adds a note to the scan if the releases could not be read
 		}
 		releases := e.inventory.State().Releases().Releases(namespaces[i : i+1])
@@ -185,17 +193,20 @@ func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object)
 // addDescendants adds the objects whose lineage passes through ancestor to explained. An object with a
 // controller gets an item only if it has a problem that its controller's item does not show.
 func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *lineage.Object, explained map[audit.Object]bool) {
-	named := maps.Clone(explained) // the objects that have an item already
+	hadItem := maps.Clone(explained)
+	// explainDescendants starts without items, and explainNamed with that of the named object.
+	hasOnlyDescendants := len(hadItem) == 0
+
 	for _, s := range scan.Standings {
 		request, _ := s.Review()
 		chain := e.trace(subjectOf(request))
-		if named[s.Object] {
+		if hadItem[s.Object] {
 			continue
 		}
 
 		// An object is controlled if it is not the top-level owner, and that owner has a Pod template. Standings
 		// lists templates before Pods, so testing the first one is enough.
-		controlled := s.Workload.Object != s.Object && s.Workload.Standings[0].Path != ""
+		controlled := s.Workload.Object != s.Object && isTemplate(s.Workload.Standings[0])
 		switch {
 		case lineagecmd.PassesThrough(chain, ancestor):
 			explained[s.Object] = true
@@ -205,9 +216,9 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 			if !controlled || report.showsNewProblem(&item) {
 				report.Items = append(report.Items, item)
 			}
-		// The owners of this object could not be determined. That gets a note only for explainDescendants, which
-		// starts with no named object.
-		case chain.Outcome == "Unknown" && !controlled && len(named) == 0:
+		// The owners of this object could not be determined, so it may be a descendant that the report lacks. The
+		// note on a top-level owner covers the objects that it controls.
+		case chain.Outcome == "Unknown" && !controlled && hasOnlyDescendants:
 			report.noteUnevaluated(fmt.Sprintf("%s %s/%s, which may belong to it: %s", s.Object.Kind, s.Object.Namespace, s.Object.Name, chain.Why))
 		}
 	}
@@ -217,7 +228,7 @@ func (e *explainer) addDescendants(report *Report, scan *audit.Scan, ancestor *l
 func (e *explainer) itemOf(s *audit.Standing) Item {
 	shared, verdict := s.Review()
 	request := new(*shared) // copy it before setting the name, because similar Pods share one request
-	if request.Stored {
+	if request.Stored {     // the Pod exists
 		request.Pod.Metadata.Name = s.Object.Name
 	}
 
@@ -236,13 +247,15 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 	_, isNamespaceKnown := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: object.Namespace})
 	item.namespaceUnread = !isNamespaceKnown
 	item.settingsUnread = e.settingsUnread
-	item.reservesNodes = st.Options().Scope.ReservedNodes != "" && !evaluator.Never(object.Namespace)
+	clusterReservesNodes := st.Options().Scope.ReservedNodes != ""
+	item.reservesNodes = clusterReservesNodes && !evaluator.Never(object.Namespace) // Never: the namespace is excluded
 	item.ReservedNodes = verdict.Facts.ReservedNodesOnly
 
 	// The details behind the verdict.
 	item.Selector = e.describeSelectors(verdict.Facts.Classes)
 	item.Lineage = e.trace(object)
-	if request.Template == nil {
+	isPod := request.Template == nil
+	if isPod {
 		item.setLabelChanges(evaluator.Labels(e.ctx, request))
 	}
 
@@ -259,7 +272,7 @@ func (e *explainer) itemOf(s *audit.Standing) Item {
 }
 
 // addProblems adds the findings about the explained objects and their releases. release is the release
-// that was asked for, if any.
+// that the user named, as namespace/name, or "". addProblems also adds objects to explained.
 func (r *Report) addProblems(scan *audit.Scan, explained map[audit.Object]bool, release string) {
 	// An explained workload also explains those of its own objects that have a problem.
 	for _, record := range scan.Workloads {
@@ -282,6 +295,7 @@ func (r *Report) addProblems(scan *audit.Scan, explained map[audit.Object]bool, 
 
 // relevantObjects returns the objects of a problem that the report is about.
 func (r *Report) relevantObjects(p *audit.Problem, explained map[audit.Object]bool, release string) []audit.Object {
+	isAboutRelease := release != ""
 	switch {
 	case p.Objects[0].Kind == lineage.HelmRelease.Kind:
 		hasItem := slices.ContainsFunc(r.Items, func(i Item) bool { return i.Release == p.Release() })
@@ -291,7 +305,7 @@ func (r *Report) relevantObjects(p *audit.Problem, explained map[audit.Object]bo
 		return nil
 	case p.Reason == audit.NamespaceAnnotation:
 		return p.Objects[:1] // the Namespace
-	case p.Reason == audit.HookWithoutRelease && release != "": // the hook may belong to that release
+	case p.Reason == audit.HookWithoutRelease && isAboutRelease: // the hook may belong to that release
 		return p.Objects
 	}
 	return slices.DeleteFunc(slices.Clone(p.Objects), func(o audit.Object) bool { return !explained[o] })

@@ -22,7 +22,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// explainer builds the report from scans of a cluster or snapshot.
+// explainer builds the report from scans of a cluster or snapshot. Run calls explainObject for an existing object,
+// or explainFiles for the files of -f. Both load the namespaces that they need, scan them, and add items to the
+// report.
 type explainer struct {
 	ctx       context.Context
 	inventory *source.Inventory
@@ -44,7 +46,8 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source, document
 	options.Kueue = true
 	options.DryRun = true
 
-	// A controller creates the Pods of a workload. Anyone may create a Pod from a file.
+	// Exemptions depend on who creates a Pod. Running infers the creator from the Pod's controller, which is wrong for
+	// a Pod from a file, because anyone may create that.
 	hasPod := slices.ContainsFunc(documents, func(d manifest.Document) bool { return d.Object.GroupKind == state.Pod })
 	in, err := src.OpenInventory(ctx, options, audit.Options{Creator: o.Creator, Running: !hasPod, AssumeNoCreator: true})
 
@@ -72,26 +75,38 @@ func (e *explainer) loadNamespace(report *Report, namespace string) error {
 		return err
 	}
 
-	// The server has not labelled the releases of an ungoverned namespace, so their classes have to
-	// be read from their values.
-	st := e.inventory.State()
-	// An empty mode means that the namespace is not governed. LoadPolicy marks its ConfigMaps as unread if a release
-	// may name a class in values that were not read.
-	if settings, _ := st.Policy().Namespace(namespace); settings.Mode == "" {
-		missing := st.Unread(namespace, audit.ConfigMap)
-		if e.inventory.Snapshot == nil {
-			missing = cmp.Or(missing, st.Unread(namespace, state.HelmRelease))
-		}
-		if missing != nil && (e.assumesGoverned || e.inventory.Snapshot != nil) {
-			report.noteUnevaluated("the classes named by releases: " + missing.Error())
-		}
-	}
+	e.noteUnreadReleaseClasses(report, namespace)
 
 	err = e.inventory.LoadWorkloads(e.ctx, namespace)
 	if err != nil && !apierrors.IsForbidden(err) { // the Scanner notes each forbidden kind
 		e.inventory.Note(err.Error())
 	}
 	return nil
+}
+
+// noteUnreadReleaseClasses adds a note if a namespace is not governed, and its releases may name classes that were
+// not read. The server labels only the releases of a governed namespace with their class. For any other release, the
+// class has to be read from its values. Call it after LoadPolicy.
+func (e *explainer) noteUnreadReleaseClasses(report *Report, namespace string) {
+	st := e.inventory.State()
+	settings, _ := st.Policy().Namespace(namespace)
+	isGoverned := settings.Mode != ""
+	if isGoverned {
+		return
+	}
+
+	// LoadPolicy marks the ConfigMaps as unread if a release may name a class in values that were not read.
+	missing := st.Unread(namespace, audit.ConfigMap)
+	isSnapshot := e.inventory.Snapshot != nil
+	if !isSnapshot {
+		missing = cmp.Or(missing, st.Unread(namespace, state.HelmRelease))
+	}
+
+	// The note makes the report partial, which changes the exit status. A live namespace that is not governed
+	// enforces no class, so there the note is added only with --mode.
+	if missing != nil && (e.assumesGoverned || isSnapshot) {
+		report.noteUnevaluated("the classes named by releases: " + missing.Error())
+	}
 }
 
 // isNamespaceUser reports whether the user may not list the nodes of the cluster, as with the edit role. Such a user
@@ -120,7 +135,7 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	}
 
 	// Asked returns ErrNoPod for an object without a Pod template, such as a release. Such an object is explained
-	// through its descendants.
+	// through its descendants, unless it is cluster-scoped and so gives no namespace in which to look for them.
 	_, err = e.inventory.Evaluator.Asked(found)
 	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
 		return e.explainDescendants(report, found.Object)
@@ -136,7 +151,8 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 		// explainNamed has added the Pod's own item first.
 		item := &report.Items[0]
 		item.Scheduling, item.Next = e.describeScheduling(found.JSON)
-		if item.Scheduling == "" {
+		isPending := item.Scheduling != ""
+		if !isPending {
 			item.Placed, item.Next = e.describePlacement(found.Object)
 		}
 	}

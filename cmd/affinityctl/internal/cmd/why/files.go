@@ -20,14 +20,16 @@ import (
 
 // This file explains the Pods and workloads in files.
 
-// readFiles returns the objects of the files, and prints the warnings about their fields.
+// readFiles returns the objects in the files of -f, and prints the warnings about their fields. It returns none if
+// the user named an existing object instead.
 func (o *Options) readFiles(src *source.Source) ([]manifest.Document, error) {
 	if o.Object != "" {
 		return nil, nil
 	}
 
 	namespace := cmp.Or(*src.Namespace, metav1.NamespaceDefault)
-	if len(src.Files) == 0 {
+	readsCluster := len(src.Files) == 0 // src.Files is the snapshot, and o.Planned the files of -f
+	if readsCluster {
 		cluster, err := src.Connect()
 		if err != nil {
 			return nil, err
@@ -77,13 +79,15 @@ func (e *explainer) explainFiles(report *Report, documents []manifest.Document) 
 // scanApplied returns the scan after applying the documents. It is empty if they change no stored object, or if the
 // stored objects could not be read.
 func (e *explainer) scanApplied(report *Report, documents []manifest.Document) (*audit.Scan, error) {
-	// The report lists these objects as not evaluated, so a mistake in one must not stop the others.
+	// Leave out the objects whose Pods are unknown. The report lists them as not evaluated, so a mistake in one must
+	// not stop the others.
 	documents = slices.DeleteFunc(slices.Clone(documents), func(d manifest.Document) bool { return e.hasUnknownPods(&d) })
 	if !slices.ContainsFunc(documents, impact.IsApplied) {
 		return &audit.Scan{}, nil
 	}
 
-	e.inventory.NeedsDryRun = func(*lineage.Object) bool { return false } // only the objects of the files get one
+	// Send no dry runs for the workloads that already exist. Only the objects of the files get one.
+	e.inventory.NeedsDryRun = func(*lineage.Object) bool { return false }
 	change, err := impact.Predict(e.ctx, e.inventory, documents)
 	if exit.CodeOf(err) == exit.CodeUnavailable {
 		report.noteUnevaluated("the change to the stored objects: " + err.Error())
@@ -136,6 +140,7 @@ func (e *explainer) hasUnknownPods(d *manifest.Document) bool {
 
 // explainApplied adds the items and problems of one object. applied is the scan after the change.
 func (e *explainer) explainApplied(report *Report, applied *audit.Scan, d *manifest.Document) error {
+	// IsApplied is false for a Pod and for an object with a generated name, which that scan does not include.
 	if impact.IsApplied(*d) {
 		if record := e.addItemsOf(report, applied, d); record != nil {
 			for _, p := range record.Problems {

@@ -17,11 +17,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// entry is what the text says about one workload or Pod.
+// This file formats a Report as text. Start at Report.Text, which prints an overview, an entry for each workload or
+// Pod, the problems that belong to no entry, and the notes. A conclusion is the scan's result for a whole workload.
+// An Item holds the admission verdict on one of its Pods or Pod templates.
+
+// entry is the block of text about one workload or Pod.
 type entry struct {
 	*Item
 	conclusion audit.Conclusion // about its workload
-	parts      []*Item          // the objects that it controls, if they have a problem of their own
+	children   []*Item          // the objects that it controls, if they have a problem of their own
 	problems   []*audit.Problem
 }
 
@@ -36,7 +40,7 @@ func (r *Report) entries() (all []*entry, others []*audit.Problem) {
 	for n := range r.Items {
 		item := &r.Items[n]
 		if owner := byWorkload[item.Record.Object]; owner != nil && item.controlled {
-			owner.parts = append(owner.parts, item)
+			owner.children = append(owner.children, item)
 			continue
 		}
 		e := &entry{Item: item, conclusion: conclusions[item.Record.Object]}
@@ -88,7 +92,9 @@ func (r *Report) Text(width int) string {
 func (r *Report) shortNotes() (notes []string) {
 	var resources []string
 	for _, note := range r.Notes {
-		if resource := r.forbidden[note]; resource == "" {
+		resource := r.forbidden[note]
+		isAboutPermission := resource != ""
+		if !isAboutPermission {
 			notes = append(notes, note)
 		} else if !slices.Contains(resources, resource) {
 			resources = append(resources, resource)
@@ -126,7 +132,7 @@ func (p *printer) fixes(fixes []review.Fix) {
 
 // entry prints the conclusion about a workload, and then the facts behind it.
 func (p *printer) entry(e *entry) {
-	// 1. The conclusion about the workload. The notes explain an unverified one if input is missing.
+	// 1. The conclusion about the workload.
 	c := e.conclusion
 	p.line(e.title() + ": " + conclusion.Phrase(c))
 	// If the cause is this object's own problem, use summary, which may add context to it.
@@ -134,6 +140,7 @@ func (p *printer) entry(e *entry) {
 	if cause != "" && cause == e.Problem {
 		cause = e.summary()
 	}
+	// If scheduling could not be checked and the nodes were not read, the report's notes already give the cause.
 	isInNotes := e.nodesUnread && conclusion.IsUnverified(c)
 	if cause != "" && !isInNotes {
 		p.line("  " + cause)
@@ -149,14 +156,17 @@ func (p *printer) entry(e *entry) {
 	}
 
 	// 3. The verdict on this object, unless the conclusion has said the same.
-	scope := e.scope()
-	if scope != "" {
-		p.line("  " + scope)
+	enforcement := e.enforcementNote()
+	isHeadingForVerdict := enforcement != "" // the note ends in a colon, so the verdict must follow it
+	if isHeadingForVerdict {
+		p.line("  " + enforcement)
 	}
-	isOnlyPending := c.Observed && e.Message == "" && e.Node == "" // the conclusion has the fix for that
+	// Observed means that Pods are Pending now. If this object has no node and its verdict has no message, step 1
+	// has printed all that is wrong with it.
+	isOnlyPending := c.Observed && e.Message == "" && e.Node == ""
 	hasOwnProblem := e.Problem != "" && e.Problem != c.Problem && !isOnlyPending
 	hasNoFinding := c.Result == audit.ResultRuns || conclusion.IsUnverified(c)
-	if hasOwnProblem || scope != "" || hasNoFinding {
+	if hasOwnProblem || isHeadingForVerdict || hasNoFinding {
 		p.line("  " + e.summary())
 		p.fixes(e.Fixes)
 	}
@@ -170,7 +180,7 @@ func (p *printer) entry(e *entry) {
 			p.problem("  ", problem, e.Record.Object)
 		}
 	}
-	p.parts(e.parts)
+	p.children(e.children)
 	// Skip the warnings that are printed elsewhere: the last e.repeated ones repeat the verdict, and those in
 	// e.ignored are also problems.
 	for _, warning := range e.Warnings[:len(e.Warnings)-e.repeated] {
@@ -196,18 +206,18 @@ func (p *printer) problemDetails(problem *audit.Problem, subject audit.Object) {
 	}
 }
 
-// parts prints one line for each run of controlled objects that have the same summary.
-func (p *printer) parts(parts []*Item) {
+// children prints the objects that a workload controls. Consecutive objects with the same summary share one line.
+func (p *printer) children(children []*Item) {
 	var names []string
-	for n, item := range parts {
+	for n, item := range children {
 		name := item.Object.Kind + " " + item.Object.Name
 		if item.Node != "" {
 			name += " on " + item.Node
 		}
 		names = append(names, name)
 
-		endsRun := n+1 == len(parts) || parts[n+1].summary() != item.summary()
-		if endsRun {
+		endsGroup := n+1 == len(children) || children[n+1].summary() != item.summary()
+		if endsGroup {
 			p.line("  " + output.JoinShort(names) + ": " + item.summary())
 			p.fixes(item.Fixes)
 			names = nil
@@ -234,7 +244,7 @@ func (p *printer) details(i *Item) {
 	}
 }
 
-// rows returns the facts behind the answer.
+// rows returns the facts behind the verdict, as "name: value" lines.
 func (i *Item) rows() (rows []string) {
 	add := func(name, value string) {
 		if value != "" {

@@ -142,17 +142,18 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 	return i
 }
 
-// observe records the present state of an existing Pod, or of the Pods of a workload.
+// observe records the present state of an existing Pod, or of the Pods of a workload. s is the scan's result for the
+// item's Pod or Pod template.
 func (i *Item) observe(s *audit.Standing) {
 	members := []*audit.Standing{s}
-	isWorkloadTemplate := s.Path != "" && s.Object == s.Workload.Object
+	isWorkloadTemplate := isTemplate(s) && s.Object == s.Workload.Object
 	if isWorkloadTemplate {
 		members = s.Workload.Standings
 	}
 
 	i.observed.Missing = s.Missing
 	for _, pod := range members {
-		if pod.Path != "" { // a template
+		if isTemplate(pod) {
 			continue
 		}
 		i.observed.Pods++

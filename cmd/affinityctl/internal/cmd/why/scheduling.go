@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file adds to the report where a Pod or a Machine (a Kairon virtual machine) can be scheduled, or how it was
+// placed. A preview runs the scheduler model on the nodes of the cluster, and changes nothing.
+
 // describeScheduling explains why a pending Pod has no node, and returns a command that shows more
 // detail. It returns empty strings for any other Pod.
 func (e *explainer) describeScheduling(object []byte) (summary, next string) {
@@ -68,7 +71,7 @@ func (e *explainer) describePending(request *placement.Request) (summary string,
 // preview loads the cluster's placement state and previews a request.
 func (e *explainer) preview(request *placement.Request) (*placement.Preview, error) {
 	st := e.inventory.State()
-	needed := []schema.GroupKind{state.Node}
+	needed := []schema.GroupKind{state.Node} // the kinds without which the preview fails
 
 	// The State of a snapshot has everything. That of a cluster may have only the Pods of one namespace, so read
 	// the whole cluster into a new State.

@@ -51,8 +51,8 @@ type source struct {
 	fields map[string]any // all fields, for merging override files
 }
 
-// UnmarshalJSON decodes a source without the options of the tools that have none set, as Argo CD does.
-// Such options therefore do not select their tool.
+// UnmarshalJSON decodes a source. The presence of a block such as helm or kustomize selects the tool that renders
+// the source. Like Argo CD, it drops a block that sets nothing, so that "helm: {}" does not select Helm.
 func (s *source) UnmarshalJSON(text []byte) error {
 	var fields map[string]any
 	if err := json.Unmarshal(text, &fields); err != nil {
@@ -76,6 +76,7 @@ var modifiers = []string{"commonAnnotationsEnvsubst", "forceCommonAnnotations", 
 // selectsTool reports whether the options of a tool set anything other than modifiers.
 func selectsTool(options map[string]any) bool {
 	for name, value := range options {
+		// directory.jsonnet is a nested block, which counts only if it sets something itself.
 		if jsonnet, ok := value.(map[string]any); ok && name == "jsonnet" && !selectsTool(jsonnet) {
 			continue
 		}
@@ -107,7 +108,7 @@ func readApplication(d *manifest.Document) (*application, error) {
 	return a, nil
 }
 
-// sources returns spec.sources or, if that is empty, the single source.
+// sources returns spec.sources or, if that is empty, the single source: spec.sourceHydrator.drySource or spec.source.
 func (a *application) sources() []source {
 	single := cmp.Or(a.Spec.Hydrator.DrySource, a.Spec.Source)
 	if len(a.Spec.Sources) == 0 && single != nil {

@@ -17,9 +17,12 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 )
 
-// This file recognizes the Applications that argocd appset generate has made from an ApplicationSet.
-// Those in --charts are found by the name of their file. Others need not name their set, so they are
-// compared with its template.
+// This file finds the Applications of an ApplicationSet ("set"). The check does not run generators, so the user
+// supplies the output of "argocd appset generate" in one of two ways:
+//   - Saved in the directory of --charts, by the command that NotGenerated suggests. ReadGenerated finds that file
+//     by its name.
+//   - Passed with -f. Such Applications need not name their set, so FindGenerated compares them with the template of
+//     each set.
 
 // NotGenerated returns the Omission for an ApplicationSet whose Applications are not in the input.
 func (r *Renderer) NotGenerated(set *manifest.Document) error {
@@ -65,7 +68,7 @@ func (r *Renderer) ReadGenerated(set *manifest.Document) (applications []manifes
 	if err != nil {
 		return nil, true, err
 	}
-	if len(text) == 0 { // the command failed
+	if len(text) == 0 { // argocd failed, and the shell's redirection left an empty file
 		return nil, false, nil
 	}
 
@@ -132,6 +135,7 @@ var comparedFields = []string{
 // length of the literal text in the template. For example, the name prod-web matches both {{cluster}}-web
 // and {{name}}, and the former scores higher.
 func matchScore(set, application *manifest.Document) int {
+	// An owner reference is conclusive, so the template is not compared.
 	if owners := application.Object.Owners; len(owners) > 0 {
 		if slices.ContainsFunc(owners, func(o metav1.OwnerReference) bool { return o.Kind == set.Object.Kind && o.Name == set.Object.Name }) {
 			return ownedScore
@@ -159,7 +163,8 @@ func matchScore(set, application *manifest.Document) int {
 
 		literals := templateAction.Split(pattern, 2) // the text before and after the actions, if there are any
 		fitsLiterals := len(literals) == 2 && strings.HasPrefix(value, literals[0]) && strings.HasSuffix(value, literals[1])
-		if pattern != "" && value != pattern && !fitsLiterals {
+		isInTemplate := pattern != ""
+		if isInTemplate && value != pattern && !fitsLiterals {
 			return 0
 		}
 		score += len(strings.Join(literals, ""))

@@ -65,7 +65,8 @@ func (r *Renderer) Render(d *manifest.Document) (Rendered, error) {
 		documents, err := r.renderSource(a, &s)
 		failed = errors.Join(failed, err)
 
-		// If two sources have the same object, the later one wins.
+		// If two sources have the same object, the later one wins. Objects with generateName have no name, and are
+		// all kept.
 		isReplaced := func(earlier manifest.Document) bool {
 			return slices.ContainsFunc(documents, func(d manifest.Document) bool {
 				return d.Object.Name != "" && check.KeyOf(d.Object) == check.KeyOf(earlier.Object)

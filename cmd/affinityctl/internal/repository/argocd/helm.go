@@ -40,7 +40,7 @@ type helmOptions struct {
 func (r *Renderer) renderRemoteChart(a *application, s *source) ([]manifest.Document, error) {
 	wanted := chart.Reference{Name: s.Chart, Version: s.Revision, Repository: s.RepoURL}
 	switch {
-	case s.Chart == "":
+	case s.Chart == "": // the oci:// URL includes the name of the chart
 		wanted = chart.OCIReference(s.RepoURL, s.Revision)
 	case s.RepoURL != "" && !strings.Contains(s.RepoURL, "://"): // Argo CD's form for a registry
 		wanted.Repository = "oci://" + s.RepoURL
@@ -155,6 +155,7 @@ func (r *Renderer) resolveFile(a *application, s *source, root, dir, name string
 	}
 
 	first, rest, _ := strings.Cut(name, "/")
+	// For $values/prod.yaml, look for the source that has "ref: values".
 	ref := slices.IndexFunc(a.Spec.Sources, func(other source) bool { return other.Ref != "" && "$"+other.Ref == first })
 	var path string
 	switch {
@@ -165,7 +166,7 @@ func (r *Renderer) resolveFile(a *application, s *source, root, dir, name string
 			return "", err
 		}
 		path = filepath.Join(otherRoot, relative)
-	case first == "":
+	case first == "": // the entry starts with a slash
 		path = filepath.Join(root, a.expand(s, rest))
 	default:
 		path = filepath.Join(dir, a.expand(s, name))

@@ -44,7 +44,7 @@ type Options struct {
 	isIgnored  func(file string) bool // if set, it reports the files that the source leaves out
 	isUpgrade  bool
 	skipSchema bool
-	number     int // distinguishes several installations of one chart
+	number     int // distinguishes several renderings of one chart; see filePath
 }
 
 // Chart is a loaded chart and the values of its release.
@@ -53,7 +53,7 @@ type Chart struct {
 	chart         *helmchart.Chart
 	values        map[string]any // the release's values, merged over the chart's defaults at render time
 	userValues    map[string]any // values without the class; nil until a release has been applied
-	lookup        Finder         // if nil, lookups find nothing
+	lookup        Finder         // serves the template function lookup; if nil, lookups find nothing
 	capabilities  *common.Capabilities
 	delivery      delivery.Form // how the release passes the class to the chart
 	injected      bool          // the class is injected into the chart's Pods
@@ -127,12 +127,13 @@ type Template struct {
 }
 
 // Render returns the files of crds/, followed by the rendered templates sorted by name. An error
-// names the file and line.
+// names the file and line. Helm modifies the loaded chart while it renders.
 func (c *Chart) Render() ([]Template, error) {
 	wanted := c.chart.Metadata.KubeVersion
 	if wanted != "" && !chartutil.IsCompatibleRange(wanted, c.capabilities.KubeVersion.String()) {
 		return nil, fmt.Errorf("chart %s requires Kubernetes %s but would be rendered for %s; set --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
 	}
+
 	// List records that a chart has seen the APIs. If a CRD is found after that, all charts are rendered again; see
 	// CustomAPIs.EndPass. To avoid needless passes, call List only for a chart that reads APIVersions.
 	if c.options.CustomAPIs != nil && c.mentions("APIVersions") {
@@ -212,8 +213,9 @@ func sortedNames(rendered map[string]string) []string {
 	return names
 }
 
-// filePath converts Helm's template name to a path on disk. For a nested release it appends the
-// installation number, which Trace removes.
+// filePath converts Helm's template name to a path on disk. Several releases may install the same chart, and
+// each result must lead back to its own rendering. So for every rendering of a Platform but the first, filePath appends
+// Options.number. Trace removes it before the path is printed.
 func (c *Chart) filePath(name string) string {
 	path := filepath.Join(c.options.Dir, filepath.FromSlash(strings.TrimPrefix(name, c.chart.Name()+"/")))
 	if c.options.number > 0 {

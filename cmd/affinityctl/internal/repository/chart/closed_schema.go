@@ -15,7 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file detects a chart whose values schema rejects the values that carry the AffinityClass.
+// This file detects a chart whose values schema rejects the values that carry the AffinityClass. The usual cause is
+// a closed schema: one with "additionalProperties": false, which allows no keys beyond those that it lists.
 
 // closedSchemaError means that the values schema rejected the delivered class.
 type closedSchemaError struct {
@@ -30,7 +31,8 @@ func (c *closedSchemaError) Error() string { return c.err.Error() }
 func (c *Chart) schemaRejectsClass() bool {
 	// Each attempt works on copies, because renderValues changes both the Chart and the loaded chart.
 	loaded, err := c.options.loadChart()
-	if err != nil || c.userValues == nil {
+	hasRelease := c.userValues != nil // without a HelmRelease, no class was added to the values
+	if err != nil || !hasRelease {
 		return false
 	}
 	withoutClass := *c

@@ -18,7 +18,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 )
 
-// This file finds the local copy of a chart, or the command that downloads one.
+// This file finds the local copy of a chart, or the command that downloads one. Start at Find. The check never
+// downloads anything itself. The user supplies charts with the flag --charts, whose value is either a directory of
+// charts and downloads, or NAME=DIR for one chart.
 
 // Reference names a chart in a chart repository or a registry.
 type Reference struct {
@@ -49,9 +51,12 @@ func (r Reference) pinnedDir() string {
 	return url.PathEscape(r.Name + "@" + r.Version)
 }
 
+// isPinned reports whether the reference has a digest or a tag such as latest, and not a version range.
+func (r Reference) isPinned() bool { return r.pinnedDir() != "" }
+
 // accepts reports whether a chart's version fits the reference. A digest or a tag such as latest accepts any.
 func (r Reference) accepts(version string) bool {
-	acceptsAny := r.Version == "" || r.Version == "*" || r.pinnedDir() != ""
+	acceptsAny := r.Version == "" || r.Version == "*" || r.isPinned()
 	return acceptsAny || chartutil.IsCompatibleRange(r.versionRange(), version)
 }
 
@@ -80,7 +85,8 @@ func Find(c *checkout.Checkout, wanted Reference, fallbacks ...string) (string, 
 	// replace it.
 	found, problem := pickNewest(wanted, findCandidates(c, wanted, fallbacks))
 	_, isNamed := c.NamedChart[wanted.Name]
-	if !isNamed && wanted.Repository != "" {
+	hasRepository := wanted.Repository != ""
+	if !isNamed && hasRepository {
 		// A copy does not show which repository it came from. ClaimChart records that this repository uses the copy,
 		// and returns false if another repository uses it too.
 		if found != "" && !c.ClaimChart(found, wanted.address()) {
@@ -134,8 +140,13 @@ func findCandidates(c *checkout.Checkout, wanted Reference, fallbacks []string) 
 	if dir, named := c.NamedChart[wanted.Name]; named {
 		return [][]string{{dir}}
 	}
-	if wanted.Repository != "" && !slices.ContainsFunc(fallbacks, checkout.IsChart) {
-		fallbacks = nil // a directory beside a release's file is not the chart of a remote repository
+
+	// The fallbacks are the chart or file that contains the release, and the directory around it. A directory beside a
+	// release's file is not the chart of a remote repository, even if it has the same name. A chart, however, may
+	// keep the charts of its nested releases there.
+	isRemote := wanted.Repository != ""
+	if isRemote && !slices.ContainsFunc(fallbacks, checkout.IsChart) {
+		fallbacks = nil
 	}
 
 	// For the name stable/redis, try both stable/redis and redis. The leading slash keeps ".." from leaving the folder.
@@ -196,7 +207,7 @@ func missingChart(c *checkout.Checkout, wanted Reference, detail string) error {
 	dir := filepath.Join(c.Downloads(), wanted.downloadName())
 
 	looksLikeFlag := strings.HasPrefix(wanted.Name, "-") || strings.HasPrefix(wanted.Version, "-")
-	isTagOrDigest := wanted.pinnedDir() != ""
+	isTagOrDigest := wanted.isPinned()
 	switch {
 	case strings.Contains(wanted.String()+repository, "${"):
 		return &check.Omission{Cause: check.MissingVariable, Detail: "the chart " + wanted.String() + " or its repository has a variable without a value", Fix: check.VariableFix}

@@ -16,7 +16,13 @@ import (
 
 // This file points each violation at the chart template that caused it, and suggests a fix.
 //
-// fixHint uses the first of these that applies:
+// The delivery of a release is the way in which its class reaches the chart's Pods:
+//   - as the value _scheduling, which a template renders with a helper from the library chart cozy-lib;
+//   - in the chart's own values, such as nodeSelector;
+//   - through a post renderer; or
+//   - by injection into each Pod at admission.
+//
+// Trace is the entry point. It calls fixHint, which uses the first of these that applies:
 //   - contradictionHint: the Pod's own constraints contradict the class.
 //   - deliveryHint: the class does not reach the template.
 //   - includeHint: the template receives the class, but does not render it.
@@ -101,9 +107,9 @@ func (c *Chart) needsPostRenderer(t *Template, r *check.Result) bool {
 // includePath returns the path of the object in which the chart should include a helper.
 func includePath(r *check.Result) string {
 	switch {
-	case r.Place == nil:
+	case r.Place == nil: // a Pod
 		return "spec"
-	case r.Place.Custom:
+	case r.Place.Custom: // an operator's custom resource
 		return enclosingPath(r.Violations[0].Field)
 	default:
 		return r.Place.Path + ".spec"
@@ -123,8 +129,10 @@ func enclosingPath(path string) string {
 // fixHint tells the user how to fix a violation. It never suggests the delivery that is already in use, or one
 // that cannot reach the Pod. needsLibrary is true if the chart would first have to depend on cozy-lib.
 func (c *Chart) fixHint(t *Template, r *check.Result, found region) (hint string, needsLibrary bool) {
+	// A hint says how to get a class into the chart. That does not help a Pod that has no class, or one that may run
+	// on the reserved nodes of another class. The verdict's message has the fix for those.
 	if r.Reason == review.ClassReserved || r.Class == "" {
-		return "", false // the chart does not lack a class, and the message has the fix
+		return "", false
 	}
 	if hint := c.contradictionHint(r); hint != "" {
 		return hint, false
@@ -147,6 +155,8 @@ func (c *Chart) fixHint(t *Template, r *check.Result, found region) (hint string
 // contradictionHint returns the hint for a Pod whose own constraints contradict its class, or "".
 func (c *Chart) contradictionHint(r *check.Result) string {
 	first := &r.Violations[0]
+	// Got is the value that the Pod requires for the node label Key. NotImplied means that its node affinity merely
+	// allows other values, which is no contradiction.
 	hasOtherValue := first.Key != "" && first.Got != "" && first.Got != affinityclass.NotImplied
 	switch {
 	case hasOtherValue:
@@ -182,7 +192,10 @@ func (c *Chart) deliveryHint(t *Template, r *check.Result) string {
 
 // injectHint says how to have the class injected, which needs no change to the chart.
 func (c *Chart) injectHint(r *check.Result) string {
-	if c.plainHelm || r.Release == "" { // the release's injection does not reach another namespace
+	// An annotation on the HelmRelease cannot help if there is none (plainHelm), or if the Pod does not belong to it,
+	// for example because it is in another namespace.
+	isOutsideRelease := r.Release == ""
+	if c.plainHelm || isOutsideRelease {
 		return "label namespace " + r.Object.Namespace + " " + policy.InjectLabel + "=true (check it with --inject)"
 	}
 	return "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
@@ -215,8 +228,8 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 
 // podSpecHint is includeHint for a Pod spec. If the template has its own scheduling fields, they must be merged.
 func podSpecHint(where string, indent int, found region) string {
-	if own, replaced := found.ownValues(); own != "" {
-		return fmt.Sprintf(`in %s, in place of %s, {{- include "cozy-lib.scheduling.merge" (list $ %s) | nindent %d }}`, where, replaced, own, indent)
+	if chartValues, replaced := found.ownValues(); chartValues != "" {
+		return fmt.Sprintf(`in %s, in place of %s, {{- include "cozy-lib.scheduling.merge" (list $ %s) | nindent %d }}`, where, replaced, chartValues, indent)
 	}
 	if found.hasSchedulingFields() {
 		return fmt.Sprintf(`in %s, in place of nodeSelector, affinity and tolerations, {{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent %d }}, and move the chart's own settings to the placement value, or they are lost`, where, indent)

@@ -46,8 +46,11 @@ func (t *helmTests) runs(name string) bool {
 
 func isHook(d *manifest.Document) bool { return d.Object.Annotations[hookAnnotation] != "" }
 
-// creates reports whether the release can create a rendered object. skipped is the action, install or
-// upgrade, whose hooks come from another rendering; it may be empty.
+// creates reports whether the release can create a rendered object. That is true of every object but a hook that is
+// never run. If runsAllHooks is set, the spec's settings for hooks are ignored.
+//
+// A chart may be rendered twice, as an installation and as an upgrade. skipped is then the action whose hooks come
+// from the other rendering: "upgrade" or "install". Otherwise it is empty.
 func (s *releaseSpec) creates(d *manifest.Document, skipped string, runsAllHooks bool) bool {
 	if !isHook(d) {
 		return true
@@ -74,6 +77,7 @@ func (s *releaseSpec) runsHook(action, name string) bool {
 	case "delete":
 		return !s.Uninstall.DisableHooks
 	case "rollback":
+		// helm-controller rolls back only to remediate a failed upgrade.
 		remediation := s.Upgrade.Remediation
 		rollsBack := (remediation.Retries != 0 || remediation.LastFailure) && remediation.Strategy != "uninstall"
 		return rollsBack && !s.Rollback.DisableHooks

@@ -15,7 +15,10 @@ import (
 )
 
 // This file installs one release: it renders the chart, and adds each object to the Platform. A nested
-// release leads back to install through addObject and installChild.
+// release leads back to install through addObject and installChild. Nothing is sent to a cluster: to install is to
+// append to p.items, which Platform.evaluate checks afterwards.
+//
+// An omission records on an item why some of its Pods were not checked. It makes the item's result Unknown.
 
 // install renders the chart with the release's values and appends each object to p.items.
 //
@@ -72,10 +75,15 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 	// 4. Report what may make the objects differ in a cluster. addObject attaches the returned error to the
 	// release's item as an omission.
 	incomplete = errors.Join(incomplete, c.findUnknownValue(p.origin.Variables, documents))
+	isFromFile := len(ancestors) == 1
+	isFromChartFlag := len(ancestors) == 0
 	switch {
-	case len(ancestors) == 1: // the release is from a file
+	// Flux substitutes variables only in the release from a file, and not in the releases that its chart renders.
+	case isFromFile:
 		return errors.Join(incomplete, flux.FindConsumed(p.origin.Variables, documents))
-	case len(ancestors) == 0 && p.Lookup.Failed == nil: // the release of --chart has no item to report it
+	// The release of --chart has no item, so the omission goes directly into the report. After a failed query of
+	// the cluster, the error is returned instead, which ends the check.
+	case isFromChartFlag && p.Lookup.Failed == nil:
 		p.remarks.AddSource(audit.ObjectOf(release), c.options.Dir, incomplete)
 		return nil
 	}
@@ -174,6 +182,8 @@ func (p *Platform) addObject(ctx context.Context, document *manifest.Document, a
 		return nil
 	}
 
+	// With --class, a release of another class is not installed. A release for another cluster (Remote) is never
+	// evaluated, so its class does not matter.
 	class := verdict.Facts.Class()
 	hasOtherClass := p.requiredClass != "" && class != p.requiredClass
 	if hasOtherClass && !document.Object.Release.Remote {
@@ -214,8 +224,12 @@ func (p *Platform) addNonRelease(ctx context.Context, document *manifest.Documen
 // installChild installs the chart of a release, unless it deploys to another cluster.
 func (p *Platform) installChild(ctx context.Context, release *manifest.Document, ancestors []string) error {
 	spec, err := readSpec(release)
-	if err != nil || spec.KubeConfig != nil {
+	if err != nil {
 		return err
+	}
+	deploysToOtherCluster := spec.KubeConfig != nil
+	if deploysToOtherCluster {
+		return nil
 	}
 
 	options, err := Locate(p.Checkout, p.sources.Find, release, siblings(ancestors[len(ancestors)-1])...)

@@ -59,7 +59,8 @@ func (o *Options) loadWithDependencies(dir string, parents []string) (*helmchart
 	return c, err
 }
 
-// addDependency adds a dependency to the last chart of parents, unless charts/ has it.
+// addDependency adds a dependency to c, unless its charts/ directory has it. parents are the directories of the
+// charts that lead to the dependency, and the last one is that of c.
 func (o *Options) addDependency(c *helmchart.Chart, wanted Reference, parents []string) error {
 	dir := parents[len(parents)-1]
 
@@ -84,7 +85,8 @@ func (o *Options) addDependency(c *helmchart.Chart, wanted Reference, parents []
 	}
 
 	// Load a copy from elsewhere.
-	if o.FindDependency == nil || wanted.Repository == "" {
+	canFindElsewhere := o.FindDependency != nil && wanted.Repository != ""
+	if !canFindElsewhere {
 		return fmt.Errorf("dependency %s is not in charts/: run helm dependency build", wanted.Name)
 	}
 	found, err := o.FindDependency(dir, wanted)

@@ -10,7 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
 )
 
-// This file follows the source references of a HelmRelease to its chart.
+// This file follows the source references of a HelmRelease to its chart. A source is a Flux object that says where
+// files come from, such as a GitRepository or a HelmRepository. Locate calls byReference for spec.chartRef, and bySpec
+// for spec.chart. Most paths end in Find, which looks for a local copy of the chart.
 
 // locator finds the chart of one HelmRelease.
 type locator struct {
@@ -76,7 +78,7 @@ func (l locator) byReference(ref flux.Reference, namespace string) (Options, err
 		dir, err := Find(l.Checkout, Reference{Name: ref.Name}, l.fallbacks...)
 		return Options{Dir: dir}, err
 
-	case source.Generator(l.lookup) != nil:
+	case source.Generator(l.lookup) != nil: // an ExternalArtifact that an ArtifactGenerator makes
 		artifact, err := source.Open(l.Checkout, l.lookup, ".", l.file)
 		if err != nil {
 			return Options{}, err
@@ -98,6 +100,7 @@ func (l locator) bySpec(spec *flux.ChartSpec, namespace string) (Options, error)
 	}
 	options := Options{defaults: defaultValues{files: spec.ValuesFiles, ignoreMissing: spec.IgnoreMissingFiles}}
 
+	// For most sources, spec.chart is a name in a chart repository. An empty one also goes to Find, which rejects it.
 	hasPaths := source.Kind == "GitRepository" || source.Kind == "Bucket"
 	if !hasPaths || spec.Chart == "" {
 		wanted := Reference{Name: spec.Chart, Version: spec.Version, Repository: source.Spec.URL, Insecure: source.Spec.Insecure}

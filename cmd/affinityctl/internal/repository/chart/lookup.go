@@ -28,9 +28,9 @@ type Lookup struct {
 	// Failed is the error of the last cluster query, if it failed.
 	Failed error
 
-	objects map[check.Key][]manifest.Document // by kind and name, and by kind alone
+	objects map[check.Key][]manifest.Document // the given objects by kind and name; the name "" lists the whole kind
 	unknown []audit.Object                    // the lookups that had no data source
-	absent  []string                          // the objects that templates did not find among the complete given ones
+	absent  []string                          // the lookups that found nothing while Known is true
 }
 
 // Give adds objects for lookups to find.
@@ -98,7 +98,8 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 			continue
 		}
 		content, err := d.Content()
-		if err != nil || name != "" {
+		wantsOneObject := name != ""
+		if err != nil || wantsOneObject {
 			return content, err
 		}
 		items = append(items, content)
@@ -162,7 +163,8 @@ func (l *Lookup) unanswered(dir string) []check.Result {
 	return results
 }
 
-// explainRenderError adds to err the unanswered lookups from index first on, since they may be its cause.
+// explainRenderError adds to the error of a rendering its unanswered lookups, since they may be the cause. first is
+// the length that l.unknown had before the rendering.
 func (l *Lookup) explainRenderError(err error, first int) error {
 	if len(l.unknown) <= first {
 		return err

@@ -62,7 +62,8 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 		}
 	}
 
-	// The user did not write this release, so it gets a result only if there is something to report.
+	// The user did not write this release, so it gets a result only if there is something to report. Otherwise it
+	// becomes context, which informs the verdicts on its Pods but is not evaluated itself.
 	if verdict.Admits() && len(verdict.Warnings) == 0 {
 		p.Input.Context = append(slices.Clone(p.Input.Context), *release)
 	} else if item, err := p.Input.Kinds.Item(release); err == nil {
@@ -75,6 +76,7 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 // CheckReleases installs the charts of HelmReleases and applications from files, and evaluates all
 // resulting objects. If class is set, a release that has another class is reported as not checked.
 func (p *Platform) CheckReleases(ctx context.Context, releases []check.Item, class string) (*check.Report, error) {
+	// Let spec.valuesFrom find the ConfigMaps and Secrets of the input. A document without JSON has only its metadata.
 	withContent := slices.DeleteFunc(slices.Clone(p.Input.Context), func(d manifest.Document) bool { return d.JSON == nil })
 	p.Lookup.addValuesSources(withContent)
 	if err := p.loadInput(ctx); err != nil {
@@ -106,8 +108,8 @@ func (p *Platform) RenderedCharts() (dirs []string) {
 	return dirs
 }
 
-// evaluate checks the installed objects. Unanswered lookups are reported at the path origin.
-func (p *Platform) evaluate(ctx context.Context, origin string) (*check.Report, error) {
+// evaluate checks the installed objects. The results for unanswered lookups point at inputPath.
+func (p *Platform) evaluate(ctx context.Context, inputPath string) (*check.Report, error) {
 	in := p.Input
 	in.Items = slices.Concat(in.Items, p.items)
 	report, err := check.Run(ctx, in)
@@ -138,7 +140,7 @@ func (p *Platform) evaluate(ctx context.Context, origin string) (*check.Report, 
 		report.NoteAbsentLookup(object)
 	}
 	report.Append(&p.remarks)
-	report.Add(p.Lookup.unanswered(origin)...)
+	report.Add(p.Lookup.unanswered(inputPath)...)
 	return report, nil
 }
 

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file applies the Kustomize post renderers of a HelmRelease to the rendered chart.
+// This file applies the Kustomize post renderers of a HelmRelease to the rendered chart. Start at
+// releaseSpec.postRender, which splits the objects into batches and passes each to applyPostRenderers.
 
 // kustomization is an element of spec.postRenderers.
 type kustomization struct {

@@ -69,6 +69,8 @@ type releaseSpec struct {
 	userValues map[string]any // the values without the class
 }
 
+// readSpec decodes the spec of a HelmRelease. It decodes spec.values twice: as it is, and without the class that
+// admission has delivered to it.
 func readSpec(release *manifest.Document) (*releaseSpec, error) {
 	var object struct {
 		Spec releaseSpec `json:"spec"`
@@ -91,7 +93,8 @@ func readSpec(release *manifest.Document) (*releaseSpec, error) {
 
 // withoutClass returns the release's values as the user wrote them, before the class was delivered.
 func withoutClass(given json.RawMessage, annotations map[string]string) (map[string]any, error) {
-	// Delivering no class removes what an earlier delivery added.
+	// A delivery writes the class into the values, and lists what it wrote in the record annotation. Delivering no
+	// class (nil) removes what an earlier delivery added.
 	form := delivery.Delivery{Form: delivery.Scheduling}
 	before, _ := form.Deliver(delivery.Release{Values: jsontext.Value(given), Record: annotations[delivery.RecordAnnotation]}, nil)
 

@@ -18,29 +18,29 @@ import (
 // render returns the rendered text of each template, keyed by Helm's template name. Helm modifies a chart while it
 // processes the values, so a call without mark changes c.chart.
 //
-// If mark is set, it is applied to each template's source first. That happens on a newly loaded copy, because
-// c.chart has been rendered before.
+// If mark is set, it is applied to each template's source first. Chart.Lines uses it to insert line markers. That
+// happens on a newly loaded copy, because c.chart has been rendered before.
 func (c *Chart) render(mark func(name, source string) string) (map[string]string, error) {
-	fresh := c.chart
+	loaded := c.chart
 	if mark != nil {
 		var err error
-		if fresh, err = c.options.loadChart(); err != nil {
+		if loaded, err = c.options.loadChart(); err != nil {
 			return nil, err
 		}
 	}
-	values, err := c.renderValues(fresh)
+	values, err := c.renderValues(loaded)
 	if err != nil {
 		return nil, err
 	}
 	if mark != nil {
-		markAll(fresh, mark)
+		markAll(loaded, mark)
 	}
 
 	rendering := engine.Engine{}
 	if c.lookup != nil {
 		rendering.CustomTemplateFuncs = template.FuncMap{"lookup": c.lookup}
 	}
-	rendered, err := rendering.Render(fresh, values)
+	rendered, err := rendering.Render(loaded, values)
 	if err != nil {
 		return nil, c.formatRenderError(err)
 	}

@@ -49,7 +49,8 @@ func findInstalled(installed []manifest.Document, others Finder) Finder {
 	own.Give(installed)
 	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
 		found, err := own.find(apiVersion, kind, namespace, name)
-		if err != nil || len(found) == 0 || name == "" {
+		isList := name == "" // a list may also match objects outside the release
+		if err != nil || len(found) == 0 || isList {
 			return others(apiVersion, kind, namespace, name)
 		}
 

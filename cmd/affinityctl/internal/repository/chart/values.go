@@ -124,10 +124,14 @@ type valuesSource struct {
 // composeValues merges the platform's values, each source and the inline values, in increasing
 // precedence.
 //
-// helm-controller documents that a targetPath overrides inline values. Its code merges the inline values
-// before it sets the path and again at the end, and the first merge shares their nested maps. So only
-// the first targetPath wins, and only below a top-level key of the inline values that no earlier source
-// has. The same order of merges gives the same results here.
+// The inline values are merged before each targetPath is set, and again at the end. That imitates helm-controller,
+// whose documentation says that a targetPath overrides inline values, although it does so only in one case. The first
+// merge shares the nested maps of the inline values, so setting a path in such a map changes the inline values too.
+// A targetPath therefore wins only if it is the first one, and is below a top-level key of the inline values that no
+// earlier source has.
+//
+// For example, with the inline values {db: {host: a}, port: 1}, a first targetPath db.host overrides the host. The
+// targetPath port has no effect, because the last merge restores the inline value.
 func composeValues(platform map[string]any, sources []valuesSource, inline map[string]any, namespace string) (map[string]any, error) {
 	values := map[string]any{}
 	inline = cloneValues(inline)

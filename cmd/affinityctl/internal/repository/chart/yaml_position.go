@@ -22,7 +22,7 @@ type region struct {
 	indent   int               // indentation of its fields
 	missing  int               // number of path segments that do not exist
 	fields   []string          // keys, if the value is a mapping
-	values   map[string]string // see sourceSchedulingFields
+	values   map[string]string // the chart value that each scheduling field renders; see sourceSchedulingFields
 }
 
 // locate finds the value at a path in the document between two rendered lines, or its deepest
@@ -109,6 +109,7 @@ func (r *region) ownValues() (expression, fields string) {
 //	tolerations: [{operator: Exists}]
 func (c *Chart) sourceSchedulingFields(t *Template, line int, found region) map[string]string {
 	source := strings.Split(c.templateSource(t), "\n")
+	// If a part of the path is missing, the region is a parent of the Pod spec, and its fields are not the Pod's.
 	if found.missing > 0 || line < 1 || line > len(source) {
 		return nil
 	}
@@ -131,6 +132,7 @@ func (c *Chart) sourceSchedulingFields(t *Template, line int, found region) map[
 			continue
 		}
 
+		// A field that appears twice, as in both branches of an if, has no single value.
 		if _, repeated := fields[name]; repeated {
 			fields[name] = ""
 		} else {
@@ -162,6 +164,7 @@ var (
 
 // renderedValue returns the chart value that is the whole content of the field at a line, or "".
 func renderedValue(source []string, at, indent int) string {
+	// Collect the content of the field: the rest of its line, and the lines that belong below it.
 	_, content, _ := strings.Cut(source[at], ":")
 	for _, line := range source[at+1:] {
 		text, lineIndent := cutIndent(line)
@@ -176,6 +179,7 @@ func renderedValue(source []string, at, indent int) string {
 	if match != nil && match[1] == "" && at > 0 { // the content is the dot, which the previous line sets
 		match = withValue.FindStringSubmatch(source[at-1])
 	}
+	// _scheduling is the delivered class itself, and not a value of the chart that has to be merged with it.
 	if match == nil || strings.HasPrefix(match[1], ".Values."+delivery.SchedulingKey) {
 		return ""
 	}

@@ -19,6 +19,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file runs the admission webhooks on the objects that are not Pods. mutateReleases runs first, while the input
+// is loaded, and gives each HelmRelease its class as the mutating webhook would. evaluateResource later returns the
+// verdict of the validating webhook on each object.
+
 // evaluateResource evaluates the kinds that have their own admission rules: classes, exemptions,
 // Namespaces, Tenants, HelmReleases and applications. It returns nil if there is no verdict to report.
 func (c *checker) evaluateResource(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
@@ -89,11 +93,11 @@ func (c *checker) releaseRequest(document *manifest.Document) (*review.ReleaseRe
 // must not be reported as a success, so the Unknown verdict of deny mode is returned instead.
 func (c *checker) evaluateRelease(ctx context.Context, reviewer *review.Reviewer, req *review.ReleaseRequest) review.Verdict {
 	verdict := reviewer.Release(ctx, req)
-	if !verdict.Admits() && c.isExcluded(req.Namespace) {
+	if !verdict.Admits() && c.isExcluded(req.Namespace) { // the API server would not call the webhook
 		return notGoverned(&verdict)
 	}
-	// Warned together with an error means that the release was admitted without being evaluated.
-	if verdict.Kind != review.Warned || verdict.Facts.Err == nil {
+	wasAdmittedUnevaluated := verdict.Kind == review.Warned && verdict.Facts.Err != nil
+	if !wasAdmittedUnevaluated {
 		return verdict
 	}
 
@@ -183,7 +187,7 @@ func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document
 func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseRequest) []review.PatchOp {
 	annotations := maps.Clone(req.Object.Metadata.Annotations)
 	derived := policy.ReadDerived(req.Object.Metadata.Labels, annotations)
-	if derived.Class != "" || derived.Awaited() {
+	if derived.Class != "" || derived.Awaited() { // the release has its class, or is marked already
 		return nil
 	}
 	// Taken looks for a class in the sources of spec.valuesFrom. Only its error matters here.
@@ -194,7 +198,8 @@ func (c *checker) awaitValuesPatch(ctx context.Context, req *review.ReleaseReque
 	if annotations == nil {
 		annotations = map[string]string{}
 	}
-	// The source "valuesFrom" without a class means that the class is not known yet; see policy.Derived.Awaited.
+	// The annotation says where the class of a release comes from, and policy.Taken is the value "valuesFrom". On a
+	// release without a class, it means that the class is not known yet; see policy.Derived.Awaited.
 	annotations[policy.SourceAnnotation] = string(policy.Taken)
 	return []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}}
 }

@@ -46,21 +46,23 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 		kind := d.Object.GroupKind
 		// If an earlier document changed the same object, this one applies on top of that result.
 		before := cmp.Or(existingObject(applied, &d), existingObject(s, &d))
+		isNew := before == nil
 
 		if gone {
-			if before == nil {
+			if isNew {
 				return nil, nil, errorAt(&d, fmt.Errorf("%s does not exist", d.Object))
 			}
 			changes = append(changes, audit.Change{Kind: kind, Object: before, Gone: true})
 			continue
 		}
 
+		// Loading the merged object appends it to changes, through the observer above.
 		if err := applyDocument(ctx, loader, merger, before, &d); err != nil {
 			return nil, nil, err
 		}
 
 		// A new name may be a typo. An exemption takes effect whatever its name is.
-		if before == nil && kind != state.AffinityExemption {
+		if isNew && kind != state.AffinityExemption {
 			warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
 			continue
 		}
@@ -88,10 +90,11 @@ func ignoredDefaults(applied *policy.Snapshot, changes []audit.Change) (warnings
 			continue
 		}
 		name := change.Object.GetName()
-		own, _ := applied.Namespace(name)
+		settings, _ := applied.Namespace(name)
 		tenancy := applied.Tenancy(name)
-		if own.DefaultClass != "" && !tenancy.Missing && !tenancy.Allows(own.DefaultClass) {
-			warnings = append(warnings, fmt.Sprintf("the default class %q of Namespace %s has no effect, because it is not among the allowed classes", own.DefaultClass, name))
+		// If a Tenant is missing, no class is allowed, and the allow-list is not to blame.
+		if settings.DefaultClass != "" && !tenancy.Missing && !tenancy.Allows(settings.DefaultClass) {
+			warnings = append(warnings, fmt.Sprintf("the default class %q of Namespace %s has no effect, because it is not among the allowed classes", settings.DefaultClass, name))
 		}
 	}
 	return warnings
@@ -100,6 +103,7 @@ func ignoredDefaults(applied *policy.Snapshot, changes []audit.Change) (warnings
 // isRepeated reports whether a document equals the previous one for the same object.
 func isRepeated(d *manifest.Document, earlier []manifest.Document) bool {
 	for _, other := range slices.Backward(earlier) {
+		// Compare the names first, which is cheaper than formatting both objects.
 		if other.Object.Name == d.Object.Name && other.Object.String() == d.Object.String() {
 			return bytes.Equal(other.JSON, d.JSON)
 		}

@@ -29,7 +29,7 @@ type Input struct {
 	Context []manifest.Document // objects that inform the verdicts but are not evaluated
 	Given   []manifest.Document // the part of Context that describes the cluster as it is
 	Kinds   *Kinds
-	Class   string        // when set, it governs every Pod
+	Class   string        // from --class with manifests; when set, it governs every Pod
 	Rules   state.Options // how namespaces and Tenants are read
 	Creator string        // the user who creates the Pods; empty if unknown
 	Now     time.Time     // for exemptions that expire
@@ -38,7 +38,8 @@ type Input struct {
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config
 
-	// ChartClass governs the Pods to which no release gives it, such as those in another namespace.
+	// ChartClass replaces Class when charts are rendered. The releases then carry the class of --class, so ChartClass
+	// governs only the Pods that their release does not reach, such as those in another namespace.
 	ChartClass string
 
 	repeated bool // an earlier run has reported on the Context
@@ -53,14 +54,14 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 	if err := in.RejectInvalid(); err != nil {
 		return nil, err
 	}
-	known := in.allDocuments()
-	c, loader, err := in.newChecker(ctx, known)
+	documents := in.allDocuments()
+	c, loader, err := in.newChecker(ctx, documents)
 	if err != nil {
 		return nil, err
 	}
 
-	// 2. Copy the mutated documents back to their items. In known, the valid items follow the context.
-	mutated := known[len(in.Context):]
+	// 2. Copy the mutated documents back to their items. documents has the context first, and then the valid items.
+	mutated := documents[len(in.Context):]
 	for i := range in.Items {
 		if !in.Items[i].invalid {
 			in.Items[i].document = mutated[0]
@@ -84,7 +85,7 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 	for i := range loader.Findings {
 		report.Warn(loader.Findings[i].String())
 	}
-	c.checkNamespaces(ctx, report, known)
+	c.checkNamespaces(ctx, report, documents)
 	for _, exemption := range c.state.Policy().Exemptions() {
 		for _, mistake := range review.ExemptionMistakes(exemption.Name(), exemption.Spec(), in.Now) {
 			report.Warn(mistake.Warning())
@@ -102,14 +103,14 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 }
 
 // newChecker loads the documents and applies the admission mutations to the releases among them. It changes those
-// elements of known in place.
-func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*checker, *stateLoader, error) {
-	st, loader, err := in.loadState(known)
+// elements of documents in place.
+func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) (*checker, *stateLoader, error) {
+	st, loader, err := in.loadState(documents)
 	if err != nil {
 		return nil, nil, err
 	}
 	values := valuesSources{}
-	values.add(known)
+	values.add(documents)
 
 	options := audit.Options{Creator: in.Creator, Now: in.Now}
 	options.Class = in.Class
@@ -120,6 +121,7 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 	options.Values = values
 
 	// Binary affinity depends on the nodes and Pods of a cluster, so only a snapshot allows it to be checked.
+	// NotAsked turns that check off.
 	options.State = review.NotAsked{}
 	isSnapshot := slices.ContainsFunc(in.Context, func(d manifest.Document) bool {
 		return d.JSON != nil && (d.Object.GroupKind == state.Node || d.Object.GroupKind == state.Pod)
@@ -130,11 +132,13 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 		options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	}
 
-	granted, err := grantExclusiveClass(st, in.ChartClass, known)
+	// Add to the State the Namespaces and allow-lists that the check has to assume. Both calls return the names of
+	// the namespaces that they changed, which the report mentions.
+	granted, err := grantExclusiveClass(st, in.ChartClass, documents)
 	if err != nil {
 		return nil, nil, err
 	}
-	assumed, err := assumeNamespaces(st, known)
+	assumed, err := assumeNamespaces(st, documents)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -145,10 +149,11 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 		assumed:       assumed,
 		granted:       granted,
 		values:        values,
-		owners:        newOwnerIndex(known),
+		owners:        newOwnerIndex(documents),
 		noteNamespace: audit.LackTenants(st),
 	}
 	c.Evaluator = audit.NewEvaluator(st, review.Files(c.owners), &in.Kinds.Kinds, options)
+	// A second evaluator applies ChartClass directly. It finds no owners, so no release can change the class.
 	if in.ChartClass != "" {
 		options.Class = in.ChartClass
 		c.chartClass = audit.NewEvaluator(st, review.Files(manifest.NewIndex()), &in.Kinds.Kinds, options).WithoutTenants()
@@ -157,12 +162,12 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 		c.Evaluator = c.WithoutTenants()
 	}
 
-	return c, loader, c.mutateReleases(ctx, known)
+	return c, loader, c.mutateReleases(ctx, documents)
 }
 
 // loadState builds a State from the classes, exemptions, Tenants, namespaces, releases, nodes
 // and RuntimeClasses among the documents.
-func (in *Input) loadState(known []manifest.Document) (*state.State, *stateLoader, error) {
+func (in *Input) loadState(documents []manifest.Document) (*state.State, *stateLoader, error) {
 	// Keep complete Namespaces and Nodes for later lookups. Tentative also keeps the tenant namespaces that are not
 	// governed yet. Both assignments change the Input.
 	in.Rules.Whole = []schema.GroupKind{state.Namespace, state.Node}
@@ -171,9 +176,9 @@ func (in *Input) loadState(known []manifest.Document) (*state.State, *stateLoade
 	loader := &stateLoader{Loader: files.NewLoader(st), state: st, texts: map[Key][]byte{}}
 	loader.Strict = in.Strict
 
-	for i := range known {
-		document := &known[i]
-		if document.JSON == nil {
+	for i := range documents {
+		document := &documents[i]
+		if document.JSON == nil { // only its metadata was kept, as for a workload; see Kinds.Item
 			continue
 		}
 		if err := loader.Add(document); err != nil {
@@ -185,13 +190,13 @@ func (in *Input) loadState(known []manifest.Document) (*state.State, *stateLoade
 
 // allDocuments returns the context documents followed by those of the valid items.
 func (in *Input) allDocuments() []manifest.Document {
-	known := slices.Clone(in.Context)
+	documents := slices.Clone(in.Context)
 	for i := range in.Items {
 		if !in.Items[i].invalid {
-			known = append(known, in.Items[i].document)
+			documents = append(documents, in.Items[i].document)
 		}
 	}
-	return known
+	return documents
 }
 
 func errorAt(document *manifest.Document, err error) error { return document.WrapError(err) }

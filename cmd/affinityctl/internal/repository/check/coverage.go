@@ -19,7 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file reports what a check did not cover, so that a success is not taken for more than it is.
+// This file reports what a check did not cover, so that a success is not taken for more than it is. During the
+// check, addGap collects notes and cover records whether each object was evaluated. At the end, Finish formats the
+// notes, counts the objects, and warns if the check passed without evaluating any placement.
 
 // gap is the text of a note on something that was not checked. Unlike an Omission, it makes no result Unknown. NAMES
 // stands for the objects or kinds that it applies to; Finish fills them in.
@@ -224,6 +226,7 @@ func (r *Report) whyNothingIsProved(wantsPods bool) string {
 	}
 
 	hasPods := slices.ContainsFunc(r.Results, func(result Result) bool { return result.isPod })
+	// An input with only classes or releases is a valid check, unless the user asked about Pods.
 	if !hasPods && (wantsPods || len(r.Results) == 0) {
 		return "nothing was evaluated: the input has no Pod or Pod template"
 	}

@@ -13,6 +13,9 @@ import (
 
 // This file lists the fields of the kinds that deploy other objects. A field that is not listed could
 // change what is deployed, so it makes its object Unknown.
+//
+// The two tables come first: deployerFields, and sourceFields for Flux's sources. indexFields turns their rows into a
+// map from the path of a field to its fieldUse. ValidateFields and ValidateSource compare an object with that map.
 
 // The kinds that deploy other objects, apart from HelmRelease.
 var (
@@ -25,10 +28,11 @@ var (
 type fieldUse int
 
 const (
-	applied     fieldUse = iota + 1 // rendering takes it into account
-	irrelevant                      // it cannot add a Pod or change the placement of one
-	unsupported                     // it can, and rendering ignores it
-	container                       // the table lists the fields below it
+	unlisted    fieldUse = iota // it is not in the table
+	applied                     // rendering takes it into account
+	irrelevant                  // it cannot add a Pod or change the placement of one
+	unsupported                 // it can add or move a Pod, but rendering ignores it
+	container                   // the table lists the fields below it
 )
 
 // fieldRow lists the fields of the objects at some paths. All lists are separated by spaces. A path
@@ -214,7 +218,7 @@ func findUnsupported(uses map[string]fieldUse, path string, value any) (problems
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			field := strings.TrimPrefix(path+"."+name, ".")
 			switch use := uses[field]; {
-			case use == 0 || strings.Contains(name, "."): // not in the table, or a key such as "chart.spec" that only looks like a listed path
+			case use == unlisted || strings.Contains(name, "."): // a key such as "chart.spec" only looks like a listed path
 				problems = append(problems, "unknown field "+field)
 			case use == container:
 				problems = append(problems, findUnsupported(uses, field, value[name])...)

@@ -21,6 +21,9 @@ import (
 //   - A gap (addGap) is only a note at the end of the report, and changes no verdict.
 //
 // Report.cover is independent of both. It counts an object as evaluated or not evaluated in the summary.
+//
+// A deployer is an object that deploys others: an Argo CD Application or ApplicationSet, or a Flux Kustomization. An
+// item is rendered if the objects that it deploys have been added to the input.
 
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
@@ -30,8 +33,8 @@ type checker struct {
 	in            *Input
 	state         *state.State
 	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
-	assumed       map[string]bool        // the result of assumeNamespaces
-	granted       map[string]bool        // the result of grantExclusiveClass
+	assumed       map[string]bool        // the namespaces that are not in the input; see assumeNamespaces
+	granted       map[string]bool        // the namespaces that are assumed to allow ChartClass; see grantExclusiveClass
 	values        valuesSources
 	owners        *ownerIndex
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
@@ -65,12 +68,13 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 		report.addGap(gapRemote, "HelmRelease "+object.Namespace+"/"+object.Name)
 		report.cover(audit.ObjectOf(&item.document), releases, false)
 	}
-	if item.keepsGiven {
+	if item.keepsGiven { // it got labels or annotations from its copy in the cluster's export
 		report.addGap(gapKept, object.Kind+" "+object.Name)
 	}
 
 	// The misspelled keys of workloads, owned objects and Namespaces are reported with their verdicts.
-	if len(item.requests) == 0 && len(object.Owners) == 0 && object.GroupKind != state.Namespace {
+	isWorkload := len(item.requests) > 0 // it has one admission request for each Pod template
+	if !isWorkload && len(object.Owners) == 0 && object.GroupKind != state.Namespace {
 		for _, warning := range KeyWarnings(object) {
 			report.Warn(warning)
 		}
@@ -97,7 +101,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 func (c *checker) addObject(ctx context.Context, report *Report, item *Item, verdict *review.Verdict) {
 	object := item.document.Object
 	switch {
-	case item.derived:
+	case item.derived: // it is in no file, so it gets no result
 		return
 	case item.argo != nil || object.GroupKind == FluxKustomization:
 		c.addDeployer(report, item)
@@ -139,11 +143,15 @@ func notGoverned(v *review.Verdict) review.Verdict {
 func (c *checker) isUnrendered(item *Item) bool {
 	object := item.document.Object
 	remote := object.Release != nil && object.Release.Remote // an application has no Release
-	return item.InstallsChart() && !item.rendered && !remote && !c.installed[types.NamespacedName{Namespace: object.Namespace, Name: object.Name}]
+	if !item.InstallsChart() || item.rendered || remote {
+		return false
+	}
+	hasWorkloadsInInput := c.installed[types.NamespacedName{Namespace: object.Namespace, Name: object.Name}]
+	return !hasWorkloadsInInput
 }
 
 // addUnrendered adds the result of an admitted release whose chart was not rendered. It is Unknown if
-// the user asked about the Pods of a class, or for strictness.
+// the user set --class, or set --strict and a class could apply to its Pods.
 func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verdict) {
 	result := item.result(nil, verdict)
 
@@ -175,8 +183,7 @@ func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verd
 }
 
 // addDeployer reports what was not rendered of an Application, an ApplicationSet or a Flux Kustomization.
-// Like an unrendered chart, a source that needs a download is Unknown only if the user asked about a
-// class or for strictness.
+// Like an unrendered chart, a source that needs a download is Unknown only with --class or --strict.
 func (c *checker) addDeployer(report *Report, item *Item) {
 	object := audit.ObjectOf(&item.document)
 	title := objectTitle(&Result{Object: object})
@@ -225,8 +232,9 @@ func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item
 	sign := item.podField
 	note := gapUnknownKinds
 
-	// A path that is not certain is a weak sign of a workload, such as a field named image or replicas.
-	if sign.certain || sign.path != "" {
+	// A certain sign is a Pod field such as containers. A weak sign is a field such as image or replicas.
+	hasSign := sign.certain || sign.path != ""
+	if hasSign {
 		blankPod := &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}}
 		blank := c.podVerdict(ctx, report, item, blankPod)
 

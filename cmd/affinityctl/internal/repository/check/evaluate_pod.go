@@ -19,7 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file evaluates one Pod or Pod template of an item.
+// This file evaluates one Pod or Pod template of an item. addPod gets the server's verdict from podVerdict, and
+// corrects it for what only a check of files can see: checkOS may deny the Pod, and findUncertainty may make the
+// result Unknown.
 
 // addPod adds the result for one Pod or Pod template, and the warnings about it.
 func (c *checker) addPod(ctx context.Context, report *Report, item *Item, request *review.Request) {
@@ -30,7 +32,9 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 	if unknown := c.findUncertainty(ctx, report, item, request, &verdict, &result); unknown != nil {
 		result = *unknown
 	}
-	if item.workloadRef.Name != "" && result.Message != "" {
+	borrowsTemplate := item.workloadRef.Name != "" // as an Argo Rollout with spec.workloadRef does
+	hasProblem := result.Message != ""
+	if borrowsTemplate && hasProblem {
 		result.pointAtTemplate(item.workloadRef, request.Template)
 	}
 
@@ -49,9 +53,11 @@ func (c *checker) addPod(ctx context.Context, report *Report, item *Item, reques
 	}
 }
 
-// podVerdict returns the verdict on a Pod, and adds the notes and warnings on how it was reached. If the
-// Pod's release does not give it Input.ChartClass, that class is applied as Input.Class would be, with a
-// warning that a cluster would not do so.
+// podVerdict returns the verdict on a Pod, and adds to the report the notes and warnings on how it was reached.
+//
+// When a chart is checked with --class (Input.ChartClass), its Pods normally get that class from their release. A Pod
+// that does not, such as one in another namespace, is evaluated against the class anyway. It gets a warning, because
+// in a cluster the class would not apply to it.
 func (c *checker) podVerdict(ctx context.Context, report *Report, item *Item, request *review.Request) review.Verdict {
 	verdict := c.Verdict(ctx, request)
 	if c.isExcluded(request.Namespace) {
@@ -79,7 +85,8 @@ func (c *checker) podVerdict(ctx context.Context, report *Report, item *Item, re
 func (c *checker) findUncertainty(ctx context.Context, report *Report, item *Item, request *review.Request, verdict *review.Verdict, result *Result) *Result {
 	if verdict.Admits() {
 		// An admitted Pod may still be denied in a cluster: for tolerations that the request does not carry, or by
-		// the rules of a namespace whose name is a variable, such as ${TEAM}.
+		// the rules of a namespace whose name is a variable, such as ${TEAM}. With --class, the user has chosen the
+		// class, so the namespace need not be known.
 		unknown := c.findDeniedTolerations(ctx, report, item, request)
 		if !c.in.hasClassFlag() && strings.ContainsAny(request.Namespace, "${") {
 			unknown = new(item.notChecked("metadata.namespace", &Omission{
@@ -91,7 +98,8 @@ func (c *checker) findUncertainty(ctx context.Context, report *Report, item *Ite
 		return unknown
 	}
 
-	// The Pod may be admitted once a variable in it has its value.
+	// The verdict is Denied or Unknown. The Pod may be admitted once a variable in it has its value. An Unknown
+	// verdict keeps its own cause, unless Flux's substitution is known to have left variables in the item.
 	if verdict.Kind == review.Denied || len(item.Variables) > 0 {
 		if omission := placeholderInPod(item, request, result.Violations, verdict.Facts.Classes); omission != nil {
 			return new(item.notChecked(result.Path, omission))
@@ -128,7 +136,7 @@ func (c *checker) warnAboutNamespace(report *Report, namespace string, verdict *
 	}
 
 	switch {
-	case len(verdict.Facts.Sources) > 0:
+	case len(verdict.Facts.Sources) > 0: // the Pod has a class that is not its release's
 		report.Warn(ungovernedWarning(namespace))
 	case verdict.Facts.Injection != nil && !c.in.Inject:
 		report.Warn(uninjectedWarning(namespace))
@@ -143,6 +151,7 @@ func (c *checker) lacksSoftConstraints(request *review.Request, verdict *review.
 		return false
 	}
 	template := request.Template
+	// Only the template of a custom resource has Fields. The Pods of a DaemonSet are never injected.
 	isBuiltInTemplate := template != nil && template.Fields == nil
 	if !isBuiltInTemplate || template.Owner.Kind == "DaemonSet" {
 		return false

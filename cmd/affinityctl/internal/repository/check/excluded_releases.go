@@ -38,10 +38,12 @@ func (c *checker) concernsOnlyExcluded(item *Item, result *Result) bool {
 	object := item.document.Object
 	switch {
 	case object.GroupKind == ArgoApplication && item.argo != nil:
-		// Any other source may hold further Applications, with destinations of their own.
+		// Only a missing chart counts. A missing directory may hold further Applications, with destinations of their
+		// own.
 		return result.Cause == MissingChart && c.isExcluded(item.argo.destination)
 	case object.Release != nil && item.InstallsChart():
-		// The server reviews the HelmRelease itself, unless its own namespace is excluded too.
+		// NotChecked means that the chart was not rendered. Any other reason is about the HelmRelease itself, which
+		// the server does review, unless the release's own namespace is excluded too.
 		isAboutChart := result.Reason == NotChecked || c.isExcluded(object.Namespace)
 		return isAboutChart && c.isExcluded(cmp.Or(object.Release.TargetNamespace, object.Namespace))
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file handles the objects that are both in a repository and in an export from the cluster.
+// This file handles the objects that are both in a repository and in an export from the cluster. Input.Given holds
+// the exported copies, and Input.Items those of the repository.
 
 // stateLoader is a files.Loader that accepts a second copy of a policy object if it has the same spec.
 type stateLoader struct {
@@ -73,12 +74,13 @@ func (in *Input) keepGivenMetadata() {
 	}
 }
 
-// keepMetadataOf adds the labels of the stored copy and its annotations of this project. The item's own win.
+// keepMetadataOf gives the item all labels of the stored copy, and those of its annotations that belong to this
+// project (OwnMetadata). If both have a key, the item's value wins.
 func (i *Item) keepMetadataOf(stored *lineage.Object) {
-	own := i.document.Object
-	merged := *own
-	merged.Labels = labels.Merge(stored.Labels, own.Labels)
-	merged.Annotations = labels.Merge(OwnMetadata(stored.Annotations), own.Annotations)
+	written := i.document.Object
+	merged := *written
+	merged.Labels = labels.Merge(stored.Labels, written.Labels)
+	merged.Annotations = labels.Merge(OwnMetadata(stored.Annotations), written.Annotations)
 
 	text, err := audit.Patched(i.document.JSON, []review.PatchOp{
 		{Op: "add", Path: "/metadata/labels", Value: merged.Labels},
@@ -91,8 +93,8 @@ func (i *Item) keepMetadataOf(stored *lineage.Object) {
 	i.document.JSON = text
 	i.document.Object = &merged
 
-	gainedLabel := len(OwnMetadata(merged.Labels)) > len(OwnMetadata(own.Labels))
-	gainedAnnotation := len(merged.Annotations) > len(own.Annotations)
+	gainedLabel := len(OwnMetadata(merged.Labels)) > len(OwnMetadata(written.Labels))
+	gainedAnnotation := len(merged.Annotations) > len(written.Annotations)
 	if gainedLabel || gainedAnnotation {
 		i.keepsGiven = true
 	}

@@ -19,13 +19,13 @@ import (
 
 // Compiled returns the named class from the input, compiled as the server would compile it.
 func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
-	read, _, err := in.loadState(in.allDocuments())
+	st, _, err := in.loadState(in.allDocuments())
 	if err != nil {
 		return nil, err
 	}
 
-	class, err := read.Policy().Class(name)
-	if names := read.Policy().Names(); errors.Is(err, policy.ErrClassNotFound) && len(names) > 0 {
+	class, err := st.Policy().Class(name)
+	if names := st.Policy().Names(); errors.Is(err, policy.ErrClassNotFound) && len(names) > 0 {
 		err = fmt.Errorf("%w among %s", err, strings.Join(names, ", "))
 	}
 	if err != nil {
@@ -36,11 +36,11 @@ func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
 
 // Default returns the class that the Pods of a release in the namespace get if it names none, or "".
 func (in *Input) Default(namespace string) (string, error) {
-	read, _, err := in.loadState(in.allDocuments())
+	st, _, err := in.loadState(in.allDocuments())
 	if err != nil {
 		return "", err
 	}
-	return read.Policy().Tenancy(namespace).Default, nil
+	return st.Policy().Tenancy(namespace).Default, nil
 }
 
 // TakeReleases moves the HelmReleases and applications for which take is true from the items to the
@@ -86,9 +86,9 @@ func setClassAnnotation(document *manifest.Document, class string) error {
 	return nil
 }
 
-// AsContext returns a copy of the input in which the items have become context, and Class has become
-// ChartClass.
-// Use it for a further run with other items: the earlier items then inform the verdicts, but are not reported again.
+// AsContext returns a copy of the input for a further run with other items, such as the objects of rendered charts.
+// The present items become context: they inform the verdicts, but are not reported again. Class becomes ChartClass,
+// which applies only to the Pods that do not get the class from their release.
 func (in *Input) AsContext() Input {
 	result := *in
 	result.ChartClass = in.Class

@@ -51,7 +51,9 @@ func (k *Kinds) ItemFrom(document *manifest.Document, origin Origin) (Item, erro
 
 // invalidate makes the item Unknown, and keeps it from informing other verdicts.
 func (i *Item) invalidate(err error) {
-	omission := findPlaceholder(err.Error()) // a decoder quotes the value that it rejects
+	// A decoder quotes the value that it rejects. If that is a variable such as ${PORT} or an encrypted value, report
+	// the missing value instead of an invalid file.
+	omission := findPlaceholder(err.Error())
 	if omission == nil {
 		omission = invalidInput(err)
 	}
@@ -87,7 +89,8 @@ func (in *Input) RejectInvalid() error {
 	// Load the discovered items one at a time, so that an error affects only its own item.
 	for i := range in.Items {
 		item := &in.Items[i]
-		if !item.Discovered || item.document.JSON == nil {
+		hasOnlyMetadata := item.document.JSON == nil // the State does not load such an item
+		if !item.Discovered || hasOnlyMetadata {
 			continue
 		}
 		if err := loadItem(loader, &item.document); err != nil {

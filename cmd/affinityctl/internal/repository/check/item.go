@@ -18,18 +18,22 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file reduces each document of the input to an Item. Start at Kinds.Item. The packages that render charts and
+// deployers later record their outcome in the Item, through Omit, MarkRendered and SetMissingChart. An omission says
+// why some Pods of an object were not checked.
+
 // Item is a document reduced to its metadata and its admission requests. The rest of the text is
 // dropped, so that thousands of items fit in memory.
 type Item struct {
 	Origin
 	document    manifest.Document // JSON is kept only if it is needed later
-	requests    []*review.Request
-	unknownKind bool         // it is a custom resource whose Pod templates are unknown
-	podField    podField     // a field that suggests that the unknown kind creates Pods
-	podSettings []podSetting // of a custom resource; see findPodSettings
-	workloadRef workloadRef  // the object that has the Pod template, if it is another one
+	requests    []*review.Request // one for the Pod, or for each Pod template
+	unknownKind bool              // it is a custom resource whose Pod templates are unknown
+	podField    podField          // a field that suggests that the unknown kind creates Pods
+	podSettings []podSetting      // the class annotations and tolerations within a custom resource
+	workloadRef workloadRef       // the object that has the Pod template, if it is another one
 	findings    []files.LocatedFinding
-	osNames     map[string]string // see findOSNames
+	osNames     map[string]string // os.name, by the path of its Pod spec
 	argo        *argoItem         // set for an Argo CD Application or ApplicationSet
 
 	omissions    []Omission // why the Pods that the object causes were not checked
@@ -83,7 +87,8 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		return item, err
 	}
 
-	// Look for invalid, misspelled and duplicate fields.
+	// Reject an error of the API server that was saved in place of objects. Then look for invalid, misspelled and
+	// duplicate fields.
 	if err := state.Refusal(kind, document.JSON); err != nil {
 		return Item{}, errorAt(document, err)
 	}
@@ -107,8 +112,9 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	if err != nil {
 		return Item{}, errorAt(document, err)
 	}
-	item.readWorkload(document)
-	if item.requests != nil {
+	item.adjustForController(document)
+	hasPodTemplate := item.requests != nil
+	if hasPodTemplate {
 		item.osNames = findOSNames(document.JSON)
 	} else {
 		k.classifyWithoutTemplate(&item, document)
@@ -158,6 +164,7 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 		isInTable := k.Custom.Has(kind)
 		item.podField = findPodField(document.JSON)
 		item.unknownKind = item.podField.certain || !isInTable
+		// Operates reports whether another kind of the group is known to create Pods.
 		if !item.podField.certain && !isInTable && k.Custom.Operates(kind.Group) {
 			item.podField.certain = true
 			item.podField.why = "could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do"
@@ -166,8 +173,8 @@ func (k *Kinds) classifyWithoutTemplate(item *Item, document *manifest.Document)
 }
 
 // SamePlacement reports whether two renderings of one object get the same verdicts.
-// It returns false if they differ and one is invalid, or if they install a chart, because any value may then change
-// the Pods.
+// Unless their texts are equal, it returns false for an invalid object. It also does so for a release, because any
+// of its values may change the Pods.
 func (k *Kinds) SamePlacement(a, b *manifest.Document) bool {
 	if bytes.Equal(a.JSON, b.JSON) {
 		return true
@@ -210,9 +217,9 @@ func IsFluxSource(kind schema.GroupKind) bool {
 	return kind.Group == FluxSourceGroup || kind.Group == FluxGeneratorGroup
 }
 
-// readWorkload handles two kinds whose Pod template alone is misleading. It removes the requests of an old
+// adjustForController handles two kinds whose Pod template alone is misleading. It removes the requests of an old
 // ReplicaSet, and records the spec.workloadRef of a Rollout that takes its template from another object.
-func (i *Item) readWorkload(document *manifest.Document) {
+func (i *Item) adjustForController(document *manifest.Document) {
 	var workload struct {
 		Spec struct {
 			Replicas    *int        `json:"replicas"`

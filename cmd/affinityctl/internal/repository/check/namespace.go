@@ -90,7 +90,9 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 	for i := range documents {
 		name := documents[i].Object.Namespace
 		_, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name})
-		if known || name == "" || tenantv1.Path(name) != nil { // a tenant's namespace has labels
+		isClusterScoped := name == ""
+		isTenantNamespace := tenantv1.Path(name) != nil // in a cluster it has labels, so a bare one would be wrong
+		if known || isClusterScoped || isTenantNamespace {
 			continue
 		}
 
@@ -102,8 +104,9 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 	return assumed, nil
 }
 
-// grantExclusiveClass gives an allow-list with an exclusive class to each namespace of the documents that
-// the input does not govern, and returns their names. Without it, no chart could be checked in that class.
+// grantExclusiveClass makes it possible to check a chart in an exclusive class, whose nodes are reserved for the
+// namespaces that list it in their allow-list. It governs each namespace of the documents that is not governed yet,
+// allows only that class there, and returns their names. For any other class it does nothing.
 func grantExclusiveClass(into *state.State, class string, documents []manifest.Document) (map[string]bool, error) {
 	granted := map[string]bool{}
 	if compiled, err := into.Policy().Class(class); err != nil || len(compiled.ExclusiveTaints()) == 0 {
@@ -114,7 +117,8 @@ func grantExclusiveClass(into *state.State, class string, documents []manifest.D
 		name := documents[i].Object.Namespace
 		_, governed := into.Policy().Namespace(name)
 		isTenantNamespace := tenantv1.Path(name) != nil // its Tenant decides which classes it may use
-		if governed || name == "" || isTenantNamespace {
+		isClusterScoped := name == ""
+		if governed || isClusterScoped || isTenantNamespace {
 			continue
 		}
 
@@ -165,6 +169,7 @@ func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents
 		}
 
 		namespace := &review.Namespace{Metadata: review.Metadata{Name: object.Name, Labels: object.Labels, Annotations: object.Annotations}}
+		// Able returns the Reviewer for the namespace.
 		for _, text := range c.Able(object.Name).NamespaceWarnings(ctx, c.in.Rules.Scope, namespace) {
 			report.Warn(text)
 		}

@@ -65,6 +65,8 @@ func OwnMetadata(all map[string]string) map[string]string {
 // placeholderInPod returns an Omission for a placeholder that may be why a Pod is denied. It returns nil
 // if there is none, or if the Pod contradicts its class whatever the placeholders stand for.
 func placeholderInPod(item *Item, request *review.Request, violations []affinityclass.Violation, classes []string) *Omission {
+	// A violation is a contradiction if the Pod requires another value (Got) for a node label than the class does
+	// (Want). NotImplied means that its node affinity merely allows other values.
 	contradicts := slices.ContainsFunc(violations, func(v affinityclass.Violation) bool {
 		hasOtherValue := v.Key != "" && v.Got != "" && v.Got != affinityclass.NotImplied
 		return hasOtherValue && findPlaceholder(v.Key, v.Got, v.Want) == nil

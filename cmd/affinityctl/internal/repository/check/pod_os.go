@@ -123,6 +123,7 @@ func excludesOS(spec *corev1.PodSpec, name string) bool {
 	}
 
 	// The operating system is the cause if it makes every term impossible, and some term is possible without it.
+	// Nevers returns the terms that match no node when combined with a nodeSelector.
 	terms := len(required.NodeSelectorTerms)
 	impossibleWithOS := len(nodeset.Nevers(selector, required)) == terms
 	return impossibleWithOS && len(nodeset.Nevers(spec.NodeSelector, required)) < terms

@@ -37,6 +37,8 @@ func (a *ReleaseAdmitter) Admit(ctx context.Context, release *manifest.Document)
 	c := a.checker
 	documents := []manifest.Document{*release}
 
+	// Make the release known to the State and to the owner index. A new Loader accepts a release that the input
+	// already had, instead of rejecting it as a duplicate.
 	if err := files.NewLoader(c.state).Add(release); err != nil {
 		return review.Verdict{}, err
 	}
@@ -88,7 +90,8 @@ func (x *ownerIndex) add(release *lineage.Object) {
 // Get implements lineage.Getter.
 func (x *ownerIndex) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	release := x.byKey[Key{ref.GroupKind, ref.Namespace, ref.Name}]
-	if ref.Application != (lineage.Application{}) {
+	refersToApplication := ref.Application != (lineage.Application{}) // a Cozystack application stands for its release
+	if refersToApplication {
 		release = ref.Application.Release(x.byNamespace[ref.Namespace])
 	}
 	if release != nil {

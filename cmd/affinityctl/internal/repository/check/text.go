@@ -24,14 +24,14 @@ const maxPassingRows = 40
 // results by cause, and the totals.
 func (r *Report) Text(width int) string {
 	groups, rows := groupUnknown(r.Results)
-	failing := slices.DeleteFunc(slices.Clone(rows), func(row Result) bool {
+	notable := slices.DeleteFunc(slices.Clone(rows), func(row Result) bool {
 		_, hasFinding := findingOf(&row)
 		return !hasFinding && len(row.Warnings) == 0
 	})
 	omitted := 0
-	if passing := len(rows) - len(failing); passing > maxPassingRows {
+	if passing := len(rows) - len(notable); passing > maxPassingRows {
 		omitted = passing
-		rows = failing
+		rows = notable
 	}
 
 	var b strings.Builder

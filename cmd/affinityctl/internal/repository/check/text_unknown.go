@@ -21,8 +21,9 @@ type unknownGroup struct {
 	results      []*Result
 }
 
-// groupUnknown returns the groups, largest first, and the other results. A few Unknown verdicts of the
-// server's rules stay among the others, because each has its own fix.
+// groupUnknown returns the groups, largest first, and the other results. A result with the reason NotChecked, which
+// means that the check lacked input, is always grouped. Any other Unknown result comes from the server's rules and has
+// its own fix, so it is grouped only if more than maxExamples results share its reason.
 func groupUnknown(results []Result) (groups []*unknownGroup, others []Result) {
 	counts := map[review.Reason]int{}
 	for i := range results {

@@ -38,7 +38,7 @@ func (s valuesSources) Values(_ context.Context, namespace string, from review.V
 		return nil, review.ErrNoValues
 	case !found:
 		return nil, errNotInInput
-	case object == nil:
+	case object == nil: // its JSON was dropped, because it names no class
 		return nil, nil
 	case bytes.Contains(object, []byte(encryptedPrefix)):
 		return nil, errEncrypted

@@ -10,7 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
 )
 
-// This file builds kustomizations, with the saved output of kustomize for those that need the network.
+// This file builds kustomizations. One that needs the network, such as one with a remote base, cannot be built here.
+// The first check then returns an Omission with a kustomize build command, which saves the output in the directory
+// of --charts. A later check finds that saved build, and uses it for as long as the local input stays the same.
 
 type buildKey struct{ dir, namespace, generated string }
 
@@ -79,7 +81,8 @@ func (c *Checkout) explainRemote(b *build, err error, allow func(string) error) 
 	if !ok {
 		return err
 	}
-	if remote.Dir == "" {
+	canBeSaved := remote.Dir != "" // there is a directory on which the user can run kustomize build
+	if !canBeSaved {
 		return check.Omit(check.ToolNotRun, "%v; pass the output of kustomize build with -f instead", remote)
 	}
 

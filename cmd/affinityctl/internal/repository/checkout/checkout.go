@@ -1,5 +1,6 @@
 // Package checkout gives the renderers of a check their files. It keeps all reads inside the
-// directories that the user gave, and records which files were used.
+// directories that the user gave, and records which files were used, so that a file which something deploys is not
+// also evaluated on its own. A resolved path is absolute and has no symbolic links.
 //
 // Nothing is downloaded. For input that is not local, it returns a check.Omission with the command
 // that saves the input in a directory for --charts.
@@ -30,7 +31,7 @@ type Checkout struct {
 	// SavedOutput holds the files of --charts that were used in place of running a tool.
 	SavedOutput sets.Set[string]
 
-	allowed    []string // all of the above, resolved
+	allowed    []string // the paths of Dirs, ChartDirs and NamedChart, resolved
 	builder    kustomize.Builder
 	builds     map[buildKey]*build
 	references map[string][]string // by resolved kustomization file

@@ -109,12 +109,15 @@ func (c *Checkout) IsDownload(path string) bool {
 		if savedByCommand {
 			return true
 		}
-		// Any other entry belongs to the repository, unless it is outside the checked directories.
+		// Any other entry belongs to the repository, unless it is outside the checked directories. If only files
+		// are checked, there is no directory to be outside of.
 		return len(c.Dirs) > 0 && !c.Contains(path)
 	})
 }
 
-// chartClaims records for which repositories each copy of a chart would be used.
+// chartClaims records for which repositories each copy of a chart would be used. A copy does not show where it came
+// from. If two releases want a chart named redis from different repositories, one local redis can serve neither.
+// A pass is one rendering of the whole input.
 type chartClaims struct {
 	chartRepositories map[string]sets.Set[string] // by the path of the copy
 	claimRevoked      bool                        // a copy that had one repository got a second one in this pass

@@ -84,8 +84,9 @@ func (c *Checkout) Claim(r Repository) {
 	}
 }
 
-// KnownRoot returns the root of a repository that is known to be the checked one. There is none if only files are
-// checked.
+// KnownRoot returns the root of a repository that is known to be the checked one: because of its name, or because
+// FindRoot has found one of its paths here and its name has not been ruled out since. There is none if only files
+// are checked.
 func (c *Checkout) KnownRoot(r Repository) (string, bool) {
 	if len(c.Dirs) == 0 {
 		return "", false
@@ -100,13 +101,15 @@ func (c *Checkout) KnownRoot(r Repository) (string, bool) {
 
 // isForeign reports whether a repository is known not to be the checked one.
 func (c *Checkout) isForeign(r Repository) bool {
-	return r.URL != "" && len(c.ownNames) > 0 && !c.ownNames.Has(r.name())
+	isCheckoutIdentified := len(c.ownNames) > 0
+	return r.URL != "" && isCheckoutIdentified && !c.ownNames.Has(r.name())
 }
 
 // Ambiguity returns a warning if the paths of several repositories were taken for local ones, or "".
 func (c *Checkout) Ambiguity() string {
 	names := sets.KeySet(c.roots).Delete("")
-	if len(names) < 2 || len(c.ownNames) > 0 {
+	isCheckoutIdentified := len(c.ownNames) > 0
+	if len(names) < 2 || isCheckoutIdentified {
 		return ""
 	}
 	return "the paths of several repositories were found in the checked directory: " + strings.Join(sets.List(names), ", ") +

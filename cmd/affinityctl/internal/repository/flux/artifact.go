@@ -19,7 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
 )
 
-// This file decides which local files are in the artifact of a source.
+// This file decides which local files are in the artifact of a source. The artifact is the archive that Flux makes
+// from a source, such as a GitRepository, and it may lack files that the working tree has.
 //
 // A file is in the artifact if it passes two tests. It must be selected, by spec.sparseCheckout and by the copy
 // operations of an ArtifactGenerator. It must also not be ignored, by .sourceignore, spec.ignore or the exclusions
@@ -87,18 +88,21 @@ func (a *Artifact) isOtherDownload(file string) bool {
 	return a.checkout.IsDownload(file) && !a.checkout.IsDownload(a.Root)
 }
 
+// isGenerated reports whether an ArtifactGenerator copies the artifact's files from another source.
+func (a *Artifact) isGenerated() bool { return a.copies != nil }
+
 // selects reports whether a file is in the directories that are checked out and copied.
 func (a *Artifact) selects(name string) bool {
 	sparse := a.source.Spec.SparseCheckout
 	isCheckedOut := len(sparse) == 0 || slices.ContainsFunc(sparse, func(dir string) bool { return checkout.IsWithin(path.Join(".", dir), name) })
-	isCopied := a.copies == nil || slices.ContainsFunc(a.copies, func(o copyOperation) bool { return o.covers(name) })
+	isCopied := !a.isGenerated() || slices.ContainsFunc(a.copies, func(o copyOperation) bool { return o.covers(name) })
 	return isCheckedOut && isCopied
 }
 
 // ignores reports whether a pattern rules out a selected file.
 func (a *Artifact) ignores(name string) bool {
 	copiesFile := func(o copyOperation) bool { return o.covers(name) && !o.excludes(name) }
-	if a.copies != nil && !slices.ContainsFunc(a.copies, copiesFile) {
+	if a.isGenerated() && !slices.ContainsFunc(a.copies, copiesFile) {
 		return true
 	}
 
@@ -132,13 +136,17 @@ func (a *Artifact) patternsIn(dir string) []gitignore.Pattern {
 // patternSyntax matches the characters of a file name that must be escaped in a pattern.
 var patternSyntax = regexp.MustCompile(`[\\*?\[]`)
 
-// leaveOutIgnored records the ignored files below Dir as not deployed. Flux's generator would list them,
-// because it reads the working tree and not the artifact, so it also returns the patterns that hide them.
+// leaveOutIgnored records the ignored files below Dir as not deployed, and returns the gitignore patterns that hide
+// them. The patterns are for the Flux library that writes a kustomization for a directory without one. Here that
+// library reads the working tree and not the artifact, so it would otherwise list the ignored files.
 func (a *Artifact) leaveOutIgnored() string {
-	// A second source of the whole repository ignores the files that other sources deploy, so do not record those.
+	// A source other than flux-system may deploy the root of the repository, and use spec.ignore to pick one part of
+	// it. Other sources deploy the rest, so the files that it ignores are not recorded.
 	isPartialView := kustomize.Resolve(a.Dir) == a.resolvedRoot && a.source.Name != bootstrapName
 	patterns, _ := a.hideMissing(".", !isPartialView)
-	return strings.Join(append(patterns, ".git/"), "\n") // any pattern turns on the default exclusions
+
+	// Always return a pattern, because the library applies its default exclusions only if it gets one.
+	return strings.Join(append(patterns, ".git/"), "\n")
 }
 
 // hideMissing returns the patterns that hide the files that the artifact lacks in a directory below Dir, and
@@ -186,7 +194,7 @@ func (a *Artifact) hideMissing(dir string, record bool) (patterns []string, hasF
 }
 
 // isIncludedAgain reports whether spec.ignore has overridden a .sourceignore for a file of the artifact.
-// The generator reads only the latter.
+// Flux's library reads the .sourceignore files itself, so such a file needs a negated pattern.
 func (a *Artifact) isIncludedAgain(file string) bool {
 	if a.source.Spec.Ignore == "" {
 		return false

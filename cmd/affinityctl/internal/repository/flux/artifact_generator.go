@@ -16,8 +16,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/checkout"
 )
 
-// This file maps the paths of a generated artifact to those of its source. That works if the generator
-// copies from one source, and all files keep their positions relative to each other.
+// A Flux ArtifactGenerator copies files from sources into new artifacts, which other objects refer to as
+// ExternalArtifacts. The check copies nothing. Instead, followGenerator maps a path of the generated artifact to the
+// path in the source. That works if the generator copies from one source, and all files keep their positions
+// relative to each other. For example, after a copy of @repo/apps/** to @artifact/, the path web is apps/web of repo.
 
 const externalArtifact = "ExternalArtifact"
 

@@ -64,7 +64,7 @@ func (k *Kustomization) Open(c *checkout.Checkout, lookup Lookup) (*Artifact, er
 	return artifact, c.Confine(artifact.Dir)
 }
 
-// Build returns the objects that the Kustomization deploys, and the sources of its variables that are
+// Build returns the objects that the Kustomization deploys, and the ConfigMaps and Secrets of substituteFrom that are
 // not in the input. Objects without a namespace get the given one. With an error, it may return some.
 func (k *Kustomization) Build(c *checkout.Checkout, lookup Lookup, namespace string) (objects []Object, missing []string, err error) {
 	artifact, err := k.Open(c, lookup)

@@ -46,7 +46,7 @@ func LookupIn(documents []manifest.Document) Lookup {
 // KeysOf returns the keys under which a Lookup finds an object. It is empty for the kinds that are never
 // looked up.
 func KeysOf(d *manifest.Document) (keys []check.Key) {
-	if d.JSON == nil {
+	if d.JSON == nil { // only its metadata was kept
 		return nil
 	}
 
@@ -141,7 +141,8 @@ func (s *Source) findRoot(c *checkout.Checkout, lookup Lookup, path, file string
 		return "", &check.Omission{Cause: check.MissingVariable, Detail: "the path " + path + " or its source has a variable without a value", Fix: check.VariableFix}
 	}
 
-	// The bootstrap source is the checked repository, which identifies the checkout for the other sources.
+	// The bootstrap source is the checked repository, which identifies the checkout for the other sources. Mention
+	// does the same for a source that matches a Git remote of the checkout.
 	repository := s.repository()
 	isBootstrap := s.Name == bootstrapName
 	if isBootstrap {
@@ -153,6 +154,7 @@ func (s *Source) findRoot(c *checkout.Checkout, lookup Lookup, path, file string
 		repository.OtherRevision = s.isOtherRevisionOfBootstrap(lookup)
 		return c.FindRoot(repository, path)
 	}
+	// A source without a URL, such as a Bucket, cannot be matched with the checkout or with a download.
 	if s.Found && !isBootstrap && repository.URL == "" {
 		return "", check.Omit(check.RemoteSource, "%s %s is not fetched; pass its rendered objects with -f, and leave this file out with --exclude", s.Kind, s.Name)
 	}

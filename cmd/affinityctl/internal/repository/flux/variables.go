@@ -34,9 +34,9 @@ type postBuild struct {
 
 // variables are the values for one Kustomization.
 type variables struct {
-	values  map[string]string // an encrypted value is its placeholder
+	values  map[string]string // an encrypted value is stored as its placeholder, ${NAME}
 	missing []string          // the required sources that are not in the input
-	absent  []string          // the optional ones
+	absent  []string          // the optional sources that are not in the input
 	enabled bool              // Flux would substitute, which by default it does only if there is a variable
 }
 

@@ -15,7 +15,7 @@ import (
 
 // isApplicationSet reports whether an object is a valid ApplicationSet.
 func isApplicationSet(d *manifest.Document) bool {
-	return d.Object.GroupKind == check.ArgoApplicationSet && d.JSON != nil
+	return d.Object.GroupKind == check.ArgoApplicationSet && d.JSON != nil // an invalid object has no JSON
 }
 
 // setKey is the same for the copies of an ApplicationSet in several clusters.
@@ -29,12 +29,13 @@ func (e *expander) findGenerated(x *Expansion, clusters []*cluster) sets.Set[str
 	var applications []*manifest.Document
 	for i := range e.in.Items {
 		d := e.in.Items[i].Document()
-		if d.Object.GroupKind == check.ArgoApplication && !e.in.Items[i].Discovered {
+		isInNamedFile := !e.in.Items[i].Discovered
+		if d.Object.GroupKind == check.ArgoApplication && isInNamedFile {
 			applications = append(applications, d)
 		}
 	}
 
-	// A set that was followed has its Applications in --charts.
+	// Skip the sets that were followed, which means that their Applications were read from a saved file in --charts.
 	var unfollowed []*manifest.Document
 	seen := sets.New[string]()
 	for _, c := range clusters {

@@ -14,8 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file merges trees into clusters. An Application names its cluster, but nothing else does. So two
-// trees are taken for parts of one cluster unless they define the same object differently.
+// This file merges trees into clusters. A tree holds the objects that one entry deploys, and an entry is a file or
+// directory at which a deployment starts. An Application names its cluster, but most objects do not. So two trees are
+// taken for parts of one cluster unless they define the same object differently. Start at mergeTrees.
 
 // cluster holds the objects that are deployed to one cluster.
 type cluster struct {

@@ -16,7 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// This file lists the places at which a deployment may start.
+// This file lists the entries: the files and directories at which a deployment may start. A deployer is an object
+// that deploys others: an Argo CD Application or ApplicationSet, or a Flux Kustomization.
 
 // entryKind is the kind of an entry. Entries are rendered in this order.
 type entryKind int
@@ -77,8 +78,9 @@ func (e *expander) findEntries() (entries []*entry) {
 		entries = append(entries, &entry{kind: foundChart, path: dir, key: kustomize.Resolve(dir)})
 	}
 
-	// Sort by kind and then by depth. An entry that a kustomization lists comes right after the other found
-	// kustomizations, which is why the ranks of the kinds are even.
+	// Sort by kind and then by depth. An entry that a kustomization lists, such as the base of an overlay, probably
+	// needs no rendering of its own. It comes right after the other found kustomizations. The ranks of the kinds are
+	// doubled to leave room for it.
 	rank := func(n *entry) int {
 		if listed.Has(n.key) && n.kind != namedKustomization {
 			return int(foundKustomization)*2 + 1

@@ -11,7 +11,8 @@ import (
 )
 
 // This file renders the Applications, ApplicationSets and Flux Kustomizations of a tree, and those that they
-// deploy in turn.
+// deploy in turn. Such objects are called deployers, and to follow one is to render its sources and add the resulting
+// objects to the tree. tree.add queues each new deployer, so follow ends when no more appear.
 
 // These limits stop a source that deploys ever new deployers.
 const (
@@ -27,7 +28,7 @@ func (e *expander) follow(t *tree) {
 		next := t.queue[0]
 		t.queue = t.queue[1:]
 		switch {
-		case next.depth >= maxDepth || len(t.seen) > maxDeployers:
+		case next.depth >= maxDepth || len(t.deployers) > maxDeployers:
 			next.followed = true
 			next.err = fmt.Errorf("deployers are nested more than %d levels deep, or there are more than %d", maxDepth, maxDeployers)
 		case next.Object.GroupKind == check.ArgoApplication:
@@ -84,7 +85,7 @@ func (e *expander) followKustomization(t *tree, p pending) {
 
 	objects, missing, err := k.Build(e.Checkout, e.lookups.in(t, p.cluster), e.Namespace)
 	p.err = err
-	t.missing = append(t.missing, missing...)
+	t.missingVariableSources = append(t.missingVariableSources, missing...)
 
 	// spec.kubeConfig sends the objects to another cluster, which only its text identifies.
 	destination := p.cluster
@@ -115,7 +116,7 @@ func (e *expander) deploy(t *tree, o *object, cluster string, depth int) {
 
 // useChart records the chart of a HelmRelease and its dependencies, so that they are not entries.
 func (e *expander) useChart(release *manifest.Document, lookup flux.Lookup) {
-	if len(e.Charts) == 0 {
+	if len(e.Charts) == 0 { // the directory walk found no chart that could be an entry
 		return
 	}
 	// The chart is loaded only for the side effect: finding a dependency records it as used.

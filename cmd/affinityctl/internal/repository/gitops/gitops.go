@@ -1,9 +1,9 @@
 // Package gitops finds what a repository deploys, and to which clusters.
 //
 // A deployment starts at an entry: a file with Argo CD Applications or Flux Kustomizations, a
-// kustomization, or a chart. Rendering an entry and the deployers in it gives a tree of objects. An entry
-// that another tree uses is dropped, so that each file is evaluated only as it is deployed. The trees are
-// then merged into clusters.
+// kustomization, or a chart. Applications, ApplicationSets and Flux Kustomizations are called deployers. Rendering
+// an entry and the deployers in it gives a tree of objects. An entry that another tree uses is dropped, so that each
+// file is evaluated only as it is deployed. The trees are then merged into clusters. Start at Expand.
 package gitops
 
 import (
@@ -37,13 +37,14 @@ type Expansion struct {
 	OtherClusters   []check.Input
 	Sources         []Source
 	Warnings, Notes []string
-	// Undeployed are the files of the input that sources only leave out.
+	// Undeployed are the files of the input that nothing deploys, and that the include, exclude or ignore rules of a
+	// source leave out.
 	Undeployed []string
 
 	usage *checkout.Usage
 }
 
-// Source is a kustomization or a chart that is an entry.
+// Source is the outcome of rendering an entry that is a kustomization or a chart.
 type Source struct {
 	Object audit.Object
 	File   string
@@ -88,7 +89,7 @@ func Expand(in *check.Input, o Options) (*Expansion, error) {
 		}
 
 		for _, t := range trees {
-			x.usage.Used.Insert(slices.Concat(t.own.UnsortedList(), t.deployed.Used.UnsortedList())...)
+			x.usage.Used.Insert(slices.Concat(t.entryFiles.UnsortedList(), t.deployed.Used.UnsortedList())...)
 			x.usage.LeftOut.Insert(t.deployed.LeftOut.UnsortedList()...)
 		}
 		clusters = mergeTrees(trees)
@@ -150,12 +151,13 @@ func (e *expander) renderEntries(entries []*entry, base *checkout.Usage) ([]*tre
 	return trees, nil
 }
 
-// useChartsOfItems returns the charts that the HelmReleases among the items deploy.
+// useChartsOfItems starts a new record of used files in the checkout, adds the charts that the HelmReleases among
+// the items deploy, and returns the record.
 func (e *expander) useChartsOfItems() *checkout.Usage {
 	e.Usage = checkout.NewUsage()
 	for i := range e.in.Items {
 		d := e.in.Items[i].Document()
-		if d.Object.GroupKind == lineage.HelmRelease && d.JSON != nil {
+		if d.Object.GroupKind == lineage.HelmRelease && d.JSON != nil { // an invalid object has no JSON
 			e.useChart(d, e.lookups.near(e.resolve(d.File)))
 		}
 	}
@@ -170,12 +172,12 @@ func (e *expander) describe(x *Expansion, trees []*tree) {
 	undeployed := map[entryKind][]string{} // the entries that have objects, but no deployer
 	missing := sets.New[string]()
 	for _, t := range trees {
-		missing.Insert(t.missing...)
+		missing.Insert(t.missingVariableSources...)
 		if t.entry.kind != deployerFile && !t.notDeployable {
 			x.Sources = append(x.Sources, t.entry.source(t.err))
 		}
-		// t.seen holds the deployers of the tree, and t.parts its objects.
-		if len(t.seen) == 0 && len(t.parts) > 0 {
+		hasObjects := len(t.parts) > 0
+		if hasObjects && len(t.deployers) == 0 {
 			undeployed[t.entry.kind] = append(undeployed[t.entry.kind], t.entry.path)
 		}
 	}

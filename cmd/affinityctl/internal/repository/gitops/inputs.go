@@ -12,7 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file turns the clusters into the inputs of a check.
+// This file is the last step of Expand. The original input has an item for each object as it is written in its file.
+// The clusters have the same objects as they are deployed, after kustomize and Helm. distribute replaces the former by
+// the latter, and makes one check.Input for each cluster.
 
 // distribute removes the items that the trees replace, and makes an input of each cluster. The input of the first
 // cluster overwrites *e.in, and the others go to x.OtherClusters.
@@ -56,8 +58,9 @@ func (e *expander) distribute(x *Expansion, clusters []*cluster) error {
 	return nil
 }
 
-// removeReplacedItems removes the items that a tree has in their deployed form, and those of the files that
-// sources only leave out. It lists the latter files in x.Undeployed.
+// removeReplacedItems removes the items that a cluster has in their deployed form. It also removes the items of the
+// files that a source's include, exclude or ignore rules leave out and that nothing else deploys, and lists those
+// files in x.Undeployed.
 func (e *expander) removeReplacedItems(x *Expansion) {
 	e.in.Items = slices.DeleteFunc(e.in.Items, func(item check.Item) bool {
 		d := item.Document()
@@ -73,7 +76,8 @@ func (e *expander) removeReplacedItems(x *Expansion) {
 	})
 }
 
-// deployedItems returns an item for each distinct object of a cluster. generated is the result of findGenerated.
+// deployedItems returns an item for each distinct object of a cluster. generated holds the keys of the
+// ApplicationSets whose Applications the user passed with -f.
 func (e *expander) deployedItems(c *cluster, generated sets.Set[string]) ([]check.Item, error) {
 	type identity struct{ file, application, kustomization, text string }
 	seen := sets.New[identity]()
@@ -94,7 +98,7 @@ func (e *expander) deployedItems(c *cluster, generated sets.Set[string]) ([]chec
 		}
 
 		item.Omit(o.err)
-		if o.followed {
+		if o.followed { // the objects that it deploys are in the clusters too
 			item.MarkRendered()
 		} else {
 			e.markApplicationSet(&item, generated)

@@ -11,7 +11,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/flux"
 )
 
-// This file finds the sources, ConfigMaps and Secrets that a Flux Kustomization refers to.
+// This file finds the sources, ConfigMaps and Secrets that a Flux Kustomization refers to. The Kustomization is in a
+// tree, which holds the objects that one file or directory deploys. The wanted object may be in another tree of the
+// same cluster, which is known only after all trees are rendered. Expand therefore renders them in passes, and repeats
+// while update reports that a lookup has a new result.
 
 // lookups searches the objects that the user gave, then the Kustomization's own tree, then the cluster of
 // that tree in the previous pass, and last the files that nothing deploys.
@@ -69,6 +72,7 @@ func (l *lookups) find(t *tree, destination string, key check.Key) *manifest.Doc
 		return d
 	}
 
+	// Of the previous pass, only the cluster into which this tree's entry was merged counts.
 	for _, c := range slices.Concat(t.parts, l.clusters) {
 		d := c.index[key]
 		if d != nil && c.destination == destination && slices.Contains(c.entries, t.entry) {

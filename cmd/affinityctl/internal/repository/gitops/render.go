@@ -18,7 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/kustomize"
 )
 
-// This file renders one entry. follow.go renders the deployers that it contains.
+// This file renders one entry, which is a file or directory at which a deployment may start, into the tree of objects
+// that it deploys. follow.go renders the deployers among them: Applications, ApplicationSets and Flux Kustomizations.
 
 const unusedChartFix = "check it with --chart DIR --values FILE, or pass the output of helm template with -f; then leave it out with --exclude DIR"
 
@@ -30,8 +31,8 @@ func unusedChart(detail string) error {
 func (e *expander) render(n *entry) (*tree, error) {
 	t := newTree(n)
 
-	// Render the entry itself. The checkout records the files that this uses in t.own.
-	e.Usage = &checkout.Usage{Used: t.own}
+	// Render the entry itself. The checkout records the files that this uses in t.entryFiles.
+	e.Usage = &checkout.Usage{Used: t.entryFiles}
 	var documents []manifest.Document
 	switch n.kind {
 	case deployerFile:
@@ -83,7 +84,8 @@ func (e *expander) buildFound(t *tree) ([]manifest.Document, error) {
 }
 
 // renderSelfManaged returns the tree of the Flux Kustomization that deploys the kustomization in which
-// it is defined, or nil if there is none. Only that tree has the variables and patches of the cluster.
+// it is defined, or nil if there is none. The directory flux-system of a bootstrapped cluster is such a case. Only that
+// tree has the variables and patches of the cluster, so it replaces the plain build in documents.
 func (e *expander) renderSelfManaged(n *entry, documents []manifest.Document) *tree {
 	lookup := flux.LookupIn(documents)
 	for i := range documents {
@@ -104,7 +106,7 @@ func (e *expander) renderSelfManaged(n *entry, documents []manifest.Document) *t
 		t.queue = []pending{{object: &object{Document: documents[i], origin: check.Origin{Discovered: true}}}}
 		e.follow(t)
 		// Use this tree only if the Kustomization did deploy the entry, and a deployer was among the results.
-		if t.covers(n) && len(t.seen) > 0 {
+		if t.covers(n) && len(t.deployers) > 0 {
 			return t
 		}
 	}

@@ -36,12 +36,12 @@ type tree struct {
 	notDeployable bool       // the entry is a component or a library chart
 	parts         []*cluster // one for each destination
 
-	own      sets.Set[string]                 // the files that the entry itself uses
-	deployed *checkout.Usage                  // the files that its deployers use
-	seen     sets.Set[string]                 // the deployerKey of each deployer that was added
-	missing  []string                         // the sources of variables that were not found
-	asked    map[lookupKey]*manifest.Document // the first result of each lookup; see lookups.update
-	queue    []pending                        // the deployers that have not been followed yet
+	entryFiles             sets.Set[string]                 // the files that the entry itself uses
+	deployed               *checkout.Usage                  // the files that its deployers use
+	deployers              sets.Set[string]                 // the deployerKey of each deployer that was added
+	missingVariableSources []string                         // the ConfigMaps and Secrets of substituteFrom that were not found
+	asked                  map[lookupKey]*manifest.Document // the first result of each lookup; see lookups.update
+	queue                  []pending                        // the deployers that have not been followed yet
 }
 
 // pending is a deployer that has not been followed yet.
@@ -52,7 +52,7 @@ type pending struct {
 }
 
 func newTree(n *entry) *tree {
-	return &tree{entry: n, own: sets.New[string](), deployed: checkout.NewUsage(), seen: sets.New[string](), asked: map[lookupKey]*manifest.Document{}}
+	return &tree{entry: n, entryFiles: sets.New[string](), deployed: checkout.NewUsage(), deployers: sets.New[string](), asked: map[lookupKey]*manifest.Document{}}
 }
 
 // covers reports whether this tree makes it unnecessary to evaluate the entry n separately. That is so if:
@@ -63,7 +63,7 @@ func (t *tree) covers(n *entry) bool {
 	if t.deployed.Used.Has(n.key) || t.deployed.LeftOut.Has(n.key) {
 		return true
 	}
-	return t.own.Has(n.key) && n.kind != namedKustomization
+	return t.entryFiles.Has(n.key) && n.kind != namedKustomization
 }
 
 // add adds an object to the tree's part for a destination. It also queues a deployer, unless the deployer has an
@@ -71,10 +71,10 @@ func (t *tree) covers(n *entry) bool {
 func (t *tree) add(o *object, destination string, depth int) {
 	if IsDeployer(&o.Document) && o.err == nil {
 		key := deployerKey(o, destination)
-		if t.seen.Has(key) {
+		if t.deployers.Has(key) {
 			return
 		}
-		t.seen.Insert(key)
+		t.deployers.Insert(key)
 		t.queue = append(t.queue, pending{o, destination, depth})
 	}
 	t.part(destination).add(o)

@@ -16,7 +16,8 @@ import (
 )
 
 // This file finds the local files on which the output of kustomize build depends. Their digest is part of the name
-// of a saved build, so that the build is not used after one of them changes.
+// of a saved build, so that the build is not used after one of them changes. A saved build is the output that the
+// user has made with kustomize build, for a kustomization that needs the network.
 
 // Inputs describes the local input of a kustomization and of its bases.
 type Inputs struct {
@@ -49,7 +50,7 @@ func (r *inputReader) add(dir, listed string) error {
 		file = kustomization
 	}
 	text, err := r.readOnce(file)
-	if text == nil {
+	if text == nil { // it was read before, is not a file, or could not be read
 		return err
 	}
 
@@ -145,7 +146,8 @@ func (r *inputReader) readChartFiles(chart *types.HelmChart, dir, unpacked strin
 			firstErr = cmp.Or(firstErr, err)
 		}
 	}
-	if chart.Repo != "" {
+	isRemote := chart.Repo != ""
+	if isRemote {
 		return firstErr
 	}
 

@@ -26,7 +26,7 @@ import (
 // This file intercepts each file that kustomize reads. ReadFile passes a kustomization file to rewrite, and any
 // other file to prepareResource. The order matters: rewrite records the resources that a kustomization lists, and
 // prepareResource annotates only those files. In this file, "settings" is the decoded content of a kustomization
-// file.
+// file. A "saved" file is output that the user has made with kustomize build, for a directory that needs the network.
 
 // localFiles is the disk as kustomize sees it. Kustomize has no option to turn off downloads, so remote
 // resources are removed from each kustomization, and any other file that would cause one is withheld.
@@ -116,7 +116,7 @@ const originAnnotation = "affinityctl-origin"
 // originAnnotation.
 func (f *localFiles) prepareResource(path string, text []byte) ([]byte, error) {
 	if reference := firstRemote(pathsInPlugins(text)); reference != "" {
-		return nil, &RemoteError{File: f.display(path), Reference: reference, Dir: f.savable()}
+		return nil, &RemoteError{File: f.display(path), Reference: reference, Dir: f.savableDir()}
 	}
 	if !f.resources.Has(path) {
 		return text, nil
@@ -150,8 +150,9 @@ func (f *localFiles) prepareResource(path string, text []byte) ([]byte, error) {
 	return annotated, nil
 }
 
-// savable returns the directory being built if kustomize build works on it, or else "".
-func (f *localFiles) savable() string {
+// savableDir returns the directory being built if the user can run kustomize build on it. It returns "" if the
+// directory has no kustomization file on disk.
+func (f *localFiles) savableDir() string {
 	if FindFile(f.dir) == "" {
 		return ""
 	}
@@ -172,8 +173,10 @@ func (f *localFiles) rewrite(path string, text []byte) ([]byte, error) {
 	// If the user can build this directory alone, its saved output replaces it. Otherwise, as for a
 	// component, the user must save the output of the directory being built.
 	file := f.display(path)
-	dirToSave := f.savable()
-	if original["kind"] != types.ComponentKind && FindFile(filepath.Dir(path)) != "" {
+	dirToSave := f.savableDir()
+	// FindFile finds nothing if the kustomization exists only in Options.Generated.
+	canBeBuiltAlone := original["kind"] != types.ComponentKind && FindFile(filepath.Dir(path)) != ""
+	if canBeBuiltAlone {
 		dirToSave = filepath.Dir(file)
 		if f.builder.Saved != nil {
 			settings = useSaved(f.builder.Saved(dirToSave), filepath.Dir(path), original, settings)
